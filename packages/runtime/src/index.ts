@@ -19,6 +19,7 @@ export {
 export type { CpuLoad } from './cpu-load.ts'
 export { asError, connectCodeOf, isError, messageOf } from './errors.ts'
 export { decodeText } from './file-text.ts'
+export type { HostAddress, NameService } from './name-service.ts'
 export {
   type Connection,
   type ConnectionHandlers,
@@ -33,6 +34,7 @@ export type { PemSource, TlsOptions } from './tls-options.ts'
 export { createRealClock } from './real/clock.ts'
 export { createRealDisk } from './real/disk.ts'
 export { lockHolder } from './real/lock-file.ts'
+export { createRealNameService } from './real/name-service.ts'
 export { chownAllToParent, chownToParent } from './real/owner.ts'
 export { openFilesMax } from './real/open-files.ts'
 export { openSockets } from './real/open-sockets.ts'

@@ -36,6 +36,8 @@ export interface Connection {
    * accepting side, or if the transport does not know.
    */
   readonly isReached?: boolean
+  /** The text for an error message, while the remote machine is not reached and the DNS query for its name is overdue. */
+  readonly dnsProblem?: string | undefined
   /**
    * The node names that the peer has authenticated as, where `*` matches any node. Undefined if the transport requires no authentication,
    * and on the dialling side until `opened` is called.

@@ -1,4 +1,5 @@
 export { isLoopback, isWildcard, localAddressOf, normalizeAddress } from './address.ts'
+export { dnsProblemOf, lookup } from './dns/lookup.ts'
 export type { ConnectionInfo, FrameFault, BlackHolePredicate, LinkPredicate } from './memory/faults.ts'
 export { createMemoryNetwork, type MemoryHub, type MemoryNetworkOptions } from './memory/hub.ts'
 export { onceForEach, OriginGuard, parseOrigin, sanitizeName } from './origin-guard.ts'

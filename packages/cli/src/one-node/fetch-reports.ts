@@ -2,7 +2,7 @@
 import process from 'node:process'
 import { connectCodeOf, messageOf } from '@quorate/runtime'
 import { QuorateError } from '@quorate/protocol'
-import { canBeBearer, Credentials, isLoopback } from '@quorate/transport'
+import { canBeBearer, Credentials, dnsProblemOf, isLoopback } from '@quorate/transport'
 import { type Command, Option } from 'commander'
 import { type Access, type AccessFlags, resolveAccess, addAccessOptions } from '../access.ts'
 import { parseAddresses, parseDuration, parseEndpoints } from '../arguments.ts'
@@ -76,7 +76,7 @@ export async function fetchReports(
     const failures = answers.flatMap((answer) => ('error' in answer ? [answer] : []))
     const lines = failures.map(({ error, address }) => {
       const reason = end.signal.aborted
-        ? `no answer within ${timeoutMs} ms`
+        ? (dnsProblemOf(address) ?? `no answer within ${timeoutMs} ms`)
         : (connectCodeOf(error, address) ?? messageOf(error))
       return `${address}: ${reason}`
     })

@@ -2,7 +2,7 @@
 // other nodes.
 import { connectCodeOf, messageOf } from '@quorate/runtime'
 import { BadFrameError, healthCheck } from '@quorate/protocol'
-import { createWebSocketNetwork, Credentials, isLoopback, isWildcard } from '@quorate/transport'
+import { createWebSocketNetwork, Credentials, dnsProblemOf, isLoopback, isWildcard } from '@quorate/transport'
 import type { Access } from '../access.ts'
 import { parseAddress } from '../arguments.ts'
 import type { Health } from '../health.ts'
@@ -28,7 +28,7 @@ export async function healthOfNode(
     return { verdict: !alive.ok ? 'unhealthy' : ready.every(({ ok }) => ok) ? 'healthy' : 'degraded', checks }
   } catch (error) {
     const reason = end.signal.aborted
-      ? `no answer within ${timeoutMs} ms`
+      ? (dnsProblemOf(address) ?? `no answer within ${timeoutMs} ms`)
       : (connectCodeOf(error, address) ?? messageOf(error))
     return { verdict: 'unhealthy', checks: [healthCheck('alive', false, `${address}: ${reason}`)] }
   } finally {

@@ -3,7 +3,7 @@ import { get, type IncomingMessage } from 'node:http'
 import { get as getSecurely } from 'node:https'
 import type { SecureContextOptions } from 'node:tls'
 import { healthCheck } from '@quorate/protocol'
-import { isLoopback } from '@quorate/transport'
+import { isLoopback, lookup } from '@quorate/transport'
 import type { NodeHealth } from './evaluate-health.ts'
 
 /** More than enough for one line per shard with a thousand shards. */
@@ -65,7 +65,7 @@ export function request(
         .on('end', () => resolve({ status: response.statusCode ?? 0, body }))
     }
     const headers = token === undefined ? {} : { authorization: `Bearer ${token}` }
-    const options = { agent: false, signal, headers } as const
+    const options = { agent: false, signal, headers, lookup } as const
     const skipsVerification = isLoopback(address) && token === undefined
     const httpRequest =
       tls === null

@@ -238,7 +238,8 @@ export class NodeLink implements Destination {
     if (this.#state !== 'opening') return
     // A client without a map redials instead of waiting, because the same host name may resolve to other nodes.
     const mayStay = this.#connection.isReached === true && this.#topology.map !== null
-    if (this.isUnresponsive || !mayStay) return this.#giveUp('CANNOT_CONNECT', UNANSWERED)
+    if (this.isUnresponsive || !mayStay)
+      return this.#giveUp('CANNOT_CONNECT', this.#connection.dnsProblem ?? UNANSWERED)
     this.isUnresponsive = true
     const remainingMs = HANDSHAKE_TIMEOUT_MS - WELCOME_TIMEOUT_MS
     this.#welcomeTimer = this.#runtime.timers.after(remainingMs, () => this.#handshakeDelayed())

@@ -1,6 +1,7 @@
 // Adapts a WebSocket to the `Connection` interface, for both the dialling and the accepting side.
 import { connectCodeOf, type Connection, type ConnectionHandlers } from '@quorate/runtime'
 import { WebSocket } from 'ws'
+import { dnsProblemOf } from '../dns/lookup.ts'
 import type { WebSocketSettings } from './options.ts'
 import type { Wire } from './wire.ts'
 
@@ -107,10 +108,7 @@ export class WebSocketConnection implements Connection {
     socket.on('open', () => this.#opened())
     // `nodebuffer`, the default binary type, gives one Buffer per message, also for a fragmented one.
     socket.on('message', (data, isBinary) => this.#received(data as Buffer, isBinary))
-    socket.on(
-      'error',
-      (error) => void (this.#failure ||= connectCodeOf(error, other.remote) ?? reasonOf(error)),
-    )
+    socket.on('error', (error) => this.#failed(error))
     socket.on('close', (code) => this.#end(this.#failure || `closed with WebSocket status ${code}`))
   }
 
@@ -120,6 +118,10 @@ export class WebSocketConnection implements Connection {
 
   get isReached(): boolean {
     return this.#deps.other.isReached ?? false
+  }
+
+  get dnsProblem(): string | undefined {
+    return this.isReached ? undefined : dnsProblemOf(this.remote)
   }
 
   get bufferedBytes(): number {
@@ -164,6 +166,13 @@ export class WebSocketConnection implements Connection {
     this.#handlers?.opened?.()
   }
 
+  #failed(error: Error): void {
+    const reason = connectCodeOf(error, this.remote) ?? reasonOf(error)
+    // The dial may have gone to an outdated address.
+    const { dnsProblem } = this
+    this.#failure ||= dnsProblem === undefined ? reason : `${reason}; ${dnsProblem}`
+  }
+
   #received(data: Buffer, isBinary: boolean): void {
     if (this.#isClosing || this.#isEnded) return
     if (isBinary) return this.#handlers?.frame(data)
@@ -194,6 +203,7 @@ const NO_TLS = /wrong version number|packet length too long|http request/
 
 function reasonOf(error: NodeJS.ErrnoException): string {
   if (error.code === 'EPROTO' && NO_TLS.test(error.message)) return `EPROTO: ${SPEAKS_PLAIN}`
+  if (error.syscall === 'getaddrinfo') return `${error.code}: ${error.message}; the DNS query failed`
   // Dialling a host name with several addresses fails with an `AggregateError` that has no message of its own.
   const each = error instanceof AggregateError ? (error.errors as readonly Error[]) : []
   const message = error.message || each.map((one) => one.message).join('; ')

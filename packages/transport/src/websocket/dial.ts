@@ -5,6 +5,7 @@ import { type Connection, type ConnectionHandlers, createRealTimers, messageOf }
 import { WebSocket } from 'ws'
 import { formatAddress, isLoopback, parseAddress } from '../address.ts'
 import { offerDirectChannel } from '../direct/pairing.ts'
+import { lookup } from '../dns/lookup.ts'
 import { sanitizeText } from '../origin-guard.ts'
 import { nodeNamesIn } from '../tls/node-names.ts'
 import { SPEAKS_PLAIN, WebSocketConnection } from './connection.ts'
@@ -80,6 +81,7 @@ function dial(
       ...(token !== null && { authorization: `Bearer ${token}` }),
       ...(settings.announcesClient && { [CLIENT_HEADER]: '1' }),
     },
+    lookup,
     generateMask: (mask) => void mask.fill(0),
     // Hook into the request to observe the TCP connect, because `ws` exposes the socket only after the peer has responded.
     finishRequest: (request) => {
@@ -116,7 +118,7 @@ function dial(
   socket.once('unexpected-response', (_, response) => void readRefusal(response, abort))
   // Use a separate timer, because the handshake timeout in `ws` restarts whenever a byte arrives.
   const opening = timers.after(settings.handshakeTimeoutMs, () =>
-    abort('the opening handshake has timed out'),
+    abort(connection.dnsProblem ?? 'the opening handshake has timed out'),
   )
   for (const end of ['open', 'close']) socket.once(end, () => opening.cancel())
   return connection

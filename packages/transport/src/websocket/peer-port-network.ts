@@ -72,6 +72,10 @@ class FallbackConnection implements Connection {
     return this.#current.isReached === true
   }
 
+  get dnsProblem(): string | undefined {
+    return this.#current.dnsProblem
+  }
+
   send(frame: Uint8Array): void {
     this.#unsent?.push(frame)
     this.#current.send(frame)

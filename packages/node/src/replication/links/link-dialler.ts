@@ -77,7 +77,8 @@ export class LinkDialler {
   check(): void {
     for (const dial of this.#dials) {
       dial.ageMs += PROBE_MS
-      if (dial.ageMs === UNANSWERED_MS && !dial.isOpen) this.#deps.dialFailed?.(dial.address, 'no answer')
+      if (dial.ageMs === UNANSWERED_MS && !dial.isOpen)
+        this.#deps.dialFailed?.(dial.address, dial.connection.unansweredReason)
       if (dial.ageMs >= DIAL_TIMEOUT_MS) this.#close(dial)
     }
     if (this.#backoff !== null) return

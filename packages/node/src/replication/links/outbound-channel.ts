@@ -98,6 +98,11 @@ export class OutboundChannel {
     return this.#connection.nodeNames
   }
 
+  /** The reason to report for a dial that takes too long. */
+  get unansweredReason(): string {
+    return this.#connection.dnsProblem ?? 'no answer'
+  }
+
   /** Outgoing bytes still buffered in this process. */
   get bufferedBytes(): number {
     return this.#connection.bufferedBytes

@@ -41,7 +41,7 @@ export class PeerSearch {
     const attempt = this.#attempt
     if (attempt !== null && this.#ticks >= TIMEOUT_TICKS) {
       this.close()
-      this.#deps.failed(attempt.address, 'no answer')
+      this.#deps.failed(attempt.address, attempt.channel.unansweredReason)
     }
     if (this.#attempt === null && this.#ticks >= PAUSE_TICKS) this.#dialNext()
   }

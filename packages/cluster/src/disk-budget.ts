@@ -1,5 +1,5 @@
 // Estimates whether a node has the disk space for another replica, after all running and planned copies (docs/correctness.md, rule 52).
-import { type DirId, type GroupId, hasSpaceFor, type MapGroup } from '@quorate/protocol'
+import { type DirId, type GroupId, hasSpaceFor, type MapGroup, spaceNeededFor } from '@quorate/protocol'
 import type { PlacementViews } from './placement-plan.ts'
 
 /** A replica that leaves its node frees nothing here, because the space returns only some time after the move. */
@@ -30,6 +30,14 @@ export class DiskBudget {
     if (space === null) return null
     const bytes = (this.#comingBytes.get(node) ?? 0) + (this.#shardBytes.get(group) ?? 0)
     return !this.#decliningNodes.has(node) && hasSpaceFor(space, bytes)
+  }
+
+  /** Returns the node's free and needed bytes if it lacks the space for its running and planned copies, and otherwise null. */
+  shortageOf(node: DirId): { readonly freeBytes: number; readonly neededBytes: number } | null {
+    const space = this.#views.spaceOf(node)
+    if (space === null) return null
+    const neededBytes = spaceNeededFor(space, this.#comingBytes.get(node) ?? 0)
+    return space.freeBytes < neededBytes ? { freeBytes: space.freeBytes, neededBytes } : null
   }
 
   /** Returns the largest size that a replica of the shard has reported, or 0 without a report. */

@@ -29,6 +29,7 @@ export { movesToStart } from './moves-to-start.ts'
 export { placeReplicas, placeSlots } from './placement.ts'
 export { planMetaMembers } from './plan-meta.ts'
 export { planPlacement } from './plan-placement.ts'
+export { skippedNodes } from './skipped-nodes.ts'
 export type { NodeSpace, PlacementPlan, PlacementViews, PlannedMove } from './placement-plan.ts'
 export {
   type LeaderView,

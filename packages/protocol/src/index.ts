@@ -175,7 +175,13 @@ export {
   servingLeader,
   unservedGroups,
 } from './health.ts'
-export { hasCurrentMajority, hasSpaceFor, type ReplicaState, replicaState } from './replica-state.ts'
+export {
+  hasCurrentMajority,
+  hasSpaceFor,
+  type ReplicaState,
+  replicaState,
+  spaceNeededFor,
+} from './replica-state.ts'
 
 // Versions, feature bits and levels, which let different releases interoperate.
 export {

@@ -38,8 +38,12 @@ const RESERVES_KEPT = 2
 /** An allowance for the rows that LevelDB keeps until it compacts them. In a large shard, they would outweigh the reserve. */
 const DISK_BYTES_PER_BYTE = 1.25
 
+/** Returns the free bytes that a disk needs before it takes replicas with this many bytes of entries. */
+export const spaceNeededFor = ({ reserveBytes }: { readonly reserveBytes: number }, bytes: number): number =>
+  Math.ceil(RESERVES_KEPT * reserveBytes + DISK_BYTES_PER_BYTE * bytes)
+
 /** Returns true if the disk can take replicas with this many bytes of entries, and stay far from declining. */
 export const hasSpaceFor = (
   disk: { readonly freeBytes: number; readonly reserveBytes: number },
   bytes: number,
-): boolean => disk.freeBytes - DISK_BYTES_PER_BYTE * bytes >= RESERVES_KEPT * disk.reserveBytes
+): boolean => disk.freeBytes >= spaceNeededFor(disk, bytes)

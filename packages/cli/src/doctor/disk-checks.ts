@@ -61,14 +61,16 @@ export const fullDisks: Check = ({ nodes }) =>
 
 /** Returns the step that gives the node enough space to catch up, and to end the findings about its disk. */
 export function freeSpace(name: string, nodes: readonly ListedNode[]): string {
-  const step = (amount: string): string =>
-    `free ${amount} on the disk of ${name} or enlarge it, but delete no file in its data directory`
   const node = nodes.find(({ id }) => id === name)
   // Older nodes report no sizes, and a quota does not show in the free bytes.
-  if (node?.state === 'unreachable' || node?.disk === undefined) return step('space')
-  const wantedBytes = wantedFreeBytes(node, snapshotBytesOf(name, nodes))
-  const { freeBytes } = node.disk
-  return step(freeBytes < wantedBytes ? humanBytes(FREE_FACTOR * wantedBytes - freeBytes) : 'space')
+  if (node?.state === 'unreachable' || node?.disk === undefined) return freeUpTo(name)
+  return freeUpTo(name, wantedFreeBytes(node, snapshotBytesOf(name, nodes)), node.disk.freeBytes)
+}
+
+/** Returns the step that leaves the node more than `wantedBytes` free. Without sizes, it names no amount. */
+export function freeUpTo(name: string, wantedBytes: number = 0, freeBytes: number = 0): string {
+  const amount = freeBytes < wantedBytes ? humanBytes(FREE_FACTOR * wantedBytes - freeBytes) : 'space'
+  return `free ${amount} on the disk of ${name} or enlarge it, but delete no file in its data directory`
 }
 
 /** Returns the free bytes below which a disk is reported: the reserve, and at least as much again. */

@@ -19,6 +19,7 @@ import {
   pausedMoves,
   singleCopies,
   blockedMoves,
+  skippedNodes,
 } from './plan-checks.ts'
 import { decliningReplicas, failingReplicas, laggingReplicas } from './replica-checks.ts'
 import { crowdedShards } from './room-checks.ts'
@@ -83,8 +84,8 @@ export const checks: Readonly<Record<string, Check>> = {
   'copies are complete': underReplicatedShards,
   /** Moves that are still paused. */
   'moves go on': pausedMoves,
-  /** A blocked move. */
-  'nothing waits': blockedMoves,
+  /** A blocked move. As advice: a node that the planner skips, for example because its disk has too little space. */
+  'nothing waits': (info) => [...blockedMoves(info), ...skippedNodes(info)],
   /** An unfinished upgrade. */
   'one version': mixedVersions,
   /** A cluster whose level keeps features off that all its nodes support. Long keys do not count, because the first one raises the level. */

@@ -1,7 +1,9 @@
 // Checks the cluster plan, which holds the settings made by operators.
 import type { ClusterView } from '@quorate/client'
 import { META_GROUP } from '@quorate/protocol'
-import { type Check, type ClusterInfo, withPlan } from './finding.ts'
+import { explainSkip, type SkipReason } from '../operator/skipped-nodes.ts'
+import { freeUpTo } from './disk-checks.ts'
+import { type Check, type ClusterInfo, type Finding, withPlan } from './finding.ts'
 import {
   isAbsent,
   isFormerDirectory,
@@ -90,6 +92,31 @@ function unblock(view: ClusterView, info: ClusterInfo): string {
   return drained.length === 0
     ? startNewNodes(info)
     : `${startNewNodes(info)}; to use the drained nodes instead: quorate node undrain ${drained.join(' ')}`
+}
+
+export const skippedNodes: Check = withPlan(({ nodes }, info) =>
+  nodes.flatMap(({ name, skipped }): Finding[] =>
+    skipped === undefined
+      ? []
+      : [
+          {
+            level: 'advice',
+            node: name,
+            what: explainSkip(name, skipped),
+            means: 'it gets fewer replicas than its share, so the other nodes carry more',
+            do: endSkip(name, skipped, info),
+          },
+        ],
+  ),
+)
+
+function endSkip(name: string, { why, neededBytes, freeBytes }: SkipReason, info: ClusterInfo): string {
+  if (why === 'space') return freeUpTo(name, neededBytes, freeBytes)
+  if (why === 'unreachable')
+    return `${startAgain([name])}; if it is gone for good: quorate node drain ${name}`
+  if (why === 'unfit') return `repair the disk of ${name}, whose log names the fault`
+  if (why === 'too-few-nodes') return startNewNodes(info)
+  return `wait: ${name} gets its replicas once it is ready`
 }
 
 export const singleCopies: Check = withPlan(({ copies, nodes }, info) => {

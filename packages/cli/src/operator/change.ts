@@ -22,6 +22,7 @@ import {
 } from './overview.ts'
 import { explainPreference } from './preferred-leaders.ts'
 import { pluralize } from './sizes.ts'
+import { explainAwaited, explainSkips } from './skipped-nodes.ts'
 import { slotTable } from './slots.ts'
 import { suggestedMoves } from './suggest.ts'
 
@@ -134,11 +135,12 @@ export async function printPlan(
   })
 }
 
-/** Adds the evictions and the warnings here, so that no command can leave them out. */
+/** Adds the evictions, the skipped nodes and the warnings here, so that no command can leave them out. */
 const formatEffects = (after: OperatorOverview, change: PlanChange, sentences: readonly string[]): string =>
   [
     ...explainEvictions(after.view, change),
     ...sentences,
+    ...explainSkips(after.view).map(escapeLine),
     ...diskWarnings(after, change).map((warning) => `warning: ${escapeLine(warning)}`),
   ]
     .map((sentence) => `${sentence}\n`)
@@ -156,6 +158,7 @@ export function explainMoves({ view, sizes }: OperatorOverview): string[] {
     parts.push(
       `replicas will move once ${awaitedNodes.join(', ')} ${awaitedNodes.length === 1 ? 'is' : 'are'} ready`,
     )
+  else if (waits === null) parts.push(...explainAwaited(view).map((sentence) => `further ${sentence}`))
   const summary = parts.join('; ') || NO_MOVES
   if (paused) return [parts.length === 0 ? summary : `${summary}, after "quorate rebalance resume"`]
   return waits === null || allMovesWait ? [summary] : [summary, `some moves are blocked: ${waits}`]
@@ -196,15 +199,21 @@ const settingsIn = ({
     slots?.shards.map(({ shard, state, weight, slotsPlanned }) => [shard, state, weight, slotsPlanned]),
   ])
 
-function formatResult({ underWay, next, slots }: ClusterView, isNew: boolean, code: ExitCode): string {
+function formatResult(view: ClusterView, isNew: boolean, code: ExitCode): string {
   if (code !== exitCodes.done) return ''
+  const { underWay, next, slots, waits, paused, nodes, awaitedNodes } = view
   const moves = underWay.length + next.length
   const left = [
     ...(moves === 0 ? [] : [pluralize(moves, 'move')]),
     ...(slots === undefined || slots.left === 0 ? [] : [pluralize(slots.left, 'slot')]),
   ]
-  const done = isNew ? 'done' : 'nothing to change'
-  return left.length === 0
-    ? `${done}\n`
-    : `${done}; ${left.join(' and ')} pending: quorate rebalance status --watch\n`
+  const pending = [...(left.length === 0 ? [] : [`${left.join(' and ')} pending`]), ...explainAwaited(view)]
+  const skipped = nodes.filter((node) => node.skipped !== undefined).map(({ name }) => name)
+  const parts = [
+    isNew ? 'done' : 'nothing to change',
+    ...(skipped.length === 0 ? [] : [`moves to ${skipped.join(', ')} are skipped`]),
+    ...(waits === null || paused || awaitedNodes !== undefined ? [] : [`moves are blocked: ${waits}`]),
+    ...(pending.length === 0 ? [] : [`${pending.join('; ')}: quorate rebalance status --watch`]),
+  ]
+  return `${escapeLine(parts.join('; '))}\n`
 }

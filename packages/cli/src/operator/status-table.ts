@@ -6,6 +6,7 @@ import { type Cell, formatTable } from '../table.ts'
 import { escapeLine } from '../escape-controls.ts'
 import { byName, labelText, type OperatorOverview, moveTable } from './overview.ts'
 import { pluralize, humanBytes, humanDuration } from './sizes.ts'
+import { explainAwaited, explainSkips } from './skipped-nodes.ts'
 import { slotTable } from './slots.ts'
 
 export function statusTable(overview: OperatorOverview, color: boolean): string {
@@ -36,6 +37,9 @@ export function statusTable(overview: OperatorOverview, color: boolean): string 
     view.slots?.waits == null || view.paused
       ? ''
       : `${colorize(`slot moves are blocked: ${escapeLine(view.slots.waits)}`, 'yellow', color)}\n`,
+    ...[...(view.waits === null ? explainAwaited(view) : []), ...explainSkips(view)].map(
+      (sentence) => `${colorize(escapeLine(sentence), 'yellow', color)}\n`,
+    ),
     moves === '' ? 'no moves in progress\n' : '',
   ].join('')
 }

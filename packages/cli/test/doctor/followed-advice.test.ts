@@ -10,6 +10,21 @@ test.each(scenarios.filter(({ isEssential }) => isEssential).map((one) => [one.f
   },
 )
 
+test("a node with less than twice its reserve gets no replica, the plan says why, and doctor's advice ends that", async () => {
+  const operator = await formed({ nodes: 4 })
+  const machine = operator.cluster.machine('n4')
+  const { reserveBytes } = machine.status()?.disk ?? expect.unreachable()
+  await operator.succeed('quorate node drain n4 --wait')
+  machine.disk.capacityBytes = machine.disk.usedBytes + Math.floor(1.9 * reserveBytes)
+  await operator.cluster.run(11_000)
+  expect(await operator.succeed('quorate node undrain n4')).toContain('moves to n4 are skipped')
+  expect(await operator.succeed('quorate node undrain n4 --dry-run')).toMatch(
+    /nothing will move\nn4 is skipped: its disk has .* free, and needs .* more/,
+  )
+  await operator.followAdvice('nothing waits')
+  expect(await operator.succeed('quorate rebalance status --watch')).toMatch(/^n4 +up +1 /m)
+})
+
 test('every check has either a scenario or a reason why it has none', () => {
   const followed = new Set(scenarios.map(({ check }) => check))
   expect([...followed, ...Object.keys(withoutScenario)].toSorted()).toEqual(Object.keys(checks).toSorted())

@@ -25,6 +25,7 @@ test.each<[Partial<ClusterView>, string]>([
   [{ next: [moveView(1)] }, '1 shard will change nodes'],
   [{ awaitedNodes: ['n4'] }, 'replicas will move once n4 is ready'],
   [{ awaitedNodes: ['n4', 'n5'] }, 'replicas will move once n4, n5 are ready'],
+  [{ next: [moveView(1)], awaitedNodes: ['n4'] }, 'further moves wait for n4 to become ready'],
 ])('node undrain says what will move, also while a node is late (%#)', async (fields, sentence) => {
   const { type } = clusterWith({ nodes: [nodeView('n1'), nodeView('n4', { drained: true })], ...fields })
   expect((await type('node undrain n4 --yes')).err).toContain(sentence)
@@ -35,6 +36,28 @@ test.each(['rebalance plan', 'node undrain n1 --dry-run'])(
   async (line) => {
     const { type } = clusterWith({ awaitedNodes: ['n4'], waits: 'waiting for n4 to become ready' })
     expect(await type(line)).toMatchObject({ code: 10, out: 'replicas will move once n4 is ready\n' })
+  },
+)
+
+const withSkipped = { nodes: [nodeView('n4', { skipped: { why: 'unreachable' } })] }
+
+test.each<[Partial<ClusterView>, string]>([
+  [{}, 'done'],
+  [{ paused: true, waits: 'paused' }, 'done'],
+  [{ awaitedNodes: ['n4'] }, 'done; moves wait for n4 to become ready: quorate rebalance status --watch'],
+  [{ waits: 'shard 1 has no quorum' }, 'done; moves are blocked: shard 1 has no quorum'],
+  [withSkipped, 'done; moves to n4 are skipped'],
+])('a change ends with a bare "done" only if no move waits (%#)', async (fields, line) => {
+  expect(await clusterWith(fields).type('rebalance set --copies 5 --yes')).toMatchObject({
+    code: 0,
+    out: `${line}\n`,
+  })
+})
+
+test.each(['rebalance status --watch', 'node drain n4 --dry-run', 'doctor'])(
+  '"%s" names a skipped node and the reason',
+  async (line) => {
+    expect((await clusterWith(withSkipped).type(line)).out).toContain('n4 is skipped: it is unreachable')
   },
 )
 

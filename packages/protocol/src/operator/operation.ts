@@ -258,6 +258,18 @@ export interface NodeView {
   readonly replicas: number
   /** True if it hosts the meta group. */
   readonly hostsMeta: boolean
+  /** Present if the planner leaves out moves to this node, unless the node is in `awaitedNodes`. */
+  readonly skipped?: {
+    /**
+     * `space` (too little is free), `unreachable`, `unfit` (disk hangs or is damaged), `not-ready` (starting, stopping or busy) or
+     * `too-few-nodes` (a single copy grows only to three).
+     */
+    readonly why: 'space' | 'unreachable' | 'unfit' | 'not-ready' | 'too-few-nodes'
+    /** With `space`: the free bytes that the node last reported. */
+    readonly freeBytes?: number
+    /** With `space`: the free bytes that the node needs to receive its whole share. */
+    readonly neededBytes?: number
+  }
 }
 
 /** A running or planned move of a shard's replicas. */

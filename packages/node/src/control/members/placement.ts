@@ -14,6 +14,7 @@ import {
   type PlacementViews,
   type PlanRecord,
   planRemoval,
+  skippedNodes,
   slotsView,
   type PlannedMove,
   pendingMoves,
@@ -25,6 +26,7 @@ import {
   type GroupId,
   limits,
   META_GROUP,
+  type NodeView,
   type PeerFrame,
   serializePlan,
   type ShardMap,
@@ -230,34 +232,43 @@ export class Placement {
 
   /** Returns the cluster view for operators. Pass a different `record` to preview a change of the plan. */
   view({ map, plan, slots }: MetaState, record: PlanRecord = plan): ClusterView {
-    const { self, settings, nodes } = this.#deps
+    const { self, settings } = this.#deps
     const { replaceAfterMs } = settings
     const views = this.#views()
     const placement = planPlacement(map, record.plan, views, replaceAfterMs > 0)
     const awaitedNodes = this.#awaitedNodes(map, record.plan, placement.moves)
     const isBrief = awaitedNodes.length > 0
+    const automatic = replaceAfterMs > 0 ? placement : planPlacement(map, record.plan, views, true)
+    const skipReasons = skippedNodes(map, record.plan, views, automatic, this.#stateOf)
     const view = clusterView(map, record, {
       decidedBy: self,
       replaceAfterMs,
-      stateOf: (node) => {
-        if (this.#failureDetector.isLost(node)) return 'lost'
-        if (!nodes.isActive(node)) return 'silent'
-        const fitness = nodes.eligibilityOf(node)
-        return fitness === 'unfit' || fitness === 'full' ? fitness : 'up'
-      },
+      stateOf: this.#stateOf,
       placement:
         isBrief && placement.waits !== null
           ? { ...placement, waits: `waiting for ${awaitedNodes.join(', ')} to become ready` }
           : placement,
-      possible: replaceAfterMs > 0 ? [] : planPlacement(map, record.plan, views, true).moves,
+      possible: replaceAfterMs > 0 ? [] : automatic.moves,
       startedMoveOf: (change) => this.#started.get(change) ?? null,
     })
     const waits = this.#slots.waitReason({ map, slots, plan: record }, views)
     return {
       ...view,
+      nodes: view.nodes.map((node) => {
+        const skipped = skipReasons.get(node.dirId)
+        return skipped === undefined || awaitedNodes.includes(node.name) ? node : { ...node, skipped }
+      }),
       ...(isBrief && { awaitedNodes }),
       slots: slotsView(map, slots, record.plan.slots, waits),
     }
+  }
+
+  readonly #stateOf = (node: DirId): NodeView['state'] => {
+    const { nodes } = this.#deps
+    if (this.#failureDetector.isLost(node)) return 'lost'
+    if (!nodes.isActive(node)) return 'silent'
+    const fitness = nodes.eligibilityOf(node)
+    return fitness === 'unfit' || fitness === 'full' ? fitness : 'up'
   }
 
   /**

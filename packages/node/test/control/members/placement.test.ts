@@ -124,6 +124,19 @@ it('a drain awaits a node that is late or new, and needs another node only after
   expect(leader.view.awaitedNodes).toBeUndefined()
 })
 
+it('a silent new node is awaited for ten seconds, and then named as skipped until it is back', () => {
+  const hosts = [1, 2, 3]
+  const leader = new Leader(mapOf(4, [hosts, hosts], hosts), {}, 300_000)
+  const named = (): unknown[] => [leader.view.awaitedNodes, leader.view.nodes[3]?.skipped]
+  leader.missing.set(1, [4])
+  leader.pass(9_000)
+  expect(named()).toEqual([['n4'], undefined])
+  leader.pass(2_000)
+  expect(named()).toEqual([undefined, { why: 'unreachable' }])
+  leader.missing.clear()
+  expect(named()).toEqual([undefined, undefined])
+})
+
 describe('new nodes that may still report their labels', () => {
   const awaiting = (): Leader => {
     const leader = new Leader(

@@ -6,7 +6,7 @@ import type { HotReport } from '@quorate/node'
 import { messageOf } from '@quorate/runtime'
 import { keyName } from '../output.ts'
 import { escapeJson } from '../escape-controls.ts'
-import { json, type ReportRequest, type Report, type ReportDeps } from './reports.ts'
+import { json, type ReportRequest, type Report, type ReportDeps, unauthorizedReply } from './reports.ts'
 
 const secondsDefault = 10
 export const secondsMax = 60
@@ -32,6 +32,8 @@ export class HotReports {
     this.#waiting += 1
     try {
       const report = readable(await node.hotKeys(seconds * 1000))
+      // The token may have been revoked during the count.
+      if (!node.admits(token, 'read')) return unauthorizedReply
       const isStandalone = node.status()?.redis?.standalone === true
       return json(
         escapeJson(

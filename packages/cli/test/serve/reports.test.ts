@@ -284,6 +284,16 @@ describe('/hot', () => {
     expect(out).toMatch(/^film +977 KiB$/m)
   })
 
+  test('/hot shows no keys to a token that was revoked during the count', async () => {
+    await open()
+    rights = { web: ['read'] }
+    hotKeys = async () => {
+      rights = {}
+      return report
+    }
+    expect((await fetchPath('/hot', { headers: { authorization: 'Bearer web' } })).status).toBe(401)
+  })
+
   test('`hot` prints the names that applications use, and stored names in JSON', async () => {
     await open()
     standalone = true

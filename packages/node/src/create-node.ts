@@ -74,7 +74,7 @@ class Node implements QuorateNode {
   readonly #access: AccessControl
   readonly #tokenUses: TokenUses
   readonly #ticker: Ticker
-  readonly #redisPorts = new RedisPorts()
+  readonly #redisPorts: RedisPorts
   #phase: 'new' | 'running' | 'stopped' | 'halted' = 'new'
   /** True once everything is open and recovered. */
   #isOpen = false
@@ -98,6 +98,7 @@ class Node implements QuorateNode {
       () => this.#deps?.plan.record ?? noPlan,
       () => this.#deps?.plan.isFromDisk !== true,
     )
+    this.#redisPorts = new RedisPorts(this.#access)
     this.#tokenUses = new TokenUses(() => options.runtime.clock.monotonicMs())
     const { maxBytes = 0, shards = defaultShards(maxBytes) } = options
     const fault = validateMaxBytes(maxBytes, shards, this.#settings.shardBytesMin)
@@ -249,8 +250,7 @@ class Node implements QuorateNode {
   }
 
   tokenName(token: string): string | null {
-    const caller = this.#access.callerOf({ remote: '', token })
-    return 'code' in caller ? null : caller.name
+    return this.#redisPorts.link.nameOf(token)
   }
 
   clients(): readonly ClientReport[] {

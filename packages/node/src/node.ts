@@ -2,6 +2,7 @@ import type {
   Labels,
   ClusterContact,
   CommandFlow,
+  PortAccess,
   PortLink,
   PubSubClient,
   PubSubListener,
@@ -183,10 +184,10 @@ export interface QuorateNode {
    */
   openMessages(token: string | undefined, listener: PubSubListener): PubSubClient
   /**
-   * Returns the link to the other nodes and their Redis ports. May be called before `start`.
+   * Returns the link to the cluster's tokens, the other nodes and their Redis ports. May be called before `start`.
    * @internal
    */
-  portLink(): PortLink & ClusterContact
+  portLink(): PortLink & ClusterContact & PortAccess
   /**
    * Adds one Redis client connection to the fair queue. Returns null if the node has not started.
    * @internal

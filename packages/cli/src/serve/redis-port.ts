@@ -100,6 +100,7 @@ function openServer(deps: RedisPortDeps, now: () => number): Promise<RedisServer
     isAway: createPeerDownCheck(node),
     hotKeyCounts: () => node.hotKeyCounts(),
     contact: node.portLink(),
+    access: node.portLink(),
     isolationChanged: (isIsolated) =>
       log({ code: isIsolated ? 'redis_isolated' : 'redis_isolation_ended', address }),
     ...(tls !== undefined && { tls }),

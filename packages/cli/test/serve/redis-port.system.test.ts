@@ -225,8 +225,8 @@ test('a command that fails at a limit is counted under the name of the limit, wh
   )
   expect(node.measures()?.exceededLimits).toMatchObject({ ...counts, pages: 0 })
   expect(logged.filter(({ code }) => code === 'redis_limit_exceeded')).toMatchObject([
-    { limit: 'value_bytes', command: 'eval', error: expect.stringContaining('16777216') },
-    { limit: 'command_work', command: 'exec' },
+    { limit: 'value_bytes', command: 'eval', error: expect.stringContaining('a script has failed') },
+    { limit: 'command_work', command: 'exec', error: expect.stringContaining('fewer members') },
     { limit: 'member_bytes', command: 'eval' },
   ])
 })

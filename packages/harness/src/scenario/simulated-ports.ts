@@ -177,6 +177,7 @@ export class SimulatedPorts implements RedisPorts {
       endpointOf: (other) => ({ host: other.name, port: REDIS_PORT }),
       shared: createSharedState(node.largeProgramBytes, { link: node.portLink(), runId: `${this.#opened}` }),
       contact: node.portLink(),
+      access: node.portLink(),
       watchSettings: (listener) => node.watchRedisSettings(listener),
       readsAllKeys: (token) => node.admits(token ?? undefined, 'read'),
       readablePrefixes: (token) => node.readablePrefixes(token ?? undefined),

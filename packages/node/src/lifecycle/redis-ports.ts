@@ -1,5 +1,7 @@
 // Connects the node's Redis ports to the cluster plan and to the ports of other nodes. The ports open before the node starts.
-import type { ClusterContact, PortLink, RedisSettings } from '@quorate/protocol'
+import type { ClusterContact, PortAccess, PortLink, RedisSettings } from '@quorate/protocol'
+import type { AccessControl } from '../access/access.ts'
+import { AuditLog } from '../access/audit.ts'
 import { membersOf, reachesLeader } from './cluster-contact.ts'
 import type { NodeDeps } from './node-deps.ts'
 
@@ -8,11 +10,15 @@ type SettingsListener = (settings: RedisSettings, isConfirmed: boolean) => void
 
 export class RedisPorts {
   readonly #listeners: SettingsListener[] = []
+  readonly #tokenListeners: (() => void)[] = []
+  readonly #access: Pick<AccessControl, 'callerOf'>
+  /** It has a rate limit of its own. A shard's leader logs a refused key first, and would leave no room for the client's address. */
+  #audit: AuditLog | null = null
   #deps: NodeDeps | null = null
   #handler: Parameters<PortLink['listen']>[0] | null = null
 
   /** Has no peers until the node has started. */
-  readonly link: PortLink & ClusterContact = {
+  readonly link: PortLink & ClusterContact & PortAccess = {
     nodeNumber: () => this.#deps?.broker.ports.nodeNumber() ?? 0,
     ask: async (request, wanted) => this.#deps?.broker.ports.ask(request, wanted) ?? [],
     listen: (handler) => {
@@ -23,6 +29,20 @@ export class RedisPorts {
     members: () => (this.#deps === null ? [] : membersOf(this.#deps)),
     shardMap: () => this.#deps?.map.map ?? null,
     clockAheadMs: () => this.#deps?.peerHealth.clockAheadMs() ?? null,
+    refusalOf: (token) => {
+      const found = this.#access.callerOf({ remote: '', token })
+      return 'code' in found && found.code === 'NOT_ALLOWED' ? found.message : null
+    },
+    nameOf: (token) => {
+      const found = this.#access.callerOf({ remote: '', token })
+      return 'code' in found ? null : found.name
+    },
+    watchTokens: (listener) => void this.#tokenListeners.push(listener),
+    logRefusal: (refusal) => this.#audit?.logRefusal({ ...refusal, port: 'redis' }),
+  }
+
+  constructor(access: Pick<AccessControl, 'callerOf'>) {
+    this.#access = access
   }
 
   watchSettings(listener: SettingsListener): void {
@@ -33,7 +53,11 @@ export class RedisPorts {
   attach(deps: NodeDeps): void {
     this.#deps = deps
     if (this.#handler !== null) deps.broker.ports.listen(this.#handler)
-    deps.plan.onChange(() => this.#report(this.#listeners))
+    this.#audit = new AuditLog(deps.now, deps.event)
+    deps.plan.onChange(() => {
+      for (const listener of this.#tokenListeners) listener()
+      this.#report(this.#listeners)
+    })
     this.#report(this.#listeners)
   }
 

@@ -37,3 +37,20 @@ export interface ClusterContact {
   /** Returns how far the node's wall clock is ahead of the majority's in ms, or null while no majority reports. */
   clockAheadMs(): number | null
 }
+
+/** A line of the audit log. `by` is the token's name, and `from` is the address of the Redis client. */
+export type PortRefusal = { readonly by: string | null; readonly from: string } & (
+  | { readonly code: 'access_refused'; readonly reason: string }
+  | { readonly code: 'right_refused'; readonly right: 'read' | 'write'; readonly command: string }
+)
+
+/** How a node's Redis ports check tokens (docs/internals/redis-port.md, "Tokens"). */
+export interface PortAccess {
+  /** Returns why the node refuses the token. Returns null if it accepts the token, or has not yet heard the plan from the cluster. */
+  refusalOf(token: string): string | null
+  /** Returns null if the node does not know the token. */
+  nameOf(token: string): string | null
+  /** Calls `listener` after each change of the plan, which holds the tokens. */
+  watchTokens(listener: () => void): void
+  logRefusal(refusal: PortRefusal): void
+}

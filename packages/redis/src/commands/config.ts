@@ -12,6 +12,7 @@ import { formatKeyspaceEvents, parseKeyspaceEvents, pinnedDatabases } from '@quo
 import type { Commands, Context } from '../context.ts'
 import { matcherOf } from '../keyspace/glob.ts'
 import { maxMemoryOf } from '../keyspace/memory-use.ts'
+import { ErrorWithCause } from '../protocol/error-causes.ts'
 import { SLOW_ENTRIES_MAX, SLOW_MS } from '../state/slow-log.ts'
 import { help } from './help.ts'
 import { evictionPolicyOf } from './info.ts'
@@ -54,10 +55,15 @@ async function configGet(patterns: readonly Buffer[], context: Context): Promise
   return new MapReply([...found])
 }
 
+const notAllowed = (words: string): CommandError =>
+  new CommandError(
+    new ErrorWithCause(`NOPERM CONFIG ${words} needs a token that may write all keys`, 'notAllowed'),
+  )
+
 function resetStats(args: readonly Buffer[], { server }: Context): Reply {
   if (args.length > 0) throw new CommandError(wrongArgumentCount('config|resetstat'))
   if (server.resetStats()) return OK
-  throw new CommandError('NOPERM CONFIG RESETSTAT needs a token that may write all keys')
+  throw notAllowed('RESETSTAT')
 }
 
 /** The limit applies to this node until it restarts. */
@@ -67,8 +73,7 @@ function limitTrackedKeys(value: Buffer, { server, tracking }: Context): Reply {
     throw new CommandError(
       `ERR CONFIG SET failed (possibly related to argument '${TRACKED_KEYS}') - argument couldn't be parsed into an integer`,
     )
-  if (!server.writesAllKeys())
-    throw new CommandError(`NOPERM CONFIG SET ${TRACKED_KEYS} needs a token that may write all keys`)
+  if (!server.writesAllKeys()) throw notAllowed(`SET ${TRACKED_KEYS}`)
   tracking.node.limitKeys(Number(text))
   return OK
 }

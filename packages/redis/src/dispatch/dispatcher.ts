@@ -8,7 +8,7 @@ import {
   limitOf,
   UnsupportedReply,
 } from '@quorate/commands'
-import { type RawClient, slotOf } from '@quorate/protocol'
+import { type PortAccess, type RawClient, slotOf } from '@quorate/protocol'
 import type { Timers } from '@quorate/runtime'
 import { Batcher } from '../batch/batcher.ts'
 import { ClusterClient } from '../cluster/cluster-client.ts'
@@ -16,6 +16,7 @@ import type { SlotHistory } from '../cluster/slot-history.ts'
 import type { SlotRange, Topology } from '../cluster/topology.ts'
 import type { Context, Request } from '../context.ts'
 import { sparingPlaceholders } from '../multi/own-removals.ts'
+import { ScriptError } from '../protocol/error-causes.ts'
 import { errorReplyOf, failureOf, internalError, isIndeterminate, isOutage } from '../protocol/failure-of.ts'
 import { Confirmations, NO_REPLY, type PortReply } from '../protocol/reply.ts'
 import type { Subscriber } from '../pubsub/subscriber.ts'
@@ -25,6 +26,7 @@ import type { ServerInfo } from '../state/server-info.ts'
 import { SLOW_MS, type SlowLog } from '../state/slow-log.ts'
 import type { ClientTracking } from '../tracking/client-tracking.ts'
 import type { Abandonment } from './abandonment.ts'
+import { ConnectionAccess, isRefusedRight } from './connection-access.ts'
 import { withoutCrossSlot } from './cross-database.ts'
 import type { JobOwner } from './end-call.ts'
 import { executeCommand, QUEUED, runCommand } from './execute-command.ts'
@@ -40,6 +42,7 @@ export interface DispatcherDeps extends Pick<
   readonly timers: Timers
   readonly idleMs: () => number
   readonly clientPool: ClientPool
+  readonly access: PortAccess | undefined
   readonly slowLog: SlowLog
   readonly commandStats: CommandStats
   readonly slotHistory: SlotHistory
@@ -79,8 +82,9 @@ const MODE_CHANGED = new ErrorReply(
 
 /** The name of an unsupported command is truncated to this length in the log. */
 const SHOWN_BYTES = 64
-/** A script can return an error of any length. */
+/** An error can repeat an argument of any length. */
 const LOGGED_ERROR_LENGTH = 512
+const SCRIPT_FAILED = 'a script has failed; only its client gets the text, which may hold keys and values'
 /** Only these commands are logged with their first argument, the subcommand. Any other argument could be a secret. */
 const HAS_SUBCOMMANDS =
   /^(?:client|cluster|command|config|function|memory|object|pubsub|script|sentinel|xgroup|xinfo)$/
@@ -99,6 +103,7 @@ const sanitize = (word: Buffer): string =>
 
 export class Dispatcher implements JobOwner {
   readonly pipeline: JobOwner['pipeline']
+  readonly access: ConnectionAccess
   readonly #deps: DispatcherDeps
   readonly #owner: DispatcherOwner
   readonly #guard: RefusalGuard
@@ -117,6 +122,7 @@ export class Dispatcher implements JobOwner {
 
   constructor(deps: DispatcherDeps, owner: DispatcherOwner, pipeline: JobOwner['pipeline']) {
     this.pipeline = pipeline
+    this.access = new ConnectionAccess(deps.access, owner.client)
     this.#deps = deps
     this.#owner = owner
     this.#guard = new RefusalGuard(owner)
@@ -287,10 +293,14 @@ export class Dispatcher implements JobOwner {
     if (isIndeterminate(error)) this.#owner.client.hasIndeterminateWrite = true
     if (error instanceof UnsupportedReply && !isQueued)
       return this.#deps.missing(unsupportedCommandName(argv))
+    if (isRefusedRight(error)) return this.access.logRefusedRight(sanitize(argv[0] ?? EMPTY_BUFFER), error)
     const limit = limitOf(error)
     if (limit === null) return
     const where = { limit, command: sanitize(argv[0] ?? EMPTY_BUFFER), database }
-    this.#deps.exceeded(where, error.text.slice(0, LOGGED_ERROR_LENGTH))
+    this.#deps.exceeded(
+      where,
+      error instanceof ScriptError ? SCRIPT_FAILED : error.text.slice(0, LOGGED_ERROR_LENGTH),
+    )
   }
 
   earlierAnswered(job: Job): Promise<void> {
@@ -328,6 +338,7 @@ export class Dispatcher implements JobOwner {
       const cache = (await connecting) as PooledCache
       this.#owner.abandoned.connectEnded(cache, performance.now() - startedAt)
       if (token !== undefined) {
+        this.access.accept(token)
         this.#owner.subscriber.changeToken(token)
         this.#owner.tracking.authenticated()
       }
@@ -350,6 +361,7 @@ export class Dispatcher implements JobOwner {
     // Restore the previous token, so that a failed AUTH does not replace valid credentials.
     this.release(before)
     if (error.code !== 'NOT_ALLOWED') return failureOf(error)
+    this.access.logRefusedAccess(error.message)
     return isAnonymous
       ? NO_TOKEN
       : new ErrorReply('WRONGPASS invalid username-password pair or user is disabled.')

@@ -11,7 +11,7 @@ import {
 } from '@quorate/commands'
 import type { ProgramResult, VersionRange } from '@quorate/protocol'
 import type { ClientState } from '../context.ts'
-import { withCause } from '../protocol/error-causes.ts'
+import { ScriptError, withCause } from '../protocol/error-causes.ts'
 import type { PreparedCommand } from './prepare.ts'
 import { type ProgramReplies, TRANSCODED_BYTES_MIN, transcodeProgramReply } from './transcode.ts'
 
@@ -62,8 +62,9 @@ export function withCauses(
   if (reply.type === 'failed') return { type: 'failed', error: withCause(reply.error) }
   if (reply.type === 'tooLarge') return { ...reply, limit: limitOf(reply.error) }
   if (reply.type !== 'ran') return reply
-  const replies = reply.replies.map((one, at) =>
-    one instanceof ErrorReply && commands[at]?.script === null ? withCause(one) : one,
-  )
+  const replies = reply.replies.map((one, at) => {
+    if (!(one instanceof ErrorReply)) return one
+    return commands[at]?.script === null ? withCause(one) : new ScriptError(one.text)
+  })
   return { type: 'ran', replies, messages: reply.messages, versions }
 }

@@ -314,6 +314,10 @@ export class Connection
     this.#share.useToken(token)
   }
 
+  closeIfRevoked(): void {
+    this.#dispatcher.access.closeIfRevoked()
+  }
+
   start(job: Job): void {
     if (job.request.name === 'quit') {
       this.#closer.hasQuit = true

@@ -2,7 +2,7 @@
 import type { AddressInfo, Server } from 'node:net'
 import type { Cache } from '@quorate/client'
 import type { CommandSettings } from '@quorate/commands'
-import type { ClusterContact } from '@quorate/protocol'
+import type { ClusterContact, PortAccess } from '@quorate/protocol'
 import { createRealTimers, type PacerDeps } from '@quorate/runtime'
 import { CHECK_MS } from '../cluster/failure-detector.ts'
 import { SlotHistory } from '../cluster/slot-history.ts'
@@ -14,6 +14,7 @@ import { Connection, type ConnectionDeps } from './connection.ts'
 import { Failover } from './failover.ts'
 import { createListener, type ListenerTls } from './listener.ts'
 import { PortSettings, type WatchSettings } from './port-settings.ts'
+import { PortTokens } from './port-tokens.ts'
 import { type TopologyDeps, TopologyCache } from '../cluster/topology.ts'
 import { type ClientQuery, type KeyspaceStats, emptyStats, type ServerInfo } from '../state/server-info.ts'
 import { PortCounters, SAMPLE_MS } from './port-counters.ts'
@@ -41,6 +42,8 @@ export interface RedisServerOptions
   readonly tooSlow?: SubscriberDeps['tooSlow']
   /** Returns false while clients need a token. By default, no token is required. */
   readonly allowsAnonymous?: () => boolean
+  /** By default, only `connect` checks a token, and no refusal is logged. */
+  readonly access?: PortAccess
   /** Returns true if the token may read every key, and so the slow commands of other tokens. By default, none may. */
   readonly readsAllKeys?: (token: string | null) => boolean
   /** Returns the prefixes of the keys that the token may read, for client tracking. By default, every token may read all keys. */
@@ -112,20 +115,17 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
   const counters = new PortCounters(numbers)
   const { clientDirectory } = shared
   clientDirectory.addPort(connections)
-  const { policyOf, ...followed } = followSettings(options, connections, () =>
-    clientDirectory.completeEarlyIds(),
-  )
+  const { policyOf, ...followed } = followPlan(options, connections, () => clientDirectory.completeEarlyIds())
   const deps = {
     ...followed,
     allowsAnonymous,
     ...topologies,
     serverInfoFor: (token: string | null): ServerInfo => ({
-      ...statisticsFor(token, counters, options),
+      ...statisticsFor(token, counters, shared, options),
       isCluster,
       isIsolated: () => failover.isIsolated,
       masters,
       hotKeyCounts: options.hotKeyCounts,
-      slowLog: shared.slowLog.viewFor(token, () => options.readsAllKeys?.(token) ?? false),
       port: (server.address() as AddressInfo).port,
       connectionsMax: options.connectionsMax ?? (() => Infinity),
       policyOf,
@@ -247,13 +247,22 @@ function followCluster(
 function statisticsFor(
   token: string | null,
   counters: PortCounters,
-  { mayResetStats = () => true }: RedisServerOptions,
-): Pick<ServerInfo, 'activity' | 'commandStats' | 'numbers' | 'peakOf' | 'resetStats' | 'writesAllKeys'> {
+  { slowLog }: SharedState,
+  { mayResetStats = () => true, readsAllKeys = () => false }: RedisServerOptions,
+): Pick<
+  ServerInfo,
+  'activity' | 'commandStats' | 'numbers' | 'peakOf' | 'resetStats' | 'slowLog' | 'writesAllKeys'
+> {
   return {
     activity: () => counters.activity,
     commandStats: counters.commands,
     numbers: () => counters.numbers,
     peakOf: (bytes, measure) => counters.peakOf(bytes, measure),
+    slowLog: slowLog.viewFor(
+      token,
+      () => readsAllKeys(token),
+      () => mayResetStats(token),
+    ),
     writesAllKeys: () => mayResetStats(token),
     resetStats: () => {
       const isAllowed = mayResetStats(token)
@@ -263,23 +272,37 @@ function statisticsFor(
   }
 }
 
-/** Keeps the connections' settings up to date. Every command waits for its pooled client, so none runs before the settings are known. */
-function followSettings(
-  { connect, watchSettings: watch, isCluster = false }: RedisServerOptions,
+/** Follows the cluster's settings and tokens. Every command waits for its pooled client, so none runs before the settings are known. */
+function followPlan(
+  { access, connect, watchSettings: watch, isCluster = false }: RedisServerOptions,
   connections: ReadonlySet<Connection>,
   nodeStarted: () => void,
-): Pick<ConnectionDeps, 'clientPool' | 'settings'> & Pick<ServerInfo, 'policyOf'> {
+): Pick<ConnectionDeps, 'access' | 'clientPool' | 'settings'> & Pick<ServerInfo, 'policyOf'> {
   const changed = (settings: CommandSettings): void => {
     for (const connection of connections) connection.settingsChanged(settings)
   }
   const settings = new PortSettings({ isCluster, watch, changed, after })
+  const tokens: PortTokens = new PortTokens({
+    access,
+    after,
+    changed: () => {
+      for (const connection of connections) connection.closeIfRevoked()
+      clientPool.closeRevoked((token) => tokens.isRefused(token))
+    },
+  })
   const clientPool = new ClientPool(async (token) => {
+    if (token !== null) await tokens.whenKnown(token)
     const cache = await connect(token)
     await settings.whenKnown()
     nodeStarted()
     return cache
   })
-  return { clientPool, settings: () => settings.current, policyOf: (database) => settings.policyOf(database) }
+  return {
+    access,
+    clientPool,
+    settings: () => settings.current,
+    policyOf: (database) => settings.policyOf(database),
+  }
 }
 
 /** Resolves with the bound address. */

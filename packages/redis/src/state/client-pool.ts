@@ -8,7 +8,9 @@ export type Connect = (token: string | null) => Promise<Cache>
 const IDLE_TIMEOUT_MS = 60_000
 
 interface PooledClient {
-  readonly cache: Promise<Cache>
+  /** Null after a failed attempt to connect and after a revocation, so that the next `acquire` connects again. */
+  cache: Promise<Cache> | null
+  isConnected: boolean
   refCount: number
   idle: NodeJS.Timeout | null
 }
@@ -25,12 +27,12 @@ export class ClientPool {
   /** Resolves with the client for this token. The caller must call `release` afterwards, even if the promise rejects. */
   acquire(token: string | null): Promise<Cache> {
     if (this.#isClosed) return Promise.reject(new QuorateError('CLOSED', 'not-done', 'the node is stopping'))
-    const shared = this.#shared.get(token) ?? { cache: this.#connect(token), refCount: 0, idle: null }
+    const shared = this.#shared.get(token) ?? { cache: null, isConnected: false, refCount: 0, idle: null }
     if (shared.idle !== null) clearTimeout(shared.idle)
     shared.idle = null
     shared.refCount += 1
     this.#shared.set(token, shared)
-    return shared.cache
+    return (shared.cache ??= this.#open(token, shared))
   }
 
   release(token: string | null): void {
@@ -38,9 +40,14 @@ export class ClientPool {
     if (shared === undefined) return
     shared.refCount -= 1
     if (shared.refCount > 0) return
-    // Drop a client that failed to connect, so that the next command retries immediately.
-    shared.cache.catch(() => this.#end(token, shared))
-    shared.idle = setTimeout(() => void this.#end(token, shared), IDLE_TIMEOUT_MS).unref()
+    if (shared.cache === null) this.#shared.delete(token)
+    else shared.idle = setTimeout(() => void this.#end(token, shared), IDLE_TIMEOUT_MS).unref()
+  }
+
+  /** Closes the clients of revoked tokens, which would go on dialling. A client that is still connecting may have a new token, and stays. */
+  closeRevoked(isRefused: (token: string) => boolean): void {
+    for (const [token, shared] of this.#shared)
+      if (token !== null && shared.isConnected && isRefused(token)) void this.#end(token, shared)
   }
 
   async close(): Promise<void> {
@@ -48,10 +55,23 @@ export class ClientPool {
     await Promise.all([...this.#shared].map(([token, shared]) => this.#end(token, shared)))
   }
 
+  #open(token: string | null, shared: PooledClient): Promise<Cache> {
+    const connecting = this.#connect(token)
+    void connecting.then(
+      () => (shared.isConnected = true),
+      () => this.#end(token, shared),
+    )
+    return connecting
+  }
+
+  /** The entry stays while it has references, or their `release` would count against a later client of the same token. */
   async #end(token: string | null, shared: PooledClient): Promise<void> {
     if (shared.idle !== null) clearTimeout(shared.idle)
-    if (this.#shared.get(token) === shared) this.#shared.delete(token)
-    await shared.cache.then(
+    if (shared.refCount === 0 && this.#shared.get(token) === shared) this.#shared.delete(token)
+    const ending = shared.cache
+    shared.cache = null
+    shared.isConnected = false
+    await ending?.then(
       (cache) => cache.close(),
       () => undefined,
     )

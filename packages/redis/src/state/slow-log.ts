@@ -54,17 +54,16 @@ export class SlowLog {
     if (this.#entries.length > SLOW_ENTRIES_MAX) this.#entries.shift()
   }
 
-  /** Entries show keys and values, so a token sees only its own, unless `seesAll` returns true. */
-  viewFor(token: string | null, seesAll: () => boolean): SlowLogView {
-    const visibility = (): ((entry: { readonly owner: string | null }) => boolean) => {
-      const own = ownerOf(token)
-      return seesAll() ? () => true : ({ owner }) => owner === own
-    }
+  /** Entries show keys and values, so a token sees only its own, unless it reads all keys. To remove the others, it must write all too. */
+  viewFor(token: string | null, readsAll: () => boolean, writesAll: () => boolean): SlowLogView {
     return {
-      entries: () => this.#entries.filter(visibility()).toReversed(),
+      entries: () => {
+        const own = ownerOf(token)
+        return (readsAll() ? this.#entries : this.#entries.filter(({ owner }) => owner === own)).toReversed()
+      },
       reset: () => {
-        const isVisible = visibility()
-        this.#entries = this.#entries.filter((entry) => !isVisible(entry))
+        const own = ownerOf(token)
+        this.#entries = readsAll() && writesAll() ? [] : this.#entries.filter(({ owner }) => owner !== own)
       },
     }
   }

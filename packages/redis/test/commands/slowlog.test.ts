@@ -45,7 +45,7 @@ it('the time for which a client is blocked does not count', async () => {
   expect(await send('slowlog len\r\n')).toBe('*-1\r\n:0\r\n')
 })
 
-it('a token sees and resets only its own entries, unless it may read all keys', async () => {
+it('a token sees only its own entries, unless it may read all keys', async () => {
   const { connect } = open()
   const [one, other, reader] = [connect(), connect(), connect()]
   await one.send('auth one\r\nscard 100\r\n')
@@ -53,6 +53,22 @@ it('a token sees and resets only its own entries, unless it may read all keys', 
   expect(await reader.send('auth reader\r\nslowlog len\r\n')).toBe('+OK\r\n:1\r\n')
   expect(await one.send('slowlog len\r\n')).toBe(':1\r\n')
 })
+
+it.each([
+  ['reader', 1],
+  ['writer', 1],
+  ['root', 0],
+])(
+  'SLOWLOG RESET by a %s of all keys removes its own entry, and leaves %i of another token',
+  async (token, left) => {
+    const { connect } = open()
+    const [other, own] = [connect(), connect()]
+    await other.send('auth other\r\nscard 100\r\n')
+    await own.send(`auth ${token}\r\nscard 100\r\n`)
+    expect(await own.send('slowlog reset\r\n')).toBe('+OK\r\n')
+    expect(await connect().send('auth root\r\nslowlog len\r\n')).toBe(`+OK\r\n:${left}\r\n`)
+  },
+)
 
 it('a direct GET does not read the clock', async () => {
   const { connect, spy } = open()
@@ -71,7 +87,11 @@ function logged(...commands: (readonly string[])[]): string[][] {
       { token: null, at: 0, durationMs: 0 },
     )
   return log
-    .viewFor(null, () => false)
+    .viewFor(
+      null,
+      () => false,
+      () => false,
+    )
     .entries()
     .map(({ argv }) => argv.map(String))
 }

@@ -63,7 +63,11 @@ export function scriptedPort(
       isCluster: false,
       isIsolated: () => false,
       commandStats,
-      slowLog: shared.slowLog.viewFor(token, () => token === 'reader'),
+      slowLog: shared.slowLog.viewFor(
+        token,
+        () => token === 'reader' || token === 'root',
+        () => token === 'writer' || token === 'root',
+      ),
     }),
     timers: { endOfTurn: setImmediate, after: (_: number, run: () => void) => nextTurnTimer(run) },
     idleMs: () => 0,

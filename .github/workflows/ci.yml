@@ -24,7 +24,7 @@ jobs:
       image: node:${{ matrix.node }}-bookworm
       options: --privileged --init
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           # The run `upgrade` can build an earlier release from its commit.
           fetch-depth: 0

@@ -1,5 +1,6 @@
 // Runs one tier of the tests (docs/contributing/testing.md, "The tiers"), names its slowest files and what it left out, and ends with one line of counts.
 // With more arguments it passes them to Vitest, which then looks in all tiers: `npm test -- --project raft:unit -t election`.
+// `affected` is the quick tier without the packages that the changed files cannot break.
 //
 // Some lint rules need the types of every file, which is slow. The quick tier therefore lints only the files that differ from the upstream
 // branch, or from the last commit without one. System tests on real clocks run one at a time, because several would starve each other's
@@ -8,6 +9,8 @@ import { spawnSync } from 'node:child_process'
 import { readdirSync, rmSync } from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
+import { affectedPackages, readDependencies } from './affected-packages.mjs'
+import { changedFiles } from './changed-files.mjs'
 import { binaryOf, environmentOf } from './node-binary.mjs'
 import { beginRecord } from './release-record.mjs'
 import {
@@ -37,15 +40,27 @@ const CONTENTS = {
   slow: '`npm run test:slow` has faults on real processes, a rolling upgrade, a seed of every simulated workload, released programs, the package, long properties, the lint of unchanged files, the search for unused code and the check of the API reference',
   long: '`npm run test:long` has more faults on real processes, large clusters, the tests of the benchmark and the fuzzer, a few mutants, and tests on Node 24',
   nightly:
-    '`npm run test:nightly` has fresh seeds, long properties at full length, fuzzing, all mutants and the named runs',
+    '`npm run test:nightly` has fresh seeds, long properties at full length, fuzzing, a part of the mutants, the benchmarks and the named runs',
 }
 /** The version that the manual recommends, and the image uses. */
 const RECOMMENDED_NODE = '24'
 const REPORTERS = ['--reporter=default', '--reporter=./scripts/test-report.mjs']
 
-const [tier, ...args] = process.argv.slice(2)
+const [selection, ...args] = process.argv.slice(2)
+const isAffected = selection === 'affected'
+if (isAffected && args.length > 0) {
+  console.error('`npm run test:affected` takes no arguments; give them to `npm test`')
+  process.exit(2)
+}
+const tier = isAffected ? 'quick' : selection
 const isWhole = args.length === 0
-const vitestArgs = ['run', '--config', 'vitest.workspace.ts', ...REPORTERS, ...args]
+const vitestArgs = [
+  'run',
+  '--config',
+  'vitest.workspace.ts',
+  ...REPORTERS,
+  ...(isAffected ? affectedFolders() : args),
+]
 if (isWhole) process.env.TEST_TIER = tier
 else delete process.env.TEST_TIER
 delete process.env.TEST_PART
@@ -95,6 +110,16 @@ printFailures(report)
 console.log(`${report.passed} passed, ${report.failures.length} failed, ${report.skipped} skipped`)
 process.exitCode = report.failures.length === 0 ? 0 : 1
 
+/** Prints the affected packages, and returns their test folders. The checks of the repository read all files, so they always run. */
+function affectedFolders() {
+  const files = changedFiles(root)
+  const names = files === null ? packageNames : affectedPackages(files, readDependencies(root, packageNames))
+  console.log(`AFFECTED: ${names.join(', ') || 'no package'}`)
+  return [...names.map((name) => `packages/${name}`), 'scripts'].map((folder) =>
+    path.join(root, folder, 'test/'),
+  )
+}
+
 /** Runs the two parts of the slow tier (test-tiers.ts). The background's output follows that of the foreground. */
 async function runSideBySide() {
   const endBackground = inPart('background', startToolInBackground)
@@ -136,7 +161,8 @@ function checkedReport(vitestCode, file) {
 
 function printLeftOut() {
   console.log(`LEFT OUT: ${leftOut} test files`)
-  for (const [other, content] of Object.entries(CONTENTS)) if (other !== tier) console.log(`  ${content}`)
+  for (const [other, content] of Object.entries(CONTENTS))
+    if (other !== selection) console.log(`  ${content}`)
 }
 
 function countTestFiles() {

@@ -1,4 +1,6 @@
 // `npm run verify [-- STEP...]` checks everything that can be said of the sources without running them. It changes no tracked file.
+import { existsSync } from 'node:fs'
+import path from 'node:path'
 import process from 'node:process'
 import { changedFiles } from './changed-files.mjs'
 import { ONE_CHECKER, root, runHarness, runScript, runTool } from './steps.mjs'
@@ -25,7 +27,9 @@ const steps = {
 const partialSteps = {
   // The rules that need types make the linter check the types of every file that it is given, which is most of its time.
   'lint-changed': () => {
-    const files = changedFiles(root)?.filter((file) => /\.[cm]?[jt]sx?$/.test(file))
+    const files = changedFiles(root)?.filter(
+      (file) => /\.[cm]?[jt]sx?$/.test(file) && existsSync(path.join(root, file)),
+    )
     if (files === undefined || files.length > CHANGED_FILES_MAX) return lint()
     return files.length === 0 ? 0 : lint('--no-error-on-unmatched-pattern', ...files)
   },

@@ -1,4 +1,4 @@
-// Which files `npm test` lints.
+// Which files count as changed for the lint and for `npm run test:affected`.
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -15,7 +15,7 @@ function makeDirectory(): string {
   return directory
 }
 
-test('edited and untracked files count as changed, and so do commits that the upstream branch lacks', () => {
+test('edited, deleted and untracked files count as changed, and so do commits that the upstream branch lacks', () => {
   const cwd = makeDirectory()
   const settings = ['user.name=test', 'user.email=test@example.org', 'commit.gpgsign=false'].flatMap(
     (one) => ['-c', one],
@@ -36,10 +36,10 @@ test('edited and untracked files count as changed, and so do commits that the up
   git('commit', '-am', 'second')
   write('new', 'edited.ts', 'untracked.ts')
   rmSync(path.join(cwd, 'deleted.ts'))
-  expect(changedFiles(cwd)).toEqual(['edited.ts', 'untracked.ts'])
+  expect(changedFiles(cwd)).toEqual(['deleted.ts', 'edited.ts', 'untracked.ts'])
 
   git('branch', '--set-upstream-to', 'published')
-  expect(changedFiles(cwd)).toEqual(['committed.ts', 'edited.ts', 'untracked.ts'])
+  expect(changedFiles(cwd)).toEqual(['committed.ts', 'deleted.ts', 'edited.ts', 'untracked.ts'])
 })
 
 test('the changed files are unknown outside a git repository', () => {

@@ -6,6 +6,7 @@ import path from 'node:path'
 import { parseArgs } from 'node:util'
 import { checkout as workspace } from './install/package.ts'
 import { whyNotApplicable, type Mutant, readMutants } from './mutation/mutant-file.ts'
+import { isInPart, parsePart } from './mutation/part.ts'
 import { type Finding, layers, readTable, staleRows, writeTable } from './mutation/table.ts'
 import { type Failure, joinTrials, runTrial, trialsOf } from './mutation/trials.ts'
 import { WorkspaceCopy } from './mutation/workspace-copy.ts'
@@ -16,6 +17,7 @@ import { parseSeeds } from './sim-command/arguments.ts'
 const usage = `usage: npm run mutants -- [flags]
   --layers ${layers.join(',')}   test layers to run, in this order (default: all)
   --only TEXT      only mutants with this in their name or file; may be repeated
+  --part K/N       only the Kth of N parts of the mutants, as in a nightly run
   --first          stop at the first layer that finds a mutant (default)
   --all            run every layer
   --seeds A..B     seeds of the simulator (default 1..12)
@@ -37,6 +39,7 @@ function parseFlags() {
     options: {
       layers: { type: 'string', default: layers.join(',') },
       only: { type: 'string', multiple: true, default: [''] },
+      part: { type: 'string', default: '1/1' },
       jobs: { type: 'string', default: '1' },
       seeds: { type: 'string', default: '1..12' },
       first: flag,
@@ -56,7 +59,13 @@ function parseFlags() {
     throw new Error(`--jobs ${values.jobs}: must be a positive integer`)
   const seeds = parseSeeds(values.seeds)
   // The short run skips the simulator, because the tiers run the simulator in separate tests.
-  return { ...values, layers: chosen, jobs, seeds: values.short || values.named ? [] : seeds }
+  return {
+    ...values,
+    layers: chosen,
+    jobs,
+    part: parsePart(values.part),
+    seeds: values.short || values.named ? [] : seeds,
+  }
 }
 
 type Flags = ReturnType<typeof parseFlags>
@@ -136,7 +145,9 @@ async function run(flags: Flags): Promise<string[]> {
   if (patchErrors.length > 0) return patchErrors
   const chosen = mutants.filter(
     ({ name, file, short }) =>
-      (short || !flags.short) && flags.only.some((text) => `${name} ${file}`.includes(text)),
+      (short || !flags.short) &&
+      isInPart(name, flags.part) &&
+      flags.only.some((text) => `${name} ${file}`.includes(text)),
   )
   return chosen.length === 0 ? ['no mutant matches the filters'] : testMutants(chosen, flags)
 }

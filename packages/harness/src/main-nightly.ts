@@ -1,11 +1,20 @@
-// `npm run test:nightly` runs fresh seeds, all mutants and the named runs for a given time, and prints how to repeat each failure.
+// `npm run test:nightly` runs fresh seeds, mutants, benchmarks and the named runs for a given time, and prints how to repeat each
+// failure.
 import { Command } from 'commander'
 import { randomInt } from 'node:crypto'
 import { mkdirSync } from 'node:fs'
 import path from 'node:path'
 import { addFlags, amount, count, duration, location, optional, text, type Values } from './command/flags.ts'
 import { checkout } from './install/package.ts'
-import { allJobs, foreignSuites, isSelected, logNameOf, plannedJobs, seedJobs } from './nightly/jobs.ts'
+import {
+  allJobs,
+  foreignSuites,
+  isSelected,
+  logNameOf,
+  plannedJobs,
+  seedJobs,
+  seedOfNight,
+} from './nightly/jobs.ts'
 import { runJob } from './nightly/run-job.ts'
 import { commandOf, describeSeeds, type JobResult, summarize } from './nightly/summary.ts'
 import { enterCallerDirectory } from './os/caller-directory.ts'
@@ -19,9 +28,15 @@ const FRESH_SEED_MAX = 1_000_000_000
 
 const flags = {
   minutes: duration('m', amount('time limit; a job that is still running is stopped', 240)),
-  seed: count('the first seed (default: a fresh one)', randomInt(FRESH_SEED_MIN, FRESH_SEED_MAX), 0),
+  seed: count(
+    'the first seed (default: a fresh one)',
+    seedOfNight(randomInt(FRESH_SEED_MIN, FRESH_SEED_MAX), Date.now()),
+    0,
+  ),
   only: optional(
-    text('comma-separated job names: seeds, seeds:WORKLOAD, properties, mutants, a named run, ...'),
+    text(
+      'comma-separated job names: seeds, seeds:WORKLOAD, properties, mutants, bench, bench:NAME, a named run, ...',
+    ),
   ),
   out: location(
     'the directory for the output of each job, and for the files of failing seeds',
@@ -63,11 +78,10 @@ await runMain(async () => {
 
   const wanted = jobs.filter(({ name }) => isSelected(name, only))
   for (const line of describeSeeds(results, wanted)) printLine(line)
-  if (only === undefined)
-    printLine(`LEFT OUT: the runs ${foreignSuites.join(' and ')}, which need foreign source code`)
   const { lines, isOk } = summarize(
     results,
     names.filter((name) => isSelected(name, only)),
+    only === undefined ? foreignSuites : [],
   )
   for (const line of lines) printLine(line)
   return isOk ? 0 : 1

@@ -4,6 +4,7 @@
 // workloads in the simulator. A job that takes over an hour has failed. The tier ends with the range of seeds that each workload got.
 import type { NamedRun } from '../command/named-run.ts'
 import { workloads } from '../workload/workloads.ts'
+import { benchmarkFlags } from './benchmark-flags.ts'
 import { workloadWeights } from './workload-weights.ts'
 
 export interface Job {
@@ -20,11 +21,25 @@ export interface Job {
 /** These harness runs need the source code of Redis or BullMQ, which the user has to supply. */
 export const foreignSuites: readonly string[] = ['redis-suite', 'bullmq-suite']
 
+/** All mutants would take longer than a job may, so each night tests one of this many parts. */
+export const MUTANT_PARTS = 4
+
+const DAY_MS = 86_400_000
 const FUZZ_SECONDS = 1_200
 /** Each workload has its own range of this many seeds, because equal seeds would draw equal faults. No night uses up a range. */
 const SEEDS_PER_WORKLOAD = 1_000_000
 /** These rounds precede the planned jobs, so that even a short run tries each workload with both of its sets of flags. */
 const FIRST_ROUNDS = 2
+
+/** Returns a seed near `drawn` that selects this day's part of the mutants. The parts thus take turns, and `--seed` still repeats a night. */
+export const seedOfNight = (drawn: number, wallMs: number): number =>
+  drawn - (drawn % MUTANT_PARTS) + (Math.floor(wallMs / DAY_MS) % MUTANT_PARTS)
+
+export const benchmarkJobs: readonly Job[] = Object.entries(benchmarkFlags).map(([name, flags]) => ({
+  name: `bench:${name}`,
+  script: 'bench',
+  args: `run ${name} ${flags}`.trim().split(' '),
+}))
 
 /** Long versions of tests that CI runs with only a few iterations. The test files read these environment variables. */
 const repetitions = (seed: number): Job[] => [
@@ -84,8 +99,8 @@ function namedRunJob({ name, flags }: NamedRun, seed: number): Job {
 }
 
 /**
- * Returns the jobs that run once. The list is rotated by the seed, so that a nightly run that runs out of time does not always skip the
- * same jobs.
+ * Returns the jobs that run once. The mutants come first, because their part has no turn in the next nights. The other jobs are rotated by
+ * the seed, so that a nightly run that runs out of time does not always skip the same jobs.
  */
 export function plannedJobs(seed: number, runs: readonly NamedRun[]): Job[] {
   const jobs: Job[] = [
@@ -97,11 +112,16 @@ export function plannedJobs(seed: number, runs: readonly NamedRun[]): Job[] {
     },
     { name: 'long-tests', script: 'test:long', args: [] },
     ...repetitions(seed),
-    { name: 'mutants', script: 'mutants', args: ['--jobs', '2'] },
-    ...runs.filter(({ name }) => !foreignSuites.includes(name)).map((run) => namedRunJob(run, seed)),
+    ...benchmarkJobs,
+    // The runs that forward their arguments are aliases of benchmarks.
+    ...runs
+      .filter(({ name, forwardsArguments }) => forwardsArguments !== true && !foreignSuites.includes(name))
+      .map((run) => namedRunJob(run, seed)),
   ]
   const first = seed % jobs.length
-  return [...jobs.slice(first), ...jobs.slice(0, first)]
+  const part = `${(seed % MUTANT_PARTS) + 1}/${MUTANT_PARTS}`
+  const mutants: Job = { name: 'mutants', script: 'mutants', args: ['--part', part, '--jobs', '2'] }
+  return [mutants, ...jobs.slice(first), ...jobs.slice(0, first)]
 }
 
 /** Names the log of the night's job with this number. GitHub's `upload-artifact` refuses a name with a colon, as in `seeds:tags`. */

@@ -6,7 +6,7 @@ import { EXIT_SKIPPED } from '../os/errors.ts'
 import type { Job } from './jobs.ts'
 import type { Outcome } from './summary.ts'
 
-/** The time limit for one job. The longest job, which tests all mutants, takes about half of it on two cores. */
+/** The time limit for one job. The longest job, the long tier, takes about half of it on two cores. */
 export const JOB_MS_MAX: number = 60 * 60_000
 /** After SIGTERM a job has this long to remove its nodes and directories. */
 const STOP_MS_MAX = 30_000

@@ -32,17 +32,30 @@ export function describeSeeds(results: readonly JobResult[], wanted: readonly Jo
   })
 }
 
-/** `wanted` lists the jobs that should have run at least once. A run in which no job passed proves nothing, so it fails. */
+/**
+ * `wanted` lists the jobs that should have run at least once, and `foreign` the runs that need foreign source code. The last line is the
+ * verdict. A run fails if it had no time for a wanted job, or if no job passed. Jobs that this machine cannot run only make it `partial`.
+ */
 export function summarize(
   results: readonly JobResult[],
   wanted: readonly string[],
+  foreign: readonly string[] = [],
 ): { readonly lines: string[]; readonly isOk: boolean } {
   const having = (...outcomes: Outcome[]): JobResult[] =>
     results.filter(({ outcome }) => outcomes.includes(outcome))
   const [passed, failed] = [having('passed'), having('failed', 'hung')]
   const ended = new Set(having('passed', 'failed', 'hung', 'unavailable').map(({ job }) => job.name))
   const skipped = wanted.filter((name) => !ended.has(name))
+  const untested = new Set([...foreign, ...having('unavailable').map(({ job }) => job.name)])
+  const isOk = passed.length > 0 && failed.length === 0 && skipped.length === 0
+  const [good, bad] = [untested.size === 0 ? 'ok' : 'partial', failed.length === 0 ? 'incomplete' : 'failed']
+  const counts = [
+    `${passed.length} passed, ${failed.length} failed`,
+    ...(skipped.length === 0 ? [] : [`${skipped.length} left out for lack of time`]),
+    ...(untested.size === 0 ? [] : [`${untested.size} not tested here (${[...untested].join(', ')})`]),
+  ]
   const lines = [
+    ...foreign.map((name) => `NOT TESTED HERE: ${name}; it needs foreign source code`),
     ...having('unavailable').map(({ job, logFile }) => `NOT TESTED HERE: ${job.name}; ${logFile} says why`),
     ...(skipped.length === 0 ? [] : [`LEFT OUT for lack of time: --only ${skipped.join(',')}`]),
     ...failed.flatMap(({ job, outcome, logFile }) => [
@@ -50,7 +63,7 @@ export function summarize(
       `  ${commandOf(job)}`,
     ]),
     ...(passed.length + failed.length === 0 ? ['No job finished, so nothing was tested.'] : []),
-    `${passed.length} passed, ${failed.length} failed`,
+    `verdict: ${isOk ? good : bad}; ${counts.join(', ')}`,
   ]
-  return { lines, isOk: passed.length > 0 && failed.length === 0 }
+  return { lines, isOk }
 }

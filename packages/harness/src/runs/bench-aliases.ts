@@ -1,5 +1,5 @@
-// Makes some benchmarks available to `quorate-harness run NAME` and the nightly tests. They run as child processes, because the `bench`
-// package imports the harness and so cannot be imported from it.
+// Makes some benchmarks available to `quorate-harness run NAME`. They run as child processes, because the `bench` package imports the
+// harness and so cannot be imported from it.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'

@@ -4,8 +4,17 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { checkout } from '../../src/install/package.ts'
-import { allJobs, logNameOf, plannedJobs, seedJobs } from '../../src/nightly/jobs.ts'
-import { runJob } from '../../src/nightly/run-job.ts'
+import { readMutants } from '../../src/mutation/mutant-file.ts'
+import { isInPart, parsePart } from '../../src/mutation/part.ts'
+import {
+  allJobs,
+  logNameOf,
+  MUTANT_PARTS,
+  plannedJobs,
+  seedJobs,
+  seedOfNight,
+} from '../../src/nightly/jobs.ts'
+import { JOB_MS_MAX, runJob } from '../../src/nightly/run-job.ts'
 import { describeSeeds, summarize } from '../../src/nightly/summary.ts'
 import { workloadWeights } from '../../src/nightly/workload-weights.ts'
 import { runs } from '../../src/runs/runs.ts'
@@ -53,19 +62,35 @@ describe('planned jobs', () => {
   it('the nightly jobs cover the mutants, every named run except the foreign suites, and seeds that never repeat', () => {
     const jobs = firstJobs(200)
     const names = new Set(jobs.map(({ name }) => name))
-    expect(runs.filter(({ name }) => !names.has(name)).map(({ name }) => name)).toEqual([
-      'redis-suite',
-      'bullmq-suite',
-    ])
+    expect(
+      runs.filter(({ name }) => !names.has(name) && !names.has(`bench:${name}`)).map(({ name }) => name),
+    ).toEqual(['redis-suite', 'bullmq-suite'])
     expect(names).toContain('mutants')
     const seeds = jobs.flatMap((job) => (job.seeds === undefined ? [] : seedsOf(job)))
     expect(new Set(seeds).size).toBe(seeds.length)
     expect(jobs.find(({ name }) => name === 'kill').args).toEqual(['run', 'kill', '--seed', '500'])
   })
 
-  it('the nightly jobs have unique names, and each job comes first for some seed', () => {
+  it('the nightly jobs have unique names, and each job follows the mutants for some seed', () => {
     const { length } = plannedJobs(0, runs)
-    expect(new Set(Array.from({ length }, (_, seed) => plannedJobs(seed, runs)[0].name)).size).toBe(length)
+    expect(new Set(Array.from({ length }, (_, seed) => plannedJobs(seed, runs)[1].name)).size).toBe(
+      length - 1,
+    )
+  })
+
+  it('successive nights test each mutant once, whatever seeds they draw, and each part fits into a job', () => {
+    const names = readMutants(path.join(checkout, 'packages/harness/mutants')).map(({ name }) => name)
+    const parts = Array.from({ length: MUTANT_PARTS }, (_, day) => {
+      const [{ args }] = plannedJobs(seedOfNight(500 + 7 * day ** 2, Date.UTC(2027, 0, 30 + day, 2)), runs)
+      return names.filter((name) => isInPart(name, parsePart(args[args.indexOf('--part') + 1])))
+    })
+    expect(parts.flat().toSorted()).toEqual(names.toSorted())
+    // A mutant takes about half of this time on two cores.
+    for (const { length } of parts) expect(length * 9_000, 'raise MUTANT_PARTS').toBeLessThan(JOB_MS_MAX)
+  })
+
+  it.each(['0/4', '5/4', '2', ''])('"%s" is no part of the mutants', (text) => {
+    expect(() => parsePart(text)).toThrow('must be like 2/4')
   })
 
   it('the job list ends after the selected jobs, unless the seeds job is selected', () => {
@@ -152,9 +177,18 @@ describe('the summary', () => {
         'LEFT OUT for lack of time: --only d,e',
         'FAILED: b; its output is in b.log. To repeat it:',
         "  PROPERTY_SEED=9 npm run test -- --project '*:unit'",
-        '1 passed, 1 failed',
+        'verdict: failed; 1 passed, 1 failed, 2 left out for lack of time, 1 not tested here (c)',
       ],
     })
+  })
+
+  it.each([
+    [['a'], [], true, 'ok; 1 passed, 0 failed'],
+    [['a'], ['suite'], true, 'partial; 1 passed, 0 failed, 1 not tested here (suite)'],
+    [['a', 'b'], [], false, 'incomplete; 1 passed, 0 failed, 1 left out for lack of time'],
+  ])('the verdict says what a night has left out of %j and %j', (wanted, foreign, isOk, verdict) => {
+    const summary = summarize([result('a', 'passed'), result('a', 'interrupted')], wanted, foreign)
+    expect([summary.isOk, summary.lines.at(-1)]).toEqual([isOk, `verdict: ${verdict}`])
   })
 
   it.each([

@@ -56,6 +56,7 @@ export function createNode(options: NodeOptions): QuorateNode {
 
 class Node implements QuorateNode {
   readonly halted: Promise<Error>
+  readonly credentials: QuorateNode['credentials']
   readonly #options: ResolvedNodeOptions
   readonly #guard: Guard
   /** The caller's runtime, wrapped so that an exception in any callback halts the node. */
@@ -92,6 +93,8 @@ class Node implements QuorateNode {
     const { settings, replaceAfter = settings?.replaceAfterMs ?? 0 } = options
     this.#settings = completeSettings({ ...settings, replaceAfterMs: replaceAfter })
     this.#addresses = new NodeAddresses(options)
+    this.credentials = options.credentials
+    this.credentials?.clients.keepHostOf(() => this.clientAddress)
     const { tokens, allowAdmin = false } = options
     this.#access = new AccessControl(
       { isRequired: tokens !== undefined, adminToken: tokens?.admin ?? null, allowAdmin },

@@ -13,7 +13,7 @@ import type {
   SlotMove,
   StagedEntry,
 } from '@quorate/protocol'
-import type { Network, PemSource, Runtime, TlsOptions } from '@quorate/runtime'
+import type { Network, PemSource, Runtime, TlsContextSource, TlsOptions } from '@quorate/runtime'
 import type { Removal, SlotOwner } from '@quorate/state-machine'
 import type { OpenStateStore } from '@quorate/storage'
 import type { NodeEvent } from './event.ts'
@@ -209,6 +209,15 @@ export interface QuorateNode {
    * @internal
    */
   readonly largeProgramBytes: number
+  /**
+   * The certificates that this node has checked, or null without TLS. Other ports must not read the files themselves, or they would serve
+   * a certificate that the node has refused.
+   * @internal
+   */
+  readonly credentials: {
+    readonly clients: TlsContextSource & { keepHostOf(address: () => string): void }
+    readonly nodes: TlsContextSource
+  } | null
   /**
    * Counts and logs a Redis command that has exceeded a limit.
    * @internal

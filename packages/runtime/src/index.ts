@@ -30,7 +30,7 @@ export {
 export { idleMsOf, IN_FLIGHT_MAX, Pacer, type PacerDeps } from './pacer.ts'
 export { hasRoomInContainer, type ProcessMemory } from './process-memory.ts'
 export type { Random } from './random.ts'
-export type { PemSource, TlsOptions } from './tls-options.ts'
+export type { PemSource, TlsContextSource, TlsOptions } from './tls-options.ts'
 export { createRealClock } from './real/clock.ts'
 export { createRealDisk } from './real/disk.ts'
 export { lockHolder } from './real/lock-file.ts'

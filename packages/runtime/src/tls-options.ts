@@ -10,3 +10,9 @@ export interface TlsOptions {
   /** Certificates of the trusted authorities. Default: the public authorities that Node trusts. */
   readonly ca?: PemSource
 }
+
+/** Supplies the PEM texts for the next connection. */
+export interface TlsContextSource {
+  /** The same object until the files change. */
+  readonly context: { readonly cert?: string; readonly key?: string; readonly ca?: string }
+}

@@ -10,14 +10,19 @@ import { createInternalNetwork, type NetworkFlags } from './internal-network.ts'
  * received it.
  */
 export async function connectInternalClient(
-  node: Pick<QuorateNode, 'clientAddress' | 'portLink'>,
+  node: Pick<QuorateNode, 'clientAddress' | 'credentials' | 'portLink'>,
   flags: NetworkFlags,
   token: string | null,
   codec: Codec,
 ): Promise<Cache> {
   if (token !== null && !canBeBearer(token))
     throw new QuorateError('NOT_ALLOWED', 'not-done', 'the token contains invalid characters')
-  const network = createInternalNetwork({ flags, token: () => token, nodes: () => node.portLink().members() })
+  const network = createInternalNetwork({
+    flags,
+    token: () => token,
+    nodes: () => node.portLink().members(),
+    peerCredentials: node.credentials?.nodes,
+  })
   // Disable the near cache, because the ports that use this client promise linearizable reads that do not depend on clocks.
   return connect([node.clientAddress], { codec, nearCacheBytes: 0, runtime: createRealRuntime({ network }) })
 }

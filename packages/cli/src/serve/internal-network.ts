@@ -1,6 +1,6 @@
 // The network of the clients that run beside a node: those of its Redis and operator ports, and commands in its container.
 import type { MapNode } from '@quorate/protocol'
-import type { Network } from '@quorate/runtime'
+import type { Network, TlsContextSource } from '@quorate/runtime'
 import {
   createPeerPortNetwork,
   createWebSocketNetwork,
@@ -19,6 +19,8 @@ export interface InternalNetworkDeps {
   readonly token: (address: string) => string | null
   /** Returns the nodes of the cluster, as far as they are known. */
   readonly nodes: () => readonly Pick<MapNode, 'clientAddress' | 'peerAddress'>[]
+  /** The peer certificate and authorities that the node has checked. A command in another process reads the files instead. */
+  readonly peerCredentials?: TlsContextSource | undefined
 }
 
 /**
@@ -26,11 +28,19 @@ export interface InternalNetworkDeps {
  *
  * `tlsOptional` covers a migration to TLS, during which some nodes do not support TLS yet and others require it.
  */
-export function createInternalNetwork({ flags, token, nodes }: InternalNetworkDeps): Network {
+export function createInternalNetwork({
+  flags,
+  token,
+  nodes,
+  peerCredentials,
+}: InternalNetworkDeps): Network {
   const { advertise, peerListen, tlsOptional: optional = false } = flags
   const files = tlsOf(flags)
   const secure = (between: NetworkTls['between']): NetworkTls | null => {
     if (files === null) return null
+    // Without separate files for peers, both kinds of port have the same authorities. A client port asks for no certificate.
+    if (peerCredentials !== undefined && (between === 'nodes' || files.peers === undefined))
+      return { credentials: peerCredentials, between, optional }
     const own = between === 'nodes' ? (files.peers ?? files) : files.ca === undefined ? {} : { ca: files.ca }
     return { credentials: new Credentials(own), between, optional }
   }

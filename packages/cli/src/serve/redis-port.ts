@@ -13,7 +13,7 @@ import {
   type SharedState,
 } from '@quorate/redis'
 import { createRealProcessMemory, hasRoomInContainer, messageOf, openSockets } from '@quorate/runtime'
-import { Credentials, onceForEach } from '@quorate/transport'
+import { onceForEach } from '@quorate/transport'
 import { CLOCK_CHECK_MS, CorrectedClock } from './corrected-clock.ts'
 import { connectInternalClient } from './internal-client.ts'
 import type { NetworkFlags } from './internal-network.ts'
@@ -26,11 +26,13 @@ export interface RedisPortDeps {
   readonly isCluster?: boolean
   /** The node's data directory. Without it, loaded scripts are only in memory. */
   readonly dataDirectory?: string
-  readonly flags: NetworkFlags & Pick<ServeFlags, `redis${'Cluster' | 'Advertise' | 'Sentinel'}`>
+  readonly flags: NetworkFlags &
+    Partial<Pick<ServeFlags, 'id' | `redis${'Cluster' | 'Advertise' | 'Sentinel'}`>>
   readonly node: Pick<
     QuorateNode,
     | 'admits'
     | 'clientAddress'
+    | 'credentials'
     | 'hotKeyCounts'
     | 'largeProgramBytes'
     | 'limitExceeded'
@@ -130,10 +132,11 @@ function openServer(deps: RedisPortDeps, now: () => number): Promise<RedisServer
   })
 }
 
-function tlsOf({ flags, log }: RedisPortDeps): RedisServerOptions['tls'] {
-  const { tlsCert: cert, tlsKey: key, tlsOptional: isOptional = false } = flags
-  if (cert === undefined || key === undefined) return undefined
-  const credentials = new Credentials({ cert, key })
+function tlsOf({ flags, node, log }: RedisPortDeps): RedisServerOptions['tls'] {
+  const { id, redisAdvertise = [], tlsOptional: isOptional = false } = flags
+  const credentials = node.credentials?.clients
+  if (credentials === undefined) return undefined
+  for (const { name, address } of redisAdvertise) if (name === id) credentials.keepHostOf(() => address)
   const refused = onceForEach((text) =>
     log({ code: 'handshake_refused', between: 'clients', ...JSON.parse(text) }),
   )

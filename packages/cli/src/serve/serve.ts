@@ -26,7 +26,7 @@ import { RecentEvents } from './recent-events.ts'
 import { RedisReadiness } from './redis-readiness.ts'
 import { type Port, type Process, runNode } from './run-node.ts'
 import { AdminToken } from './admin-token.ts'
-import { networkTlsOf, tlsOf } from './tls-options.ts'
+import { tlsOf } from './tls-options.ts'
 
 /** @throws UsageError for settings that contradict each other, before anything is opened. */
 export async function serve(flags: ServeFlags, context: CliContext): Promise<ExitCode> {
@@ -118,7 +118,9 @@ const httpOf = (
     const { id: name, allowHost: allowHosts = [], allowOrigin: allowOrigins = [] } = flags
     const { listen, peerListen, advertise = listen, peerAdvertise = peerListen } = flags
     const ownNames = [hostname(), listen, peerListen, advertise, peerAdvertise]
-    const tls = networkTlsOf(flags)
+    const credentials = node.credentials?.clients
+    const optional = flags.tlsOptional === true
+    const tls = credentials === undefined ? null : ({ credentials, between: 'clients', optional } as const)
     const deps = { address, name, node, ownNames, allowHosts, allowOrigins, tls, log }
     const hasRedis = flags.redis !== undefined || flags.redisCluster !== undefined
     const checkRedis = hasRedis ? redisCheckOf(node, flags) : undefined
@@ -130,7 +132,12 @@ const httpOf = (
 
 function redisCheckOf(node: QuorateNode, flags: ServeFlags): OperatorHttpDeps['checkRedis'] {
   const members = (): readonly ClusterMember[] => node.portLink().members()
-  const network = createInternalNetwork({ flags, token: () => null, nodes: members })
+  const network = createInternalNetwork({
+    flags,
+    token: () => null,
+    nodes: members,
+    peerCredentials: node.credentials?.nodes,
+  })
   const readiness = new RedisReadiness({ network, timers: createRealTimers(), members })
   return () => readiness.check()
 }

@@ -1,6 +1,5 @@
 // The TLS settings of `quorate serve`, and their conversion to node options.
 import type { NodeTls } from '@quorate/node'
-import { Credentials, type NetworkTls } from '@quorate/transport'
 import { parseDirectory } from '../arguments.ts'
 import { type EffectiveConfig, checkAllOrNone } from '../config/effective.ts'
 import type { Setting } from '../config/setting.ts'
@@ -75,12 +74,4 @@ export function tlsOf(flags: TlsFlags): NodeTls | null {
   const isOther = tlsPeerCert !== undefined && tlsPeerKey !== undefined && tlsPeerCa !== undefined
   const peers = isOther ? { peers: { cert: tlsPeerCert, key: tlsPeerKey, ca: tlsPeerCa } } : {}
   return { cert, key, ...(ca === undefined ? {} : { ca }), ...peers, optional }
-}
-
-/** Returns the TLS settings for the operator port, which uses the same certificate as the client port. */
-export function networkTlsOf(flags: TlsFlags): NetworkTls | null {
-  const tls = tlsOf(flags)
-  if (tls === null) return null
-  const { cert, key, optional = false } = tls
-  return { credentials: new Credentials({ cert, key }), between: 'clients', optional }
 }

@@ -43,6 +43,7 @@ async function open(
     flags,
     node: {
       clientAddress: addressOf(node),
+      credentials: node.credentials,
       admits: (token) => node.admits(token),
       limitExceeded: (where, error) => node.limitExceeded(where, error),
       measures: () => node.measures(),

@@ -10,7 +10,7 @@ import {
   type RefusedPage,
 } from '@quorate/transport'
 import type { NodeEvent } from '../event.ts'
-import type { NodeOptions } from '../node.ts'
+import type { NodeOptions, QuorateNode } from '../node.ts'
 import type { NodeCertificate } from './certificate-monitor.ts'
 import { guardWith } from './guarded-runtime.ts'
 
@@ -18,6 +18,7 @@ export interface RealNetworks {
   readonly clients: Network
   readonly peers: Network
   readonly certificates: readonly NodeCertificate[]
+  readonly credentials: QuorateNode['credentials']
 }
 
 /** @throws RangeError for a certificate, key or authority that cannot be used. */
@@ -32,29 +33,37 @@ export function realNetworks({ allowOrigins = [], log, tls }: NodeOptions): Real
   }
   if (tls === undefined) {
     const clients = createWebSocketNetwork({ ...common, direct: true })
-    return { clients, peers: createWebSocketNetwork(common), certificates: [] }
+    return { clients, peers: createWebSocketNetwork(common), certificates: [], credentials: null }
   }
-  const certificates: NodeCertificate[] = []
-  const secure = (between: NetworkTls['between'], files: TlsOptions): Network => {
-    const credentials = new Credentials(files, {
+  const load = (between: NetworkTls['between'], files: TlsOptions): Credentials =>
+    new Credentials(files, {
       presentedTo: between,
       trusted: tls.ca,
       taken: () => emit({ code: 'certificate_taken', between }),
       refused: (reason) => emit({ code: 'certificate_refused', between, reason }),
     })
-    certificates.push({ between, credentials })
+  const secure = (certificate: NetworkTls): Network => {
+    const { between } = certificate
     // Log each failure only once, because a rejected peer keeps reconnecting.
     const once = onceForEach((text) => emit({ code: 'handshake_refused', between, ...JSON.parse(text) }))
     const failed = ({ host, reason }: FailedHandshake): void => once(JSON.stringify({ from: host, reason }))
     return createWebSocketNetwork({
       ...common,
       direct: between === 'clients',
-      tls: { credentials, between, optional: tls.optional === true, failed },
+      tls: { ...certificate, optional: tls.optional === true, failed },
     })
   }
   const { cert, key, peers = tls } = tls
   // Never fall back to public CAs. They issue certificates to anyone, so an unknown peer could pose as a node.
   if (peers.ca === undefined)
     throw new RangeError('tls.ca is required: set it to the CA certificate that signed the node certificates')
-  return { clients: secure('clients', { cert, key }), peers: secure('nodes', peers), certificates }
+  const credentials = { clients: load('clients', { cert, key }), nodes: load('nodes', peers) }
+  const forClients = { between: 'clients', credentials: credentials.clients } as const
+  const forNodes = { between: 'nodes', credentials: credentials.nodes } as const
+  return {
+    clients: secure(forClients),
+    peers: secure(forNodes),
+    certificates: [forClients, forNodes],
+    credentials,
+  }
 }

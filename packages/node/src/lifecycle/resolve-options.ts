@@ -7,7 +7,7 @@ import { openLevelStateStore } from '@quorate/storage'
 import { normalizeAddress } from '@quorate/transport'
 import type { NodeCertificate } from './certificate-monitor.ts'
 import { realNetworks } from './real-networks.ts'
-import type { NodeOptions } from '../node.ts'
+import type { NodeOptions, QuorateNode } from '../node.ts'
 
 const ANY_LOOPBACK_PORT = '127.0.0.1:0'
 
@@ -20,6 +20,7 @@ export type ResolvedNodeOptions = NodeOptions &
     /** `redisNotify`, parsed into a bit mask. */
     readonly events: number
     readonly certificates: readonly NodeCertificate[]
+    readonly credentials: QuorateNode['credentials']
   }
 
 export function resolveNodeOptions(options: NodeOptions): ResolvedNodeOptions {
@@ -49,17 +50,20 @@ export function resolveNodeOptions(options: NodeOptions): ResolvedNodeOptions {
     ...(peerAdvertise === undefined ? {} : { peerAdvertise: written(peerAdvertise) }),
     bootstrap: first.map((one) => ({ ...one, address: written(one.address) })),
     join: (join ?? []).map(written),
-    ...(options.runtime === undefined ? realDeps(options) : { runtime: options.runtime, certificates: [] }),
+    ...(options.runtime === undefined
+      ? realDeps(options)
+      : { runtime: options.runtime, certificates: [], credentials: null }),
     openStateStore: options.openStateStore ?? openLevelStateStore,
   }
 }
 
 function realDeps(
   options: NodeOptions,
-): Pick<ResolvedNodeOptions, 'runtime' | 'peerNetwork' | 'certificates'> {
-  const { clients, peers, certificates } = realNetworks(options)
+): Pick<ResolvedNodeOptions, 'runtime' | 'peerNetwork' | 'certificates' | 'credentials'> {
+  const { clients, peers, certificates, credentials } = realNetworks(options)
   return {
     certificates,
+    credentials,
     runtime: createRealRuntime({ network: clients }),
     peerNetwork: options.peerNetwork ?? peers,
   }

@@ -1,8 +1,16 @@
 // An endpoint's TLS certificate, private key and trusted CAs. The files may be replaced at any time and are reloaded within seconds.
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
-import { createSecureContext, rootCertificates, type SecureContextOptions } from 'node:tls'
-import { type Clock, createRealClock, messageOf, type PemSource, type TlsOptions } from '@quorate/runtime'
+import { createSecureContext, rootCertificates } from 'node:tls'
+import {
+  type Clock,
+  createRealClock,
+  messageOf,
+  type PemSource,
+  type TlsContextSource,
+  type TlsOptions,
+} from '@quorate/runtime'
+import { parseAddress } from '../address.ts'
 import { type Chain, chainOf, daysLeftOf, chainProblems } from './chain.ts'
 import { certificatesIn, type Pem, readPem } from './pem.ts'
 
@@ -26,19 +34,22 @@ export interface CredentialsUse {
 /** How often the files are checked for changes. */
 export const RELOAD_MS = 2_000
 
+type Context = TlsContextSource['context']
+
 interface Loaded {
-  readonly context: SecureContextOptions
+  readonly context: Context
   /** Null if this side has no certificate. */
   readonly chain: Chain | null
 }
 
-export class Credentials {
+export class Credentials implements TlsContextSource {
   readonly #options: TlsOptions
   readonly #use: CredentialsUse
   #loaded: Loaded
   readonly #clock: Clock
   #checkedAt: number
   #refusal = ''
+  readonly #advertised: (() => string)[] = []
 
   /**
    * @throws RangeError if a file is unreadable, has the wrong kind of content, or does not match the other files. The message names the
@@ -53,7 +64,7 @@ export class Credentials {
   }
 
   /** The current TLS options. The same object is returned until the files change, and the files are checked at most every `RELOAD_MS`. */
-  get context(): SecureContextOptions {
+  get context(): Context {
     const now = this.#clock.monotonicMs()
     if (now - this.#checkedAt < RELOAD_MS) return this.#loaded.context
     this.#checkedAt = now
@@ -64,6 +75,7 @@ export class Credentials {
         // Reject a faulty new certificate only if the current certificate is valid. If the current one is faulty too, replacing it cannot
         // make things worse.
         if (objection !== undefined && this.objections.length === 0) throw new RangeError(objection)
+        this.#assertKeepsHosts(found)
         this.#loaded = found
         this.#use.taken?.()
       }
@@ -96,9 +108,23 @@ export class Credentials {
 
   /** Returns true if this side's certificate is valid for `host`, or if there is no certificate. */
   matchesHost(host: string): boolean {
-    const own = this.#loaded.chain?.leaf
-    if (own === undefined) return true
-    return (isIP(host) === 0 ? own.checkHost(host, { subject: 'never' }) : own.checkIP(host)) !== undefined
+    return isValidFor(this.#loaded, host)
+  }
+
+  /** Refuses every later reload that would lose the host of this `host:port`. */
+  keepHostOf(address: () => string): void {
+    this.#advertised.push(address)
+  }
+
+  #assertKeepsHosts(found: Loaded): void {
+    // An expired certificate admits no client under any name, so there is nothing to lose.
+    if (Math.min(this.daysLeft, this.authorityDaysLeft) < 0) return
+    const hosts = this.#advertised.map((address) => parseAddress(address()).host)
+    const lost = hosts.find((host) => this.matchesHost(host) && !isValidFor(found, host))
+    if (lost !== undefined)
+      throw new RangeError(
+        `the advertised host ${lost} is not among its subject alternative names: issue it again with that host`,
+      )
   }
 
   #problemsOf({ chain }: Loaded): readonly string[] {
@@ -107,6 +133,12 @@ export class Credentials {
       ? []
       : chainProblems(chain, presentedTo, this.#clock.wallMs())
   }
+}
+
+function isValidFor({ chain }: Loaded, host: string): boolean {
+  if (chain === null) return true
+  const { leaf } = chain
+  return (isIP(host) === 0 ? leaf.checkHost(host, { subject: 'never' }) : leaf.checkIP(host)) !== undefined
 }
 
 /** Reads and validates the files. Returns `before` if their content is unchanged. */
@@ -196,7 +228,7 @@ const publicAuthorities = (): readonly X509Certificate[] =>
  * Validates the options by loading them into OpenSSL, as a connection would. This catches files that are corrupt after their first
  * certificate.
  */
-function checked(context: SecureContextOptions): SecureContextOptions {
+function checked(context: Context): Context {
   try {
     createSecureContext(context)
     return context
@@ -234,5 +266,5 @@ function keyIn({ label, text }: Pem): KeyObject {
   }
 }
 
-const sameContext = (one: SecureContextOptions, other: SecureContextOptions): boolean =>
+const sameContext = (one: Context, other: Context): boolean =>
   one.cert === other.cert && one.key === other.key && one.ca === other.ca

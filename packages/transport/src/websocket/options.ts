@@ -1,7 +1,6 @@
 import { limits } from '@quorate/protocol'
-import { openSockets } from '@quorate/runtime'
+import { openSockets, type TlsContextSource } from '@quorate/runtime'
 import { parseOrigin } from '../origin-guard.ts'
-import type { Credentials } from '../tls/credentials.ts'
 
 export interface WebSocketNetworkOptions {
   /** The maximum size of a sent or received frame, in bytes. Receiving a larger frame closes the connection. Default 4 MiB. */
@@ -39,7 +38,7 @@ export interface WebSocketNetworkOptions {
 export const CLIENT_HEADER = 'quorate-client'
 
 export interface NetworkTls {
-  readonly credentials: Credentials
+  readonly credentials: TlsContextSource
   /** `nodes`: both sides authenticate with their node names. `clients`: only the listening side authenticates, with its host name. */
   readonly between: 'nodes' | 'clients'
   /** Allows plaintext connections with peers that do not support TLS yet. Default false. */

@@ -3,12 +3,13 @@ import { connect } from '@quorate/client'
 import { createNode } from '@quorate/node'
 import type { ShardMap } from '@quorate/protocol'
 import { createSharedState, openRedisServer, redisCodec, type RedisServer } from '@quorate/redis'
+import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { Cluster, Redis } from 'ioredis'
+import { Cluster, type ClusterOptions, Redis } from 'ioredis'
 import { createCluster } from 'redis'
-import { afterAll, afterEach, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest'
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
 
 const NAMES = ['n1', 'n2', 'n3']
 const JOINING = ['n4', 'n5', 'n6']
@@ -115,8 +116,9 @@ it.each([
   await start('n3')
   expect(client.masters()).toBe(2)
   await expectAllKeys()
-  await writeAll()
-  await expect.poll(client.masters, { timeout: 10_000 }).toBe(3)
+  // The client has just listed these keys, so it gets MOVED only when it keeps using them.
+  const work = async () => ((nowMs += 1_000), await writeAll(), client.masters())
+  await expect.poll(work, { timeout: 10_000 }).toBe(3)
   await writeAll()
   await expectAllKeys()
   await client.flush()
@@ -165,4 +167,55 @@ it('ioredis has one subscription for each sharded channel after a join', async (
   const receivers = () => Promise.all(channels.map((channel) => plain.spublish(channel, '')))
   await expect.poll(receivers, { timeout: 10_000 }).toContain(2)
   await expect.poll(() => ((nowMs += 1_000), receivers()), { timeout: 10_000 }).toEqual(channels.map(() => 1))
+})
+
+async function openCluster(options: ClusterOptions = {}): Promise<Cluster> {
+  const cluster = new Cluster([{ host: '127.0.0.1', port: ports.get('n1') ?? 0 }], options)
+  onTestFinished(() => cluster.disconnect())
+  await once(cluster, 'ready')
+  return cluster
+}
+
+/** Each port sees the map before and after the join. */
+async function join(): Promise<void> {
+  const witness = await openCluster()
+  await Promise.all(KEYS.map((key) => witness.set(key, 1)))
+  await start('n4')
+  setMembers([...NAMES, 'n4'])
+  await Promise.all(witness.nodes('master').map((master) => master.keys('none')))
+}
+
+it('after a join, clients with the old and the new map list all keys, and read each at the master that listed it', async () => {
+  const outdated = await openCluster({ enableReadyCheck: false })
+  await join()
+  expect(outdated.nodes('master').map(({ status }) => status)).toEqual(['wait', 'wait', 'wait'])
+  for (const cluster of [outdated, await openCluster()]) {
+    const read = new Set<string>()
+    for (const master of cluster.nodes('master'))
+      for (const key of await master.keys('*')) {
+        nowMs += 200
+        if ((await master.get(key)) === '1') read.add(key)
+      }
+    expect(read).toEqual(new Set(KEYS))
+  }
+})
+
+it('ioredis keeps its old sharded subscriptions until it has reloaded the map, although it subscribes to more', async () => {
+  const [idle, busy] = [
+    await openCluster({ shardedSubscribers: true }),
+    await openCluster({ shardedSubscribers: true }),
+  ]
+  const plain = new Redis(ports.get('n1') ?? 0, '127.0.0.1')
+  onTestFinished(() => plain.disconnect())
+  const channels = KEYS.slice(0, 30)
+  for (const cluster of [idle, busy]) for (const channel of channels) await cluster.ssubscribe(channel)
+  await join()
+  // A client on a busy machine takes long to reload the map, and this one never does.
+  const reloads = vi.spyOn(idle, 'refreshSlotsCache').mockReturnValue()
+  for (const channel of ['a', 'b', 'c']) await idle.ssubscribe(channel)
+  busy.refreshSlotsCache()
+  const receivers = () => Promise.all(channels.map((channel) => plain.spublish(channel, '')))
+  await expect.poll(receivers, { timeout: 10_000 }).toContain(3)
+  await expect.poll(() => ((nowMs += 1_000), receivers()), { timeout: 10_000 }).toEqual(channels.map(() => 2))
+  expect(reloads).not.toHaveBeenCalled()
 })

@@ -8,6 +8,7 @@
 import { ErrorReply } from '@quorate/commands'
 import { limits } from '@quorate/protocol'
 import { ExpectedSlots, REDIRECTS_TO_RELOAD } from './expected-slots.ts'
+import { ListedKeys } from './listed-keys.ts'
 import type { SlotHistory } from './slot-history.ts'
 import { hasSlot, hasUnreachableNode, type SlotRange, slotsIn, type Topology, unionOf } from './topology.ts'
 
@@ -49,6 +50,7 @@ export interface ClusterClientDeps {
 export class ClusterClient {
   readonly #deps: ClusterClientDeps
   readonly #expected: ExpectedSlots
+  readonly #listed = new ListedKeys()
   /** A `plain` client sends every key to this node, and would not understand MOVED. */
   #kind: 'unknown' | 'routing' | 'plain' = 'unknown'
   /** The expected slots that the client has used in a row. Empty for a routing client. */
@@ -87,6 +89,17 @@ export class ClusterClient {
     return all
   }
 
+  /** Returns true if a listing of these slots can include another node's keys. The caller must then call `listed` for each key. */
+  listsForeignSlots(ranges: readonly SlotRange[], topology: Topology): boolean {
+    const own = topology.own?.ranges ?? []
+    return slotsIn(unionOf([...own, ...ranges])) > slotsIn(own)
+  }
+
+  /** Records that a key of this slot was sent to the client, which may now use it on this connection. */
+  listed(slot: number, topology: Topology, now: number): void {
+    if (!hasSlot(topology.own?.ranges ?? [], slot)) this.#listed.add(slot, now)
+  }
+
   scanEnded(): void {
     if (this.#scans !== null && this.#scans.count > 1) this.#scans.count -= 1
     else this.#scans = null
@@ -114,6 +127,7 @@ export class ClusterClient {
     if (this.#kind === 'plain') return null
     const isGraceOver =
       this.#foreignMs(now) >= GRACE_MS || (isExpected && this.#expected.wasBorrowed(slot, now - PAUSE_MS))
+    if (this.#listed.use(slot, topology.own.ranges.length > 0, now)) return null
     const owner = topology.endpoints.find(({ ranges }) => hasSlot(ranges, slot))
     if (!this.#routes() || !isGraceOver || owner === undefined || !this.#addToSeries(slot, now)) return null
     const reply = new ErrorReply(`MOVED ${slot} ${owner.host}:${owner.port}`)

@@ -61,8 +61,12 @@ const subscribe = (word: string, kind: TopicKind): Command => ({
   pubsub: 'subscribe',
   run: (names, context) => {
     const { subscriber } = context
-    if (kind === 'sharded') subscriber.shardedAt = context.now()
-    return changeSubscriptions(word, kind, names, context, (some) => subscriber.client.subscribe(kind, some))
+    return changeSubscriptions(word, kind, names, context, (some) => {
+      const before = subscriber.count(kind)
+      const counts = subscriber.client.subscribe(kind, some)
+      if (kind === 'sharded' && counts[0] === before) subscriber.resubscribedAt = context.now()
+      return counts
+    })
   },
 })
 

@@ -11,7 +11,7 @@ import {
   syntaxError,
 } from '@quorate/commands'
 import { databaseOfKey, limits, type ScanCursor, slotOf, isLongKey } from '@quorate/protocol'
-import { ALL_SLOTS, rangesWithin } from '../cluster/topology.ts'
+import { ALL_SLOTS, rangesWithin, type SlotRange } from '../cluster/topology.ts'
 import { type Command, type Commands, type Context, keyOf } from '../context.ts'
 import { countDatabase } from '../keyspace/count-keys.ts'
 import { flushKeys } from '../keyspace/flush.ts'
@@ -55,9 +55,28 @@ async function scan([cursor = EMPTY_BUFFER, ...rest]: readonly Buffer[], context
     ...(Buffer.isBuffer(pattern) && { literalPrefix: literalPrefixOf(pattern) }),
     ...(Buffer.isBuffer(type) && { type: type.toString().toLowerCase() }),
   }
-  const page = await pageFrom(context, cursor.toString('latin1'), count, filter)
+  const number = cursorNumberOf(cursor.toString('latin1'))
+  const slots =
+    context.clusterClient?.scannedRanges(number === 0, context.topology(), context.now()) ?? ALL_SLOTS
+  const page = await pageFrom(context, number, slots, count, filter)
   if (page.cursor === '0') context.clusterClient?.scanEnded()
-  return [page.cursor, await matching(context, page.names, matches)]
+  return [page.cursor, noteListed(context, slots, await matching(context, page.names, matches))]
+}
+
+function cursorNumberOf(cursor: string): number {
+  const number = /^\d{1,16}$/.test(cursor) ? Number(cursor) : Number.NaN
+  if (!Number.isSafeInteger(number)) throw new CommandError('ERR invalid cursor')
+  return number
+}
+
+/** Returns the names, for which the connection now gets no MOVED (rule 43). */
+function noteListed(context: Context, slots: readonly SlotRange[], names: Buffer[]): Buffer[] {
+  const { clusterClient } = context
+  if (clusterClient === undefined) return names
+  const [topology, now] = [context.topology(), context.now()]
+  if (clusterClient.listsForeignSlots(slots, topology))
+    for (const name of names) clusterClient.listed(slotOf(name), topology, now)
+  return names
 }
 
 /** Filters the keys, yielding to the event loop regularly, because a long pattern can take milliseconds for one key. */
@@ -80,14 +99,11 @@ async function matching(
  */
 async function pageFrom(
   context: Context,
-  cursor: string,
+  number: number,
+  slots: readonly SlotRange[],
   count: number,
   filter: KeyFilter,
 ): Promise<{ readonly cursor: string; readonly names: readonly Buffer[] }> {
-  const number = /^\d{1,16}$/.test(cursor) ? Number(cursor) : Number.NaN
-  if (!Number.isSafeInteger(number)) throw new CommandError('ERR invalid cursor')
-  const slots =
-    context.clusterClient?.scannedRanges(number === 0, context.topology(), context.now()) ?? ALL_SLOTS
   const position = await context.cursors.positionOf(number)
   const isResumed = position.after.length > 0
   const examinedMax = Math.max(EXAMINED_MIN, 10 * count)
@@ -129,8 +145,9 @@ const namesBefore = ({ slot, after }: ScanCursor, names: readonly Buffer[], cont
 async function keys([pattern = EMPTY_BUFFER]: readonly Buffer[], context: Context): Promise<Reply> {
   const matches = matcherOf(pattern)
   const found: Buffer[] = []
-  for await (const { names } of listNames(context, { literalPrefix: literalPrefixOf(pattern) }))
-    for (const name of await matching(context, names, matches)) found.push(name)
+  const slots = listedSlots(context)
+  for await (const { names } of listNames(context, { literalPrefix: literalPrefixOf(pattern) }, slots))
+    for (const name of noteListed(context, slots, await matching(context, names, matches))) found.push(name)
   return found
 }
 
@@ -146,7 +163,8 @@ async function randomKey(_: readonly Buffer[], context: Context): Promise<Reply>
       if (sample.push(...names) >= RANDOMKEY_SAMPLE_SIZE) break
     if (sample.length >= RANDOMKEY_SAMPLE_SIZE) break
   }
-  return sample[Math.floor(Math.random() * sample.length)] ?? null
+  const chosen = sample.splice(Math.floor(Math.random() * sample.length), 1)
+  return noteListed(context, ALL_SLOTS, chosen)[0] ?? null
 }
 
 const isFlushMode = (option: Buffer): boolean => ['SYNC', 'ASYNC'].includes(keywordOf(option))

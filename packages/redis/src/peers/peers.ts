@@ -12,6 +12,7 @@ const requestTypes = {
   invalidate: 6,
   listScripts: 7,
   findMapReader: 8,
+  countSubscriptions: 9,
 } as const
 type RequestType = keyof typeof requestTypes
 

@@ -31,8 +31,8 @@ export class Subscriber implements PubSubListener {
    * each notification only once.
    */
   ownRanges: (() => readonly SlotRange[]) | null = null
-  /** When the client last sent SSUBSCRIBE, in wall-clock ms. */
-  shardedAt: number = -Infinity
+  /** When the client last sent SSUBSCRIBE for a channel that it already had, in wall-clock ms. */
+  resubscribedAt: number = -Infinity
   readonly #socket: Socket
   readonly #deps: SubscriberDeps
   readonly #state: SubscriberState

@@ -111,7 +111,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
   const { numbers = () => emptyStats, masters = [] } = options
   const { shared = createSharedState() } = options
   const connections = new Set<Connection>()
-  const { failover, check, ...topologies } = followCluster(options, connections, shared)
+  const { failover, movedChannels, check, ...topologies } = followCluster(options, connections, shared)
   const counters = new PortCounters(numbers)
   const { clientDirectory } = shared
   clientDirectory.addPort(connections)
@@ -164,6 +164,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
     close: async () => {
       clearInterval(sampler)
       clearInterval(checker)
+      movedChannels.close()
       const closed = new Promise<void>((resolve) => void server.close(() => resolve()))
       close()
       await Promise.all([...connections].map((connection) => connection.stop()))
@@ -206,9 +207,10 @@ function watchStalls(
 function followCluster(
   options: RedisServerOptions,
   connections: ReadonlySet<Connection>,
-  { scripts }: SharedState,
+  { scripts, shardedSubscriptions }: SharedState,
 ): Pick<ConnectionDeps, 'topologyOf' | 'plainTopologyOf' | 'slotHistory'> & {
   readonly failover: Failover
+  readonly movedChannels: MovedChannels
   readonly check: () => void
 } {
   const { ownAddress, endpointOf, plainEndpointOf = endpointOf, isAway = () => false } = options
@@ -223,19 +225,20 @@ function followCluster(
   const topologies = new TopologyCache({ ownAddress, endpointOf, isAway })
   const plainTopologies = new TopologyCache({ ownAddress, endpointOf: plainEndpointOf, isAway })
   const slotHistory = new SlotHistory()
-  const movedChannels = new MovedChannels(slotHistory)
+  const movedChannels = new MovedChannels(slotHistory, connections, shardedSubscriptions)
   const check = (): void => {
     failover.check()
     const map = contact.shardMap()
     if (map === null) return
     void scripts.catchUp(contact.members())
-    const subscribed = [...connections].filter(({ subscriber }) => subscriber.count('sharded') > 0)
-    if (options.isCluster !== true && subscribed.length === 0) return
+    const hasSubscribers = [...connections].some(({ subscriber }) => subscriber.count('sharded') > 0)
+    if (options.isCluster !== true && !hasSubscribers) return
     slotHistory.observe(topologies.of(map), now())
-    movedChannels.check(subscribed, now())
+    movedChannels.check(now()).catch(options.failed)
   }
   return {
     failover,
+    movedChannels,
     check,
     slotHistory,
     // The pooled clients hear of a change at different times. The node's own map gives all connections and the history one order of maps.

@@ -6,6 +6,7 @@ import { MapReaders } from '../peers/map-readers.ts'
 import { Peers } from '../peers/peers.ts'
 import { ScanCursors } from '../peers/scan-cursors.ts'
 import { ScriptFiles, type ScriptFilesOptions } from '../peers/script-files.ts'
+import { ShardedSubscriptions } from '../peers/sharded-subscriptions.ts'
 import { SharedScripts } from '../peers/shared-scripts.ts'
 import { CLIENT_MEMORY_UNITS, ClientMemory } from '../state/client-memory.ts'
 import { scriptCache } from '../state/script-cache.ts'
@@ -22,6 +23,7 @@ export interface SharedState {
   readonly scripts: SharedScripts
   readonly cursors: ScanCursors
   readonly mapReaders: MapReaders
+  readonly shardedSubscriptions: ShardedSubscriptions
   readonly clientDirectory: ClientDirectory
   readonly nodeTracking: NodeTracking
 }
@@ -53,6 +55,7 @@ export function createSharedState(
     scripts: new SharedScripts(scriptCache, peers, files),
     cursors: new ScanCursors(peers),
     mapReaders: new MapReaders(peers),
+    shardedSubscriptions: new ShardedSubscriptions(peers),
     clientDirectory: new ClientDirectory(peers, now),
     nodeTracking: new NodeTracking(peers, runId),
   }

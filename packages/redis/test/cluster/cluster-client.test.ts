@@ -172,3 +172,17 @@ it.each([
     ])
   },
 )
+
+it('a listed slot gets no MOVED for three seconds, nor for six commands on each key within an hour', () => {
+  const redirectedAt = (times: readonly number[], slot = LOST, layout = grown): number[] => {
+    const client = useOwnSlots(newClusterClient(), whole)
+    for (let key = 0; key < 2; key += 1) client.listed(LOST, layout, 0)
+    return times.filter((now) => client.redirect(slot, layout, now) !== null)
+  }
+  const drained = { ...grown, own: { ...(grown.own ?? expect.unreachable()), ranges: [] } }
+  expect(redirectedAt(Array.from({ length: 31 }, (_, at) => at * 100))).toEqual([3_000])
+  expect(redirectedAt(Array.from({ length: 13 }, (_, at) => at * 30_000))).toEqual([360_000])
+  expect(redirectedAt([3_590_000, 3_599_999, 3_600_000])).toEqual([3_600_000])
+  expect(redirectedAt([0, 2_000], LOST + 1)).toEqual([2_000])
+  expect(redirectedAt([0, 2_999, 3_000], LOST, drained)).toEqual([3_000])
+})

@@ -1,4 +1,5 @@
 // Programs in cluster mode ask each node, and add up what they hear.
+import { slotOf } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { type Topology, assignSlots } from '../../src/cluster/topology.ts'
 import { newClusterClient } from '../support/cluster-clients.ts'
@@ -46,4 +47,25 @@ it('FLUSHALL at one node deletes the keys of all nodes, because its client may n
   const { store, nodes } = nodesOf([true, true, true])
   expect(await nodes[0]?.send('flushall')).toBe('OK')
   expect(store.state.size).toBe(0)
+})
+
+function topologyOf(last: number): Topology {
+  const own = { ranges: [{ first: 0, last }] }
+  return { own, endpoints: [own, { ranges: [{ first: last + 1, last: 16_383 }] }] } as unknown as Topology
+}
+
+it.each<[string, typeof scanned]>([
+  ['KEYS', async ({ send }) => (await send('keys', '*')) as string[]],
+  ['SCAN', scanned],
+  ['RANDOMKEY', async ({ send }) => [(await send('randomkey')) as string]],
+])('a connection gets no MOVED for the keys of former slots that %s has returned', async (_, list) => {
+  const [clusterClient, after] = [newClusterClient(), topologyOf(0)]
+  for (let slot = 0; slot < 20; slot += 1) clusterClient.redirect(slot, topologyOf(5_460), 0)
+  const names = await list(
+    modelClient(nodesOf([]).store, { clusterClient, topology: () => after, now: () => 0 }),
+  )
+  const isRedirected = (name: string, now: number) =>
+    clusterClient.redirect(slotOf(Buffer.from(name)), after, now) !== null
+  expect(names.filter((name) => isRedirected(name, 0) || isRedirected(name, 30_000))).toEqual([])
+  expect(isRedirected('c', 30_000)).toBe(true)
 })

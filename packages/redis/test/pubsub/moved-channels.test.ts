@@ -1,68 +1,139 @@
 // Which sharded subscriptions a node ends after a change of the slot map. harness/test has the real library.
 import { expect, it } from 'vitest'
 import { SlotHistory } from '../../src/cluster/slot-history.ts'
-import { MovedChannels } from '../../src/server/moved-channels.ts'
+import type { SlotRange } from '../../src/cluster/topology.ts'
+import { Peers } from '../../src/peers/peers.ts'
+import { ShardedSubscriptions } from '../../src/peers/sharded-subscriptions.ts'
 import type { Subscriber } from '../../src/pubsub/subscriber.ts'
+import { MovedChannels } from '../../src/server/moved-channels.ts'
+import { PortMesh } from '../support/port-mesh.ts'
 
-const IOREDIS = 'ioredis-cluster(ssubscriber)'
+const IOREDIS = { address: '10.0.0.1:4000', name: 'ioredis-cluster(ssubscriber)', libraryMajor: 6 }
 
-/** The node keeps the slot of b (3300), loses the slot of c (7365), and never had the slot of a (15495). */
-function shrunkHistory(): SlotHistory {
+function openNode(mesh: PortMesh, number: number) {
   const history = new SlotHistory()
-  for (const last of [8_191, 5_460]) {
-    const own = { id: '', host: 'n1', port: 7460, isAway: false, ranges: [{ first: 0, last }] }
+  const connections: { client: typeof IOREDIS; subscriber: Subscriber }[] = []
+  const moved = new MovedChannels(
+    history,
+    connections,
+    new ShardedSubscriptions(new Peers(mesh.link(number))),
+  )
+  const advertise = (...ranges: SlotRange[]): void => {
+    const own = { id: '', host: `n${number}`, port: 7460, isAway: false, ranges }
     history.observe({ own, endpoints: [own], bytesMax: 0 }, 0)
   }
-  return history
+  const subscribe = (
+    channels: readonly string[],
+    { resubscribedAt = 0, ...client }: Partial<typeof IOREDIS & { resubscribedAt: number }> = {},
+  ) => {
+    const names = new Set(channels)
+    const pushes: string[] = []
+    const subscriber = {
+      resubscribedAt,
+      count: () => names.size,
+      push: (message: unknown[]) => pushes.push(message.join()),
+      client: {
+        names: () => [...names].map((name) => Buffer.from(name)),
+        unsubscribe: (_: string, some: Buffer[]) =>
+          some.map((name) => (names.delete(String(name)), names.size)),
+        settled: async () => undefined,
+      },
+    } as unknown as Subscriber
+    connections.push({ client: { ...IOREDIS, ...client }, subscriber })
+    return { subscriber, names, pushes }
+  }
+  return { advertise, subscribe, check: (now: number) => moved.check(now) }
 }
 
-function subscribedTo(channels: readonly string[], shardedAt: number) {
-  const names = new Set(channels.map((name) => Buffer.from(name)))
-  const pushes: string[] = []
-  const subscriber = {
-    shardedAt,
-    push: (message: unknown[]) => pushes.push(message.join()),
-    client: {
-      names: () => [...names],
-      unsubscribe: (_: string, some: Buffer<ArrayBuffer>[]) =>
-        some.map((name) => names.delete(name) && names.size),
-    },
-  } as unknown as Subscriber
-  return { subscriber, names, pushes }
+/** `old` keeps the slot of b (3300), loses the slot of c (7365) to `next`, and never had the slot of a (15495). */
+function afterJoin() {
+  const mesh = new PortMesh()
+  const [old, next] = [openNode(mesh, 1), openNode(mesh, 2)]
+  for (const last of [8_191, 5_460]) old.advertise({ first: 0, last })
+  next.advertise({ first: 5_461, last: 16_383 })
+  return { mesh, old, next }
 }
 
 it.each([
-  { name: IOREDIS, libraryMajor: 6, now: 2_500, ended: ['sunsubscribe,c,2'] },
-  { name: IOREDIS, libraryMajor: 6, now: 2_499, ended: [] },
-  { name: IOREDIS, libraryMajor: 5, now: 2_500, ended: [] },
-  { name: IOREDIS, libraryMajor: 6, now: 2_500, shardedAt: -60_000, ended: [] },
-  { name: '', libraryMajor: 6, now: 2_500, ended: [] },
+  { now: 2_500, ended: ['sunsubscribe,c,2'] },
+  { now: 2_499, ended: [] },
+  { now: 2_500, libraryMajor: 5, ended: [] },
+  { now: 2_500, resubscribedAt: -60_000, ended: [] },
+  { now: 2_500, name: '', ended: [] },
 ])(
   'a moved subscription ends only if the map has settled and the client subscribes again: %j',
-  ({ now, ended, shardedAt = 0, ...client }) => {
-    const { subscriber, pushes } = subscribedTo(['a', 'b', 'c'], shardedAt)
-    new MovedChannels(shrunkHistory()).check([{ client, subscriber }], now)
+  async ({ now, ended, ...client }) => {
+    const { old, next } = afterJoin()
+    const { pushes } = old.subscribe(['a', 'b', 'c'], client)
+    next.subscribe(['a', 'c'], { ...client, address: '::ffff:10.0.0.1:4001' })
+    await old.check(now)
     expect(pushes).toEqual(ended)
   },
 )
 
-it('a subscription that begins after the map has settled stays, because its client may hold a newer map', () => {
-  const movedChannels = new MovedChannels(shrunkHistory())
-  const { subscriber, names, pushes } = subscribedTo(['b'], 0)
-  const connections = [{ client: { name: IOREDIS, libraryMajor: 6 }, subscriber }]
-  movedChannels.check(connections, 2_500)
-  names.add(Buffer.from('c'))
-  subscriber.shardedAt = 60_000
-  movedChannels.check(connections, 60_000)
+it('a moved subscription stays until its new node has one for each client of the same host and name', async () => {
+  const { old, next } = afterJoin()
+  const clients = [old.subscribe(['b', 'c']), old.subscribe(['c'], { resubscribedAt: -Infinity })]
+  for (const client of [{ address: '10.0.0.2:4000' }, { name: `${IOREDIS.name}:other` }, {}])
+    next.subscribe(['c'], client)
+  await old.check(2_500)
+  expect(clients.flatMap(({ pushes }) => pushes)).toEqual([])
+  next.subscribe(['c'])
+  await old.check(3_000)
+  expect(clients.flatMap(({ pushes }) => pushes)).toEqual(['sunsubscribe,c,1', 'sunsubscribe,c,0'])
+})
+
+it('a moved subscription stays while its new node does not answer, and the questions become rare', async () => {
+  const { mesh, old, next } = afterJoin()
+  const { pushes } = old.subscribe(['c'])
+  next.subscribe(['c'])
+  mesh.down.add(2)
+  for (let now = 0; now < 3_600_000; now += 1_000) await old.check(now)
+  expect(pushes).toEqual([])
+  expect(mesh.requests).toBeLessThan(100)
+  mesh.down.clear()
+  await old.check(3_660_000)
+  expect(pushes).toEqual(['sunsubscribe,c,0'])
+})
+
+it('a subscription stays if its slot returns while the node asks', async () => {
+  const { old, next } = afterJoin()
+  const { pushes } = old.subscribe(['c'])
+  next.subscribe(['c'])
+  const checked = old.check(2_500)
+  old.advertise({ first: 0, last: 8_191 })
+  await checked
   expect(pushes).toEqual([])
 })
 
-it('a moved subscription ends when its client reloads the map much later', () => {
-  const movedChannels = new MovedChannels(shrunkHistory())
-  const { subscriber, pushes } = subscribedTo(['b', 'c'], -60_000)
-  const connections = [{ client: { name: IOREDIS, libraryMajor: 6 }, subscriber }]
-  movedChannels.check(connections, 2_500)
-  subscriber.shardedAt = 60_000
-  movedChannels.check(connections, 60_000)
-  expect(pushes).toEqual(['sunsubscribe,c,1'])
+it('a drained node ends the subscriptions of an idle client, except those that the client has ended itself', async () => {
+  const { old } = afterJoin()
+  const { names, pushes } = old.subscribe(['b', 'c'], { resubscribedAt: -Infinity })
+  old.advertise()
+  const checked = old.check(2_500)
+  names.delete('b')
+  await checked
+  expect(pushes).toEqual(['sunsubscribe,c,0'])
+})
+
+it('a subscription that begins after the map has settled stays, because its client may hold a newer map', async () => {
+  const { old, next } = afterJoin()
+  const { subscriber, names, pushes } = old.subscribe(['b'])
+  next.subscribe(['c'])
+  await old.check(2_500)
+  names.add('c')
+  subscriber.resubscribedAt = 60_000
+  await old.check(60_000)
+  expect(pushes).toEqual([])
+})
+
+it('thousands of moved subscriptions end when their client reloads the map much later', async () => {
+  const { mesh, old, next } = afterJoin()
+  const channels = Array.from({ length: 4_001 }, (_, at) => `{c}é${at}`)
+  const { subscriber, names } = old.subscribe(['b', ...channels], { resubscribedAt: -60_000 })
+  await old.check(2_500)
+  subscriber.resubscribedAt = 60_000
+  next.subscribe(channels)
+  await old.check(60_000)
+  expect([[...names], mesh.requests]).toEqual([['b'], 3])
 })

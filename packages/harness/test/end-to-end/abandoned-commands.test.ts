@@ -88,6 +88,59 @@ it('no write runs whose client has left after 200 ms of a failover, and a half-c
   expect([await halfClosed.thatRan(), await closed.thatRan()]).toEqual([[], []])
 })
 
+it('writes outlast a failover if QUIT came with them, and their client closed at once', async () => {
+  const lines = [...WRITES, `-${'DEL @2; '.repeat(40)}DEL @`].map((line) => `${line}; QUIT`)
+  const [halfClosed, closed] = [
+    await openWriters(follower().name, lines),
+    await openWriters(follower().name, ['-DEL @; QUIT']),
+  ]
+  await crashLeader()
+  const replies = halfClosed.write()
+  void closed.write()
+  for (const { connection } of closed.all) connection.close()
+  await near.pass(50)
+  for (const { connection } of halfClosed.all) connection.end()
+  expect((await near.wait(replies)).join()).not.toContain('ERR')
+  for (const { all, thatRan } of [halfClosed, closed])
+    expect(await thatRan()).toEqual(all.map(({ name }) => name))
+})
+
+it.each([
+  ['a timeout, QUIT and a close', ['SET @ old', 50, 'QUIT']],
+  ['a timeout, another write with QUIT, and a close', ['SET @ old', 200, 'SET @2 old; QUIT']],
+  ['QUIT, a timeout and a close', ['SET @ old; QUIT', 100]],
+  ['a value that looks like QUIT, and a close', ['SET @ old; WAIT 0 0; SET @2 *1\r\n$4\r\nQUIT']],
+])('after %s, the old write does not undo a newer one', async (_, steps) => {
+  const [old, newer] = [await open(follower().name), await open(follower().name)]
+  await crashLeader()
+  const replies = []
+  for (const step of steps) {
+    if (typeof step === 'number') await near.pass(step)
+    else replies.push(old.send(step))
+  }
+  old.connection.end()
+  expect(await newer.ask(`SET ${old.key} new`)).toEqual(['+OK'])
+  expect((await near.wait(Promise.all(replies))).flat()[0]).toMatch(NOTHING_DONE)
+  expect((await newer.ask(`GET ${old.key}`))[0]).toContain('new')
+})
+
+it('QUIT excuses neither a pause of the node nor a missed deadline', async () => {
+  const node = follower()
+  const [paused, late, reader] = [await open(node.name), await open(node.name), await open(node.name)]
+  node.process.pause()
+  const refused = paused.send('SET @ old; QUIT')
+  paused.connection.end()
+  await near.pass(6_000)
+  node.process.resume()
+  expect((await near.wait(refused))[0]).toMatch(/stalled.*nothing was done$/)
+  expect(await reader.ask(`EXISTS ${paused.key}`)).toEqual([':0'])
+  for (const other of near.cluster.machines) if (other !== node) other.crash(false)
+  await near.pass(5)
+  const failed = late.send('SET @ old; QUIT')
+  late.connection.end()
+  expect((await near.wait(failed))[0]).toMatch(/NO_LEADER|TIMEOUT|CLUSTERDOWN/)
+})
+
 it('the port sees a client leave behind more input than it usually takes', async () => {
   const [writer, reader] = [await open(follower().name), await open(follower().name)]
   await crashLeader()

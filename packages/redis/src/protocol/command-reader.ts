@@ -125,6 +125,18 @@ export class CommandReader {
     else this.#append(chunk)
   }
 
+  /** Returns a second reader for the commands that wait here, or null in the middle of a large command. */
+  copy(): CommandReader | null {
+    if (this.#partial !== null || this.#skipped !== null) return null
+    const copy = new CommandReader(this.#commandBytesMax)
+    copy.#arguments = this.#arguments?.slice() ?? null
+    copy.#left = this.#left
+    copy.#length = this.#length
+    copy.#commandBytes = this.#commandBytes
+    copy.push(Buffer.concat([this.#bytes.subarray(this.#from, this.#to), ...(this.#backlog?.peek() ?? [])]))
+    return copy
+  }
+
   /** Drops the unparsed input. No command may be read afterwards. */
   clear(): void {
     this.#backlog = this.#arguments = this.#partial = null

@@ -15,6 +15,12 @@ export class InputBacklog {
     this.bytes += chunk.length
   }
 
+  /** Returns all chunks in their order, and keeps them. */
+  peek(): Buffer[] {
+    this.#older = [...this.#newer.take().toReversed(), ...this.#older]
+    return this.#older.toReversed()
+  }
+
   /** Removes the oldest bytes. */
   take(): Buffer {
     if (this.#older.length === 0) this.#older = this.#newer.take().toReversed()

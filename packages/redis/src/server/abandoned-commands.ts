@@ -1,5 +1,6 @@
 // Decides which commands of a connection must not run any more, because their client may have given up on them and written newer values
 // through another connection (docs/correctness.md, rule 53).
+import type { Socket } from 'node:net'
 import { ErrorReply } from '@quorate/commands'
 import { type AbortCheck, slotOf } from '@quorate/protocol'
 import type { ClientState, Request } from '../context.ts'
@@ -10,7 +11,10 @@ import type { Pipeline } from '../dispatch/pipeline.ts'
 import { mayWrite } from '../dispatch/refusal-guard.ts'
 import { prepareCommand } from '../programs/prepare.ts'
 import type { StallDetector } from '../state/stall-detector.ts'
+import type { ConnectionCloser } from './connection-closer.ts'
 import { InputMark, type InputMarkDeps } from './input-mark.ts'
+import { PlannedClose, type PlannedCloseDeps } from './planned-close.ts'
+import type { ReplyWriter } from './reply-writer.ts'
 
 const afterStall = new ErrorReply(
   'ERR ABORTED: this node stalled for over 5 seconds while the command waited; nothing was done',
@@ -22,7 +26,10 @@ const afterLeaving = new ErrorReply(
 /** A token's client that takes this long to connect has waited for the cluster, for example for the plan after a restart. */
 const CONNECT_MS_MAX = 500
 
-export interface AbandonedCommandsDeps extends InputMarkDeps {
+export interface AbandonedCommandsDeps extends InputMarkDeps, PlannedCloseDeps {
+  readonly socket: Socket
+  readonly replies: ReplyWriter
+  readonly closer: Pick<ConnectionCloser, 'hasEnded'>
   readonly pipeline: Pipeline
   readonly stalls: StallDetector
 }
@@ -36,6 +43,7 @@ export class AbandonedCommands implements Abandonment {
   isAbandoned: AbortCheck
   readonly #deps: AbandonedCommandsDeps
   readonly #owner: AbandonedCommandsOwner
+  readonly #close: PlannedClose
   /** The end of the input that has waited through the latest stall, or null if there was none. */
   #stall: InputMark | null = null
   /** The same for the latest election for which a command has waited. */
@@ -50,10 +58,24 @@ export class AbandonedCommands implements Abandonment {
     this.#deps = deps
     this.#owner = owner
     this.isAbandoned = this.#newCheck()
+    this.#close = new PlannedClose(deps)
+    // The other listeners start commands, which ask how the client has left.
+    deps.socket.prependListener('end', this.#close.left).prependListener('error', this.#close.left)
   }
 
+  get holdsReplies(): boolean {
+    return this.#deps.replies.isHeld
+  }
+
+  /** Call this before new input is added. */
+  received(now: number): void {
+    this.noteElections()
+    this.#close.received(now)
+  }
+
+  /** The replies wait for the end of the old input. A client that got them sooner would send new writes, which would count as old. */
   stalled(): void {
-    this.#stall = new InputMark(this.#deps, false)
+    this.#stall = new InputMark(this.#deps, false, this.#deps.replies.hold())
     this.isAbandoned = this.#newCheck()
   }
 
@@ -109,7 +131,12 @@ export class AbandonedCommands implements Abandonment {
   }
 
   #givesUp(): boolean {
-    return (this.#hasGivenUp ||= this.#owner.hasLeft && this.hasWaitedForElection())
+    return (this.#hasGivenUp ||= this.#owner.hasLeft && this.hasWaitedForElection() && !this.#isExcused())
+  }
+
+  /** QUIT does not excuse a close by the port, as after CLIENT KILL. */
+  #isExcused(): boolean {
+    return !this.#deps.closer.hasEnded && this.#close.isPlanned
   }
 
   #newCheck(): AbortCheck {

@@ -4,7 +4,8 @@
 // a whole pipeline before it reads, and the two sides would then wait for each other. The port therefore reads on while a client is
 // *stalled*: replies wait for it, and it has taken none of them for `STALL_MS`.
 //
-// It also reads on while the commands wait for an election, because a paused socket would not report that their client has left.
+// It also reads on while the commands wait for an election, because a paused socket would not report that their client has left. After
+// a stall of the process it reads on too, because the replies wait for the end of the old input.
 import type { Socket } from 'node:net'
 import type { CommandReader } from '../protocol/command-reader.ts'
 import type { ClientMemory, MemoryHolder } from '../state/client-memory.ts'
@@ -27,7 +28,7 @@ export interface BackpressureDeps {
 export interface BackpressureOwner extends MemoryHolder {
   /** False if the client must not make the node hold more input, for example before it has authenticated. */
   readonly mayReadOn: boolean
-  readonly abandoned: { hasWaitedForElection(): boolean }
+  readonly abandoned: { readonly holdsReplies: boolean; hasWaitedForElection(): boolean }
   /** The bytes of the replies that the kernel has not taken, with an estimate for the commands in flight. */
   readonly heldReplyBytes: number
   /** The bytes of the parsed commands of a client that has left, and otherwise 0. */
@@ -72,15 +73,18 @@ export class Backpressure {
   limitInput(): void {
     if (this.#isStalled && this.#hasWritten()) this.#isStalled = false
     if (this.#isStalled && this.#owner.mayReadOn) return this.resume()
-    this.#pauseUnlessElecting()
+    this.#pauseOrReadOn()
     this.watch()
   }
 
-  #pauseUnlessElecting(): void {
+  #pauseOrReadOn(): void {
     const { clientMemory, after } = this.#deps
-    // Half of the memory stays free, because an election must not evict a client that reads its replies.
-    const hasRoom = this.#reader.unreadBytes < ELECTION_BYTES_MAX && !clientMemory.isHalfFull
-    if (hasRoom && this.#owner.abandoned.hasWaitedForElection() && this.#owner.mayReadOn) {
+    const { abandoned, mayReadOn } = this.#owner
+    const needsEnd =
+      abandoned.holdsReplies ||
+      (this.#reader.unreadBytes < ELECTION_BYTES_MAX && abandoned.hasWaitedForElection())
+    // Half of the memory stays free, because reading on must not evict a client that reads its replies.
+    if (needsEnd && mayReadOn && !clientMemory.isHalfFull) {
       this.resume()
       return this.count()
     }
@@ -90,7 +94,7 @@ export class Backpressure {
     after(ELECTION_CHECK_MS, () => {
       this.#isElectionCheckDue = false
       // A closing connection has resumed its socket to discard input, and must not be paused again.
-      if (this.#isPaused && !this.#socket.destroyed && this.#owner.mayReadOn) this.#pauseUnlessElecting()
+      if (this.#isPaused && !this.#socket.destroyed && this.#owner.mayReadOn) this.#pauseOrReadOn()
     })
   }
 

@@ -110,14 +110,15 @@ export class Connection
     this.#dispatcher = new Dispatcher(deps, this, this.#pipeline)
     const parts = { socket, source: this.#source, pipeline: this.#pipeline, replies: this.#replies }
     this.#closer = new ConnectionCloser({ ...parts, backpressure: this.#backpressure }, this)
-    this.abandoned = new AbandonedCommands({ ...parts, stalls: deps.stalls, after: deps.after }, this)
+    const { stalls, after, now } = deps
+    this.abandoned = new AbandonedCommands({ ...parts, closer: this.#closer, stalls, after, now }, this)
     this.#firstCommandTimer = setTimeout(() => {
       if (!this.#dispatcher.hasAcquired) this.#closer.abort()
     }, FIRST_COMMAND_MS).unref()
     socket.setNoDelay(true).on('data', (chunk: Buffer) => {
-      this.abandoned.noteElections()
+      this.#activeAt = now()
+      this.abandoned.received(this.#activeAt)
       this.#source.push(chunk)
-      this.#activeAt = deps.now()
       this.proceed()
     })
   }

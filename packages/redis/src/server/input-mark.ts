@@ -28,12 +28,18 @@ export class InputMark {
   /** The number of the last job before the mark. It is Infinity until that job is in the pipeline, and then never changes. */
   lastJob: number = Infinity
   readonly #deps: InputMarkDeps
+  /** Null once it has been called. */
+  #readingEnded: (() => void) | null
   readonly #receivedBefore: number
   /** The mark's offset in the connection's input. It is Infinity until the socket has been emptied. */
   #offset = Infinity
 
-  /** `hasPolled` is false if the process has not read its sockets for a while. */
-  constructor(deps: InputMarkDeps, hasPolled: boolean) {
+  /**
+   * `hasPolled` is false if the process has not read its sockets for a while. `readingEnded` is called once: when the mark is placed, or
+   * earlier if the socket is gone or stays paused.
+   */
+  constructor(deps: InputMarkDeps, hasPolled: boolean, readingEnded: (() => void) | null = null) {
+    this.#readingEnded = readingEnded
     const { socket, source } = deps
     this.#deps = deps
     this.#receivedBefore = source.receivedBytes
@@ -60,9 +66,20 @@ export class InputMark {
   #look(left: number): void {
     const { socket, after } = this.#deps
     // A destroyed socket gets no later input, but may still hand over some that it has buffered.
-    if (socket.destroyed) return
-    if (left === 0 || this.#newBytes > BUFFERED_BYTES_MAX) this.#place()
-    else after(LOOK_MS, () => this.#poll((isFull) => this.#look(isFull ? left : left - 1)))
+    if (socket.destroyed) return this.#endReading()
+    if (left === 0 || this.#newBytes > BUFFERED_BYTES_MAX) return this.#place()
+    after(LOOK_MS, () =>
+      this.#poll((isFull) => {
+        if (socket.isPaused()) this.#endReading()
+        this.#look(isFull ? left : left - 1)
+      }),
+    )
+  }
+
+  #endReading(): void {
+    const ended = this.#readingEnded
+    this.#readingEnded = null
+    ended?.()
   }
 
   /** A socket can be full without being paused, because a poll reads only a part of it, and the port refuses commands as fast. */
@@ -75,5 +92,6 @@ export class InputMark {
     const { source } = this.#deps
     this.#offset = source.receivedBytes
     if (source.waiting === null && !source.reader.isInCommand) this.jobAdded()
+    this.#endReading()
   }
 }

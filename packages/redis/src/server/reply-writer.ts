@@ -21,6 +21,8 @@ export class ReplyWriter {
   #replies: Buffer[] = []
   #bytes = 0
   #isScheduled = false
+  /** While this is above 0, the turn does not end: only `flush` writes, and `isFull` bounds the replies that wait. */
+  #holds = 0
 
   /** `onDrain` is called when `isFull` may have become false. */
   constructor(socket: Socket, backpressure: Backpressure, onDrain: () => void) {
@@ -40,6 +42,19 @@ export class ReplyWriter {
 
   get isFull(): boolean {
     return this.#bytes >= TURN_BYTES || this.#socket.writableNeedDrain
+  }
+
+  get isHeld(): boolean {
+    return this.#holds > 0
+  }
+
+  /** Keeps the replies back until the returned function is called. */
+  hold(): () => void {
+    this.#holds += 1
+    return () => {
+      this.#holds -= 1
+      if (this.#isScheduled) setImmediate(this.#endTurn)
+    }
   }
 
   add(reply: Buffer): void {
@@ -85,6 +100,7 @@ export class ReplyWriter {
   }
 
   readonly #endTurn = (): void => {
+    if (this.isHeld) return
     this.flush()
     const wasFull = this.#bytes >= TURN_BYTES
     this.#bytes = 0

@@ -6,9 +6,13 @@ import {
   CommandReader,
   defaultLimits,
   LARGE_COMMAND_BYTES,
+  RedisProtocolError,
   unauthenticatedLimits,
 } from '../protocol/command-reader.ts'
 import type { LargeHolder } from './large-holder.ts'
+
+/** The search for QUIT runs in one step, so more input than this (1 MiB) would delay heartbeats. */
+const SEARCHED_BYTES_MAX = 1_048_576
 
 export class RequestSource {
   readonly reader: CommandReader
@@ -40,6 +44,25 @@ export class RequestSource {
     this.reader.push(chunk)
     this.receivedBytes += chunk.length
     this.needsInput = false
+  }
+
+  /** True if all input has gone into the pipeline. */
+  get isEmpty(): boolean {
+    return this.waiting === null && this.reader.unreadBytes === 0 && !this.reader.isInCommand
+  }
+
+  /** Returns true if QUIT waits to enter the pipeline. The last bytes would not show that, because a value can end in the same way. */
+  holdsQuit(): boolean {
+    if (this.waiting?.name === 'quit') return true
+    const ahead = this.reader.unreadBytes > SEARCHED_BYTES_MAX ? null : this.reader.copy()
+    if (ahead === null) return false
+    try {
+      for (let command = ahead.next(); command !== null; command = ahead.next())
+        if (Array.isArray(command) && requestOf(command).name === 'quit') return true
+    } catch (error) {
+      if (!(error instanceof RedisProtocolError)) throw error
+    }
+    return false
   }
 
   /** True while the rest of a large command or transaction has yet to arrive. */

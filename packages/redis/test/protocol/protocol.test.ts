@@ -224,3 +224,18 @@ it('a number that is not a 64-bit integer is encoded as an error, and a large in
     '*3\r\n:4611686018427387904\r\n:-9223372036854775808\r\n:9223372036854775807\r\n',
   )
 })
+
+it.each([0, 2, 6, 10, 20])(
+  'a copy of a reader that has parsed %i bytes returns the same commands, and takes none away',
+  (parsed) => {
+    const values = ['a', 'b', 'c', 'd'].map((letter) => letter.repeat(40_000))
+    const bytes = Buffer.from(values.map((value) => `*2\r\n$4\r\necho\r\n$40000\r\n${value}\r\n`).join(''))
+    const reader = new CommandReader()
+    reader.push(bytes.subarray(0, parsed))
+    reader.next()
+    for (let from = parsed; from < bytes.length; from += 20_000)
+      reader.push(bytes.subarray(from, from + 20_000))
+    for (const one of [reader.copy() ?? expect.unreachable(), reader])
+      expect(values.map((value) => String(one.next()) === `echo,${value}`)).not.toContain(false)
+  },
+)

@@ -6,6 +6,7 @@ import { type ClusterContact, type ClusterMember, defaultRedisSettings } from '@
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { createAuthority } from '../../../certificates/src/index.ts'
 import type { RedisServerOptions } from '../../src/server/server.ts'
+import { createSharedState } from '../../src/server/shared-state.ts'
 import { commandOf, settle } from '../support/scripted-port.ts'
 import { openSocketPort, until } from '../support/socket-port.ts'
 
@@ -94,7 +95,74 @@ it('writes behind backpressure fail, and an open write before them gets its repl
   stall()
   release()
   expect([...new Set(await lines(1_001))]).toEqual([':1', REFUSED])
-  await until(() => (socket.write(`${WRITE}\r\n`), lines(1))).toEqual([':2'])
+  socket.write(`${WRITE}\r\n`)
+  expect(await lines(1)).toEqual([':2'])
+})
+
+/** It replies with 0 when it runs. */
+const writeOf = (bytes: number): string => commandOf('hdel', 'none', 'x'.repeat(bytes))
+
+it.each([1, 500])(
+  'a job that awaits each pipeline of %i writes loses only the pipeline that has waited',
+  async (count) => {
+    const { connect, stall } = await openPort()
+    const { socket } = await connect()
+    const lines = linesOf(socket)
+    const run = async () => (socket.write(writeOf(200).repeat(count)), [...new Set(await lines(count))])
+    const waiting = run()
+    stall()
+    expect([await waiting, await run()]).toEqual([[REFUSED], [':0']])
+  },
+)
+
+it('a pipeline of 50 MB gets all its replies, fails as far as kernels can have held it, and the next write runs', async () => {
+  const { connect, stall } = await openPort()
+  const { socket } = await connect()
+  const lines = linesOf(socket)
+  socket.write(writeOf(50_000).repeat(1_000))
+  stall()
+  const replies = await lines(1_000)
+  const refused = replies.lastIndexOf(REFUSED) + 1
+  expect(refused).toBeGreaterThan(800)
+  expect(replies).toEqual(replies.map((_, at) => (at < refused ? REFUSED : ':0')))
+  socket.write(`${WRITE}\r\n`)
+  expect(await lines(1)).toEqual([':1'])
+}, 30_000)
+
+it('at the bound of memory, the port answers before the old input has ended, and keeps the connection', async () => {
+  // The bound is 6 MB.
+  const { connect, stall } = await openPort({ shared: createSharedState(375_000) })
+  const { socket } = await connect()
+  socket.write(writeOf(2_000).repeat(5_000))
+  stall()
+  expect([...new Set(await linesOf(socket)(5_000))]).toEqual([REFUSED])
+})
+
+it('a writer that never pauses gets refusals, and then its writes run', async () => {
+  const { connect, stall } = await openPort()
+  const { socket } = await connect()
+  const lines = linesOf(socket)
+  const chunk = Buffer.from(writeOf(50_000).repeat(2))
+  const write = (left: number): void => {
+    if (left > 0 && !socket.destroyed) socket.write(chunk, () => setImmediate(write, left - 1))
+  }
+  write(5_000)
+  stall()
+  const replies = new Set<string>()
+  while (!replies.has(':0')) for (const reply of await lines(100)) replies.add(reply)
+  expect([...replies]).toEqual([REFUSED, ':0'])
+  expect(socket.bytesWritten).toBeLessThan(5_000 * chunk.length)
+}, 30_000)
+
+it('a connection ends if its client leaves while the refusals wait', async () => {
+  const { connect, stall, server, leader } = await openPort()
+  const { socket, atPort } = await connect()
+  socket.write(writeOf(50).repeat(2_000))
+  stall()
+  await until(() => atPort.bytesRead).toBe(socket.bytesWritten)
+  socket.resetAndDestroy()
+  await until(() => server.clients()).toEqual([])
+  expect(leader.writes).toEqual([])
 })
 
 it('the write of a client that has left fails once it has waited half a second for the plan', async () => {

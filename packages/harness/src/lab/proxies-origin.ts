@@ -1,9 +1,21 @@
 // Finds the process that owns a connection, by looking up its ports in Linux's socket table. This does not need root.
-import { readdir, readFile, readlink } from 'node:fs/promises'
+import { once } from 'node:events'
+import { readdirSync, readlinkSync } from 'node:fs'
+import { Worker } from 'node:worker_threads'
 
 /** The index of the inode column, relative to the remote address column. */
 const INODE_COLUMN = 7
 
+/**
+ * The kernel returns the table in pieces of 4 KiB, or 27 sockets, and `readFile` needs a turn of the event loop for each piece. Beside
+ * thousands of sockets on a busy machine, that outlasts the timeout of a node's dial. This thread reads all pieces without a pause, and
+ * without blocking the clients.
+ */
+const READER = `
+  const { parentPort } = require('node:worker_threads')
+  parentPort.on('message', () => parentPort.postMessage(require('node:fs').readFileSync('/proc/net/tcp', 'utf8')))`
+
+let reader: Worker | undefined
 /** The most recent read of the socket table, and the read that is queued after it. */
 let reading: Promise<string> = Promise.resolve('')
 let next: Promise<string> | null = null
@@ -16,8 +28,7 @@ export async function ownerOf(
 ): Promise<number | null> {
   const inode = inodeOf(await readTable(), localPort, remotePort)
   if (inode === null) return null
-  for (const pid of processes) if (await holds(pid, `socket:[${inode}]`)) return pid
-  return null
+  return processes.find((pid) => holds(pid, `socket:[${inode}]`)) ?? null
 }
 
 /**
@@ -27,10 +38,19 @@ export async function ownerOf(
 function readTable(): Promise<string> {
   next ??= reading.then(() => {
     next = null
-    reading = readFile('/proc/net/tcp', 'utf8')
+    reading = readInThread()
     return reading
   })
   return next
+}
+
+async function readInThread(): Promise<string> {
+  reader ??= new Worker(READER, { eval: true, execArgv: [] })
+  reader.ref()
+  reader.postMessage('read', [])
+  const [table] = (await once(reader, 'message')) as [string]
+  reader.unref()
+  return table
 }
 
 /** Finds the socket's inode in a table that has the format described in proc_net(5). */
@@ -45,10 +65,17 @@ export function inodeOf(table: string, localPort: number, remotePort: number): s
 /** Formats a port on 127.0.0.1 as it appears in the socket table. */
 const addressOf = (port: number): string => `0100007F:${port.toString(16).toUpperCase().padStart(4, '0')}`
 
-async function holds(pid: number, target: string): Promise<boolean> {
+function holds(pid: number, target: string): boolean {
   const directory = `/proc/${pid}/fd`
-  // Errors are ignored, because the process may exit or close a file while it is being inspected.
-  const names = await readdir(directory).catch(() => [])
-  const targets = await Promise.all(names.map((name) => readlink(`${directory}/${name}`).catch(() => '')))
-  return targets.includes(target)
+  const names = unlessGone(() => readdirSync(directory)) ?? []
+  return names.some((name) => unlessGone(() => readlinkSync(`${directory}/${name}`)) === target)
+}
+
+/** Returns null for an error, because the process may exit or close a file while it is being inspected. */
+function unlessGone<Found>(read: () => Found): Found | null {
+  try {
+    return read()
+  } catch {
+    return null
+  }
 }

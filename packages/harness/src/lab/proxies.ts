@@ -27,7 +27,14 @@ export class ProxiesNetwork implements Network {
     isLossy: false,
     arrive: ({ pipe, chunk }) => pipe.arrive(chunk),
   })
+  /** The look-ups of the connections whose origin is not known yet. */
+  readonly #lookups = new Set<Promise<void>>()
+  readonly #ownerOf: typeof ownerOf
   #machines: readonly Machine[] = []
+
+  constructor(findOwner: typeof ownerOf = ownerOf) {
+    this.#ownerOf = findOwner
+  }
 
   /** Listens on `port`, and forwards each connection to the machine's port. */
   async open(port: number, machine: string, machinePort: number): Promise<void> {
@@ -55,6 +62,8 @@ export class ProxiesNetwork implements Network {
     const fault: Fault = { links, impairment, heldBytes: 0, resets: 0 }
     const delays = isSlow(impairment) ? this.#links.add(links, impairment) : null
     this.#faults.add(fault)
+    // A connection would escape the fault as long as its origin is not known.
+    await Promise.all(this.#lookups)
     if (impairment.cut === 'reject')
       for (const pipe of this.#pipes) if (isAmong(pipe.link, links)) this.#reset(pipe, fault)
     return {
@@ -82,14 +91,18 @@ export class ProxiesNetwork implements Network {
   }
 
   async #join(incoming: Socket, port: number, to: string, machinePort: number): Promise<void> {
-    const from = await this.#originOf(incoming.remotePort ?? 0, port)
+    const there: { from: string; to: string } = { from: CLIENTS, to }
+    const back = { from: to, to: there.from }
+    const lookup: Promise<void> = this.#originOf(incoming.remotePort ?? 0, port)
+      .then((from) => void (there.from = back.to = from))
+      .finally(() => this.#lookups.delete(lookup))
+    this.#lookups.add(lookup)
+    // Only a fault needs the origin. The look-up takes longer with each socket on this system, and must not delay a start or a recovery.
+    if (this.#faults.size > 0) await lookup
     // The peer gave up while its origin was being looked up.
     if (incoming.destroyed) return
     const upstream = connect({ host: LOOPBACK, port: machinePort, noDelay: true })
-    const pipes = [
-      this.#pipe({ from, to }, incoming, upstream),
-      this.#pipe({ from: to, to: from }, upstream, incoming),
-    ]
+    const pipes = [this.#pipe(there, incoming, upstream), this.#pipe(back, upstream, incoming)]
     for (const pipe of pipes) this.#pipes.add(pipe)
     for (const socket of [incoming, upstream])
       socket.once('close', () => {
@@ -131,7 +144,7 @@ export class ProxiesNetwork implements Network {
   /** Resolves with the machine that opened the connection. Any other process is treated as a client, whose links are never impaired. */
   async #originOf(remotePort: number, port: number): Promise<string> {
     const processes = this.#machines.flatMap(({ pid }) => (pid === null ? [] : [pid]))
-    const owner = await ownerOf(remotePort, port, processes)
+    const owner = await this.#ownerOf(remotePort, port, processes)
     return this.#machines.find(({ pid }) => pid !== null && pid === owner)?.name ?? CLIENTS
   }
 }

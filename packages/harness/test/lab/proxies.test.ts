@@ -1,11 +1,12 @@
 // The network without namespaces: what a proxy does to a connection (src/lab/proxies.ts).
 import { once } from 'node:events'
-import { connect, createServer, type Server, type Socket } from 'node:net'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest'
 import type { Machine } from '../../src/lab/machine.ts'
 import type { FaultHandle, Impairment } from '../../src/lab/network.ts'
 import { ProxiesNetwork } from '../../src/lab/proxies.ts'
-import { inodeOf } from '../../src/lab/proxies-origin.ts'
+import { inodeOf, ownerOf } from '../../src/lab/proxies-origin.ts'
 import { freePorts } from '../../src/os/free-ports.ts'
 
 const isLinux = process.platform === 'linux'
@@ -87,6 +88,63 @@ test.runIf(isLinux)('a slow link delays traffic in both directions', async () =>
   expect(performance.now() - fromMs).toBeGreaterThanOrEqual(60)
   expect(await slow.evidence()).toMatch(/^messages took up to \d+ ms$/)
 })
+
+/** Replaces the network by one whose look-ups of an origin end when the test calls `answer`. `dial` resolves once a look-up has begun. */
+async function withSlowLookups(): Promise<{ dial: () => Promise<void>; answer: () => void }> {
+  socket.destroy()
+  await network.dispose()
+  const lookups: ((pid: number) => void)[] = []
+  network = new ProxiesNetwork(() => new Promise((resolve) => void lookups.push(resolve)))
+  const [port = 0] = await freePorts(1)
+  await network.open(port, 'n2', (server.address() as AddressInfo).port)
+  network.attach([{ name: 'n1', pid: process.pid } as Machine])
+  return {
+    dial: async () => {
+      socket = connect(port, '127.0.0.1').on('error', () => {})
+      await expect.poll(() => lookups.length, { interval: 1, timeout: 10_000 }).toBe(1)
+    },
+    answer: () => lookups.pop()?.(process.pid),
+  }
+}
+
+test('a connection works before its origin is known, and a later fault still meets it', async () => {
+  const { dial, answer } = await withSlowLookups()
+  await dial()
+  expect(await echo('early')).toBe('early')
+  const cutting = network.impair([there], { cut: 'reject' })
+  answer()
+  expect(await (await cutting).evidence()).toBe('1 connections reset')
+})
+
+test('a connection that is opened during a fault waits until its origin is known', async () => {
+  const { dial, answer } = await withSlowLookups()
+  const cut = await network.impair([there], { cut: 'reject' })
+  await dial()
+  answer()
+  await nextTurn()
+  expect(await cut.evidence()).toBe('1 connections reset')
+})
+
+test.runIf(isLinux)(
+  'a look-up needs no turn of a busy event loop for each piece of the socket table',
+  async () => {
+    const { port } = server.address() as AddressInfo
+    const idle: Socket[] = []
+    onTestFinished(() => idle.forEach((one) => one.resetAndDestroy()))
+    // Both ends of 1,000 connections fill 74 pieces.
+    while (idle.length < 1_000) {
+      const more = Array.from({ length: 100 }, () => connect(port, '127.0.0.1'))
+      idle.push(...more)
+      await Promise.all(more.map((one) => once(one, 'connect')))
+    }
+    const lookup = ownerOf(idle[0]?.localPort ?? 0, port, [process.pid])
+    let turns = 0
+    for (; (await Promise.race([lookup, nextTurn('busy')])) === 'busy'; turns += 1)
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50)
+    expect(await lookup).toBe(process.pid)
+    expect(turns).toBeLessThan(70)
+  },
+)
 
 test("inodeOf finds the socket between two ports in the kernel's socket table", () => {
   const table = `  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode

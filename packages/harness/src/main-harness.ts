@@ -10,7 +10,8 @@ import { workloads } from './workload/workloads.ts'
 import { nemeses } from './nemesis/nemeses.ts'
 import { enterCallerDirectory } from './os/caller-directory.ts'
 import { EXIT_USAGE } from './os/errors.ts'
-import { printLine, runMain } from './process/report.ts'
+import { announceWaits } from './os/waits.ts'
+import { printLine, progress, runMain } from './process/report.ts'
 import { runs } from './runs/runs.ts'
 import { stores } from './store/stores.ts'
 
@@ -44,6 +45,7 @@ program.showHelpAfterError('to start a run, a nemesis or a workload, type: npm r
 
 await runMain(async () => {
   enterCallerDirectory()
+  announceWaits(progress)
   await program.parseAsync()
   return Number(process.exitCode ?? 0)
 })

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { readdirSync } from 'node:fs'
 import { canCreateNamespaces, isInNamespaces, rerunInNamespaces } from '../lab/enter-namespaces.ts'
 import { UnsupportedEnvironmentError } from '../os/errors.ts'
+import { waitingUntil } from '../os/waits.ts'
 import { printLine, progress } from '../process/report.ts'
 import { makeWorkDirectory, removeWorkDirectory } from '../os/work-directory.ts'
 import { type FlagTable, installFlag, type Values } from './flags.ts'
@@ -40,12 +41,12 @@ export function checkRun<Table extends FlagTable>(check: Check<Table>): NamedRun
       ensurePackages([{ name, packages }], install)
       if (network === 'loopback' && process.env[PREPARED] === undefined) {
         const directory = makeWorkDirectory(name)
-        await check.prepare?.(values, directory)
+        await waitingUntil(`${name} is prepared`, check.prepare?.(values, directory))
         return runOnLoopback(directory)
       }
       if (network === 'machines' && !isInNamespaces && check.prepare !== undefined) {
         const directory = makeWorkDirectory(name)
-        await check.prepare(values, directory)
+        await waitingUntil(`${name} is prepared`, check.prepare(values, directory))
         process.env[PREPARED] = directory
       }
       const code = network === 'machines' ? await rerunInNamespaces([], install) : null
@@ -62,7 +63,10 @@ async function runCheck<Table extends FlagTable>(
   const directory = process.env[PREPARED] ?? makeWorkDirectory(check.name)
   let isOk = false
   try {
-    const violations = await check.check(values, directory, operands)
+    const violations = await waitingUntil(
+      `the check ${check.name} ends`,
+      check.check(values, directory, operands),
+    )
     isOk = violations.length === 0
     for (const violation of violations) printLine(`VIOLATION ${violation}`)
     printLine(isOk ? 'verdict: ok' : `verdict: ${violations.length} violations`)

@@ -16,6 +16,7 @@ import {
 } from '../lab/steady-delays.ts'
 import { type Nemesis, unsupportedReasonOf } from '../nemesis/fault.ts'
 import { UnsupportedEnvironmentError, HarnessUsageError } from '../os/errors.ts'
+import { waitingUntil } from '../os/waits.ts'
 import { printLine, progress } from '../process/report.ts'
 import { printResult } from '../trial/print-result.ts'
 import type { Verdict } from '../trial/result.ts'
@@ -77,7 +78,7 @@ async function runIn(directory: string, request: RunRequest): Promise<TrialOutpu
   const { store, nemeses, script, nodes, seed, delays = noDelays } = request
   const needs = { nodes, ports: store.ports, directory, delays }
   const needsImages = nemeses.some(({ abilities }) => abilities?.includes('own-disks'))
-  await store.prepare?.()
+  await waitingUntil(`${store.name} is prepared`, store.prepare?.())
   // A script needs no network proxies: it only injects process faults, and proxies would distort its measurements.
   const lab = await (script === undefined ? openLab({ ...needs, needsImages }) : openPlainLab(needs))
   try {
@@ -86,7 +87,7 @@ async function runIn(directory: string, request: RunRequest): Promise<TrialOutpu
     if (hasDelays(delays)) printLine(describeDelays(lab))
     return output
   } finally {
-    await lab.dispose()
+    await waitingUntil('the nodes have exited', lab.dispose())
   }
 }
 

@@ -6,6 +6,7 @@ import {
   HarnessUsageError,
   StartError,
 } from '../os/errors.ts'
+import { postponeAnnouncement } from '../os/waits.ts'
 
 const EXIT_INTERRUPTED = 130
 
@@ -13,10 +14,12 @@ const EXIT_INTERRUPTED = 130
 const printable = (text: string): string => text.replaceAll('\0', '\\0')
 
 export function progress(text: string): void {
+  postponeAnnouncement()
   process.stderr.write(`${printable(text)}\n`)
 }
 
 export function printLine(text: string): void {
+  postponeAnnouncement()
   process.stdout.write(`${printable(text)}\n`)
 }
 

@@ -5,6 +5,7 @@ import { areServed } from '@quorate/protocol'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Machine, machineNamed } from '../lab/machine.ts'
 import { openPlainLab } from '../lab/open-lab.ts'
+import { waitingUntil } from '../os/waits.ts'
 import type { SteadyDelays } from '../lab/steady-delays.ts'
 import { StartError } from '../os/errors.ts'
 import { StatusReader } from './status-reader.ts'
@@ -114,11 +115,20 @@ export class QuorateCluster {
   }
 
   /** Polls the statuses until `isMet` returns true, and returns them. On timeout, throws an error that includes each node's status. */
-  async waitFor(
+  waitFor(
     what: string,
     timeoutMs: number,
     isMet: (statuses: readonly NodeStatus[]) => boolean,
     pollMs: number = POLL_MS,
+  ): Promise<readonly NodeStatus[]> {
+    return waitingUntil(what, this.#poll(what, timeoutMs, isMet, pollMs))
+  }
+
+  async #poll(
+    what: string,
+    timeoutMs: number,
+    isMet: (statuses: readonly NodeStatus[]) => boolean,
+    pollMs: number,
   ): Promise<readonly NodeStatus[]> {
     const deadlineMs = performance.now() + timeoutMs
     for (;;) {

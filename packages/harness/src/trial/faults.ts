@@ -9,6 +9,7 @@ import { RealOperator } from '../nemesis/real-operator.ts'
 import { waitFor } from '../lab/wait-for.ts'
 import type { Effect, Nemesis, RealContext } from '../nemesis/fault.ts'
 import type { Arguments } from '../nemesis/argument.ts'
+import { waitingUntil } from '../os/waits.ts'
 import { SEED_MAX, SeededRandom } from '../seeded-random.ts'
 import type { Store } from '../store/store.ts'
 import { MachineReservations } from './machine-reservations.ts'
@@ -102,7 +103,7 @@ export class TrialFaultRunner {
   async #injectOnce(nemesis: Nemesis): Promise<void> {
     await sleep(this.#random.between(...DELAY_RANGE_MS))
     const taken: Machine[] = []
-    const injected = await this.#inject(nemesis, taken)
+    const injected = await waitingUntil(`${nemesis.name} can strike`, this.#inject(nemesis, taken))
     if (injected === null) return
     this.#rounds.recordInjection(nemesis)
     await this.#holdAndHeal(nemesis, injected)
@@ -141,12 +142,13 @@ export class TrialFaultRunner {
     const recordProblem = (error: unknown): void => void (problem ??= messageOf(error))
     await sleep(this.#remainingMs(nemesis, injected))
     try {
-      proof = await waitFor(() => effect.proof(), nemesis.proofMsMax ?? PROOF_MS_MAX)
+      const proving = waitFor(() => effect.proof(), nemesis.proofMsMax ?? PROOF_MS_MAX)
+      proof = await waitingUntil(`${nemesis.name} shows an effect`, proving)
     } catch (error) {
       recordProblem(error)
     }
     try {
-      await effect.heal()
+      await waitingUntil(`${nemesis.name} is healed`, effect.heal())
     } catch (error) {
       recordProblem(error)
     }
@@ -167,7 +169,10 @@ export class TrialFaultRunner {
   /** Waits until the store is fully replicated. Other faults of the round may block this until they are healed. */
   async #waitForReplication(): Promise<void> {
     const { store, lab } = this.#options
-    await store.whole?.(lab.machines, REPLICATION_TIMEOUT_MS)
+    await waitingUntil(
+      'every group has all its replicas',
+      store.whole?.(lab.machines, REPLICATION_TIMEOUT_MS),
+    )
   }
 
   #context(taken: Machine[]): RealContext {

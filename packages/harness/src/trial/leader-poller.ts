@@ -1,6 +1,7 @@
 // Polls the leader of each group, for the report page.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Machine } from '../lab/machine.ts'
+import { waitingUntil } from '../os/waits.ts'
 import type { Store } from '../store/store.ts'
 import type { GroupLeader, LeadersSample } from '../history/run-events.ts'
 
@@ -17,7 +18,7 @@ export class LeaderPoller {
 
   async end(): Promise<readonly LeadersSample[]> {
     this.#ending.abort()
-    await this.#watching
+    await waitingUntil('the nodes have named their leaders', this.#watching)
     return this.#records
   }
 

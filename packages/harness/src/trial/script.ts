@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Machine } from '../lab/machine.ts'
 import type { WorkloadContext, Load } from '../workload/workload.ts'
+import { waitingUntil } from '../os/waits.ts'
 import { printLine, progress } from '../process/report.ts'
 import type { Operation } from '../history/history.ts'
 import { percentile } from './percentile.ts'
@@ -83,7 +84,7 @@ export class ScriptSteps {
     progress(what)
     const from = this.#history.length
     const fromMs = this.#now()
-    await act()
+    await waitingUntil(`the step "${what}" ends`, act())
     const seconds = ((this.#now() - fromMs) / 1_000).toFixed(1)
     const took = this.#history
       .slice(from)

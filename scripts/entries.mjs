@@ -10,4 +10,5 @@ export const entries = {
   'express-session': 'express-session',
   unstorage: 'unstorage',
   next: 'next',
+  checker: 'linearizability',
 }

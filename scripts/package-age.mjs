@@ -10,6 +10,7 @@ const BUILD_INPUTS = [
   'scripts/entries.mjs',
   'packages/cli/bin/quorate.js',
   'packages/cli/bin/node-version.js',
+  'packages/linearizability/bin/quorate-check.js',
 ]
 
 /** Returns whether a source is newer than `dist`. A folder is newer too when a file in it was deleted. */

@@ -118,7 +118,11 @@ const types = dts({ oxc: true, emitDtsOnly: true, tsconfig: false })
 
 rmSync(dist, { recursive: true, force: true })
 await build(
-  { ...inputs, cli: sourceOf('cli') },
+  {
+    ...inputs,
+    cli: sourceOf('cli'),
+    'main-check': path.join(root, 'packages/linearizability/src/main-check.ts'),
+  },
   [workspace, level, luaModule, workerFile, launcher, pageFolder, builtins],
   {
     format: 'esm',
@@ -149,6 +153,8 @@ writeFileSync(
   { mode: 0o755 },
 )
 copyFileSync(path.join(bin, 'node-version.js'), path.join(dist, 'node-version.cjs'))
+const checkerText = readFileSync(path.join(root, 'packages/linearizability/bin/quorate-check.js'), 'utf8')
+writeFileSync(path.join(dist, 'quorate-check.cjs'), replaced(checkerText, '../dist/', './'), { mode: 0o755 })
 writeFileSync(path.join(dist, 'LICENSES'), licenses())
 stampCommit(root, dist)
 rmSync(path.join(root, 'dist'), { recursive: true, force: true })

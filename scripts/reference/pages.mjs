@@ -97,14 +97,25 @@ export const pages = [
     covers: 'the driver',
     first: ['quorateDriver'],
   },
+  {
+    name: 'checker',
+    entry: 'checker',
+    title: 'Checker',
+    guide: 'checker',
+    covers: 'checking a history for linearizability',
+    first: ['readHistory', 'checkHistory'],
+  },
 ]
 
 /** No application needs these exports: the interface between Next.js and its handlers, and what only our own tools use of a node. */
 const OMITTED = /^next\/src\/next-types\.ts#|^node\/.*\/(?:recovery\/|flight\/|settings\.ts#)|#SlotOwner$/
+/** The checker's other exports serve the harness and its pages. */
+const OF_CHECKER =
+  /#(?:(?:read|check)History|History\w*|CheckOptions|(?:Key)?Verdict|Outcome|Model|models|modelNamed|parseRecord|formatHtml)$/
 
 /** Returns the page of an export, or undefined if the reference omits it. `origin` is `FILE#NAME`, with a path below `packages`. */
 export function pageOf(entry, origin) {
-  if (OMITTED.test(origin)) return undefined
+  if (OMITTED.test(origin) || (entry === 'checker' && !OF_CHECKER.test(origin))) return undefined
   const candidates = pages.filter((page) => page.entry === entry)
   const page = candidates.find(({ from }) => from?.test(origin)) ?? candidates.find(({ from }) => !from)
   if (page === undefined)

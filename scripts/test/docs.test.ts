@@ -132,6 +132,10 @@ test('every npm script is mentioned in the documentation', () => {
   ])
 })
 
+test('no page or message lets npx fetch a package that is named after one of our other programs', () => {
+  expect([...texts].filter(([, text]) => /npx\s+quorate-/.test(text)).map(([file]) => file)).toEqual([])
+})
+
 test('no tracked text file has the markers of a merge conflict', () => {
   const search = ['grep', '-I', '--line-number', '--extended-regexp', '^(<{7}|>{7})( |$)']
   const { status, stdout, stderr } = spawnSync('git', search, { cwd: root, encoding: 'utf8' })

@@ -1,4 +1,4 @@
-// The parts of the harness that the benchmarks use.
+// The parts of the harness that the benchmarks use, and the types for a workload of one's own.
 export { redisPackage, startRedisServer } from './answers/redis-server.ts'
 export { addNamedRuns } from './command/add-command.ts'
 export { checkRun } from './command/check-run.ts'
@@ -32,3 +32,6 @@ export { dataDirectoryOf, launcher, runQuorate } from './store/quorate-serve.ts'
 export { redis, singleRedis } from './store/redis.ts'
 export { type Server, type Servers, startServers } from './store/servers.ts'
 export { percentile } from './trial/percentile.ts'
+export type { Violation } from './check/violation.ts'
+export type { Operation } from './history/history.ts'
+export type { Load, Workload, WorkloadContext } from './workload/workload.ts'

@@ -1,4 +1,4 @@
-// The entry point of `quorate-check HISTORY --model NAME`. README.md describes the history format.
+// The entry point of `quorate-check` (docs/guide/checker.md).
 import process from 'node:process'
 import { runCheck } from './command/run-check.ts'
 

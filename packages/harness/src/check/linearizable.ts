@@ -3,13 +3,26 @@
  * positions of answers as ETags and fencing tokens, so it is not enough that some valid order exists: the positions themselves must form a
  * valid order. A key on which the checker reaches no verdict fails.
  */
-import { checkHistory, History, type KeyVerdict, modelNamed } from '@quorate/linearizability'
+import {
+  checkHistory,
+  History,
+  type KeyVerdict,
+  type Model,
+  modelKey,
+  type RecordedOperation,
+} from '@quorate/linearizability'
 import type { Operation } from '../history/history.ts'
-import { isTtlKey } from '../history/plan.ts'
-import { counterRecords, expiringRecords, registerRecords, type RecordedOperation } from './records.ts'
 import type { Violation } from './violation.ts'
 
-type ModelName = 'cas-register' | 'counter' | 'ttl-key'
+type Recorded = RecordedOperation<Operation>
+
+export interface LinearizableOptions {
+  /**
+   * Also requires that the positions which the store reported form a valid order. This can raise a false alarm if writes of unknown outcome
+   * repeat their values, or add different amounts.
+   */
+  readonly checksPositions: boolean
+}
 
 /** The maximum number of operations listed in a violation. */
 const SHOWN_MAX = 12
@@ -21,11 +34,16 @@ const SHOWN_MAX = 12
 const now = performance.now.bind(performance)
 
 /** Checks the operations of each key in the map. */
-export function checkLinearizable(keys: ReadonlyMap<string, readonly Operation[]>): Violation[] {
-  return [...recordsByModel(keys)].flatMap(([name, recorded]) => {
-    const history = historyOf(name, recorded)
+export function checkLinearizable(
+  keys: ReadonlyMap<string, readonly Operation[]>,
+  { checksPositions }: LinearizableOptions = { checksPositions: true },
+): Violation[] {
+  return [...recordsByModel(keys)].flatMap(([model, recorded]) => {
+    const history = historyOf(model, recorded)
+    // Positions of TTL keys are checked in expiry.ts instead, because a no-op touch or persist has the same position as another operation.
+    const needsOrder = checksPositions && model.name !== 'ttl-key'
     return checkHistory(history, { now }).keys.flatMap((verdict) =>
-      describe(verdict, name, (row) => recorded[history.row(row).line - 1]),
+      describe(verdict, needsOrder, (row) => recorded[history.row(row).line - 1]),
     )
   })
 }
@@ -33,14 +51,10 @@ export function checkLinearizable(keys: ReadonlyMap<string, readonly Operation[]
 /** Groups the records by model. A record's index determines its line number in the checker's history. */
 export function recordsByModel(
   keys: ReadonlyMap<string, readonly Operation[]>,
-): Map<ModelName, readonly RecordedOperation[]> {
-  const histories = new Map<ModelName, RecordedOperation[]>()
-  for (const [key, operations] of keys) {
-    const [model, recorded] = isTtlKey(key)
-      ? (['ttl-key', expiringRecords(operations)] as const)
-      : operations.some(isCounted)
-        ? (['counter', counterRecords(operations)] as const)
-        : (['cas-register', registerRecords(operations)] as const)
+): Map<Model, readonly Recorded[]> {
+  const histories = new Map<Model, Recorded[]>()
+  for (const operations of keys.values()) {
+    const { model, recorded } = modelKey(operations)
     const others = histories.get(model)
     if (others === undefined) histories.set(model, recorded)
     else for (const one of recorded) others.push(one)
@@ -48,20 +62,16 @@ export function recordsByModel(
   return histories
 }
 
-export function historyOf(name: ModelName, recorded: readonly RecordedOperation[]): History {
-  const model = modelNamed(name)
-  if (model === undefined) throw new Error(`unknown model ${name}`)
+export function historyOf(model: Model, recorded: readonly Recorded[]): History {
   const history = new History(model)
   for (const [at, { record }] of recorded.entries()) history.append(record, at + 1)
   return history
 }
 
-const isCounted = ({ f, seen }: Operation): boolean => f === 'incr' || typeof seen?.value === 'number'
-
 function describe(
   verdict: KeyVerdict,
-  model: ModelName,
-  recordAt: (row: number) => RecordedOperation | undefined,
+  needsOrder: boolean,
+  recordAt: (row: number) => Recorded | undefined,
 ): Violation[] {
   const operationsAt = (rows: readonly number[]): Operation[] =>
     rows.slice(0, SHOWN_MAX).flatMap((row) => recordAt(row)?.operation ?? [])
@@ -84,8 +94,7 @@ function describe(
   if (verdict.verdict === 'unknown')
     return [{ ...violation(`could not be checked: ${verdict.reason}`, []), isUndecided: true }]
   const { refutedWitness: refuted } = verdict
-  // Positions of TTL keys are checked in expiry.ts instead, because a no-op touch or persist has the same position as another operation.
-  return refuted === null || model === 'ttl-key'
+  return refuted === null || !needsOrder
     ? []
     : [violation(`has positions that do not form a valid order: ${refuted.reason}`, [refuted.row])]
 }

@@ -1,9 +1,8 @@
 // Saves the client history of a failed run as input for `quorate-check`, along with an HTML report.
 import { writeFileSync } from 'node:fs'
-import { checkHistory, type Fault, formatHtml, type HistoryRecord } from '@quorate/linearizability'
+import { checkHistory, type Fault, formatHtml, type HistoryRecord, models } from '@quorate/linearizability'
 import type { Operation } from '../history/history.ts'
-import { withoutPageEpochs } from './epochs.ts'
-import { placedByKey } from './judge.ts'
+import { comparableByKey } from './judge.ts'
 import { historyOf, recordsByModel } from './linearizable.ts'
 
 /**
@@ -14,16 +13,18 @@ export function writeHistories(
   operations: readonly Operation[],
   faults: readonly Fault[] = [],
 ): string[] {
-  const keys = new Map([...placedByKey(operations)].map(([key, all]) => [key, withoutPageEpochs(all)]))
-  return [...recordsByModel(keys)].flatMap(([model, recorded]) => {
-    if (recorded.length === 0) return []
-    const file = `${prefix}-${model}.jsonl`
-    const page = `${prefix}-${model}.html`
+  return [...recordsByModel(comparableByKey(operations))].flatMap(([model, recorded]) => {
+    if (recorded.length === 0 || !models.includes(model)) return []
+    const file = `${prefix}-${model.name}.jsonl`
+    const page = `${prefix}-${model.name}.html`
     writeFileSync(file, recorded.map(({ record }) => `${lineOf(record)}\n`).join(''))
     const history = historyOf(model, recorded)
     const verdict = checkHistory(history)
     writeFileSync(page, formatHtml(history, verdict, faults))
-    return [`${verdict.verdict} as a ${model}: ${page}`, `  npx quorate-check ${file} --model ${model}`]
+    return [
+      `${verdict.verdict} as a ${model.name}: ${page}`,
+      `  npx --no-install quorate-check ${file} --model ${model.name}`,
+    ]
   })
 }
 

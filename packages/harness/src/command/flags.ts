@@ -138,7 +138,7 @@ export function reproduceCommand(values: Values<FlagTable>, name?: string): stri
     if (value === undefined || value === false || !isRepeated(flag, name !== undefined)) return []
     return value === true ? [flagName(flag)] : [flagName(flag), quote(String(value))]
   })
-  return ['npx quorate-harness run', ...(name === undefined ? [] : [name]), ...given].join(' ')
+  return ['npm run harness -- run', ...(name === undefined ? [] : [name]), ...given].join(' ')
 }
 
 const flagName = (name: string): string =>

@@ -42,7 +42,7 @@ export interface Operation {
   readonly expiresAt?: number
   /** For get: the read mode. Absent means linearizable. Lease reads are linearizable too. */
   readonly how?: 'lease' | 'stale'
-  /** For get: set if the client's near cache served the read. `position` then comes from the cached response (check/memory-reads.ts). */
+  /** For get: set if the client's near cache served the read. `position` then comes from the cached response (see `placeMemoryReads`). */
   readonly isFromMemory?: true
   /** For a stale get: the allowed age in ms. `age` is the age that the response reported, or null if the node could not determine it. */
   readonly maxAge?: number

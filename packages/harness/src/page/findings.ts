@@ -1,6 +1,5 @@
 // Renders the findings of a run or seed: the first with a diagram of its operations, and the rest as a table.
-import type { Block, DrawnOperation, Fault } from '@quorate/linearizability'
-import { NS_PER_MS } from '../check/records.ts'
+import { type Block, type DrawnOperation, type Fault, NS_PER_MS } from '@quorate/linearizability'
 import type { Evidence, Finding } from '../check/violation.ts'
 import type { Operation } from '../history/history.ts'
 import { formatDuration, formatTimestamp, plural } from './numbers.ts'
@@ -34,7 +33,7 @@ export function findingBlocks(
   return [
     { kind: 'heading', text: `${first.by}: ${headline}` },
     ...(stack.length === 0 ? [] : [{ kind: 'code', text: stack.join('\n') } as const]),
-    ...evidenceBlocks(first.evidence ?? [], history, faults),
+    ...evidenceBlocks(first, history, faults),
     {
       kind: 'table',
       caption: `${plural(others.length, 'more finding')}${cut}`,
@@ -45,7 +44,7 @@ export function findingBlocks(
 }
 
 function evidenceBlocks(
-  evidence: readonly Evidence[],
+  { evidence = [], refutesLinearizability }: Omit<Finding, 'operations'>,
   history: readonly Operation[],
   faults: readonly Fault[],
 ): Block[] {
@@ -72,8 +71,14 @@ function evidenceBlocks(
   }
   const distance = ({ callMs }: Operation): number => Math.abs(callMs - focus.callMs)
   const nearby = onKeys.toSorted((left, right) => distance(left) - distance(right)).slice(0, NEIGHBOURS_MAX)
+  const names = [...keys].join(', ')
+  // Only the linearizability checker searches for an order. In the results of 0.7.0 and earlier, a suspect is its only mark.
+  const hasNoOrder = refutesLinearizability === true || focus.isSuspect === true
+  const text = hasNoOrder
+    ? explain(evidence, focus, names)
+    : `The checker points to ${plural(evidence.length, 'operation')} on ${names}.`
   return [
-    { kind: 'paragraph', text: explain(evidence, focus, [...keys].join(', ')) },
+    { kind: 'paragraph', text },
     { kind: 'operations', evidence: evidence.map(draw), nearby: nearby.map(draw), faults },
   ]
 }

@@ -25,6 +25,7 @@ export function formatMatrix(rows: readonly MatrixRow[], planned: number): strin
     'faults',
     'recovery, median',
     'longest',
+    'shown to be linearizable',
   ]
   return renderPage(bad > 0 ? 'failed' : 'ok', title, [
     { kind: 'table', caption: 'Runs', heads, rows: rows.map(cellsOf) },
@@ -33,12 +34,13 @@ export function formatMatrix(rows: readonly MatrixRow[], planned: number): strin
 
 function cellsOf({ workload, nemesis, directory, result }: MatrixRow): Cell[] {
   if (result === null) return [workload, nemesis, { text: 'did not finish', mark: 'illegal' }]
-  const { verdict, counts, faults } = result
+  const { verdict, counts, faults, linearizable = [] } = result
   return [
     workload,
     nemesis,
     { text: verdict, mark: verdict, href: `${encodeURI(directory)}/index.html` },
     ...[counts.ok + counts.fail + counts.info, counts.info, faults.length].map(formatCount),
     ...formatRecoveries(faults),
+    linearizable.join(', ') || '-',
   ]
 }

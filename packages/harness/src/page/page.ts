@@ -1,8 +1,7 @@
 // The HTML report of a run on real processes: the verdict, the latencies over time, the findings, the leaders, the faults with their
 // proofs, and statistics.
-import { type Bar, type Block, type Cell, type Fault, renderPage } from '@quorate/linearizability'
-import { NS_PER_MS } from '../check/records.ts'
-import { describeLinearizability } from '../trial/linearizability.ts'
+import { type Bar, type Block, type Cell, type Fault, NS_PER_MS, renderPage } from '@quorate/linearizability'
+import { describeLinearizability, describeUnchecked } from '../trial/linearizability.ts'
 import { isProved, type TrialResult } from '../trial/result.ts'
 import type { FaultRecord, LeadersSample } from '../history/run-events.ts'
 import type { Operation } from '../history/history.ts'
@@ -35,7 +34,7 @@ export function formatPage(result: TrialResult, history: readonly Operation[]): 
   }))
   return renderPage(verdict, title, [
     ...(summary === null ? [] : [{ kind: 'summary', text: toSentence(summary) } as const]),
-    { kind: 'paragraph', text: explainVerdict(result) },
+    { kind: 'paragraph', text: explainVerdict(result, history) },
     { kind: 'latencies', operations, faults, until: lengthMs * NS_PER_MS },
     { kind: 'facts', facts: runInfoOf(result) },
     ...(repeat === undefined ? [] : [{ kind: 'code', text: repeat } as const]),
@@ -55,20 +54,31 @@ export function formatPage(result: TrialResult, history: readonly Operation[]): 
 
 const toSentence = (line: string): string => `${line.charAt(0).toUpperCase()}${line.slice(1)}.`
 
-function explainVerdict({ verdict, faults, nemeses, counts }: TrialResult): string {
+function explainAnswers(result: TrialResult, history: readonly Operation[]): string {
+  const unchecked = describeUnchecked(result)
+  if (unchecked !== null) return toSentence(unchecked)
+  // The linearizability check says nothing of the age of a stale value.
+  if (history.some(({ how }) => how === 'stale')) return 'No checker found a violation.'
+  return `A correct store could have given all ${formatCount(result.counts.ok)} answers.`
+}
+
+function explainVerdict(result: TrialResult, history: readonly Operation[]): string {
+  const { verdict, faults, nemeses, findings } = result
   switch (verdict) {
     case 'ok':
-      return `A correct store could have given all ${formatCount(counts.ok)} answers. ${
+      return `${explainAnswers(result, history)} ${
         nemeses.length === 0
           ? 'No faults were injected in this run.'
           : `${plural(faults.length, 'fault')} took effect during the run.`
       }`
     case 'illegal':
-      return 'Clients saw results that a correct store cannot return.'
+      return findings.some(({ refutesLinearizability }) => refutesLinearizability === true)
+        ? 'Clients saw results that a correct store cannot return.'
+        : 'A checker reported a violation.'
     case 'unknown':
       return 'A checker could not decide whether the history is correct.'
     case 'failed':
-      return 'This run proves nothing: a fault had no effect, or the store missed its availability thresholds.'
+      return 'This run proves nothing: a fault had no effect, a workload did too little, or the store missed its availability thresholds.'
   }
 }
 

@@ -1,6 +1,5 @@
 // The HTML report of a failing seed: its violations, its faults, and the node events and messages that led up to the failure.
-import { type Block, type Fault, renderPage } from '@quorate/linearizability'
-import { NS_PER_MS } from '../check/records.ts'
+import { type Block, type Fault, NS_PER_MS, renderPage } from '@quorate/linearizability'
 import { durationOf, formatFault } from '../nemesis/schedule.ts'
 import type { ObservedMessage } from '../simulation/observed-message.ts'
 import type { SeedResult } from '../scenario/run-seed.ts'
@@ -28,9 +27,9 @@ export interface TracedSeed extends Pick<
 /** `replay` is the command that runs the seed again. */
 export function formatSeedPage(run: TracedSeed, replay: string): string {
   const { seed, violations, history, lines } = run
-  const findings = violations.map(({ checker, message, operations, suspects = [] }) => ({
+  const findings = violations.map(({ checker, operations, suspects = [], ...rest }) => ({
+    ...rest,
     by: checker,
-    message,
     evidence: operations.map((one) => (suspects.includes(one) ? { ...one, isSuspect: true as const } : one)),
   }))
   const faults = lines.filter(({ text }) => /^(fault|healed|VIOLATION) /.test(text))

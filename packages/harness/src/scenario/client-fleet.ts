@@ -16,12 +16,14 @@ import type { BatchTally } from '../store/port-batches.ts'
 import { ALL_KEYS_TOKEN, defaultTenant, FOREIGN_KEY, PREFIX_TOKEN } from '../workload/tenant.ts'
 import {
   type Load,
+  type RunContext,
   type Tally,
   tallyOf,
   type Workload,
   withEvictions,
   type WorkloadContext,
 } from '../workload/workload.ts'
+import { WorkloadCheck } from '../workload/workload-check.ts'
 import type { InvariantMonitor } from './invariant-monitor.ts'
 import { SeededRandom } from '../seeded-random.ts'
 import { clockOf, createSimulatedClient, type SimulatedClient, SLOWDOWN } from './simulated-client.ts'
@@ -54,6 +56,8 @@ export class ClientFleet {
   readonly #awaitingReplacement: ClientGroup[] = []
   /** Keyed by workload name. */
   #loads: ReadonlyMap<string, Load> = new Map()
+  /** Keyed by workload name. */
+  readonly #checks = new Map<string, WorkloadCheck>()
   /** The violations found by each workload's `judge` once it has finished, by workload name. */
   readonly #verdicts = new Map<string, readonly Violation[]>()
   readonly #batches: BatchTally = {}
@@ -89,9 +93,11 @@ export class ClientFleet {
     this.#workloads = mix.map(({ workload }) => workload)
     this.#largeProgramShare = largeProgramShare
     this.#evictions = evictions
-    const starts = mix.map(
-      async (drawn) => [drawn.workload.name, await drawn.workload.start(this.#contextOf(drawn))] as const,
-    )
+    const starts = mix.map(async (drawn) => {
+      const check = new WorkloadCheck(drawn.workload.name, this.#contextOf(drawn))
+      this.#checks.set(check.name, check)
+      return [check.name, await drawn.workload.start(check.context)] as const
+    })
     this.#started = Promise.all(starts).then((loads) => (this.#loads = new Map(loads)))
   }
 
@@ -104,7 +110,8 @@ export class ClientFleet {
   async judge(): Promise<void> {
     await Promise.all(
       this.#workloads.map(async (workload) => {
-        const verdict = await this.#loads.get(workload.name)?.judge()
+        const load = this.#loads.get(workload.name)
+        const verdict = load && (await this.#checks.get(workload.name)?.judge(load))
         if (verdict !== undefined)
           this.#verdicts.set(workload.name, [...verdict, ...(await this.#checkToken(workload))])
       }),
@@ -140,6 +147,11 @@ export class ClientFleet {
     return [...this.histories].flatMap(
       ([name, history]) => this.#verdicts.get(name) ?? this.#judgeKeys(history),
     )
+  }
+
+  /** Returns the workloads whose answers have all passed the linearizability check. */
+  linearizable(): string[] {
+    return [...this.#checks.values()].filter((check) => check.isLinearizable()).map(({ name }) => name)
   }
 
   #judgeKeys(history: readonly Operation[]): Violation[] {
@@ -191,7 +203,7 @@ export class ClientFleet {
     this.#awaitingReplacement.shift()?.startOne()
   }
 
-  #contextOf({ workload, clients }: DrawnWorkload): WorkloadContext {
+  #contextOf({ workload, clients }: DrawnWorkload): RunContext {
     const world = this.#world
     const history: Operation[] = []
     this.histories.set(workload.name, history)

@@ -64,6 +64,8 @@ export interface SeedResult {
   readonly scanned: number
   /** How many operations of each workload were answered. */
   readonly workloads: Readonly<Record<string, number>>
+  /** The workloads whose answers have all passed the linearizability check. */
+  readonly linearizable: readonly string[]
   /** Additional counters that the workloads report. */
   readonly tally: Tally
   readonly relaxed: RelaxedCounts
@@ -263,6 +265,7 @@ class SeedRun {
       evictions: this.#evictions.operations.length,
       scanned: seen.length - called.length,
       workloads: Object.fromEntries(histories.map(([name, history]) => [name, countAnswered(history)])),
+      linearizable: this.#clients.linearizable(),
       tally: {
         ...this.#clients.tally(),
         ...this.#largeTally(),
@@ -280,7 +283,7 @@ class SeedRun {
       crossed: this.#crossed,
       loadFromMs: this.#loadFromMs,
       schedule: this.#nemesis.schedule,
-      history: violations.length === 0 ? [] : all.filter(({ key }) => isGeneratedKey(key)),
+      history: violations.length === 0 ? [] : checkableIn(all, violations),
     }
   }
 
@@ -408,3 +411,10 @@ class SeedRun {
 const isCalled = ({ inPage }: Operation): boolean => inPage !== true
 
 const countAnswered = (history: readonly Operation[]): number => countHistory(history.filter(isCalled)).ok
+
+/** Selects the keys whose histories have all their writes: the generated keys, and any key that a judge found not to be linearizable. */
+function checkableIn(history: readonly Operation[], violations: readonly Violation[]): Operation[] {
+  const refuting = violations.filter(({ refutesLinearizability }) => refutesLinearizability === true)
+  const refuted = new Set(refuting.map(({ operations }) => operations[0]?.key))
+  return history.filter(({ key }) => isGeneratedKey(key) || refuted.has(key))
+}

@@ -6,6 +6,7 @@ import { crashPointTable } from '../simulation/crash-points.ts'
 import type { SeedResult } from '../scenario/run-seed.ts'
 import type { TraceLine } from '../simulation/trace.ts'
 import { describeGeography } from '../scenario/geography.ts'
+import { describeUnchecked } from '../trial/linearizability.ts'
 import { describeTenant, type Tenant } from '../workload/tenant.ts'
 
 const COLUMN_WIDTH = 26
@@ -43,6 +44,7 @@ export function describeResult(result: SeedResult): string[] {
       `  VIOLATION ${checker}: ${message}`,
       ...operations.map((operation) => `    ${describeOperation(operation)}`),
     ]),
+    ...describeJudges([result]).map((line) => `  ${line}`),
     `  trace ${traceHash}`,
     violations.length === 0 ? `seed ${seed}: ok` : `seed ${seed}: ${violations.length} violations`,
   ]
@@ -61,7 +63,8 @@ export function describeTotals(results: readonly SeedResult[], realSeconds: numb
     `events ${total(({ events }) => events)}, ${(total(({ events }) => events) / realSeconds).toFixed(0)} a second; ` +
       `operations ${(total(({ counts }) => counts.ok) / realSeconds).toFixed(1)} a second`,
     `faults ${sumByName(results.map(({ faults }) => faults))}`,
-    `operations checked ${total(({ counts }) => counts.ok)}, failed ${total(({ counts }) => counts.fail)}, ` +
+    `operations answered ${total(({ counts }) => counts.ok)} (${total(countLinearizable)} in linearizable workloads), ` +
+      `failed ${total(({ counts }) => counts.fail)}, ` +
       `unknown ${total(({ counts }) => counts.info)}; state hashes compared ${total((result) => result.hashesCompared)}, ` +
       `writes found on the disks ${total(({ durableJudged }) => durableJudged)}; ` +
       `evictions ${total(({ evictions }) => evictions)}, slots moved ${total(({ slotsMoved }) => slotsMoved)}`,
@@ -73,11 +76,26 @@ export function describeTotals(results: readonly SeedResult[], realSeconds: numb
     ...describeTenants(results.flatMap(({ plan }) => plan.tenant ?? [])),
     ...describeNear(results),
     ...describeTally(results),
+    ...describeJudges(results),
     `by workload: ${sumByName(results.map(({ workloads }) => workloads))}`,
     ...(total(({ slotsMoved }) => slotsMoved) > 0
       ? crashPointTable(results.map(({ crashPoints }) => crashPoints))
       : []),
   ]
+}
+
+const countLinearizable = ({ linearizable, workloads }: SeedResult): number =>
+  linearizable.reduce((sum, name) => sum + (workloads[name] ?? 0), 0)
+
+/** Names the workloads that have passed in some run without a linearizability check of all their answers. */
+function describeJudges(results: readonly SeedResult[]): string[] {
+  const unchecked = results
+    .filter(({ violations }) => violations.length === 0)
+    .flatMap(({ workloads, linearizable }) =>
+      Object.keys(workloads).filter((name) => !linearizable.includes(name)),
+    )
+  const line = describeUnchecked({ verdict: 'ok', workloads: [...new Set(unchecked)] })
+  return line === null ? [] : [line]
 }
 
 /** Counts, for each age, the runs in which each counter crossed its boundary. */

@@ -17,3 +17,14 @@ export function describeLinearizability(
     : ''
   return `the history${scope} is linearizable${exception}`
 }
+
+/** Returns a line that names the workloads for which `ok` does not mean linearizable, or null if there is none. */
+export function describeUnchecked({
+  verdict,
+  workloads,
+  linearizable = [],
+}: Pick<TrialResult, 'verdict' | 'workloads' | 'linearizable'>): string | null {
+  const unchecked = workloads.filter((name) => !linearizable.includes(name))
+  if (verdict !== 'ok' || unchecked.length === 0) return null
+  return `passed by the workload's own judge, but not shown to be linearizable: ${unchecked.join(', ')}`
+}

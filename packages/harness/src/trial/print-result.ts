@@ -1,6 +1,6 @@
 import { printLine } from '../process/report.ts'
 import { countErrors } from '../history/history.ts'
-import { describeLinearizability } from './linearizability.ts'
+import { describeLinearizability, describeUnchecked } from './linearizability.ts'
 import { isProved, recoveriesOf } from './result.ts'
 import type { TrialOutput } from './trial.ts'
 
@@ -35,7 +35,7 @@ export function printResult({ result, history }: TrialOutput): void {
     for (const operation of operations.slice(0, OPERATIONS_SHOWN)) printLine(`  ${operation}`)
   }
   if (findings.length > FINDINGS_SHOWN) printLine(`... and ${findings.length - FINDINGS_SHOWN} more`)
-  const linearizability = describeLinearizability(result, history)
-  if (linearizability !== null) printLine(linearizability)
+  for (const line of [describeLinearizability(result, history), describeUnchecked(result)])
+    if (line !== null) printLine(line)
   printLine(`verdict: ${verdict}`)
 }

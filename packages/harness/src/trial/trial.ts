@@ -4,8 +4,10 @@ import type { Random } from '@quorate/runtime'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describeOperation, type Violation, type Evidence, type Finding } from '../check/violation.ts'
 import type { RealLab } from '../lab/real-lab.ts'
+import { waitingUntil } from '../os/waits.ts'
 import { openContext } from '../workload/context.ts'
-import { type Load, tallyOf, type Workload } from '../workload/workload.ts'
+import { type Load, type RunContext, tallyOf, type Workload } from '../workload/workload.ts'
+import { WorkloadCheck } from '../workload/workload-check.ts'
 import type { Nemesis } from '../nemesis/fault.ts'
 import { workloadClient } from '../store/client.ts'
 import type { Store } from '../store/store.ts'
@@ -29,6 +31,7 @@ const SETTLE_TIMEOUT_MS = 60_000
 const BASELINE_FRACTION = 0.12
 const BASELINE_MS_MIN = 2_000
 const BASELINE_MS_MAX = 5_000
+const BASELINE_MEASURED = 'the rate without faults is measured'
 const FAILED_SHOWN_MAX = 5
 
 export interface TrialPlan {
@@ -62,16 +65,16 @@ export interface TrialOutput {
 }
 
 export async function runTrial(plan: TrialPlan): Promise<TrialOutput> {
-  const { store, lab, workloads, script, lengthMs, random, progress } = plan
+  const { store, lab, script, lengthMs, random, progress } = plan
   const { machines } = lab
   const about = describePlan(plan)
   const connect = async (options?: ConnectOptions) => workloadClient(await store.connect(machines, options))
   let startedAtMs = performance.now()
   const now = (): number => performance.now() - startedAtMs
-  const untilServed = (): Promise<number> => timeUntilServed(connect, SERVED_TIMEOUT_MS)
+  const untilServed = (timeoutMs = SERVED_TIMEOUT_MS): Promise<number> =>
+    waitingUntil('the store serves all keys', timeUntilServed(connect, timeoutMs))
   // The probe's timeout must exceed the recovery limit. Otherwise a store that never recovers would appear to have recovered in time.
-  const untilRecovered = (): Promise<number> =>
-    timeUntilServed(connect, plan.recoveryMsMax + SERVED_TIMEOUT_MS)
+  const untilRecovered = (): Promise<number> => untilServed(plan.recoveryMsMax + SERVED_TIMEOUT_MS)
   const faults = new TrialFaultRunner({ ...plan, now, untilServed: untilRecovered })
   for (const machine of machines) machine.install(store.command(machine, machines))
   faults.prepare()
@@ -85,29 +88,30 @@ export async function runTrial(plan: TrialPlan): Promise<TrialOutput> {
   const leaders = new LeaderPoller(store, machines, now)
   const near = plan.hasNearCaches === true ? new NearTrial(store, machines, random) : undefined
   const { context, check } = openContext({ ...plan, machines, connect, record, near: near?.clients })
-  const loads: Load[] = []
-  for (const workload of workloads) loads.push(await workload.start(context))
-  const scripted = await script?.start({ ...context, machines, record })
-  if (scripted !== undefined) loads.push(scripted)
+  const { checks, scripted } = await waitingUntil(
+    'the clients have started',
+    startLoads(plan, context, record),
+  )
+  const loads = [...checks.values()]
   const rate = new RateMeter(() => history.length, now)
   const baselineMs = baselineMsOf(lengthMs)
-  await sleep(baselineMs)
+  await waitingUntil(BASELINE_MEASURED, sleep(baselineMs))
   // Fail early, because a bug in a workload usually surfaces in its first steps.
   check()
   const before = rate.take()
   const steps = new ScriptSteps(script?.name ?? '', history, now)
   const faultPhase = scripted?.play(steps) ?? faults.run(lengthMs - 2 * baselineMs)
-  await (near?.during(faultPhase) ?? faultPhase)
+  await waitingUntil('the load ends', near?.during(faultPhase) ?? faultPhase)
   const during = rate.take()
-  await sleep(baselineMs)
+  await waitingUntil(BASELINE_MEASURED, sleep(baselineMs))
   const rates = { before, during, after: rate.take() }
   const waitMs = isSlowByLoad(plan, faults.records) ? await untilServed() : 0
   if (waitMs > 0) progress(`without a fault all keys are served after ${waitMs.toFixed(0)} ms`)
-  await Promise.all(loads.map((load) => load.stop()))
+  await Promise.all([...checks].map(([{ name }, load]) => waitingUntil(`${name} has stopped`, load.stop())))
   const endedMs = now()
   progress(`${history.length} operations; checking the history`)
 
-  const violations = await violationsOf(loads, plan)
+  const violations = await violationsOf(checks, plan)
   const counts = countHistory(history)
   const seen = { faults: [...faults.records, ...steps.records], leaders: await leaders.end() }
   const missed =
@@ -120,7 +124,7 @@ export async function runTrial(plan: TrialPlan): Promise<TrialOutput> {
     verdict: verdictOf(violations, unmet),
     ...about,
     linearizable:
-      violations.length > 0 ? [] : about.workloads.filter((_, at) => loads[at]?.checksLinearizability),
+      violations.length > 0 ? [] : names([...checks.keys()].filter((one) => one.isLinearizable())),
     lengthMs: endedMs,
     counts,
     rates,
@@ -132,10 +136,35 @@ export async function runTrial(plan: TrialPlan): Promise<TrialOutput> {
   return { result, history: history.map((operation) => shifted(operation, startedAtMs)) }
 }
 
-async function violationsOf(loads: readonly Load[], { store, lab }: TrialPlan): Promise<Violation[]> {
+/** Starts the workloads and then the script, each with a check of its own. */
+async function startLoads(
+  { workloads, script, lab }: TrialPlan,
+  context: RunContext,
+  record: (operation: Operation) => void,
+): Promise<{ checks: Map<WorkloadCheck, Load>; scripted?: ScriptedLoad }> {
+  const checks = new Map<WorkloadCheck, Load>()
+  for (const workload of workloads) {
+    const check = new WorkloadCheck(workload.name, context)
+    checks.set(check, await workload.start(check.context))
+  }
+  if (script === undefined) return { checks }
+  const check = new WorkloadCheck(script.name, context)
+  const scripted = await script.start({ ...check.context, machines: lab.machines, record })
+  return { checks: checks.set(check, scripted), scripted }
+}
+
+async function violationsOf(
+  checks: ReadonlyMap<WorkloadCheck, Load>,
+  { store, lab }: TrialPlan,
+): Promise<Violation[]> {
   const violations: Violation[] = []
-  for (const load of loads) violations.push(...(await load.judge()))
-  return [...violations, ...((await store.settle?.(lab.machines, SETTLE_TIMEOUT_MS)) ?? [])]
+  for (const [check, load] of checks)
+    violations.push(...(await waitingUntil(`${check.name} is judged`, check.judge(load))))
+  const differences = await waitingUntil(
+    'the replicas are compared',
+    store.settle?.(lab.machines, SETTLE_TIMEOUT_MS),
+  )
+  return [...violations, ...(differences ?? [])]
 }
 
 /** Returns the part of the result that is known before the trial begins. */

@@ -13,7 +13,7 @@ import { realClock } from './real-clock.ts'
 import { defaultTenant } from './tenant.ts'
 import type { WorkerClock } from './worker.ts'
 import type { WorkloadClient } from '../store/client.ts'
-import type { WorkloadContext } from './workload.ts'
+import type { RunContext } from './workload.ts'
 
 export interface ContextDeps {
   readonly store: Pick<Store, 'leaders'>
@@ -33,7 +33,7 @@ export interface ContextDeps {
 }
 
 export interface OpenContext {
-  readonly context: WorkloadContext
+  readonly context: RunContext
   /** Rethrows the first error thrown by a workload step, since such an error stops the step's client. */
   readonly check: () => void
 }
@@ -73,7 +73,7 @@ export function openContext({
     },
     failed: (error) => void errors.push(error),
   }
-  const context: WorkloadContext = {
+  const context: RunContext = {
     clients,
     clock,
     random: new SeededRandom(seed, 'workloads'),

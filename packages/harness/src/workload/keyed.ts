@@ -1,8 +1,7 @@
 // Workloads of single-key operations. Clients choose operations at random, and each key's history is checked against its model.
 import { checkCounters, totalCounters } from '../check/counters.ts'
-import { judgeHistory, operationsByKey } from '../check/judge.ts'
+import { judgeHistory } from '../check/judge.ts'
 import { checkRealTimeTtls } from '../check/real-time-ttl.ts'
-import { checkLinearizable } from '../check/linearizable.ts'
 import { checkPresence } from '../check/presence.ts'
 import type { Violation } from '../check/violation.ts'
 import type { Clients, ClientsOptions } from './clients.ts'
@@ -36,6 +35,7 @@ export interface KeyedLoad extends Load {
   readonly keys: () => readonly string[]
   /** Starts more clients on the same keys. They are stopped and checked together with the others. */
   readonly join: WorkloadContext['repeat']
+  judge(): Promise<readonly Violation[]>
 }
 
 /** Creates a workload of get, set, cas, del, incr and expiring keys, in the mix that `shape` specifies. */
@@ -77,7 +77,6 @@ export async function startKeyed(
   const clients = await join(name, step, { ...options, thinkMs: shape.thinkMsMean })
   return {
     name,
-    checksLinearizability: true,
     history: clients.history,
     values,
     keys: () => sets.current(),
@@ -89,7 +88,7 @@ export async function startKeyed(
       const history = [...groups.flatMap((group) => group.history), ...alsoRead()]
       return [
         ...unread(keys.filter((key) => !finalReads.has(key))),
-        ...judge(withEvictions(history, context), finalReads, { keepsTime: context.keepsTime, hasPositions }),
+        ...judge(withEvictions(history, context), finalReads, context, hasPositions),
       ]
     },
   }
@@ -115,7 +114,8 @@ function unread(keys: readonly string[]): Violation[] {
 function judge(
   history: readonly Operation[],
   finalReads: ReadonlyMap<string, Seen>,
-  { keepsTime, hasPositions }: { readonly keepsTime: boolean; readonly hasPositions: boolean },
+  { keepsTime, checkLinearizable }: WorkloadContext,
+  hasPositions: boolean,
 ): Violation[] {
   const totals = new Map([...finalReads].map(([key, seen]) => [key, countIn(seen)]))
   // An evicted counter loses its total, so skip it. `judgeHistory` checks it instead, using the time of the eviction.
@@ -123,11 +123,11 @@ function judge(
   const counters = checkCounters(totalCounters(history, totals).filter(({ key }) => !evicted.has(key)))
   // If the store reports no positions, only the clients' observations can be checked.
   if (!hasPositions && history.every(({ position }) => position === null))
-    return [...counters, ...checkLinearizable(operationsByKey(history))]
+    return [...counters, ...checkLinearizable(history)]
   return [
     ...checkPresence(history, finalReads),
     ...counters,
-    ...judgeHistory(history),
+    ...judgeHistory(history, checkLinearizable),
     ...(keepsTime ? checkRealTimeTtls(history, LATE_MS_MAX) : []),
   ]
 }

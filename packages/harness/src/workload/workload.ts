@@ -2,6 +2,7 @@
 // processes and in the simulator, so it must take time and randomness from its context (packages/harness/README.md, "A workload for both
 // worlds").
 import type { PlanChange } from '@quorate/protocol'
+import type { LinearizableOptions } from '../check/linearizable.ts'
 import type { ClusterSample } from '../check/resends.ts'
 import type { Pause } from '../check/tracking.ts'
 import type { Violation, Finding } from '../check/violation.ts'
@@ -59,8 +60,17 @@ export interface SimulatedLoad {
   readonly toleratesEviction?: (key: string) => boolean
 }
 
-/** The environment that a run provides to a workload. */
-export interface WorkloadContext {
+/** The environment that a run provides to one workload. */
+export interface WorkloadContext extends RunContext {
+  /**
+   * Checks that one order of the operations explains all answers, and returns the violations. `history` must have every write to its keys.
+   * Default: all that the workload's clients have recorded, without `checksPositions`.
+   */
+  readonly checkLinearizable: (history?: readonly Operation[], options?: LinearizableOptions) => Violation[]
+}
+
+/** The part of a workload's environment that real processes or the simulator provide. */
+export interface RunContext {
   /** The number of clients configured for the run. */
   readonly clients: number
   readonly clock: WorkerClock
@@ -113,12 +123,10 @@ export interface PortSocket {
 
 /** A workload that has been started. */
 export interface Load {
-  /** Set if `judge` passes the history of every key to the linearizability checker. */
-  readonly checksLinearizability?: true
   /** Finishes the operations in flight and closes the clients. */
   stop(): Promise<void>
-  /** Reads the store's final state and checks the whole history. Called after all faults are healed. */
-  judge(): Promise<readonly Violation[]>
+  /** Reads the store's final state and checks the whole history. Called after all faults are healed. Default: `checkLinearizable`. */
+  judge?(): Promise<readonly Violation[]>
   /**
    * Returns the coverage requirements that the run missed. If there are any, the run proves nothing. Called after `judge`. Default: none.
    */

@@ -97,6 +97,17 @@ test('`npx quorate --version` prints the version and the commit of the build', a
   expect(await runIn(project, 'npx', 'quorate', '--version')).toBe(`${buildVersion}${commit}`)
 })
 
+test('the package has the checker, as a program and as an import', async () => {
+  const read = { process: 1, type: 'ok', f: 'get', key: 'k', applied: false, callMs: 1, returnMs: 2 }
+  for (const [name, value] of Object.entries({ right: null, wrong: 'never written' }))
+    writeFileSync(path.join(project, `${name}.jsonl`), JSON.stringify({ ...read, seen: { value } }))
+  const command = path.join(project, 'node_modules/.bin/quorate-check')
+  expect(await runIn(project, command, 'right.jsonl')).toMatch(/^ok: 1 ok/)
+  const program = `import { checkHistory, readHistory } from 'quorate/checker'
+    console.log(checkHistory(readHistory('wrong.jsonl')).verdict)`
+  expect(await run(project, 'checker.mjs', program)).toBe('illegal\n')
+})
+
 test('require and import of the package give the same working client', async () => {
   const program = `const { connect, QuorateError } = require('quorate')
     ${overNetwork()}

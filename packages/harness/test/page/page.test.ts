@@ -128,14 +128,14 @@ test('durations from microseconds to hours are formatted in readable units', () 
 
 test('the command that reproduces a run is quoted for the shell', () => {
   expect(reproduceCommand({ workload: 'register,cas', system: "./it's mine.mjs", seed: 7 })).toBe(
-    String.raw`npx quorate-harness run --workload register,cas --system './it'\''s mine.mjs' --seed 7`,
+    String.raw`npm run harness -- run --workload register,cas --system './it'\''s mine.mjs' --seed 7`,
   )
 })
 
 test('the report page explains each verdict, even for a run without faults and operations', () => {
   const meanings = {
     ok: /No faults were injected/,
-    illegal: /Clients saw results that a correct store cannot return/,
+    illegal: /A checker reported a violation/,
     unknown: /could not decide/,
     failed: /proves nothing/,
   }
@@ -164,6 +164,26 @@ test('the report page calls a history linearizable only as far as the run has ch
     toFinding({ ...violation, message: 'any wording' }, 0),
   )
   expect(summaryOf({ verdict: 'illegal', findings }, unwritten)).toBe('The history is not linearizable.')
+})
+
+test('the report page says that a correct store could have answered so only if every workload was checked', () => {
+  const read = operation({ callMs: 1, returnMs: 2 })
+  const checked = { ...nothing, linearizable: ['register'] }
+  expect(formatPage(checked, [read])).toContain('A correct store could have given all')
+  expect(formatPage(checked, [{ ...read, how: 'stale' }])).not.toContain('correct store')
+  const partly = formatPage({ ...checked, workloads: ['register', 'mine'] }, [read])
+  expect(partly).not.toContain('correct store')
+  expect(partly).toContain('not shown to be linearizable: mine.')
+})
+
+test('the report page says that no order explains a finding only if a checker has searched for one', () => {
+  const evidence = [1, 3].map((callMs) => operation({ callMs, returnMs: callMs + 1 }))
+  const finding = { by: 'mine', message: 'too slow', operations: [], evidence }
+  const illegal = { ...nothing, verdict: 'illegal' } as const
+  expect(formatPage({ ...illegal, findings: [finding] }, evidence)).not.toMatch(/No order|correct store/)
+  expect(
+    formatPage({ ...illegal, findings: [{ ...finding, refutesLinearizability: true }] }, evidence),
+  ).toMatch(/a correct store cannot return.*No order of these 2/s)
 })
 
 /** Returns the centres of an outcome's markers. The plot spans x from 108 to 908, and y from 260 up to 0. */

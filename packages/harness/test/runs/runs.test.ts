@@ -48,7 +48,7 @@ it('omitted flags of a named run have their defaults', () => {
 
 it('the command that reproduces a named run has all its flags except --out', () => {
   expect(reproduceCommand(parse('--kill-every', '0.5', '--grow', '--out', 'results'), 'elastic')).toBe(
-    'npx quorate-harness run elastic --shards 8 --kill-every 0.5 --grow',
+    'npm run harness -- run elastic --shards 8 --kill-every 0.5 --grow',
   )
 })
 

@@ -2,6 +2,8 @@
 import { expect, it } from 'vitest'
 import type { Violation } from '../../src/check/violation.ts'
 import type { InvariantMonitor } from '../../src/scenario/invariant-monitor.ts'
+import type { SeedResult } from '../../src/scenario/run-seed.ts'
+import { describeResult } from '../../src/sim-command/output.ts'
 import { ClientFleet } from '../../src/scenario/client-fleet.ts'
 import type { SimulatedCluster } from '../../src/simulation/simulated-cluster.ts'
 import { Trace } from '../../src/simulation/trace.ts'
@@ -10,7 +12,7 @@ import type { Operation } from '../../src/history/history.ts'
 import type { Load } from '../../src/workload/workload.ts'
 
 /** Resolves with a fleet whose workloads have no clients, only these judges. */
-async function stoppedFleet(judges: Readonly<Record<string, Load['judge']>>): Promise<ClientFleet> {
+async function stoppedFleet(judges: Readonly<Record<string, Required<Load>['judge']>>): Promise<ClientFleet> {
   const fleet = new ClientFleet(
     new World(1, new Trace(), () => false),
     {} as SimulatedCluster,
@@ -67,4 +69,20 @@ it('a lost write is reported even if the final reads fail', async () => {
   expect(fleet.violations()).toEqual([])
   fleet.histories.get('combined')?.push(emptyRead)
   expect(fleet.violations().flatMap(({ operations }) => operations)).toContainEqual(emptyRead)
+})
+
+it('the result of a seed names the workloads that only their own judge has passed', async () => {
+  const fleet = await stoppedFleet({ mine: async () => [] })
+  await fleet.judge()
+  const result = {
+    plan: {},
+    counts: {},
+    tally: {},
+    violations: fleet.violations(),
+    workloads: { combined: 9, mine: 9 },
+    linearizable: ['combined', ...fleet.linearizable()],
+  }
+  expect(describeResult(result as unknown as SeedResult)).toContainEqual(
+    expect.stringMatching(/not shown to be linearizable: mine$/),
+  )
 })

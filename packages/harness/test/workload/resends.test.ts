@@ -11,7 +11,7 @@ it('a run that has judged no resend proves nothing', async () => {
     redisPorts: { observeWrites: () => undefined, sample: () => ({}), nodes: () => [] },
   } as unknown as WorkloadContext)
   await load.stop()
-  expect(await load.judge()).toEqual([])
+  expect(await load.judge?.()).toEqual([])
   const lacks = load.lacks?.({ faults: [], leaders: [] })
   expect(lacks?.map(({ message }) => message)).toContain('no resend was acknowledged')
 })

@@ -5,6 +5,7 @@ import { expect, it } from 'vitest'
 import type { HostRuntime } from '../../src/lab/client-host.ts'
 import { openContext } from '../../src/workload/context.ts'
 import type { Workload } from '../../src/workload/workload.ts'
+import { WorkloadCheck } from '../../src/workload/workload-check.ts'
 import type { RunEvents } from '../../src/history/run-events.ts'
 import { workloads } from '../../src/workload/workloads.ts'
 import type { Operation } from '../../src/history/history.ts'
@@ -149,11 +150,12 @@ async function findings(workload: Workload, bugs: Bugs): Promise<readonly string
     connect: async () => store.connect(),
     record: (operation) => void history.push(operation),
   })
-  const load = await time.until(workload.start(context))
+  const workloadCheck = new WorkloadCheck(workload.name, context)
+  const load = await time.until(workload.start(workloadCheck.context))
   expect(await time.run(BUDGET_MS, () => history.length >= OPERATIONS)).toBe(true)
   check()
   await time.until(load.stop())
-  const violations = await time.until(load.judge())
+  const violations = await time.until(workloadCheck.judge(load))
   return [...violations, ...(load.lacks?.(noFaults) ?? [])].map(({ message }) => message)
 }
 
@@ -193,7 +195,7 @@ it.each(broken)('the workload %s detects a store that %s', async (name, _, bugs)
 
 it('the example workload of the guide accepts a correct store, and detects a store that loses writes', async () => {
   const guide = readFileSync(new URL('../../README.md', import.meta.url), 'utf8')
-  const [, code = ''] = /```js\n(export const workload.*?)```/s.exec(guide) ?? []
+  const [, code = ''] = /```js\n(\/\*\* @type.*?)```/s.exec(guide) ?? []
   const { workload } = (await import(`data:text/javascript,${encodeURIComponent(code)}`)) as {
     workload: Workload
   }

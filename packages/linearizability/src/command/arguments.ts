@@ -6,7 +6,7 @@ import { modelNamed, models } from '../models/models.ts'
 
 export interface CheckArguments {
   readonly history: string
-  readonly model: Model
+  readonly model: Model | undefined
   readonly report: string | null
   readonly faults: string | null
   readonly json: boolean
@@ -21,10 +21,10 @@ export class CheckUsageError extends Error {
 
 export function usage(): string {
   const known = models.map(({ name, summary }) => `    ${name.padEnd(14)}${summary}`).join('\n')
-  return `usage: quorate-check HISTORY --model NAME [options]
+  return `usage: quorate-check HISTORY [--model NAME] [options]
 
   HISTORY            a file of JSON lines, one operation each
-  --model NAME       what the operations mean:
+  --model NAME       what the operations mean; a history of the harness needs none:
 ${known}
   --report FILE      writes an HTML page that explains the verdict
   --faults FILE      JSON lines of {from, to, label, node}, drawn as bands in the report
@@ -42,9 +42,9 @@ export function parseCheckArguments(args: readonly string[]): CheckArguments | n
   if (values.help) return null
   const [history, ...more] = positionals
   if (history === undefined || more.length > 0) throw new CheckUsageError('expected exactly one history file')
-  if (values.model === undefined) throw new CheckUsageError('--model is missing')
-  const model = modelNamed(values.model)
-  if (model === undefined) throw new CheckUsageError(`unknown model ${values.model}`)
+  const model = values.model === undefined ? undefined : modelNamed(values.model)
+  if (values.model !== undefined && model === undefined)
+    throw new CheckUsageError(`unknown model ${values.model}`)
   return {
     history,
     model,

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { readFaults } from '../history/fault.ts'
 import { HistoryError } from '../history/history-error.ts'
-import { readHistory } from '../history/read-history.ts'
+import { harnessModel, readHistory } from '../read-history.ts'
 import { formatHtml } from '../report/html.ts'
 import { formatJson } from '../report/json.ts'
 import { formatText } from '../report/text.ts'
@@ -13,6 +13,9 @@ import { type CheckArguments, parseCheckArguments, usage, CheckUsageError } from
 export const EXIT_USAGE = 2
 /** An unknown verdict fails the command, as an illegal history does. */
 export const exitCodes: Readonly<Record<Verdict, number>> = { ok: 0, illegal: 1, unknown: 3 }
+
+const RECORDED_WRITES =
+  'note: this verdict blames the store only if the workload records all its writes; locks and transfers, for example, do not'
 
 export interface Output {
   out(text: string): void
@@ -46,6 +49,7 @@ function check(parsed: CheckArguments, output: Output): number {
   const verdict = checkHistory(history, { seconds, steps, witness })
   if (parsed.report !== null) writeFileSync(parsed.report, formatHtml(history, verdict, faults))
   output.out((parsed.json ? formatJson : formatText)(history, verdict))
+  if (verdict.verdict === 'illegal' && history.model === harnessModel) output.error(RECORDED_WRITES)
   return exitCodes[verdict.verdict]
 }
 

@@ -1,5 +1,5 @@
 // Faults that were injected while a history was recorded. A report draws them as bands in the background of the timeline.
-import { readLines } from './read-history.ts'
+import { readLines } from './read-lines.ts'
 import { HistoryError } from './history-error.ts'
 import { parseObject, time } from './record.ts'
 

@@ -1,7 +1,10 @@
 // The error for a malformed history, with the problem and its location.
 
+/** A line of a history is invalid. */
 export class HistoryError extends Error {
+  /** The name of the class. */
   override readonly name = 'HistoryError'
+  /** The same for every invalid line. */
   readonly code = 'BAD_HISTORY'
   /** The 1-based line number. */
   readonly line: number

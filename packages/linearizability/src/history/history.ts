@@ -29,10 +29,16 @@ export interface Row {
  * - operations of unknown outcome that would have had no effect
  */
 export class History {
+  /** The model of the keys, unless `append` names another. */
   readonly model: Model
+  /** @internal */
   readonly machine: Machine
+  /** @internal */
   readonly values: Values = new Values()
+  /** The keys, in the order of their first stored operations. */
   readonly keys: string[] = []
+  /** The number of answered reads that allowed a stale value, which only the harness records. A verdict says nothing of their age. */
+  staleReads = 0
   /** Lines read, by type. */
   readonly counts: { ok: number; fail: number; info: number } = { ok: 0, fail: 0, info: 0 }
   /** The number of stored rows. Rows are numbered from 0. */
@@ -42,18 +48,23 @@ export class History {
   #times = new Float64Array(FIRST_ROWS * TIMES)
   /** Per row: line, process, key, kind, changes, argument, extra, result. */
   #numbers = new Int32Array(FIRST_ROWS * NUMBERS)
+  readonly #machines = new Map<Model, Machine>()
+  /** The machine of each key, by its index in `keys`. */
+  readonly #keyMachines: Machine[] = []
   readonly #keyIds = new Map<string, number>()
   readonly #processes: string[] = []
   readonly #processIds = new Map<string, number>()
 
+  /** Creates an empty history. */
   constructor(model: Model) {
     this.model = model
-    this.machine = model.start(this.values)
+    this.machine = this.#machineFor(model)
   }
 
-  /** Adds an operation. Throws `HistoryError` if the record does not fit the model. */
-  append(record: HistoryRecord, line: number): void {
-    const coded = this.#encode(record, line)
+  /** Adds an operation. Throws `HistoryError` if the record does not fit the model. All operations of a key need the same model. */
+  append(record: HistoryRecord, line: number, model: Model = this.model): void {
+    const machine = this.#machineFor(model)
+    const coded = this.#encode(machine, record, line)
     this.counts[record.type] += 1
     if (record.type === 'fail' || (record.type === 'info' && !coded.changes)) return
     if (this.size === this.#capacity) this.#grow()
@@ -72,6 +83,8 @@ export class History {
     this.#numbers[numbers + 5] = coded.argument
     this.#numbers[numbers + 6] = coded.extra
     this.#numbers[numbers + 7] = coded.result
+    if ((this.#keyMachines[this.#keyOf(this.size)] ??= machine) !== machine)
+      throw new Error(`line ${line}: the key ${record.key} already has another model than ${model.name}`)
     this.size += 1
   }
 
@@ -92,27 +105,37 @@ export class History {
     return rows
   }
 
+  /** @internal */
+  machineOf(row: number): Machine {
+    return this.#keyMachines[this.#keyOf(row)] ?? this.machine
+  }
+
+  /** @internal */
   callOf(row: number): number {
     return this.#times[row * TIMES] ?? NaN
   }
 
+  /** @internal */
   returnOf(row: number): number {
     return this.#times[row * TIMES + 1] ?? NaN
   }
 
-  /** Returns NaN if the system under test reported no epoch. */
+  /** @internal Returns NaN if the system under test reported no epoch. */
   epochOf(row: number): number {
     return this.#times[row * TIMES + 2] ?? NaN
   }
 
+  /** @internal */
   versionOf(row: number): number {
     return this.#times[row * TIMES + 3] ?? NaN
   }
 
+  /** @internal */
   clockOf(row: number): number {
     return this.#times[row * TIMES + 4] ?? NaN
   }
 
+  /** @internal */
   codedOf(row: number): Coded {
     const at = row * NUMBERS
     const numbers = this.#numbers
@@ -127,6 +150,7 @@ export class History {
     }
   }
 
+  /** Returns the `line`, `process`, `key`, `call` and `return` of a row that a verdict names. */
   row(row: number): Row {
     return {
       line: this.#numbers[row * NUMBERS] ?? 0,
@@ -142,10 +166,16 @@ export class History {
     return this.#numbers[row * NUMBERS + 2] ?? 0
   }
 
-  #encode(record: HistoryRecord, line: number): Coded {
+  #machineFor(model: Model): Machine {
+    let machine = this.#machines.get(model)
+    if (machine === undefined) this.#machines.set(model, (machine = model.start(this.values)))
+    return machine
+  }
+
+  #encode(machine: Machine, record: HistoryRecord, line: number): Coded {
     try {
       // An operation that certainly did not happen has no result to check.
-      return this.machine.encode(record.type === 'fail' ? { ...record, type: 'info' } : record)
+      return machine.encode(record.type === 'fail' ? { ...record, type: 'info' } : record)
     } catch (error) {
       if (error instanceof HistoryFieldError) throw new HistoryError(line, error.field, error.message)
       throw error

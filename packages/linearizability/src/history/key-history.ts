@@ -47,5 +47,5 @@ export function keyHistoryOf(history: History, rows: Int32Array): KeyHistory {
     const [call, end] = [callRanks[position] ?? 0, returnRanks[position] ?? OPEN]
     return { row, call, return: end, kind, argument, extra, result, clock, changes }
   })
-  return { machine: history.machine, operations }
+  return { machine: history.machineOf(rows[0] ?? 0), operations }
 }

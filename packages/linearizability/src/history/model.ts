@@ -30,6 +30,8 @@ export interface Coded {
  */
 export interface Machine {
   readonly initial: number
+  /** Set if the machine cannot judge its keys. Their verdict is `unknown`, with this reason. */
+  readonly whyUndecidable?: string
   /** Throws `HistoryFieldError` if the record does not fit this model. */
   encode(record: HistoryRecord): Coded
   /** Returns the state after the operation, or REFUSED. */
@@ -50,9 +52,12 @@ export interface ValueEffect {
   readonly leadsTo: number
 }
 
+/** Says what the operations on a key mean. */
 export interface Model {
+  /** The name that `--model` takes. */
   readonly name: string
   /** A one-line description for the usage text. */
   readonly summary: string
+  /** @internal */
   start(values: Values): Machine
 }

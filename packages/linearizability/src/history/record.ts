@@ -9,11 +9,15 @@ import type { JsonValue } from './json-value.ts'
  */
 export type Outcome = 'ok' | 'fail' | 'info'
 
+/** One operation, as a line of a history describes it. */
 export interface HistoryRecord {
   /** The caller, or `system` for the system's own actions (evictions, expiries). */
   readonly process: string
+  /** Whether the operation happened. */
   readonly type: Outcome
+  /** The name of the operation in its model, such as `get`. */
   readonly f: string
+  /** Each key is checked on its own. */
   readonly key: string
   /** Argument; undefined if the line has none. */
   readonly value: JsonValue | undefined
@@ -25,6 +29,7 @@ export interface HistoryRecord {
   readonly return: number | null
   /** `epoch` and `version` give the operation's position in the system's order. Set both or neither. */
   readonly epoch: number | undefined
+  /** A write precedes the reads at its version. */
   readonly version: number | undefined
   /** The system's clock when it evaluated the operation, in whole ms. */
   readonly clock: number | undefined
@@ -32,7 +37,9 @@ export interface HistoryRecord {
   readonly ttl: number | undefined
 }
 
-type Fields = Readonly<Record<string, JsonValue | undefined>>
+export type Fields = Readonly<Record<string, JsonValue | undefined>>
+
+const ONE_PER_LINE = 'expected one whole JSON object on each line, as `jq -c` writes them'
 
 /** Parses a line. Throws `HistoryError` with the line's number and the field. */
 export function parseRecord(text: string, line: number): HistoryRecord {
@@ -63,28 +70,32 @@ export function parseObject(text: string, line: number): Fields {
   try {
     parsed = JSON.parse(text) as JsonValue
   } catch (error) {
-    throw new HistoryError(line, null, error instanceof Error ? error.message : 'invalid JSON')
+    throw new HistoryError(
+      line,
+      null,
+      `${ONE_PER_LINE}: ${error instanceof Error ? error.message : 'invalid JSON'}`,
+    )
   }
   if (parsed === null || typeof parsed !== 'object' || Array.isArray(parsed))
-    throw new HistoryError(line, null, 'expected an object')
+    throw new HistoryError(line, null, ONE_PER_LINE)
   return parsed as Fields
 }
 
-function outcome(fields: Fields, line: number): Outcome {
+export function outcome(fields: Fields, line: number): Outcome {
   const type = fields['type']
   if (type !== 'ok' && type !== 'fail' && type !== 'info')
     throw new HistoryError(line, 'type', `expected ok, fail or info, got ${show(type)}`)
   return type
 }
 
-function processName(fields: Fields, line: number): string {
+export function processName(fields: Fields, line: number): string {
   const name = fields['process']
   if (typeof name === 'string' && name !== '') return name
   if (typeof name === 'number' && Number.isSafeInteger(name)) return String(name)
   throw new HistoryError(line, 'process', `expected an integer or a name, got ${show(name)}`)
 }
 
-function string(fields: Fields, field: string, line: number): string {
+export function string(fields: Fields, field: string, line: number): string {
   const value = fields[field]
   if (typeof value === 'string') return value
   throw new HistoryError(line, field, `expected a string, got ${show(value)}`)
@@ -115,7 +126,7 @@ function optionalInteger(fields: Fields, field: string, line: number): number | 
   throw new HistoryError(line, field, `expected a non-negative integer, got ${show(value)}`)
 }
 
-function show(value: JsonValue | undefined): string {
+export function show(value: JsonValue | undefined): string {
   if (value === undefined) return 'nothing'
   const text = JSON.stringify(value)
   return text.length > 60 ? `${text.slice(0, 60)}...` : text

@@ -3,12 +3,13 @@ import type { Fault } from '../history/fault.ts'
 import type { History } from '../history/history.ts'
 import { DRAWN_KEYS_MAX, DRAWN_OPERATIONS_MAX } from '../limits.ts'
 import type { Evidence, HistoryVerdict, KeyVerdict, Verdict } from '../verdict/verdict.ts'
-import { reportEvidence, reportOperation, summarise } from './key-report.ts'
+import { limitsOf, reportEvidence, reportOperation, summarise } from './key-report.ts'
 import type { DrawnOperation } from './lanes.ts'
 import { type Block, renderPage } from './page.ts'
 
 const WORST_FIRST: readonly Verdict[] = ['illegal', 'unknown', 'ok']
 
+/** Returns a page that explains the verdict, as `--report` writes it. `faults` are drawn as bands, and may be empty. */
 export function formatHtml(
   history: History,
   { verdict, keys }: HistoryVerdict,
@@ -26,6 +27,7 @@ export function formatHtml(
       kind: 'facts',
       facts: { Operations: `${ok} ok, ${fail} fail, ${info} info`, Keys: `${byVerdict.join(', ')}${hidden}` },
     },
+    ...limitsOf(history).map((limit): Block => ({ kind: 'paragraph', text: `Note: ${limit}.` })),
     ...shown.flatMap(([index, key]) => keyBlocks(history, key, rows[index] ?? new Int32Array(), faults)),
   ])
 }

@@ -10,6 +10,7 @@ export function formatJson(history: History, { verdict, keys }: HistoryVerdict):
     verdict,
     model: history.model.name,
     operations: history.counts,
+    ...(history.staleReads > 0 && { staleReads: history.staleReads }),
     keys: keys.length,
     engines,
     // A key with the verdict `ok` needs no description.

@@ -23,7 +23,7 @@ export function reportOperation(
   return {
     line,
     process,
-    operation: history.machine.showOperation(coded),
+    operation: history.machineOf(row).showOperation(coded),
     call,
     return: Number.isFinite(end) ? end : null,
     note,
@@ -43,6 +43,13 @@ export function reportEvidence(history: History, verdict: KeyVerdict): ReportedO
 function noteOf({ loose, cut }: EvidencePart): string | null {
   if (loose) return 'precondition ignored'
   return cut ? 'still in flight' : null
+}
+
+/** Returns a sentence for each thing that the verdict leaves open. */
+export function limitsOf({ staleReads }: History): string[] {
+  return staleReads === 0
+    ? []
+    : [`the verdict does not cover the reads that allowed a stale value: ${staleReads}`]
 }
 
 /** Sums up the verdict in one sentence. */

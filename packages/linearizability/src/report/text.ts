@@ -1,7 +1,7 @@
 // Formats the verdict as plain text for a terminal.
 import type { History } from '../history/history.ts'
 import type { HistoryVerdict } from '../verdict/verdict.ts'
-import { reportEvidence, reportOperation, summarise } from './key-report.ts'
+import { limitsOf, reportEvidence, reportOperation, summarise } from './key-report.ts'
 
 const KEYS_SHOWN_MAX = 20
 const OPERATIONS_SHOWN_MAX = 40
@@ -11,6 +11,7 @@ export function formatText(history: History, { verdict, keys }: HistoryVerdict):
   const counted = `${ok} ok, ${fail} fail, ${info} info`
   const lines = [
     `${verdict}: ${counted}; ${keys.length} ${keys.length === 1 ? 'key' : 'keys'}, ${history.model.name}`,
+    ...limitsOf(history).map((limit) => `note: ${limit}`),
   ]
   const wrong = keys.filter((key) => key.verdict !== 'ok')
   for (const key of wrong.slice(0, KEYS_SHOWN_MAX)) {

@@ -9,6 +9,7 @@ import { gatherEvidence } from './evidence.ts'
 import type { HistoryVerdict, KeyVerdict } from './verdict.ts'
 import { verifyOrder } from './verify-order.ts'
 
+/** The limits of a check, which apply to each key. */
 export interface CheckOptions extends BudgetOptions {
   /** Set to false to ignore the positions in the history. Default true. */
   readonly witness?: boolean
@@ -23,13 +24,16 @@ export function checkHistory(history: History, options: CheckOptions = {}): Hist
 
 function checkKey(history: History, rows: Int32Array, options: CheckOptions): KeyVerdict {
   const keyHistory = keyHistoryOf(history, rows)
+  const about = { key: history.row(rows[0] ?? 0).key, operations: rows.length }
+  const reason = keyHistory.machine.whyUndecidable
+  if (reason !== undefined)
+    return { ...about, engine: 'search', refutedWitness: null, verdict: 'unknown', reason }
   const witness = options.witness === false ? null : followWitness(history, keyHistory)
   const decision: Decision =
     witness?.kind === 'order' ? { ...witness, engine: 'witness' } : decide(keyHistory, new Budget(options))
   const rowOf = (index: number): number => keyHistory.operations[index]?.row ?? -1
   const key = {
-    key: history.row(rows[0] ?? 0).key,
-    operations: rows.length,
+    ...about,
     engine: decision.engine,
     refutedWitness:
       witness?.kind === 'refuted' ? { row: rowOf(witness.index), reason: witness.reason } : null,

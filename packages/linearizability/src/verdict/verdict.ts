@@ -1,6 +1,7 @@
 // The verdict of the checker, with its evidence.
 import type { Engine } from '../engines/decide.ts'
 
+/** `ok`: an order explains every answer. `illegal`: no order does. `unknown`: the checker could not decide. */
 export type Verdict = 'ok' | 'illegal' | 'unknown'
 
 /** An operation of a minimised history. */
@@ -43,6 +44,7 @@ interface OfKey {
   readonly refutedWitness: WitnessNote | null
 }
 
+/** The verdict on one `key`, with the number of its `operations`. */
 export type KeyVerdict =
   | (OfKey & {
       readonly verdict: 'ok'
@@ -52,8 +54,10 @@ export type KeyVerdict =
   | (OfKey & { readonly verdict: 'illegal'; readonly evidence: Evidence })
   | (OfKey & { readonly verdict: 'unknown'; readonly reason: string })
 
+/** The result of `checkHistory`. */
 export interface HistoryVerdict {
   /** The worst verdict of all keys: illegal, then unknown, then ok. */
   readonly verdict: Verdict
+  /** The verdict of each key. It is empty if the history has nothing to check. */
   readonly keys: readonly KeyVerdict[]
 }

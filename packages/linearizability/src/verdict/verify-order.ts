@@ -14,7 +14,7 @@ export function verifyOrder(history: History, rows: Int32Array, order: Int32Arra
     else if (Number.isFinite(history.returnOf(row))) return `row ${row} is missing`
   }
   if (at < listed.length) return `row ${listed[at]} appears twice or belongs to another key`
-  const { machine } = history
+  const machine = history.machineOf(rows[0] ?? 0)
   let state = machine.initial
   let latestCall = -Infinity
   for (const row of order) {

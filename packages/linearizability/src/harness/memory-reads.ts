@@ -6,13 +6,14 @@
  * No read is exempted from checking. A `lease` read is ordered after every answer for its key that returned before the read was called, and
  * the checkers then require its value to be correct at that position.
  */
-import type { Operation, OperationPosition } from '../history/history.ts'
-import { answersOf, type Positioned } from './positioned.ts'
+import { isPositioned, type Operation, type OperationPosition, type Positioned } from './operation.ts'
 
 /** Returns one key's operations in their original order, with positions adjusted so that the checkers can compare them with real time. */
 export function placeMemoryReads<One extends Operation>(operations: readonly One[]): readonly One[] {
   if (!operations.some(({ isFromMemory }) => isFromMemory === true)) return operations
-  const answers = answersOf<Operation>(operations).filter(({ f }) => f !== 'evict')
+  const answers = (operations as readonly Operation[])
+    .filter(isPositioned)
+    .filter(({ type, f }) => type === 'ok' && f !== 'evict')
   const reads = answers
     .filter(({ isFromMemory }) => isFromMemory === true)
     .toSorted((left, right) => left.callMs - right.callMs)

@@ -1,19 +1,10 @@
-// Reads a history from a file, line by line, so that memory holds one line of text at a time.
+// Reads a text file line by line, so that memory holds one line of text at a time.
+import { isUtf8 } from 'node:buffer'
 import { closeSync, openSync, readSync } from 'node:fs'
 import { LINE_BYTES_MAX, READ_CHUNK_BYTES } from '../limits.ts'
-import type { Model } from './model.ts'
 import { HistoryError } from './history-error.ts'
-import { History } from './history.ts'
-import { parseRecord } from './record.ts'
 
 const NEWLINE = 0x0a
-
-/** Reads a history. Throws `HistoryError` at the first invalid line, or a file system error. */
-export function readHistory(path: string, model: Model): History {
-  const history = new History(model)
-  readLines(path, (text, line) => history.append(parseRecord(text, line), line))
-  return history
-}
 
 /** Calls `visit` with every line that is not blank, numbered from 1. */
 export function readLines(path: string, visit: (text: string, line: number) => void): void {
@@ -21,15 +12,28 @@ export function readLines(path: string, visit: (text: string, line: number) => v
   try {
     const chunk = Buffer.allocUnsafe(READ_CHUNK_BYTES)
     const splitter = new LineSplitter(visit)
+    let toUtf8: Transcoder | undefined
     for (;;) {
       const bytes = readSync(file, chunk, 0, chunk.length, null)
       if (bytes === 0) break
-      splitter.push(chunk.subarray(0, bytes))
+      toUtf8 ??= transcoderFor(chunk.subarray(0, bytes))
+      splitter.push(toUtf8(chunk.subarray(0, bytes)))
     }
     splitter.end()
   } finally {
     closeSync(file)
   }
+}
+
+type Transcoder = (chunk: Buffer) => Buffer
+
+/** Recognizes a file by its first two bytes. Windows PowerShell saves redirected output as UTF-16, with a byte order mark. */
+function transcoderFor(start: Buffer): Transcoder {
+  const mark = start.toString('hex', 0, 2)
+  if (mark === '1f8b') throw new HistoryError(1, null, 'the file is compressed; unpack it with gunzip')
+  if (mark !== 'fffe' && mark !== 'feff') return (chunk) => chunk
+  const decoder = new TextDecoder(mark === 'fffe' ? 'utf-16le' : 'utf-16be')
+  return (chunk) => Buffer.from(decoder.decode(chunk, { stream: true }))
 }
 
 /** Splits bytes into lines. A line may span several chunks. The caller may reuse a chunk once `push` returns. */
@@ -43,7 +47,8 @@ export class LineSplitter {
     this.#visit = visit
   }
 
-  push(chunk: Buffer): void {
+  push(bytes: Uint8Array): void {
+    const chunk = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
     let from = 0
     for (let end = chunk.indexOf(NEWLINE); end !== -1; end = chunk.indexOf(NEWLINE, from)) {
       this.#finish(chunk.subarray(from, end))
@@ -68,7 +73,10 @@ export class LineSplitter {
       this.#line -= 1
       this.#tooLong()
     }
-    const text = bytes.toString('utf8')
+    // As UTF-8, all letters of a legacy encoding would become U+FFFD, and a read of the wrong value could pass.
+    const decoded = bytes.toString(isUtf8(bytes) ? 'utf8' : 'latin1')
+    // Any line can begin with a byte order mark, because people concatenate the files of several clients.
+    const text = decoded.startsWith('\uFEFF') ? decoded.slice(1) : decoded
     if (text.trim() !== '') this.#visit(text, this.#line)
   }
 

@@ -1,23 +1,22 @@
 /**
- * Converts client operations into records for packages/linearizability.
+ * Converts the harness's operations on one key into the records of a model.
  * - An entry is identified by both value and version, so a mismatched version appears as a wrong value.
  * - A conditional set records the entry that it expects. If it failed and returned the current entry, it is recorded as a read.
  * - A stale read may return any state, so it has no time bounds. Only its reported position constrains it.
  */
-import type { HistoryRecord } from '@quorate/linearizability'
-import type { Operation, Seen } from '../history/history.ts'
-import { isPositioned } from './positioned.ts'
+import type { HistoryRecord } from '../history/record.ts'
+import { isPositioned, type Operation, type Seen } from './operation.ts'
 
 /** The checker measures time in nanoseconds. */
 export const NS_PER_MS = 1_000_000
 const END_OF_TIME: number = Number.MAX_SAFE_INTEGER
 
-export interface RecordedOperation {
+export interface RecordedOperation<One extends Operation = Operation> {
   readonly record: HistoryRecord
-  readonly operation: Operation
+  readonly operation: One
 }
 
-/** Records the operations of one register: get, set, cas, del, evict. */
+/** Records the operations of one register whose writes have unique values: get, set, cas, del, evict. */
 export function registerRecords(operations: readonly Operation[]): RecordedOperation[] {
   const versions = versionsOf(operations)
   const values = new Map([...versions].map(([value, version]) => [version, value]))
@@ -61,19 +60,52 @@ export function registerRecords(operations: readonly Operation[]): RecordedOpera
   })
 }
 
-/** Records the operations of one counter: get, incr, evict. */
+/**
+ * Records the operations of one register on which a value is written more than once. A value then does not reveal which write stored it,
+ * so entries are compared by their values alone.
+ */
+export function valueRecords(operations: readonly Operation[]): RecordedOperation[] {
+  const values = new Map<number, Seen['value']>([[0, null]])
+  for (const { seen } of operations)
+    if (seen !== null && seen.version !== null) values.set(seen.version, seen.value)
+  const fieldsOf = ({
+    f,
+    type,
+    argument,
+    applied,
+    seen,
+    expectedVersion,
+  }: Operation): Partial<HistoryRecord> => {
+    if (f === 'get') return { f, result: seen?.value }
+    if (f !== 'cas') return { f, value: argument, result: applied }
+    // A conditional set can also fail on an equal value of another version, so only the entry that it returned says anything.
+    if (type === 'ok' && !applied)
+      return seen === null ? { f: 'get', type: 'info' } : { f: 'get', result: seen.value }
+    const expected = values.get(expectedVersion ?? 0)
+    return expected === undefined
+      ? { f: 'set', value: argument }
+      : { f, value: [expected, argument], result: true }
+  }
+  return operations.map((operation) => ({
+    operation,
+    record: { ...baseRecord(operation, undefined, operations), ...fieldsOf(operation) },
+  }))
+}
+
+/** Records the operations of one counter: get, incr, del, evict. */
 export function counterRecords(operations: readonly Operation[]): RecordedOperation[] {
   return operations.map((operation) => {
-    const { f, type, argument, seen } = operation
-    const result = type === 'ok' && f !== 'evict' ? (seen?.value ?? null) : undefined
+    const { f, type, argument, applied, seen } = operation
+    const answer = f === 'del' ? applied : (seen?.value ?? null)
+    const result = type === 'ok' && f !== 'evict' ? answer : undefined
     const value = f === 'incr' ? (argument ?? undefined) : undefined
     return { operation, record: { ...baseRecord(operation, undefined, operations), f, value, result } }
   })
 }
 
 /**
- * Records the operations of one key with a TTL: get, set, touch, persist, evict. Stale reads are omitted, because they may return an entry
- * that no longer exists (expiry.ts).
+ * Records the operations of one key with a TTL: get, set, del, touch, persist, evict. Stale reads are omitted, because they may return an
+ * entry that no longer exists.
  */
 export function expiringRecords(operations: readonly Operation[]): RecordedOperation[] {
   const current = operations.filter(({ how }) => how !== 'stale')
@@ -192,9 +224,11 @@ function epochAt(version: number, operations: readonly Operation[]): number {
 /** Returns the version of each value. Each register value is written only once, so any read of it reveals the version of its write. */
 function versionsOf(operations: readonly Operation[]): Map<Operation['argument'], number> {
   const versions = new Map<Operation['argument'], number>()
-  for (const { type, seen } of operations)
-    if (type === 'ok' && seen !== null && seen.value !== null && seen.version !== null)
-      versions.set(seen.value, seen.version)
+  for (const { type, applied, seen } of operations) {
+    if (type !== 'ok' || seen === null || seen.value === null || seen.version === null) continue
+    // The write's own answer prevails. Otherwise one wrong read would make the correct reads of its value look wrong.
+    if (applied || !versions.has(seen.value)) versions.set(seen.value, seen.version)
+  }
   return versions
 }
 

@@ -17,6 +17,7 @@ import { selectBootstrapNodes } from '@quorate/cluster'
 import { type DirId, levelFromFeatures, type MapNode, type PeerHello } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { NodeContext } from '../base/context.ts'
+import type { NodeCertificate } from './certificate-monitor.ts'
 import { haltIfPermanent } from './directory-refused-error.ts'
 import type { NodeOptions } from '../node.ts'
 import type { PeerHandshake } from '../replication/links/handshake.ts'
@@ -27,7 +28,9 @@ export interface BootstrapDeps extends Pick<
   NodeContext,
   'peerNetwork' | 'timers' | 'random' | 'turn' | 'event' | 'halt' | 'settings'
 > {
-  readonly options: Required<Pick<NodeOptions, 'bootstrap' | 'join'>>
+  readonly options: Required<Pick<NodeOptions, 'bootstrap' | 'join'>> & {
+    readonly certificates: readonly NodeCertificate[]
+  }
   readonly handshake: Pick<PeerHandshake, 'hello' | 'hasStarted'>
   ownNode(): MapNode
 }
@@ -112,7 +115,8 @@ export class Bootstrap {
   }
 
   #logWaiting(): void {
-    const { bootstrap, join } = this.#deps.options
+    const { bootstrap, join, certificates } = this.#deps.options
+    const objection = certificates.find(({ between }) => between === 'nodes')?.credentials.objections[0]
     const silent = this.#seeds.filter(({ welcome }) => welcome === null)
     const nodes = silent.map(({ name, address }) => (name === null ? address : `${name} at ${address}`))
     const isConfigured = bootstrap.length + join.length > 0
@@ -120,7 +124,7 @@ export class Bootstrap {
       ? 'the data directory is empty and no cluster is configured: set bootstrap or join'
       : nodes.length === 0
         ? 'all nodes are reachable, but this node has not been added to the cluster yet'
-        : explainSilence(silent, join.length > 0 ? '--join' : '--bootstrap')
+        : explainSilence(silent, join.length > 0 ? '--join' : '--bootstrap', objection)
     this.#deps.event({ code: 'bootstrap_waits', nodes, reason })
     if (isConfigured) this.#scheduleWaitLog()
   }
@@ -213,10 +217,11 @@ export class Bootstrap {
 }
 
 /** Says why each seed has not welcomed this node. Only a peer port sends a refusal, so any other address may be the wrong port. */
-function explainSilence(seeds: readonly Seed[], flag: string): string {
+function explainSilence(seeds: readonly Seed[], flag: string, objection: string | undefined): string {
   const causes = seeds
     .map(({ address, failure, refusal }) => `${address}: ${refusal ?? failure ?? 'no answer'}`)
     .join('; ')
+  if (objection !== undefined) return `${causes}; this node's certificate is unfit: ${objection}`
   return seeds.every(({ refusal }) => refusal !== null)
     ? causes
     : `${causes}; ${flag} takes the peer addresses (--peer-listen) of running nodes, not their client addresses (--listen)`

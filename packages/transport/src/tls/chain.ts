@@ -23,6 +23,8 @@ export interface Chain {
   readonly intermediates: readonly X509Certificate[]
   /** The trusted CA at the top of the chain, or null if the chain does not lead to a trusted CA. */
   readonly authority: X509Certificate | null
+  /** True if the chain reaches the CA file, but no root in it. OpenSSL accepts only a chain that ends at a self-signed certificate. */
+  readonly lacksRoot?: boolean
   /** False if peers may trust additional CAs that this node does not know about. */
   readonly isKnown: boolean
 }
@@ -50,12 +52,20 @@ export function chainOf(
     const authority = trusted.find(
       (one) => hasSigned(one, current) || one.fingerprint256 === current.fingerprint256,
     )
-    if (authority !== undefined) return { leaf, intermediates, authority, isKnown }
+    if (authority !== undefined)
+      return { leaf, intermediates, authority, isKnown, lacksRoot: !reachesRoot(current, trusted) }
     const next = others.find((one) => one !== leaf && !intermediates.includes(one) && hasSigned(one, current))
     if (next === undefined) return { leaf, intermediates, authority: null, isKnown }
     intermediates.push(next)
     last = next
   }
+}
+
+/** Tries every issuer, because a CA file may hold both a root and a cross-signed copy of it. */
+function reachesRoot(from: X509Certificate, trusted: readonly X509Certificate[]): boolean {
+  const reached = new Set([from])
+  for (const signed of reached) for (const one of trusted) if (hasSigned(one, signed)) reached.add(one)
+  return [...reached].some(({ issuer, subject }) => issuer === subject)
 }
 
 /** Returns the number of whole days until the first of these certificates expires, or Infinity for an empty list. */
@@ -100,7 +110,7 @@ function altNameProblems(leaf: X509Certificate, presentedTo: 'nodes' | 'clients'
       ]
 }
 
-function issuerProblems({ leaf, intermediates, authority, isKnown }: Chain): string[] {
+function issuerProblems({ leaf, intermediates, authority, isKnown, lacksRoot }: Chain): string[] {
   const last = intermediates.at(-1) ?? leaf
   // Clients may trust a private CA that this node does not know. Report a broken chain only for a public CA, which is recognized by its "CA
   // Issuers" link.
@@ -109,9 +119,14 @@ function issuerProblems({ leaf, intermediates, authority, isKnown }: Chain): str
     return [
       `it is not signed by a trusted CA: add "${oneLine(last.issuer)}" to the CA file, or add the missing intermediate certificate to the certificate file`,
     ]
-  return authority.ca || authority === leaf || authority.fingerprint256 === leaf.fingerprint256
-    ? []
-    : [`its issuer "${oneLine(authority.subject)}" is not a CA (basic constraints lack CA:TRUE)`]
+  const name = oneLine(authority.subject)
+  if (!authority.ca && authority.fingerprint256 !== leaf.fingerprint256)
+    return [`its issuer "${name}" is not a CA (basic constraints lack CA:TRUE)`]
+  return lacksRoot === true
+    ? [
+        `the CA file holds "${name}", which is not a root: add its issuer "${oneLine(authority.issuer)}" and any others up to the root`,
+      ]
+    : []
 }
 
 function validityProblems(one: X509Certificate, leaf: X509Certificate, wallMs: number): string[] {

@@ -8,7 +8,7 @@ import { type CertificateSpec, createAuthority, createCertificate, type KeyPair 
 import type { Connection, Listener, Network, TlsOptions } from '@quorate/runtime'
 import { afterAll, afterEach, describe, expect, it } from 'vitest'
 import { networkConformance } from '../src/conformance.ts'
-import { Credentials, createWebSocketNetwork, type NetworkTls } from '../src/index.ts'
+import { Credentials, createWebSocketNetwork, type NetworkTls, PeerSockets } from '../src/index.ts'
 import { RELOAD_MS } from '../src/tls/credentials.ts'
 
 const directory = mkdtempSync(path.join(tmpdir(), 'quorate-tls-'))
@@ -266,6 +266,22 @@ describe('certificates from an outside authority', () => {
       ['ended', { ...(await certified({ days: -0.01 })), ca }, 'it expired on '],
       ['of another authority', { ...(await certified({}, untrustedCa)), ca }, 'not signed by a trusted CA'],
       ['with the one between it and its authority', { ...whole, ca: above.cert }, null],
+      [
+        'with only the intermediate as its authority',
+        { ...whole, ca: middle.cert },
+        'not a root: add its issuer "CN=root"',
+      ],
+      [
+        'with the root in the wrong file',
+        { ...whole, cert: whole.cert + above.cert, ca: middle.cert },
+        'not a root',
+      ],
+      ['as its own authority', { ...node, ca: node.cert }, 'not a root'],
+      [
+        'with the intermediate and the root as authorities',
+        { ...signed, ca: middle.cert + above.cert },
+        null,
+      ],
       ['without that', { ...signed, ca: above.cert }, 'missing intermediate certificate'],
       [
         'behind those that have signed it',
@@ -287,6 +303,40 @@ describe('certificates from an outside authority', () => {
       expect(problems).toContain(objection ?? '')
     }
   })
+
+  it.each(['dialling', 'accepting'])(
+    'the %s side closes only the connections of a dropped authority',
+    async (side) => {
+      const above = await root
+      const middle = await createCertificate(above, { name: 'middle', hosts: [], days: 8, isAuthority: true })
+      const signed = await certified({}, middle)
+      const all = ca + untrustedCa.cert + above.cert
+      const credentials = { context: { ...node, ca: all } }
+      const peerSockets = new PeerSockets(credentials)
+      const own = createWebSocketNetwork({ tls: { between: 'nodes', credentials, peerSockets } })
+      const peers = [node, await certified({}, untrustedCa), { ...signed, cert: signed.cert + middle.cert }]
+      const states: string[] = []
+      const accepted: Connection[] = []
+      for (const [index, files] of peers.entries()) {
+        const other = between('nodes', { ...files, ca: all }, {}, 60_000)
+        const [from, to] = side === 'dialling' ? [own, other] : [other, own]
+        const address = await listening(to)
+        await new Promise<void>((opened) => {
+          from.dial(address, {
+            opened,
+            frame: () => (states[index] = 'open'),
+            closed: () => (states[index] = 'closed'),
+          })
+        })
+        accepted.push(...arrived)
+      }
+      credentials.context = { ...node, ca: ca + above.cert }
+      peerSockets.closeUntrusted()
+      for (const connection of accepted) connection.send(Uint8Array.of(1))
+      await expect.poll(() => states, { timeout: 5_000 }).toEqual(['open', 'closed', 'open'])
+      for (const connection of accepted) connection.close()
+    },
+  )
 
   it('a certificate for clients must list a host, and matchesHost accepts only the listed hosts', async () => {
     const files = { cert: node.cert, key: node.key }

@@ -63,7 +63,7 @@ export async function makeNodeCertificate(
   if (caDaysLeft < 1)
     throw new UsageError(
       `${certificateFile(directory, AUTHORITY)} has expired`,
-      'create a new CA in another directory (--dir), and have all nodes and clients trust both CAs until every certificate is reissued',
+      'create a new CA in another directory (--dir), copy the node certificates there to keep their hosts, and reissue them (docs/operations/security.md, "Replace the authority")',
     )
   const pair = await createCertificate(authority, {
     name,

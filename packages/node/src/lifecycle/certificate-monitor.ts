@@ -1,7 +1,12 @@
 // Reloads this node's certificates, notices their expiry, and warns about those that others will reject or that expire soon. After expiry,
 // open connections keep working but no new connection can be opened (docs/operations/security.md, "Certificates").
 import { isCertificateExpired, type MapNode } from '@quorate/protocol'
-import { AUTHORITY_WARN_DAYS, CERTIFICATE_WARN_DAYS, type Credentials } from '@quorate/transport'
+import {
+  AUTHORITY_WARN_DAYS,
+  CERTIFICATE_WARN_DAYS,
+  type Credentials,
+  type PeerSockets,
+} from '@quorate/transport'
 import type { NodeContext } from '../base/context.ts'
 import type { CertificateReport } from '../status.ts'
 
@@ -10,18 +15,23 @@ export interface NodeCertificate {
   readonly between: 'nodes' | 'clients'
   readonly credentials: Pick<
     Credentials,
-    'context' | 'daysLeft' | 'authorityDaysLeft' | 'objections' | 'matchesHost'
+    'context' | 'reloads' | 'daysLeft' | 'authorityDaysLeft' | 'objections' | 'matchesHost'
   >
+  /** Only the certificate for nodes has them. */
+  readonly peerSockets?: Pick<PeerSockets, 'closeUntrusted'>
 }
 
 export interface CertificateMonitorDeps extends Pick<NodeContext, 'event'> {
   readonly options: { readonly certificates: readonly NodeCertificate[] }
+  readonly pairs: { renewLinks(done: () => void): void }
   ownNode(): Pick<MapNode, 'clientAddress'>
 }
 
 const CHECK_INTERVAL_MS = 1_000
 /** A new connection reloads the files too, but the links between nodes may last for months. */
 const RELOAD_INTERVAL_MS = 30_000
+/** A handshake that began with the old authorities may end after the links are renewed. By this time it has ended or timed out. */
+const RECHECK_AFTER_MS = 30_000
 const WARN_INTERVAL_MS = 86_400_000
 
 export class CertificateMonitor {
@@ -30,6 +40,9 @@ export class CertificateMonitor {
   #nextCheckAt = -Infinity
   #nextReloadAt = -Infinity
   #nextWarningAt = -Infinity
+  /** The reloads of the peer certificate for which the links were renewed. */
+  #reloads = 0
+  #recheckAt = Infinity
 
   constructor(deps: CertificateMonitorDeps) {
     this.#deps = deps
@@ -46,6 +59,7 @@ export class CertificateMonitor {
     if (now >= this.#nextReloadAt || this.#hasExpired()) this.#reload(now)
     this.#expiredSince = this.#hasExpired() ? (this.#expiredSince ?? now) : null
     if (now >= this.#nextWarningAt || this.#expiredSince === now) this.#warn(now)
+    for (const certificate of this.#certificates) this.#checkLinks(certificate, now)
   }
 
   /** Returns the current status of each certificate. */
@@ -73,6 +87,24 @@ export class CertificateMonitor {
     this.#nextReloadAt = now + RELOAD_INTERVAL_MS
     // Reading `context` reloads the files.
     for (const { credentials } of this.#certificates) void credentials.context
+  }
+
+  /** Renews the links first, because a link to a trusted peer may date from that peer's previous certificate. */
+  #checkLinks({ credentials, peerSockets }: NodeCertificate, now: number): void {
+    if (peerSockets === undefined) return
+    const closeUntrusted = (): void => {
+      void credentials.context
+      // If the files have changed again, the links must first be renewed again.
+      if (credentials.reloads === this.#reloads) peerSockets.closeUntrusted()
+    }
+    if (credentials.reloads !== this.#reloads) {
+      this.#reloads = credentials.reloads
+      this.#recheckAt = now + RECHECK_AFTER_MS
+      this.#deps.pairs.renewLinks(closeUntrusted)
+    } else if (now >= this.#recheckAt) {
+      this.#recheckAt = Infinity
+      closeUntrusted()
+    }
   }
 
   #warn(now: number): void {

@@ -7,6 +7,7 @@ import {
   type FailedHandshake,
   type NetworkTls,
   onceForEach,
+  PeerSockets,
   type RefusedPage,
 } from '@quorate/transport'
 import type { NodeEvent } from '../event.ts'
@@ -59,7 +60,8 @@ export function realNetworks({ allowOrigins = [], log, tls }: NodeOptions): Real
     throw new RangeError('tls.ca is required: set it to the CA certificate that signed the node certificates')
   const credentials = { clients: load('clients', { cert, key }), nodes: load('nodes', peers) }
   const forClients = { between: 'clients', credentials: credentials.clients } as const
-  const forNodes = { between: 'nodes', credentials: credentials.nodes } as const
+  const peerSockets = new PeerSockets(credentials.nodes)
+  const forNodes = { between: 'nodes', credentials: credentials.nodes, peerSockets } as const
   return {
     clients: secure(forClients),
     peers: secure(forNodes),

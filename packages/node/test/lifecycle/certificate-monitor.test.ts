@@ -1,13 +1,17 @@
 // A node notices that a certificate was renewed or has expired, although no connection is opened.
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { CertificateMonitor } from '../../src/lifecycle/certificate-monitor.ts'
 import { TestCertificate } from '../support/certificate.ts'
 
 function monitored(daysLeft: number) {
   const credentials = Object.assign(new TestCertificate(), { daysLeft })
   const codes: string[] = []
+  const closeUntrusted = vi.fn<() => void>()
+  /** The callback of each renewal of the links. */
+  const renewals: (() => void)[] = []
   const monitor = new CertificateMonitor({
-    options: { certificates: [{ between: 'nodes', credentials }] },
+    options: { certificates: [{ between: 'nodes', credentials, peerSockets: { closeUntrusted } }] },
+    pairs: { renewLinks: (done) => renewals.push(done) },
     ownNode: () => ({ clientAddress: 'n1:7400' }),
     event: ({ code }) => codes.push(code),
   })
@@ -16,7 +20,7 @@ function monitored(daysLeft: number) {
     for (const end = now + 1_000 * seconds; now < end; now += 1_000) monitor.tick(now)
   }
   run(1)
-  return { credentials, monitor, codes, run }
+  return { credentials, monitor, codes, run, renewals, closeUntrusted }
 }
 
 it('the days of a renewed peer certificate are reported within a minute', () => {
@@ -45,4 +49,29 @@ it.each([
   Object.assign(credentials, change)
   run(1)
   expect(monitor.expiredSince !== null).toBe(hasExpired)
+})
+
+it('new files renew the links once, and untrusted connections close afterwards and once more for late handshakes', () => {
+  const { credentials, run, renewals, closeUntrusted } = monitored(100)
+  run(300)
+  credentials.renewedDays = 397
+  run(30)
+  expect(closeUntrusted).not.toHaveBeenCalled()
+  renewals[0]?.()
+  expect(closeUntrusted).toHaveBeenCalledTimes(1)
+  run(300)
+  expect(closeUntrusted).toHaveBeenCalledTimes(2)
+  expect(renewals).toHaveLength(1)
+})
+
+it('files that change during a renewal close no connection before the next renewal', () => {
+  const { credentials, run, renewals, closeUntrusted } = monitored(100)
+  credentials.renewedDays = 397
+  run(30)
+  credentials.renewedDays = 396
+  renewals[0]?.()
+  run(1)
+  expect(closeUntrusted).not.toHaveBeenCalled()
+  renewals[1]?.()
+  expect(closeUntrusted).toHaveBeenCalledTimes(1)
 })

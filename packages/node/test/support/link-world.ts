@@ -10,7 +10,7 @@ import {
   type PeerHello,
   PROTOCOL_VERSION,
 } from '@quorate/protocol'
-import { type Connection, createSeededRandom, VirtualTime } from '@quorate/runtime'
+import { type Connection, createSeededRandom, type Listener, VirtualTime } from '@quorate/runtime'
 import { createMemoryNetwork, type MemoryHub } from '@quorate/transport'
 import {
   type InboundPeer,
@@ -86,6 +86,7 @@ export class LinkWorld {
   readonly near: VirtualProcess
   readonly far: VirtualProcess
   acceptor: PeerAcceptor
+  listener: Listener | null = null
   readonly level = { needed: 0, known: 0 }
   readonly members = new Set<DirId>()
   readonly removed = new Set<DirId>()
@@ -95,6 +96,7 @@ export class LinkWorld {
   readonly welcomed: number[] = []
   readonly lost: { readonly atMs: number; readonly reason: string }[] = []
   readonly refused: string[] = []
+  interruptions = 0
   readonly events: { readonly code: string; readonly [fact: string]: unknown }[] = []
   /** What the accepting node's directory remembers of the nodes that it met. */
   met: Uint8Array | null = null
@@ -157,7 +159,7 @@ export class LinkWorld {
   }
 
   async listen(): Promise<void> {
-    await this.hub.networkFor('b').listen(ADDRESS, (connection) => {
+    this.listener = await this.hub.networkFor('b').listen(ADDRESS, (connection) => {
       const handlers = this.acceptor.accept(connection)
       return {
         frame: (bytes) => {
@@ -200,6 +202,7 @@ export class LinkWorld {
       }),
       hello: () => helloOf(A, (this.#links += 1)),
       welcomed: () => this.welcomed.push(this.#links),
+      recovered: () => (this.interruptions += 1),
       refused: (code) => this.refused.push(code),
       lost: (reason) => this.lost.push({ atMs: this.time.nowMs, reason }),
     })

@@ -49,6 +49,7 @@ export class Credentials implements TlsContextSource {
   readonly #clock: Clock
   #checkedAt: number
   #refusal = ''
+  #reloads = 0
   readonly #advertised: (() => string)[] = []
 
   /**
@@ -77,6 +78,7 @@ export class Credentials implements TlsContextSource {
         if (objection !== undefined && this.objections.length === 0) throw new RangeError(objection)
         this.#assertKeepsHosts(found)
         this.#loaded = found
+        this.#reloads += 1
         this.#use.taken?.()
       }
       this.#refusal = ''
@@ -87,6 +89,11 @@ export class Credentials implements TlsContextSource {
       this.#refusal = refusal
     }
     return this.#loaded.context
+  }
+
+  /** How often changed files were taken. Unlike `context`, this reads no file. */
+  get reloads(): number {
+    return this.#reloads
   }
 
   /** The number of days until this side's certificate or one of its intermediates expires. Infinity if there is no certificate. */
@@ -179,9 +186,9 @@ function withRenewedAuthority(before: Loaded, trusted: PemSource): Loaded {
   const { context, chain } = before
   if (chain === null || chain.authority === null) return before
   const found = chainOf(chain.leaf, chain.intermediates, authoritiesIn(readPem(trusted, 'certificate')), true)
-  if (found.authority === null || found.authority.fingerprint256 === chain.authority.fingerprint256)
-    return before
-  return { context, chain: found }
+  if (found.authority === null) return before
+  const isSame = found.authority.fingerprint256 === chain.authority.fingerprint256
+  return isSame && found.lacksRoot === chain.lacksRoot ? before : { context, chain: found }
 }
 
 interface LeafCertificate {

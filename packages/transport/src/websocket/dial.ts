@@ -113,6 +113,7 @@ function dial(
     hasSentCertificate = false
     if (settings.announcesClient && !(CLIENT_HEADER in headers)) return abort(CLIENT_UNCONFIRMED)
     wire.socket = raw
+    tls?.peerSockets?.add(raw)
     if (tls?.between === 'nodes') other.nodeNames = nodeNamesOf(raw)
   })
   socket.once('unexpected-response', (_, response) => void readRefusal(response, abort))

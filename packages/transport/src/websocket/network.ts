@@ -84,6 +84,7 @@ async function listen(
     request: onlyWebSocket(originGuard),
     upgrade: (request, socket, head) => {
       sockets.handleUpgrade(request, socket, head, (opened) => {
+        if (!(CLIENT_HEADER in request.headers)) settings.tls?.peerSockets?.add(socket)
         const other = { ...callerOf(request, settings), listensAt }
         const wire = new Wire(socket)
         if (settings.direct || other.isClient === true)

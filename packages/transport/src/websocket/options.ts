@@ -1,6 +1,7 @@
 import { limits } from '@quorate/protocol'
 import { openSockets, type TlsContextSource } from '@quorate/runtime'
 import { parseOrigin } from '../origin-guard.ts'
+import type { PeerSockets } from '../tls/peer-sockets.ts'
 
 export interface WebSocketNetworkOptions {
   /** The maximum size of a sent or received frame, in bytes. Receiving a larger frame closes the connection. Default 4 MiB. */
@@ -41,6 +42,8 @@ export interface NetworkTls {
   readonly credentials: TlsContextSource
   /** `nodes`: both sides authenticate with their node names. `clients`: only the listening side authenticates, with its host name. */
   readonly between: 'nodes' | 'clients'
+  /** Receives every connection except those of clients, whose rights come from their tokens. */
+  readonly peerSockets?: PeerSockets
   /** Allows plaintext connections with peers that do not support TLS yet. Default false. */
   readonly optional?: boolean
   /** Accepts any certificate from a loopback address. Use only for requests that carry no secret. Default false. */

@@ -74,6 +74,14 @@ interface ChannelSet extends OpenConnections {
   unansweredMs: number
 }
 
+/** The replacement of a link's connections while they still work. */
+interface Renewal {
+  readonly address: string
+  dialledMs: number
+  /** Why the old connections have ended, if that happened during the handshake of the new ones. */
+  endReason: string | null
+}
+
 export class PeerLink {
   readonly #deps: PeerLinkDeps
   readonly #dialler: LinkDialler
@@ -81,6 +89,8 @@ export class PeerLink {
   #current: ChannelSet | null = null
   /** The connections whose handshake is in progress. They replace `#current` even if it recovers, because their hello ends it at the peer. */
   #next: ChannelSet | null = null
+  /** Null whenever `#current` is. */
+  #renewal: Renewal | null = null
   #ticks = 0
   #graceMs = 0
   /** The address and boot number of the newest welcome. */
@@ -96,7 +106,8 @@ export class PeerLink {
 
   constructor(deps: PeerLinkDeps) {
     this.#deps = deps
-    this.#dialler = new LinkDialler(deps, () => this.#beginHandshake())
+    const address = (): string => this.#renewal?.address ?? deps.address()
+    this.#dialler = new LinkDialler({ ...deps, address }, () => this.#beginHandshake())
     this.#dialler.dialNow()
   }
 
@@ -118,6 +129,10 @@ export class PeerLink {
   /** True if the link is ready, and was not silent at the last check. Nothing should wait for the peer otherwise. */
   get isResponsive(): boolean {
     return this.#current?.unansweredMs === 0
+  }
+
+  get isRenewing(): boolean {
+    return this.#renewal !== null
   }
 
   /** Sends a frame at the end of the turn, batching the messages of all groups. The frame is dropped if the peer is unreachable. */
@@ -152,6 +167,7 @@ export class PeerLink {
     this.#graceMs = graceMs
     if (this.#current !== null) this.#checkSilence(this.#current, now)
     if (this.#next !== null) this.#checkHandshake(this.#next)
+    else if (this.#renewal !== null) this.#checkRenewal(this.#renewal)
     this.#beginHandshake()
     if (this.#needsConnections) this.#dialler.check()
   }
@@ -170,6 +186,16 @@ export class PeerLink {
     this.dialIfNeeded()
   }
 
+  /**
+   * Replaces the connections, so that both sides show their current certificates. The link stays ready meanwhile. It keeps the old
+   * connections if no new ones open, as when the peer's certificate has expired.
+   */
+  renew(): void {
+    if (this.#current === null || this.#next !== null) return
+    this.#renewal = { address: this.#current.address, dialledMs: 0, endReason: null }
+    this.#dialler.dialNow()
+  }
+
   close(): void {
     this.#closed = true
     this.#dialler.stop()
@@ -179,6 +205,8 @@ export class PeerLink {
 
   readonly #flush = (): void => {
     if (this.#current === null) return
+    // After the hello of a renewal the peer ignores the old connections, so frames wait for the new ones.
+    if (this.#renewal !== null && this.#next !== null) return
     const { control, append, bulk } = this.#current.connections
     if (this.#control.length > 0) sendFrames(control, this.#control.splice(0), CONTROL_BUFFER_BYTES)
     if (this.#messages.length > 0)
@@ -211,7 +239,7 @@ export class PeerLink {
   get #needsConnections(): boolean {
     if (this.#closed) return false
     if (this.#next !== null) return this.#next.unansweredMs >= REPLACE_AFTER_MS + this.#graceMs
-    if (this.#current === null) return true
+    if (this.#current === null || this.#renewal !== null) return true
     return this.#current.unansweredMs >= REPLACE_AFTER_MS && silentChannel(this.#current) !== undefined
   }
 
@@ -235,6 +263,17 @@ export class PeerLink {
   #checkHandshake(next: ChannelSet): void {
     next.unansweredMs += PROBE_MS
     if (next.unansweredMs >= CLOSE_AFTER_MS + this.#graceMs) this.#handshakeFailed(next, HANDSHAKE_TIMED_OUT)
+  }
+
+  #checkRenewal(renewal: Renewal): void {
+    renewal.dialledMs += PROBE_MS
+    if (renewal.dialledMs >= CLOSE_AFTER_MS) this.#endRenewal()
+  }
+
+  #endRenewal(): void {
+    this.#renewal = null
+    this.#dialler.stop()
+    this.#deps.turn.at('peers', this.#flush)
   }
 
   /** Sends the hellos if new connections are open and still needed. The old link stays, or the peer would take this node's leaders for lost. */
@@ -279,7 +318,8 @@ export class PeerLink {
       probeAnswered: (sentAt) => this.#deps.probeAnswered?.(sentAt),
       broken: (reason) => {
         if (channelSet === this.#next) return this.#handshakeFailed(channelSet, reason)
-        this.#lose(`${channel}: ${reason}`)
+        if (this.#renewal !== null && this.#next !== null) this.#renewal.endReason ??= `${channel}: ${reason}`
+        else this.#lose(`${channel}: ${reason}`)
         if (this.#needsConnections) this.#dialler.dialAfterBackoff()
       },
     }
@@ -296,20 +336,28 @@ export class PeerLink {
       const mismatch = this.#deps.verifyPeer?.(first, nodeNames) ?? null
       if (mismatch !== null) return this.#handshakeFailed(channelSet, mismatch)
     }
-    this.#lose('replaced after a silence')
+    const renewed = this.#renewal !== null && this.boot === first.boot ? this.#current : null
+    if (renewed === null) this.#lose('replaced after a silence')
+    else closeAll(renewed)
     // The listener may have closed this link.
     if (this.#closed) return
     this.#dialler.stop()
     this.#next = null
     this.#current = channelSet
     channelSet.unansweredMs = 0
-    if (this.#reached?.boot === first.boot) this.#deps.recovered?.()
+    if (renewed !== null) this.#endRenewal()
+    else if (this.#reached?.boot === first.boot) this.#deps.recovered?.()
     this.#reached = { address: channelSet.address, boot: first.boot }
     this.#deps.welcomed(first)
   }
 
   #handshakeFailed({ address }: ChannelSet, reason: string): void {
     this.#closeNext()
+    if (this.#renewal !== null) {
+      const { endReason } = this.#renewal
+      this.#endRenewal()
+      if (endReason !== null) this.#lose(endReason)
+    }
     this.#deps.dialFailed?.(address, reason)
     if (this.#needsConnections) this.#dialler.dialAfterBackoff()
   }
@@ -330,6 +378,7 @@ export class PeerLink {
   #closeCurrent(): void {
     if (this.#current !== null) closeAll(this.#current)
     this.#current = null
+    this.#renewal = null
     this.#control.length = 0
     this.#messages.length = 0
     this.#appends.length = 0

@@ -18,6 +18,7 @@ import type { QuiescibleReplica } from '../heartbeat/quiescible-replica.ts'
 import type { Journal } from '../../base/journal.ts'
 import type { RecentCount } from '../../status.ts'
 import { MissingPeers, type MissingPeersDeps } from './missing-peers.ts'
+import { LinkRenewals } from './link-renewals.ts'
 import { Peer } from './peer.ts'
 import { ReadQuorum } from './read-quorum.ts'
 import { IdleHeartbeatSchedule } from './idle-heartbeats.ts'
@@ -69,6 +70,7 @@ export class PeerTransport {
   readonly #peers = new Map<DirId, Peer>()
   readonly #missing: MissingPeers
   readonly #gossip = new AddressGossip(this, this.#peers)
+  readonly #renewals = new LinkRenewals()
   #stopped = false
   readonly #idleSchedule: IdleHeartbeatSchedule
   readonly #readQuorum: ReadQuorum
@@ -133,6 +135,12 @@ export class PeerTransport {
     for (const peer of this.#peers.values()) peer.checkLevel()
   }
 
+  /** Gives each link new connections, and then calls `done`. */
+  renewLinks(done: () => void): void {
+    const links = [...this.#peers.values()].map(({ link }) => link)
+    this.#renewals.begin(links, done)
+  }
+
   /** Called when another member reports that it reaches the peer at this address. */
   addressHintReceived(peer: DirId, address: string): void {
     this.#peers.get(peer)?.addressHintReceived(address)
@@ -175,6 +183,7 @@ export class PeerTransport {
   tick(): void {
     for (const { link } of this.#peers.values()) link.tick(this.#deps.now(), this.#deps.starvation.graceMs)
     this.#missing.tick()
+    this.#renewals.tick()
     if (!this.#idleSchedule.canSkipHeartbeat || !this.#deps.quiet.isIdle) this.sendHeartbeats()
   }
 

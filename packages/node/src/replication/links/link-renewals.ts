@@ -1,0 +1,26 @@
+// Renews a node's links one at a time, so that its other links keep carrying heartbeats and entries during each handshake.
+import type { PeerLink } from './peer-link.ts'
+
+type Link = Pick<PeerLink, 'renew' | 'isRenewing'>
+
+export class LinkRenewals {
+  #waiting: Link[] = []
+  #current: Link | undefined
+  /** Null unless renewals are in progress. */
+  #done: (() => void) | null = null
+
+  /** Calls `done` once each link is renewed or has given up. Replaces an earlier call that has not finished. */
+  begin(links: readonly Link[], done: () => void): void {
+    this.#waiting = [...links]
+    this.#done = done
+  }
+
+  tick(): void {
+    const done = this.#done
+    if (done === null || this.#current?.isRenewing === true) return
+    this.#current = this.#waiting.shift()
+    if (this.#current !== undefined) return this.#current.renew()
+    this.#done = null
+    done()
+  }
+}

@@ -1,5 +1,6 @@
 // `quorate config print`: prints the effective settings and the source of each.
 import type { Command } from 'commander'
+import { mayBeKey } from '@quorate/transport'
 import { addOutputOption, type OutputOptions, reportFailure } from '../client-options.ts'
 import { type EffectiveConfig, effectiveSettings, type EffectiveSetting } from '../config/effective.ts'
 import { addSettings } from '../config/setting.ts'
@@ -51,7 +52,7 @@ export const addConfig: AddCommand = (program, context, finish) => {
 
 /** @json config print */
 async function show(context: CliContext, options: OutputOptions, { all }: EffectiveConfig): Promise<void> {
-  const shown = all.filter(({ setting, value }) => !setting.hidden || value !== undefined)
+  const shown = all.filter(({ setting, value }) => !setting.hidden || value !== undefined).map(withoutKey)
   await printList(context, options, {
     records: shown.map(({ setting, value, source }) => ({
       setting: setting.path,
@@ -65,6 +66,13 @@ async function show(context: CliContext, options: OutputOptions, { all }: Effect
         ...shown.map((one) => [one.setting.path, textOf(one), sourceOf(one)]),
       ]),
   })
+}
+
+/** A TLS setting may hold the content of a file instead of its path, and any of these files may include the private key. */
+function withoutKey(one: EffectiveSetting): EffectiveSetting {
+  const { setting, value } = one
+  const isSecret = setting.path.startsWith('tls.') && typeof value === 'string' && mayBeKey(value)
+  return isSecret ? { ...one, value: '(not shown)' } : one
 }
 
 /** Formats a value as a user would type it. */

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import process from 'node:process'
 import { createSecureContext, type SecureContext } from 'node:tls'
 import { decodeText, messageOf } from '@quorate/runtime'
+import { mayBeKey } from '@quorate/transport'
 import { UsageError } from '../exit-code.ts'
 import { type End, parseRedisUrl, type RedisUrl } from './redis-url.ts'
 
@@ -60,6 +61,7 @@ function secureContextOf({ end, isTls, tlsFiles }: RedisUrl, flags: EndFlags): S
 }
 
 function readText(file: string): string {
+  if (mayBeKey(file)) throw new UsageError('cannot read a file: pass its path, not its content')
   try {
     return decodeText(readFileSync(file))
   } catch (error) {

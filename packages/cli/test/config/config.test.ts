@@ -37,6 +37,22 @@ async function refused(text: string, ...args: string[]): Promise<string> {
 }
 
 describe('settings', () => {
+  test.each(['-----BEGIN PRIVATE KEY-----\nsecret', 'secret'.repeat(20)])(
+    'a key in the place of a path is not printed (%#)',
+    async (key) => {
+      vi.stubEnv('QUORATE_TLS_KEY', key)
+      const shown = await print('serve', '--tls-cert', 'n1.pem', '--tls-ca', 'ca.pem')
+      expect([shown['tls.cert']?.value, shown['tls.key']?.value]).toEqual(['n1.pem', '(not shown)'])
+      const { err } = await openTerminal().type(
+        'copy',
+        'rediss://127.0.0.1:1',
+        'redis://127.0.0.1:2',
+        `--from-cert=${key}`,
+      )
+      expect(err).toBe('error: cannot read a file: pass its path, not its content\n')
+    },
+  )
+
   test('flags override the environment, which overrides the file and the defaults, and each source is reported', async () => {
     writeFileSync(file, 'id: file\ndata: file\nlisten: 127.0.0.1:1\nshards: 3\nlog:\n  level: warn\n')
     vi.stubEnv('QUORATE_DATA', 'environment')

@@ -1,6 +1,6 @@
 // Reads certificates and keys that are given either as PEM text or as a file path.
 import { X509Certificate } from 'node:crypto'
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { messageOf, type PemSource } from '@quorate/runtime'
 
 export interface Pem {
@@ -26,7 +26,19 @@ export const certificatesIn = (text: string): readonly string[] =>
 
 const isPem = (text: string): boolean => text.includes('-----BEGIN ')
 
+/** The shortest private key, an Ed25519 key, has this many characters in base64. */
+const KEY_LENGTH_MIN = 64
+
+/** Returns true if a value that should be a path may be a key itself, so that no output may repeat it. No key ends like `.pem`. */
+export const mayBeKey = (path: string): boolean =>
+  isPem(path) || (path.length >= KEY_LENGTH_MIN && !/\.\w{1,8}$/.test(path) && !existsSync(path))
+
 function readFile(path: string, what: string): Uint8Array {
+  // The error of the file system would repeat the value, in its message and in its `path`.
+  if (mayBeKey(path))
+    throw new RangeError(
+      `cannot read the ${what}: the value is neither PEM text nor the path of a readable file; if it is base64, decode it first`,
+    )
   try {
     return readFileSync(path)
   } catch (error) {

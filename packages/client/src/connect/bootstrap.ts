@@ -71,7 +71,7 @@ export function findCluster({ runtime, calls, topology, events, timeoutMs }: Dis
 function cannotConnect(failure: Failure | null, topology: Topology): QuorateError {
   if (topology.map !== null) {
     return new QuorateError('CANNOT_CONNECT', 'not-done', 'the cluster has not been formed yet', {
-      hint: 'a cluster serves clients once all nodes named by --bootstrap have connected to each other',
+      hint: 'a cluster serves clients once all nodes named by --bootstrap have connected to each other; bootstrap_waits in their logs says why they have not',
     })
   }
   return new QuorateError(

@@ -15,7 +15,7 @@ export interface LayoutFlags {
 
 export interface Layout {
   readonly delimiter: string
-  /** `other` marks a column with an unrecognized name. `unnamed` marks a column without a name, whose cells must be empty. */
+  /** `other` marks a column with an unrecognized name. After the first named column, the cells of an `unnamed` one must be empty. */
   readonly columns: readonly (Field | 'other' | 'unnamed')[]
   /** Whether spaces follow the delimiters, as in `key, value`. If so, they are trimmed from the cells. */
   readonly isPadded: boolean

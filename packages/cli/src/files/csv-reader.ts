@@ -99,6 +99,8 @@ class CsvRowParser {
   /** The number of named columns, and the number of cells that a row needs to cover all of them. */
   readonly #namedColumns: number
   readonly #completeRowCells: number
+  /** The unnamed columns before this one are ignored. Missing quotes cannot fill them, because they shift cells only to the right. */
+  readonly #firstNamed: number
   #lines: Line[] = []
   /**
    * The line number at which the next row starts. The parser's own counter is unusable, because it treats a CRLF inside a cell as two
@@ -117,6 +119,7 @@ class CsvRowParser {
     this.#warnings = new CellWarnings(options.note)
     this.#namedColumns = layout.columns.filter((column) => column !== 'unnamed').length
     this.#completeRowCells = layout.columns.findLastIndex((column) => column !== 'unnamed') + 1
+    this.#firstNamed = layout.columns.findIndex((column) => column !== 'unnamed')
     this.#line = layout.lines + 1
     this.#parser = parse({
       ...rowOptions,
@@ -197,7 +200,9 @@ class CsvRowParser {
     const given: Partial<Record<Field | 'other' | 'unnamed', string>> = {}
     for (const [at, cell] of cells.entries()) {
       const column = columns[at] ?? 'unnamed'
-      if (column !== 'unnamed' || cell !== '') given[column] = cell
+      if (column === 'unnamed' && cell === '') continue
+      if (at < this.#firstNamed) this.#warnings.unnamedColumn()
+      else given[column] = cell
     }
     const readKey = (): string => {
       // Detect a repeated header, as in concatenated files. An exported entry whose key is `key` and whose value is `value` does not match,

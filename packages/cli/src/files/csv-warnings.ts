@@ -57,6 +57,11 @@ export class CellWarnings {
     this.#once('null', `line ${line}: NULL is read as text; leave rows without a value out of the file`)
   }
 
+  /** pandas and R write their row labels into such a column. */
+  unnamedColumn(): void {
+    this.#once('unnamed', 'an unnamed column at the start of the rows is ignored')
+  }
+
   quotedKey(line: number): void {
     this.#once(
       'quotes',

@@ -275,3 +275,20 @@ test.each(['point', 'comma'] as const)(
     expect(parseValueCell(formatNumberCell(1.234e-7, decimal), 'number', { delimiter: ';' })).toBe(1.234e-7)
   },
 )
+
+test.each([
+  ['pandas', ',key,value\n0,a,x\n1,b,2\n'],
+  ['pandas with two index levels', ',,key,value\nu,0,a,x\nu,1,b,2\n'],
+  ['R', '"","key","value"\n"1","a","x"\n"2","b",2\n'],
+])('the row labels of %s are ignored with one warning', async (_, file) => {
+  const target = openStored()
+  const { code, err } = await imported(target, file)
+  expect([code, target.values()]).toEqual([0, { a: 'x', b: 2 }])
+  expect(err).toBe('warning: an unnamed column at the start of the rows is ignored\n')
+})
+
+test('an empty first column causes no warning, and missing quotes are noticed beside row labels', async () => {
+  expect(await imported(openStored(), ',key,value\n,a,x,\n')).toMatchObject({ code: 0, err: '' })
+  const { code, err } = await imported(openStored(), ',key,value,\n0,a,1,5\n')
+  expect([code, err]).toEqual([1, expect.stringContaining('"5" is outside the named columns')])
+})

@@ -49,6 +49,7 @@ interface ImportFlags extends FileFlags {
   readonly type?: CellType
   readonly quotes?: boolean
   readonly backslashEscapes?: true
+  readonly ignoreType?: true
   readonly timeZone?: TimeZone
 }
 
@@ -68,6 +69,10 @@ export const addImport: AddCommand = (program, context, finish) => {
     .option('--quotes', 'CSV: always treat quotes as enclosing cells (default: auto-detect)')
     .option('--no-quotes', 'CSV: treat quotes as ordinary characters')
     .option('--backslash-escapes', "CSV: read \\n, \\t and \\N as PostgreSQL's COPY and MySQL write them")
+    .option(
+      '--ignore-type',
+      'JSON lines: also import lines whose "type" makes them look like a dump of Redis',
+    )
     .option(
       '--time-zone <zone>',
       'time zone for timestamps that have no offset, for example UTC or Europe/Berlin',

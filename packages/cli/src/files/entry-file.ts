@@ -6,9 +6,9 @@ import type { CsvReadOptions } from './csv-reader.ts'
 import type { Line } from './entry.ts'
 import { detectEncoding, refuseUtf8AsCodePage, decodeChunks } from './decode-file.ts'
 import type { FormatName } from './format-options.ts'
-import { readJsonLines } from './json-lines.ts'
+import { type JsonReadOptions, readJsonLines } from './json-lines.ts'
 
-export interface FileReadOptions extends CsvReadOptions {
+export interface FileReadOptions extends CsvReadOptions, JsonReadOptions {
   /** If undefined, the format is detected from the first line. */
   readonly format?: FormatName | undefined
   readonly encoding?: string | undefined
@@ -53,6 +53,11 @@ export async function openEntryFile(
       )
     return { bytes: stats.size, lines: () => readJsonLines(textChunks(), options) }
   }
+  if (options.ignoreType)
+    throw new UsageError(
+      '--ignore-type applies only to JSON lines, but the file is CSV',
+      'skip the column with a - in --columns, as in --columns key,-,value',
+    )
   const { readCsv, usesQuotes } = await import('./csv-reader.ts')
   const quotes = options.quotes ?? (await usesQuotes(textChunks(), options))
   return { bytes: stats.size, lines: () => readCsv(textChunks(), { ...options, quotes }) }

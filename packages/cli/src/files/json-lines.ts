@@ -60,6 +60,8 @@ const plain = (bytes: Uint8Array | number): Uint8Array | number =>
 export interface JsonReadOptions {
   /** The default codec for lines that do not specify one. */
   readonly codec: FileCodec
+  /** If true, no line counts as a dump of Redis. */
+  readonly ignoreType?: boolean | undefined
   /** The time zone for timestamps without an offset. */
   readonly timeZone?: TimeZone | undefined
   /** Reports a warning to the user, for example about an ignored field. */
@@ -134,7 +136,7 @@ function parseLine(
     () => {
       members = parseObject(json)
       // This refusal comes before the key is read, or the line would supersede the key of the same name in database 0.
-      refuseOtherDatabase(members)
+      if (!options.ignoreType) refuseOtherDatabase(members)
       fault = collectFields(members, given, options)
       // Accept integer keys, because databases export numeric IDs as JSON numbers.
       if (Number.isSafeInteger(given.key)) return String(given.key)
@@ -146,7 +148,7 @@ function parseLine(
       return key
     },
     () => {
-      refuseDumpedCollection(members)
+      if (!options.ignoreType) refuseDumpedCollection(members)
       if (fault !== null) throw new InvalidEntryError(fault)
       if (given.value === undefined) throw new InvalidEntryError('the line has no "value"')
       const codec = codecOf(given, options.codec)

@@ -14,13 +14,14 @@ const RIOT_MEMBERS = new Set(
   'key type value ttl absoluteTTL mem memoryUsage time timestamp event operation'.split(' '),
 )
 const ADVICE = 'use "quorate copy" with the running Redis'
+const IF_NOT_DUMPED = 'add --ignore-type if the file is not from Redis'
 
 /** @throws InvalidEntryError if the line was dumped from a database other than 0. */
 export function refuseOtherDatabase(members: Members): void {
   const db = numberOf(members['db'])
   if (db !== null && db !== 0 && REDIS_TYPES.has(dumpedTypeOf(members)))
     throw new InvalidEntryError(
-      `the key ${quoted(textOf(members['key']))} belongs to Redis database ${db}, but an import would write it to database 0; ${ADVICE}`,
+      `the key ${quoted(textOf(members['key']))} belongs to Redis database ${db}, but an import would write it to database 0; ${ADVICE}, or ${IF_NOT_DUMPED}`,
     )
 }
 
@@ -29,11 +30,11 @@ export function refuseDumpedCollection(members: Members): void {
   const type = dumpedTypeOf(members)
   if (type !== '' && MODULE_TYPES.has(textOf(members['type'])))
     throw new InvalidEntryError(
-      `the line has the type "${textOf(members['type'])}" of a Redis module, which Quorate lacks; to import its value as a string, remove "type"`,
+      `the line has the type "${textOf(members['type'])}" of a Redis module, which Quorate lacks; add --ignore-type to import its value as it is`,
     )
   if (COLLECTION_TYPES.has(type) && typeof members['value'] === 'object')
     throw new InvalidEntryError(
-      `the line holds a Redis ${type}, which an import would turn into a string; ${ADVICE}, or remove "type" if the line is not from Redis`,
+      `the line holds a Redis ${type}, which an import would turn into a string; ${ADVICE}, or ${IF_NOT_DUMPED}`,
     )
 }
 

@@ -22,7 +22,7 @@ test.each([
   const { code, err, kept } = await importLines([line, { key: 'text', type: 'string', ttl: -1, value: 'a' }])
   expect([code, [...kept.keys()]]).toEqual([1, ['text']])
   expect(err).toContain(`a Redis ${line.type.toLowerCase()}`)
-  expect(err).toMatch(/quorate copy.*or remove "type"/)
+  expect(err).toMatch(/quorate copy.*or add --ignore-type/)
 })
 
 test.each([
@@ -71,4 +71,20 @@ test.each([
   const { code, err, kept } = await importLines([line])
   expect([code, kept.size]).toEqual([0, 1])
   expect(err).toContain('the field "type" is ignored')
+})
+
+test.each([
+  { type: 'JSON', value: { name: 'Ada' } },
+  { type: 'list', value: ['milk'] },
+  { type: 'string', db: 2, value: 'a' },
+])("an application's line %j is imported with the flag that its refusal names", async (line) => {
+  const [flag = ''] = /--[a-z-]+/.exec((await importLines([line])).err) ?? []
+  const target = openStored()
+  const { code } = await imported(target, JSON.stringify({ key: 'k', ...line }), flag)
+  expect([code, target.values()]).toEqual([0, { k: line.value }])
+})
+
+test('--ignore-type is refused for CSV, whose type column it would not ignore', async () => {
+  const { code, err } = await imported(openStored(), 'key,type,value\nk,text,1\n', '--ignore-type')
+  expect([code, err]).toEqual([2, expect.stringContaining('only to JSON lines')])
 })

@@ -1,6 +1,10 @@
-// Reads a backup that was compressed after it was made.
+// Reads a backup that was compressed after it was made. The commands themselves never compress.
+import path from 'node:path'
 import { pipeline, Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
+import { shellCommand } from '../bin-path.ts'
+import type { CliContext } from '../context.ts'
+import { escapeLine } from '../escape-controls.ts'
 import { BackupFileError } from './format.ts'
 
 /** The first six bytes of a file identify its compression. */
@@ -54,4 +58,26 @@ async function* gunzipped(chunks: AsyncIterable<Buffer>, chunkSize: number): Asy
       'use another backup, or copy the file again',
     )
   }
+}
+
+const compressorByExtension: Readonly<Record<string, string>> = {
+  '.gz': 'gzip',
+  '.gzip': 'gzip',
+  '.tgz': 'gzip',
+  '.zst': 'zstd',
+  '.xz': 'xz',
+  '.bz2': 'bzip2',
+  '.lz4': 'lz4',
+  '.br': 'brotli',
+  '.zip': 'zip',
+}
+
+/** Warns if the name of a file that is about to be written promises compression. `command` writes to standard output instead. */
+export function warnOfCompressedName({ err }: Pick<CliContext, 'err'>, file: string, command: string): void {
+  const compressor = compressorByExtension[path.extname(file).toLowerCase()]
+  if (compressor === undefined) return
+  const pipe = `${command} | ${compressor} > ${shellCommand([file])}`
+  err(
+    `warning: ${escapeLine(`${file} will not be compressed, despite its name; to compress it, add your flags to: ${pipe}`)}\n`,
+  )
 }

@@ -3,6 +3,7 @@ import { isDefaultRedisSettings } from '@quorate/protocol'
 import { buildVersion } from '@quorate/runtime'
 import { InvalidArgumentError, Option } from 'commander'
 import { parseRate } from '../arguments.ts'
+import { warnOfCompressedName } from '../backup/compression.ts'
 import { openDestination } from '../backup/destination.ts'
 import { FORMAT_VERSION } from '../backup/format.ts'
 import { hintAtReadRate, type RateFlags } from '../backup/rate-hint.ts'
@@ -76,6 +77,7 @@ async function backup(
     fetchClockLeads(cache, call),
   ])
   const destination = await openDestination(context, file, force)
+  warnOfCompressedName(context, file, 'quorate backup -')
   await hintAtReadRate(context, options, cache, call)
   const counts = emptyBackupCounts()
   const startedAt = performance.now()

@@ -1,4 +1,6 @@
 // `quorate export FILE`
+import path from 'node:path'
+import { warnOfCompressedName } from '../backup/compression.ts'
 import { type Destination, openFileDestination, outputDestination } from '../backup/destination.ts'
 import { hintAtReadRate } from '../backup/rate-hint.ts'
 import { EntryRateLimiter } from '../backup/rate-limiter.ts'
@@ -70,6 +72,8 @@ async function exportTo(
       : jsonLines
   const destination =
     file === '-' ? standardOutput(context) : await openFileDestination(file, options.force === true)
+  const innerFormat = formatOf(path.parse(file).name, options) ?? 'jsonl'
+  warnOfCompressedName(context, file, `quorate export - --format ${innerFormat}`)
   const counts: ExportCounts = { entries: 0, bytes: 0, locks: 0, collections: 0, leftOut: 0, refused: 0 }
   const refusals = new RefusalReporter(context, options.output)
   const startedAt = performance.now()

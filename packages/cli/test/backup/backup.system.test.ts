@@ -269,6 +269,11 @@ test('an interrupted restore resumes when it is run again, and a truncated file 
   expect(await there()).toBe(keys.length)
 })
 
+test('a backup warns if its name promises compression', async () => {
+  const { code, err } = await typed('backup', file('plain.gz'), '--rate', '0')
+  expect([code, err]).toEqual([0, expect.stringMatching(/will not be compressed.*quorate backup - \| gzip/)])
+})
+
 test('export and import preserve deadlines and evict: false, keep existing keys and skip locks', async () => {
   await cache.set('files:dated', { id: 5n }, { ttl: 600_000, evict: false })
   await cache.set('files:kept', 1)

@@ -437,3 +437,12 @@ test('an import reads the evict column in the boolean spellings of spreadsheets 
   expect([target.kept.size, pinnedKeys(target)]).toEqual([8, ['k0', 'k1', 'k2']])
   expect(err).toContain('evict values other than true or false are ignored')
 })
+
+test.each([
+  ['e.jsonl.gz', /will not be compressed.*quorate export - --format jsonl \| gzip > /],
+  ['e.csv.ZST', /will not be compressed.*--format csv \| zstd > /],
+  ['e.gz.jsonl', /^$/],
+])('an export to %s warns if the name promises compression', async (name, warning) => {
+  const { code, err } = await openStored().type('export', path.join(directory, name))
+  expect([code, err]).toEqual([0, expect.stringMatching(warning)])
+})

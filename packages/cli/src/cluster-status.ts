@@ -1,7 +1,7 @@
 // Lists the status reports of a cluster's nodes and summarises them per shard.
 import type { NodeReport, ShardMap } from '@quorate/client'
 import type { NodeStatus, ShardStatus } from '@quorate/node'
-import { assessGroups } from '@quorate/protocol'
+import { assessGroups, META_GROUP } from '@quorate/protocol'
 
 /** A placeholder for a node that did not respond. */
 export interface UnreachableNode {
@@ -38,6 +38,27 @@ function isNodeStatus(status: object): status is NodeStatus {
     Array.isArray(status.shards) &&
     status.shards.every((shard: unknown) => typeof shard === 'object' && shard !== null && 'group' in shard)
   )
+}
+
+export const leadsMeta = ({ shards }: ListedNode): boolean =>
+  shards.some(({ group, role }) => group === META_GROUP && role === 'leader')
+
+export type DrainState = 'draining' | 'drained'
+
+/**
+ * Returns the drained nodes by name. A node is `draining` while a shard has it as a voter. The list of the meta
+ * group's leader is preferred, because a node that is cut off misses changes of the plan.
+ */
+export function drainStates(nodes: readonly ListedNode[]): Map<string, DrainState> {
+  const reports = nodes.filter((node) => node.state !== 'unreachable')
+  const leaders = reports.filter(leadsMeta)
+  const names = (leaders.length > 0 ? leaders : reports).flatMap(({ drainedNodes = [] }) => drainedNodes)
+  const hosts = new Set(
+    assessGroups<ShardStatus>(nodes)
+      .filter(({ group }) => group !== META_GROUP)
+      .flatMap(({ leader, replicas }) => (leader ?? replicas[0])?.voters ?? []),
+  )
+  return new Map(names.map((name) => [name, hosts.has(name) ? 'draining' : 'drained']))
 }
 
 export interface ShardSummary {

@@ -1,7 +1,6 @@
 // Reports the slot moves in progress, for `quorate status` and `quorate top`.
 import type { SlotMoveStatus } from '@quorate/node'
-import { META_GROUP } from '@quorate/protocol'
-import type { ListedNode } from './cluster-status.ts'
+import { leadsMeta, type ListedNode } from './cluster-status.ts'
 import type { Cache, CallOptions } from './context.ts'
 import { pluralize } from './operator/sizes.ts'
 import { type Cell, formatTable } from './table.ts'
@@ -31,9 +30,6 @@ export function movesOf(nodes: readonly ListedNode[]): readonly SlotMoveStatus[]
   const reporting = nodes.flatMap((node) => ('slotMoves' in node && node.slotMoves ? [node] : []))
   return (reporting.find(leadsMeta) ?? reporting[0])?.slotMoves ?? []
 }
-
-const leadsMeta = ({ shards }: ListedNode): boolean =>
-  shards.some(({ group, role }) => group === META_GROUP && role === 'leader')
 
 /** Formats one row per move and the overall progress. Returns an empty string if no slots are moving. */
 export function movingSlotsTable(moving: MovingSlots | null, color: boolean): string {

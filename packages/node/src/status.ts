@@ -39,6 +39,8 @@ export interface NodeStatus {
   readonly maxBytes?: number
   /** The settings of the Redis port, as this node knows them. Absent while they are the defaults. */
   readonly redis?: RedisSettings
+  /** The names of the cluster's drained nodes, as this node knows them. Absent if there are none. */
+  readonly drainedNodes?: readonly string[]
   /** True while the disk has less than its reserve free, so that the node accepts no writes as a leader. */
   readonly lowOnSpace: boolean
   /** The file system of the data directory. Absent from older nodes. */

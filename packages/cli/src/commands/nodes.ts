@@ -1,6 +1,6 @@
 // `quorate nodes`
 import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
-import { type ListedNode, listNodes } from '../cluster-status.ts'
+import { type DrainState, drainStates, type ListedNode, listNodes } from '../cluster-status.ts'
 import { nodeTable } from '../operator/cluster-tables.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
@@ -21,8 +21,9 @@ export const addNodes: AddCommand = (program, context, finish) => {
       finish(
         await withCache(context, options, async (cache, call) => {
           const nodes = listNodes(await cache.status(call))
+          const drains = drainStates(nodes)
           await printList(context, options, {
-            records: nodes.map(recordOf),
+            records: nodes.map((node) => recordOf(node, drains.get(node.id))),
             names: nodes.map(({ id }) => id),
             table: () => nodeTable(nodes, useStdoutColor(context, options)),
           })
@@ -32,10 +33,18 @@ export const addNodes: AddCommand = (program, context, finish) => {
     })
 }
 
-function recordOf(node: ListedNode) {
+function recordOf(node: ListedNode, drain: DrainState | undefined) {
   const { id, state, clientAddress, pid, shards } = node
   const leads = shards.filter(({ role }) => role === 'leader').length
-  const base = { id, state, clientAddress, pid, leads, replicas: shards.length }
+  const base = {
+    id,
+    state,
+    clientAddress,
+    pid,
+    leads,
+    replicas: shards.length,
+    ...(drain !== undefined && { drain }),
+  }
   if (node.state === 'unreachable') return { ...base, error: node.error }
   const { version, peerAddress, boot, lowOnSpace } = node
   return { ...base, ...(version === undefined ? {} : { version }), peerAddress, boot, lowOnSpace }

@@ -1,6 +1,6 @@
 // Human-readable tables of nodes and shards, with faults in red.
 import { type CacheTotals, totalSize } from '@quorate/page'
-import type { ListedNode, ShardSummary } from '../cluster-status.ts'
+import { drainStates, type ListedNode, type ShardSummary } from '../cluster-status.ts'
 import type { Screen } from '../context.ts'
 import { humanBytes } from './sizes.ts'
 import { type Cell, fitColumns, formatTable } from '../table.ts'
@@ -13,6 +13,7 @@ export function nodeTable(nodes: readonly ListedNode[], color: boolean): string 
   // Show the VERSION column only if versions differ, so that users can follow an upgrade. Otherwise every row would be the same.
   const versions = nodes.map((node) => (node.state === 'unreachable' ? null : (node.version ?? 'older')))
   const isMixed = new Set(versions.filter((version) => version !== null)).size > 1
+  const drains = drainStates(nodes)
   const rows = nodes.map((node, index): Cell[] => [
     node.id,
     { text: node.state, style: node.state === 'serving' ? 'green' : 'red' },
@@ -20,9 +21,11 @@ export function nodeTable(nodes: readonly ListedNode[], color: boolean): string 
     node.pid === null ? '-' : String(node.pid),
     String(node.shards.filter(({ role }) => role === 'leader').length),
     ...(isMixed ? [versions[index] ?? '-'] : []),
+    ...(drains.size > 0 ? [{ text: drains.get(node.id) ?? '-', style: 'yellow' } as const] : []),
     { text: node.state === 'unreachable' ? node.error : node.lowOnSpace ? 'low on space' : '', style: 'red' },
   ])
-  const head = ['NODE', 'STATE', 'ADDRESS', 'PID', 'LEADS', ...(isMixed ? ['VERSION'] : []), '']
+  const optional = [...(isMixed ? ['VERSION'] : []), ...(drains.size > 0 ? ['DRAIN'] : [])]
+  const head = ['NODE', 'STATE', 'ADDRESS', 'PID', 'LEADS', ...optional, '']
   return formatTable([head, ...rows], color)
 }
 

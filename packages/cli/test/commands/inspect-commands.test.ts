@@ -44,6 +44,16 @@ describe('nodes, shards and ring', () => {
     expect(records[2]).toMatchObject({ id: 'n3', state: 'unreachable', error: /CANNOT_CONNECT/ })
   })
 
+  test('nodes shows a drain, also of a stopped node, without a leader and without the cluster plan', async () => {
+    const shards = [shardStatus(1, 'follower', { voters: ['n1', 'n2'] })]
+    const report = answered({ ...nodeStatus('n1', shards), drainedNodes: ['n2', 'n3'] })
+    terminal.cache.reports = [report, unanswered('n2'), unanswered('n3')]
+    terminal.cache.admin.failure = new Error('no leader')
+    expect((await terminal.type('nodes')).out).toMatch(/DRAIN\nn1 .* -\nn2 .* draining .*\nn3 .* drained /)
+    const records = JSON.parse((await terminal.type('nodes', '-o', 'json')).out) as { drain?: string }[]
+    expect(records.map(({ drain }) => drain)).toEqual([undefined, 'draining', 'drained'])
+  })
+
   test('nodes shows versions while an upgrade is under way', async () => {
     fill(terminal, { version: '0.2.0-dev+02fa112' })
     const { out } = await terminal.type('nodes')

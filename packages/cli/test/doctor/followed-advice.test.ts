@@ -15,6 +15,7 @@ test("a node with less than twice its reserve gets no replica, the plan says why
   const machine = operator.cluster.machine('n4')
   const { reserveBytes } = machine.status()?.disk ?? expect.unreachable()
   await operator.succeed('quorate node drain n4 --wait')
+  expect(await operator.succeed('quorate nodes')).toMatch(/^n4 .* drained$/m)
   machine.disk.capacityBytes = machine.disk.usedBytes + Math.floor(1.9 * reserveBytes)
   await operator.cluster.run(11_000)
   expect(await operator.succeed('quorate node undrain n4')).toContain('moves to n4 are skipped')

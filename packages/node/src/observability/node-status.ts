@@ -142,6 +142,12 @@ function diskStatus({ storage }: NodeDeps): Pick<NodeStatus, 'disk'> {
   }
 }
 
+/** Each node reports all drains, because a drained node is often stopped, and cannot report its own. */
+function drainStatus({ plan, map }: NodeDeps): Pick<NodeStatus, 'drainedNodes'> {
+  const drainedNodes = plan.record.plan.drained.flatMap((dirId) => map.node(dirId)?.name ?? [])
+  return drainedNodes.length === 0 ? {} : { drainedNodes }
+}
+
 export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
   const { storage } = deps
   const { dirId, boot, clusterId } = storage.identity
@@ -174,6 +180,7 @@ export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
     mapEpoch: deps.map.epoch,
     maxBytes: deps.map.bytesMax,
     ...(!isDefaultRedisSettings(deps.plan.record.plan.redis) && { redis: deps.plan.record.plan.redis }),
+    ...drainStatus(deps),
     lowOnSpace: storage.lowOnSpace,
     ...diskStatus(deps),
     log: logStatus(storage.log.stats, deps.eligibility.meanWriteMs),

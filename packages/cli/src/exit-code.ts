@@ -49,6 +49,16 @@ export class UsageError extends HintedError {
   override readonly name = 'UsageError'
 }
 
+/**
+ * Wraps the failure of a command that has already changed something. The cause's `not-done` holds only for the last request, so the
+ * command reports `unknown`. The code, the message and the exit code are those of the cause.
+ */
+export class PartlyDoneError extends Error {
+  constructor(cause: unknown) {
+    super('the command is partly done', { cause })
+  }
+}
+
 const connectErrorCodes: ReadonlySet<ErrorCode> = new Set([
   'CANNOT_CONNECT',
   'WRONG_CLUSTER',
@@ -85,6 +95,7 @@ export function connectFailure(error: unknown, advice: string | null = null): un
  * a write that may have happened.
  */
 export function exitCodeOf(error: unknown): ExitCode {
+  if (error instanceof PartlyDoneError) return exitCodeOf(error.cause)
   if (error instanceof UsageError) return exitCodes.usage
   // Commander throws for `--help` and `--version` too, with exit code 0.
   if (error instanceof CommanderError) return error.exitCode === 0 ? exitCodes.done : exitCodes.usage

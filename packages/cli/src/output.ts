@@ -5,7 +5,7 @@ import { messageOf } from '@quorate/runtime'
 import { QuorateError } from '@quorate/protocol'
 import { colorize } from './color.ts'
 import type { CliContext, Screen } from './context.ts'
-import { HintedError, UsageError } from './exit-code.ts'
+import { HintedError, PartlyDoneError, UsageError } from './exit-code.ts'
 import { escapeJson, escapeLine, escapeText } from './escape-controls.ts'
 
 export const outputFormats = ['table', 'json', 'jsonl', 'yaml', 'name'] as const
@@ -129,11 +129,13 @@ export function formatValue(value: unknown): string {
  * Formats a failure for stderr: its code, its outcome, and a hint.
  * @json a failure
  */
-export function formatError(error: unknown, format: OutputFormat, color: boolean = false): string {
+export function formatError(failure: unknown, format: OutputFormat, color: boolean = false): string {
+  const isPartlyDone = failure instanceof PartlyDoneError
+  const error = isPartlyDone ? failure.cause : failure
   const message = messageOf(error)
   const hint = error instanceof QuorateError || error instanceof HintedError ? error.hint : undefined
   const code = error instanceof QuorateError ? error.code : error instanceof UsageError ? 'USAGE' : 'FAILED'
-  const outcome = error instanceof QuorateError ? error.outcome : 'not-done'
+  const outcome = isPartlyDone ? 'unknown' : error instanceof QuorateError ? error.outcome : 'not-done'
   if (format === 'json' || format === 'jsonl') return `${toJson({ code, outcome, message, hint })}\n`
   const headline = code === 'USAGE' || code === 'FAILED' ? message : `${code} (${outcome}): ${message}`
   const advice = hint === undefined ? '' : `hint: ${escapeText(hint)}\n`

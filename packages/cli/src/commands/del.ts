@@ -4,7 +4,7 @@
 import { isDataKind, isDecodedLock, limits, QuorateError, type RawClient } from '@quorate/protocol'
 import { addClientOptions, type ClientOptions, reportFailure, withCache } from '../client-options.ts'
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
-import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
+import { type ExitCode, exitCodes, PartlyDoneError, UsageError } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { addYes, type ConfirmOptions, confirmOrExitCode } from '../operator/confirm.ts'
 import { pluralize } from '../operator/sizes.ts'
@@ -85,16 +85,14 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
           ? [keys.map((one) => Buffer.from(one))]
           : scanKeyBatches(cache, prefix, call, kept)
       for await (const batch of batches)
-        for (const deleted of await deleteBatch(cache, batch, call)) {
+        for await (const deleted of deleteBatch(cache, batch, call)) {
           count += 1
           if (output === 'name') context.out(nameLine(context, keyName(deleted)))
         }
     } catch (error) {
-      if (count > 0)
-        context.err(
-          `${pluralize(count, 'key')} ${count === 1 ? 'was' : 'were'} deleted before this failed:\n`,
-        )
-      throw error
+      if (count === 0) throw error
+      context.err(`${pluralize(count, 'key')} ${count === 1 ? 'was' : 'were'} deleted before this failed:\n`)
+      throw new PartlyDoneError(error)
     } finally {
       progress.end()
     }
@@ -145,14 +143,16 @@ async function isOnceRecord(cache: Cache, key: Uint8Array, call: CallOptions): P
 /** Every client that `connect` returns has the low-level methods, although its public type hides them. */
 const keyLister = (cache: Cache): Pick<RawClient, 'scanKeys'> => cache as Cache & RawClient
 
-/** Resolves with the keys that existed. If any delete fails, throws the first error after all have finished. */
-async function deleteBatch(
+/** Yields the keys that existed. If any delete has failed, it then throws, preferring an error whose outcome is unknown. */
+async function* deleteBatch(
   cache: Cache,
   keys: readonly Uint8Array[],
   call: CallOptions,
-): Promise<Uint8Array[]> {
-  const results = [...(await cache.delMany(keys, call))]
-  const failure = results.find(([, result]) => result instanceof QuorateError)?.[1]
-  if (failure instanceof QuorateError) throw failure
-  return results.flatMap(([key, wasThere]) => (wasThere === true ? [key] : []))
+): AsyncGenerator<Uint8Array> {
+  const failures: QuorateError[] = []
+  for (const [key, result] of await cache.delMany(keys, call))
+    if (result instanceof QuorateError) failures.push(result)
+    else if (result) yield key
+  const failure = failures.find(({ outcome }) => outcome === 'unknown') ?? failures[0]
+  if (failure !== undefined) throw failure
 }

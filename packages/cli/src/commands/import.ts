@@ -11,7 +11,7 @@ import { reportProgress } from '../backup/report-progress.ts'
 import { reportFailure, withCache } from '../client-options.ts'
 import { fetchKeyClockLeads } from '../clock-leads.ts'
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
-import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
+import { type ExitCode, exitCodes, PartlyDoneError, UsageError } from '../exit-code.ts'
 import { countEvictions } from '../backup/cluster-stats.ts'
 import { type CellType, cellTypes } from '../files/csv-cells.ts'
 import { encodingNamed } from '../files/encodings.ts'
@@ -198,7 +198,8 @@ async function write(
   // A failed import may already have changed the cluster, so print the summary before the error.
   const code = await printSummary(context, options, indexed, await evictions())
   if (end.status === 'fulfilled') return code
-  const failure = await reportFailure(context, options, () => Promise.reject(end.reason))
+  const error: unknown = counts.written + counts.unknown > 0 ? new PartlyDoneError(end.reason) : end.reason
+  const failure = await reportFailure(context, options, () => Promise.reject(error))
   return code === exitCodes.unknown && failure !== exitCodes.interrupted ? code : failure
 }
 
@@ -223,7 +224,7 @@ async function printSummary(
   const notTried = counts.lines - doneOf(counts)
   if (evicted > 0)
     context.err(
-      `warning: the cluster is full and evicted ${pluralize(evicted, 'entry')} during the import, possibly including imported ones; raise the limit with "quorate rebalance set --max-bytes"\n`,
+      `warning: the cluster is full and evicted ${pluralize(evicted, 'entry')} during the import, possibly including imported ones; raise the limit with "quorate rebalance set --max-bytes SIZE"\n`,
     )
   const table = formatCounts([
     [

@@ -3,7 +3,7 @@ import type { ClusterView, NodeView } from '@quorate/client'
 import { normalizeLabelCase, QuorateError } from '@quorate/protocol'
 import { addClientOptions, type ClientOptions, withCache } from '../client-options.ts'
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
-import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
+import { type ExitCode, exitCodes, PartlyDoneError, UsageError } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { addChangeOptions, changeCluster, type ChangeOptions } from '../operator/change.ts'
 import { addYes, type ConfirmOptions, confirmOrExitCode, requireAdmin } from '../operator/confirm.ts'
@@ -154,7 +154,9 @@ function remove(context: CliContext, options: RemoveOptions, input: readonly str
     if (refused !== null) return refused
     let after = before.view
     for (const node of nodes) {
-      after = await removeOne(cache, node, { ...call, lost })
+      after = await removeOne(cache, node, { ...call, lost }).catch((error: unknown) => {
+        throw node === nodes[0] ? error : new PartlyDoneError(error)
+      })
       // Report each node at once, because the next removal may fail.
       if (options.output === 'table') context.out(`${node.name} was removed\n`)
     }

@@ -32,7 +32,7 @@ import { withClusterRpc } from '../backup/cluster-rpc.ts'
 import { addClientOptions, type ClientOptions, reportFailure, withCache } from '../client-options.ts'
 import { fetchSmallestClockLead } from '../clock-leads.ts'
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
-import { type ExitCode, exitCodes } from '../exit-code.ts'
+import { type ExitCode, exitCodes, PartlyDoneError } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { pluralize, formatCounts, humanBytes, humanDuration } from '../operator/sizes.ts'
 import { printOne } from '../output.ts'
@@ -179,7 +179,7 @@ async function restore(
   } catch (error) {
     progress.end()
     adviseAfterFailure(context, error, { checked, target }, counts)
-    throw error
+    throw counts.written > 0 ? new PartlyDoneError(error) : error
   } finally {
     progress.end()
   }

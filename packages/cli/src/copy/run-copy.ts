@@ -10,7 +10,7 @@ import { reportProgress } from '../backup/report-progress.ts'
 import type { OutputOptions } from '../client-options.ts'
 import type { CliContext } from '../context.ts'
 import { escapeLine } from '../escape-controls.ts'
-import { type ExitCode, exitCodes, HintedError } from '../exit-code.ts'
+import { type ExitCode, exitCodes, HintedError, PartlyDoneError } from '../exit-code.ts'
 import { RefusalReporter } from '../files/refusal-reporter.ts'
 import { formatCounts, humanBytes, humanDuration, pluralize } from '../operator/sizes.ts'
 import { printOne } from '../output.ts'
@@ -58,7 +58,8 @@ export async function runCopy(
     if (flags.check) findings = await run.check()
     else await run.copy()
   } catch (error) {
-    throw mirrors && error instanceof ScanError ? withMirrorHint(error) : error
+    const failure = mirrors && error instanceof ScanError ? withMirrorHint(error) : error
+    throw !flags.check && counts.copied + counts.deleted > 0 ? new PartlyDoneError(failure) : failure
   } finally {
     progress.end()
     refusals.end()

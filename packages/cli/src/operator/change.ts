@@ -5,7 +5,7 @@ import { QuorateError } from '@quorate/protocol'
 import type { Command } from 'commander'
 import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
 import type { Cache, CallOptions, CliContext } from '../context.ts'
-import { type ExitCode, exitCodes } from '../exit-code.ts'
+import { type ExitCode, exitCodes, PartlyDoneError } from '../exit-code.ts'
 import { printOne } from '../output.ts'
 import { escapeLine } from '../escape-controls.ts'
 import { addYes, type ConfirmOptions, confirmOrExitCode, requireAdmin } from './confirm.ts'
@@ -96,7 +96,9 @@ export function changeCluster(
     // If the change is already in effect, do not apply it again, but still honour `--wait`.
     const changed = isNew ? await cache.admin.apply(change, { ...call, ...condition }) : before.view
     const { view, code } = options.wait
-      ? await waitForMoves(context, options, cache, before.sizes)
+      ? await waitForMoves(context, options, cache, before.sizes).catch((error: unknown) => {
+          throw isNew ? new PartlyDoneError(error) : error
+        })
       : { view: changed, code: exitCodes.done }
     const { forecast } = after.view
     if (view !== null && !(options.wait && options.output === 'jsonl'))

@@ -263,6 +263,7 @@ test('an interrupted restore resumes when it is run again, and a truncated file 
       /\d+ (?:entry was|entries were) written before this failed; run the same command again to resume/,
     ),
   ])
+  expect(interrupted.err).toContain('ABORTED (unknown)')
   expect(await there()).toBeLessThan(keys.length)
   const again = await typed('restore', file('busy.bak'), '--rate', '0', '-o', 'json')
   expect(again.code, again.err).toBe(0)

@@ -70,8 +70,9 @@ test('del --prefix reports the error and exits 1 if one key cannot be deleted', 
   terminal.cache.failures.set('user:2', new QuorateError('NO_LEADER', 'not-done', 'no leader'))
   const { code, err } = await terminal.type('del', '--prefix', 'user:')
   expect(code).toBe(1)
-  expect(err).toContain('NO_LEADER')
+  expect(err).toContain('2 keys were deleted before this failed:\nerror: NO_LEADER (unknown)')
   expect(keysOf(terminal)).toEqual(['user:2', 'other'])
+  expect((await terminal.type('del', '--prefix', 'user:')).err).toMatch(/^error: NO_LEADER \(not-done\)/)
 })
 
 test('del exits 2 if it gets no key, or both keys and a prefix', async () => {

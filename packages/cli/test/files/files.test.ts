@@ -334,7 +334,8 @@ test('an import keeps at most 1,024 writes in flight, and reports exact counts a
     if (begun === 1_500) target.interruption.abort()
     await turn()
   }
-  const { code, out } = await imported(target, many(3_000), '-o', 'json')
+  const { code, out, err } = await imported(target, many(3_000), '-o', 'json')
+  expect(JSON.parse(err)).toMatchObject({ code: 'ABORTED', outcome: 'unknown' })
   expect({ code, most }).toEqual({ code: 130, most: 1_024 })
   expect(JSON.parse(out)).toMatchObject({ written: 1_500, notTried: 1_500 })
   expect(target.kept.size).toBe(1_500)

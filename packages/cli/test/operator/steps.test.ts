@@ -78,6 +78,18 @@ test('node remove takes several nodes, checks all of them first, and repeats a l
   expect(admin.requests).toEqual([{ remove: 'dir-n1' }, { remove: 'n2' }])
 })
 
+test('a change whose later step fails does not report that nothing was done', async () => {
+  const { admin, type } = clusterWith({ nodes: ['n1', 'n2'].map((name) => nodeView(name, { replicas: 0 })) })
+  const failure = new QuorateError('NO_LEADER', 'not-done', 'no leader')
+  vi.spyOn(admin, 'settled').mockRejectedValue(failure)
+  vi.spyOn(admin, 'removeNode').mockResolvedValueOnce(admin.current).mockRejectedValue(failure)
+  for (const line of ['node drain n1 --yes --wait', 'node remove n1 n2 --yes'])
+    for (const outcome of ['unknown', 'not-done']) {
+      const { code, err } = await type(line)
+      expect([code, err]).toEqual([1, expect.stringContaining(`NO_LEADER (${outcome})`)])
+    }
+})
+
 test('rebalance cancel names the drain that ends an automatic move to a dead node', async () => {
   const { type } = clusterWith({
     nodes: [nodeView('n4', { state: 'silent' })],

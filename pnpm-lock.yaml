@@ -212,6 +212,9 @@ catalogs:
     bullmq:
       specifier: 6.9.0
       version: 6.9.0
+    cache-manager:
+      specifier: 7.2.9
+      version: 7.2.9
     commander:
       specifier: 14.0.3
       version: 14.0.3
@@ -324,6 +327,7 @@ overrides:
   wasmoon-lua5.1>lodash: '-'
   bullmq>msgpackr: 2.1.3
   '@opentelemetry/api': 1.9.1
+  cache-manager>@cacheable/utils: 2.5.0
 
 importers:
 
@@ -715,6 +719,9 @@ importers:
       '@keyv/test-suite':
         specifier: 'catalog:'
         version: 2.1.2(@opentelemetry/api@1.9.1)(@types/node@20.19.43)(bluebird@3.7.2)(happy-dom@21.0.4)(keyv@5.6.0)(supports-color@7.2.0)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
+      cache-manager:
+        specifier: 'catalog:'
+        version: 7.2.9
       keyv:
         specifier: 'catalog:'
         version: 5.6.0
@@ -1086,6 +1093,9 @@ packages:
     peerDependenciesMeta:
       ioredis:
         optional: true
+
+  '@cacheable/utils@2.5.0':
+    resolution: {integrity: sha512-buipgOVDkkPXNR5+xBpDw7Zk2n1EvU7qBJCNUcL7rhQ//kfpOXPAvQ511Os0vpLYJ1pZnvudNytkQt2hst3wqA==}
 
   '@emnapi/core@1.11.2':
     resolution: {integrity: sha512-TC8MkTuZUtcTSiFeuC0ksCh9QIJ5+F21MvZ4Wn4ORfYaFJ/0dsiudv5tVkejgwZlwQ39jL9WWDe2lz8x0WglOA==}
@@ -2531,6 +2541,9 @@ packages:
     resolution: {integrity: sha512-VVdYzXEn+cnbXpFgWs5hTT7OScegHVmLhJIR8Ufqk3iFD6A6j5iSX1KuBTfNEv4tdJWE2PzA6IVFtcLC7fN9wQ==}
     engines: {node: '>= 10'}
 
+  cache-manager@7.2.9:
+    resolution: {integrity: sha512-d4vceEyYe95gPxEyQchlEOH9vJlkNRW8G6gzFzzMTxJK9PahYMhC9chrEqgZN0HulROjgw3IzmWVNk7Q7ytiGw==}
+
   case-anything@3.1.7:
     resolution: {integrity: sha512-52UPzAJDZgxaNsYK4kvmov1kVaAfPc+OU2j0OSUZWbdWMuJd7Axi94XWSfSuafMd7K9avhsEnU6W6rXJdAd+Ug==}
     engines: {node: '>=18'}
@@ -2792,6 +2805,10 @@ packages:
 
   has-unicode@2.0.1:
     resolution: {integrity: sha512-8Rf9Y83NBReMnx0gFzA8JImQACstCYWUplepDa9xprwwtmgEZUF0h/i5xSA625zB/I37EtrswSST6OXxwaaIJQ==}
+
+  hashery@1.5.1:
+    resolution: {integrity: sha512-iZyKG96/JwPz1N55vj2Ie2vXbhu440zfUfJvSwEqEbeLluk7NnapfGqa7LH0mOsnDxTF85Mx8/dyR6HfqcbmbQ==}
+    engines: {node: '>=20'}
 
   help-me@5.0.0:
     resolution: {integrity: sha512-7xgomUX6ADmcYzFik0HzAxh/73YlKR9bmFzf51CZwR+b6YtzU2m0u49hQCqV6SvlqIqsaxovfwdvbnsw3b/zpg==}
@@ -3851,6 +3868,11 @@ snapshots:
       object-hash: 3.0.0
     optionalDependencies:
       ioredis: 6.2.0(supports-color@7.2.0)
+
+  '@cacheable/utils@2.5.0':
+    dependencies:
+      hashery: 1.5.1
+      keyv: 5.6.0
 
   '@emnapi/core@1.11.2':
     dependencies:
@@ -4942,6 +4964,11 @@ snapshots:
       - bluebird
     optional: true
 
+  cache-manager@7.2.9:
+    dependencies:
+      '@cacheable/utils': 2.5.0
+      keyv: 5.6.0
+
   case-anything@3.1.7: {}
 
   chai@6.3.0: {}
@@ -5210,6 +5237,10 @@ snapshots:
 
   has-unicode@2.0.1:
     optional: true
+
+  hashery@1.5.1:
+    dependencies:
+      hookified: 1.15.1
 
   help-me@5.0.0: {}
 

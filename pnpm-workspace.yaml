@@ -33,6 +33,8 @@ overrides:
   'bullmq>msgpackr': 2.1.3
   # The SDK accepts no newer version. Vitest has the API as a peer, so a second version would install Vitest twice.
   '@opentelemetry/api': 1.9.1
+  # Later versions depend on packages that need Node 22.
+  'cache-manager>@cacheable/utils': 2.5.0
 # commander, fast-check, keyv and vitest are the newest majors that run on Node 20; the next ones need 22.12.
 catalog:
   '@bomb.sh/tab': 0.0.22
@@ -50,6 +52,7 @@ catalog:
   axe-core: 4.14.1
   bentocache: 1.6.1
   bullmq: 6.9.0
+  cache-manager: 7.2.9
   commander: 14.0.3
   connect-redis: 9.0.0
   csv-parse: 7.0.3

@@ -1,5 +1,6 @@
 // Keyv 5 keeps its promises to users over a fake cluster in virtual time. Keyv's own suite runs in suite.system.test.ts.
 import process from 'node:process'
+import { createCache } from 'cache-manager'
 import fc from 'fast-check'
 import { Keyv, type KeyvOptions } from 'keyv'
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest'
@@ -439,4 +440,16 @@ test("bytes come back as a Buffer, even if Keyv's serialization is turned off", 
     await keyv.set('picture', Buffer.from('PNG'), MINUTE)
     expect(String(await keyv.get('picture'))).toBe('PNG')
   })
+})
+
+test('cache-manager hits in another process, and returns an object with a field named value whole', async () => {
+  const [first, second] = [createCache({ stores: [open()] }), createCache({ stores: [open()] })]
+  const price = { value: 5, currency: 'EUR' }
+  const load = vi.fn(() => price)
+  for (const manager of [first, second])
+    expect(await run(() => manager.wrap('price', load, MINUTE))).toEqual(price)
+  expect(load).toHaveBeenCalledOnce()
+  expect(await run(() => second.mget(['price', 'missing']))).toEqual([price, undefined])
+  await run(() => first.del('price'))
+  expect(await run(() => second.get('price'))).toBeUndefined()
 })

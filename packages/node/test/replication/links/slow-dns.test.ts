@@ -1,0 +1,33 @@
+import { createSeededRandom, type Network, VirtualTime } from '@quorate/runtime'
+import { expect, test, vi } from 'vitest'
+import { LinkDialler } from '../../../src/replication/links/link-dialler.ts'
+import { PeerSearch } from '../../../src/replication/links/peer-search.ts'
+
+test.each([
+  [undefined, 'no answer'],
+  ['DNS is slow', 'DNS is slow'],
+])('an unanswered dial whose DNS problem is %j is reported as %j', (dnsProblem, reason) => {
+  const network: Network = {
+    listen: vi.fn(),
+    dial: (remote) => ({ remote, dnsProblem, bufferedBytes: 0, send: vi.fn(), close: vi.fn() }),
+  }
+  const [dialFailed, failed, address] = [vi.fn(), vi.fn(), () => 'n3:1']
+  const { timers } = new VirtualTime()
+  const dialler = new LinkDialler(
+    { address, network, timers, random: createSeededRandom(1), dialFailed },
+    vi.fn(),
+  )
+  const search = new PeerSearch({
+    network,
+    next: address,
+    failed,
+    hello: vi.fn(),
+    welcomed: vi.fn(),
+    refused: vi.fn(),
+  })
+  for (let tick = 0; tick < 30; tick += 1) {
+    dialler.check()
+    search.tick()
+  }
+  for (const report of [dialFailed, failed]) expect(report).toHaveBeenCalledWith('n3:1', reason)
+})

@@ -1,6 +1,6 @@
 // Parses command-line input: addresses, durations, numbers and values. Invalid input is rejected with a message that describes the expected
 // format.
-import { messageOf } from '@quorate/runtime'
+import { messageOf, redactAddress } from '@quorate/runtime'
 import { limits } from '@quorate/protocol'
 import { isWildcard, parseOrigin, normalizeAddress } from '@quorate/transport'
 import { InvalidArgumentError, Option } from 'commander'
@@ -13,7 +13,7 @@ export function parseAddress(text: string): string {
   if (address !== null && /^(?:\[[0-9a-f:.]+\]|[a-z0-9._-]+):\d+$/.test(address)) return address
   const isIpv6 = /^[\s[]*[0-9a-f]*:[0-9a-f:.]*:/i.test(text)
   throw new InvalidArgumentError(
-    `"${text}" is not host:port${isIpv6 ? '; put an IPv6 host in brackets, as in [::1]:7400' : ''}.`,
+    `"${redactAddress(text)}" is not host:port${isIpv6 ? '; put an IPv6 host in brackets, as in [::1]:7400' : ''}.`,
   )
 }
 
@@ -39,7 +39,7 @@ export function parseEndpoints(text: string): string[] {
   const at = rest.lastIndexOf('@')
   const parts = rest.slice(at + 1).split(',')
   const endpoints = parts.map((part) => {
-    if (/^\s*(?::|$)/.test(part)) throw new InvalidArgumentError(`"${part}" is not host:port.`)
+    if (/^\s*(?::|$)/.test(part)) throw new InvalidArgumentError(`"${redactAddress(part)}" is not host:port.`)
     return parseAddress(/:\d+\s*$/.test(part) ? part : `${part.trimEnd()}:${defaultPort}`)
   })
   const prefix = `${secure === '' ? '' : 'quorates://'}${at === -1 ? '' : '@'}`
@@ -66,7 +66,7 @@ export function parseOrigins(text: string): string[] {
 export function parseBootstrap(text: string): { name: string; address: string }[] {
   const nodes = splitList(text.replaceAll(/\s*=\s*/g, '=')).map((part) => {
     const at = part.indexOf('=')
-    if (at < 1) throw new InvalidArgumentError(`"${part}" is not name=host:port.`)
+    if (at < 1) throw new InvalidArgumentError(`"${redactAddress(part)}" is not name=host:port.`)
     return { name: parseNodeName(part.slice(0, at)), address: parseAddress(part.slice(at + 1)) }
   })
   if (new Set(nodes.map(({ name }) => name)).size < nodes.length)

@@ -48,6 +48,7 @@ import type { AddCommand, CliContext } from './context.ts'
 import { type ExitCode, exitCodeOf, exitCodes } from './exit-code.ts'
 import { usageHintFor, addUsageHints } from './usage-hints.ts'
 import { formatError } from './output.ts'
+import { redactErrors } from './redact-errors.ts'
 import { escapeText } from './escape-controls.ts'
 
 export type { CliContext } from './context.ts'
@@ -97,7 +98,8 @@ const groups: Readonly<Record<string, readonly AddCommand[]>> = {
 }
 
 /** Runs one command line (without `node quorate`) and resolves with its exit code; never rejects. */
-export async function run(args: readonly string[], context: CliContext): Promise<ExitCode> {
+export async function run(args: readonly string[], given: CliContext): Promise<ExitCode> {
+  const context = redactErrors(given, args, process.env)
   let code: ExitCode = exitCodes.done
   const program = await createProgram(args, context, (finished) => {
     code = finished

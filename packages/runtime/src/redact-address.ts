@@ -12,6 +12,6 @@ export function redactAddress(text: string): string {
   if (at !== -1 && /[?#]|=[^=]/.test(rest.slice(0, at))) return `${scheme}***`
   const hosts = rest
     .slice(at + 1)
-    .replace(/([?#/;&]|(?:token|pass\w*|pwd|secret|auth)=).+|(:)[^:,?]{20,}$/is, '$1$2***')
+    .replace(/([?#/;&]|(?:token|pass\w*|pwd|secret|auth)=).+|(:)[^:,?]{20,}(?::\d+)?$/is, '$1$2***')
   return `${scheme}${at === -1 ? '' : '***@'}${hosts}`
 }

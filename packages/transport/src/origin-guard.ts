@@ -1,6 +1,7 @@
 // Controls which web pages may connect to a port. Browsers let any page connect to any address, including loopback, but send the page's
 // origin in the `Origin` header. A page cannot change or omit that header, and Quorate's own programs never send it.
 import type { IncomingHttpHeaders } from 'node:http'
+import { redactAddress } from '@quorate/runtime'
 
 /** Limits how many distinct names, such as refused origins, `onceForEach` reports. A web page could use a new origin for every request. */
 const REPORTED_MAX = 100
@@ -17,7 +18,7 @@ export function parseOrigin(text: string): string {
   const url = /^[a-z][\w+.-]*:\/\/[^/\\?#@*]+\/?$/i.test(text) && URL.canParse(text) ? new URL(text) : null
   if (url === null || ['file:', 'ftp:', 'ws:', 'wss:'].includes(url.protocol))
     throw new RangeError(
-      `${JSON.stringify(text)} is not the origin of a web page: expected https://host:port`,
+      `${JSON.stringify(redactAddress(text))} is not the origin of a web page: expected https://host:port`,
     )
   // Browser extensions and apps use custom schemes, for which the URL parser returns no origin.
   return url.origin === 'null' ? `${url.protocol}//${url.host.toLowerCase()}` : url.origin

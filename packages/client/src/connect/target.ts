@@ -1,5 +1,6 @@
 // Parses the target of `connect`: `quorate://host:port,host:port` or a list of `host:port`. `quorates://` requires TLS, and a token may be
 // given as the URL's password.
+import { redactAddress } from '@quorate/runtime'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 
 const SCHEME = /^quorate(?<secure>s?):\/\//i
@@ -12,7 +13,7 @@ export interface ConnectTarget {
   readonly token: string | null
 }
 
-/** Error messages never include the text before an `@`, because it may be a token. @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
+/** Error messages include no text that may be a token. @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
 export function parseTarget(target: string | readonly string[], defaultPort?: number): ConnectTarget {
   const endpoints: unknown = typeof target === 'string' ? [target] : target
   if (!Array.isArray(endpoints) || !endpoints.every((endpoint) => typeof endpoint === 'string'))
@@ -22,10 +23,7 @@ export function parseTarget(target: string | readonly string[], defaultPort?: nu
   const parts = endpoints.map(parseEndpoint)
   const addresses = parts.flatMap((part) => part.addresses).map((address) => withPort(address.trim()))
   if (addresses.length === 0) throw invalid('no endpoint was given')
-  for (const address of addresses) {
-    if (!ADDRESS.test(address))
-      throw invalid(`${JSON.stringify(address)} is not an endpoint of the form host:port`)
-  }
+  for (const address of addresses) if (!ADDRESS.test(address)) throw notAnEndpoint(address)
   const tokens = new Set(parts.flatMap(({ token }) => token ?? []))
   if (tokens.size > 1) throw invalid('the endpoints have different tokens: a client can use only one')
   const isSecure = parts.some((part) => part.isSecure)
@@ -68,6 +66,16 @@ function tokenIn(userInfo: string): string {
   } catch {
     return text
   }
+}
+
+function notAnEndpoint(address: string): Error {
+  const shown = redactAddress(address)
+  const message = `${JSON.stringify(shown)} is not an endpoint of the form host:port`
+  if (shown === address) return invalid(message)
+  return argumentInvalid(
+    message,
+    'the URL takes no path or parameters: pass options, as in connect(url, { token })',
+  )
 }
 
 const invalid = (message: string): ReturnType<typeof argumentInvalid> =>

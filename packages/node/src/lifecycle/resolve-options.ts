@@ -2,7 +2,7 @@
 import process from 'node:process'
 import zlib from 'node:zlib'
 import { parseKeyspaceEvents } from '@quorate/protocol'
-import { createRealRuntime } from '@quorate/runtime'
+import { createRealRuntime, redactAddress } from '@quorate/runtime'
 import { openLevelStateStore } from '@quorate/storage'
 import { normalizeAddress } from '@quorate/transport'
 import type { NodeCertificate } from './certificate-monitor.ts'
@@ -70,12 +70,13 @@ function realDeps(
 }
 
 /**
- * Normalizes an address so that addresses can be compared. An invalid address is returned unchanged, and is rejected later when it is used.
+ * Normalizes an address so that addresses can be compared. An invalid address is rejected later when it is used. Events
+ * repeat it, so its secrets are removed here.
  */
 function written(address: string): string {
   try {
     return normalizeAddress(address)
   } catch {
-    return address
+    return redactAddress(address)
   }
 }

@@ -88,6 +88,11 @@ describe('nodes', () => {
     },
   )
 
+  it('a malformed address loses its secret before any event can repeat it', () => {
+    const { join } = resolveNodeOptions({ name: 'n1', dataDirectory: 'nowhere', join: ['a:1?token=SECRET'] })
+    expect(join).toEqual(['a:1?***'])
+  })
+
   it('a single-node cluster may listen on a wildcard address, and gets a warning', () => {
     const options = resolveNodeOptions({ name: 'n1', dataDirectory: 'nowhere', listen: '0.0.0.0:7400' })
     const warned: unknown[] = []

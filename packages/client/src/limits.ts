@@ -155,6 +155,9 @@ export const FILL_NESTED_FRACTION_MIN = 0.02
 /** A nested call's wait uses no budget of the loader up to this fraction of the loader's `timeout` and `FILL_QUICK_MS_MAX`. */
 export const FILL_QUICK_FRACTION = 0.005
 export const FILL_QUICK_MS_MAX = 25
+/** The same limits for a nested call that hits. They are higher, because a hit saves the time of its loader. */
+export const FILL_HIT_FRACTION = 0.05
+export const FILL_HIT_MS_MAX = 100
 /** A call that may load without a lease waits for at most this many leases, and tries to acquire one at most this often in a row. */
 export const FILL_LEASES_MAX = 2
 /** For how many keys without callers a client remembers since when their load runs. */

@@ -5,7 +5,11 @@ import { isUnavailable } from '../api/unavailable.ts'
 import type { DeadlineScope } from '../compound/deadline-scope.ts'
 import type { KeyState, KeyHandle } from '../compound/key-handle.ts'
 import type { ClientRuntime } from '../runtime.ts'
+import { Stopwatch } from '../time/stopwatch.ts'
 import { NestedBudget, type NestedWait } from './nested-budget.ts'
+
+/** Whether the result of a wait is a hit, which spends no budget of the enclosing loaders unless it is slow. */
+type HitTest<T> = (result: T) => boolean
 
 /** All times are ms since the call. They follow from the scope's deadline, which moves if the process stalls right after the call. */
 export class Budget {
@@ -60,33 +64,47 @@ export class Budget {
   }
 
   /** Reads the key. Resolves with null if the cluster is too slow or unavailable, and the options allow loading without it. */
-  read<V>(access: KeyHandle<V>): Promise<KeyState<V> | null> {
+  read<V>(access: KeyHandle<V>, isHit?: HitTest<KeyState<V> | null>): Promise<KeyState<V> | null> {
     const options = this.#scope.callOptions(this.#times.requestTimeoutMs)
     const { remainingMs } = this
     if (remainingMs === 0) return Promise.resolve(null)
     const reading = access.read(options)
     // An ordinary first read times out within the budget, so a hit needs no timer.
     return options.timeout <= remainingMs
-      ? this.withinOuter(reading, null).catch((error) => this.#away(error))
-      : this.within(reading)
+      ? this.withinOuter(reading, null, isHit).catch((error) => this.#away(error))
+      : this.within(reading, isHit)
   }
 
   /** Resolves with null if the budget ends before the requests, which go on, or if they find the cluster unavailable. */
-  within<T>(requests: Promise<T>): Promise<T | null> {
+  within<T>(requests: Promise<T>, isHit?: HitTest<T | null>): Promise<T | null> {
     const waiting = this.until(this.#startMs + this.#times.awayAfterMs, requests)
-    return this.withinOuter(waiting, null).catch((error) => this.#away(error))
+    return this.withinOuter(waiting, null, isHit).catch((error) => this.#away(error))
   }
 
   /** Counts a wait against the budgets of the enclosing loaders. Resolves with `fallback` if one of them ends first. */
-  withinOuter<T, const F>(waiting: Promise<T>, fallback: F): Promise<T | F> {
-    return this.#outer === null ? waiting : this.#nested(this.#outer.startWait(), waiting, fallback)
+  withinOuter<T, const F>(waiting: Promise<T>, fallback: F, isHit?: HitTest<T | F>): Promise<T | F> {
+    return this.#outer === null ? waiting : this.#nested(this.#outer.startWait(), waiting, fallback, isHit)
   }
 
-  #nested<T, F>(wait: NestedWait, waiting: Promise<T>, fallback: F): Promise<T | F> {
-    const startedAt = this.#scope.now
-    const waitedMs = (): number => this.#scope.now - startedAt
-    const remainingMs = (): number => (this.#times.loadsIfUnavailable ? wait.maxMs() - waitedMs() : Infinity)
-    return this.#race(waiting, remainingMs, fallback).finally(() => wait.end(waitedMs()))
+  async #nested<T, F>(
+    wait: NestedWait,
+    waiting: Promise<T>,
+    fallback: F,
+    isHit?: HitTest<T | F>,
+  ): Promise<T | F> {
+    const stopwatch = new Stopwatch(this.#scope.now)
+    const untilCheckMs = (): number => {
+      const waitedMs = stopwatch.read(this.#scope.now)
+      const maxMs = this.#times.loadsIfUnavailable ? wait.maxMs() : Infinity
+      return Math.min(maxMs - waitedMs, stopwatch.intervalMs)
+    }
+    let result: T | F = fallback
+    try {
+      result = await this.#race(waiting, untilCheckMs, fallback)
+      return result
+    } finally {
+      wait.end(stopwatch.read(this.#scope.now), isHit?.(result) === true)
+    }
   }
 
   /** Settles as `promise` does, or resolves with null at `atMs`. */
@@ -96,12 +114,12 @@ export class Budget {
     return this.#race(promise, () => atMs - this.elapsedMs, null)
   }
 
+  /** Asks `leftMs` again whenever its time has passed, and resolves with `fallback` once no time is left. */
   #race<T, F>(promise: Promise<T>, leftMs: () => number, fallback: F): Promise<T | F> {
     return new Promise((resolve, reject) => {
       let timer: Timer | null = null
       const check = (): void => {
         const remainingMs = leftMs()
-        if (remainingMs === Infinity) return
         // A timer may fire up to 1 ms early.
         if (remainingMs >= 1 || timer === null) timer = this.#timers.after(Math.max(0, remainingMs), check)
         else resolve(fallback)

@@ -14,7 +14,8 @@ export async function getOrSet<V>(fill: Fill<V>, scope: DeadlineScope): Promise<
   const { key, waiters, access, times, scopes, signal } = fill
   const knownLoads = waiters.loads
   const readAt = scope.now
-  const entry = await new Budget(scope, times, waiters.runtime.timers, outerBudget()).read(access)
+  const budget = new Budget(scope, times, waiters.runtime.timers, outerBudget())
+  const entry = await budget.read(access, (seen) => seen !== null && isServable(seen, times))
   if (entry !== null && isServable(entry, times)) return serve(fill, entry, 'hit')
   checkNotRecursive(waiters, key)
   const miss = (own: DeadlineScope): Promise<FillResult<V>> =>

@@ -3,6 +3,8 @@ import type { FillTimes } from '../api/get-or-set-options.ts'
 import type { DeadlineScope } from '../compound/deadline-scope.ts'
 import {
   FILL_AWAY_FRACTION,
+  FILL_HIT_FRACTION,
+  FILL_HIT_MS_MAX,
   FILL_NESTED_FRACTION_MIN,
   FILL_QUICK_FRACTION,
   FILL_QUICK_MS_MAX,
@@ -12,7 +14,7 @@ import {
 export interface NestedWait {
   /** Returns how long the wait may take in all. The limit is lifted if the loader ends meanwhile. */
   maxMs(): number
-  end(waitedMs: number): void
+  end(waitedMs: number, isHit: boolean): void
 }
 
 export class NestedBudget {
@@ -53,11 +55,13 @@ export class NestedBudget {
     const outer = this.#outer?.startWait()
     const grantedMs = this.#leftMs
     const quickMs = Math.min(this.#times.timeoutMs * FILL_QUICK_FRACTION, FILL_QUICK_MS_MAX)
+    const hitMs = Math.min(this.#times.timeoutMs * FILL_HIT_FRACTION, FILL_HIT_MS_MAX)
     return {
       maxMs: () => (this.#applies ? Math.min(grantedMs, outer?.maxMs() ?? Infinity) : Infinity),
-      end: (waitedMs) => {
+      end: (waitedMs, isHit) => {
         if (!this.#applies) return
-        outer?.end(waitedMs)
+        outer?.end(waitedMs, isHit)
+        if (isHit && waitedMs <= hitMs) return
         // Subtracting from the amount at the start of the wait counts parallel waits once. A timer may fire up to 1 ms early.
         const leftMs = grantedMs - waitedMs
         if (leftMs < 1) this.#leftMs = 0

@@ -2,9 +2,10 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { outerBudget } from '../../src/fill/recursion-guard.ts'
-import type { Cache } from '../../src/index.ts'
+import { type Cache, connect } from '../../src/index.ts'
 import { inVirtualTime, setRoundTrip, sleep, slow } from '../support/loaders.ts'
 import { ending } from '../support/scripted.ts'
+import { createStalling } from '../support/stalling.ts'
 
 const row = () => 'row'
 
@@ -52,6 +53,84 @@ test('on a healthy cluster, the last of many inner calls still stores and hits',
     const page = () => loadRows(cache, 200).then(() => cache.getOrSet('row:199', () => 'loaded again'))
     expect(await cache.getOrSet('page', page)).toBe('row')
   }))
+
+const cacheRows = (cache: Cache, count: number) =>
+  cache.setMany(Array.from({ length: count }, (_, index) => [`row:${index}`, 'cached'] as const))
+
+/** Reads the rows in turn, and resolves with the number of loaders that ran. */
+async function countQueries(cache: Cache, count: number): Promise<number> {
+  let queries = 0
+  const query = () => (queries += 1)
+  for (let index = 0; index < count; index += 1) await cache.getOrSet(`row:${index}`, query)
+  return queries
+}
+
+test.each([
+  { rows: 100, roundTripMs: 30, timeout: 5_000 },
+  { rows: 40, roundTripMs: 96, timeout: 5_000 },
+  { rows: 15, roundTripMs: 46, timeout: 1_000 },
+])(
+  '$rows hits of $roundTripMs ms spend the budget of no enclosing loader',
+  ({ rows, roundTripMs, timeout }) =>
+    inVirtualTime(async ({ cluster, cache }) => {
+      await cacheRows(cache, rows)
+      setRoundTrip(cluster, roundTripMs)
+      const page = () => cache.getOrSet('part', () => countQueries(cache, rows))
+      expect(await cache.getOrSet('page', page, { timeout })).toBe(0)
+    }),
+)
+
+test.each([
+  { cached: 0, roundTripMs: 30, timeout: 5_000 },
+  { cached: 200, roundTripMs: 104, timeout: 5_000 },
+  { cached: 200, roundTripMs: 54, timeout: 1_000 },
+])(
+  '200 rows at $roundTripMs ms, $cached of them cached, leave the loader half of its time',
+  ({ cached, roundTripMs, timeout }) =>
+    inVirtualTime(async ({ cluster, cache }) => {
+      await cacheRows(cache, cached)
+      setRoundTrip(cluster, roundTripMs)
+      const page = () =>
+        loadRows(cache, 200)
+          .then(() => sleep(cluster, timeout / 2))
+          .then(row)
+      expect(await cache.getOrSet('page', page, { timeout })).toBe('row')
+    }),
+)
+
+test.each(['before', 'after'])(
+  'a stall of the application %s a read is sent spends no budget',
+  async (when) => {
+    const { cluster, runtime, stall } = await createStalling(5)
+    const { time } = cluster
+    const cache = await time.until(connect(cluster.addresses, { runtime }))
+    await time.until(cacheRows(cache, 20))
+    let start: (() => void) | undefined
+    const page = cache.getOrSet('page', async () => {
+      await new Promise<void>((resolve) => void (start = resolve))
+      return countQueries(cache, 20)
+    })
+    await time.run(100)
+    start?.()
+    if (when === 'after') await time.run(2)
+    await stall(3_000)
+    expect(await time.until(page)).toBe(0)
+  },
+)
+
+test('an application that stalls all the time still gives up on a slow cluster', async () => {
+  const { cluster, runtime, stall } = await createStalling()
+  const cache = await cluster.time.until(connect(cluster.addresses, { runtime }))
+  const page = ending(
+    cache.getOrSet('page', () => {
+      setRoundTrip(cluster, 1_000)
+      return countQueries(cache, 20)
+    }),
+  )
+  await cluster.time.run(100)
+  for (let turn = 0; turn < 25; turn += 1) await stall(200)
+  expect(await cluster.time.until(page)).toEqual({ ok: 20 })
+})
 
 test('once the budget is spent, only an inner call with whenAway fail waits for the cluster', () =>
   inVirtualTime(async ({ cluster, cache }) => {

@@ -2,7 +2,8 @@
 //
 // A call whose loader needs at most half of the timeout gets a value or a loader's error. A timeout is excused only if a single other load
 // took the time that the call needed for its loader, or for a later load of its client that it shares. A load excuses nothing once the
-// call's client has seen it run for a whole timeout. The time for which nested calls wait for other loads counts as the loader's.
+// call's client has seen it run for a whole timeout. The time for which nested calls wait for other loads counts as the loader's, and so
+// do their quick hits.
 import {
   describeCall,
   type Interval,
@@ -40,7 +41,8 @@ export function checkDeadline(history: LoadHistory, key: KeyHistory, call: LoadC
   const nested = nestedCalls(history, call)
   const nestedWaits = nested.flatMap((inner) => waitsForLoads(history, inner.key, inner.call))
   const nestedWaitMs = coveredMs(nestedWaits, toMs)
-  const loaderMs = loader.afterMs + nestedWaitMs
+  const hits = nested.map((inner) => inner.call).filter((inner) => isQuickHit(history, inner))
+  const loaderMs = loader.afterMs + coveredMs([...nestedWaits, ...hits], toMs)
   if (loaderMs > timeoutMs / 2) return null
   const slowest = slowestMs(history, fromMs, toMs)
   // A call that has seen a lease cannot know that its next read will be slow, so it may give up on the cluster a second `awayAfter` later.
@@ -91,6 +93,14 @@ const nestedCalls = (history: LoadHistory, outer: LoadCall): { key: KeyHistory; 
   history.keys.flatMap((key) =>
     key.calls.flatMap((call) => (call.outer === outer ? [{ key, call }, ...nestedCalls(history, call)] : [])),
   )
+
+/** Whether the call got the value of another call's load within the limit of rule 47. */
+function isQuickHit({ timeoutMs }: LoadHistory, call: LoadCall): boolean {
+  const { outcome, fromMs, toMs } = call
+  return (
+    outcome?.type === 'value' && outcome.load.call !== call && toMs - fromMs <= Math.min(100, timeoutMs / 20)
+  )
+}
 
 /** Returns the times in which the call may have waited for other loads. They may overlap. */
 function waitsForLoads(history: LoadHistory, key: KeyHistory, call: LoadCall): Interval[] {

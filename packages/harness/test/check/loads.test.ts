@@ -190,6 +190,16 @@ describe('a timeout on a slow cluster, with nested calls and a loader of 200 ms'
     expect(page.verdict).toContain(`its nested calls waited at most ${waitedMs} ms`)
   })
 
+  it.each([50, 51])('is excused by hits only if they are quick (%i ms)', (hitMs) => {
+    const { page, outer } = timedOutPage()
+    const row = new Script()
+    page.history.keys.push(row.key)
+    const { call } = row.loads('b', 0, value(10))
+    for (let fromMs = 400; fromMs < 900; fromMs += 60)
+      row.key.calls.push({ ...call, client: 'a', outer, fromMs, toMs: fromMs + hitMs })
+    expect(page.verdict.includes('timed out')).toBe(hitMs > 50)
+  })
+
   it('is excused by a long wait at any depth', () => {
     const { page, outer } = timedOutPage()
     const { call } = addRow(page, outer, 390, 400)

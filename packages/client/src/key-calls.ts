@@ -5,6 +5,7 @@ import { existed, touched, transacted, written } from './answer-decoder.ts'
 import { conditionOf } from './api/condition.ts'
 import type { Duration } from './api/duration.ts'
 import { warnOfIgnoredTags, warnOfMisspelledOptions } from './api/foreign-options.ts'
+import { namedError, tryCall, withNamedRejection } from './api/named-error.ts'
 import type {
   DelOptions,
   GetEntryOptions,
@@ -15,7 +16,6 @@ import type {
   UnconditionalOptions,
   UnconditionalSetOptions,
 } from './api/options.ts'
-import { promiseTry } from './api/promise-try.ts'
 import { relaxedReadOf } from './api/read-options.ts'
 import type { ConditionalResult, Entry, Written } from './api/results.ts'
 import { setBody } from './api/set-body.ts'
@@ -47,6 +47,7 @@ export class KeyCalls {
   readonly #tagged: TaggedWrites
   /** The preallocated body of a read without options. A near cache hit is so cheap that one more allocation would be noticeable. */
   readonly #defaultRead: ReadBody
+  readonly #defaultEntryRead: ReadBody
   readonly #keepsHead: boolean
   #readsWithOptions = 0
 
@@ -58,24 +59,26 @@ export class KeyCalls {
     this.#tagged = tagged
     this.#keepsHead = KEEPS_LARGE_HEAD in options.codec
     this.#defaultRead = this.#readBody(none)
+    this.#defaultEntryRead = this.#readBody(none, 'getEntry')
   }
 
   get<V = unknown>(key: Key, options: ReadOptions<Duration> = none): Promise<V | undefined> {
-    // `get` and `set` avoid `promiseTry`, because its closure would cost as much as all the argument checks.
+    // `get` and `set` avoid `tryCall`, because its closure would cost as much as all the argument checks.
     try {
       return this.#read(key, options, 'value') as Promise<V | undefined>
     } catch (error) {
-      return Promise.reject(error)
+      return Promise.reject(namedError(error, 'get', key))
     }
   }
 
   /** Throws for invalid arguments instead of rejecting, as `has` does. Their only caller catches that anyway. */
   getEntry<V = unknown>(key: Key, options: GetEntryOptions<Duration> = none): Promise<Entry<V> | undefined> {
-    return this.#read(key, options, 'entry') as Promise<Entry<V> | undefined>
+    const body = options === none ? this.#defaultEntryRead : this.#readBody(options, 'getEntry')
+    return this.#read(key, options, 'entry', body) as Promise<Entry<V> | undefined>
   }
 
   has(key: Key, options: ReadOptions<Duration> = none): Promise<boolean> {
-    const body = { ...this.#readBody(options), isHeaderRead: true }
+    const body = { ...this.#readBody(options, 'has'), isHeaderRead: true }
     return this.#read(key, options, 'exists', body) as Promise<boolean>
   }
 
@@ -104,9 +107,9 @@ export class KeyCalls {
     )
   }
 
-  #readBody(options: ReadOptions<Duration>): ReadBody {
+  #readBody(options: ReadOptions<Duration>, method: ReadBody['method'] = 'get'): ReadBody {
     const { consistency, isNear } = this.#options
-    return { op: 'get', how: relaxedReadOf(options, consistency), isNear, keepsHead: this.#keepsHead }
+    return { op: 'get', method, how: relaxedReadOf(options, consistency), isNear, keepsHead: this.#keepsHead }
   }
 
   set(key: Key, value: unknown, options?: UnconditionalSetOptions<Duration>): Promise<Written>
@@ -115,17 +118,17 @@ export class KeyCalls {
     try {
       const body = setBody(value, this.#codec, options)
       return this.#tagged.applyTo(options)
-        ? this.#tagged.set(key, body, options)
+        ? withNamedRejection(this.#tagged.set(key, body, options), 'set', key)
         : this.#write(key, body, options, written)
     } catch (error) {
-      return Promise.reject(error)
+      return Promise.reject(namedError(error, 'set', key))
     }
   }
 
   del(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
   del<V = unknown>(key: Key, options: DelOptions<Duration>): Promise<ConditionalResult<V>>
   del(key: Key, options: DelOptions<Duration> = none): Promise<boolean | ConditionalResult> {
-    return promiseTry(() =>
+    return tryCall('del', key, () =>
       this.#write(key, { op: 'del', condition: conditionOf(options) }, options, existed),
     )
   }
@@ -133,7 +136,7 @@ export class KeyCalls {
   touch(key: Key, ttl: Duration, options?: UnconditionalOptions<Duration>): Promise<boolean>
   touch<V = unknown>(key: Key, ttl: Duration, options: DelOptions<Duration>): Promise<ConditionalResult<V>>
   touch(key: Key, ttl: Duration, options: DelOptions<Duration> = none): Promise<boolean | ConditionalResult> {
-    return promiseTry(() => {
+    return tryCall('touch', key, () => {
       const condition = conditionOf(options)
       return this.#write(key, { op: 'touch', condition, ttl: checkedTtl(ttl) }, options, touched)
     })
@@ -142,7 +145,7 @@ export class KeyCalls {
   persist(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
   persist<V = unknown>(key: Key, options: DelOptions<Duration>): Promise<ConditionalResult<V>>
   persist(key: Key, options: DelOptions<Duration> = none): Promise<boolean | ConditionalResult> {
-    return promiseTry(() =>
+    return tryCall('persist', key, () =>
       this.#write(key, { op: 'persist', condition: conditionOf(options) }, options, touched),
     )
   }
@@ -164,7 +167,7 @@ export class KeyCalls {
     changes: Iterable<Change<unknown, Duration>>,
     options: OperationOptions<Duration> = none,
   ): Promise<Transacted> {
-    return promiseTry(() => {
+    return tryCall('transact', undefined, () => {
       warnOfIgnoredTags(options, 'transact')
       const wanted = wireChanges(changes, this.#codec)
       if (wanted.some(({ op }) => op === 'set')) this.#tagged.refuseUntagged('transact')

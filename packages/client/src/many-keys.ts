@@ -1,17 +1,14 @@
 // Implements `getMany` and `delMany`, which run one operation per key within one timeout.
-import { type AbortOption, IS_ABORTED, KeyMap, KeySet, QuorateError } from '@quorate/protocol'
+import { type AbortOption, IS_ABORTED, QuorateError } from '@quorate/protocol'
 import type { Duration } from './api/duration.ts'
 import { keyBytes } from './api/key.ts'
+import { distinctKeys } from './api/lists.ts'
+import { namedError } from './api/named-error.ts'
 import { checkedTimeout, type GetManyOptions, type Key, type OperationOptions } from './api/options.ts'
 import { checkedOnUnreadable, reportUnreadable, withKey } from './api/unreadable.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
 import { failureOfKey, runMany } from './dispatch/run-many.ts'
 import type { UserOperations } from './dispatch/user-operations.ts'
-
-/** The last value of a key wins, and takes the position of the first. */
-export const distinctEntries = <K>(entries: Iterable<readonly [K, unknown]>): [K, unknown][] => [
-  ...new KeyMap(entries),
-]
 
 export async function getMany<V, K extends Key>(
   operations: UserOperations,
@@ -19,15 +16,16 @@ export async function getMany<V, K extends Key>(
   options: GetManyOptions<Duration>,
   get: (key: K) => Promise<V | undefined>,
 ): Promise<Map<K, V>> {
-  const wanted = [...new KeySet(keys)]
+  const wanted = distinctKeys(keys, options, 'getMany')
   const onUnreadable = checkedOnUnreadable(options)
   // Validate all keys before starting any read.
   for (const key of wanted) keyBytes(key)
   const values = await runMany(operations, wanted, {
     start: get,
     recover: (error, key) => {
-      if (!(error instanceof QuorateError) || error.code !== 'VALUE_INVALID') throw error
-      reportUnreadable(withKey(error, key), key, onUnreadable)
+      if (!(error instanceof QuorateError) || error.code !== 'VALUE_INVALID')
+        throw namedError(error, 'getMany', key)
+      reportUnreadable(withKey(error, key), 'getMany', key, onUnreadable)
       return undefined
     },
   })
@@ -52,9 +50,13 @@ export async function delMany<K extends Key>(
     ...(observer === undefined ? {} : { observer }),
     ...(isAborted === undefined ? {} : { [IS_ABORTED]: isAborted }),
   }
-  const results = await runMany<K, [K, boolean | QuorateError]>(operations, [...new KeySet(keys)], {
-    start: async (key) => [key, await del(key, each)],
-    recover: (error, key) => [key, failureOfKey(error)],
-  })
+  const results = await runMany<K, [K, boolean | QuorateError]>(
+    operations,
+    distinctKeys(keys, options, 'delMany'),
+    {
+      start: async (key) => [key, await del(key, each)],
+      recover: (error, key) => [key, namedError(failureOfKey(error), 'delMany', key)],
+    },
+  )
   return new Map(results)
 }

@@ -10,7 +10,9 @@ import { warnOfIgnoredTags, warnOfMisspelledOptions, warnOfUnknownOptions } from
 import type { GetOrSetOptions, LoadContext, Loader } from './api/get-or-set-options.ts'
 import { keyBytes, keyName } from './api/key.ts'
 import type { Keyspace, KeyspaceOptions } from './api/keyspace.ts'
+import { distinctEntries } from './api/lists.ts'
 import type { LeadOptions, Lock, LockedWork, LockOptions } from './api/lock.ts'
+import { namedError, nameInPlace, withNamedRejection } from './api/named-error.ts'
 import {
   type CloseOptions,
   type DelOptions,
@@ -41,7 +43,7 @@ import {
 } from './api/tags.ts'
 import type { Change, Transacted } from './api/transaction.ts'
 import { ttlOf } from './api/ttl.ts'
-import type { Watch, WatchOptions, WatchTarget } from './api/watch.ts'
+import { checkedTarget, type Watch, type WatchOptions, type WatchTarget } from './api/watch.ts'
 import { decodePolicyOf, type QuorateCacheOptions } from './cache-options.ts'
 import { clearKeys } from './clear-keys.ts'
 import { updateKey } from './compound/update.ts'
@@ -51,8 +53,8 @@ import { waitUntilIdle } from './dispatch/wait-until-idle.ts'
 import { KeyAccess } from './key-access.ts'
 import { KeyCalls, none } from './key-calls.ts'
 import { CLOSE_LEASES_MS } from './limits.ts'
-import { delMany, distinctEntries, getMany } from './many-keys.ts'
-import { traceCall, traceScan } from './observe/call-tracing.ts'
+import { delMany, getMany } from './many-keys.ts'
+import { traceCall, traceCompoundCall, traceScan } from './observe/call-tracing.ts'
 import { callChannel } from './observe/channels.ts'
 import { healthOf } from './observe/health.ts'
 import { type RequestStatus, queryAllNodes } from './observe/status.ts'
@@ -185,7 +187,7 @@ export class QuorateCache extends RawCache implements Cache {
     keys: Iterable<K>,
     options: GetManyOptions<Duration> = {},
   ): Promise<Map<K, V>> {
-    return traceCall('getMany', undefined, () => {
+    return traceCompoundCall('getMany', undefined, () => {
       // Validate the options before starting any read.
       this.#keys.checkReadOptions(options)
       return getMany(this.#operations, keys, options, (key) => this.#keys.get<V>(key, options))
@@ -196,10 +198,10 @@ export class QuorateCache extends RawCache implements Cache {
     entries: Iterable<readonly [K, unknown]>,
     options: SetManyOptions<Duration> = {},
   ): Promise<Map<K, Written | QuorateError>> {
-    return traceCall('setMany', undefined, () => {
+    return traceCompoundCall('setMany', undefined, () => {
       // An invalid ttl is not specific to one key, so it rejects the whole call.
       ttlOf(options)
-      const wanted = distinctEntries(entries)
+      const wanted = [...distinctEntries(entries)]
       if (this.#tagged.applyTo(options)) return this.#tagged.setMany(wanted, options)
       return writeMany(this.#operations, wanted, (key, value) => this.#keys.set(key, value, options))
     })
@@ -210,7 +212,7 @@ export class QuorateCache extends RawCache implements Cache {
     options: OperationOptions<Duration> = {},
   ): Promise<Map<K, boolean | QuorateError>> {
     warnOfMisspelledOptions(options)
-    return traceCall('delMany', undefined, () => this.#delMany(keys, options))
+    return traceCompoundCall('delMany', undefined, () => this.#delMany(keys, options))
   }
 
   readonly #delMany: Cache['delMany'] = (keys, options = none) =>
@@ -236,15 +238,25 @@ export class QuorateCache extends RawCache implements Cache {
     options: ScanOptions<Duration> = {},
   ): AsyncGenerator<Scanned<unknown, Key>, void, undefined> {
     warnOfMisspelledOptions(options)
-    const entries = scanValues(this.#options, this.#reads, prefix, options)
-    return callChannel.hasSubscribers ? traceScan(prefix, entries) : entries
+    try {
+      const entries = scanValues(this.#options, this.#reads, prefix, options)
+      return callChannel.hasSubscribers ? traceScan(prefix, entries) : entries
+    } catch (error) {
+      throw namedError(error, 'scan', prefix)
+    }
   }
 
   watch<V = unknown>(target: WatchTarget, options?: WatchOptions): Watch<V>
   watch<V = unknown>(target: WatchTarget<Uint8Array>, options?: WatchOptions): Watch<V, Uint8Array>
   watch(target: WatchTarget<Key>, options: WatchOptions = none): Watch<unknown, Key> {
     warnOfMisspelledOptions(options)
-    return this.#options.watches.open(target, options, this.#reads)
+    let name: Key | undefined
+    try {
+      name = checkedTarget(target).name
+      return this.#options.watches.open(target, options, this.#reads)
+    } catch (error) {
+      throw namedError(error, 'watch', name)
+    }
   }
 
   update<V = unknown>(
@@ -252,7 +264,7 @@ export class QuorateCache extends RawCache implements Cache {
     change: (value: V | undefined) => V | undefined | PromiseLike<V | undefined>,
     options: UpdateOptions<Duration> = {},
   ): Promise<Updated<V>> {
-    return traceCall('update', key, () => this.#update(key, change, options))
+    return traceCompoundCall('update', key, () => this.#update(key, change, options))
   }
 
   #update<V>(
@@ -293,12 +305,17 @@ export class QuorateCache extends RawCache implements Cache {
     third?: LockedWork<unknown>,
   ): Promise<unknown> {
     warnOfMisspelledOptions(second)
-    return traceCall('lock', name, (trace) => this.#options.locks.lock(name, second, third, trace))
+    return traceCall('lock', name, (trace) =>
+      this.#options.locks.lock(name, second, third, trace).catch((error: unknown) => {
+        // A copy would not be the `reason` of a lost lock's signal.
+        throw nameInPlace(error, 'lock', name)
+      }),
+    )
   }
 
   lead(name: Key, work: LockedWork<unknown>, options?: LeadOptions<Duration>): Promise<void> {
     warnOfMisspelledOptions(options)
-    return this.#options.locks.lead(name, work, options)
+    return withNamedRejection(this.#options.locks.lead(name, work, options), 'lead', name)
   }
 
   keyspace<V>(prefix: string, options: KeyspaceOptions<Duration> = {}): Keyspace<V> {
@@ -332,18 +349,18 @@ export class QuorateCache extends RawCache implements Cache {
   }
 
   /** Only a keyspace offers this, so that no call can empty the whole cluster by mistake. */
-  clearPrefix(prefix: Uint8Array, options: OperationOptions<Duration> = none): Promise<number> {
+  clearPrefix(prefix: string, options: OperationOptions<Duration> = none): Promise<number> {
     assert(prefix.length > 0, 'a keyspace has an empty prefix')
     const cache = { scanKeys: this.scanKeys.bind(this), delMany: this.#delMany }
     warnOfMisspelledOptions(options)
-    return traceCall('clear', prefix, () =>
-      clearKeys(cache, prefix, options, checkedTimeout(options.timeout, this.#options.timeoutMs)),
+    return traceCompoundCall('clear', prefix, () =>
+      clearKeys(cache, keyBytes(prefix), options, checkedTimeout(options.timeout, this.#options.timeoutMs)),
     )
   }
 
   health(options: OperationOptions<Duration> = {}): Promise<Health> {
     warnOfMisspelledOptions(options)
-    return traceCall('health', undefined, async () =>
+    return traceCompoundCall('health', undefined, async () =>
       healthOf(await this.#status(options), this.#options.topology),
     )
   }
@@ -358,22 +375,22 @@ export class QuorateCache extends RawCache implements Cache {
 
   invalidate(tags: string | readonly string[], options: InvalidateOptions<Duration> = none): Promise<void> {
     warnOfMisspelledOptions(options)
-    return traceCall('invalidate', undefined, () => this.#tagged.invalidate(tags, options))
+    return traceCompoundCall('invalidate', undefined, () => this.#tagged.invalidate(tags, options))
   }
 
   invalidateAll(options: OperationOptions<Duration> = none): Promise<void> {
     warnOfMisspelledOptions(options)
-    return traceCall('invalidateAll', undefined, () => this.#tagged.invalidateAll(options))
+    return traceCompoundCall('invalidateAll', undefined, () => this.#tagged.invalidateAll(options))
   }
 
   moment(options: OperationOptions<Duration> = none): Promise<Moment> {
     warnOfMisspelledOptions(options)
-    return traceCall('moment', undefined, () => this.#tagged.moment(options))
+    return traceCompoundCall('moment', undefined, () => this.#tagged.moment(options))
   }
 
   status(options: OperationOptions<Duration> = {}): Promise<readonly NodeReport[]> {
     warnOfMisspelledOptions(options)
-    return traceCall('status', undefined, () => this.#status(options))
+    return traceCompoundCall('status', undefined, () => this.#status(options))
   }
 
   #status(options: OperationOptions<Duration>): Promise<readonly NodeReport[]> {

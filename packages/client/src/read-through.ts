@@ -10,6 +10,7 @@ import {
   type Loader,
 } from './api/get-or-set-options.ts'
 import { keyBytes } from './api/key.ts'
+import { namedError } from './api/named-error.ts'
 import { checkedTimeout, type Key } from './api/options.ts'
 import { checkedConsistency, relaxedReadOf } from './api/read-options.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
@@ -43,25 +44,29 @@ export class ReadThrough {
     options: GetOrSetOptions<Duration>,
     report?: (outcome: GetOrSetOutcome) => void,
   ): Promise<V> {
-    const { timeoutMs, operations } = this.#options
-    const times = fillTimes(options, checkedTimeout(options.timeout, timeoutMs))
-    const body = this.#readBody(options)
-    const known = this.#reads.tagsOf(options)
-    const cached = operations.fromNearCache(key, body, options, this.#reads.seenInMemory(known))
-    // Copy the key before the first `await`, because the caller may modify its array.
-    const copied = typeof key === 'string' ? key : keyBytes(key)
-    const hit = cached === null ? null : await cached
-    if (hit?.value !== undefined && !isStale(hit, times)) {
-      report?.('hit')
-      return hit.value as V
+    try {
+      const { timeoutMs, operations } = this.#options
+      const times = fillTimes(options, checkedTimeout(options.timeout, timeoutMs))
+      const body = this.#readBody(options)
+      const known = this.#reads.tagsOf(options)
+      const cached = operations.fromNearCache(key, body, options, this.#reads.seenInMemory(known))
+      // Copy the key before the first `await`, because the caller may modify its array.
+      const copied = typeof key === 'string' ? key : keyBytes(key)
+      const hit = cached === null ? null : await cached
+      if (hit?.value !== undefined && !isStale(hit, times)) {
+        report?.('hit')
+        return hit.value as V
+      }
+      // The near cache has counted a hit, but the read from the node decides.
+      if (cached !== null) this.#options.calls.links.corrections.falseHit()
+      const load = withStoredForm(loader, this.#options.codec, this.#codec)
+      const result = await this.#fill(keyBytes(copied), load, options, times, body, known)
+      if (result.outcome === 'failed') throw result.error
+      report?.(result.outcome)
+      return result.value
+    } catch (error) {
+      throw namedError(error, 'getOrSet', key)
     }
-    // The near cache has counted a hit, but the read from the node decides.
-    if (cached !== null) this.#options.calls.links.corrections.falseHit()
-    const load = withStoredForm(loader, this.#options.codec, this.#codec)
-    const result = await this.#fill(keyBytes(copied), load, options, times, body, known)
-    if (result.outcome === 'failed') throw result.error
-    report?.(result.outcome)
-    return result.value
   }
 
   #fill<V>(

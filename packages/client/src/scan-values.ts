@@ -2,6 +2,7 @@
 import { expiryOf } from './answer-decoder.ts'
 import type { Duration } from './api/duration.ts'
 import { keyText, prefixBytes } from './api/key.ts'
+import { namedError } from './api/named-error.ts'
 import { checkedLimit, checkedSlots, checkedTimeout, type Key, type ScanOptions } from './api/options.ts'
 import type { Scanned } from './api/results.ts'
 import { checkedOnUnreadable, decodedKey, reportUnreadable, withKey } from './api/unreadable.ts'
@@ -26,11 +27,22 @@ export function scanValues(
     limit: checkedLimit(options.limit),
     slots: checkedSlots(options.slots),
     topology,
-    fetchPage: async (request) => reads.visiblePage(await operations.page(request, options), options),
+    fetchPage: async (request) => {
+      try {
+        return await reads.visiblePage(await operations.page(request, options), options)
+      } catch (error) {
+        throw namedError(error, 'scan', prefix)
+      }
+    },
     fetchLarge: (head) =>
       reads.visibleLarge(head, options).catch((error: unknown) => {
-        if (!isUncacheable(error)) throw error
-        reportUnreadable(withKey(error, head.key), decodedKey(head.key, nameOf) ?? head.key, onUnreadable)
+        if (!isUncacheable(error)) throw namedError(error, 'scan', prefix)
+        reportUnreadable(
+          withKey(error, head.key),
+          'scan',
+          decodedKey(head.key, nameOf) ?? head.key,
+          onUnreadable,
+        )
         return null
       }),
     toItem: ({ key, version, value: stored, expiresAt, pinned }, t) => {
@@ -45,7 +57,7 @@ export function scanValues(
           ...(pinned && { evict: false }),
         }
       } catch (error) {
-        reportUnreadable(error, decodedKey(key, nameOf) ?? key, onUnreadable)
+        reportUnreadable(error, 'scan', decodedKey(key, nameOf) ?? key, onUnreadable)
         return undefined
       }
     },

@@ -5,6 +5,7 @@ import { argumentInvalid } from './api/argument-invalid.ts'
 import type { CommandRunner } from './api/counting.ts'
 import type { Duration } from './api/duration.ts'
 import { keyBytes } from './api/key.ts'
+import { namedError } from './api/named-error.ts'
 import {
   checkedFlag,
   checkedTimeout,
@@ -76,7 +77,7 @@ export class TaggedWrites {
     ).catch((error: unknown) => {
       const failure = failureOfKey(error)
       if (failure.code === 'ARGUMENT_INVALID') throw failure
-      return new Map(entries.map(([key]) => [key, failure]))
+      return new Map(entries.map(([key]) => [key, namedError(failure, 'setMany', key)]))
     })
   }
 
@@ -118,7 +119,7 @@ export class TaggedWrites {
   }
 
   async invalidate(tags: string | readonly string[], options: InvalidateOptions<Duration>): Promise<void> {
-    const list = checkedTags(typeof tags === 'string' ? [tags] : tags)
+    const list = checkedTags(tags)
     // Otherwise `invalidate('a', 'b')` would resolve and leave the entries of `b` alive.
     if (typeof options !== 'object' || options === null || Array.isArray(options))
       throw argumentInvalid(

@@ -76,6 +76,7 @@ export class QuorateKeyv extends EventEmitter {
 
   /** Resolves with the value of each key, or undefined for a miss. */
   async getMany<Value>(keys: string[]): Promise<(Value | undefined)[]> {
+    if (typeof keys === 'string') return this.getMany([keys])
     if (keys.length > BATCH_KEYS) return inBatches(keys, (slice) => this.getMany<Value>(slice))
     const [first] = keys
     if (first === undefined) return []
@@ -117,6 +118,8 @@ export class QuorateKeyv extends EventEmitter {
   /** The same method, with the result type that Keyv 6 declares. @hidden */
   async deleteMany(keys: string[]): Promise<boolean[]>
   async deleteMany(keys: string[]): Promise<boolean | boolean[]> {
+    // A string is iterable, so the keys named by its characters would be deleted.
+    if (typeof keys === 'string') return this.deleteMany([keys])
     const distinct = [...new Set(keys)]
     const existed = await eachInBatches(distinct, (key) => this.delete(key))
     const deleted = new Set(distinct.filter((_, at) => existed[at]))

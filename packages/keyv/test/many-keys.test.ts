@@ -35,3 +35,14 @@ test('deleteMany deletes the keys of later slices even if an earlier key has fai
   await expect(virtual.run(store.deleteMany(keys))).rejects.toMatchObject({ code: 'KEY_INVALID' })
   expect(await virtual.run(store.get('last'))).toBeUndefined()
 })
+
+test('one string is one key', async () => {
+  const virtual = await openVirtualCache()
+  onTestFinished(() => virtual.close())
+  const store = new QuorateKeyv(virtual.cache)
+  const keys = ['1', '2', '12']
+  await virtual.run(store.setMany(keys.map((key) => ({ key, value: key }))))
+  expect(await virtual.run(store.hasMany('12' as never))).toEqual([true])
+  await virtual.run(store.deleteMany('12' as never))
+  expect(await virtual.run(store.getMany(keys))).toEqual(['1', '2', undefined])
+})

@@ -22,7 +22,7 @@ export function createUseCacheHandler(store: HandlerStore): UseCacheHandler {
       await written
       if (writes.get(key) === written) writes.delete(key)
     },
-    updateTags: (tags, durations) => store.invalidate(tags, durations),
+    updateTags: (tags, durations) => store.invalidate([tags].flat(), durations),
     expireTags: (...tags) => store.invalidate(tags, undefined),
     refreshTags: () => Promise.resolve(),
     getExpiration: () => Promise.resolve(Infinity),

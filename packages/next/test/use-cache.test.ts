@@ -92,3 +92,10 @@ test('the client never runs in the async context of a render', async () => {
   await render.run('render', () => Promise.all([a.render('/', page('hi')), a.handler.updateTags(['news'])]))
   expect([...contexts]).toEqual([undefined])
 })
+
+test('updateTags takes one string as one tag', async () => {
+  const { a } = await afterMiss()
+  await a.handler.set('key', Promise.resolve(result('old')))
+  await a.handler.updateTags('news' as never)
+  expect(await a.handler.get('key', [])).toBeUndefined()
+})

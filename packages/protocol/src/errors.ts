@@ -250,6 +250,13 @@ export class QuorateError extends Error {
   readonly outcome: Outcome
   /** Human-readable advice, if any. */
   readonly hint: string | undefined
+  /** The method of the cache or keyspace that failed, such as `incr`. Missing for `connect` and `admin`. */
+  declare readonly operation?: string
+  /**
+   * The key, the name of the lock or the prefix that failed, with the keyspace's prefix. Missing if no single key failed. It is not
+   * enumerable, so that a logged error does not show it.
+   */
+  declare readonly key?: string | Uint8Array
   constructor(
     code: ErrorCode,
     outcome: Outcome,

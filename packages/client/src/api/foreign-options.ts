@@ -27,7 +27,7 @@ const NAME_LENGTH_MAX = 64
 /** The unknown names whose nearest name has been searched for. */
 const examined = new Set<string>()
 
-/** The mistakes that this process has reported: at most the listed and the examined names, three operations, and the types that are not objects. */
+/** The mistakes that this process has reported: at most the listed and the examined names, four operations, and the types that are not objects. */
 const reported = new Set<string>()
 
 /** Warns once per process of each mistake in the options of a write. Correct options cause no allocation. */
@@ -57,6 +57,12 @@ export function warnOfForeignOptions(options: unknown): void {
 export function warnOfIgnoredTags(options: object, operation: 'incr' | 'update' | 'transact'): void {
   if ((options as { readonly tags?: unknown }).tags === undefined) return
   warnOnce(operation, `Quorate ignores the option "tags" in ${operation}: use set, setMany or getOrSet`)
+}
+
+/** Warns of options in an entry of `setMany`, because that entry would never expire or be invalidated. */
+export function warnOfEntryOptions(): void {
+  const advice = "pass options for all entries, as in setMany(entries, { ttl: '10m' }), or call set for each"
+  warnOnce('setMany', `Quorate ignores the third element of an entry in setMany: ${advice}`)
 }
 
 /** Warns once per process of each field that resembles an option. Other fields may be the application's own. */

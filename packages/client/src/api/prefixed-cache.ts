@@ -1,5 +1,5 @@
 // Implements a keyspace on top of a cache: adds the prefix to the keys in requests, and strips it from the keys in results.
-import { KeyMap, KeySet, type QuorateError, encodeKey } from '@quorate/protocol'
+import { KeyMap, type QuorateError, encodeKey } from '@quorate/protocol'
 import { isBytes } from '../values/realm.ts'
 import type { Cache } from './cache.ts'
 import { type CallRunner, type CommandRunner, CountingCache } from './counting.ts'
@@ -7,6 +7,7 @@ import type { Duration } from './duration.ts'
 import { warnOfForeignOptions } from './foreign-options.ts'
 import type { GetOrSetOptions, LoadContext, Loader } from './get-or-set-options.ts'
 import type { Keyspace } from './keyspace.ts'
+import { distinctEntries, distinctKeys } from './lists.ts'
 import type { LeadOptions, Lock, LockedWork, LockOptions } from './lock.ts'
 import {
   type DelOptions,
@@ -38,7 +39,7 @@ export function checkedPrefix(prefix: string): void {
 type DataCache = Omit<
   Cache,
   'admin' | 'close' | 'status' | 'health' | 'topology' | 'on' | 'keyspace' | symbol
-> & { clearPrefix(prefix: Uint8Array, options?: OperationOptions<Duration>): Promise<number> }
+> & { clearPrefix(prefix: string, options?: OperationOptions<Duration>): Promise<number> }
 
 export class PrefixedCache<Value> extends CountingCache implements Keyspace<Value> {
   readonly prefix: string
@@ -54,7 +55,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     ttl: number | undefined,
   ) {
     super(
-      { run: async (key, body, options, map) => runner.run(this.#key(key), body, options, map) },
+      { run: (key, body, options, map) => runner.run(this.#key(key), body, options, map) },
       (method, key, start) => call(method, this.#key(key), start),
     )
     this.#cache = cache
@@ -119,7 +120,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     keys: Iterable<K>,
     options: GetManyOptions<Duration> = {},
   ): Promise<Map<K, Value>> {
-    const named = this.#named(keys)
+    const named = this.#named(distinctKeys(keys, options, 'getMany'))
     return this.#byCallerKey(
       named,
       await this.#cache.getMany<Value, Key>(named.keys(), this.#withUnprefixedKeys(options)),
@@ -130,7 +131,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     entries: Iterable<readonly [K, Value]>,
     options: SetManyOptions<Duration> = {},
   ): Promise<Map<K, Written | QuorateError>> {
-    const wanted = new KeyMap(entries)
+    const wanted = distinctEntries(entries)
     const named = this.#named(wanted.keys())
     const prefixed = [...named].map(([full, key]) => [full, wanted.get(key)] as const)
     return this.#byCallerKey(named, await this.#cache.setMany<Key>(prefixed, this.#withTtl(options)))
@@ -140,12 +141,12 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     keys: Iterable<K>,
     options?: OperationOptions<Duration>,
   ): Promise<Map<K, boolean | QuorateError>> {
-    const named = this.#named(keys)
+    const named = this.#named(distinctKeys(keys, options, 'delMany'))
     return this.#byCallerKey(named, await this.#cache.delMany<Key>(named.keys(), options))
   }
 
   clear(options?: OperationOptions<Duration>): Promise<number> {
-    return this.#cache.clearPrefix(this.#prefixBytes, options)
+    return this.#cache.clearPrefix(this.prefix, options)
   }
 
   async update(
@@ -261,7 +262,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
 
   /** Maps each prefixed key to the caller's original key. */
   #named<K extends Key>(keys: Iterable<K>): Map<Key, K> {
-    return new KeyMap([...new KeySet(keys)].map((key) => [this.#key(key), key]))
+    return new KeyMap(Array.from(keys, (key) => [this.#key(key), key]))
   }
 
   /** Re-keys the results by the caller's original keys. */

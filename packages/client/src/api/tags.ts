@@ -35,8 +35,9 @@ export function checkTagTypes(tags: readonly string[]): void {
     if (typeof tag !== 'string') throw argumentInvalid(`a tag must be a string, got ${typeof tag}`)
 }
 
-/** Returns a copy of the list. @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
-export function checkedTags(tags: readonly string[]): string[] {
+/** Returns a copy of the list. One string is one tag. @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
+export function checkedTags(given: string | readonly string[]): string[] {
+  const tags = typeof given === 'string' ? [given] : given
   checkTagTypes(tags)
   for (const tag of tags) {
     if (tag.length === 0 || tag.length > TAG_LENGTH_MAX)

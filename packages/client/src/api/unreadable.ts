@@ -1,6 +1,7 @@
 // Lets a multi-key read continue past an entry that it cannot decode (docs/guide/client.md, "Entries that cannot be decoded").
 import { QuorateError } from '@quorate/protocol'
 import { argumentInvalid } from './argument-invalid.ts'
+import { callbackError, namedError } from './named-error.ts'
 import type { Key, UnreadableOption } from './options.ts'
 
 export type OnUnreadable = UnreadableOption['onUnreadable']
@@ -12,9 +13,19 @@ export function checkedOnUnreadable({ onUnreadable }: UnreadableOption): OnUnrea
 }
 
 /** Passes an entry's decoding error to `onUnreadable`, or rethrows it if there is no such callback. */
-export function reportUnreadable(error: unknown, key: Key, onUnreadable: OnUnreadable): void {
+export function reportUnreadable(
+  thrown: unknown,
+  operation: 'getMany' | 'scan' | 'watch',
+  key: Key,
+  onUnreadable: OnUnreadable,
+): void {
+  const error = namedError(thrown, operation, key)
   if (onUnreadable === undefined || !(error instanceof QuorateError)) throw error
-  onUnreadable(error, key)
+  try {
+    onUnreadable(error, key)
+  } catch (failure) {
+    throw callbackError(failure)
+  }
 }
 
 /** Returns `keyOf(key)`, or null if `keyOf` throws because the key is not valid UTF-8. */

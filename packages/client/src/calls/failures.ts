@@ -22,6 +22,15 @@ export const callAborted: Failure = { code: 'ABORTED', message: 'the operation w
 
 export const aborted = (signal: AbortSignal): Failure => ({ ...callAborted, cause: signal.reason })
 
+export function clientOverloaded(operations: number, bytes: number): Failure {
+  const cause = `${operations} operations (${bytes} bytes) are in flight in this client`
+  return {
+    code: 'OVERLOADED',
+    reason: 'client_requests',
+    message: describeOverload('client_requests', cause),
+  }
+}
+
 export const REPLACED_HINT: string =
   'a client never switches to another cluster: if the cluster was rebuilt, restart the application or connect again; otherwise check the addresses'
 

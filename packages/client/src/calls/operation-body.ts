@@ -2,11 +2,14 @@
 import type { Change, CommandBody, RelaxedRead } from '@quorate/protocol'
 import { isKeyCommand } from '@quorate/protocol'
 import type { CommandSequence } from '../api/command-sequence.ts'
+import type { Key } from '../api/options.ts'
 
 export type OperationBody = CommandBody | CommandSequence | ReadBody
 
 export interface ReadBody {
   readonly op: 'get'
+  /** The method that the read's errors name. Default `get`. */
+  readonly method?: 'get' | 'getEntry' | 'has'
   /** The options of a lease or stale read; null for a linearizable read. */
   readonly how: RelaxedRead | null
   /** Whether the read uses the client's near cache, if it has one. */
@@ -16,6 +19,13 @@ export interface ReadBody {
   /** If true, the answer may have only the header of the value. Such an answer must never enter the near cache. */
   readonly isHeaderRead?: boolean
 }
+
+export const methodOf = (body: OperationBody): string =>
+  body.op === 'get' ? (body.method ?? 'get') : body.op
+
+/** A transaction is routed by its first key, but no single key of it fails. */
+export const singleKeyOf = (body: OperationBody, key: Key): Key | undefined =>
+  body.op === 'transact' ? undefined : key
 
 export const isStaleRead = (how: RelaxedRead | null): boolean => how?.consistency === 'stale'
 

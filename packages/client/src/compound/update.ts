@@ -1,6 +1,7 @@
 // Implements `update`: an optimistic read-modify-write that retries if another write came in between.
 import { QuorateError } from '@quorate/protocol'
 import { argumentInvalid } from '../api/argument-invalid.ts'
+import { callbackError } from '../api/named-error.ts'
 import type { UpdateOptions } from '../api/options.ts'
 import type { ConditionalResult, Updated } from '../api/results.ts'
 import {
@@ -120,6 +121,8 @@ async function callUpdater<V>(
   const timer = timers.after(UPDATE_TICKET_MS, () => ticket.release())
   try {
     return await change(value)
+  } catch (error) {
+    throw callbackError(error)
   } finally {
     timer.cancel()
   }

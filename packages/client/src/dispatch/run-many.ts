@@ -1,5 +1,7 @@
 // Runs the operations of `getMany`, `setMany` and `delMany`, while keeping part of the client's in-flight limit free for other operations.
 import { QuorateError } from '@quorate/protocol'
+import { namedError } from '../api/named-error.ts'
+import type { Key } from '../api/options.ts'
 import type { UserOperations } from './user-operations.ts'
 
 export interface ManyOperations<Item, Result> {
@@ -60,14 +62,14 @@ export function runMany<Item, Result>(
 }
 
 /** Writes each entry with backpressure, and resolves with a result or an error per key. */
-export async function writeMany<K, Result>(
+export async function writeMany<K extends Key, Result>(
   operations: UserOperations,
   entries: readonly (readonly [K, unknown])[],
   write: (key: K, value: unknown) => Promise<Result>,
 ): Promise<Map<K, Result | QuorateError>> {
   const results = await runMany<readonly [K, unknown], [K, Result | QuorateError]>(operations, entries, {
     start: async ([key, value]) => [key, await write(key, value)],
-    recover: (error, [key]) => [key, failureOfKey(error)],
+    recover: (error, [key]) => [key, namedError(failureOfKey(error), 'setMany', key)],
     isQueued: true,
   })
   return new Map(results)

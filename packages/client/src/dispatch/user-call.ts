@@ -2,11 +2,12 @@
 import { asError } from '@quorate/runtime'
 import { type AbortCheck, type AbortOption, type GroupId, IS_ABORTED, type Outcome } from '@quorate/protocol'
 import type { Duration } from '../api/duration.ts'
-import type { OperationOptions } from '../api/options.ts'
+import { namedError, nameInPlace, withNamedRejection } from '../api/named-error.ts'
+import type { Key, OperationOptions } from '../api/options.ts'
 import { Call } from '../calls/call.ts'
 import { errorOf } from '../calls/failures.ts'
 import type { Age, AppliedAnswer, Failure } from '../calls/outcome.ts'
-import type { OperationBody } from '../calls/operation-body.ts'
+import { methodOf, type OperationBody, singleKeyOf } from '../calls/operation-body.ts'
 import type { ProgramCall } from '../calls/program-call.ts'
 import type { Topology } from '../route/topology.ts'
 import type { CachedValue } from '../values/cached-value.ts'
@@ -49,20 +50,26 @@ export class UserCall extends Call {
   readonly promise: Promise<unknown>
   /** Removes the listener from the user's signal; null if there is none. */
   stopListening: (() => void) | null = null
+  /** The method and the key that the call's errors name. */
+  readonly #method: string
+  readonly #key: Key | undefined
   readonly #owner: CallOwner
   readonly #map: AnswerMapper<unknown>
   readonly #resolve: (value: unknown) => void
   readonly #reject: (error: Error) => void
 
   constructor(
-    op: OperationBody['op'],
+    key: Key,
+    body: OperationBody,
     now: number,
     timeoutMs: number,
     owner: CallOwner,
     options: OperationOptions<Duration>,
     map: AnswerMapper<unknown>,
   ) {
-    super(op, now, timeoutMs)
+    super(body.op, now, timeoutMs)
+    this.#method = methodOf(body)
+    this.#key = singleKeyOf(body, key)
     this.options = options
     this.#owner = owner
     this.#map = map
@@ -92,16 +99,17 @@ export class UserCall extends Call {
     this.stopListening?.()
     this.#owner.applied(this, answer, group, age)
     try {
-      this.#resolve(this.#map(answer, age, undefined, this.options, this.deadlineAt))
+      const result = this.#map(answer, age, undefined, this.options, this.deadlineAt)
+      this.#resolve(withNamedRejection(result, this.#method, this.#key))
     } catch (error) {
-      this.#reject(asError(error))
+      this.#reject(namedError(asError(error), this.#method, this.#key))
     }
   }
 
   failed(failure: Failure, outcome: Outcome): void {
     this.stopListening?.()
     this.#owner.failed(this, failure, outcome)
-    this.#reject(errorOf(failure, outcome))
+    this.#reject(nameInPlace(errorOf(failure, outcome), this.#method, this.#key))
   }
 }
 

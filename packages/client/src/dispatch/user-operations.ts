@@ -1,22 +1,22 @@
 // Starts user operations within the client's in-flight limits, and notifies observers when they end.
 import assert from 'node:assert/strict'
-import {
-  describeOverload,
-  type GroupId,
-  type Outcome,
-  type Program,
-  keyOfDraft,
-  limits,
-  slotOf,
-} from '@quorate/protocol'
+import { type GroupId, type Outcome, type Program, keyOfDraft, limits, slotOf } from '@quorate/protocol'
 import type { Duration } from '../api/duration.ts'
 import { keyBytes, borrowKeyBytes } from '../api/key.ts'
+import { nameInPlace, withNamedRejection } from '../api/named-error.ts'
 import { type Key, type OperationEvent, type OperationOptions, checkedTimeout } from '../api/options.ts'
 import type { Call } from '../calls/call.ts'
 import type { Drafts } from '../calls/drafts.ts'
-import { aborted, clientClosed, errorOf } from '../calls/failures.ts'
+import { aborted, clientClosed, clientOverloaded, errorOf } from '../calls/failures.ts'
 import type { Age, AppliedAnswer, CallResult, Failure } from '../calls/outcome.ts'
-import { isConditional, type ReadBody, type OperationBody, valueBytesOf } from '../calls/operation-body.ts'
+import {
+  isConditional,
+  methodOf,
+  singleKeyOf,
+  type ReadBody,
+  type OperationBody,
+  valueBytesOf,
+} from '../calls/operation-body.ts'
 import { ProgramCall, type Sharing } from '../calls/program-call.ts'
 import { OUTSTANDING_BYTES_MAX, OUTSTANDING_OPERATIONS_MAX } from '../limits.ts'
 import { copyOf, nearName } from '../near/near-cache.ts'
@@ -157,7 +157,7 @@ export class UserOperations implements CallOwner {
    */
   fromNearCache<T>(
     key: Key,
-    { how, isNear }: ReadBody,
+    { how, isNear, method = 'get' }: ReadBody,
     options: OperationOptions<Duration>,
     map: AnswerMapper<T>,
   ): Promise<T> | null {
@@ -173,11 +173,13 @@ export class UserOperations implements CallOwner {
           ? null
           : memory.stale(nearName(key), how.maxAge)
     if (found === null) return null
-    if (!commandChannel.hasSubscribers) return memory.resolve(this.#serveHit(key, found, options, map))
+    if (!commandChannel.hasSubscribers)
+      return memory.resolve(withNamedRejection(this.#serveHit(key, found, options, map), method, key))
     const mapInCall = inCurrentContext(map)
-    return traced(keyBytes(key), 'get', options, async (bytes, tracedOptions) =>
+    const hit = traced(keyBytes(key), 'get', options, async (bytes, tracedOptions) =>
       memory.resolve(this.#serveHit(bytes, found, tracedOptions, mapInCall)),
     )
+    return withNamedRejection(hit, method, key)
   }
 
   #serveHit<T>(
@@ -225,7 +227,7 @@ export class UserOperations implements CallOwner {
     // The mapper runs in a socket's callback, and may start further operations of the same call to check tags.
     const mapInCall = inCurrentContext(map)
     return traced(keyBytes(key), body.op, options, (bytes, tracedOptions) =>
-      this.#start(bytes, body, tracedOptions, mapInCall, isCleanup),
+      this.#start(isBytes(key) ? bytes : key, body, tracedOptions, mapInCall, isCleanup),
     )
   }
 
@@ -246,11 +248,13 @@ export class UserOperations implements CallOwner {
     if (refusal !== null) {
       if (this.#hasObserver(options))
         this.#notifyObservers(options, failedEvent(body.op, new Uint8Array(key), refusal.code, 'not-done', 0))
-      return Promise.reject(errorOf(refusal, 'not-done'))
+      return Promise.reject(
+        nameInPlace(errorOf(refusal, 'not-done'), methodOf(body), singleKeyOf(body, given)),
+      )
     }
     const batch = this.#batch
     const now = batch === null ? this.#calls.now : batch.startedAt
-    const call = new UserCall(body.op, now, timeoutMs, this, options, map)
+    const call = new UserCall(given, body, now, timeoutMs, this, options, map)
     if (body.op === 'get') this.#describeRead(call, given, body, now)
     else call.isConditional = isConditional(body)
     // A transaction travels alone, because a shard that has no capacity for its changes refuses the whole request.
@@ -459,14 +463,8 @@ export class UserOperations implements CallOwner {
   /** Returns why an operation of this size cannot begin now; null if it can. */
   #refusal(bytes: number, isCleanup: boolean): Failure | null {
     if (this.#closed && (!isCleanup || this.#calls.isClosed)) return clientClosed
-    if (this.#count >= OUTSTANDING_OPERATIONS_MAX || this.#bytes + bytes > OUTSTANDING_BYTES_MAX) {
-      const cause = `${this.#count} operations (${this.#bytes} bytes) are in flight in this client`
-      return {
-        code: 'OVERLOADED',
-        reason: 'client_requests',
-        message: describeOverload('client_requests', cause),
-      }
-    }
+    if (this.#count >= OUTSTANDING_OPERATIONS_MAX || this.#bytes + bytes > OUTSTANDING_BYTES_MAX)
+      return clientOverloaded(this.#count, this.#bytes)
     return null
   }
 

@@ -11,6 +11,7 @@ import {
   lockSettings,
   type LockSettings,
 } from '../api/lock.ts'
+import { callbackError } from '../api/named-error.ts'
 import type { Key } from '../api/options.ts'
 import { clientClosed } from '../calls/failures.ts'
 import { CLOSE_LEASES_MS } from '../limits.ts'
@@ -170,6 +171,8 @@ async function callWork<Result>(
   try {
     heldLock.signal.throwIfAborted()
     return await work({ token: heldLock.token, signal: heldLock.signal })
+  } catch (error) {
+    throw error === heldLock.loss ? error : callbackError(error)
   } finally {
     stopListening?.()
   }

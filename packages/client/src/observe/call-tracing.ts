@@ -2,8 +2,8 @@
 import { QuorateError } from '@quorate/protocol'
 import { isError } from '@quorate/runtime'
 import type { LimitResult } from '../api/limit.ts'
+import { tryCall, withNamedRejection } from '../api/named-error.ts'
 import type { Key } from '../api/options.ts'
-import { promiseTry } from '../api/promise-try.ts'
 import type { Entry } from '../api/results.ts'
 import { isBytes } from '../values/realm.ts'
 import { inCurrentContext } from './async-context.ts'
@@ -22,7 +22,7 @@ export function traceCall<T>(
   key: Key | undefined,
   start: (trace?: CallTrace) => Promise<T>,
 ): Promise<T> {
-  if (!callChannel.hasSubscribers) return promiseTry(start)
+  if (!callChannel.hasSubscribers) return tryCall(method, key, start)
   const trace: CallTrace = { 'db.system.name': 'quorate', 'db.operation.name': method, ...keyAttribute(key) }
   const resolved = (result: T): void => {
     if (trace['quorate.outcome'] === undefined) Object.assign(trace, endingOf(method, result))
@@ -35,10 +35,19 @@ export function traceCall<T>(
   let call: Promise<T>
   const result = (): Promise<T> => call
   const run = (): Promise<void> => {
-    call = promiseTry(() => start(trace))
+    call = tryCall(method, key, () => start(trace))
     return call.then(resolved, rejected)
   }
   return callChannel.tracePromise(run, trace).then(result, result)
+}
+
+/** Runs a call that consists of several operations, whose errors would otherwise name those operations. */
+export function traceCompoundCall<T>(
+  method: Method,
+  key: Key | undefined,
+  start: () => Promise<T>,
+): Promise<T> {
+  return traceCall(method, key, () => withNamedRejection(start(), method, key))
 }
 
 /** Traces a scan as one call, from the request for its first entry until the iteration ends or is left. */

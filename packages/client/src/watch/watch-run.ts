@@ -9,6 +9,7 @@ import {
   type WatchFilter,
 } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
+import { namedError } from '../api/named-error.ts'
 import type { Key } from '../api/options.ts'
 import type { Watch, WatchEvent } from '../api/watch.ts'
 import { errorOf } from '../calls/failures.ts'
@@ -195,8 +196,15 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     this.#schedulePoll(BACKOFF_MS_MAX)
   }
 
-  failed(error: unknown): void {
+  failed(thrown: unknown): void {
+    const error = this.#named(thrown)
     this.#finish({ error }, error)
+  }
+
+  #named(error: unknown): unknown {
+    // The error of an unreadable entry already has the key of that entry.
+    if (error instanceof QuorateError && error.operation === 'watch') return error
+    return namedError(error, 'watch', this.#spec.keyOf(this.#spec.filter.key))
   }
 
   #begin(): void {
@@ -382,7 +390,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     try {
       return 'why' in change ? this.#goneEvent(change) : this.#setEvent(change, t)
     } catch (error) {
-      reportUnreadable(error, decodedKey(change.key, this.#spec.keyOf) ?? change.key, onUnreadable)
+      reportUnreadable(error, 'watch', decodedKey(change.key, this.#spec.keyOf) ?? change.key, onUnreadable)
       return null
     }
   }
@@ -450,7 +458,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     this.#end = end
     this.#stopStreams()
     this.#timer?.cancel()
-    this.#readiness?.reject(reason)
+    this.#readiness?.reject(this.#named(reason))
     this.#readiness = null
     this.#deps.ended(this)
     this.#serve()

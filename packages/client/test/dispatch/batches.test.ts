@@ -43,14 +43,6 @@ test('setMany sends a large batch as answers arrive, with the values as they wer
   expect(sent(scripted).flatMap(({ keys }) => keys)).toHaveLength(COUNT)
 })
 
-test('setMany rejects strings that are given in place of entries, and writes nothing', async () => {
-  const scripted = await createScripted()
-  const { cluster, cache } = scripted
-  for (const target of [cache, cache.keyspace('users:')])
-    await expect(cluster.time.until(target.setMany(['key', 'value']))).rejects.toThrow(TypeError)
-  expect(sent(scripted)).toEqual([])
-})
-
 test('if setMany times out, sent keys end as unknown and unsent keys as not-done, all by one deadline', async () => {
   const scripted = await createScripted({ codec: 'raw' })
   const { cluster, cache } = scripted

@@ -300,7 +300,7 @@ test('the raw codec strips the tag header only if the read names tags, and a tag
 test('invalid tags, moments and scopes are refused before any request is sent', () =>
   inVirtualTime(async ({ cache, events }) => {
     const tooMany = Array.from({ length: 1001 }, (_, at) => String(at))
-    for (const bad of ['news', null, [''], [7], ['\uD800'], ['x'.repeat(4097)], tooMany]) {
+    for (const bad of ['', 7, null, [''], [7], ['\uD800'], ['x'.repeat(4097)], tooMany]) {
       const options = { tags: bad as string[] }
       const calls = [
         cache.set('a', 1, options),

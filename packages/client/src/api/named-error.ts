@@ -1,0 +1,56 @@
+// Gives an error the `operation` and `key` of the call that failed (docs/guide/errors.md).
+import { QuorateError } from '@quorate/protocol'
+import { isBytes } from '../values/realm.ts'
+import type { Key } from './options.ts'
+
+/** The errors that a function of the application has thrown, such as a loader. The enclosing call passes them on unchanged. */
+const callbackErrors = new WeakSet<QuorateError>()
+
+/** Records that a function of the application has thrown the error, and returns it. */
+export function callbackError(error: unknown): unknown {
+  if (error instanceof QuorateError) callbackErrors.add(error)
+  return error
+}
+
+const isClientError = (error: unknown): error is QuorateError =>
+  error instanceof QuorateError && !callbackErrors.has(error)
+
+/** Returns a copy of the error that names the call. The original may reach other calls too, for example after a shared lookup of a tag. */
+export function namedError<Thrown>(error: Thrown, operation: string, key?: Key): Thrown | QuorateError {
+  if (!isClientError(error)) return error
+  // A call on many keys keeps the key that has failed.
+  if (error.operation === operation && key === undefined) return error
+  const { code, outcome, message, hint } = error
+  const options = 'cause' in error ? { hint, cause: error.cause } : { hint }
+  return nameInPlace(new QuorateError(code, outcome, message, options), operation, key)
+}
+
+/** Like `namedError`, for an error that no other call can get. */
+export function nameInPlace<Thrown>(error: Thrown, operation: string, key: Key | undefined): Thrown {
+  if (!isClientError(error)) return error
+  Object.assign(error, { operation })
+  // Loggers print the enumerable fields, and a key can be a secret, such as the id of a session.
+  if (typeof key === 'string' || isBytes(key))
+    Object.defineProperty(error, 'key', { value: key, enumerable: false, writable: true, configurable: true })
+  return error
+}
+
+/** Names the call in the rejection, if `result` is a promise. That costs another promise, so a single request names its own errors. */
+export function withNamedRejection<T>(result: T, operation: string, key: Key | undefined): T {
+  return result instanceof Promise ? (result.catch(rethrowNamed(operation, key)) as T) : result
+}
+
+const rethrowNamed =
+  (operation: string, key: Key | undefined) =>
+  (error: unknown): never => {
+    throw namedError(error, operation, key)
+  }
+
+/** Calls `start`, and turns a synchronous exception into a rejection that names the call. */
+export function tryCall<T>(operation: string, key: Key | undefined, start: () => Promise<T>): Promise<T> {
+  try {
+    return start()
+  } catch (error) {
+    return Promise.reject(namedError(error, operation, key))
+  }
+}

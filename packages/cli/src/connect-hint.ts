@@ -24,7 +24,7 @@ export function connectHint(reason: string, { tlsCa, tokenFile }: AccessFlags): 
     ],
     [
       /does not match certificate's altnames/,
-      'use a name that the certificate lists, or add this one with "quorate certificate node NAME --hosts"',
+      'use a name that the certificate lists, or add this one with "quorate certificate node NAME --hosts HOSTS"',
     ],
     [/certificate has expired/, 'renew the certificate with "quorate certificate node NAME"'],
     [/without a token/, `pass a token with ${TOKEN}; create one with "quorate token create"`],

@@ -17,7 +17,7 @@ export async function readInputValue({ input }: Pick<CliContext, 'input'>): Prom
   if (bytes.length === 0)
     throw new UsageError(
       'standard input is empty: nothing was done',
-      `quorate set KEY '' stores an empty string`,
+      `to store an empty string: quorate set KEY ''`,
     )
   if (bytes.length > INPUT_BYTES_MAX)
     throw new UsageError(`standard input exceeds the maximum value size of ${STORED_VALUE_BYTES_MAX} bytes`)

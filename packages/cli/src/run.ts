@@ -46,7 +46,7 @@ import { normalizeEnvironment } from './config/environment.ts'
 import { addGlobalOptions } from './client-options.ts'
 import type { AddCommand, CliContext } from './context.ts'
 import { type ExitCode, exitCodeOf, exitCodes } from './exit-code.ts'
-import { usageHintFor, addUsageHints } from './usage-hints.ts'
+import { usageHintsFor, addUsageHints } from './usage-hints.ts'
 import { formatError } from './output.ts'
 import { redactErrors } from './redact-errors.ts'
 import { escapeText } from './escape-controls.ts'
@@ -109,12 +109,26 @@ export async function run(args: readonly string[], given: CliContext): Promise<E
     return code
   } catch (error) {
     // Commander has already printed its own errors.
-    const advice = error instanceof CommanderError ? usageHintFor(error, program, args) : null
-    if (advice !== null) context.err(`hint: ${advice}\n`)
     if (!(error instanceof CommanderError)) context.err(formatError(error, 'table'))
+    const hints = await usageHintsFor(error, { program, args, parses: (line) => parses(line, context) })
+    for (const hint of hints) context.err(`hint: ${escapeText(hint)}\n`)
     return exitCodeOf(error)
   }
 }
+
+/** Resolves with true if the program accepts the arguments. It prints nothing, and stops before the command would run. */
+async function parses(args: readonly string[], context: CliContext): Promise<boolean> {
+  const program = await createProgram([], { ...context, out: ignore, err: ignore }, ignore)
+  program.hook('preAction', () => {
+    throw new CommanderError(exitCodes.done, 'quorate.parsed', 'the arguments are valid')
+  })
+  return program.parseAsync(args, { from: 'user' }).then(
+    () => true,
+    (error: unknown) => exitCodeOf(error) === exitCodes.done,
+  )
+}
+
+const ignore = (): void => undefined
 
 /** Returns the program with all its commands. The command that runs passes its exit code to `finish`. */
 export async function createProgram(

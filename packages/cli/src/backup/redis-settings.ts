@@ -2,6 +2,7 @@
 // also apply to the keys and clients that the cluster already has.
 import { isDeepStrictEqual } from 'node:util'
 import { defaultRedisSettings, parseRedisSettings, type RedisSettings } from '@quorate/protocol'
+import { shellCommand } from '../bin-path.ts'
 import { listNodes } from '../cluster-status.ts'
 import type { Cache, CallOptions } from '../context.ts'
 import type { BackupHeader } from './format.ts'
@@ -41,7 +42,7 @@ export function redisSettingsWarnings(header: Pick<BackupHeader, 'redis'>, here:
     )
   if (saved.lockPrefixes !== null && !isDeepStrictEqual(saved.lockPrefixes, here.lockPrefixes))
     warnings.push(
-      `the backup was made with the lock prefixes ${JSON.stringify(saved.lockPrefixes)}; set them with: quorate redis --lock-prefixes`,
+      `the backup was made with the lock prefixes ${JSON.stringify(saved.lockPrefixes)}; set them with: quorate redis --lock-prefixes ${shellCommand([saved.lockPrefixes.join()])}`,
     )
   return warnings
 }

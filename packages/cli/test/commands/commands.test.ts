@@ -252,7 +252,7 @@ test('a mistyped command gets a suggestion', async () => {
   const meant = [
     [['GET', 'user:1'], 'did you mean quorate get user:1?'],
     [['user:1', 'get'], 'the command comes first: quorate get user:1'],
-    [['delete', 'k'], 'did you mean quorate del?'],
+    [['delete', 'k'], 'did you mean quorate del KEY?'],
     [['keys'], 'did you mean quorate scan?'],
     [['ttl', 'k'], 'did you mean quorate get KEY -o json?'],
     [['stauts'], 'did you mean quorate status?'],

@@ -428,7 +428,7 @@ test('a mistyped subcommand gets a suggestion', async () => {
   expect(await advice('node', 'DRAIN', 'n4')).toBe('did you mean quorate node drain n4?\n')
   expect(await advice('node', 'n4', 'drain')).toBe('the command comes first: quorate node drain n4\n')
   expect(await advice('rebalance', 'pase')).toBe('did you mean quorate rebalance pause?\n')
-  expect(await advice('drain', 'n4')).toBe('did you mean quorate node drain?\n')
+  expect(await advice('drain', 'n4')).toBe('did you mean quorate node drain NAME?\n')
 })
 
 test('a read-only caller can view the cluster and preview a change, but a change is refused without a prompt', async () => {

@@ -88,10 +88,8 @@ export async function runTrial(plan: TrialPlan): Promise<TrialOutput> {
   const leaders = new LeaderPoller(store, machines, now)
   const near = plan.hasNearCaches === true ? new NearTrial(store, machines, random) : undefined
   const { context, check } = openContext({ ...plan, machines, connect, record, near: near?.clients })
-  const { checks, scripted } = await waitingUntil(
-    'the clients have started',
-    startLoads(plan, context, record),
-  )
+  const starting = startLoads(plan, context, record)
+  const { checks, scripted } = await waitingUntil('the clients have started', starting)
   const loads = [...checks.values()]
   const rate = new RateMeter(() => history.length, now)
   const baselineMs = baselineMsOf(lengthMs)

@@ -445,7 +445,7 @@ test("bytes come back as a Buffer, even if Keyv's serialization is turned off", 
 test('cache-manager hits in another process, and returns an object with a field named value whole', async () => {
   const [first, second] = [createCache({ stores: [open()] }), createCache({ stores: [open()] })]
   const price = { value: 5, currency: 'EUR' }
-  const load = vi.fn(() => price)
+  const load = vi.fn<() => object>(() => price)
   for (const manager of [first, second])
     expect(await run(() => manager.wrap('price', load, MINUTE))).toEqual(price)
   expect(load).toHaveBeenCalledOnce()

@@ -32,7 +32,10 @@ function setUp() {
     new Promise<Reply>((resolve) => {
       const begunAt = time.nowMs
       resolver.resolve(host, (result) =>
-        resolve([Array.isArray(result) ? `${result[0]?.address}` : result.message, time.nowMs - begunAt]),
+        resolve([
+          Array.isArray(result) ? result.map(({ address }) => address).join() : result.message,
+          time.nowMs - begunAt,
+        ]),
       )
     })
   const wait = (ms: number) => time.until(sleep(ms))

@@ -68,9 +68,9 @@ export class AbandonedCommands implements Abandonment {
   }
 
   /** Call this before new input is added. */
-  received(now: number): void {
+  received(chunk: Buffer, now: number): void {
     this.noteElections()
-    this.#close.received(now)
+    this.#close.received(chunk, now)
   }
 
   /** The replies wait for the end of the old input. A client that got them sooner would send new writes, which would count as old. */

@@ -117,7 +117,7 @@ export class Connection
     }, FIRST_COMMAND_MS).unref()
     socket.setNoDelay(true).on('data', (chunk: Buffer) => {
       this.#activeAt = now()
-      this.abandoned.received(this.#activeAt)
+      this.abandoned.received(chunk, this.#activeAt)
       this.#source.push(chunk)
       this.proceed()
     })

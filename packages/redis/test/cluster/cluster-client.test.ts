@@ -179,7 +179,7 @@ it('a listed slot gets no MOVED for three seconds, nor for six commands on each 
     for (let key = 0; key < 2; key += 1) client.listed(LOST, layout, 0)
     return times.filter((now) => client.redirect(slot, layout, now) !== null)
   }
-  const drained = { ...grown, own: { ...(grown.own ?? expect.unreachable()), ranges: [] } }
+  const drained = { ...grown, own: { id: '', host: 'n1', port: 7460, isAway: false, ranges: [] } }
   expect(redirectedAt(Array.from({ length: 31 }, (_, at) => at * 100))).toEqual([3_000])
   expect(redirectedAt(Array.from({ length: 13 }, (_, at) => at * 30_000))).toEqual([360_000])
   expect(redirectedAt([3_590_000, 3_599_999, 3_600_000])).toEqual([3_600_000])

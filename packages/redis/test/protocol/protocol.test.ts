@@ -235,7 +235,7 @@ it.each([0, 2, 6, 10, 20])(
     reader.next()
     for (let from = parsed; from < bytes.length; from += 20_000)
       reader.push(bytes.subarray(from, from + 20_000))
-    for (const one of [reader.copy() ?? expect.unreachable(), reader])
-      expect(values.map((value) => String(one.next()) === `echo,${value}`)).not.toContain(false)
+    for (const one of [reader.copy(), reader])
+      expect(values.map((value) => String(one?.next() as Buffer[]) === `echo,${value}`)).not.toContain(false)
   },
 )

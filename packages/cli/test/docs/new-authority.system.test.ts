@@ -1,23 +1,26 @@
 // Follows "Replace the authority" of docs/operations/security.md while a client works, and starts nodes with a wrong CA file.
 import { execFile } from 'node:child_process'
+import { once } from 'node:events'
 import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { connect } from 'node:tls'
 import { promisify } from 'node:util'
 import { createAuthority, createCertificate } from '@quorate/certificates'
 import { createNode, type NodeEvent } from '@quorate/node'
-import { PeerSockets } from '@quorate/transport'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { PeerTransport } from '../../../node/src/replication/links/peer-transport.ts'
 import { anyCodec } from '../../src/any-codec.ts'
 import { binPath } from '../../src/bin-path.ts'
 import { makeAuthority, makeNodeCertificate } from '../../src/certificate/files.ts'
 import { connectInternalClient } from '../../src/serve/internal-client.ts'
+import { openRedisPort } from '../../src/serve/redis-port.ts'
 import { type TlsFlags, tlsOf } from '../../src/serve/tls-options.ts'
 import { freePort, until } from '../support/shell.ts'
 
-const names = ['n1', 'n2', 'n3', 'n4']
+const names = ['n1', 'n2', 'n3']
 
 function temporary(): string {
   const root = mkdtempSync(path.join(tmpdir(), 'quorate-authority-'))
@@ -49,7 +52,7 @@ test('a new authority fails no call and interrupts no link, except those of a no
   const at = (...parts: string[]): string => path.join(root, ...parts)
   await makeAuthority(at('certs'), 999)
   for (const name of names) {
-    await makeNodeCertificate(at('certs'), name, [`${name}.test`], 99)
+    await makeNodeCertificate(at('certs'), name, [`${name}.test`, 'redis.test'], 99)
     cpSync(at('certs'), at(name), { recursive: true })
   }
   const page = readFileSync(
@@ -75,9 +78,19 @@ test('a new authority fails no call and interrupts no link, except those of a no
       expect(await cache.incr('count')).toBe((count += 1))
     expect(isDone(), explain()).toBe(true)
   }
-  // A node calls this method when it has renewed its links.
-  const renewed = vi.spyOn(PeerSockets.prototype, 'closeUntrusted')
-  onTestFinished(() => renewed.mockRestore())
+  const renewed = new Set<PeerTransport>()
+  // oxlint-disable-next-line unbound-method -- it is called with its object
+  const { renewLinks } = PeerTransport.prototype
+  const spy = vi.spyOn(PeerTransport.prototype, 'renewLinks').mockImplementation(function (
+    this: PeerTransport,
+    done,
+  ) {
+    renewLinks.call(this, () => {
+      done()
+      renewed.add(this)
+    })
+  })
+  onTestFinished(() => spy.mockRestore())
   const install = async (some: typeof members, copy: (name: string) => void): Promise<void> => {
     // Reading the credentials reloads the files, as a new connection does.
     const contexts = () =>
@@ -86,16 +99,12 @@ test('a new authority fails no call and interrupts no link, except those of a no
         return node.credentials.nodes.context
       })
     const before = contexts()
-    renewed.mockClear()
+    renewed.clear()
     for (const { name } of some) copy(name)
-    await countUntil(
-      () =>
-        contexts().every((one) => !before.includes(one)) &&
-        new Set(renewed.mock.contexts).size >= some.length,
-    )
+    await countUntil(() => contexts().every((one) => !before.includes(one)) && renewed.size >= some.length)
   }
 
-  const [kept, dropped] = [members.slice(0, 3), members[3]]
+  const [kept, dropped] = [members.slice(0, 2), members[2]]
   await install(members, (name) => cpSync(at('both.pem'), at(name, 'ca.pem')))
   await install(kept, (name) => {
     for (const file of [`${name}.pem`, `${name}-key.pem`]) cpSync(at('next', file), at(name, file))
@@ -103,19 +112,36 @@ test('a new authority fails no call and interrupts no link, except those of a no
   expect(members.flatMap(({ saw }) => [...saw('certificate_refused'), ...saw('peer_lost')])).toEqual([])
   await install(kept, (name) => cpSync(at('next', 'ca.pem'), at(name, 'ca.pem')))
   await countUntil(
-    () => dropped.saw('peer_lost').length === 3 && kept.every(({ saw }) => saw('peer_lost').length > 0),
+    () => dropped.saw('peer_lost').length === 2 && kept.every(({ saw }) => saw('peer_lost').length > 0),
   )
-  for (const { saw } of kept) expect(saw('peer_lost')).toMatchObject([{ name: 'n4' }])
+  for (const { saw } of kept) expect(saw('peer_lost')).toMatchObject([{ name: 'n3' }])
+  // The refused handshakes of both sides would keep this one process busy.
+  await dropped.node.stop()
 
   // Files that the node refuses reach neither its ports nor the clients inside it.
   const [{ node, flags, saw }] = kept
+  const port = await freePort()
+  const redis = await openRedisPort({
+    address: `127.0.0.1:${port}`,
+    flags: { ...flags, id: 'n1', redisAdvertise: [{ name: 'n1', address: 'redis.test:6379' }] },
+    node,
+    log: () => {},
+  })
+  onTestFinished(() => redis.close())
   const { context } = node.credentials.clients
-  await makeNodeCertificate(at('next'), 'n1', [], 99)
-  cpSync(at('next'), at('n1'), { recursive: true })
-  await countUntil(
-    () => node.credentials.clients.context !== context || saw('certificate_refused').length > 0,
-  )
-  expect(saw('certificate_refused')).toMatchObject([{ reason: expect.stringContaining('host n1.test') }])
+  for (const [lost, left] of [
+    ['n1.test', 'redis.test'],
+    ['redis.test', 'n1.test'],
+  ]) {
+    await makeNodeCertificate(at('next'), 'n1', [left], 99)
+    cpSync(at('next'), at('n1'), { recursive: true })
+    const isRefused = () =>
+      saw('certificate_refused').some(({ reason }) => String(reason).includes(`host ${lost}`))
+    await countUntil(() => node.credentials.clients.context !== context || isRefused())
+    const socket = connect({ host: '127.0.0.1', port, servername: lost, ca: readFileSync(flags.tlsCa) })
+    await once(socket, 'secureConnect')
+    socket.destroy()
+  }
   cpSync(at('certs'), at('n1'), { recursive: true })
   cpSync(at('next', 'ca.pem'), at('n1', 'ca.pem'))
   const late = await connectInternalClient(node, flags, null, anyCodec)

@@ -74,5 +74,5 @@ export const exceededLimits: Check = ({ nodes }) =>
       what: `${pluralize(count, 'Redis command')} at ${node} exceeded the limit "${limit}", most recently ${command.toUpperCase()} in database ${nameOfDatabase(database, nodes)}, ${humanDuration(lastMsAgo)} ago`,
       means:
         'such a command changes nothing, and a library may hide the error, so jobs can fail or old values can stay',
-      do: `look for redis_limit_exceeded in the log of ${node}, which gives the whole error; docs/operations/limits.md says what to do`,
+      do: `look for redis_limit_exceeded in the log of ${node}, which gives the error unless a script raised it; docs/operations/limits.md says what to do`,
     }))

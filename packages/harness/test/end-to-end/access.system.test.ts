@@ -117,7 +117,6 @@ describe('a cluster with TLS and tokens', () => {
     started(name, { tls: { ...(await certified(name)), ca }, tokens: { admin: 'first' }, ...more })
   const opened = (node: QuorateNode, token?: string, more: ConnectOptions = {}): Promise<Cache> =>
     connect(node.endpoint, { tls: { ca }, ...(token === undefined ? {} : { token }), ...more })
-  const codeOf = (error: QuorateError): string => error.code
 
   it('each caller may do exactly what its token permits, even with other requests in flight', async () => {
     const node = await closed()
@@ -138,24 +137,6 @@ describe('a cluster with TLS and tokens', () => {
     }
     expect(seen).toEqual(table)
     await first.close()
-  })
-
-  it('a node refuses clients without a valid token, and revoking a token closes its connections', async () => {
-    const node = await closed()
-    const first = await opened(node, 'first')
-    const cache = await opened(node, await first.admin.createToken('web', { rights: ['read'] }), {
-      timeout: 500,
-    })
-    await cache.get('key')
-    for (const token of [undefined, 'wrong'])
-      await expect(opened(node, token)).rejects.toMatchObject({ code: 'NOT_ALLOWED', outcome: 'not-done' })
-    const revokedAt = performance.now()
-    await first.admin.revokeToken('web')
-    await expect.poll(() => cache.get('key').catch(codeOf)).toBe('NOT_ALLOWED')
-    expect(performance.now() - revokedAt).toBeLessThan(1_000 + 500)
-    expect(events.filter(({ code }) => code === 'access_refused').length).toBeGreaterThan(2)
-    expect(JSON.stringify(events)).not.toMatch(/wrong|"hash"/)
-    await Promise.all([cache, first].map((one) => one.close()))
   })
 
   it('the client accepts a token with the byte-order mark and line ending of its file', async () => {

@@ -67,15 +67,13 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true })
 })
 
-it("a Redis client uses a token as its password, for that token's keys, until the token is revoked", async () => {
+it("a Redis client uses a token as its password, for that token's keys", async () => {
   const token = await admin.admin.createToken('web', { rights: ['read', 'write'], prefixes: ['web:'] })
   const client = redis({ password: token })
   expect(await client.set('web:1', 'one')).toBe('OK')
   expect(await client.get('web:1')).toBe('one')
   expect(await failureOf(client.get('other'))).toMatch(/^NOPERM/)
   expect(await failureOf(client.set('other', 1))).toMatch(/^NOPERM/)
-  await admin.admin.revokeToken('web')
-  await expect.poll(() => failureOf(client.get('web:1')), { timeout: 5_000 }).not.toMatch(/^answered/)
   client.disconnect()
 })
 

@@ -14,6 +14,7 @@ import { describe, expect, it } from 'vitest'
 import { AccessControl, type AccessOptions } from '../../src/access/access.ts'
 import { AuditLog } from '../../src/access/audit.ts'
 import { type Caller, mayPropose, mayRead, mayReadPrefix, mayWrite } from '../../src/access/caller.ts'
+import { RedisPorts } from '../../src/lifecycle/redis-ports.ts'
 import { admitWrite } from '../../src/server/native/admit-write.ts'
 import { SessionOwnership } from '../../src/server/native/session-ownership.ts'
 import type { NodeEvent } from '../../src/index.ts'
@@ -72,6 +73,26 @@ describe('with --tokens', () => {
   it('a node that has no plan yet answers NO_LEADER instead of rejecting a token', () => {
     expect(rightsOf(accessWith({}, null), here, 'key')).toBe('NO_LEADER')
   })
+})
+
+it('a Redis port refuses a token only if tokens are required and a confirmed plan lacks it', () => {
+  const required = { isRequired: true, adminToken: null, allowAdmin: false }
+  const nodes = {
+    'knows the token': accessWith({}, ['key']),
+    'has it as its admin-token': accessWith({ adminToken: 'key' }),
+    'requires no token': accessWith({ isRequired: false }),
+    'has no plan': accessWith({}, null),
+    'has restarted with an old plan': new AccessControl(
+      required,
+      () => planRecord(1, serializePlan(emptyPlan)),
+      () => false,
+    ),
+    'knows other tokens': accessWith({}, ['other']),
+  }
+  const refusing = Object.entries(nodes).filter(
+    ([, access]) => new RedisPorts(access).link.refusalOf('key') !== null,
+  )
+  expect(refusing.map(([name]) => name)).toEqual(['knows other tokens'])
 })
 
 it('a caller may write or read several keys only if its prefixes cover every key', () => {

@@ -47,8 +47,11 @@ it("a script's error text stays out of the log, and Quorate's own text does not"
   const replies = await ask(
     `EVAL "error('hidden ' .. redis.pcall('setrange', 'a', 20000000, 'x').err)" 1 a`,
     `EVAL "return {err = 'ERR (limit: keys) hidden'}" 0`,
-    ...['MULTI', `EVAL "error('hidden (limit: pages)')" 1 a`, 'EXEC'],
-    ...['SADD set one', 'SRANDMEMBER set -4000000'],
+    'MULTI',
+    `EVAL "error('hidden (limit: pages)')" 1 a`,
+    'EXEC',
+    'SADD set one',
+    'SRANDMEMBER set -4000000',
   )
   expect(replies.filter((reply) => reply.includes('hidden'))).toHaveLength(3)
   expect(events.filter(({ code }) => code === 'redis_limit_exceeded')).toMatchObject([

@@ -36,7 +36,7 @@ it.each([
 
 it('every skipped node is named while other moves go on, but no drained node and no host that has its share', () => {
   const world = joined(8)
-  for (const at of [1, 4, 7]) world.room.set(dirId(at), 0)
+  for (const at of [1, 4, 7]) world.room.set(dirId(at), -1)
   world.silent.add(dirId(5))
   world.lost.add(dirId(6))
   world.plan = { ...world.plan, drained: [dirId(7)] }
@@ -61,7 +61,7 @@ it.each([
 
 it('a spare node without space is named only if it would improve the spread', () => {
   const world = new PlacementWorld(mapOf(4, [upTo(3)])).reportSizes([])
-  world.room.set(dirId(4), 0)
+  world.room.set(dirId(4), -1)
   expect(skippedIn(world)).toEqual({})
   expect(skippedIn(world.standOn([1, 2, 2, 4]))).toMatchObject({ n4: { why: 'space' } })
 })

@@ -13,7 +13,7 @@ test.each(scenarios.filter(({ isEssential }) => isEssential).map((one) => [one.f
 test("a node with less than twice its reserve gets no replica, the plan says why, and doctor's advice ends that", async () => {
   const operator = await formed({ nodes: 4 })
   const machine = operator.cluster.machine('n4')
-  const { reserveBytes } = machine.status()?.disk ?? expect.unreachable()
+  const reserveBytes = machine.status()?.disk?.reserveBytes ?? Number.NaN
   await operator.succeed('quorate node drain n4 --wait')
   expect(await operator.succeed('quorate nodes')).toMatch(/^n4 .* drained$/m)
   machine.disk.capacityBytes = machine.disk.usedBytes + Math.floor(1.9 * reserveBytes)

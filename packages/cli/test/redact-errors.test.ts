@@ -35,8 +35,8 @@ test('the parsers hide the secret themselves, because a value may come from a fi
 })
 
 test.each(['user:ada@example.com', 'https://shop/?page=2'])(
-  'a hint repeats the key %s in full',
+  'an error repeats the key %s in full',
   async (key) => {
-    expect(await errorOf(`GET ${key}`)).toContain(key)
+    expect(await errorOf(key)).toContain(key)
   },
 )

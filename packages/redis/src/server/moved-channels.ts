@@ -15,7 +15,7 @@ import type { Subscriber } from '../pubsub/subscriber.ts'
  * need the time to hear of the change.
  */
 const SETTLE_MS = GRACE_MS + 500
-/** The most channels of one request, so that it does not delay heartbeats, and the most bytes of their names, so that it fits a message. */
+/** A request ends at this many subscriptions, so that it does not delay heartbeats, or at this many bytes, so that it fits a message. */
 const ASKED_MAX = 2_000
 const ASKED_BYTES_MAX = 262_144
 /** An idle client may never subscribe again, so the pause between questions grows with the time since it could have, up to a minute. */
@@ -93,8 +93,8 @@ export class MovedChannels {
   async #endReplaced(origin: string, connections: readonly SubscribedConnection[]): Promise<void> {
     const holders = new Map<string, SubscribedConnection[]>()
     for (const connection of connections)
-      for (const name of this.#moved.get(connection)?.names ?? []) addTo(holders, name, connection)
-    for (const names of batchesOf(holders.keys())) {
+      for (const name of this.#stillSubscribed(connection)) addTo(holders, name, connection)
+    for (const names of batchesOf(holders)) {
       const counts = await this.#subscriptions.count(origin, names)
       // The slot may be back, and its client would then rely on this subscription.
       if (this.#history.version !== this.#version) return
@@ -106,6 +106,14 @@ export class MovedChannels {
           for (const connection of old) this.#end(connection, name)
       }
     }
+  }
+
+  /** Forgets the channels that the client has left. It will not subscribe to them at the new node, and the others would wait for that. */
+  #stillSubscribed(connection: SubscribedConnection): Iterable<string> {
+    const names = this.#moved.get(connection)?.names ?? new Set<string>()
+    const subscribed = new Set(connection.subscriber.client.names('sharded').map(textOf))
+    for (const name of names) if (!subscribed.has(name)) names.delete(name)
+    return names
   }
 
   #end(connection: SubscribedConnection, name: string): void {
@@ -176,15 +184,18 @@ function addTo<Item>(groups: Map<string, Item[]>, key: string, item: Item): void
   else group.push(item)
 }
 
-function* batchesOf(names: Iterable<string>): Generator<string[]> {
+function* batchesOf(holders: ReadonlyMap<string, readonly SubscribedConnection[]>): Generator<string[]> {
   let batch: string[] = []
   let bytes = 0
-  for (const name of names) {
+  let subscriptions = 0
+  for (const [name, { length }] of holders) {
+    batch.push(name)
     bytes += name.length
-    if (batch.push(name) < ASKED_MAX && bytes < ASKED_BYTES_MAX) continue
+    subscriptions += length
+    if (subscriptions < ASKED_MAX && bytes < ASKED_BYTES_MAX) continue
     yield batch
     batch = []
-    bytes = 0
+    bytes = subscriptions = 0
   }
   if (batch.length > 0) yield batch
 }

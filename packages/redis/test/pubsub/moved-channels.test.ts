@@ -137,3 +137,23 @@ it('thousands of moved subscriptions end when their client reloads the map much 
   await old.check(60_000)
   expect([[...names], mesh.requests]).toEqual([['b'], 3])
 })
+
+it('a client that has unsubscribed does not keep the subscription of another client on its host', async () => {
+  const { mesh, old, next } = afterJoin()
+  const [staying, leaving] = [old.subscribe(['b', 'c']), old.subscribe(['b', 'c'])]
+  await old.check(2_500)
+  leaving.names.delete('c')
+  next.subscribe(['c'])
+  await old.check(3_000)
+  expect([staying.pushes, leaving.pushes]).toEqual([['sunsubscribe,c,1'], []])
+  await old.check(60_000)
+  expect(mesh.requests).toBe(2)
+})
+
+it('one answer ends at most 2,000 subscriptions, although many clients share their channels', async () => {
+  const { mesh, old, next } = afterJoin()
+  const channels = Array.from({ length: 300 }, (_, at) => `{c}${at}`)
+  const clients = Array.from({ length: 20 }, () => (next.subscribe(channels), old.subscribe(channels)))
+  await old.check(2_500)
+  expect([clients.flatMap(({ names }) => [...names]), mesh.requests]).toEqual([[], 3])
+})

@@ -104,6 +104,8 @@ export class LinkWorld {
   syncs = true
   /** Returns the address of a link's next dial. */
   address: () => string = () => ADDRESS
+  /** Why the dialling side rejects the certificate of new connections, or null if it accepts it. */
+  mismatch: string | null = null
   #waiting: (() => void)[] = []
   #links = 0
 
@@ -201,6 +203,7 @@ export class LinkWorld {
         throw error
       }),
       hello: () => helloOf(A, (this.#links += 1)),
+      verifyPeer: () => this.mismatch,
       welcomed: () => this.welcomed.push(this.#links),
       recovered: () => (this.interruptions += 1),
       refused: (code) => this.refused.push(code),

@@ -280,6 +280,10 @@ export class PeerLink {
   #beginHandshake(): void {
     const open = this.#needsConnections ? this.#dialler.take() : null
     if (open === null) return
+    if (this.#wouldFailRenewal(open)) {
+      for (const channel of channels) open.connections[channel].close()
+      return this.#endRenewal()
+    }
     if (this.#next !== null) this.#deps.dialFailed?.(this.#next.address, HANDSHAKE_TIMED_OUT)
     this.#closeNext()
     const { address, connections } = open
@@ -299,6 +303,21 @@ export class PeerLink {
     const hello = this.#deps.hello()
     for (const channel of channels)
       connections[channel].sendHello({ ...hello, channel }, this.#listenerOf(next, channel))
+  }
+
+  /** A renewal checks the peer's certificate before its hello, which would end the working connections at the peer. */
+  #wouldFailRenewal(open: OpenConnections): boolean {
+    const welcome = this.#current?.connections.control.welcome ?? null
+    if (this.#renewal === null || this.#next !== null || welcome === null) return false
+    return this.#mismatchOf(open, welcome) !== null
+  }
+
+  #mismatchOf({ connections }: OpenConnections, welcome: Welcome): string | null {
+    for (const channel of channels) {
+      const mismatch = this.#deps.verifyPeer?.(welcome, connections[channel].nodeNames) ?? null
+      if (mismatch !== null) return mismatch
+    }
+    return null
   }
 
   #listenerOf(channelSet: ChannelSet, channel: Channel): ChannelListener {
@@ -332,10 +351,8 @@ export class PeerLink {
     // Another process may have taken over the address between the handshakes of two connections.
     if ([second, third].some(({ dirId, boot }) => dirId !== first.dirId || boot !== first.boot))
       return this.#handshakeFailed(channelSet, 'the connections of one link reached different nodes')
-    for (const { nodeNames } of [control, append, bulk]) {
-      const mismatch = this.#deps.verifyPeer?.(first, nodeNames) ?? null
-      if (mismatch !== null) return this.#handshakeFailed(channelSet, mismatch)
-    }
+    const mismatch = this.#mismatchOf(channelSet, first)
+    if (mismatch !== null) return this.#handshakeFailed(channelSet, mismatch)
     const renewed = this.#renewal !== null && this.boot === first.boot ? this.#current : null
     if (renewed === null) this.#lose('replaced after a silence')
     else closeAll(renewed)

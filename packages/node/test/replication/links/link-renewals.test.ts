@@ -51,6 +51,14 @@ test('a link keeps its connections and frames if the peer refuses the new hello'
   expect(world).toMatchObject({ refused: ['REMOVED'], welcomed: [1], received: sent, lost: [] })
 })
 
+test('a link keeps its connections if the peer now shows the certificate of another node', async () => {
+  const { world, sent, sendWhileRenewing } = await linked()
+  world.mismatch = 'not valid for n2'
+  await sendWhileRenewing()
+  await world.time.run(2_000)
+  expect(world).toMatchObject({ welcomed: [1], received: sent, lost: [], left: [] })
+})
+
 test('a link notices at once that its peer crashed during the handshake of a renewal', async () => {
   const { world, link } = await linked()
   world.blackHole('control', 'back', 2)

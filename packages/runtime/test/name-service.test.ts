@@ -1,6 +1,7 @@
 import { createSocket } from 'node:dgram'
 import dns from 'node:dns'
 import { once } from 'node:events'
+import type { LookupFunction } from 'node:net'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { createRealNameService, searchedNames } from '../src/real/name-service.ts'
 
@@ -42,4 +43,11 @@ test('a probe succeeds only if the name server has an address, and answers for b
   await vi.waitUntil(() => names.probe('here.test.'), 10_000)
   expect(await names.probe('gone.test.')).toBe(false)
   expect(await names.probe('half.test.')).toBe(false)
+})
+
+test('a replacement of dns.lookup may answer with a single address', async () => {
+  const lookup: LookupFunction = (_host, _options, answer) => answer(null, '::1', 6)
+  const mock = vi.spyOn(dns, 'lookup').mockImplementation(lookup as typeof dns.lookup)
+  onTestFinished(() => mock.mockRestore())
+  expect(await createRealNameService().query('n1')).toEqual([{ address: '::1', family: 6 }])
 })

@@ -1,6 +1,7 @@
 // Resolves host names with getaddrinfo, and probes the name server with c-ares.
 import dns from 'node:dns'
 import { readFileSync } from 'node:fs'
+import { isIP } from 'node:net'
 import process from 'node:process'
 import type { HostAddress, NameService } from '../name-service.ts'
 import { clearTimeout, setTimeout } from './native-timers.ts'
@@ -27,7 +28,11 @@ export function searchedNames(host: string, resolvConf: string): string[] {
 function query(host: string): Promise<HostAddress[]> {
   const hints = process.platform === 'win32' ? 0 : dns.ADDRCONFIG
   return new Promise((resolve, reject) => {
-    dns.lookup(host, { all: true, hints }, (error, addresses) => (error ? reject(error) : resolve(addresses)))
+    dns.lookup(host, { all: true, hints }, (error, found: HostAddress[] | string) => {
+      if (error) return reject(error)
+      // Older replacements ignore `all`, which sockets tolerate if `autoSelectFamily` is off.
+      resolve(typeof found === 'string' ? [{ address: found, family: isIP(found) }] : found)
+    })
   })
 }
 

@@ -1,5 +1,5 @@
 // Dials share DNS queries, on virtual time.
-import { type HostAddress, NetworkError, VirtualTime } from '@quorate/runtime'
+import { type HostAddress, NetworkError, type Timer, VirtualTime } from '@quorate/runtime'
 import { expect, test } from 'vitest'
 import { HostResolver, HOSTS_MAX } from '../src/dns/host-resolver.ts'
 
@@ -27,7 +27,19 @@ function setUp() {
     await sleep(1)
     return seen.probeFindsAll || replyTo(host)[1] === 1
   }
-  const resolver = new HostResolver({ query, probe }, time)
+  const keepingAlive = new Set<Timer>()
+  const after = (ms: number, callback: () => void): Timer => {
+    const timer = time.timers.after(ms, () => {
+      keepingAlive.delete(timer)
+      callback()
+    })
+    keepingAlive.add(timer)
+    return { cancel: () => timer.cancel(), keepAlive: (keeps) => keeps || keepingAlive.delete(timer) }
+  }
+  const resolver = new HostResolver(
+    { query, probe },
+    { clock: time.clock, timers: { ...time.timers, after } },
+  )
   const begin = (host: string) =>
     new Promise<Reply>((resolve) => {
       const begunAt = time.nowMs
@@ -51,7 +63,7 @@ function setUp() {
       await wait(500)
     }
   }
-  return { resolver, seen, dial, redial, wait }
+  return { resolver, keepingAlive, seen, dial, redial, wait }
 }
 
 test.each([1, 999])('if DNS answers in %i ms, every dial gets the current address', async (ms) => {
@@ -114,6 +126,12 @@ test('a name holds two threads at most, even if only the probes are answered', a
 
 test('a query that never ends collects no waiters', async () => {
   expect(await setUp().dial('n3', ['old', 1e9])).toEqual(['no answer for n3', 60_250])
+})
+
+test('the dials that wait for a slow query do not keep the process alive', async () => {
+  const { redial, keepingAlive } = setUp()
+  await redial(['n3'], SILENT, 1_000)
+  expect(keepingAlive.size).toBe(0)
 })
 
 test('only the least recently dialled host is forgotten', async () => {

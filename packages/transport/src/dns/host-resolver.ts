@@ -94,6 +94,8 @@ export class HostResolver {
       host.waiters.delete(resolved)
       resolved(host.lastAnswer ?? new NetworkError('EAI_AGAIN', `no answer for ${host.name}`))
     })
+    // A socket does not report that it has given up, so this timer may outlast its client.
+    timer.keepAlive?.(false)
     host.waiters.set(resolved, timer)
   }
 

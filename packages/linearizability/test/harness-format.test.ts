@@ -59,6 +59,22 @@ test.each<[string, before: object[], right: object, wrong: object]>([
     cas(2, 'b', 4),
     cas(0, 'b', 4),
   ],
+  ['a number that is read as text', [set(1, 1)], get(1, 1), get('1', 1)],
+  ['a value that returns', [set('a', 1), set('b', 2), set('a', 3)], get('a', 3), get('a', 1)],
+  ['a condition on a value that returns', [set('a', 1), set('a', 2)], cas(2, 'b', 3), cas(1, 'b', 3)],
+  ['a condition on a version of no write', [set('a', 1), set('a', 2)], cas(2, 'b', 3), cas(9, 'b', 3)],
+  [
+    'a condition that fails without an entry',
+    [set('a', 1), set('a', 2)],
+    { ...cas(1, 'b', 3), applied: false, seen: null },
+    { ...cas(2, 'b', 3), applied: false, seen: null },
+  ],
+  [
+    'a repeated value of unknown outcome',
+    [set('a', 1), { ...set('a', 2), type: 'info', applied: false, seen: null, position: null }, get('a', 2)],
+    cas(2, 'b', 4),
+    get('b', 2),
+  ],
   ['a counter beside a register', [{ ...set('a', 1), key: 'other' }, incr(1, 2)], get(1, 2), get(2, 2)],
   ['a key that expires', [{ ...set('a', 1), ttl: 15 }, get('a', 1)], get(null, null), get('a', 1)],
 ])(
@@ -76,6 +92,7 @@ test.each<[string, before: object[], right: object, wrong: object]>([
 test.each([
   ['incr beside set', [set(1, 1), incr(2, 2)]],
   ['incr or cas on a key that expires', [{ ...incr(1, 1), ttl: 5 }]],
+  ['up to 24 days', [{ ...set('a', 1), ttl: 30 * 86_400_000 }]],
   ["lacks the store's clock", [{ ...set('a', 1), ttl: 5, position: null }]],
 ])('a key that fits no model is unknown: %s', (reason, operations) => {
   const report = path.join(directory, 'report.html')

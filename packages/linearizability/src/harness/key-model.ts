@@ -2,11 +2,12 @@
 import { type Model, REFUSED, UNKNOWN } from '../history/model.ts'
 import { counter } from '../models/counter.ts'
 import { casRegister } from '../models/register.ts'
-import { ttlKey } from '../models/ttl-key.ts'
+import { TTL_MAX, ttlKey } from '../models/ttl-key.ts'
 import type { Operation } from './operation.ts'
 import {
   counterRecords,
   expiringRecords,
+  possibleWrites,
   type RecordedOperation,
   registerRecords,
   valueRecords,
@@ -28,6 +29,7 @@ function choose(operations: readonly Operation[]): readonly [Model, typeof regis
   const kinds = new Set(operations.map(({ f }) => f))
   if (kinds.has('touch') || kinds.has('persist') || operations.some(({ ttl }) => ttl !== undefined)) {
     if (kinds.has('incr') || kinds.has('cas')) return [expiringUpdates, valueRecords]
+    if (!operations.every(hasModelledTtl)) return [unreadableTtl, valueRecords]
     const hasClocks = operations.every(({ type, position }) => type !== 'ok' || position !== null)
     return hasClocks ? [ttlKey, expiringRecords] : [expiringWithoutClock, valueRecords]
   }
@@ -39,15 +41,20 @@ function choose(operations: readonly Operation[]): readonly [Model, typeof regis
   return isCounter ? [counter, counterRecords] : [casRegister, registerRecords]
 }
 
-/** A workload in JavaScript may also store objects, which `registerRecords` cannot tell apart. */
+/** `registerRecords` compares values as text, so it cannot tell objects apart, or 1 from '1'. */
 function valuesIdentifyWrites(operations: readonly Operation[]): boolean {
-  const writes = operations.filter(
-    ({ f, type, applied }) => (f === 'set' || f === 'cas') && (applied || type === 'info'),
-  )
-  const values = writes.map(({ argument }) => argument).filter((value) => typeof value !== 'object')
-  return new Set(values).size === writes.length
+  const writes = possibleWrites(operations).map(({ argument }) => argument)
+  const type = typeof writes[0]
+  const values = [...writes, ...operations.map(({ seen }) => seen?.value ?? null)]
+  const isOneType = values.every((value) => value === null || typeof value === type)
+  return isOneType && type !== 'object' && new Set(writes).size === writes.length
 }
 
+/** A workload in JavaScript can pass any duration that the client takes, such as '5s'. */
+const hasModelledTtl = ({ ttl = 1 }: Operation): boolean =>
+  Number.isInteger(ttl) && ttl >= 1 && ttl <= TTL_MAX
+
+const unreadableTtl = noModel('a ttl must be a whole number of milliseconds, from 1 up to 24 days')
 const expiringUpdates = noModel('no model has incr or cas on a key that expires')
 const expiringWithoutClock = noModel("the key expires, but an answer lacks the store's clock")
 const overwrittenCounter = noModel('no model has incr beside set or cas')

@@ -4,6 +4,7 @@
  * - A conditional set records the entry that it expects. If it failed and returned the current entry, it is recorded as a read.
  * - A stale read may return any state, so it has no time bounds. Only its reported position constrains it.
  */
+import { canonicalJson } from '../history/json-value.ts'
 import type { HistoryRecord } from '../history/record.ts'
 import { isPositioned, type Operation, type Seen } from './operation.ts'
 
@@ -61,36 +62,39 @@ export function registerRecords(operations: readonly Operation[]): RecordedOpera
 }
 
 /**
- * Records the operations of one register on which a value is written more than once. A value then does not reveal which write stored it,
- * so entries are compared by their values alone.
+ * Records the operations of one register whose values do not reveal which write stored them. A version counts only if the answer of a
+ * write has it. Any other entry can come from each unanswered write of its value.
  */
 export function valueRecords(operations: readonly Operation[]): RecordedOperation[] {
-  const values = new Map<number, Seen['value']>([[0, null]])
+  const answered = new Set(possibleWrites(operations).map(({ seen }) => seen?.version ?? null))
+  const hasUnknownVersion = answered.has(null)
+  const nameOf = ({ value, version }: Seen): string | null =>
+    value === null ? null : entry(canonicalJson(value), answered.has(version) ? version : null)
+  const entries = new Map<number, string | null>([[0, null]])
   for (const { seen } of operations)
-    if (seen !== null && seen.version !== null) values.set(seen.version, seen.value)
-  const fieldsOf = ({
-    f,
-    type,
-    argument,
-    applied,
-    seen,
-    expectedVersion,
-  }: Operation): Partial<HistoryRecord> => {
-    if (f === 'get') return { f, result: seen?.value }
-    if (f !== 'cas') return { f, value: argument, result: applied }
-    // A conditional set can also fail on an equal value of another version, so only the entry that it returned says anything.
-    if (type === 'ok' && !applied)
-      return seen === null ? { f: 'get', type: 'info' } : { f: 'get', result: seen.value }
-    const expected = values.get(expectedVersion ?? 0)
-    return expected === undefined
-      ? { f: 'set', value: argument }
-      : { f, value: [expected, argument], result: true }
+    if (seen !== null && seen.version !== null) entries.set(seen.version, nameOf(seen))
+  const fieldsOf = (operation: Operation): Partial<HistoryRecord> => {
+    const { f, type, argument, applied, seen } = operation
+    const hasLost = f === 'cas' && type === 'ok' && !applied
+    if (f === 'get' || (hasLost && seen !== null)) return { f: 'get', result: seen && nameOf(seen) }
+    const value = nameOf({ value: argument, version: seen?.version ?? null })
+    if (f !== 'cas') return { f, value, result: applied }
+    const version = operation.expectedVersion ?? 0
+    // The entries of unanswered writes share a name, so a condition can fail on an entry with the name that it expects.
+    if (hasLost && version !== 0 && !answered.has(version)) return { f: 'get', type: 'info' }
+    const expected = entries.get(version)
+    if (expected === undefined && hasUnknownVersion) return { f: 'set', value }
+    return { f, value: [expected === undefined ? entry(null, version) : expected, value], result: applied }
   }
   return operations.map((operation) => ({
     operation,
     record: { ...baseRecord(operation, undefined, operations), ...fieldsOf(operation) },
   }))
 }
+
+/** Returns each set and cas that has, or may have, stored its value. */
+export const possibleWrites = (operations: readonly Operation[]): Operation[] =>
+  operations.filter(({ f, type, applied }) => (f === 'set' || f === 'cas') && (applied || type === 'info'))
 
 /** Records the operations of one counter: get, incr, del, evict. */
 export function counterRecords(operations: readonly Operation[]): RecordedOperation[] {

@@ -152,7 +152,7 @@ function encode(record: HistoryRecord, values: Values): Coded {
 }
 
 /** A history stores TTLs in 31 bits, which is about 24 days in ms. */
-const TTL_MAX = 2 ** 31 - 1
+export const TTL_MAX: number = 2 ** 31 - 1
 
 function ttlOf({ ttl }: HistoryRecord): number {
   if (ttl === undefined) return UNKNOWN

@@ -56,10 +56,9 @@ export class WorkloadCheck {
     options: LinearizableOptions = { checksPositions: false },
   ): Violation[] {
     // The caller may have added the evictions already.
-    const called = history.filter(({ f }) => f !== 'evict')
-    const violations = checkOperations(withEvictions(called, this.context), options)
+    const violations = checkOperations([...new Set(withEvictions(history, this.context))], options)
     for (const violation of violations) this.#violations.push(violation)
-    for (const [key, answers] of answersByKey(called))
+    for (const [key, answers] of answersByKey(history))
       this.#checked.set(key, Math.max(answers, this.#checked.get(key) ?? 0))
     return violations
   }
@@ -71,6 +70,7 @@ export class WorkloadCheck {
 
 function answersByKey(history: readonly Operation[]): Map<string, number> {
   const answers = new Map<string, number>()
-  for (const { type, key } of history) if (type === 'ok') answers.set(key, (answers.get(key) ?? 0) + 1)
+  for (const { type, f, key } of history)
+    if (type === 'ok' && f !== 'evict') answers.set(key, (answers.get(key) ?? 0) + 1)
   return answers
 }

@@ -90,6 +90,32 @@ test('a workload without a judge does not pass if it has recorded no answer', as
   })
 })
 
+test('a correct store is not blamed for a time to live that the checker cannot read', async () => {
+  const step: Step = async ({ run }) => {
+    const write = await run({ f: 'set', key: 'k', argument: 1, ttl: 5_000 })
+    // The client takes such a duration from a workload in JavaScript, but the store of this test does not.
+    Object.assign(write, { ttl: '5s' })
+    await run({ f: 'get', key: 'k' })
+  }
+  expect(await judged((context) => context.repeat('mine', step, { count: 1 }))).toEqual({
+    messages: [expect.stringContaining('k could not be checked: a ttl must be')],
+    isLinearizable: false,
+  })
+})
+
+test('an eviction that the workload records explains a miss', async () => {
+  const step: Step = async ({ name: key, client, run, record, clock }) => {
+    const write = await run({ f: 'set', key, argument: 1 })
+    const { position } = await client.execute({ f: 'del', key, argument: null, expectedVersion: null })
+    record({ ...write, f: 'evict', argument: null, seen: null, position, returnMs: clock.nowMs() })
+    await run({ f: 'get', key })
+  }
+  expect(await judged((context) => context.repeat('mine', step))).toEqual({
+    messages: [],
+    isLinearizable: true,
+  })
+})
+
 test('the example fresh-reads.mjs passes a correct store, and finds stale reads', async () => {
   const file = path.resolve(import.meta.dirname, '../../../../docs/examples/harness/fresh-reads.mjs')
   const [example] = (await resolvePlugins<Workload>('workload', file, [])) as [Workload]

@@ -133,7 +133,9 @@ export function formatError(failure: unknown, format: OutputFormat, color: boole
   const isPartlyDone = failure instanceof PartlyDoneError
   const error = isPartlyDone ? failure.cause : failure
   const message = messageOf(error)
-  const hint = error instanceof QuorateError || error instanceof HintedError ? error.hint : undefined
+  const given = error instanceof QuorateError || error instanceof HintedError ? error.hint : undefined
+  // The client's hint speaks only of the last request.
+  const hint = isPartlyDone ? given?.replace(/^nothing (?:happened|was changed)/, failure.message) : given
   const code = error instanceof QuorateError ? error.code : error instanceof UsageError ? 'USAGE' : 'FAILED'
   const outcome = isPartlyDone ? 'unknown' : error instanceof QuorateError ? error.outcome : 'not-done'
   if (format === 'json' || format === 'jsonl') return `${toJson({ code, outcome, message, hint })}\n`

@@ -81,3 +81,16 @@ test('del exits 2 if it gets no key, or both keys and a prefix', async () => {
   expect((await terminal.type('del', 'other', '--prefix', 'user:')).code).toBe(2)
   expect(keysOf(terminal)).toHaveLength(4)
 })
+
+test.each(['nothing happened', 'nothing was changed'])(
+  'a partly done command does not hint that %s',
+  async (claim) => {
+    const terminal = withUsers()
+    const hint = `${claim}: try again`
+    terminal.cache.failures.set('user:2', new QuorateError('TIMEOUT', 'not-done', 'too late', { hint }))
+    expect((await terminal.type('del', '--prefix', 'user:')).err).toContain(
+      'hint: the command is partly done: try again',
+    )
+    expect((await terminal.type('del', '--prefix', 'user:')).err).toContain(`hint: ${hint}`)
+  },
+)

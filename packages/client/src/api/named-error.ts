@@ -12,17 +12,19 @@ export function callbackError(error: unknown): unknown {
   return error
 }
 
+/** The client throws no subclass, so one comes from the application, for example from its codec. */
 const isClientError = (error: unknown): error is QuorateError =>
-  error instanceof QuorateError && !callbackErrors.has(error)
+  error instanceof QuorateError && error.constructor === QuorateError && !callbackErrors.has(error)
 
 /** Returns a copy of the error that names the call. The original may reach other calls too, for example after a shared lookup of a tag. */
 export function namedError<Thrown>(error: Thrown, operation: string, key?: Key): Thrown | QuorateError {
   if (!isClientError(error)) return error
   // A call on many keys keeps the key that has failed.
   if (error.operation === operation && key === undefined) return error
-  const { code, outcome, message, hint } = error
-  const options = 'cause' in error ? { hint, cause: error.cause } : { hint }
-  return nameInPlace(new QuorateError(code, outcome, message, options), operation, key)
+  const { code, outcome, message } = error
+  const copy = new QuorateError(code, outcome, message, 'cause' in error ? { cause: error.cause } : {})
+  // The copy keeps its own stack, which shows who awaits this call.
+  return nameInPlace(Object.assign(copy, error), operation, key)
 }
 
 /** Like `namedError`, for an error that no other call can get. */

@@ -2,9 +2,10 @@
 // that `getOrSet`, `update` and the calls on many keys can be built from them.
 import { type Change as WireChange, type KeyCommandBody, KEEPS_LARGE_HEAD } from '@quorate/protocol'
 import { existed, touched, transacted, written } from './answer-decoder.ts'
+import { argumentInvalid } from './api/argument-invalid.ts'
 import { conditionOf } from './api/condition.ts'
 import type { Duration } from './api/duration.ts'
-import { warnOfIgnoredTags, warnOfMisspelledOptions } from './api/foreign-options.ts'
+import { warnOfIgnoredTags, warnOfSingleKeyOptions } from './api/foreign-options.ts'
 import { namedError, tryCall, withNamedRejection } from './api/named-error.ts'
 import type {
   DelOptions,
@@ -97,7 +98,8 @@ export class KeyCalls {
     if (options !== none) {
       this.#readsWithOptions += 1
       const count = this.#readsWithOptions
-      if (count <= FIRST_READS_CHECKED || count % READ_CHECK_INTERVAL === 0) warnOfMisspelledOptions(options)
+      if (count <= FIRST_READS_CHECKED || count % READ_CHECK_INTERVAL === 0)
+        warnOfSingleKeyOptions(options, body.method ?? 'get')
     }
     if (options.tags !== undefined || options.allowStale !== undefined || this.#options.tags !== undefined)
       return this.#reads.read(kind, key, body, options)
@@ -128,9 +130,11 @@ export class KeyCalls {
   del(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
   del<V = unknown>(key: Key, options: DelOptions<Duration>): Promise<ConditionalResult<V>>
   del(key: Key, options: DelOptions<Duration> = none): Promise<boolean | ConditionalResult> {
-    return tryCall('del', key, () =>
-      this.#write(key, { op: 'del', condition: conditionOf(options) }, options, existed),
-    )
+    return tryCall('del', key, () => {
+      if (typeof options === 'string')
+        throw argumentInvalid('del takes one key', "to delete several keys, call delMany(['a', 'b'])")
+      return this.#write(key, { op: 'del', condition: conditionOf(options) }, options, existed)
+    })
   }
 
   touch(key: Key, ttl: Duration, options?: UnconditionalOptions<Duration>): Promise<boolean>

@@ -6,7 +6,12 @@ import type { Admin } from './api/admin.ts'
 import type { Cache } from './api/cache.ts'
 import type { ClientEvents, Health, Listener, NodeReport, TopologyView } from './api/cluster.ts'
 import type { Duration } from './api/duration.ts'
-import { warnOfIgnoredTags, warnOfMisspelledOptions, warnOfUnknownOptions } from './api/foreign-options.ts'
+import {
+  warnOfIgnoredTags,
+  warnOfMisspelledOptions,
+  warnOfSingleKeyOptions,
+  warnOfUnknownOptions,
+} from './api/foreign-options.ts'
 import type { GetOrSetOptions, LoadContext, Loader } from './api/get-or-set-options.ts'
 import { keyBytes, keyName } from './api/key.ts'
 import type { Keyspace, KeyspaceOptions } from './api/keyspace.ts'
@@ -157,7 +162,8 @@ export class QuorateCache extends RawCache implements Cache {
   del(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
   del<V = unknown>(key: Key, options: DelOptions<Duration>): Promise<ConditionalResult<V>>
   del(key: Key, options: DelOptions<Duration> = none): Promise<boolean | ConditionalResult> {
-    warnOfMisspelledOptions(options)
+    // Options that are not an object are refused, and need no warning.
+    if (options !== none && typeof options === 'object') warnOfSingleKeyOptions(options, 'del')
     return traceCall('del', key, () => this.#keys.del(key, options))
   }
 

@@ -1,5 +1,6 @@
 // Warns of misspelled names, and of other libraries' options. They are not errors, because programs that pass them must keep working.
 import { closestMatch } from '@quorate/protocol'
+import { isBytes } from '../values/realm.ts'
 import { intendedOption } from './intended-option.ts'
 import { CALL_OPTIONS, CONNECT_OPTIONS, EVENTS, KEYSPACE_OPTIONS } from './known-names.ts'
 
@@ -27,7 +28,7 @@ const NAME_LENGTH_MAX = 64
 /** The unknown names whose nearest name has been searched for. */
 const examined = new Set<string>()
 
-/** The mistakes that this process has reported: at most the listed and the examined names, four operations, and the types that are not objects. */
+/** The mistakes that this process has reported: at most the listed and the examined names, a few operations, and the types that are not objects. */
 const reported = new Set<string>()
 
 /** Warns once per process of each mistake in the options of a write. Correct options cause no allocation. */
@@ -69,6 +70,14 @@ export function warnOfEntryOptions(): void {
 export function warnOfMisspelledOptions(options: unknown): void {
   if (typeof options !== 'object') return
   for (const name in options) if (!CALL_OPTIONS.has(name)) warnIfMisspelled(name)
+}
+
+/** Like `warnOfMisspelledOptions`, for a method whose counterpart in Redis takes several keys. */
+export function warnOfSingleKeyOptions(options: unknown, method: 'get' | 'getEntry' | 'has' | 'del'): void {
+  if (typeof options !== 'string' && !Array.isArray(options) && !isBytes(options))
+    return warnOfMisspelledOptions(options)
+  const advice = `pass an object of options, or several keys to ${method === 'del' ? 'delMany' : 'getMany'}`
+  warnOnce(method, `Quorate ignores the second argument of ${method}: ${advice}`)
 }
 
 /** Warns once per process of every field that `call` ignores. The warning omits the value, which may be a password. */

@@ -22,6 +22,9 @@ test.each<[string, (cache: Cache) => Promise<unknown>]>([
   ['"hardTimeout": use "timeout"', (cache) => cache.getOrSet('key', () => 1, { hardTimeout: '1s' } as never)],
   ['"forceFresh", and has none', (cache) => cache.getOrSet('key', () => 1, { forceFresh: true } as never)],
   ['the third element', (cache) => cache.keyspace('k').setMany([['ey', 1, { ttl: 1 }] as never])],
+  ['second argument of del', (cache) => cache.del(Buffer.from('a'), Buffer.from('b') as never)],
+  ['second argument of get', (cache) => cache.keyspace('k').get('a', ['b'] as never)],
+  ['second argument of has', (cache) => cache.has('a', 'b' as never)],
   ['"tags" in incr', (cache) => cache.incr('key', 1, { tags: ['a'] } as never)],
   ['"tags" in update', (cache) => cache.keyspace('k').update('ey', () => 1, { tags: ['a'] } as never)],
   [

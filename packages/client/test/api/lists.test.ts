@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import type { Cache, Keyspace } from '../../src/index.ts'
 import { inVirtualTime } from '../support/loaders.ts'
 
-type View = Pick<Keyspace<unknown>, 'get' | 'set' | 'getMany' | 'setMany' | 'delMany'>
+type View = Pick<Keyspace<unknown>, 'get' | 'set' | 'del' | 'getMany' | 'setMany' | 'delMany'>
 
 describe.each<[string, (cache: Cache) => View]>([
   ['a cache', (cache) => cache],
@@ -21,6 +21,10 @@ describe.each<[string, (cache: Cache) => View]>([
 
   test('refuses keys as separate arguments', () =>
     inVirtualTime(async ({ cache }) => {
+      await expect(viewOf(cache).del('a', 'b' as never)).rejects.toMatchObject({
+        code: 'ARGUMENT_INVALID',
+        hint: expect.stringContaining("delMany(['a', 'b'])"),
+      })
       await expect(viewOf(cache).delMany('a', 'b' as never)).rejects.toHaveProperty(
         'code',
         'ARGUMENT_INVALID',

@@ -6,7 +6,7 @@ import type { CliContext } from './context.ts'
 const secretForms = [
   /^(?:quorate|redis|valkey)s?:\/\/.*(?:[?#;=]|[:/][\w-]{20,}$)/is,
   /:\/\/.*@|@[^@]*:\d/s,
-  /^[^/]*:\d+\/?[?#;]/,
+  /^[^/]*:\d+\/?[?#;].*=/s,
   /[?#&;,][\w-]*(?:token|pass\w*|pwd|secret|auth)=/i,
 ]
 

@@ -128,13 +128,15 @@ async function excessArgumentHints(line: TypedLine): Promise<string[]> {
 
 /** Resolves with the line if it parses, if necessary without a filler at the start of `rest`, and otherwise with null. */
 async function propose(
-  { parses }: TypedLine,
+  { program, parses }: TypedLine,
   start: readonly string[],
   rest: readonly string[],
 ): Promise<string | null> {
   // An address can hold a token or a password, which must not reach a log.
   if ([...start, ...rest].some((word) => /@|token=/i.test(word))) return null
-  for (const tail of FILLERS.has(rest[0]?.toLowerCase() ?? '') ? [rest, rest.slice(1)] : [rest])
+  const hasFiller =
+    FILLERS.has(rest[0]?.toLowerCase() ?? '') && !takesText(commandOf({ program, parses, args: start }))
+  for (const tail of hasFiller ? [rest, rest.slice(1)] : [rest])
     if (await parses([...start, ...tail])) return shellCommand(['quorate', ...start, ...tail])
   return null
 }

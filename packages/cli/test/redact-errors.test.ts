@@ -34,7 +34,7 @@ test('the parsers hide the secret themselves, because a value may come from a fi
     expect(() => parse('https://a:1#SECRET')).toThrow(HIDDEN)
 })
 
-test.each(['user:ada@example.com', 'https://shop/?page=2'])(
+test.each(['user:ada@example.com', 'https://shop/?page=2', 'order:1#a'])(
   'an error repeats the key %s in full',
   async (key) => {
     expect(await errorOf(key)).toContain(key)

@@ -141,3 +141,8 @@ test('-h with a host prints the help and names --endpoints, and -h alone prints 
   )
   expect(await terminal.type('get', '-h')).toMatchObject({ code: 0, err: '' })
 })
+
+test('a proposal drops no key, even one with the name "list"', async () => {
+  const { err } = await openTerminal().type('SET', 'list', 'a', 'b')
+  expect(err).toContain('did you mean "set"? See quorate set --help')
+})

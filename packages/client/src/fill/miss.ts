@@ -176,10 +176,14 @@ export class Miss<V> {
 
   /** Records the lease that a read found, and returns the read. */
   #note(seen: Observation<V>): Observation<V> {
-    const until = this.#found(seen) === 'lease' ? leaseUntilOf(seen.lease) : 0
+    const found = this.#found(seen)
+    // A late renewal can revive an expired lease, so its load keeps its age for as long as the placeholder exists.
+    const storedUntil = found === 'value' ? 0 : leaseUntilOf(seen.lease)
+    const until = found === 'lease' ? storedUntil : 0
     // The lease may belong to a load of this client that has ended during the read, and must not be remembered as running.
-    if (until > 0 && this.#waiter.sharedResult(false) !== null) return seen
-    const ageMs = this.#waiter.sawLease(until > 0 ? loadIdOf(until) : null) ?? 0
+    if (storedUntil > 0 && this.#waiter.sharedResult(false) !== null) return seen
+    const loadMs = this.#waiter.sawLease(storedUntil > 0 ? loadIdOf(storedUntil) : null) ?? 0
+    const ageMs = until > 0 ? loadMs : 0
     this.#leases = afterRead(this.#leases, { until, ageMs, t: seen.lease.t }, this.#fill.times)
     // A call that has waited in vain has no time to spare for the lease, unless its wait was short.
     if (this.#leases.hasWaitedInVain) this.#budget.undoRestarts()

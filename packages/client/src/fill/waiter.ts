@@ -97,7 +97,7 @@ export class Waiter {
     return callers.size > (callers.has(this) ? 1 : 0)
   }
 
-  /** Whether this client last saw the key's lease held. */
+  /** Whether this client last saw a lease of the key, even an expired one. */
   get seesLease(): boolean {
     return this.#waited.seenLoad !== null
   }

@@ -2,6 +2,7 @@
 import type { Timers } from '@quorate/runtime'
 import { expect, test, vi } from 'vitest'
 import { type Cache, connect, type GetOrSetOptions, type Loader } from '../../src/index.ts'
+import { placeholder } from '../../src/values/placeholder.ts'
 import type { FakeCluster } from '../support/fake-cluster.ts'
 import { inVirtualTime, setRoundTrip, sleep, slow, timed } from '../support/loaders.ts'
 
@@ -118,6 +119,27 @@ test('a client remembers a hung load while it has no caller', () =>
     await sleep(cluster, 10)
     const ends = await callSteadily(cluster, [cache], { stepMs: 1_500, steps: 2, timeout: 1_000 }, loader)
     expect(ends).toMatchObject([{ end: 'TIMEOUT' }, { end: 'row', ms: 2 }])
+  }))
+
+test('a hung load keeps its age if its lease is renewed just after its expiry', () =>
+  inVirtualTime(async ({ cluster, cache }) => {
+    await cache.set('key', 1)
+    const renew = (ms: number): void => {
+      for (const { entries } of cluster.groups.values())
+        for (const [name, { version }] of entries)
+          entries.set(name, {
+            version: version + 1,
+            value: placeholder(Math.floor(cluster.logTime()) + ms + 0.5),
+          })
+    }
+    renew(800)
+    // The renewal wins against the call that has seen the lease expire.
+    cluster.script = ({ type }) => {
+      if (type === 'write') renew(5_000)
+      return 'serve'
+    }
+    const ends = await callSteadily(cluster, [cache], { stepMs: 500, steps: 2, timeout: 1_000 }, () => 'row')
+    expect(ends.map(({ end }) => end)).toEqual(['TIMEOUT', 'row'])
   }))
 
 test.each([{ lease: 10_000 }, { keepLoading: 10_000 }, { whenAway: 'fail' }] as const)(

@@ -121,6 +121,21 @@ test('a client remembers a hung load while it has no caller', () =>
     expect(ends).toMatchObject([{ end: 'TIMEOUT' }, { end: 'row', ms: 2 }])
   }))
 
+test('a client that remembers a hung load waits for the next load of that key', () =>
+  inVirtualTime(async ({ cluster, cache, other }) => {
+    const first = { stepMs: 10, steps: 1, timeout: 1_500 }
+    const hung = callSteadily(cluster, [other], first, hangsOnce())
+    await sleep(cluster, 10)
+    await callSteadily(cluster, [cache], { stepMs: 2_000, steps: 1, timeout: 1_000 }, () => 'unused')
+    await hung
+    const next = other.getOrSet('key', slow(cluster, 'row', 300).loader)
+    await sleep(cluster, 10)
+    expect(await Promise.all([next, cache.getOrSet('key', () => 'needless', { timeout: 1_000 })])).toEqual([
+      'row',
+      'row',
+    ])
+  }))
+
 test('a hung load keeps its age if its lease is renewed just after its expiry', () =>
   inVirtualTime(async ({ cluster, cache }) => {
     await cache.set('key', 1)

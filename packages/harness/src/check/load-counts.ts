@@ -56,7 +56,7 @@ function apparentStartMs({ leaseReads }: KeyHistory, load: LoaderRun, other: Loa
   const reads = leaseReads.filter(({ call }) => call.client === load.call.client)
   const current = reads.findLast(({ call, atMs }) => call === load.call && atMs <= load.fromMs)
   const before = reads.findLast(({ atMs }) => atMs < other.call.fromMs)
-  if (before === undefined || before.lease !== current?.lease) return other.fromMs
+  if (load.hasLease || before === undefined || before.lease !== current?.lease) return other.fromMs
   return (reads.find(({ lease }) => lease === before.lease) ?? before).atMs
 }
 

@@ -263,9 +263,11 @@ describe('the number of loaders', () => {
       const script = new Script()
       script.sees(client, lease, 10, 20)
       script.loads('a', 2_000, value(300))
-      const { call } = script.loads('b', 2_100, value(10), { hasLease: false })
-      script.key.leaseReads.push({ call, lease: 0.5, atMs: 2_105, remainingMs: 300 })
+      const load = script.loads('b', 2_100, value(10), { hasLease: false })
+      script.key.leaseReads.push({ call: load.call, lease: 0.5, atMs: 2_105, remainingMs: 300 })
       expect(script.verdict).toMatch(isExcused ? /^$/ : /was running/)
+      Object.assign(load, { hasLease: true })
+      expect(script.verdict).toContain('was running')
     },
   )
 

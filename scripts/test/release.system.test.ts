@@ -78,7 +78,7 @@ beforeAll(() => {
     writeFileSync(path.join(checkout, file), text, { mode: 0o755 })
   }
   for (const name of readdirSync(scripts).filter((file) =>
-    /^(?:release|steps|commit|node-|test.*\.mjs)/.test(file),
+    /^(?:release|steps|commit|node-|affected-|changed-|test.*\.mjs)/.test(file),
   ))
     cpSync(path.join(scripts, name), path.join(checkout, 'scripts', name))
   git('init', '--quiet')

@@ -43,21 +43,12 @@ function whyNeedless(
   if (![load, other].every(({ call, fromMs }) => isWithinOuterBudget(history, call, fromMs))) return null
   // A call that began before the other load may have seen an earlier lease end without a value, and then waits no longer.
   if (other !== key.loads[0] && !(isLeased(history, other) && load.call.fromMs > other.fromMs)) return null
-  const isOverdue = load.fromMs >= apparentStartMs(key, load, other) + history.timeoutMs - SETTLE_MS
+  const isOverdue = load.fromMs >= other.fromMs + history.timeoutMs - SETTLE_MS
   if (load.fromMs < other.toMs && !isOverdue) return 'was running'
   const loadedMs = dueToStoreMs(key, other)
   // A fault may make the log clock run twice as fast.
   if (loadedMs === null || load.fromMs < loadedMs || load.fromMs > loadedMs + key.ttlMs / 2) return null
   return !isOverdue || load.call.fromMs > loadedMs + SETTLE_MS ? 'should have stored its value' : null
-}
-
-/** Returns since when `other` runs for the client of `load`. If an earlier lease had the same id, the client takes both for one load. */
-function apparentStartMs({ leaseReads }: KeyHistory, load: LoaderRun, other: LoaderRun): number {
-  const reads = leaseReads.filter(({ call }) => call.client === load.call.client)
-  const current = reads.findLast(({ call, atMs }) => call === load.call && atMs <= load.fromMs)
-  const before = reads.findLast(({ atMs }) => atMs < other.call.fromMs)
-  if (load.hasLease || before === undefined || before.lease !== current?.lease) return other.fromMs
-  return (reads.find(({ lease }) => lease === before.lease) ?? before).atMs
 }
 
 /**

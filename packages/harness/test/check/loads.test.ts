@@ -253,24 +253,6 @@ describe('the number of loaders', () => {
     expect(script.verdict).toContain("b's load with a lease [320, 620] was running")
   })
 
-  it.each([
-    ['b', 0.5, true],
-    ['b', 0.25, false],
-    ['c', 0.5, false],
-  ])(
-    'b takes lease 0.5 for a hung load if %s has seen lease %d long before: %s',
-    (client, lease, isExcused) => {
-      const script = new Script()
-      script.sees(client, lease, 10, 20)
-      script.loads('a', 2_000, value(300))
-      const load = script.loads('b', 2_100, value(10), { hasLease: false })
-      script.key.leaseReads.push({ call: load.call, lease: 0.5, atMs: 2_105, remainingMs: 300 })
-      expect(script.verdict).toMatch(isExcused ? /^$/ : /was running/)
-      Object.assign(load, { hasLease: true })
-      expect(script.verdict).toContain('was running')
-    },
-  )
-
   it('no loader runs while a value is stored', () => {
     const script = new Script({ ttlMs: 2_000 })
     script.loads('a', 0, value(10))

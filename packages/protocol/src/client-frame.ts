@@ -113,11 +113,28 @@ export type ClientRequest =
       readonly near?: NearRead
       /** Asks for `valueHeaderOf` each value. Requires a node with `FEATURE_HEADER_READS`, and excludes `near`. */
       readonly isHeaderRead?: true
+      readonly remainingMs?: RemainingMs
     }
   /** Requires a node with `FEATURE_SCANS`. Answered by one `page`, or as `section.returns` asks. */
-  | { readonly type: 'scan'; readonly requestId: number; readonly section: ScanSection }
+  | {
+      readonly type: 'scan'
+      readonly requestId: number
+      readonly section: ScanSection
+      readonly remainingMs?: RemainingMs
+    }
   /** Requires a node with `FEATURE_PROGRAMS`. Gets one answer. */
-  | { readonly type: 'program'; readonly requestId: number; readonly section: ProgramSection }
+  | {
+      readonly type: 'program'
+      readonly requestId: number
+      readonly section: ProgramSection
+      readonly remainingMs?: RemainingMs
+    }
+
+/**
+ * How long the sender of a read still waits for the answer, in whole ms. Requires a node with `FEATURE_READ_DEADLINES`. A write never has
+ * it, because its `notAfter` decides in the log.
+ */
+type RemainingMs = number | undefined
 
 /**
  * - `lease` is linearizable, but skips the read round while the leader has a lease.

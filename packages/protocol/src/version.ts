@@ -122,6 +122,14 @@ export const FEATURE_LONG_KEYS = 268_435_456
  */
 export const FEATURE_CLIENT_TRACKING = 536_870_912
 
+// All features that came after 0.8.0 share bit 30, which is the last that bitwise operators keep positive.
+
+/**
+ * The node accepts `remainingMs` in reads, scans and read-only programs.
+ * @sender node
+ */
+export const FEATURE_READ_DEADLINES = 1_073_741_824
+
 /** The bits that a node of this version announces to its clients. */
 export const NODE_FEATURES: number =
   FEATURE_RELAXED_READS |
@@ -142,6 +150,7 @@ export const NODE_FEATURES: number =
   FEATURE_LARGE_PROGRAMS |
   FEATURE_HEADER_READS |
   FEATURE_CLIENT_TRACKING |
+  FEATURE_READ_DEADLINES |
   FEATURE_LONG_KEYS
 
 /**

@@ -21,8 +21,12 @@ const good: ScanSection = {
   limit: limits.scanEntries,
 }
 
-const encode = (section: ScanSection): Uint8Array =>
-  encodeClientFrame({ type: 'requests', mapEpoch: 1, requests: [{ type: 'scan', requestId: 1, section }] })
+const encode = (section: ScanSection, remainingMs?: number): Uint8Array =>
+  encodeClientFrame({
+    type: 'requests',
+    mapEpoch: 1,
+    requests: [{ type: 'scan', requestId: 1, remainingMs, section }],
+  })
 
 /** The offset of the only section's fields in the frame. */
 const SLOTS_AT = 13 + 9 + 4
@@ -39,7 +43,7 @@ test('RequestsWriter encodes a scan as the codec does, within scanRequestBytes',
   )
   const long = new Uint8Array(limits.storedKeyBytes)
   const longest = { ...good, prefix: long, after: long }
-  expect(encode(longest)).toHaveLength(13 + scanRequestBytes(longest))
+  expect(encode(longest, 5)).toHaveLength(13 + scanRequestBytes(longest))
 })
 
 test('a scan is a bad frame if it has no slots, an invalid limit or a cursor outside its prefix', () => {

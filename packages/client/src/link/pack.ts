@@ -3,6 +3,7 @@ import {
   FEATURE_CLIENT_TRACKING,
   FEATURE_HEADER_READS,
   FEATURE_KEY_SCANS,
+  FEATURE_READ_DEADLINES,
   KNOWN_VERSION_BYTES,
   REQUEST_HEAD_BYTES_MAX,
   type ReadCorrection,
@@ -66,6 +67,8 @@ function writeRequest(frame: RequestsWriter, request: Request, topology: Topolog
   const notAfter = ({ deadlineAt }: { readonly deadlineAt: number }): number =>
     time === null ? 0 : notAfterOf(time, sentAt, deadlineAt)
   const [first] = calls
+  const isTimed = first?.kind === 'read' && (features & FEATURE_READ_DEADLINES) !== 0
+  frame.remainingMs = isTimed ? remainingMsOf(request) : undefined
   if (first instanceof ProgramCall) {
     const { sequence } = first
     const { key, isReadOnly, isLarge = false } = first.program
@@ -110,6 +113,13 @@ function writeRequest(frame: RequestsWriter, request: Request, topology: Topolog
       wantsTracking: request.near === 'remembers',
     })
   }
+}
+
+/** A request is answered as a unit, so it is needed until the last deadline of its calls. */
+function remainingMsOf({ calls, sentAt }: Request): number {
+  let latest = sentAt
+  for (const { deadlineAt } of calls) if (deadlineAt > latest) latest = deadlineAt
+  return Math.ceil(latest - sentAt)
 }
 
 export const correctionFrame = (correction: ReadCorrection): Uint8Array =>

@@ -33,6 +33,9 @@ export const PROGRAM = 6
 const KEY_SCAN = 7
 const KEY_COUNT = 8
 export const HEADER_READ = 9
+/** Added to the type of a request if `remainingMs u32` follows its id. */
+const TIMED = 0x80
+export const REMAINING_MS_BYTES = 4
 /** The size of one version in a near cache's read request, which ends with the client's cached version of each key. */
 export const KNOWN_VERSION_BYTES = 8
 /** `type u8 | requestId f64 | group u32`, then `length u32` (write) or `count u16` (read). */
@@ -91,13 +94,14 @@ export function decodeClientFrame(bytes: Uint8Array): ClientFrame {
 /** Returns the number of bytes that a request adds to a `requests` frame. */
 export function clientRequestBytes(request: ClientRequest): number {
   if (request.type === 'write') return WRITE_BYTES + request.section.length
-  if (request.type === 'scan') return TYPE_AND_ID_BYTES + scanSectionBytes(request.section)
-  if (request.type === 'program') return TYPE_AND_ID_BYTES + programSectionBytes(request.section)
+  const timeBytes = request.remainingMs === undefined ? 0 : REMAINING_MS_BYTES
+  if (request.type === 'scan') return TYPE_AND_ID_BYTES + timeBytes + scanSectionBytes(request.section)
+  if (request.type === 'program') return TYPE_AND_ID_BYTES + timeBytes + programSectionBytes(request.section)
   const { how, near } = request
   const nearBytes =
     near === undefined ? 0 : (how === undefined ? 2 : 1) + near.versions.length * KNOWN_VERSION_BYTES
   const headerReadBytes = request.isHeaderRead === true && how === undefined ? 1 : 0
-  const fixed = READ_BYTES + consistencyBytes(how) + nearBytes + headerReadBytes
+  const fixed = READ_BYTES + timeBytes + consistencyBytes(how) + nearBytes + headerReadBytes
   return request.section.keys.reduce((length, key) => length + 2 + key.length, fixed)
 }
 
@@ -116,9 +120,20 @@ function encodeRequests({
   return checkedFrame(writer.finish())
 }
 
+export function writeRequestHead(
+  writer: ByteWriter,
+  type: number,
+  requestId: number,
+  remainingMs: number | undefined,
+): void {
+  writer.u8(remainingMs === undefined ? type : type | TIMED, 'request type')
+  writer.natural(requestId, 'requestId')
+  if (remainingMs !== undefined) writer.u32(remainingMs, 'remainingMs')
+}
+
 function writeRequest(writer: ByteWriter, request: ClientRequest): void {
-  writer.u8(typeOf(request), 'request type')
-  writer.natural(request.requestId, 'requestId')
+  const remainingMs = request.type === 'write' ? undefined : request.remainingMs
+  writeRequestHead(writer, typeOf(request), request.requestId, remainingMs)
   if (request.type === 'write') {
     writer.u32(request.group, 'group')
     writer.u32(request.section.length, 'section length')
@@ -197,43 +212,69 @@ function decodeRequests(bytes: Uint8Array): ClientFrame {
 function readRequest(reader: ByteReader): ClientRequest {
   const type = reader.u8()
   const requestId = reader.natural()
-  switch (type) {
+  const remainingMs = (type & TIMED) === 0 ? undefined : reader.u32()
+  switch (type & ~TIMED) {
     case WRITE: {
+      if (remainingMs !== undefined) reader.fail('a write has a remaining time')
       const group = reader.u32()
       const length = reader.u32()
       if (length > limits.sectionBytes) reader.fail('section too large')
       return { type: 'write', requestId, group, section: reader.view(length) }
     }
     case READ:
-      return { type: 'read', requestId, section: readReadSection(reader) }
+      return { type: 'read', requestId, remainingMs, section: readReadSection(reader) }
     case RELAXED_READ: {
       const how = readConsistency(reader, reader.u8())
-      return { type: 'read', requestId, how, section: readReadSection(reader) }
+      return { type: 'read', requestId, remainingMs, how, section: readReadSection(reader) }
     }
     case NEAR_READ:
-      return readNearRead(reader, requestId)
+      return readNearRead(reader, requestId, remainingMs)
     case HEADER_READ:
-      return readHeaderRead(reader, requestId)
-    case PROGRAM:
-      return { type: 'program', requestId, section: readProgramSection(reader) }
+      return readHeaderRead(reader, requestId, remainingMs)
+    case PROGRAM: {
+      const section = readProgramSection(reader)
+      if (remainingMs !== undefined && section.attempt !== null) reader.fail('a write has a remaining time')
+      return { type: 'program', requestId, remainingMs, section }
+    }
     case SCAN:
-      return { type: 'scan', requestId, section: readScanSection(reader) }
+      return { type: 'scan', requestId, remainingMs, section: readScanSection(reader) }
     case KEY_SCAN:
-      return { type: 'scan', requestId, section: { ...readScanSection(reader), returns: 'keys' } }
+      return {
+        type: 'scan',
+        requestId,
+        remainingMs,
+        section: { ...readScanSection(reader), returns: 'keys' },
+      }
     case KEY_COUNT:
-      return { type: 'scan', requestId, section: { ...readScanSection(reader), returns: 'counts' } }
+      return {
+        type: 'scan',
+        requestId,
+        remainingMs,
+        section: { ...readScanSection(reader), returns: 'counts' },
+      }
     default:
       return reader.fail('unknown request type')
   }
 }
 
-function readHeaderRead(reader: ByteReader, requestId: number): ClientRequest {
+function readHeaderRead(
+  reader: ByteReader,
+  requestId: number,
+  remainingMs: number | undefined,
+): ClientRequest {
   const consistency = reader.u8()
   const relaxed = consistency === LINEARIZABLE ? {} : { how: readConsistency(reader, consistency) }
-  return { type: 'read', requestId, ...relaxed, section: readReadSection(reader), isHeaderRead: true }
+  return {
+    type: 'read',
+    requestId,
+    remainingMs,
+    ...relaxed,
+    section: readReadSection(reader),
+    isHeaderRead: true,
+  }
 }
 
-function readNearRead(reader: ByteReader, requestId: number): ClientRequest {
+function readNearRead(reader: ByteReader, requestId: number, remainingMs: number | undefined): ClientRequest {
   const consistency = reader.u8()
   const how = consistency === LINEARIZABLE ? null : readConsistency(reader, consistency)
   const wantsTracking = reader.flag()
@@ -241,8 +282,8 @@ function readNearRead(reader: ByteReader, requestId: number): ClientRequest {
   const section = readReadSection(reader)
   const near = { versions: section.keys.map(() => reader.natural()), wantsTracking }
   return how === null
-    ? { type: 'read', requestId, section, near }
-    : { type: 'read', requestId, how, section, near }
+    ? { type: 'read', requestId, remainingMs, section, near }
+    : { type: 'read', requestId, remainingMs, how, section, near }
 }
 
 function readConsistency(reader: ByteReader, consistency: number): RelaxedRead {

@@ -25,6 +25,7 @@ import {
   PROGRAM,
   READ,
   RELAXED_READ,
+  REMAINING_MS_BYTES,
   REQUESTS_HEADER_BYTES,
   scanTypeOf,
   TYPE_AND_ID_BYTES,
@@ -32,6 +33,7 @@ import {
   WRITE_BYTES,
   writeConsistency,
   writeNearHeader,
+  writeRequestHead,
 } from './client-frame-codec.ts'
 import { writeProgramSection } from './program-codec.ts'
 
@@ -40,9 +42,9 @@ import { writeProgramSection } from './program-codec.ts'
  * fits entirely in this size.
  */
 export const REQUEST_HEAD_BYTES_MAX: number = WRITE_BYTES + SECTION_HEADER_BYTES + COMMANDS_HEADER_BYTES
-/** Returns the size of an entire scan request. Scans do not use drafts. */
+/** Returns the maximum size of an entire scan request. Scans do not use drafts. */
 export const scanRequestBytes = (section: ScanSection): number =>
-  TYPE_AND_ID_BYTES + scanSectionBytes(section)
+  TYPE_AND_ID_BYTES + REMAINING_MS_BYTES + scanSectionBytes(section)
 
 /** An encoded command, or several that must be sent together, with the sequence number for this attempt. */
 export interface SequencedDraft extends Draft {
@@ -68,6 +70,8 @@ export interface CommandsHeader {
 }
 
 export class RequestsWriter {
+  /** The `remainingMs` of the reads, scans and programs that are written next. It must be undefined for a writing program. */
+  remainingMs: number | undefined = undefined
   readonly #writer: ByteWriter
 
   /** `requests` is the number of requests that will be written, and `bytes` is the estimated size of the frame. */
@@ -139,8 +143,7 @@ export class RequestsWriter {
     count: number = drafts.length,
   ): void {
     checkCount(count)
-    this.#writer.u8(how === null ? READ : RELAXED_READ, 'request type')
-    this.#writer.natural(requestId, 'requestId')
+    writeRequestHead(this.#writer, how === null ? READ : RELAXED_READ, requestId, this.remainingMs)
     if (how !== null) writeConsistency(this.#writer, how)
     this.#writer.u32(group, 'group')
     this.#writer.u16(count, 'keys')
@@ -150,8 +153,7 @@ export class RequestsWriter {
   /** Like `keys`, but asks only for the headers of the values. */
   headerKeys(requestId: number, group: GroupId, drafts: readonly Draft[], how: RelaxedRead | null): void {
     checkCount(drafts.length)
-    this.#writer.u8(HEADER_READ, 'request type')
-    this.#writer.natural(requestId, 'requestId')
+    writeRequestHead(this.#writer, HEADER_READ, requestId, this.remainingMs)
     writeConsistency(this.#writer, how)
     this.#writer.u32(group, 'group')
     this.#writer.u16(drafts.length, 'keys')
@@ -167,8 +169,7 @@ export class RequestsWriter {
   ): void {
     checkCount(drafts.length)
     assert.equal(versions.length, drafts.length, 'expected one version per key')
-    this.#writer.u8(NEAR_READ, 'request type')
-    this.#writer.natural(requestId, 'requestId')
+    writeRequestHead(this.#writer, NEAR_READ, requestId, this.remainingMs)
     writeNearHeader(this.#writer, how, wantsTracking)
     this.#writer.u32(group, 'group')
     this.#writer.u16(drafts.length, 'keys')
@@ -177,14 +178,12 @@ export class RequestsWriter {
   }
 
   scan(requestId: number, section: ScanSection): void {
-    this.#writer.u8(scanTypeOf(section), 'request type')
-    this.#writer.natural(requestId, 'requestId')
+    writeRequestHead(this.#writer, scanTypeOf(section), requestId, this.remainingMs)
     writeScanSection(this.#writer, section)
   }
 
   program(requestId: number, section: ProgramSection): void {
-    this.#writer.u8(PROGRAM, 'request type')
-    this.#writer.natural(requestId, 'requestId')
+    writeRequestHead(this.#writer, PROGRAM, requestId, this.remainingMs)
     writeProgramSection(this.#writer, section)
   }
 

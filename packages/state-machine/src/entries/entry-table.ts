@@ -15,6 +15,8 @@ const lanes: Lanes = { low: 0, high: 0 }
 export class EntryTable {
   /** Stores the records, and provides the accessors for their fields. */
   readonly records: RecordArena
+  /** If set, it is called with a copy of each key that is new in this table. */
+  onNewKey: ((key: Uint8Array) => void) | null = null
   readonly #index: RecordIndex = new RecordIndex()
   #count = 0
   #bytes = 0
@@ -52,6 +54,11 @@ export class EntryTable {
    */
   find(bytes: Uint8Array, at: number, length: number, hash: number): number {
     return this.#index.find(hash, this.records, bytes, at, length)
+  }
+
+  /** Returns the records whose keys have unsigned hashes of at least `from` and below `to`, in any order. */
+  withHashes(from: number, to: number): number[] {
+    return this.#index.between(from, to)
   }
 
   /** Loads what `find` will read for the first `count` hashes into the CPU's cache. See `LookedUpKeys.lookUp`. */
@@ -227,6 +234,7 @@ export class EntryTable {
       const ref = this.#append(bytes, at, length, hash, valueLength)
       this.#index.insert(hash, ref)
       this.#count += 1
+      this.onNewKey?.(this.key(ref))
       return ref
     }
     const { records } = this

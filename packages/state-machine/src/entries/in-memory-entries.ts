@@ -34,6 +34,12 @@ export class InMemoryEntries {
     this.#found = { table: this.overlay.active, ref: 0 }
   }
 
+  /** All tables, oldest first. */
+  get tables(): readonly EntryTable[] {
+    const { active, frozen } = this.overlay
+    return frozen === null ? [...this.hot.tables, active] : [...this.hot.tables, frozen, active]
+  }
+
   /** Returns a key's hash, which is valid for all tables. Callers compute it once per command. */
   hash(bytes: Uint8Array, at = 0, length: number = bytes.length): number {
     return keyHash(this.#seed, bytes, at, length)

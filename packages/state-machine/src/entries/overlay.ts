@@ -3,9 +3,13 @@
 import { assert } from '../assert.ts'
 import { EntryTable } from './entry-table.ts'
 
+/** A list of new keys is given up at this length, so that an abandoned one does not grow for ever. */
+const COLLECTED_KEYS_MAX = 16_384
+
 export class Overlay {
   #active: EntryTable = new EntryTable()
   #frozen: EntryTable | null = null
+  readonly #newKeyLists: Set<Uint8Array[]> = new Set()
 
   /** The table that receives writes. */
   get active(): EntryTable {
@@ -27,6 +31,23 @@ export class Overlay {
     assert(this.#frozen === null, 'overlay: frozen twice')
     this.#frozen = this.#active
     this.#active = new EntryTable()
+    this.#active.onNewKey = this.#frozen.onNewKey
+  }
+
+  /** Appends each key that enters the active table to the list, until `stopCollecting`. */
+  collectNewKeys(keys: Uint8Array[]): void {
+    this.#newKeyLists.add(keys)
+    this.#active.onNewKey ??= (key) => {
+      for (const list of this.#newKeyLists)
+        if (list.push(key) === COLLECTED_KEYS_MAX) this.stopCollecting(list)
+    }
+  }
+
+  /** Returns false if the list was given up, and may lack keys. */
+  stopCollecting(keys: Uint8Array[]): boolean {
+    const isWhole = this.#newKeyLists.delete(keys)
+    if (this.#newKeyLists.size === 0) this.#active.onNewKey = null
+    return isWhole
   }
 
   /** Drops the frozen table and returns it. */

@@ -6,6 +6,9 @@
 import { assert } from '../assert.ts'
 import type { RecordArena } from './record-arena.ts'
 
+/** The number of possible hashes: 2^32. */
+export const HASHES = 4_294_967_296
+
 const FIRST_SLOTS = 16
 /** A segment of this many slots takes 32 KiB. */
 const SEGMENT_SLOTS = 4096
@@ -58,6 +61,22 @@ export class RecordIndex {
       while (slots[index] !== hash && slots[index + 1] !== 0) index = (index + 2) & last
       refs[key] = slots[index + 1] ?? 0
     }
+  }
+
+  /** Returns the references whose unsigned hashes are at least `from` and below `to`. */
+  between(from: number, to: number): number[] {
+    const refs: number[] = []
+    for (let next = from; next < to;) {
+      const { slots, depth } = this.#segmentOf(next | 0)
+      for (let index = 0; index < slots.length; index += 2) {
+        const ref = slots[index + 1] ?? 0
+        const hash = (slots[index] ?? 0) >>> 0
+        if (ref !== 0 && hash >= from && hash < to) refs.push(ref)
+      }
+      const span = HASHES / 2 ** depth
+      next += span - (next % span)
+    }
+    return refs
   }
 
   insert(hash: number, ref: number): void {

@@ -48,6 +48,9 @@ const PLACEHOLDER_TOUCHED = 37
 const KEYS = 38
 const COUNTS = 39
 const PROGRAM_WITH_VERSIONS = 40
+/** Precedes the result of a program or a key scan. */
+const WITH_WORK = 41
+const WORK_US_MAX = 0xff_ff_ff_ff
 /** Tags 16 to 31 are refusals, encoded as 16 plus an index into `refusalCodes`. Tags 32 to 63 are for further results. */
 const REFUSED = 16
 /** Refusal codes by number. Only append to this list, because the numbers are persisted. */
@@ -123,11 +126,11 @@ export function answerBytesMax(answer: Answer): number {
     case 'done':
       return fixed
     case 'program':
-      return fixed + result.reply.length
+      return fixed + result.reply.length + workBytes(result)
     case 'page':
       return fixed + pageBytesMax(result)
     case 'keys':
-      return fixed + keyPageBytesMax(result)
+      return fixed + keyPageBytesMax(result) + workBytes(result)
     case 'counts':
       return fixed + countPageBytesMax(result)
     case 'slots':
@@ -137,16 +140,31 @@ export function answerBytesMax(answer: Answer): number {
   }
 }
 
+type TimedResult = Extract<Result, { type: 'program' | 'keys' }>
+
+const workBytes = ({ workUs }: TimedResult): number => (workUs === undefined ? 0 : 3 + 4 * workUs.length)
+
 export function writeAnswer(writer: ByteWriter, answer: Answer, previous: Position): void {
   const { position } = answer
   const sameEpoch = position.epoch === previous.epoch
   const sameT = position.t === previous.t
-  writer.u8(typeOf(answer) | (sameEpoch ? SAME_EPOCH : 0) | (sameT ? SAME_T : 0), 'answer type')
+  const type = typeOf(answer)
+  // The test of the number keeps the answers of native operations off this path.
+  const workUs = type >= PROGRAM ? workOf(answer) : undefined
+  writer.u8(
+    (workUs === undefined ? type : WITH_WORK) | (sameEpoch ? SAME_EPOCH : 0) | (sameT ? SAME_T : 0),
+    'answer type',
+  )
   if (!sameEpoch) writer.natural(position.epoch, 'epoch')
   writer.natural(position.version, 'position version')
   if (!sameT) writer.natural(position.t, 't')
   if (answer.type !== 'applied') return
   const { result } = answer
+  if (workUs !== undefined) {
+    writer.u16(workUs.length, 'work count')
+    for (const us of workUs) writer.u32(Math.min(us, WORK_US_MAX), 'work')
+    writer.u8(type, 'result type')
+  }
   writeResult(writer, result)
   if (result.type !== 'program' || result.versions === undefined) return
   writer.natural(result.versions.after, 'versions after')
@@ -162,7 +180,19 @@ export function readAnswer(reader: ByteReader, previous: Position): Answer {
   const position: Position = { epoch, version, t }
   const code = type < REFUSED ? undefined : refusalCodes[type - REFUSED]
   if (code !== undefined) return { type: 'refused', code, position }
-  return { type: 'applied', position, result: readResult(reader, type as ResultCode) }
+  const result = type === WITH_WORK ? readWithWork(reader) : readResult(reader, type as ResultCode)
+  return { type: 'applied', position, result }
+}
+
+const workOf = (answer: Answer): TimedResult['workUs'] =>
+  answer.type === 'applied' && 'workUs' in answer.result ? answer.result.workUs : undefined
+
+function readWithWork(reader: ByteReader): TimedResult {
+  const workUs: number[] = []
+  for (let left = reader.u16(); left > 0; left -= 1) workUs.push(reader.u32())
+  const result = readResult(reader, reader.u8() as ResultCode)
+  if (result.type !== 'program' && result.type !== 'keys') return reader.fail('this result has no work')
+  return Object.assign(result, { workUs })
 }
 
 function typeOf(answer: Answer): number {

@@ -35,6 +35,8 @@ export type ClientFrame =
   | { readonly type: 'claims'; readonly grants: readonly SessionGrant[] }
   /** Requires a node with `FEATURE_READ_CORRECTIONS`. It has no reply. */
   | ({ readonly type: 'readCorrection' } & ReadCorrection)
+  /** Says that the connection serves a port of this node. Requires a node with `FEATURE_NODE_LINKS`. It has no reply. */
+  | { readonly type: 'nodeLink'; readonly node: string }
   | LockRequestsFrame
   | CopyFrame
   | NearFrame

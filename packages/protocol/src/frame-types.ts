@@ -41,6 +41,8 @@ export const clientFrameTypes = {
   readCorrection: 0x0f,
   /** part of the body of a large program: see [Fragments](packages/protocol/README.md#fragments) */
   fragment: 0x10,
+  /** MessagePack `[node name]`: the connection serves the Redis or operator port of that node; no reply */
+  nodeLink: 0x11,
 } as const
 
 export const serverFrameTypes = {

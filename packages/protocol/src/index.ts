@@ -124,6 +124,7 @@ export type * from './pubsub/message-client.ts'
 export type * from './pubsub/port-link.ts'
 
 // Fair queuing: the interface that a node offers to the Redis port.
+export * from './client-work.ts'
 export * from './command-flow.ts'
 export { formatKeyspaceEvents, keyspaceEvents, parseKeyspaceEvents } from './pubsub/keyspace-events.ts'
 
@@ -212,6 +213,7 @@ export {
   FEATURE_LARGE_PROGRAMS,
   FEATURE_HEADER_READS,
   FEATURE_CLIENT_TRACKING,
+  FEATURE_NODE_LINKS,
   FEATURE_READ_DEADLINES,
   FEATURE_LONG_KEYS,
 } from './version.ts'

@@ -31,6 +31,8 @@ export interface KeyPage {
   readonly keys: readonly ScannedKey[]
   /** The number of slots and rows that the shard looked at, which lets a caller bound its work even if it finds no keys. */
   readonly examined: number
+  /** One number, as in `ProgramResult`. */
+  readonly workUs?: readonly number[]
   readonly next: ScanCursor | null
 }
 

@@ -106,6 +106,11 @@ export interface ProgramResult {
    * lacks it, as does that of a node without `FEATURE_CLIENT_TRACKING`.
    */
   readonly versions?: VersionRange
+  /**
+   * The leader's own work for this attempt, in microseconds, with one number for each program of a bundle. It is neither logged nor stored,
+   * and only a node's link gets it (`FEATURE_NODE_LINKS`).
+   */
+  readonly workUs?: readonly number[]
 }
 
 /** The versions above `after`, up to and including `upTo`. It is empty if the two are equal. */

@@ -129,6 +129,11 @@ export const FEATURE_CLIENT_TRACKING = 536_870_912
  * @sender node
  */
 export const FEATURE_READ_DEADLINES = 1_073_741_824
+/**
+ * The node accepts `nodeLink`, and then reports the work of programs and key scans in the answer 41.
+ * @sender node
+ */
+export const FEATURE_NODE_LINKS = 1_073_741_824
 
 /** The bits that a node of this version announces to its clients. */
 export const NODE_FEATURES: number =
@@ -151,6 +156,7 @@ export const NODE_FEATURES: number =
   FEATURE_HEADER_READS |
   FEATURE_CLIENT_TRACKING |
   FEATURE_READ_DEADLINES |
+  FEATURE_NODE_LINKS |
   FEATURE_LONG_KEYS
 
 /**

@@ -59,6 +59,7 @@ export class FrameGenerator {
         falseMisses: 0,
         unseenMisses: this.#positive(),
       }),
+      () => ({ type: 'nodeLink', node: 'n1' }),
       () => this.#watch(),
       () => ({ type: 'unwatch', stream: 1 + random.below(3) }),
     )

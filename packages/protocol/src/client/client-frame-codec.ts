@@ -6,7 +6,7 @@ import { identity, natural, nullable, positive, record, rest, u32 } from '../byt
 import { BadFrameError } from '../bad-frame-error.ts'
 import type { ClientFrame, ClientRequest, RelaxedRead } from '../client-frame.ts'
 import type { ReadSection } from '../command.ts'
-import { hello, requestJson } from '../frame-fields.ts'
+import { hello, name, requestJson } from '../frame-fields.ts'
 import { checkedFrame, frameTypeOf } from '../frame-length.ts'
 import { frameCodecs, type FrameTable } from '../frame-table.ts'
 import { clientFrameTypes } from '../frame-types.ts'
@@ -67,6 +67,7 @@ const table: FrameTable<ClientFrame> = {
   admin: record({ requestId: natural, request: rest(adminRequest) }),
   operate: record({ requestId: natural, json: requestJson }),
   copy: record({ requestId: natural, request: rest(copyRequest) }),
+  nodeLink: record({ node: name }),
   readCorrection: record({ falseHits: natural, falseMisses: natural, unseenMisses: natural }),
 }
 

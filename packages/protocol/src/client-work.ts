@@ -1,0 +1,57 @@
+// The work that clients cause, as nodes, their Redis ports and the command line account for it (docs/internals/node.md, "Clients' work").
+
+/** The time that one unit of a request's cost stands for, where reading the clock would slow the request down. */
+export const COST_UNIT_US = 4
+/** Sending a reply only copies its bytes, so they cost less than those of a request. */
+export const SENT_BYTES_PER_US = 512
+
+/** Connections that seem to be one application. They share protocol, token and name, or else their host. */
+export interface ClientGroup {
+  /** `quorate` or `redis`. */
+  readonly protocol: 'quorate' | 'redis'
+  /** The remote address of the busiest connection. */
+  readonly address: string
+  /** The token's name; null without a token, or if the viewer lacks the `admin` right. */
+  readonly token: string | null
+  /** The name from `CLIENT SETNAME`, with `*` for each number; null without one, or if the viewer lacks the `admin` right. */
+  readonly name: string | null
+  /** For the links of a node's own Redis and operator ports, the name of that node; otherwise null. */
+  readonly link: string | null
+  /** Open connections. */
+  readonly connections: number
+  /** The work of about the last five seconds, including that of closed connections. 1,000 would fill a thread. */
+  readonly workMsPerSecond: number
+}
+
+export type ClientIdentity = Omit<ClientGroup, 'connections' | 'workMsPerSecond'>
+
+/** One connection's account of work at its node. */
+export interface WorkMeter {
+  readonly workMsPerSecond: number
+  /** Reads no clock and allocates nothing. It may be called after `close`. */
+  charge(workUs: number): void
+  close(): void
+}
+
+/** Returns null if the node has not started yet. The node calls `identify` only for a report, and at the close. */
+export type OpenMeter = (identify: () => ClientIdentity) => WorkMeter | null
+
+export const groupKeyOf = ({ protocol, token, link, name, address }: ClientIdentity): string =>
+  `${protocol} ${token ?? ''} ${link ?? ''} ${name ?? address.slice(0, address.lastIndexOf(':') + 1)}`
+
+/** Adds up the parts of each group, and returns the busiest group first. A group has the address of its busiest part. */
+export function mergeGroups(parts: readonly ClientGroup[]): ClientGroup[] {
+  const groups = new Map<string, { -readonly [Field in keyof ClientGroup]: ClientGroup[Field] }>()
+  for (const part of parts.toSorted(byWork)) {
+    const key = groupKeyOf(part)
+    const group = groups.get(key)
+    if (group === undefined) groups.set(key, { ...part })
+    else {
+      group.connections += part.connections
+      group.workMsPerSecond += part.workMsPerSecond
+    }
+  }
+  return [...groups.values()].toSorted(byWork)
+}
+
+const byWork = (one: ClientGroup, other: ClientGroup): number => other.workMsPerSecond - one.workMsPerSecond

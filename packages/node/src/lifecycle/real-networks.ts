@@ -33,7 +33,7 @@ export function realNetworks({ allowOrigins = [], log, tls }: NodeOptions): Real
     connectionDropped: (drop: object) => emit({ code: 'connections_full', ...drop }),
   }
   if (tls === undefined) {
-    const clients = createWebSocketNetwork({ ...common, direct: true })
+    const clients = createWebSocketNetwork({ ...common, direct: true, servesClients: true })
     return { clients, peers: createWebSocketNetwork(common), certificates: [], credentials: null }
   }
   const load = (between: NetworkTls['between'], files: TlsOptions): Credentials =>
@@ -51,6 +51,7 @@ export function realNetworks({ allowOrigins = [], log, tls }: NodeOptions): Real
     return createWebSocketNetwork({
       ...common,
       direct: between === 'clients',
+      servesClients: between === 'clients',
       tls: { ...certificate, optional: tls.optional === true, failed },
     })
   }

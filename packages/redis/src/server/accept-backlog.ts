@@ -1,8 +1,9 @@
 // Tells which new connections may have waited in the kernel during a stall (docs/internals/redis-port.md, "Abandoned commands").
+import { LISTEN_BACKLOG } from '@quorate/runtime'
 import { afterPoll } from './input-mark.ts'
 
-/** Node listens with a backlog of 511, and Linux holds one connection more. */
-const BACKLOG_CONNECTIONS = 512
+/** Linux holds one connection more than it is asked to. */
+const BACKLOG_CONNECTIONS = LISTEN_BACKLOG + 1
 
 /** Node may accept only one connection in each turn of the event loop, so the backlog is empty only after a turn without any. */
 export class AcceptBacklog {

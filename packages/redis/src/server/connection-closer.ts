@@ -1,5 +1,6 @@
 // The ways in which a connection ends (docs/internals/redis-port.md, "The end of a connection").
 import type { Socket } from 'node:net'
+import { destroySocket } from '@quorate/runtime'
 import type { ClientState } from '../context.ts'
 import type { Job } from '../dispatch/job.ts'
 import type { Pipeline } from '../dispatch/pipeline.ts'
@@ -84,7 +85,7 @@ export class ConnectionCloser {
     // A client may keep its side open after QUIT, but it is no longer a subscriber or a reader of tracked keys.
     queueMicrotask(() => this.#stopPushes())
     // A client that has closed its side sends nothing more, and may take its time to read.
-    if (!this.hasInputEnded) discardInput(socket)
+    if (!this.hasInputEnded) discardInput(socket, () => this.abort())
   }
 
   /** Like `close`, with a deadline. */
@@ -100,7 +101,7 @@ export class ConnectionCloser {
     if (this.hasEnded) return
     const { socket, source, pipeline, backpressure } = this.#deps
     this.hasEnded = this.isClosing = true
-    socket.destroy()
+    destroySocket(socket)
     pipeline.unchain()
     source.reader.clear()
     backpressure.release()

@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net'
 import { type CommandSettings, ErrorReply, OK, STRING_BYTES_MAX } from '@quorate/commands'
 import { limits, type OpenFlow } from '@quorate/protocol'
+import { acceptPriority } from '@quorate/runtime'
 import { type ClientState, newClient, type Request } from '../context.ts'
 import { Dispatcher, type DispatcherDeps, type DispatcherOwner } from '../dispatch/dispatcher.ts'
 import type { Job } from '../dispatch/job.ts'
@@ -75,7 +76,7 @@ export class Connection
   #replyBytes = 0
   /**
    * While true, no command starts. `#resume` clears the flag, when the fair queue admits the connection again, when the search for a
-   * script ends, or in the next event loop turn.
+   * script ends, when new connections have been accepted, or in the next event loop turn.
    */
   #isSuspended = false
   #isSliceCheckDue = false
@@ -273,9 +274,10 @@ export class Connection
   #mayTakeCommand(): boolean {
     if (this.#closer.isClosing || this.#isDraining || this.#isSuspended || !this.#pipeline.hasCapacity)
       return false
-    if (!this.#isSliceCheckDue || !this.client.slice.isOver()) return true
+    if (acceptPriority.isDeferring) acceptPriority.defer(this.#resume)
+    else if (this.#isSliceCheckDue && this.client.slice.isOver()) setImmediate(this.#resume)
+    else return true
     this.#isSuspended = true
-    setImmediate(this.#resume)
     return false
   }
 

@@ -7,12 +7,11 @@ const LINGER_MS = 5_000
 const IDLE_MS = 60_000
 
 /** Reads and discards any further input, because closing a socket with unread bytes also drops the replies that are still in transit. */
-export function discardInput(socket: Socket): void {
+export function discardInput(socket: Socket, end: () => void): void {
   socket
     .removeAllListeners('data')
     .on('data', () => undefined)
     .resume()
-  const end = (): void => void socket.destroy()
   socket.setTimeout(IDLE_MS, end)
   socket.once('finish', () => {
     const ended = setTimeout(end, LINGER_MS).unref()

@@ -1,6 +1,7 @@
 // Accepts TLS connections, plaintext connections, or both while a cluster is switching over. The first byte shows which a client uses.
 import { createServer, type Server, type Socket } from 'node:net'
 import { createSecureContext, type SecureContext, type SecureContextOptions, TLSSocket } from 'node:tls'
+import { acceptPriority, HandshakeQueue } from '@quorate/runtime'
 
 export interface ListenerTls {
   /** Returns the certificate and key. The result is a new object whenever they have changed. */
@@ -19,10 +20,9 @@ export interface RedisListener {
 
 /** The first byte of a TLS handshake (RFC 8446, 5.1). No command begins with it. */
 const TLS_HANDSHAKE = 22
-const HANDSHAKE_MS = 5_000
 /**
- * How long a client may take to send its first command. The timeout is long because some libraries open pooled connections early, and send
- * nothing until a health check up to 30 seconds later.
+ * How long a client may take for its TLS handshake, and then to send its first command. Some libraries open pooled connections early, and
+ * send nothing until a health check up to 30 seconds later. A process that opens hundreds of TLS connections is silent for seconds too.
  */
 export const FIRST_COMMAND_MS = 60_000
 /** The TCP keep-alive delay. A client may disappear without closing its connection, so the kernel probes it. */
@@ -32,14 +32,21 @@ const NO_TLS = '-ERR this port requires TLS\r\n'
 export function createListener(tls: ListenerTls | null, accept: (socket: Socket) => void): RedisListener {
   /** Connections that have not completed their handshake. */
   const handshaking = new Set<Socket>()
+  const handshakes = new HandshakeQueue()
   const options = { allowHalfOpen: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS }
   // `allowHalfOpen` is set because a client may close its sending side and keep reading, as `nc -N` does.
   const server = createServer(options, (socket) => {
+    acceptPriority.accepted()
     if (tls === null) return accept(socket)
     handshaking.add(socket)
-    socket.on('error', () => undefined).once('close', () => handshaking.delete(socket))
-    detectTls(socket, tls, (client) => {
+    const timer = setTimeout(() => socket.destroy(), FIRST_COMMAND_MS).unref()
+    const ended = (): void => {
+      clearTimeout(timer)
       handshaking.delete(socket)
+    }
+    socket.on('error', () => undefined).once('close', ended)
+    detectTls(socket, tls, handshakes, (client) => {
+      ended()
       accept(client)
     })
   })
@@ -49,12 +56,20 @@ export function createListener(tls: ListenerTls | null, accept: (socket: Socket)
   return { server, close }
 }
 
-function detectTls(socket: Socket, tls: ListenerTls, accept: (socket: Socket) => void): void {
-  const firstByteTimer = destroyAfter(socket, tls.isOptional ? FIRST_COMMAND_MS : HANDSHAKE_MS)
+function detectTls(
+  socket: Socket,
+  tls: ListenerTls,
+  handshakes: HandshakeQueue,
+  accept: (socket: Socket) => void,
+): void {
+  // The port allows half-open connections, so a client that leaves early would keep its place until the timeout.
+  const left = (): void => void socket.destroy()
+  socket.once('end', left)
   socket.once('data', (first: Buffer) => {
-    clearTimeout(firstByteTimer)
+    socket.off('end', left)
+    if (first[0] === TLS_HANDSHAKE)
+      return handshakes.add(socket, first, () => upgradeToTls(socket, tls, accept))
     socket.pause().unshift(first)
-    if (first[0] === TLS_HANDSHAKE) return upgradeToTls(socket, tls, accept)
     if (!tls.isOptional) return void socket.end(NO_TLS, () => socket.destroy())
     accept(socket)
     socket.resume()
@@ -68,20 +83,13 @@ function upgradeToTls(
 ): void {
   const { remoteAddress = 'unknown' } = socket
   const client = new TLSSocket(socket, { isServer: true, secureContext: contextOf(credentials()) })
-  const handshake = destroyAfter(socket, HANDSHAKE_MS)
+  const left = (): void => void client.destroy()
+  client.once('end', left)
   const refused = ({ message }: Error): void => failed(remoteAddress, message)
   client.once('error', refused).once('secure', () => {
-    clearTimeout(handshake)
-    client.off('error', refused)
+    client.off('error', refused).off('end', left)
     accept(client)
   })
-}
-
-/** Destroys the socket after `ms`, unless the returned timer is cleared. */
-function destroyAfter(socket: Socket, ms: number): NodeJS.Timeout {
-  const timer = setTimeout(() => socket.destroy(), ms).unref()
-  socket.once('close', () => clearTimeout(timer))
-  return timer
 }
 
 const contexts = new WeakMap<SecureContextOptions, SecureContext>()

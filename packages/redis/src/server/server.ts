@@ -3,7 +3,7 @@ import type { AddressInfo, Server } from 'node:net'
 import type { Cache } from '@quorate/client'
 import type { CommandSettings } from '@quorate/commands'
 import type { ClusterContact, PortAccess } from '@quorate/protocol'
-import { createRealTimers, type PacerDeps } from '@quorate/runtime'
+import { createRealTimers, LISTEN_BACKLOG, type PacerDeps } from '@quorate/runtime'
 import { CHECK_MS } from '../cluster/failure-detector.ts'
 import { SlotHistory } from '../cluster/slot-history.ts'
 import { MovedChannels } from './moved-channels.ts'
@@ -312,7 +312,7 @@ function followPlan(
 async function listen(server: Server, { host, port, bound, failed }: RedisServerOptions): Promise<string> {
   bound?.(server)
   await new Promise<void>((resolve, reject) => {
-    server.once('error', reject).listen(port, host, resolve)
+    server.once('error', reject).listen(port, host, LISTEN_BACKLOG, resolve)
   })
   // Without this listener, a failure to accept a connection would crash the process.
   server.on('error', failed)

@@ -48,7 +48,7 @@ it.each([
   ['that sends nothing', '', 60_000, {}],
   ['that never authenticates', 'PING\r\n', 60_000, { allowsAnonymous: () => false }],
   ['that sends nothing when TLS is optional', '', 60_000, { tls: { ...tls, isOptional: true } }],
-  ['that does not begin its TLS handshake', '', 5_000, { tls: { ...tls, isOptional: false } }],
+  ['that does not begin its TLS handshake', '', 60_000, { tls: { ...tls, isOptional: false } }],
 ] as const)('the Redis port disconnects a client %s', async (_, words, ms, options) => {
   const { socket } = await talk(words, options)
   const closed = once(socket, 'close')
@@ -67,8 +67,30 @@ it('the Redis port disconnects a client that does not finish its TLS handshake',
   const { socket } = await talk('\u0016\u0003', { tls: { ...tls, credentials, isOptional: true } })
   const closed = once(socket, 'close')
   await begun
-  vi.advanceTimersByTime(5_000)
+  vi.advanceTimersByTime(60_000)
   await closed
+  expect(socket.destroyed).toBe(true)
+})
+
+it('a busy client may take half a minute to send its first bytes to a port with TLS', async () => {
+  const { socket } = await talk('', { tls: { ...tls, isOptional: false } })
+  vi.advanceTimersByTime(30_000)
+  socket.write('PING\r\n')
+  expect(String(await socket.toArray())).toMatch(/requires TLS/)
+})
+
+it.each([
+  ['leaves before its handshake', '', null],
+  ['leaves during its handshake', '\u0016\u0003', null],
+  ['fails its handshake', '\u0016\u0003', '\u0001\u0000\u0004\u0063\u0000\u0000\u0000'],
+])('a TLS client that %s is disconnected at once', async (_, words, rest) => {
+  let hasBegun = words === ''
+  const credentials = (): object => ((hasBegun = true), {})
+  const { socket } = await talk(words, { tls: { ...tls, credentials, isOptional: false } })
+  await vi.waitUntil(() => hasBegun)
+  if (rest === null) socket.end()
+  else socket.write(rest)
+  await once(socket, 'close')
   expect(socket.destroyed).toBe(true)
 })
 

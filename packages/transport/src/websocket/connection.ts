@@ -1,5 +1,5 @@
 // Adapts a WebSocket to the `Connection` interface, for both the dialling and the accepting side.
-import { connectCodeOf, type Connection, type ConnectionHandlers } from '@quorate/runtime'
+import { acceptPriority, connectCodeOf, type Connection, type ConnectionHandlers } from '@quorate/runtime'
 import { WebSocket } from 'ws'
 import { dnsProblemOf } from '../dns/lookup.ts'
 import type { WebSocketSettings } from './options.ts'
@@ -80,6 +80,8 @@ export interface SocketDeps {
   readonly other: RemoteInfo
   readonly wire: Wire
   readonly settings: WebSocketSettings
+  /** True for an accepted connection of a client. The frames of peers never wait, because they carry heartbeats. */
+  readonly mayDefer?: boolean
 }
 
 /** This is a class, because V8 keeps an object literal with getters in slow dictionary mode, and every frame passes through here. */
@@ -95,6 +97,8 @@ export class WebSocketConnection implements Connection {
   #isClosing = false
   #isEnded = false
   #failure = ''
+  /** True while frames wait in `acceptPriority`. The close must not overtake them. */
+  #hasDeferred = false
 
   constructor(socket: WebSocket, deps: SocketDeps) {
     const { other, wire } = deps
@@ -109,7 +113,7 @@ export class WebSocketConnection implements Connection {
     // `nodebuffer`, the default binary type, gives one Buffer per message, also for a fragmented one.
     socket.on('message', (data, isBinary) => this.#received(data as Buffer, isBinary))
     socket.on('error', (error) => this.#failed(error))
-    socket.on('close', (code) => this.#end(this.#failure || `closed with WebSocket status ${code}`))
+    socket.on('close', (code) => this.#closed(code))
   }
 
   get nodeNames(): readonly string[] | undefined {
@@ -175,10 +179,24 @@ export class WebSocketConnection implements Connection {
 
   #received(data: Buffer, isBinary: boolean): void {
     if (this.#isClosing || this.#isEnded) return
+    if (acceptPriority.isDeferring && this.#deps.mayDefer === true) return this.#defer(data, isBinary)
     if (isBinary) return this.#handlers?.frame(data)
     this.#failure = 'received an unexpected text frame'
     this.#isClosing = true
     this.#socket.close(UNSUPPORTED_DATA)
+  }
+
+  #defer(data: Buffer, isBinary: boolean): void {
+    this.#hasDeferred = true
+    acceptPriority.defer(() => {
+      this.#hasDeferred = false
+      this.#received(data, isBinary)
+    })
+  }
+
+  #closed(code: number): void {
+    if (this.#hasDeferred) acceptPriority.defer(() => this.#closed(code))
+    else this.#end(this.#failure || `closed with WebSocket status ${code}`)
   }
 
   /** Every close is reported through this method, so that `closed` is called exactly once, however often `ws` reports the close. */

@@ -1,7 +1,13 @@
 // The dialling side of the transport: opens a WebSocket, over TLS if configured.
 import type { IncomingMessage } from 'node:http'
 import { type PeerCertificate, type SecureContextOptions, TLSSocket } from 'node:tls'
-import { type Connection, type ConnectionHandlers, createRealTimers, messageOf } from '@quorate/runtime'
+import {
+  type Connection,
+  type ConnectionHandlers,
+  createRealTimers,
+  messageOf,
+  shareErrorOnDestroy,
+} from '@quorate/runtime'
 import { WebSocket } from 'ws'
 import { formatAddress, isLoopback, parseAddress } from '../address.ts'
 import { offerDirectChannel } from '../direct/pairing.ts'
@@ -113,6 +119,8 @@ function dial(
     hasSentCertificate = false
     if (settings.announcesClient && !(CLIENT_HEADER in headers)) return abort(CLIENT_UNCONFIRMED)
     wire.socket = raw
+    // Only from then on does `ws` listen for the socket's errors.
+    socket.once('open', () => shareErrorOnDestroy(raw))
     tls?.peerSockets?.add(raw)
     if (tls?.between === 'nodes') other.nodeNames = nodeNamesOf(raw)
   })

@@ -11,6 +11,7 @@ import { createServer as createSecureServer } from 'node:https'
 import { createServer as createFront, type Server as Front, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
+import { HandshakeQueue } from '@quorate/runtime'
 import { sanitizeText } from '../origin-guard.ts'
 import { certificateRefusal } from '../tls/refusal.ts'
 import type { NetworkTls } from './options.ts'
@@ -61,6 +62,7 @@ export function createHttpsListener(
   )
   const plain = withHandlers(createServer(options), optional ? handlers : tlsOnlyHandlers)
   const handshaking = new Map<string, Socket>()
+  const handshakes = new HandshakeQueue()
   const tcpServer = createFront(
     { keepAlive: options.keepAlive === true, keepAliveInitialDelay: options.keepAliveInitialDelay ?? 0 },
     (socket) => {
@@ -70,12 +72,12 @@ export function createHttpsListener(
       // A client may disconnect at any time. Without an error listener, that would crash the process.
       socket.on('error', () => undefined).once('close', () => handshaking.delete(name))
       socket.setTimeout(handshakeTimeout, late).once('data', (first: Buffer) => {
-        socket.setTimeout(0).off('timeout', late).pause().unshift(first)
+        socket.setTimeout(0).off('timeout', late)
         if (credentials.context !== context) secure.setSecureContext((context = credentials.context))
-        const isSecure = first[0] === TLS_HANDSHAKE
-        if (!isSecure) handshaking.delete(name)
-        ;(isSecure ? secure : plain).emit('connection', socket)
-        process.nextTick(() => socket.resume())
+        if (first[0] === TLS_HANDSHAKE) return handshakes.add(socket, first, () => handOver(socket, secure))
+        handshaking.delete(name)
+        socket.pause().unshift(first)
+        handOver(socket, plain)
       })
     },
   )
@@ -91,6 +93,11 @@ export function createHttpsListener(
     for (const server of [secure, plain]) closeServer(server)
   }
   return { tcpServer, close }
+}
+
+function handOver(socket: Socket, server: Front): void {
+  server.emit('connection', socket)
+  process.nextTick(() => socket.resume())
 }
 
 /**

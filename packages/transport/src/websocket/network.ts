@@ -2,12 +2,15 @@
 import type { IncomingHttpHeaders, IncomingMessage, RequestListener } from 'node:http'
 import type { AddressInfo, Server } from 'node:net'
 import {
+  acceptPriority,
   type Connection,
   type ConnectionHandlers,
+  LISTEN_BACKLOG,
   type Listener,
   type Network,
   NetworkError,
   openSockets,
+  shareErrorOnDestroy,
 } from '@quorate/runtime'
 import { WebSocketServer } from 'ws'
 import { formatAddress, parseAddress } from '../address.ts'
@@ -86,10 +89,12 @@ async function listen(
       sockets.handleUpgrade(request, socket, head, (opened) => {
         if (!(CLIENT_HEADER in request.headers)) settings.tls?.peerSockets?.add(socket)
         const other = { ...callerOf(request, settings), listensAt }
+        shareErrorOnDestroy(socket)
         const wire = new Wire(socket)
         if (settings.direct || other.isClient === true)
           acceptDirectChannel(request.socket, settings.maxFrameBytes, wire)
-        const connection = new WebSocketConnection(opened, { other, wire, settings })
+        const mayDefer = settings.servesClients || other.isClient === true
+        const connection = new WebSocketConnection(opened, { other, wire, settings, mayDefer })
         connection.attach(accept(connection))
       })
     },
@@ -102,7 +107,7 @@ async function listen(
     connectionsMax,
     full: () => settings.connectionDropped({ address: bound, connectionsMax }),
   })
-  await bind(tcpServer, host, port)
+  await bind(tcpServer.on('connection', acceptPriority.accepted), host, port)
   const own = tcpServer.address() as AddressInfo
   bound = formatAddress(host, own.port)
   listensAt = isEveryAddress(own) ? undefined : own.address
@@ -135,7 +140,7 @@ function bind(server: Server, host: string, port: number): Promise<void> {
       reject(new NetworkError(error.code ?? 'EUNKNOWN', error.message, { cause: error }))
     })
     // For `::`, omit the host. Node then listens on all IPv4 and IPv6 addresses, and falls back to IPv4 if the machine has no IPv6.
-    server.listen(host === '::' ? { port } : { host, port }, resolve)
+    server.listen({ port, backlog: LISTEN_BACKLOG, ...(host !== '::' && { host }) }, resolve)
   })
 }
 

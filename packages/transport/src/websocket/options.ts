@@ -33,6 +33,8 @@ export interface WebSocketNetworkOptions {
   readonly direct?: boolean
   /** Announces each dialled connection as a client's, and gives it up unless the other side confirms that. Default false. */
   readonly announcesClient?: boolean
+  /** Treats each accepted connection as a client's, whose frames may wait briefly while new connections are accepted. Default false. */
+  readonly servesClients?: boolean
 }
 
 /** The header of the upgrade request that announces a client, and of the response that confirms it. */
@@ -78,6 +80,7 @@ const defaults: WebSocketSettings = {
   token: () => null,
   direct: false,
   announcesClient: false,
+  servesClients: false,
 }
 
 /** @throws RangeError if `allowOrigins` contains an invalid origin. */

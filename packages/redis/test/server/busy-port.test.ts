@@ -1,0 +1,48 @@
+// Connections come and go without holding up the port's other clients (docs/correctness.md, rule 20).
+import { once } from 'node:events'
+import net from 'node:net'
+import { acceptPriority } from '@quorate/runtime'
+import { expect, it, onTestFinished } from 'vitest'
+import { openSocketPort, until } from '../support/socket-port.ts'
+
+it.each(['CLIENT KILL', 'the timeout after QUIT'])(
+  '%s builds one error for all unsent writes',
+  async (cause) => {
+    const { connect } = await openSocketPort()
+    const { socket, atPort } = await connect()
+    const errors: unknown[] = []
+    // A corked socket buffers its writes, as if the client did not read. `end` would uncork it.
+    Object.assign(atPort, { uncork: () => undefined }).cork()
+    for (let count = 0; count < 3; count += 1) atPort.write('x', (error) => errors.push(error))
+    if (cause === 'CLIENT KILL') await (await connect()).ask(`client kill 127.0.0.1:${socket.localPort}`)
+    else {
+      socket.write('QUIT\r\n')
+      await until(() => atPort.writableEnded).toBe(true)
+      atPort.emit('timeout')
+    }
+    await until(() => errors.length).toBe(3)
+    expect(new Set(errors).size).toBe(1)
+  },
+)
+
+it('commands wait while a busy port accepts connections, and are answered afterwards', async () => {
+  const startsWhileAccepting: boolean[] = []
+  let arrivalsWhileAccepting = 0
+  const { server } = await openSocketPort({
+    bound: (listener) =>
+      void listener.on('connection', (socket) => {
+        // This makes the turn a long one.
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3)
+        socket.on('data', () => (arrivalsWhileAccepting += Number(acceptPriority.isDeferring)))
+      }),
+    openShare: () => (startsWhileAccepting.push(acceptPriority.isDeferring), null),
+  })
+  const replies = Array.from({ length: 10 }, async () => {
+    const socket = net.connect(Number(server.address.split(':')[1]), '127.0.0.1').end('PING\r\n')
+    onTestFinished(() => void socket.destroy())
+    return String(await once(socket, 'data'))
+  })
+  expect(new Set(await Promise.all(replies))).toEqual(new Set(['+PONG\r\n']))
+  expect(arrivalsWhileAccepting).toBeGreaterThan(0)
+  expect(new Set(startsWhileAccepting)).toEqual(new Set([false]))
+})

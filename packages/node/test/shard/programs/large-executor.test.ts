@@ -74,3 +74,24 @@ it.each([
   }
   expect(new Set(spy.mock.contexts).size).toBe(workers)
 })
+
+it.each([
+  ['stays while memory allows', 40, 100, 1],
+  ['ends if its heap is large', 60, 100, 2],
+  ['ends if the container fills later', 40, 300, 2],
+])('an idle worker %s', async (_, heapMib, laterMib, workers) => {
+  const spy = vi.spyOn(JobServer.prototype, 'handle').mockReturnValue({ type: 'rows', names: [] })
+  onTestFinished(() => spy.mockRestore())
+  let usedMib = 100
+  const { time, executor } = executorWith({ largeProgramBytes: 6 * MIB, usedBytes: () => usedMib * MIB })
+  for (let job = 0; job < 2; job += 1) {
+    executor.begin(
+      { type: 'run', job: { body: new Uint8Array(1) } },
+      { received: () => executor.finished(heapMib * MIB), failed: () => {} },
+    )
+    await time.run(60_000)
+    usedMib = laterMib
+    await time.run(60_000)
+  }
+  expect(new Set(spy.mock.contexts).size).toBe(workers)
+})

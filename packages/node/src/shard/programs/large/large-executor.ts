@@ -12,12 +12,14 @@ import {
   WorkerMemoryError,
 } from './workers.ts'
 
-/** An idle worker is ended after this long, which returns its memory. */
+/** The memory of an idle worker is checked this often. */
 const IDLE_MS = 5_000
 /** The worker's heap at the highest limits (768 MiB). A million members take about a third of it. */
 const HEAP_BYTES = 805_306_368
 /** A worker with a larger heap (48 MiB) is replaced after large jobs. */
 const KEPT_HEAP_BYTES_MAX = 50_331_648
+/** An idle worker may keep this fraction of its heap's limit. */
+const IDLE_HEAP_FRACTION = 0.25
 
 /** In a container, the process's memory is checked this often while a job runs. */
 const MEMORY_CHECK_MS = 10
@@ -43,7 +45,7 @@ export class LargeProgramExecutor {
   #worker: ProgramWorker | null = null
   /** Set while the worker runs a job. */
   #listener: WorkerListener | null = null
-  /** Checks the memory while a job runs, and otherwise ends the idle worker. */
+  /** Checks the memory of the running or idle worker. */
   #timer: Timer | null = null
   /** The size of the bodies and rows that the worker has received. */
   #sentBytes = 0
@@ -100,7 +102,7 @@ export class LargeProgramExecutor {
     this.#listener = null
     this.#timer?.cancel()
     if (this.#sentBytes > this.limits.bodyBytes && this.#isGarbageInTheWay(heapBytes)) this.terminate()
-    else this.#timer = this.#deps.timers.after(IDLE_MS, () => this.terminate())
+    else this.#watchIdle(heapBytes)
   }
 
   /** Ends the worker, which is the only way to interrupt a command. The next job starts another. */
@@ -116,9 +118,21 @@ export class LargeProgramExecutor {
    * collects after 64 MiB, and a new worker costs more than reading such a value.
    */
   #isGarbageInTheWay(heapBytes: number): boolean {
+    return heapBytes > KEPT_HEAP_BYTES_MAX || this.#isContainerHalfFull()
+  }
+
+  /** Ends an idle worker only for its memory, because a new one takes several times as long for its first job, while a shard waits. */
+  #watchIdle(heapBytes: number): void {
+    this.#timer = this.#deps.timers.after(IDLE_MS, () => {
+      if (heapBytes > IDLE_HEAP_FRACTION * HEAP_BYTES * this.#scale || this.#isContainerHalfFull())
+        this.terminate()
+      else this.#watchIdle(heapBytes)
+    })
+  }
+
+  #isContainerHalfFull(): boolean {
     const { processMemory } = this.#deps
     const containerBytes = processMemory?.containerBytes ?? null
-    if (heapBytes > KEPT_HEAP_BYTES_MAX) return true
     return processMemory !== null && containerBytes !== null && processMemory.usedBytes() > containerBytes / 2
   }
 

@@ -22,6 +22,7 @@ import { CommandError, CrossSlotError, TooLarge, TransactionAbort, wrongKeyLengt
 import type { ProgramHost } from './host.ts'
 import type { KeyListing } from './key-listing.ts'
 import { limitError, programLimitError } from './limit-errors.ts'
+import { exceedsTurnBudget, turnBudget } from './work-limit.ts'
 
 export { type DraftEntry, draftEntry } from './draft-entry.ts'
 
@@ -96,6 +97,8 @@ export class Draft {
   accesses = 0
   /** How many more bytes of pages the program may delete together with their heads. It is 0 at the port, which reads no pages. */
   freeableBytes = 0
+  /** See `ProgramBody.hasTurnBudget`. */
+  hasTurnBudget = false
   #listings = new Map<string, KeyListing>()
   readonly #host: ProgramHost
   readonly #budget: WorkBudget
@@ -436,6 +439,7 @@ export class Draft {
     )
     const large = this.#host.large?.limits
     if (large !== undefined) this.#checkLargeWrites(large)
+    if (this.hasTurnBudget && this.#changed.length > turnBudget.rows) throw exceedsTurnBudget()
   }
 
   /** Records a row's state for rollback. The savepoint keeps only the oldest state. */

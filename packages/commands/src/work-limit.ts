@@ -1,4 +1,5 @@
-// How much work a large program may do (docs/internals/programs.md, "Limits"). Work is in estimated microseconds.
+// How much work a program may do on the main thread and in the worker (docs/internals/programs.md, "Limits"). Work is in estimated
+// microseconds.
 //
 // Each script of a large program gets work in proportion to its data. An ordinary program counts its data too, and a script that exhausts
 // its work ends it as `tooLarge` only if a large program would allow more. Work does not bound memory in a large program, so a command
@@ -7,6 +8,21 @@
 // A missing key costs only work, because a queue deletes five missing keys with each job. A program must have the same reply and effects
 // at both sizes, so `XREAD` without `COUNT` returns as much in a large program as in an ordinary one.
 import { scriptLimits } from '@quorate/lua'
+import { TooLarge } from './errors.ts'
+import { limitError } from './limit-errors.ts'
+
+/** What a program may do on a leader's main thread without a pause for heartbeats (docs/correctness.md, rule 20). */
+export const turnBudget = {
+  /** The work of one command, or of a whole read-only program. Until V8 has optimised the code, it takes two to three times as long. */
+  work: 30_000,
+  /** The keys and pages that a program changes. The leader encodes them in one step, and each replica applies them in one. */
+  rows: 3_000,
+} as const
+
+export const exceedsTurnBudget = (): TooLarge =>
+  new TooLarge(
+    limitError('command_work', "ERR the call is too large for its node's main thread; nothing was done"),
+  )
 
 /** About 30 s. The shard's writes wait meanwhile, and the program's deadline is 60 s. */
 export const LARGE_WORK_MAX = 30_000_000

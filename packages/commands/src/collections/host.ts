@@ -7,6 +7,7 @@ import { bufferOf } from '../values.ts'
 import { type Head, HeadValue } from '../formats/head.ts'
 import { checkMembersHeld, checkPagesRead, checkWork, isNearLimit } from './limits.ts'
 import { UNREADABLE_PAGE } from '../formats/page.ts'
+import { exceedsTurnBudget, turnBudget } from '../work-limit.ts'
 
 const HEAD_WORK = 1
 const READ_BYTES_PER_WORK = 1024
@@ -83,8 +84,12 @@ export class CollectionHost {
 
   /** Charges work to the command, and throws if that exceeds its limit. Call this before doing the work. */
   charge(work: number): void {
-    const { budget } = this.#context
-    checkWork(budget.spent - this.#workBefore + work, this.largeLimits)
+    const { budget, draft, host } = this.#context
+    const spent = budget.spent + work
+    checkWork(spent - this.#workBefore, this.largeLimits)
+    // Only a writing program pauses between its commands.
+    if (draft.hasTurnBudget && spent - (host.isReadOnly ? 0 : this.#workBefore) > turnBudget.work)
+      throw exceedsTurnBudget()
     budget.charge(work)
   }
 

@@ -22,28 +22,36 @@ export interface ProgramBody {
   readonly mayChangeSlot?: boolean
   /** Asks the leader to hold a read-only program while all its replies are empty. */
   readonly blocksIfEmpty?: boolean
-  /** The 32-bit seed for `math.random`. It is part of the program, so that a repeated run chooses the same keys. */
+  /** Asks the leader to end an ordinary program as `tooLarge` beyond `turnBudget`, because the sender can use the worker instead. */
+  readonly hasTurnBudget?: boolean
+  /** The 31-bit seed for `math.random`. It is part of the program, so that a repeated run chooses the same keys. */
   readonly seed?: number
   /** Any but the defaults require level `redisSettings`, because an older leader refuses their flags. */
   readonly settings?: CommandSettings
 }
 
 const [IS_TRANSACTION, MAY_CHANGE_SLOT, BLOCKS_IF_EMPTY, IS_STANDALONE, HAS_LOCK_PREFIXES] = [1, 2, 4, 8, 16]
+/** This flag is the top bit of the seed. Leaders up to 0.8.0 refuse an unknown bit among the other flags, but run with any seed. */
+const HAS_TURN_BUDGET = 2 ** 31
 
 /**
  * `format u8 | flags u8 | seed u32 | list of (database u8 | list of bytes) | list of (bytes | version f64) | list of bytes`. With
  * `HAS_LOCK_PREFIXES`, another list of bytes follows.
  */
-export function encodeProgram({
-  commands,
-  isTransaction = false,
-  watched = [],
-  scripts = [],
-  mayChangeSlot = false,
-  blocksIfEmpty = false,
-  seed = 0,
-  settings: { isStandalone, lockPrefixes } = defaultSettings,
-}: ProgramBody): Uint8Array {
+export function encodeProgram(
+  body: ProgramBody,
+  hasTurnBudget: boolean = body.hasTurnBudget === true,
+): Uint8Array {
+  const {
+    commands,
+    isTransaction = false,
+    watched = [],
+    scripts = [],
+    mayChangeSlot = false,
+    blocksIfEmpty = false,
+    seed = 0,
+    settings: { isStandalone, lockPrefixes } = defaultSettings,
+  } = body
   const writer = new ByteWriter(0)
   writer.u8(FORMAT, 'format')
   writer.u8(
@@ -54,7 +62,7 @@ export function encodeProgram({
       (lockPrefixes === null ? 0 : HAS_LOCK_PREFIXES),
     'flags',
   )
-  writer.u32(seed, 'seed')
+  writer.u32(hasTurnBudget ? seed + HAS_TURN_BUDGET : seed, 'seed')
   writeList(writer, commands, writeCommand)
   writeList(writer, watched, (_, { key, version }) => {
     writeBytes(writer, key)
@@ -91,11 +99,13 @@ export function decodeProgram(bytes: Uint8Array): Required<ProgramBody> {
   const flags = reader.flags(
     IS_TRANSACTION | MAY_CHANGE_SLOT | BLOCKS_IF_EMPTY | IS_STANDALONE | HAS_LOCK_PREFIXES,
   )
+  const seed = reader.u32()
   const body = {
     isTransaction: (flags & IS_TRANSACTION) !== 0,
     mayChangeSlot: (flags & MAY_CHANGE_SLOT) !== 0,
     blocksIfEmpty: (flags & BLOCKS_IF_EMPTY) !== 0,
-    seed: reader.u32(),
+    hasTurnBudget: seed >= HAS_TURN_BUDGET,
+    seed: seed % HAS_TURN_BUDGET,
     commands: readList(reader, readCommand),
     watched: readList(reader, () => ({ key: readBytes(reader), version: reader.natural() })),
     scripts: readList(reader, readBytes),

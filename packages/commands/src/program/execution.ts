@@ -39,7 +39,7 @@ import {
 import type { ProgramBody, ProgramCommand } from './body.ts'
 import { isEmptyReply, type ProgramReply, type PublishedMessage } from './program-reply.ts'
 import { callOrWait } from '../scripts/row-waits.ts'
-import { argumentBytesOf, LARGE_WORK_MAX, largeWorkLimit } from '../work-limit.ts'
+import { argumentBytesOf, LARGE_WORK_MAX, largeWorkLimit, turnBudget } from '../work-limit.ts'
 
 interface ExecutionDeps {
   readonly engine: LuaEngine
@@ -90,6 +90,7 @@ export class ProgramExecution {
     )
     this.#draft = new Draft(host, this.#budget)
     if (this.#isAtLeader) this.#draft.freeableBytes = FREED_BYTES_MAX
+    this.#draft.hasTurnBudget = body.hasTurnBudget === true && this.#large === undefined
     this.#sources = scripts.length === 0 ? null : new Map(scripts.map((source) => [shaOf(source), source]))
   }
 
@@ -101,7 +102,9 @@ export class ProgramExecution {
     if (this.#isAtLeader) for (const [sha, source] of this.#sources ?? []) this.#deps.scripts.add(sha, source)
     let reply: ProgramReply
     try {
-      reply = yield* this.#runAll()
+      reply = yield* this.#draft.hasTurnBudget && this.#host.isReadOnly
+        ? this.#readInOneTurn()
+        : this.#runAll()
     } catch (error) {
       if (!(error instanceof CommandError)) throw error
       reply = { type: 'failed', error: error.failure }
@@ -112,6 +115,20 @@ export class ProgramExecution {
     const blocks =
       this.#body.blocksIfEmpty === true && reply.type === 'ran' && reply.replies.every(isEmptyReply)
     return blocks ? { ...outcome, blocks } : outcome
+  }
+
+  /** The state could change during a yield, so the leader gives up a read-only program at its first one. */
+  *#readInOneTurn(): Generator<void, ProgramReply> {
+    const run: Iterator<void, ProgramReply> = this.#runAll()
+    try {
+      for (;;) {
+        const step = run.next()
+        if (step.done === true) return step.value
+        if (this.#budget.spent > turnBudget.work) yield
+      }
+    } finally {
+      run.return?.()
+    }
   }
 
   *#runAll(): Generator<void, ProgramReply> {

@@ -15,9 +15,8 @@ import type { Command, CommandHandler, Context, Request } from '../context.ts'
 import { causeOf } from '../protocol/error-causes.ts'
 import { errorReplyOf } from '../protocol/failure-of.ts'
 import { storedKeysOf } from '../keyspace/split.ts'
-import { runAtLeader } from '../programs/leader.ts'
+import { probe } from '../programs/leader.ts'
 import { type PreparedCommand, programOf } from '../programs/prepare.ts'
-import { probe } from '../programs/probe.ts'
 import { runAsProgram, runOne } from '../programs/run-program.ts'
 import type { CommandReply } from '../protocol/reply.ts'
 import { BlockedClient, isNothing } from './blocked-client.ts'
@@ -79,8 +78,8 @@ async function popFirst(context: Context, pops: readonly PreparedCommand[]): Pro
 
 /** Probes for an element by running the pop as a read-only program. If there is one, the pop tries to write and fails. */
 async function mayFind(context: Context, pop: PreparedCommand): Promise<boolean> {
-  const reply = await runAtLeader(context, programOf([pop], context), { isReadOnly: true })
-  return reply.type !== 'ran' || !reply.replies.every(isNothing)
+  const reply = await probe(context, programOf([pop], context))
+  return reply === null || !reply.replies.every(isNothing)
 }
 
 export const blockingPop = (length: 'llen' | 'zcard', layout: Layout): BlockingPath => ({
@@ -143,7 +142,7 @@ const isGone = (reply: CommandReply): boolean =>
 /** Runs XREADGROUP once. A busy consumer skips the read-only attempt. */
 async function readFirst(context: Context, read: PreparedCommand): Promise<CommandReply> {
   const probed = context.client.hasJustPopped ? null : await probe(context, programOf([read], context))
-  if (probed?.type === 'ran') return probed.replies[0] ?? null
+  if (probed !== null) return probed.replies[0] ?? null
   // The attempt can last as long as an outage. If the consumer has died meanwhile, entries that it reads with NOACK would be lost.
   return context.isEnding() ? null : runCommand(context, read)
 }

@@ -23,9 +23,6 @@ interface Addition {
 /** The groups of each batcher's next batch, by stored key. A program has the rights of its token, so tokens share no group. */
 const waiting = new WeakMap<Batcher, Map<string, Addition[]>>()
 
-export const isAddition = ({ jobs: [{ request, route }, second] }: Part): boolean =>
-  second === undefined && route !== 'alone' && request.definition?.onlyAdds === true
-
 export function startAddition(part: Part, context: Context, owner: JobOwner): void {
   const key = part.program.key ?? assert.fail('an addition has no key')
   const name = key.length < UNHASHED_LENGTH ? key.toString('latin1') : mapKeyOf(key)

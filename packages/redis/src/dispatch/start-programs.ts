@@ -3,10 +3,9 @@ import assert from 'node:assert/strict'
 import { ErrorReply } from '@quorate/commands'
 import type { Context } from '../context.ts'
 import { runAllAtLeader } from '../programs/leader.ts'
-import { addsManyMembers } from '../programs/many-members.ts'
 import { type PortProgram, type PreparedCommand, programOf } from '../programs/prepare.ts'
-import { isWorthProbing } from '../programs/probe.ts'
-import { isAddition, startAddition } from './additions.ts'
+import { routeOf, writesTooMuch } from '../programs/route.ts'
+import { startAddition } from './additions.ts'
 import { endCall, type JobOwner } from './end-call.ts'
 import { type CallJobs, isNativeWrite, preparedOf } from './job.ts'
 import { type Part, replyOf, runPart } from './run-part.ts'
@@ -23,8 +22,9 @@ export function startPrograms(candidates: CallJobs, context: Context, owner: Job
   // NOLOOP needs the versions of the connection's changes, so its program is shared with no other connection.
   if (parts.length === 1 && context.tracking.tracker?.options.noLoop === true)
     return runPart({ ...part, program: { ...part.program, reportsVersions: true } }, null, context, owner)
-  if (parts.length === 1)
-    return isAddition(part) ? startAddition(part, context, owner) : runPart(part, null, context, owner)
+  if (jobs.length === 1 && first.route !== 'alone' && routeOf(part.program).shares === 'program')
+    return startAddition(part, context, owner)
+  if (parts.length === 1) return runPart(part, null, context, owner)
   const programs = parts.map(({ program }) => program) as [PortProgram, ...PortProgram[]]
   runAllAtLeader(context, programs).then(
     (replies) => {
@@ -48,7 +48,7 @@ function partsOf(jobs: CallJobs, context: Context, owner: JobOwner): Part[] {
     const commands = preparedOf(job).filter(isCommand)
     if (commands.length === 0) break
     const isTransaction = job.transaction !== null
-    const mayShare = !isTransaction && !addsManyMembers(commands)
+    const mayShare = !isTransaction && !writesTooMuch(commands)
     if (open !== null && mayShare && !(isNativeWrite(job) && open.jobs.some(({ writes }) => writes))) {
       open.jobs.push(job)
       open.commands.push(...commands)
@@ -57,14 +57,12 @@ function partsOf(jobs: CallJobs, context: Context, owner: JobOwner): Part[] {
     const program = programOf(commands, context, () => owner.earlierAnswered(job), isTransaction)
     const part: Part = { jobs: [job], program }
     parts.push(part)
-    open = isTransaction ? null : { jobs: part.jobs, commands }
+    open = mayShare ? { jobs: part.jobs, commands } : null
   }
   const alone = parts.length > 1 ? parts.findIndex(leavesAlone) : -1
   return alone === -1 ? parts : parts.slice(0, Math.max(1, alone))
 }
 
-/** A transaction has no slot if all its commands with keys have already failed. */
-const leavesAlone = ({ program }: Part): boolean =>
-  program.key === null || isWorthProbing(program) || addsManyMembers(program.commands)
+const leavesAlone = ({ program }: Part): boolean => routeOf(program).place !== 'leader'
 
 const isCommand = (one: PreparedCommand | ErrorReply): one is PreparedCommand => !(one instanceof ErrorReply)

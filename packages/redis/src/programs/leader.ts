@@ -3,22 +3,24 @@ import assert from 'node:assert/strict'
 import {
   encodeProgram,
   type ErrorReply,
-  isLiftedWhenLarge,
   isPinnedDatabase,
+  limitOf,
   type ProgramBody,
   programBytes,
-  type ProgramLimit,
   programLimitError,
 } from '@quorate/commands'
-import { KeySet, largeProgramLimits, limits, type Program, programLimits } from '@quorate/protocol'
+import { largeProgramLimits, type Program, programLimits } from '@quorate/protocol'
 import type { ProgramEnd } from '../batch/bundles.ts'
 import type { Context } from '../context.ts'
+import { causeOf } from '../protocol/error-causes.ts'
 import { decodeResult, type PortProgramReply, type TooLarge } from './decode-reply.ts'
 import { onlyReads, type PortProgram, type PreparedCommand, withScripts } from './prepare.ts'
+import { probeOf, type Route } from './route.ts'
+import type { ProgramReplies } from './transcode.ts'
 
-type SendOptions = Pick<Program, 'isReadOnly' | 'isLarge' | 'onOutage'>
+type SendOptions = Pick<Route, 'place' | 'isReadOnly' | 'shares'> & Pick<Program, 'onOutage'>
 
-const tooLarge = (limit: ProgramLimit, error: ErrorReply): TooLarge => ({ type: 'tooLarge', limit, error })
+const tooLarge = (error: ErrorReply): TooLarge => ({ type: 'tooLarge', limit: limitOf(error), error })
 
 /** The program must have a slot. */
 export async function runAtLeader(
@@ -27,23 +29,13 @@ export async function runAtLeader(
   options: SendOptions,
   body: ProgramBody = program,
 ): Promise<PortProgramReply> {
-  const { isLarge = false } = options
-  const bytes = programBytes(body)
-  if (!isLarge && bytes > programLimits.bodyBytes)
-    return tooLarge('argument_bytes', programLimitError('argument_bytes', bytes))
-  if (!isLarge && program.commands.some(setsTooManyKeys)) return tooLarge('keys', programLimitError('keys'))
+  const bytes = options.place === 'worker' ? 0 : programBytes(body)
+  if (bytes > programLimits.bodyBytes) return tooLarge(programLimitError('argument_bytes', bytes))
   const request = requestOf(context, program, options, body)
-  // A bundle can neither wait at the leader nor end for only one of its programs, and an older node's refusal of a long key would fail all of them.
-  // Nor does its answer say which versions belong to which program.
-  const travelsAlone =
-    isLarge ||
-    body.blocksIfEmpty === true ||
-    program.isAborted !== undefined ||
-    (program.reportsVersions === true && !options.isReadOnly) ||
-    request.key.length > limits.shortKeyBytes
-  const end = travelsAlone
-    ? await context.cache.runProgram(request)
-    : (await context.batcher.run([request]))[0]
+  const end =
+    options.shares === 'nothing'
+      ? await context.cache.runProgram(request)
+      : (await context.batcher.run([request]))[0]
   return replyOf(context, program, options, end ?? assert.fail('a call has no end'), body)
 }
 
@@ -52,7 +44,7 @@ export async function runAllAtLeader(
   context: Context,
   programs: readonly [PortProgram, ...PortProgram[]],
 ): Promise<Promise<PortProgramReply>[]> {
-  const options = { isReadOnly: programs.every(onlyReads) }
+  const options = { place: 'leader', isReadOnly: programs.every(onlyReads), shares: 'bundle' } as const
   const requests = programs.map((one) => requestOf(context, one, options, one)) as [Program, ...Program[]]
   const ends = await context.batcher.run(requests)
   return ends.map(async (end, at) => {
@@ -64,14 +56,14 @@ export async function runAllAtLeader(
 function requestOf(
   context: Context,
   { key, commands, isAborted, reportsVersions }: PortProgram,
-  { isReadOnly, isLarge = false, onOutage }: SendOptions,
+  { place, isReadOnly, onOutage }: SendOptions,
   body: ProgramBody,
 ): Program {
   return {
     key: key ?? assert.fail('a program has no slot'),
-    body: encodeProgram(body),
+    body: encodeProgram(body, place !== 'fallback'),
     isReadOnly,
-    isLarge,
+    isLarge: place === 'worker',
     // An error in place of a pop's reply would lose the element, so the client outlasts an outage for as long as the connection lives.
     awaitsReply: commands.some(mayPop) ? (): boolean => !context.isEnding() : undefined,
     isAborted: isAborted ?? (isReadOnly ? undefined : context.isAbandoned),
@@ -95,36 +87,36 @@ function replyOf(
   return runAtLeader(context, program, options, withScripts(program))
 }
 
-/** Sends a program again as a large one, unless that cannot lift the limit of `refusal`. */
-export async function runAsLarge(
+/** Resolves with null if the program has tried to write. Whatever else has stopped it, the writing program gets the final answer too. */
+export async function probe(context: Context, program: PortProgram): Promise<ProgramReplies | null> {
+  const reply = await runAtLeader(context, program, probeOf(program))
+  return reply.type === 'ran' && reply.replies.every((one) => causeOf(one) !== 'notAllowed') ? reply : null
+}
+
+export async function runInWorker(
   context: Context,
   program: PortProgram,
-  refusal: TooLarge,
+  route: Route,
 ): Promise<PortProgramReply> {
-  if (!isLiftedWhenLarge(refusal.limit)) return refusal
   // The texts go along at once, because the worker thread has a script cache of its own, and a second request would be large too.
   const body = { ...withScripts(program), blocksIfEmpty: false }
   const bytes = programBytes(body)
   const { largeMemory } = context
   if (bytes > largeMemory.commandBytesMax)
-    return tooLarge('argument_bytes', tooManyArgumentBytes(bytes, largeMemory.commandBytesMax))
+    return tooLarge(tooManyArgumentBytes(bytes, largeMemory.commandBytesMax))
   // A reply that waited for earlier ones would stay in memory uncounted, and a pipeline has up to 256 commands in flight.
   await program.earlierAnswered?.()
-  const isReadOnly = onlyReads(program)
-  return largeMemory.withRoomForReply((onOutage) =>
-    runAtLeader(context, program, { isReadOnly, isLarge: true, onOutage }, body),
+  const reply = await largeMemory.withRoomForReply((onOutage) =>
+    runAtLeader(context, program, { ...route, onOutage }, body),
   )
+  // Other failures are final. In particular, the reply of a program that has committed may be unreadable.
+  return reply.type === 'failed' && limitOf(reply.error) === 'collection_bytes'
+    ? tooLarge(reply.error)
+    : reply
 }
 
 export const tooManyArgumentBytes = (bytes: number, bodyBytes: number): ErrorReply =>
   programLimitError('argument_bytes', bytes, { ...largeProgramLimits, bodyBytes })
-
-/** The leader would find this out only after the whole command, which cannot yield and may take longer than the election timeout. */
-function setsTooManyKeys({ argv, keys }: PreparedCommand): boolean {
-  if (keys.length <= programLimits.keys || argv[0]?.toString('latin1').toLowerCase() !== 'mset') return false
-  const distinct = new KeySet<string>()
-  return keys.some((key) => distinct.add(key.toString('latin1')).size > programLimits.keys)
-}
 
 /** Queues take jobs with scripts too, as Sidekiq takes its scheduled ones. They live in pinned databases, where other scripts are rare. */
 const mayPop = ({ isPop, script, isReadOnly, database }: PreparedCommand): boolean =>

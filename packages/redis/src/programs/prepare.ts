@@ -25,10 +25,10 @@ export interface PreparedCommand extends ProgramCommand {
   /** `argv` names the script only by its SHA-1. */
   readonly script: Script | null
   readonly isReadOnly: boolean
-  /** See `Command.isPop`. */
+  /** For these three, see `Command`. */
   readonly isPop?: boolean
-  /** See `Command.polls`. */
   readonly polls?: boolean
+  readonly onlyAdds?: boolean
   /** Set if the port looks into the reply, which therefore must not be transcoded. */
   readonly needsDecoding?: boolean
 }
@@ -66,6 +66,7 @@ export function prepareCommand(request: Request, database: number): PreparedComm
       isReadOnly: isReadOnly || definition?.onlyReads?.(args) === true,
       isPop: definition?.isPop === true,
       polls: definition?.polls === true,
+      onlyAdds: definition?.onlyAdds === true,
     }
   try {
     parseKeyCount(args)
@@ -105,6 +106,9 @@ export function programOf(
 
 export const onlyReads = ({ commands }: PortProgram): boolean =>
   commands.every(({ isReadOnly }) => isReadOnly)
+
+export const isDivisible = ({ isTransaction, commands }: PortProgram): boolean =>
+  isTransaction !== true && commands.length > 1
 
 export function withScripts(program: PortProgram): ProgramBody {
   const sources = new Map<string, Buffer>()

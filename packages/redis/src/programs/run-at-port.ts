@@ -4,7 +4,6 @@
 // EXISTS of several slots (../keyspace/many-keys.ts).
 //
 // A run guesses that unread keys are missing, reads them, and is repeated. A script without keys leaves for a leader at its first key.
-import assert from 'node:assert/strict'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { type ProgramOutcome, type ProgramReply, ReplySize } from '@quorate/commands'
 import { isCollectionKey, slotOf } from '@quorate/protocol'
@@ -17,7 +16,7 @@ import {
   readSnapshot,
 } from '../keyspace/key-read.ts'
 import { CONFLICT, retryOnConflict } from '../keyspace/retry.ts'
-import { type PortProgramReply, type TooLarge, withCauses } from './decode-reply.ts'
+import { type PortProgramReply, withCauses } from './decode-reply.ts'
 import { PortHost } from './port-host.ts'
 import { type PortProgram, type PreparedCommand, withScripts } from './prepare.ts'
 import { portRunner } from '../state/script-cache.ts'
@@ -37,25 +36,16 @@ const NEEDS_LEADER: unique symbol = Symbol('needs leader')
 
 type Signal = typeof LONG_REPLY | typeof NEEDS_LEADER
 
-/** Runs a program that has no slot yet. It ends with `otherSlot` at its first key. */
-export async function runWithoutKeys(context: Context, program: PortProgram): Promise<PortProgramReply> {
-  const reply = await runAtPort(context, program)
-  return reply === NEEDS_LEADER ? assert.fail('a program without a slot has used a key') : reply
-}
-
-/** Runs a program that a leader has refused for its size. The refusal stands if it needs a leader, or is too large here too. */
-export async function readAtPort(
-  context: Context,
-  program: PortProgram,
-  refusal: TooLarge,
-): Promise<PortProgramReply> {
-  try {
-    const reply = await runAtPort(context, program)
-    return reply === NEEDS_LEADER || reply.type === 'tooLarge' ? refusal : reply
-  } catch (error) {
-    if (error instanceof PortLimitError) return refusal
+/** Resolves with null if the program needs a leader, or has a slot and is too large here too. */
+export async function readAtPort(context: Context, program: PortProgram): Promise<PortProgramReply | null> {
+  const reply = await new PortRun(context, program).run().catch((error: unknown) => {
+    if (error instanceof PortLimitError && program.key !== null) return null
     throw error
-  }
+  })
+  if (reply === null || reply === NEEDS_LEADER) return null
+  if (reply !== LONG_REPLY) return withCauses(reply, program.commands)
+  await program.earlierAnswered?.()
+  return readAtPort(context, { ...program, earlierAnswered: undefined })
 }
 
 /** Returns the reply that a program without scripts would have if none of its keys existed. Its effects are dropped. */
@@ -67,17 +57,6 @@ export function runOnMissingKeys({ now }: Context, program: PortProgram): Progra
   let step = run.next()
   while (step.done !== true) step = run.next()
   return step.value.reply
-}
-
-async function runAtPort(
-  context: Context,
-  program: PortProgram,
-): Promise<PortProgramReply | typeof NEEDS_LEADER> {
-  const reply = await new PortRun(context, program).run()
-  if (reply === NEEDS_LEADER) return reply
-  if (reply !== LONG_REPLY) return withCauses(reply, program.commands)
-  await program.earlierAnswered?.()
-  return runAtPort(context, { ...program, earlierAnswered: undefined })
 }
 
 interface FinishedRun extends ProgramOutcome<ProgramReply> {

@@ -1,8 +1,7 @@
 // Runs a program to completion, wherever it fits (docs/internals/redis-port.md, "Programs").
 //
-// Scripts travel as their SHA-1, and as texts if the leader lacks one. A script whose first key is in another slot is sent there. A single
-// command or transaction that is too large becomes a large call. While a node asks its peers for a script, the connection starts no later
-// command.
+// Scripts travel as their SHA-1, and as texts if the leader lacks one. A script whose first key is in another slot is sent there. While a
+// node asks its peers for a script, the connection starts no later command.
 import assert from 'node:assert/strict'
 import { QuorateError } from '@quorate/client'
 import { CommandError, ErrorReply, type PublishedMessage } from '@quorate/commands'
@@ -10,11 +9,10 @@ import { checkSlots } from '../cluster/slots.ts'
 import type { Context, Request } from '../context.ts'
 import type { CommandReply } from '../protocol/reply.ts'
 import type { PortProgramReply, TooLarge } from './decode-reply.ts'
-import { runAsLarge, runAtLeader } from './leader.ts'
-import { addsManyMembers, runAsLargeFirst, tooManyMembers } from './many-members.ts'
-import { onlyReads, type PortProgram, prepareCommand, programOf } from './prepare.ts'
-import { isWorthProbing, probe } from './probe.ts'
-import { readAtPort, runWithoutKeys } from './run-at-port.ts'
+import { probe, runAtLeader, runInWorker } from './leader.ts'
+import { isDivisible, type PortProgram, prepareCommand, programOf } from './prepare.ts'
+import { type Refusal, type Route, routeOf } from './route.ts'
+import { readAtPort } from './run-at-port.ts'
 import type { ProgramReplies } from './transcode.ts'
 
 /** How often a program may switch slots. A script that builds its first key from the time could pick a new slot on every run. */
@@ -64,9 +62,7 @@ export async function runProgram(
   for (let changes = 0; ;) {
     let reply: PortProgramReply
     try {
-      reply = await (program === given && sent !== null ? sent : runFirstAttempt(context, program))
-      if (reply.type === 'tooLarge' && !isDivisible(program))
-        reply = await runOversized(context, program, reply)
+      reply = await followRoutes(context, program, program === given ? sent : null)
     } catch (error) {
       if (!mayConcernOneCommand(error)) throw error
       return { type: 'refused', error }
@@ -101,37 +97,27 @@ function countHotKeys({ server }: Context, { commands }: PortProgram, ran: numbe
   for (const key of firstKeys.slice(1)) counts.add(key)
 }
 
-function runFirstAttempt(context: Context, program: PortProgram): Promise<PortProgramReply> {
-  if (program.key === null) return runWithoutKeys(context, program)
-  if (addsManyMembers(program.commands))
-    return isDivisible(program) ? Promise.resolve(tooManyMembers) : runAsLargeFirst(context, program)
-  const options = { isReadOnly: onlyReads(program) }
-  if (!isWorthProbing(program)) return runAtLeader(context, program, options)
-  return probe(context, program).then((reply) =>
-    reply.type === 'ran' ? reply : runAtLeader(context, program, options),
-  )
-}
-
-/** A refusal changes nothing, so the port tries the other places in turn (docs/internals/redis-port.md, "Large calls"). */
-async function runOversized(
+/** Tries one route after the other, until one does not refuse the program. */
+async function followRoutes(
   context: Context,
   program: PortProgram,
-  first: TooLarge,
+  sent: Promise<PortProgramReply> | null,
 ): Promise<PortProgramReply> {
-  if (program.key === null) return first
-  // A program that has merely yielded should neither hold the shard's writes nor wait for the node's only worker.
-  const places =
-    first.limit === 'read_only_work' ? [readAtPort, runAsWriting, runAsLarge] : [runAsLarge, readAtPort]
-  let reply: PortProgramReply = first
-  for (const run of places) if (reply.type === 'tooLarge') reply = await run(context, program, reply)
-  return reply
+  const refusals: Refusal[] = []
+  let shown: TooLarge | null = null
+  for (let route: Route | null = routeOf(program); route !== null; route = routeOf(program, refusals)) {
+    const reply = await (sent !== null && refusals.length === 0
+      ? sent
+      : senders[route.place](context, program, route))
+    if (reply !== null && reply.type !== 'tooLarge') return reply
+    refusals.push({ ...route, limit: reply?.limit ?? null })
+    // The worker has the highest limits, so its refusal tells the user what to change.
+    if (shown === null || route.place === 'worker') shown = reply
+  }
+  return shown ?? assert.fail('no route has answered')
 }
 
-const runAsWriting = (context: Context, program: PortProgram): Promise<PortProgramReply> =>
-  runAtLeader(context, program, { isReadOnly: false })
-
-const isDivisible = ({ isTransaction, commands }: PortProgram): boolean =>
-  isTransaction !== true && commands.length > 1
+const senders = { port: readAtPort, probe, leader: runAtLeader, worker: runInWorker, fallback: runAtLeader }
 
 const firstOnly = (program: PortProgram): PortProgram =>
   isDivisible(program) ? { ...program, commands: program.commands.slice(0, 1) } : program

@@ -1,7 +1,7 @@
 // When the port sends a program again as a large one, and when it must not.
 import { QuorateError } from '@quorate/client'
-import { decodeProgram, OK, programLimitError } from '@quorate/commands'
-import { type Program, programLimits, type ProgramResult } from '@quorate/protocol'
+import { decodeProgram, OK, programLimitError, turnBudget } from '@quorate/commands'
+import { type Program, type ProgramResult } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import type { Store } from '../../src/state/store.ts'
 import { ModelStore } from '../support/model-store.ts'
@@ -41,19 +41,15 @@ it('a refused command runs as a large program, and does not count as an exceeded
 })
 
 it.each([
-  [
-    'more keys than an ordinary program may create goes straight to',
-    programLimits.keys + 1,
-    ['large write 1'],
-  ],
+  ['more keys than the main thread may write goes straight to', turnBudget.rows + 1, ['large write 1']],
   [
     'that many arguments but fewer keys is tried before',
-    programLimits.keys,
+    turnBudget.rows,
     ['ordinary write 1', 'large write 1'],
   ],
 ])('an MSET with %s the worker', async (_, distinct, expected) => {
   const { send, calls } = open(() => replied(OK))
-  const pairs = Array.from({ length: programLimits.keys + 1 }, (__, at) => [`k${at % distinct}`, 'x'])
+  const pairs = Array.from({ length: turnBudget.rows + 1 }, (__, at) => [`k${at % distinct}`, 'x'])
   await send('select 16\r\n')
   expect(await send(commandOf('mset', ...pairs.flat()))).toBe('+OK\r\n')
   expect(calls()).toEqual(expected)

@@ -33,7 +33,7 @@ it.each(['EVAL_RO', 'EVAL'])('a read-only token gets the reply of an %s that yie
   await (await openWith('read', 'write')).ask('SET k stored')
   const { ask, cache } = await openWith('read')
   const readsAtPort = vi.spyOn(cache, 'getEntry')
-  expect(await ask(`${name} "${loop(1e6)} return redis.call('get',KEYS[1])" 1 k`)).toEqual(['stored'])
+  expect(await ask(`${name} "${loop(5e6)} return redis.call('get',KEYS[1])" 1 k`)).toEqual(['stored'])
   expect(readsAtPort).toHaveBeenCalled()
 })
 

@@ -29,6 +29,10 @@ export const overloadReasons = {
     cause: 'the node has too many pending requests from all clients combined',
     advice: 'find the busiest clients with `quorate clients`, and look for slow nodes with `quorate doctor`',
   },
+  read_deadline: {
+    cause: 'the node could not start the read in time',
+    advice: 'find the busiest clients with `quorate clients`, or use a longer timeout',
+  },
   write_queue: {
     cause: 'writes arrive faster than the shard commits them',
     advice: 'write fewer bytes at once, and look for slow disks or links with `quorate doctor`',

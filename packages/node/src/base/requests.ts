@@ -1,6 +1,7 @@
 // Client requests in the form in which a server passes them to a shard. Each is answered exactly once (rule 19).
 import type { Answer, BundledProgram, ChannelMessage, NearGrant, ScanSection } from '@quorate/protocol'
 import type { PlainErrorCode, Rejection } from './overloads.ts'
+import type { ReadWaiter } from './read-waiter.ts'
 
 /** Receives the outcome of a proposed write section. Exactly one of the methods is called, once. */
 export interface Requester {
@@ -11,6 +12,7 @@ export interface Requester {
 }
 
 export interface ReadRequest {
+  readonly waiter?: ReadWaiter | undefined
   readonly keys: readonly Uint8Array[]
   /** If set, the request reads one page of a scan instead of `keys`. */
   readonly scan?: ScanSection | undefined
@@ -39,6 +41,8 @@ export interface ClientProgram {
 export type ProgramOfBundle = ClientProgram & Pick<Required<BundledProgram>, 'followsPrevious' | 'isSkipped'>
 
 export interface ProgramRequest extends ClientProgram {
+  /** Only a read-only program has one. */
+  readonly waiter?: ReadWaiter | undefined
   /** The key by which the client chose the shard. */
   readonly key: Uint8Array
   /** The programs in the body, if it is a bundle. */

@@ -3,7 +3,7 @@ import { limits } from '@quorate/protocol'
 import { type PortQueue, Flow } from './flow.ts'
 
 /**
- * A request that has waited this long is refused as OVERLOADED. The client resends a request after a third of its timeout, so with a longer
+ * A request that has waited this long is refused as OVERLOADED. The client resends a write after a third of its timeout, so with a longer
  * wait both copies would be queued and served.
  */
 export const WAIT_MS_MAX: number = limits.operationTimeoutMsDefault / 4
@@ -17,7 +17,7 @@ export interface Queued {
   readonly bytes: number
   /** Monotonic arrival time in ms. */
   readonly since: number
-  /** Starts the request. The implementation must account for it with `Flow.begin`. */
+  /** Starts the request if it is still wanted. The implementation must then account for it with `Flow.begin`. */
   begin(): void
   /** Called when the request has waited too long, the queue is full, or the connection has closed. */
   refuse(): void
@@ -51,6 +51,10 @@ export class RequestQueue {
     this.flow = new Flow(port, address, () => this.#resume())
     this.#port = port
     this.#backlog = backlog
+  }
+
+  get isEmpty(): boolean {
+    return this.#first === null
   }
 
   /** Returns false if a request of this size has to be refused instead of waiting. Called when `Flow.mayBegin` has returned false. */

@@ -11,6 +11,7 @@ import type { ReplicaHost } from '../replication/group/host.ts'
 import type { ReadRequest } from '../base/requests.ts'
 import type { Replica } from '../replication/group/replica.ts'
 import type { Rejection } from '../base/overloads.ts'
+import { fetchWeightOf, type ReadLimiter } from './read-limiter.ts'
 
 export interface ReadCallbacks {
   readonly answers: (answers: readonly Answer[]) => void
@@ -21,7 +22,13 @@ export interface ReadCallbacks {
 
 type Fetch = Extract<ReadStep | ScanStep, { type: 'fetch' }>
 
-interface RunningRead {
+interface ReadSpec extends Pick<ReadRequest, 'keys' | 'scan' | 'waiter'> {
+  readonly t: number
+  /** If set, each fetch of the keys' rows waits here. */
+  readonly fetches?: ReadLimiter | undefined
+}
+
+interface RunningRead extends Pick<ReadSpec, 'waiter' | 'fetches'> {
   readonly host: ReplicaHost
   readonly replica: Replica<ShardState>
   /** The replica's state when the read began. */
@@ -33,11 +40,11 @@ interface RunningRead {
 export function executeRead(
   host: ReplicaHost,
   replica: Replica<ShardState>,
-  { keys, scan, t }: Pick<ReadRequest, 'keys' | 'scan'> & { readonly t: number },
+  { keys, scan, t, waiter, fetches }: ReadSpec,
   callbacks: ReadCallbacks,
 ): void {
   const { state } = replica
-  const read = { host, replica, state, callbacks }
+  const read = { host, replica, state, callbacks, waiter, fetches }
   // A read without keys only confirms the leadership. Renewals of locks use it, and must not wait for a large log entry.
   if (state.isPartlyApplied && (keys.length > 0 || scan !== undefined))
     return void advanceLater(
@@ -56,7 +63,19 @@ function advance(read: RunningRead, step: ReadStep | ScanStep): void {
   if (step.type === 'answers') callbacks.answers(step.answers)
   else if (step.type === 'tick') callbacks.tick(step.t)
   else if (step.type === 'tooLarge') callbacks.refused('read_too_large')
-  else void advanceLater(read, fetchRows(read, step))
+  else fetchInTurn(read, step)
+}
+
+function fetchInTurn(read: RunningRead, step: Fetch): void {
+  const { replica, state, waiter, fetches, callbacks } = read
+  if (fetches === undefined || 'walk' in step) return void advanceLater(read, fetchRows(read, step))
+  const start = (release: () => void): void => {
+    if (replica.condition === 'live' && replica.state === state)
+      return void advanceLater(read, fetchRows(read, step).finally(release))
+    callbacks.refused(replica.condition === 'live' ? 'NOT_LEADER' : 'REPLICA_STOPPED')
+    release()
+  }
+  fetches.add({ waiter, weight: fetchWeightOf(step.rows.length), start, refused: callbacks.refused })
 }
 
 async function advanceLater(read: RunningRead, next: Promise<() => ReadStep | ScanStep>): Promise<void> {

@@ -39,6 +39,8 @@ import { admitUnderBackpressure } from './answer-backpressure.ts'
 import type { LargeProgramExecutor } from './programs/large/large-executor.ts'
 import type { ProgramExecutor } from './programs/program-executor.ts'
 import { ShardPrograms } from './programs/shard-programs.ts'
+import { isAbandoned } from '../base/read-waiter.ts'
+import { FETCHED_ROWS_MAX, ReadLimiter } from './read-limiter.ts'
 import { ReadQueue, TimedReads } from './read-queue.ts'
 import type { Replica } from '../replication/group/replica.ts'
 import type { ReplicaBehaviour } from '../replication/group/replica-deps.ts'
@@ -80,6 +82,7 @@ export class Shard implements ReplicaBehaviour {
   /** True while a tick entry is queued or in the log. All reads in `#ticks` share that entry. */
   #isTicking = false
   readonly #scans = new ScanQueue()
+  readonly #fetches = new ReadLimiter(FETCHED_ROWS_MAX)
   readonly #hashes: StateHashes
   readonly #sweeper: ExpirySweeper
   readonly #eviction: ShardEviction
@@ -120,8 +123,8 @@ export class Shard implements ReplicaBehaviour {
     const deps = { ...parts, propose: replica.proposeQueued, garbage: () => this.#programs }
     this.#eviction = new ShardEviction(deps, () => this.#admission.pendingBytes)
     this.#admission = new WriteAdmission({ ...deps, lockCount: () => this.locks.count }, this.#eviction)
-    const [admission, eviction] = [this.#admission, this.#eviction]
-    this.#programs = new ShardPrograms({ ...parts, executor, large, admission, eviction, moving })
+    const [admission, eviction, fetches] = [this.#admission, this.#eviction, this.#fetches]
+    this.#programs = new ShardPrograms({ ...parts, executor, large, admission, eviction, moving, fetches })
   }
 
   get state(): ShardState {
@@ -234,7 +237,7 @@ export class Shard implements ReplicaBehaviour {
     if (how.consistency === 'lease') return this.#leaseRead(read, nearRequester)
     const { replica } = this
     if (replica.condition !== 'live') return read.refused('REPLICA_STOPPED')
-    readStale(this.#host, replica, { read, maxAge: how.maxAge }, () => {
+    readStale(this.#host, replica, { read, maxAge: how.maxAge, fetches: this.#fetches }, () => {
       if (!replica.isLeader) return read.refused('TOO_OLD')
       this.#host.quiet.requestHeartbeats()
       this.read({ ...read, answers: (answers) => read.answers(answers, 0) })
@@ -420,16 +423,19 @@ export class Shard implements ReplicaBehaviour {
     const ticked = this.#ticks.ready(this.state.clock)
     // Any remaining reads arrived after the tick entry was stamped, so they need another tick.
     if (this.#ticks.count > 0) this.#proposeTick()
-    for (const { read, t } of ticked) this.#begin(read, t)
-    for (const { read, t } of this.#leases.ready(this.state.appliedIndex)) this.#begin(read, t)
+    const now = this.#host.now()
+    for (const { read, t } of ticked) this.#begin(read, t, now)
+    for (const { read, t } of this.#leases.ready(this.state.appliedIndex)) this.#begin(read, t, now)
     const confirmed = this.#reads.ready(this.state.appliedIndex)
     if (confirmed.length === 0) return
     const t = this.replica.leaderTime()
-    for (const read of confirmed) this.#begin(read, t)
+    for (const read of confirmed) this.#begin(read, t, now)
   }
 
-  #begin(read: ReadRequest, t: number): void {
-    const { keys, scan, program, answers, refused } = read
+  /** `waitedUntil` is the monotonic time in ms, if the read has waited. */
+  #begin(read: ReadRequest, t: number, waitedUntil?: number): void {
+    const { keys, scan, program, waiter, answers, refused } = read
+    if (waitedUntil !== undefined && isAbandoned(waiter, waitedUntil)) return refused('read_deadline')
     const end: ReadCallbacks = {
       answers,
       refused,
@@ -441,11 +447,13 @@ export class Shard implements ReplicaBehaviour {
       },
     }
     if (program !== undefined) return this.#programs.read(program, t, end)
-    if (scan === undefined) return executeRead(this.#host, this.replica, { keys, t }, end)
-    this.#scans.enqueue(end, (callbacks) => {
+    if (scan === undefined)
+      return executeRead(this.#host, this.replica, { keys, t, waiter, fetches: this.#fetches }, end)
+    const begin = (callbacks: ReadCallbacks): void => {
       if (this.replica.condition !== 'live') return callbacks.refused('REPLICA_STOPPED')
       executeRead(this.#host, this.replica, { keys, scan, t }, callbacks)
-    })
+    }
+    this.#scans.enqueue(end, begin, waiter)
   }
 
   /** Proposes a tick entry to advance the log clock. It is stamped when it is appended, so it covers every read that is waiting by then. */

@@ -13,6 +13,13 @@ import { executeRead } from './execute-read.ts'
 import type { ReplicaHost } from '../replication/group/host.ts'
 import type { ReadRequest } from '../base/requests.ts'
 import type { Replica } from '../replication/group/replica.ts'
+import type { ReadLimiter } from './read-limiter.ts'
+
+interface StaleRead {
+  readonly read: ReadRequest
+  readonly maxAge: number | null
+  readonly fetches: ReadLimiter
+}
 
 /**
  * Answers from a state of the shard that was current at most `age` ms ago. Expiry is evaluated at that state's log clock, so an entry is
@@ -24,7 +31,7 @@ import type { Replica } from '../replication/group/replica.ts'
 export function readStale(
   host: ReplicaHost,
   replica: Replica<ShardState>,
-  { read, maxAge }: { readonly read: ReadRequest; readonly maxAge: number | null },
+  { read, maxAge, fetches }: StaleRead,
   tooOld: () => void,
 ): void {
   const ageNow = (): number | null => host.quiet.staleAge(replica, replica.state.appliedIndex)
@@ -40,7 +47,7 @@ export function readStale(
   executeRead(
     host,
     replica,
-    { keys: read.keys, t },
+    { keys: read.keys, t, waiter: read.waiter, fetches },
     {
       answers: (answers) => {
         // Fetching rows takes time, so recompute the age for the answer.

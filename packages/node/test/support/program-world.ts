@@ -75,6 +75,8 @@ export class ProgramWorld {
   /** The number of runs that have begun, and of those that have not ended. */
   runs = 0
   running = 0
+  /** The remaining time that read-only programs carry. */
+  remainingMs: number | undefined
   readonly #programs: TestProgram[] = []
   #options: Partial<NodeOptions> = {}
   #sequence = 0
@@ -190,7 +192,8 @@ export class ProgramWorld {
   #request(key: string, program: TestProgram | Uint8Array, attempt: ProgramAttempt | null, isLarge: boolean) {
     const body = typeof program === 'function' ? this.#bodyOf(program) : program
     const section = { group: 1, raisesLevel: false, attempt, key: bytes(key), body, isLarge }
-    return this.client.request((requestId) => ({ type: 'program', requestId, section }))
+    const remainingMs = attempt === null ? this.remainingMs : undefined
+    return this.client.request((requestId) => ({ type: 'program', requestId, section, remainingMs }))
   }
 
   #bodyOf(program: TestProgram): Uint8Array {

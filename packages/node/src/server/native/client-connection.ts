@@ -120,7 +120,7 @@ export class ClientConnection {
     this.#budget = new RequestBudget(CONNECTION_REQUESTS, deps.budget)
     this.#throttle = new RequestThrottle(deps.fairQueuing.open(connection.remote), deps.service, {
       begin: (arrival, ticket) => this.#begin(arrival, ticket),
-      overloaded: (arrival) => this.#shed(arrival),
+      overloaded: (arrival, reason) => this.#shed(arrival, reason),
     })
     this.#lastReceivedAt = deps.service.now()
     this.#connectedAt = this.#lastReceivedAt
@@ -335,6 +335,7 @@ export class ClientConnection {
       near?.wantsTracking === true,
     )
     beginRead(shard, own, nearCaller ?? null, {
+      waiter: end.waiter,
       reply: end.reply,
       refused,
       reserve,
@@ -369,16 +370,18 @@ export class ClientConnection {
   }
 
   #request(request: ClientRequest, bytes: number): void {
-    if (this.#budget.take(bytes)) this.#throttle.arrive({ request, bytes, arrivedAt: this.#lastReceivedAt })
-    else this.#overloaded(request, this.#budget.reasonFor(bytes))
+    if (!this.#budget.take(bytes)) return this.#overloaded(request, this.#budget.reasonFor(bytes))
+    const remainingMs = request.type === 'write' ? undefined : request.remainingMs
+    const arrivedAt = this.#lastReceivedAt
+    this.#throttle.arrive({ request, bytes, arrivedAt, remainingMs, connection: this.#outbox })
   }
 
   /** Refuses a request that fair queuing dropped before it began. */
-  #shed({ request, bytes }: Arrival): void {
+  #shed({ request, bytes }: Arrival, reason: OverloadReason): void {
     this.#budget.release(bytes)
     // A disconnected client's requests are also dropped this way, but must not be reported as overload.
     if (this.#outbox.isClosed) this.#large?.release(request)
-    else this.#overloaded(request, 'fair_share')
+    else this.#overloaded(request, reason)
   }
 
   #overloaded(request: ClientRequest, reason: OverloadReason): void {
@@ -390,7 +393,8 @@ export class ClientConnection {
   }
 
   /** Dispatches a request to its shard, using the token's current rights, which may have changed while the request was queued. */
-  #begin({ request, bytes, arrivedAt }: Arrival, ticket: Ticket | null): void {
+  #begin(arrival: Arrival, ticket: Ticket | null): void {
+    const { request, bytes, arrivedAt } = arrival
     const caller = this.#caller
     assert(caller !== null, 'a request started on a refused connection')
     const { type } = request
@@ -407,8 +411,11 @@ export class ClientConnection {
       this.#reply(request, given, kind)
       if (type === 'read' && this.#throttle.shouldSendEarly && this.#outbox.isDrained) this.#sendReplies()
     }
+    // The dropped reads of a client that has disconnected are no sign of overload.
     const refused = (code: Rejection): void =>
-      reply(this.#refusal(request, code, this.#deps.service.leaderHint(group)))
+      reply(
+        this.#refusal(request, this.#outbox.isClosed ? 'CLOSED' : code, this.#deps.service.leaderHint(group)),
+      )
     const shard = this.#deps.service.shard(group)
     if (shard === null) {
       if (this.#deps.service.isMapped(group)) return refused('NOT_LEADER')
@@ -419,7 +426,7 @@ export class ClientConnection {
       this.#denied(caller, kind)
       refused('NOT_ALLOWED')
     }
-    const end: Responder = { reply, refused, denied }
+    const end: Responder = { reply, refused, denied, waiter: arrival }
     if (request.type === 'write')
       beginWrite(request, caller, shard, end, {
         service: this.#deps.service,

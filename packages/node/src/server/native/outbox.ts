@@ -50,6 +50,11 @@ export class Outbox {
     return this.#lastSentAt
   }
 
+  /** Monotonic time in ms. */
+  now(): number {
+    return this.#clock.now()
+  }
+
   get isClosed(): boolean {
     return this.#isClosed
   }

@@ -46,7 +46,9 @@ export function beginProgram(
   if (leaderTime === null) return end.refused('NOT_LEADER')
   const bundle = isLarge ? null : decodeBundle(body)
   hot.counts?.read(bundle?.map((one) => one.key) ?? [key])
+  const waiter = attempt === null ? end.waiter : undefined
   const program: ProgramRequest = {
+    waiter,
     key,
     slot: slotOf(key),
     body,
@@ -75,7 +77,8 @@ export function beginProgram(
       program.blockedUntil !== null,
     )
   }
-  if (attempt === null && !isLarge) return shard.read({ keys: [key], program, answers, refused }, null)
+  if (attempt === null && !isLarge)
+    return shard.read({ keys: [key], program, answers, refused, waiter }, null)
   const requester: Requester = {
     answers,
     refused,

@@ -10,6 +10,7 @@ import {
 import type { NearCaller } from '../../shard/near/invalidation-barrier.ts'
 import type { ServedShard } from '../service.ts'
 import type { Rejection } from '../../base/overloads.ts'
+import type { ReadWaiter } from '../../base/read-waiter.ts'
 import { pageFor, scanFor } from './older-scans.ts'
 
 export type ClientRead = Extract<ClientRequest, { type: 'read' | 'scan' }>
@@ -36,6 +37,7 @@ export function beginRead(
   request: ClientRead,
   nearCaller: NearCaller | null,
   end: {
+    readonly waiter: ReadWaiter
     readonly reply: (reply: ClientReply) => void
     readonly refused: (code: Rejection) => void
     /** Reserves buffer space for the answers until they are sent. Returns null on success, otherwise the overload reason. */
@@ -44,7 +46,7 @@ export function beginRead(
     readonly features: number
   },
 ): void {
-  const { refused } = end
+  const { refused, waiter } = end
   const { requestId } = request
   const versions = request.type === 'read' ? request.near?.versions : undefined
   const answers = (whole: readonly Answer[], age?: number | null, grant?: NearGrant): void => {
@@ -66,7 +68,7 @@ export function beginRead(
         grant,
       )
     return shard.read(
-      { keys: [], scan: scanFor(end.features, request.section), answers: page, refused },
+      { keys: [], scan: scanFor(end.features, request.section), answers: page, refused, waiter },
       nearCaller,
     )
   }
@@ -76,8 +78,8 @@ export function beginRead(
     request.isHeaderRead === true
       ? (whole, age, grant) => answers(whole.map(withValueHeader), age, grant)
       : answers
-  if (how === undefined) shard.read({ keys, answers: found, refused }, nearCaller)
-  else shard.relaxedRead({ keys, answers: found, refused }, how, nearCaller)
+  if (how === undefined) shard.read({ keys, answers: found, refused, waiter }, nearCaller)
+  else shard.relaxedRead({ keys, answers: found, refused, waiter }, how, nearCaller)
 }
 
 function withValueHeader(answer: Answer): Answer {

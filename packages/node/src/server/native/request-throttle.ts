@@ -6,9 +6,11 @@ import {
   type ClientReply,
   type ClientRequest,
   limits,
+  type OverloadReason,
   transientCopy,
   requestCost,
 } from '@quorate/protocol'
+import { isAbandoned, isLate, type ReadWaiter } from '../../base/read-waiter.ts'
 import type { RequestQueue } from '../../fairness/request-queue.ts'
 import type { Flow } from '../../fairness/flow.ts'
 import type { Service } from '../service.ts'
@@ -37,11 +39,9 @@ const EARLY_REPLY_RATIO = 0.8
 const ANSWER_WEIGHT = 1 / 4
 
 /** A request that has been charged to the connection's budget. */
-export interface Arrival {
+export interface Arrival extends ReadWaiter {
   readonly request: ClientRequest
   readonly bytes: number
-  /** Monotonic time in ms. */
-  readonly arrivedAt: number
 }
 
 /** The fair queuing capacity that a started request holds. */
@@ -54,7 +54,7 @@ export interface Ticket {
 export interface RequestHandler {
   /** `ticket` is null for a request that bypasses fair queuing. */
   begin(arrival: Arrival, ticket: Ticket | null): void
-  overloaded(arrival: Arrival): void
+  overloaded(arrival: Arrival, reason: OverloadReason): void
 }
 
 export class RequestThrottle {
@@ -76,6 +76,8 @@ export class RequestThrottle {
    * unbounded in size, so sending them could exceed the send buffer limit and close the connection in the middle of a shard's work.
    */
   #maySendEarly = true
+  /** True if a read has missed its deadline in the queue since the queue was last empty. */
+  #hasMissedDeadline = false
 
   constructor(queue: RequestQueue, service: Pick<Service, 'shard'>, handler: RequestHandler) {
     this.flow = queue.flow
@@ -106,10 +108,11 @@ export class RequestThrottle {
     if (this.flow.mayBegin(cost)) return this.#begin(arrival, cost)
     const keys = request.type === 'read' ? request.section.keys.length : 0
     const memory = bytes + WAITING_BYTES + keys * WAITING_KEY_BYTES
-    if (!this.#queue.admits(memory)) return this.#handler.overloaded(arrival)
-    const kept = { request: cloneRequest(request), bytes, arrivedAt }
-    const begin = (): void => this.#begin(kept, cost)
-    const refuse = (): void => this.#handler.overloaded(kept)
+    if (!this.#queue.admits(memory)) return this.#handler.overloaded(arrival, 'fair_share')
+    if (this.#queue.isEmpty) this.#hasMissedDeadline = false
+    const kept = { ...arrival, request: cloneRequest(request) }
+    const begin = (): void => this.#beginQueued(kept, cost)
+    const refuse = (): void => this.#handler.overloaded(kept, 'fair_share')
     this.#queue.add({ cost, bytes: memory, since: arrivedAt, begin, refuse })
   }
 
@@ -142,6 +145,18 @@ export class RequestThrottle {
   /** Refuses all queued requests. */
   close(): void {
     this.#queue.close()
+  }
+
+  /**
+   * The queue keeps the order of its connection (rule 31), so a late read can make way for others only by being refused. That happens only
+   * after a missed deadline, because a burst that just fits into its timeout must be served.
+   */
+  #beginQueued(arrival: Arrival, cost: number): void {
+    if (isLate(arrival)) {
+      this.#hasMissedDeadline ||= isAbandoned(arrival)
+      if (this.#hasMissedDeadline) return this.#handler.overloaded(arrival, 'read_deadline')
+    }
+    this.#begin(arrival, cost)
   }
 
   #begin(arrival: Arrival, cost: number): void {

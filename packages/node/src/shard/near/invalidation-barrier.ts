@@ -251,15 +251,29 @@ export class InvalidationBarrier {
 
   /** Wraps a read so that its answers pass through the barrier. */
   read(read: ReadRequest, caller: NearCaller | null): ReadRequest {
-    const { keys, scan, program, refused } = read
+    const { keys, scan, program, waiter, refused } = read
     if (caller === null)
-      return { keys, scan, program, refused, answers: (answers) => this.#evaluated(read, answers, null) }
+      return {
+        keys,
+        scan,
+        program,
+        waiter,
+        refused,
+        answers: (answers) => this.#evaluated(read, answers, null),
+      }
     const { client } = caller
     const { resetCount } = client
     // The client may lose its rights while the read waits for a read round or for rows. In that case it must get no grant.
     const current = (): NearCaller =>
       client.resetCount === resetCount ? caller : { client, wantsTracking: false }
-    return { keys, scan, program, refused, answers: (answers) => this.#evaluated(read, answers, current()) }
+    return {
+      keys,
+      scan,
+      program,
+      waiter,
+      refused,
+      answers: (answers) => this.#evaluated(read, answers, current()),
+    }
   }
 
   /** Called synchronously after the read is evaluated, so no log entry is applied in between. */

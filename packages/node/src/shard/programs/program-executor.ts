@@ -3,7 +3,9 @@
 // Work is counted, not timed, so the simulator stays deterministic. A script yields about every 5 ms, and all shards of a node share 5 ms
 // of each turn of the event loop.
 import { ProgramRunner } from '@quorate/commands'
+import { isAbandoned } from '../../base/read-waiter.ts'
 import type { Turn } from '../../base/turn.ts'
+import { ReadBacklog, type WaitingRead } from '../read-backlog.ts'
 
 /** No further program begins in a turn or a batch after this much work, which is measured in estimated microseconds. */
 export const SLICE_WORK = 5_000
@@ -11,10 +13,17 @@ export const SLICE_WORK = 5_000
 /** Runs programs until they end or yield, and returns the work that they did. */
 export type ProgramTask = () => number
 
+interface ReadTask extends WaitingRead {
+  readonly run: ProgramTask
+}
+
 export class ProgramExecutor {
   readonly runner: Pick<ProgramRunner, 'run'>
   readonly #turn: Pick<Turn, 'at'>
   readonly #deferred = new Set<ProgramTask>()
+  readonly #reads = new ReadBacklog<ReadTask>()
+  /** Reads and the other tasks go first in alternate turns, so that a flood of one kind leaves half of the thread to the other. */
+  #readsGoFirst = false
   /** The work done in this turn. */
   #work = 0
 
@@ -25,8 +34,19 @@ export class ProgramExecutor {
 
   /** Runs the task now, or in a later turn if this turn's slice is used up. Tasks start in the order of their calls. */
   schedule(task: ProgramTask): void {
-    if (this.#work < SLICE_WORK && this.#deferred.size === 0) this.#run(task)
+    if (this.#work < SLICE_WORK && !this.#hasWaiting) this.#run(task)
     else this.#deferred.add(task)
+  }
+
+  /** Like `schedule`, for a read-only program. Slots take turns instead of connections, because a port sends for all its clients. */
+  scheduleRead(slot: number, read: ReadTask): void {
+    if (this.#work >= SLICE_WORK || this.#hasWaiting) this.#reads.add(slot, read)
+    else if (isAbandoned(read.waiter)) read.refused('read_deadline')
+    else this.#run(read.run)
+  }
+
+  get #hasWaiting(): boolean {
+    return this.#deferred.size + this.#reads.count > 0
   }
 
   #run(task: ProgramTask): void {
@@ -37,10 +57,26 @@ export class ProgramExecutor {
 
   readonly #endTurn = (): void => {
     this.#work = 0
-    if (this.#deferred.size > 0) this.#turn.at('admit', this.#runDeferred)
+    if (this.#hasWaiting) this.#turn.at('admit', this.#runDeferred)
   }
 
   readonly #runDeferred = (): void => {
+    this.#readsGoFirst = !this.#readsGoFirst
+    if (this.#readsGoFirst) this.#runReads()
+    this.#runTasks()
+    this.#runReads()
+    this.#reads.rotate()
+  }
+
+  #runReads(): void {
+    while (this.#work < SLICE_WORK) {
+      const read = this.#reads.take()
+      if (read === null) return
+      this.#run(read.run)
+    }
+  }
+
+  #runTasks(): void {
     for (const task of this.#deferred) {
       if (this.#work >= SLICE_WORK) return
       this.#deferred.delete(task)

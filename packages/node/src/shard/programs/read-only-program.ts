@@ -10,6 +10,7 @@ import type { ReadCallbacks } from '../execute-read.ts'
 import type { BlockedReads } from './blocked-reads.ts'
 import { BundleProgress } from './bundle-progress.ts'
 import { fetchRows } from '../fetch-rows.ts'
+import { fetchWeightOf, type ReadLimiter } from '../read-limiter.ts'
 import { FETCHED_BYTES_MAX } from './miss-policy.ts'
 import { type ProgramExecutor, SLICE_WORK } from './program-executor.ts'
 import { type ProgramSettings, ProgramView, tooLarge, type ViewSource } from './program-view.ts'
@@ -27,6 +28,7 @@ export interface ReadOnlyProgramDeps {
   readonly host: Pick<ReplicaHost, 'store' | 'now'>
   readonly replica: Replica<ShardState>
   readonly executor: ProgramExecutor
+  readonly fetches: ReadLimiter
   readonly blocked: BlockedReads
   readonly settings: () => ProgramSettings
 }
@@ -72,7 +74,8 @@ export class ReadOnlyProgram {
 
   /** Calls exactly one of the callbacks, now or later. */
   start(): void {
-    this.#deps.executor.schedule(() => {
+    const { slot, waiter } = this.#request
+    const run = (): number => {
       const { replica } = this.#deps
       if (replica.condition !== 'live') this.#callbacks.refused('REPLICA_STOPPED')
       else if (replica.state !== this.#state || !replica.isLeader) this.#callbacks.refused('NOT_LEADER')
@@ -80,7 +83,8 @@ export class ReadOnlyProgram {
       else if (isServed(this.#state.slotOwner(this.#request.slot).state)) return this.#run()
       else this.#answer(null)
       return 0
-    })
+    }
+    this.#deps.executor.scheduleRead(slot, { waiter, run, refused: this.#callbacks.refused })
   }
 
   get #now(): number {
@@ -147,8 +151,21 @@ export class ReadOnlyProgram {
   }
 
   #fetch(keys: readonly Uint8Array[]): void {
+    const start = (release: () => void): void => void this.#fetchNow(keys).finally(release)
+    const { refused } = this.#callbacks
+    this.#deps.fetches.add({
+      waiter: this.#request.waiter,
+      weight: fetchWeightOf(keys.length),
+      start,
+      refused,
+    })
+  }
+
+  async #fetchNow(keys: readonly Uint8Array[]): Promise<void> {
     const { host, replica } = this.#deps
-    fetchRows(host, replica, this.#rows, keys).then(
+    // `start` refuses the program if the replica has changed during the wait.
+    if (replica.condition !== 'live' || replica.state !== this.#state) return this.start()
+    await fetchRows(host, replica, this.#rows, keys).then(
       () => this.start(),
       (error: unknown) => {
         this.#callbacks.refused('REPLICA_STOPPED')

@@ -2,6 +2,7 @@
 import { limits, type ProgramAttempt } from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
 import type { Rejection } from '../../base/overloads.ts'
+import { isAbandoned } from '../../base/read-waiter.ts'
 import type { ProgramRequest, Requester } from '../../base/requests.ts'
 import type { ReplicaHost } from '../../replication/group/host.ts'
 import type { Replica } from '../../replication/group/replica.ts'
@@ -11,6 +12,7 @@ import type { WriteAdmission } from '../write-admission.ts'
 import type { ReadCallbacks } from '../execute-read.ts'
 import type { MovingShard } from '../moving-shard.ts'
 import type { ShardBarriers } from '../near/shard-barriers.ts'
+import type { ReadLimiter } from '../read-limiter.ts'
 import { BlockedReads } from './blocked-reads.ts'
 import { GarbageCollector } from './garbage-collector.ts'
 import type { LargeProgramExecutor } from './large/large-executor.ts'
@@ -27,6 +29,7 @@ export interface ShardProgramsDeps {
   readonly host: ReplicaHost
   readonly replica: Replica<ShardState>
   readonly executor: ProgramExecutor
+  readonly fetches: ReadLimiter
   readonly large: LargeProgramExecutor
   readonly barriers: Pick<ShardBarriers, 'current'>
   readonly admission: Pick<WriteAdmission, 'admitProgram'>
@@ -100,8 +103,9 @@ export class ShardPrograms {
     const deadline = host.now() + limits.operationTimeoutMsMax
     const release = large.acquire(() => {
       this.#waitingLarge.delete(program)
-      // A read-only program has no `notAfter`, and would otherwise hold its shard for a client that has long given up.
-      if (host.now() > deadline) program.refuse('not_ready')
+      if (isAbandoned(request.waiter)) program.refuse('read_deadline')
+      // A port up to 0.8.0 sends no remaining time, but has given up by now.
+      else if (host.now() > deadline) program.refuse('not_ready')
       else this.#queue.addLarge(program)
     })
   }

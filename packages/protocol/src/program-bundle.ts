@@ -89,17 +89,20 @@ export function encodeBundleReply(results: BundleResults): Uint8Array {
 }
 
 /**
- * Returns views of the reply, or null if it comes from a leader that knows no bundles.
+ * Returns views of the reply, or null if it comes from a leader that knows no bundles. Each result gets its own number of `workUs`.
  * @throws BadFrameError
  */
-export function decodeBundleReply(reply: Uint8Array): BundleResults | null {
+export function decodeBundleReply(reply: Uint8Array, workUs?: ProgramResult['workUs']): BundleResults | null {
   if (reply[0] !== FORMAT) return null
   const reader = new ByteReader(reply, 1)
   const results: (ProgramResult | null)[] = []
   for (let left = reader.u16(); left > 0; left -= 1) {
     const code = reader.u8()
     const status = code === NOT_RUN ? null : (programStatuses[code] ?? reader.fail('unknown program status'))
-    results.push(status === null ? null : { type: 'program', status, reply: reader.view(reader.u32()) })
+    const us = workUs?.[results.length]
+    if (status === null) results.push(null)
+    else if (us === undefined) results.push({ type: 'program', status, reply: reader.view(reader.u32()) })
+    else results.push({ type: 'program', status, reply: reader.view(reader.u32()), workUs: [us] })
   }
   reader.end()
   return results

@@ -20,6 +20,7 @@ import type { SharedScripts } from './peers/shared-scripts.ts'
 import type { HeldBytes } from './state/transaction-memory.ts'
 import type { PortReply, RespVersion } from './protocol/reply.ts'
 import type { Subscriber } from './pubsub/subscriber.ts'
+import type { CommandWork } from './state/command-work.ts'
 import type { LargeMemory } from './state/large-memory.ts'
 import type { KnownClient, ServerInfo } from './state/server-info.ts'
 import type { ClientTracking } from './tracking/client-tracking.ts'
@@ -54,6 +55,8 @@ export interface ClientState extends KnownClient {
   hasJustPopped: boolean
   /** True once a plain INFO has said `cluster_enabled:1`. */
   hasSeenCluster: boolean
+  /** The work of the command whose handler runs with this state, or null. */
+  work: CommandWork | null
   readonly slice: TimeSlice
   readonly heldBytes: HeldBytes
 }
@@ -84,6 +87,7 @@ export const newClient = (
   isPopping: false,
   hasJustPopped: false,
   hasSeenCluster: false,
+  work: null,
   slice: new TimeSlice(),
   heldBytes: { total: 0 },
 })

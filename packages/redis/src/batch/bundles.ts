@@ -83,9 +83,13 @@ export class Bundles {
       )
   }
 
-  #sendAlone({ programs: [first], resolve }: ProgramCall): Promise<void> {
+  /** `discardedUs` is the work of the program's run in a bundle that had no room for its result. */
+  #sendAlone({ programs: [first], resolve }: ProgramCall, discardedUs = 0): Promise<void> {
     return this.#client.runProgram(first).then(
-      (result) => resolve([result]),
+      (result) =>
+        resolve([
+          discardedUs === 0 ? result : { ...result, workUs: [(result.workUs?.[0] ?? 0) + discardedUs] },
+        ]),
       (error: unknown) => resolve([asError(error)]),
     )
   }
@@ -93,8 +97,11 @@ export class Bundles {
   async #sendBundle(calls: Calls): Promise<void> {
     const skipped: Skipped = new Map()
     let results: BundleResults | Refused
+    let workUs: ProgramResult['workUs']
     try {
-      results = this.#decode(await this.#client.runProgram(bundleOf(calls, skipped)))
+      const result = await this.#client.runProgram(bundleOf(calls, skipped))
+      if (result !== REFUSED) workUs = result.workUs
+      results = this.#decode(result)
     } catch (error) {
       for (const { programs, resolve } of calls) resolve(programs.map(() => asError(error)))
       return
@@ -102,6 +109,7 @@ export class Bundles {
     const unreached: ProgramCall[] = []
     let at = 0
     for (const call of calls) {
+      const firstUs = workUs?.[at]
       const own = results === REFUSED ? [] : results.slice(at, (at += call.programs.length))
       const ran = own.filter((result) => result !== null)
       if (ran.length > 0) call.resolve(ran)
@@ -109,7 +117,7 @@ export class Bundles {
         call.resolve([skipped.get(call) ?? deadlinePassed()])
       else if (results !== REFUSED && own.length === 0) unreached.push(call)
       // The cause may last, as a frozen slot or a full shard does, so the next batch does not wait for this call.
-      else void this.#sendAlone(call)
+      else void this.#sendAlone(call, firstUs)
     }
     if (unreached.length > 0) this.#sendAgain(unreached, calls.length - unreached.length)
   }
@@ -130,7 +138,7 @@ export class Bundles {
   /** A bundle is also refused if it exceeds a limit as a whole, and by a leader of 0.5.0, which answers as for a damaged program. */
   #decode(result: ProgramResult | Refused): BundleResults | Refused {
     if (result === REFUSED || result.status !== 'replied') return REFUSED
-    const results = decodeBundleReply(result.reply)
+    const results = decodeBundleReply(result.reply, result.workUs)
     if (results === null && !this.#isLeaderOld) {
       this.#isLeaderOld = true
       this.#timers.after(UNBUNDLED_MS, () => (this.#isLeaderOld = false)).keepAlive?.(false)

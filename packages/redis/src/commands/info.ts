@@ -125,12 +125,12 @@ const sections: Readonly<Record<string, Section>> = {
     return { used_cpu_sys: (system / 1e6).toFixed(6), used_cpu_user: (user / 1e6).toFixed(6) }
   },
   Modules: () => ({}),
-  // The port does not time commands. The Prometheus exporter reads the values by their position, so the two times must be present.
+  // The Prometheus exporter reads the values by their position.
   Commandstats: ({ server }) =>
     Object.fromEntries(
-      server.commandStats.used.map(({ name, calls, rejected, failed }) => [
+      server.commandStats.used.map(({ name, calls, workUs, rejected, failed }) => [
         `cmdstat_${name}`,
-        `calls=${calls},usec=0,usec_per_call=0.00,rejected_calls=${rejected},failed_calls=${failed}`,
+        `calls=${calls},usec=${Math.round(workUs)},usec_per_call=${(workUs / Math.max(1, calls)).toFixed(2)},rejected_calls=${rejected},failed_calls=${failed}`,
       ]),
     ),
   Errorstats: ({ server }) =>

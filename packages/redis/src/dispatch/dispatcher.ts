@@ -8,7 +8,7 @@ import {
   limitOf,
   UnsupportedReply,
 } from '@quorate/commands'
-import { type PortAccess, type RawClient, slotOf } from '@quorate/protocol'
+import { type OpenMeter, type PortAccess, type RawClient, slotOf } from '@quorate/protocol'
 import type { Timers } from '@quorate/runtime'
 import { Batcher } from '../batch/batcher.ts'
 import { ClusterClient } from '../cluster/cluster-client.ts'
@@ -22,6 +22,7 @@ import { Confirmations, NO_REPLY, type PortReply } from '../protocol/reply.ts'
 import type { Subscriber } from '../pubsub/subscriber.ts'
 import type { ClientPool } from '../state/client-pool.ts'
 import type { CommandCounter, CommandStats } from '../state/command-stats.ts'
+import { CommandWork, ConnectionWork, estimatedUs, shownNameOf } from '../state/command-work.ts'
 import type { ServerInfo } from '../state/server-info.ts'
 import { SLOW_MS, type SlowLog } from '../state/slow-log.ts'
 import type { ClientTracking } from '../tracking/client-tracking.ts'
@@ -43,6 +44,7 @@ export interface DispatcherDeps extends Pick<
   readonly idleMs: () => number
   readonly clientPool: ClientPool
   readonly access: PortAccess | undefined
+  readonly openMeter: OpenMeter | undefined
   readonly slowLog: SlowLog
   readonly commandStats: CommandStats
   readonly slotHistory: SlotHistory
@@ -104,10 +106,13 @@ const sanitize = (word: Buffer): string =>
 export class Dispatcher implements JobOwner {
   readonly pipeline: JobOwner['pipeline']
   readonly access: ConnectionAccess
+  readonly work: ConnectionWork
   readonly #deps: DispatcherDeps
   readonly #owner: DispatcherOwner
   readonly #guard: RefusalGuard
   #token: string | null = null
+  /** It is kept, because looking it up hashes the token, and fails once the token is revoked. */
+  #tokenName: string | null = null
   #hasAcquired = false
   /** The context with the pooled client. It is reused across commands, because most connections never switch clients. */
   #context: Context | null = null
@@ -126,6 +131,13 @@ export class Dispatcher implements JobOwner {
     this.#deps = deps
     this.#owner = owner
     this.#guard = new RefusalGuard(owner)
+    this.work = new ConnectionWork(deps.openMeter, () => ({
+      protocol: 'redis',
+      address: owner.client.address,
+      token: this.#tokenName,
+      name: shownNameOf(owner.client),
+      link: null,
+    }))
   }
 
   /** Null until the client has sent a token. */
@@ -169,6 +181,7 @@ export class Dispatcher implements JobOwner {
   added(job: Job, counter: CommandCounter): void {
     const { client, tracking } = this.#owner
     job.counter = counter
+    this.work.charge(estimatedUs(job.request))
     if (tracking.tracker !== null) tracking.added(job.number, job.request, job.database)
     if (client.replies === 'skip') client.replies = 'on'
     if (job.order === 'atOnce') this.start(job)
@@ -232,7 +245,10 @@ export class Dispatcher implements JobOwner {
   #run(job: Job, context: Context): void {
     const { request, order } = job
     const { client } = context
-    if (order !== 'atOnce') job.startedAt = performance.now()
+    const startedAt = order === 'atOnce' ? null : performance.now()
+    if (startedAt !== null) job.work = new CommandWork(this.work, startedAt)
+    // Only these handlers reach a leader. A barrier runs alone, and the other kind has its own copy of the client's state.
+    if (order === 'barrier' || order === 'crossSlot') client.work = job.work
     const end = (reply: PortReply): void =>
       this.finish(job, reply, job.isSilent || (order === 'barrier' && client.replies !== 'on'))
     // A later MULTI may have begun while the job waited.
@@ -240,6 +256,7 @@ export class Dispatcher implements JobOwner {
       request,
       context,
     )
+    if (startedAt !== null) job.work?.add((performance.now() - startedAt) * 1_000)
     if (reply instanceof Promise)
       void reply.catch((error: unknown) => this.errorReply(error)).then((one) => (end(one), this.proceed()))
     else end(reply)
@@ -253,14 +270,21 @@ export class Dispatcher implements JobOwner {
 
   startClock(jobs: readonly Job[]): void {
     const now = performance.now()
-    for (const job of jobs) job.startedAt = now
+    for (const job of jobs) {
+      job.work ??= new CommandWork(this.work, now)
+      for (const command of preparedOf(job)) if (!(command instanceof ErrorReply)) command.work = job.work
+    }
   }
 
-  /** Ends the job's timing for the slow log. A job that blocks counts only until then. */
+  /** Ends the job's timing for SLOWLOG and INFO. A job that blocks counts only until then. */
   stopClock(job: Job): void {
-    if (job.startedAt === null) return
-    const durationMs = performance.now() - job.startedAt
-    job.startedAt = null
+    const { work, counter, request } = job
+    if (work === null) return
+    job.work = null
+    const leastUs = estimatedUs(request)
+    // Each call that is counted adds its estimate.
+    if (counter !== null) counter.workUs += Math.max(0, work.us - leastUs)
+    const durationMs = Math.max(work.durationMs, leastUs / 1_000)
     if (durationMs >= SLOW_MS)
       this.#deps.slowLog.add(job.request, this.#owner.client, {
         token: this.#token,
@@ -275,17 +299,20 @@ export class Dispatcher implements JobOwner {
     let reply = given
     if (reply instanceof ErrorReply) reply = this.#guard.failed(job, reply, this.#context?.server)
     else if (!this.#guard.mayHaveWritten && (job.writes || job.key === null)) this.#guard.succeeded(job)
-    if (job.startedAt !== null) this.stopClock(job)
+    if (job.work !== null) {
+      if (isOutage(given)) job.work.unanswered()
+      this.stopClock(job)
+    }
     if (reply instanceof ErrorReply) this.#failed(job, reply)
     else if (transaction !== null && Array.isArray(reply))
       // As in Redis, a queued command counts only when EXEC has executed it.
       for (const [at, queued] of transaction.commands.entries()) {
         const one: PortReply = reply[at]
-        commandStats.count(commandStats.counterOf(queued), one)
+        commandStats.count(commandStats.counterOf(queued), one, estimatedUs(queued))
         if (one instanceof ErrorReply) this.#failed(job, one, true)
       }
     const sent = this.#owner.client.settings.isStandalone ? withoutCrossSlot(request, reply) : reply
-    if (job.counter !== null && sent !== QUEUED) commandStats.count(job.counter, sent)
+    if (job.counter !== null && sent !== QUEUED) commandStats.count(job.counter, sent, estimatedUs(request))
     this.#owner.finish(job, isSilent && !(sent instanceof Confirmations) ? NO_REPLY : sent)
   }
 
@@ -339,6 +366,7 @@ export class Dispatcher implements JobOwner {
       this.#owner.abandoned.connectEnded(cache, performance.now() - startedAt)
       if (token !== undefined) {
         this.access.accept(token)
+        this.#tokenName = this.#deps.access?.nameOf(token) ?? null
         this.#owner.subscriber.changeToken(token)
         this.#owner.tracking.authenticated()
       }

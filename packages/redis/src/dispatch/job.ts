@@ -4,6 +4,7 @@ import type { ClientState, MultiQueue, Request } from '../context.ts'
 import { prepareCommand, type PreparedCommand } from '../programs/prepare.ts'
 import type { PortReply } from '../protocol/reply.ts'
 import type { CommandCounter } from '../state/command-stats.ts'
+import type { CommandWork } from '../state/command-work.ts'
 
 /**
  * - `key`: waits for the earlier jobs on its key or slot, and leaves in a batch.
@@ -81,8 +82,8 @@ export class Job {
 
   /** The cache of `preparedOf`. */
   prepared: readonly (PreparedCommand | ErrorReply)[] | null = null
-  /** For the dispatcher: when the job began. A native operation is not timed, because reading the clock would slow it down. */
-  startedAt: number | null = null
+  /** For the dispatcher: the job's measured work. A native operation is not timed, because reading the clock would slow it down. */
+  work: CommandWork | null = null
   /** For the dispatcher: the statistics of the job's command. */
   counter: CommandCounter | null = null
   /** For the fair queue: the job's cost, or 0 if the job is not charged, and the period of the charge. */

@@ -58,7 +58,8 @@ function rangesOf({ database, settings }: ClientState, isAll: boolean): KeyRange
 async function* batchesOf({ cache, overlay, client }: Context, isAll: boolean): AsyncGenerator<Buffer[]> {
   const batch: Buffer[] = []
   for (const range of rangesOf(client, isAll))
-    for await (const { keys } of cache.scanKeys(range))
+    for await (const { keys, workUs } of cache.scanKeys(range)) {
+      client.work?.scanned(workUs, keys.length)
       for (const { key: stored, kind } of keys) {
         // Placeholders go too, or a value that was loaded before the flush could be stored after it. Tag state would stay for ever if its
         // entries had no time to live.
@@ -66,5 +67,6 @@ async function* batchesOf({ cache, overlay, client }: Context, isAll: boolean): 
         const key = bufferOf(stored)
         if (overlay?.has(nameOf(key)) !== true && batch.push(key) === BATCH_KEYS) yield batch.splice(0)
       }
+    }
   if (batch.length > 0) yield batch
 }

@@ -12,6 +12,7 @@ import {
 import type { ProgramResult, VersionRange } from '@quorate/protocol'
 import type { ClientState } from '../context.ts'
 import { ScriptError, withCause } from '../protocol/error-causes.ts'
+import { reportProgram } from '../state/command-work.ts'
 import type { PreparedCommand } from './prepare.ts'
 import { type ProgramReplies, TRANSCODED_BYTES_MIN, transcodeProgramReply } from './transcode.ts'
 
@@ -31,7 +32,21 @@ const databaseFull = new ErrorReply(
   'OOM this database has reached its limit (half of --max-bytes), and its policy evicts nothing more; nothing was done',
 )
 
+/** Also credits the leader's work to the commands, even if the run was discarded. */
 export function decodeResult(
+  result: ProgramResult,
+  commands: readonly PreparedCommand[],
+  client: ClientState,
+): PortProgramReply | Promise<PortProgramReply> {
+  const report = (reply: PortProgramReply): PortProgramReply => {
+    reportProgram(commands, client.work, result.workUs?.[0], reply.type === 'ran' ? reply.replies.length : 0)
+    return reply
+  }
+  const reply = replyIn(result, commands, client)
+  return reply instanceof Promise ? reply.then(report) : report(reply)
+}
+
+function replyIn(
   { status, reply, versions }: ProgramResult,
   commands: readonly PreparedCommand[],
   client: ClientState,

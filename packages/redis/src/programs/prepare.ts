@@ -17,6 +17,7 @@ import { exceedsKeyLimit } from '@quorate/protocol'
 import type { Context, Request } from '../context.ts'
 import { errorReplyOf } from '../protocol/failure-of.ts'
 import { storedKeysOf } from '../keyspace/split.ts'
+import type { CommandWork } from '../state/command-work.ts'
 import { scriptCache } from '../state/script-cache.ts'
 
 export interface PreparedCommand extends ProgramCommand {
@@ -31,6 +32,8 @@ export interface PreparedCommand extends ProgramCommand {
   readonly onlyAdds?: boolean
   /** Set if the port looks into the reply, which therefore must not be transcoded. */
   readonly needsDecoding?: boolean
+  /** Set when the command's job starts. A program can hold commands of several jobs and connections. */
+  work?: CommandWork
 }
 
 export interface PortProgram extends Omit<ProgramBody, 'scripts'> {

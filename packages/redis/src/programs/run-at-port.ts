@@ -19,6 +19,7 @@ import { CONFLICT, retryOnConflict } from '../keyspace/retry.ts'
 import { type PortProgramReply, withCauses } from './decode-reply.ts'
 import { PortHost } from './port-host.ts'
 import { type PortProgram, type PreparedCommand, withScripts } from './prepare.ts'
+import { reportProgram } from '../state/command-work.ts'
 import { portRunner } from '../state/script-cache.ts'
 import { PortLimitError, TransactionMemory } from '../state/transaction-memory.ts'
 
@@ -120,12 +121,25 @@ class PortRun {
     while (client.slice.isOver()) await nextTurn()
     const host = new PortHost(this.#program.key, now(), this.#reads, this.#receivers)
     const run = portRunner.runAtPort(withScripts(this.#program), host)
-    let step = run.next()
-    for (; step.done !== true; step = run.next()) {
+    let workMs = 0
+    const next = (): ReturnType<typeof run.next> => {
+      const startedAt = performance.now()
+      const taken = run.next()
+      workMs += performance.now() - startedAt
+      return taken
+    }
+    let step = next()
+    for (; step.done !== true; step = next()) {
       do await nextTurn()
       while (client.slice.isOver())
     }
     const { reply } = step.value
+    reportProgram(
+      this.#program.commands,
+      client.work,
+      workMs * 1_000,
+      reply.type === 'ran' ? reply.replies.length : 0,
+    )
     const replyBytes = reply.type === 'ran' ? new ReplySize().add(reply.replies).bytes : 0
     if (this.#program.earlierAnswered !== undefined && replyBytes > PIPELINED_BYTES) return LONG_REPLY
     // Account for the reply under the empty name, which no key can have.

@@ -17,6 +17,10 @@ export interface ConnectionReport {
   readonly done: number
   /** How long fair queuing has throttled this client's commands, in ms. */
   readonly heldMs: number
+  readonly name: string | null
+  readonly workMsPerSecond: number
+  /** The replies and messages that the kernel has not taken. */
+  readonly unreadBytes: number
 }
 
 interface ListedConnection {

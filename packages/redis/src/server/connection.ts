@@ -1,7 +1,7 @@
 // One Redis client connection: reads commands and sends their replies in the same order (docs/internals/redis-port.md).
 import type { Socket } from 'node:net'
 import { type CommandSettings, ErrorReply, OK, STRING_BYTES_MAX } from '@quorate/commands'
-import { limits, type OpenFlow } from '@quorate/protocol'
+import { limits, type OpenFlow, SENT_BYTES_PER_US } from '@quorate/protocol'
 import { acceptPriority } from '@quorate/runtime'
 import { type ClientState, newClient, type Request } from '../context.ts'
 import { Dispatcher, type DispatcherDeps, type DispatcherOwner } from '../dispatch/dispatcher.ts'
@@ -26,6 +26,7 @@ import { LargeHolder, type LargeHolderOwner, TRANSFER_MS } from './large-holder.
 import { FIRST_COMMAND_MS } from './listener.ts'
 import { ReplyWriter } from './reply-writer.ts'
 import { RequestSource } from './request-source.ts'
+import { shownNameOf } from '../state/command-work.ts'
 import type { ListedClient } from '../state/server-info.ts'
 import type { StallDetector } from '../state/stall-detector.ts'
 
@@ -178,7 +179,17 @@ export class Connection
   get report(): ConnectionReport {
     const { address, since } = this.client
     const { inFlight, answered: done } = this.#pipeline
-    return { address, since, token: this.token, underWay: inFlight, done, heldMs: this.#share.heldMs }
+    return {
+      address,
+      since,
+      token: this.token,
+      underWay: inFlight,
+      done,
+      heldMs: this.#share.heldMs,
+      name: shownNameOf(this.client),
+      workMsPerSecond: this.#dispatcher.work.msPerSecond,
+      unreadBytes: this.listed.outputBytes,
+    }
   }
 
   /** Makes as much progress as possible without waiting. Every event on the connection ends up calling this method. */
@@ -365,6 +376,7 @@ export class Connection
       ? encoded.reduce((sum, { length }) => sum + length, 0)
       : encoded.length
     this.#replyBytes = bytes
+    this.#dispatcher.work.charge(bytes / SENT_BYTES_PER_US)
     if (this.#large.hasRoom) this.#source.releaseRoom(this.#closer.hasEnded)
     if (!this.#socket.destroyed) {
       const { pushes } = this.subscriber
@@ -398,6 +410,7 @@ export class Connection
   release(): void {
     clearTimeout(this.#firstCommandTimer)
     this.#share.close()
+    this.#dispatcher.work.close()
     this.#dispatcher.release()
     this.#source.releaseRoom(true)
   }

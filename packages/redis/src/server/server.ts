@@ -39,6 +39,8 @@ export interface RedisServerOptions
   readonly openMessages: SubscriberDeps['openMessages']
   /** Opens a flow in the fair queue for a connection from the given address. */
   readonly openShare: ConnectionDeps['openShare']
+  /** Opens a connection's account of work at the node. By default, no work is recorded. */
+  readonly openMeter?: ConnectionDeps['openMeter']
   readonly tooSlow?: SubscriberDeps['tooSlow']
   /** Returns false while clients need a token. By default, no token is required. */
   readonly allowsAnonymous?: () => boolean
@@ -143,6 +145,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
     pushWriter: new PushWriter(),
     openMessages: options.openMessages,
     openShare: options.openShare,
+    openMeter: options.openMeter,
     readablePrefixes: options.readablePrefixes,
     ...reportersOf(options),
   }

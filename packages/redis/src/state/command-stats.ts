@@ -26,6 +26,8 @@ export class CommandCounter {
   calls = 0
   rejected = 0
   failed = 0
+  /** The work of the calls, without their waiting. */
+  workUs = 0
   /** Null if the command has no subcommands. */
   readonly subcommands: ReadonlyMap<string, CommandCounter> | null
 
@@ -61,9 +63,12 @@ export class CommandStats {
   }
 
   /** Counts a command that has ended with this reply. */
-  count(counter: CommandCounter, reply: PortReply): void {
+  count(counter: CommandCounter, reply: PortReply, workUs = 0): void {
     if (reply instanceof ErrorReply) this.#countError(counter, reply)
-    else counter.calls += 1
+    else {
+      counter.calls += 1
+      counter.workUs += workUs
+    }
   }
 
   countReads(count: number, isHit: boolean): void {
@@ -107,7 +112,7 @@ export class CommandStats {
   /** The counters stay the same objects, because commands in flight refer to them. */
   reset(): void {
     this.#callsBeforeReset += this.calls
-    for (const counter of this.used) Object.assign(counter, { calls: 0, rejected: 0, failed: 0 })
+    for (const counter of this.used) Object.assign(counter, { calls: 0, rejected: 0, failed: 0, workUs: 0 })
     this.#errors.clear()
     this.sharedHits = this.sharedMisses = 0
   }

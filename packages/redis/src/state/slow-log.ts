@@ -1,10 +1,10 @@
 // The slowest recent commands of a node, for SLOWLOG (docs/guide/from-redis.md, "Slow commands").
 //
-// The time includes the commit and any election, but not the time for which a client is blocked. A transaction appears as its EXEC. A
+// The time is the command's own work (command-work.ts), up to the moment at which it blocks. A transaction appears as its EXEC. A
 // plain GET, SET or other native operation on a small value is not timed.
 import { tokenHash } from '@quorate/protocol'
 
-/** Redis's default is 10 ms, but here every write waits for two disks. */
+/** Redis's default is 10 ms, but commands on collections take about ten times as long here. */
 export const SLOW_MS = 100
 export const SLOW_ENTRIES_MAX = 128
 /** Redis shortens commands to the same sizes. */

@@ -1,4 +1,4 @@
-// SLOWLOG, with a clock that only the leader advances.
+// SLOWLOG, with a clock that only the leader advances. Like a leader of 0.8.0, it reports no work.
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { decodeProgram, NULL_ARRAY } from '@quorate/commands'
 import type { Program } from '@quorate/protocol'

@@ -23,6 +23,9 @@ export const mockLeader = (runOne: RunProgram): Pick<RawClient, 'shardOf' | 'run
       mayFollow = isComplete(body, result)
       results.push(result)
     }
-    return { type: 'program', status: 'replied', reply: encodeBundleReply(results) }
+    const workUs = results.some((one) => one?.workUs)
+      ? results.map((one) => one?.workUs?.[0] ?? 0)
+      : undefined
+    return { type: 'program', status: 'replied', reply: encodeBundleReply(results), workUs }
   },
 })

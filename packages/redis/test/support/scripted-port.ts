@@ -113,5 +113,5 @@ export function scriptedPort(
     for (const run of timers.splice(0)) run()
     await settle()
   }
-  return { connect, exceeded, evicted, expireTimers }
+  return { connect, deps, exceeded, evicted, expireTimers }
 }

@@ -1,0 +1,128 @@
+// Accounts for the work of commands, without their waiting, for SLOWLOG, INFO and `quorate clients` (docs/internals/node.md, "Clients'
+// work").
+import {
+  type ClientIdentity,
+  COST_UNIT_US,
+  type KeyPage,
+  type OpenMeter,
+  redisCommandCost,
+  type WorkMeter,
+} from '@quorate/protocol'
+
+/** A program that is no transaction begins no further command after this much work. */
+const SHARED_US_MAX = 5_000
+/** The estimated work of decoding and filtering a key at the port. */
+const LISTED_KEY_US = 1
+
+/** The work of one connection. */
+export class ConnectionWork {
+  /** The measured work of the last command that a leader answered. Null if that leader is too old to report it. */
+  lastUs: number | null = 0
+  readonly #open: () => WorkMeter | null
+  /** Null until the node has started. */
+  #meter: WorkMeter | null
+  #isClosed = false
+
+  constructor(openMeter: OpenMeter | undefined, identify: () => ClientIdentity) {
+    this.#open = () => (this.#isClosed ? null : (openMeter?.(identify) ?? null))
+    this.#meter = this.#open()
+  }
+
+  get msPerSecond(): number {
+    return this.#meter?.workMsPerSecond ?? 0
+  }
+
+  charge(us: number): void {
+    this.#meter ??= this.#open()
+    this.#meter?.charge(us)
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#meter?.close()
+  }
+}
+
+/** The measured work of one command or transaction, in all its runs. A native operation has none, so that it reads no clock. */
+export class CommandWork {
+  us = 0
+  readonly #connection: ConnectionWork
+  readonly #startedAt: number
+  #isUnreported = false
+
+  /** `startedAt` comes from `performance.now`. */
+  constructor(connection: ConnectionWork, startedAt: number) {
+    this.#connection = connection
+    this.#startedAt = startedAt
+  }
+
+  /** The time for the slow log. If a leader has not reported its work, that is all the time since the start. */
+  get durationMs(): number {
+    return this.#isUnreported ? performance.now() - this.#startedAt : this.us / 1_000
+  }
+
+  /** Adds work of the port. The connection is charged at once, because a command can take many seconds. */
+  add(us: number): void {
+    this.us += us
+    this.#connection.charge(us)
+  }
+
+  /** Adds work of a leader. `us` is undefined if the leader is too old to report it. */
+  reported(us: number | undefined): void {
+    if (us === undefined) this.#isUnreported = true
+    else this.add(us)
+    this.#connection.lastUs = us ?? null
+  }
+
+  /** Adds the work of a page of keys, at the leader and at the port. */
+  scanned(workUs: KeyPage['workUs'], keys: number): void {
+    this.reported(workUs?.[0])
+    this.add(keys * LISTED_KEY_US)
+  }
+
+  /**
+   * Assumes that a command without an answer was like the last one with an answer. Otherwise a client would vanish from the ranking when
+   * its load makes its own calls time out. The guess stays out of SLOWLOG and INFO.
+   */
+  unanswered(): void {
+    const { lastUs } = this.#connection
+    if (lastUs === null) this.#isUnreported = true
+    else this.#connection.charge(lastUs)
+  }
+}
+
+/** Estimates the work of a command from its size. It stands for the parsing, and for native operations, which no leader times. */
+export const estimatedUs = ({
+  argv,
+  bytes,
+}: {
+  readonly argv: readonly Buffer[]
+  readonly bytes: number
+}): number => COST_UNIT_US * redisCommandCost(argv.length, bytes)
+
+/**
+ * Divides a program's work among its commands. Of the first `ran`, only the last can have been long, so the small commands before it get no
+ * more than their part of `SHARED_US_MAX`. A discarded run has a `ran` of 0, and is divided evenly. `ofHandler` gets the work of the
+ * commands that a handler has made.
+ */
+export function reportProgram(
+  commands: readonly { readonly work?: CommandWork }[],
+  ofHandler: CommandWork | null,
+  workUs: number | undefined,
+  ran: number,
+): void {
+  const count = ran === 0 ? commands.length : ran
+  const excess = ran === 0 ? 0 : Math.max(0, (workUs ?? 0) - SHARED_US_MAX)
+  for (let at = 0; at < count; at += 1) {
+    const work = commands[at]?.work ?? ofHandler
+    work?.reported(
+      workUs === undefined ? undefined : (workUs - excess) / count + (at === count - 1 ? excess : 0),
+    )
+  }
+}
+
+/** A client's name can have a megabyte, and the status of a node must fit into one frame. */
+const SHOWN_NAME_LENGTH = 128
+
+export const shownNameOf = ({ name }: { readonly name: string }): string | null =>
+  name === '' ? null : name.slice(0, SHOWN_NAME_LENGTH)

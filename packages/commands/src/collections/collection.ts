@@ -28,6 +28,8 @@ const REBUILD_KEPT_BYTES_MAX = 1_048_576
 const REBUILD_RECORDS_MAX = 25_000
 /** Consumers may grow a full stream by a quarter. Otherwise they could not read the entries that they are to delete. */
 const DRAINING_FACTOR = 1.25
+/** With this many random lookups for each full page, they reach 98% even of pages that are a quarter full. */
+const LOOKUPS_PER_PAGE_MIN = 16
 
 export interface SaveOptions {
   /** True for the change of a consumer group, which counts as a removal even if it adds pending entries. */
@@ -99,6 +101,10 @@ export class Collection {
     return totalBytes(this.#opened)
   }
 
+  get headBytesMax(): number {
+    return this.#host.pageBytes
+  }
+
   get isHashed(): boolean {
     return this.seed !== 0
   }
@@ -122,6 +128,15 @@ export class Collection {
   /** Returns true if the tree can grow by this many bytes without needing a page. */
   fitsHead(growth: number): boolean {
     return heightOf(this.tree.root) === 0 && this.tree.root.length + growth <= this.#host.pageBytes
+  }
+
+  /**
+   * Reads all pages of a hashed tree if this many lookups would reach nearly all of them. A large program begins without pages and repeats
+   * a command for each level that it misses, so the command should miss them before it has hashed and sorted its names.
+   */
+  expectLookups(tree: Tree, count: number): void {
+    const pages = tree.length * Math.min(1, this.memberBytes / this.#host.pageBytes)
+    if (count >= LOOKUPS_PER_PAGE_MIN * pages && this.#host.isLarge) tree.readPages()
   }
 
   startHashing(): void {

@@ -3,12 +3,14 @@
 import { mapKeyOf } from '@quorate/protocol'
 import type { Collection } from './collection.ts'
 import type { Edit } from './tree/edit.ts'
-import { readAll } from './tree/page-store.ts'
-import { compareBytes, copyRange, type Item, itemBytes, type ItemCursor, itemOf } from '../formats/page.ts'
-import { compareEdits, type Position, type Tree } from './tree/tree.ts'
+import { PrefixedItem } from '../formats/prefixed-item.ts'
+import { compareBytes } from '../formats/byte-ranges.ts'
+import { type Item, itemBytes, type ItemCursor, itemOf, NO_BYTES } from '../formats/page.ts'
+import type { Position, Tree } from './tree/tree.ts'
 
 const HASH_BYTES = 6
 const HASH_END = 2 ** (8 * HASH_BYTES)
+const HASH_WORK = 0.6
 const HASHED_BYTES_PER_WORK = 400
 /** Comparing this many names with each other is faster than converting them to strings. */
 const FEW_MEMBERS = 8
@@ -26,9 +28,14 @@ export class Dictionary {
     return this.tree.length
   }
 
+  /** The number of bytes before the name in a key. */
+  get prefixBytes(): number {
+    return this.collection.isHashed ? HASH_BYTES : 0
+  }
+
   /** Decodes the name of the member at a cursor of `tree`. */
-  readonly nameOf = ({ page, keyAt, valueAt }: ItemCursor): Buffer =>
-    page.subarray(this.collection.isHashed ? keyAt + HASH_BYTES : keyAt, valueAt)
+  readonly nameOf = (cursor: ItemCursor): Buffer =>
+    cursor.view(cursor.keyAt + this.prefixBytes, cursor.valueAt)
 
   readonly entryOf = (cursor: ItemCursor): [name: Buffer, value: Buffer] => [
     this.nameOf(cursor),
@@ -36,48 +43,44 @@ export class Dictionary {
   ]
 
   get(name: Buffer): Buffer | null {
-    return this.#find(this.#keyOf(name)).value
+    return this.collection.isHashed ? (this.locate([name])[0]?.stored ?? null) : this.#findInHead(name).value
   }
 
   getAll(names: readonly Buffer[]): (Buffer | null)[] {
-    return readAll(names, (name) => this.get(name))
+    if (!this.collection.isHashed) return names.map((name) => this.get(name))
+    const items = this.#itemsOf(names)
+    this.tree.locate(items)
+    return items.map(({ stored }) => stored)
+  }
+
+  /** Looks up names in a hashed dictionary. See `Tree.locate`. */
+  locate(names: readonly Buffer[], values?: readonly Buffer[]): readonly PrefixedItem[] {
+    return this.tree.locate(this.#itemsOf(names, values))
   }
 
   names(): Buffer[] {
     return this.tree.slice(0, this.length, this.nameOf)
   }
 
-  /** Sets members, whose names are the items' keys. Returns the number of new members. */
+  /** Sets members, whose names are the items' keys. The last occurrence of a name wins. Returns the number of new members. */
   set(members: readonly Item[]): number {
     const { collection, tree, length } = this
-    const edits: Edit[] = []
-    let growth = 0
-    readAll(
-      distinct(members, ({ key }) => key),
-      ({ key: name, value }) => {
-        const item = { key: this.#keyOf(name), value }
-        const { rank, value: old } = this.#find(item.key)
-        if (old?.equals(value) === true) return
-        edits.push({ rank, removed: old === null ? 0 : 1, item })
-        growth += itemBytes(item) - (old === null ? 0 : itemBytes({ key: item.key, value: old }))
-      },
-    )
-    if (collection.isHashed) tree.edit(edits.toSorted(compareEdits))
-    else if (collection.fitsHead(growth)) tree.edit(edits.toSorted((left, right) => left.rank - right.rank))
-    else {
+    if (collection.isHashed) this.#setHashed(members)
+    else if (!this.#setInHead(members)) {
       const existing = tree.slice(0, length, itemOf)
       tree.remove(0, length)
       collection.startHashing()
-      this.set([...existing, ...members])
+      this.#setHashed(existing.concat(members))
     }
     return tree.length - length
   }
 
   /** Returns the number of members that existed. */
   delete(names: readonly Buffer[]): number {
-    const found = readAll(names, (name) => this.#find(this.#keyOf(name))).filter(
-      ({ value }) => value !== null,
-    )
+    if (this.length === 0) return 0
+    const found = this.collection.isHashed
+      ? this.locate(names).filter(({ stored }) => stored !== null)
+      : names.map((name) => this.#findInHead(name)).filter(({ value }) => value !== null)
     return this.tree.removeEach(found.map(({ rank }) => rank))
   }
 
@@ -102,14 +105,43 @@ export class Dictionary {
     return this.tree.seek(key).rank
   }
 
-  #keyOf(name: Buffer): Buffer {
-    if (!this.collection.isHashed) return name
-    this.collection.charge(1 + name.length / HASHED_BYTES_PER_WORK)
-    return hashedKey(this.collection.seed, name)
+  #itemsOf(names: readonly Buffer[], values?: readonly Buffer[]): PrefixedItem[] {
+    const { collection } = this
+    collection.charge(names.length * HASH_WORK)
+    collection.expectLookups(this.tree, names.length)
+    collection.charge(names.reduce((bytes, { length }) => bytes + length, 0) / HASHED_BYTES_PER_WORK)
+    return names.map((name, index) => hashedItem(collection.seed, name, values?.[index] ?? NO_BYTES, index))
   }
 
-  #find(key: Buffer): Position {
-    if (this.collection.isHashed) return this.tree.seek(key)
+  #setHashed(members: readonly Item[]): void {
+    const items = this.locate(
+      members.map(({ key }) => key),
+      members.map(({ value }) => value),
+    )
+    const isChange = ({ stored, value }: PrefixedItem): boolean =>
+      stored === null || compareBytes(stored, value) !== 0
+    this.tree.put(items.filter((item, at) => !item.hasKeyOf(items[at + 1]) && isChange(item)))
+  }
+
+  /** Returns false, and changes nothing, if the members outgrow the head. */
+  #setInHead(members: readonly Item[]): boolean {
+    const { collection, tree } = this
+    const items = distinct(members, ({ key }) => key, collection.headBytesMax)
+    if (items === null) return false
+    const edits: Edit[] = []
+    let growth = 0
+    for (const item of items) {
+      const { rank, value: old } = this.#findInHead(item.key)
+      if (old?.equals(item.value) === true) continue
+      edits.push({ rank, removed: old === null ? 0 : 1, item })
+      growth += itemBytes(item) - (old === null ? 0 : itemBytes({ key: item.key, value: old }))
+    }
+    if (!collection.fitsHead(growth)) return false
+    tree.edit(edits.toSorted((left, right) => left.rank - right.rank))
+    return true
+  }
+
+  #findInHead(key: Buffer): Position {
     let position: Position = { rank: this.length, value: null }
     this.tree.forEach(0, this.length, (cursor, rank) => {
       if (cursor.hasKey(key, 0)) position = { rank, value: cursor.value }
@@ -118,33 +150,39 @@ export class Dictionary {
   }
 }
 
-/** Removes duplicate names. The last occurrence wins, and takes the position of the first. */
+/**
+ * Removes duplicate names. The last occurrence wins, and takes the position of the first. May return null once the distinct names
+ * exceed `bytesMax`.
+ */
 export function distinct<Member>(
   members: readonly Member[],
   nameOf: (member: Member) => Buffer,
-): readonly Member[] {
+  bytesMax: number = Infinity,
+): readonly Member[] | null {
   if (members.length <= FEW_MEMBERS && !hasRepeats(members.map(nameOf))) return members
   const byName = new Map<string, Member>()
-  for (const member of members) byName.set(mapKeyOf(nameOf(member)), member)
+  let bytes = 0
+  for (const member of members) {
+    const { size } = byName
+    const name = nameOf(member)
+    if (byName.set(mapKeyOf(name), member).size > size) bytes += name.length
+    if (bytes > bytesMax) return null
+  }
   return [...byName.values()]
 }
 
 const hasRepeats = (names: readonly Buffer[]): boolean =>
   names.some((name, at) => names.some((other, before) => before < at && compareBytes(name, other) === 0))
 
-/** Returns `hash | name`. The function is part of the stored form. It need not be cryptographic, as collisions do not slow a tree down. */
-export function hashedKey(seed: number, name: Buffer): Buffer {
+/** The key is `hash | name`. The hash is part of the stored form. It need not be cryptographic, as collisions do not slow a tree down. */
+function hashedItem(seed: number, name: Buffer, value: Buffer, position: number): PrefixedItem {
   let high = seed | 0
   let low = ~seed
   for (let index = 0; index < name.length; index += 1) {
     high = mix(high ^ (name[index] ?? 0), 0x9e_37_79_b1)
     low = mix(low + high, 0x85_eb_ca_6b)
   }
-  const key = Buffer.allocUnsafe(HASH_BYTES + name.length)
-  key.writeInt32BE(low)
-  key.writeUInt16BE(high >>> 16, 4)
-  copyRange(name, 0, name.length, key, HASH_BYTES)
-  return key
+  return new PrefixedItem(HASH_BYTES, low, high & ~0xff_ff, name, value, position)
 }
 
 function mix(state: number, factor: number): number {

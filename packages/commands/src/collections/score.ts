@@ -1,7 +1,8 @@
 // The scores of sorted sets, as text and as bytes that sort like the numbers.
 import { formatDouble } from '@quorate/lua'
 import { parseInteger } from '../values.ts'
-import { copyRange } from '../formats/page.ts'
+import { NO_BYTES } from '../formats/page.ts'
+import { PrefixedItem } from '../formats/prefixed-item.ts'
 
 export const SCORE_BYTES = 8
 const DIGITS = 17
@@ -33,17 +34,22 @@ export function parseScore(argument: Buffer): number | null {
 /** Formats like C's `%.17g`, which Redis 7.0 uses. Adding 0 turns -0 into 0, as in a stored score. */
 export const formatScore = (score: number): string => formatDouble(score + 0, DIGITS)
 
-/** Returns `score | name`. The score is big-endian, with its sign bit flipped, and all other bits too if it is negative. */
-export function scoreKey(score: number, name: Buffer): Buffer {
-  const key = Buffer.allocUnsafe(SCORE_BYTES + name.length)
+/** The key is `score | name`. The score is big-endian, with its sign bit flipped, and all other bits too if it is negative. */
+export function scoreItem(score: number, name: Buffer): PrefixedItem {
   // Adding 0 turns -0 into 0, as the two must not sort apart.
   scratch.setFloat64(0, score + 0)
   const mask = score < 0 ? -1 : 0
-  key.writeInt32BE(scratch.getInt32(0) ^ (mask | (1 << 31)))
-  key.writeInt32BE(scratch.getInt32(4) ^ mask, 4)
-  copyRange(name, 0, name.length, key, SCORE_BYTES)
-  return key
+  return new PrefixedItem(
+    SCORE_BYTES,
+    scratch.getInt32(0) ^ (mask | (1 << 31)),
+    scratch.getInt32(4) ^ mask,
+    name,
+    NO_BYTES,
+    0,
+  )
 }
+
+export const scoreKey = (score: number, name: Buffer): Buffer => scoreItem(score, name).key
 
 export function readScore(bytes: Buffer, at: number): number {
   const high = bytes.readInt32BE(at)

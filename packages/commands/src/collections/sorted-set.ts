@@ -1,27 +1,63 @@
 // A sorted set is a tree ordered by score and name. Once it outgrows its head, it also has an index from names to scores.
+import { mapKeyOf } from '@quorate/protocol'
 import type { Collection } from './collection.ts'
 import { Dictionary } from './dictionary.ts'
 import { COMMON_PREFIX_BYTES_MAX, commonPrefixTooLong } from './limits.ts'
-import { readScore, SCORE_BYTES, scoreKey } from './score.ts'
-import type { Edit } from './tree/edit.ts'
-import { readAll } from './tree/page-store.ts'
-import { compareBytes, type Item, itemBytes, type ItemCursor, NO_BYTES } from '../formats/page.ts'
-import { compareEdits, removalAt, type Tree } from './tree/tree.ts'
+import { readScore, SCORE_BYTES, scoreItem, scoreKey } from './score.ts'
+import type { PrefixedItem } from '../formats/prefixed-item.ts'
+import { compareBytes } from '../formats/byte-ranges.ts'
+import { type Item, itemBytes, type ItemCursor, NO_BYTES } from '../formats/page.ts'
+import { removalAt, type Tree } from './tree/tree.ts'
+
+const UPDATE_WORK = 0.4
 
 export interface ScoredMember {
   readonly name: Buffer
   readonly score: number
 }
 
-export interface ScoreChange extends ScoredMember {
-  /** The stored score, which differs from `score`. Null or absent for a new member. */
-  readonly previous?: number | null
+/** Returns a member's new score, or null to leave the member as it is. `current` is null for a new member. It must be a pure function. */
+type NextScore = (current: number | null, given: number) => number | null
+
+/** The effect of a list of members on a set. */
+class Update {
+  /** The occurrences that added a member. */
+  added = 0
+  /** The occurrences that added a member or changed its score. */
+  changed = 0
+  /** The last result of `NextScore`. */
+  score: number | null = null
+  /** The keys that the tree of scores gains or loses. */
+  readonly items: PrefixedItem[] = []
+  /** The changed members whose names could share too long a prefix. */
+  readonly longMembers: ScoredMember[] = []
+
+  /** Counts one occurrence of a name, and returns the member's score after it. */
+  count(current: number | null, score: number | null): number | null {
+    this.score = score
+    if (score === null || score === current) return current
+    this.changed += 1
+    if (current === null) this.added += 1
+    return score
+  }
+
+  /** Call this at most once for a name, with two different scores. */
+  move(name: Buffer, previous: number | null, score: number): void {
+    this.items.push(scoreItem(score, name))
+    if (previous !== null) this.items.push(scoreItem(previous, name))
+    if (name.length >= COMMON_PREFIX_BYTES_MAX) this.longMembers.push({ name, score })
+  }
 }
 
-export const scoredMemberOf = ({ page, keyAt, valueAt }: ItemCursor): ScoredMember => ({
-  name: page.subarray(keyAt + SCORE_BYTES, valueAt),
-  score: readScore(page, keyAt),
+export const scoredNameOf = (cursor: ItemCursor): Buffer =>
+  cursor.view(cursor.keyAt + SCORE_BYTES, cursor.valueAt)
+
+export const scoredMemberOf = (cursor: ItemCursor): ScoredMember => ({
+  name: scoredNameOf(cursor),
+  score: readScore(cursor.page, cursor.keyAt),
 })
+
+const scoreIn = (value: Buffer | null): number | null => (value === null ? null : readScore(value, 0))
 
 const indexItemOf = ({ name, score }: ScoredMember): Item => ({ key: name, value: scoreKey(score, NO_BYTES) })
 
@@ -42,10 +78,7 @@ export class SortedSet {
   }
 
   scoreOf(name: Buffer): number | null {
-    if (this.collection.isHashed) {
-      const value = this.#index.get(name)
-      return value === null ? null : readScore(value, 0)
-    }
+    if (this.collection.isHashed) return scoreIn(this.#index.get(name))
     let score: number | null = null
     this.tree.forEach(0, this.length, (cursor) => {
       if (cursor.hasKey(name, SCORE_BYTES)) score = readScore(cursor.page, cursor.keyAt)
@@ -54,7 +87,9 @@ export class SortedSet {
   }
 
   scoresOf(names: readonly Buffer[]): (number | null)[] {
-    return readAll(names, (name) => this.scoreOf(name))
+    return this.collection.isHashed
+      ? this.#index.getAll(names).map(scoreIn)
+      : names.map((name) => this.scoreOf(name))
   }
 
   /** Returns the number of members that sort before this score and name. */
@@ -98,24 +133,73 @@ export class SortedSet {
     return { members, next }
   }
 
-  /** The names must be distinct. */
-  set(changes: readonly ScoreChange[]): void {
+  /** A name may occur more than once, and each occurrence sees the score that the one before has set. */
+  set(
+    members: readonly ScoredMember[],
+    next: NextScore = (_, given) => given,
+  ): Pick<Update, 'added' | 'changed' | 'score'> {
     const { collection, tree } = this
-    const edits: Edit[] = []
+    const update =
+      (collection.isHashed ? null : this.#updateOfHead(members, next)) ?? this.#updateIndex(members, next)
+    const items = tree.locate(update.items)
+    if (tree.length === 0) tree.put(items)
+    // Only the key with a member's previous score is stored.
+    else
+      tree.edit(
+        items.map((item) =>
+          item.stored === null ? { rank: item.rank, removed: 0, item } : removalAt(item.rank),
+        ),
+      )
+    for (const member of update.longMembers) this.#checkPrefix(member)
+    return update
+  }
+
+  /** Returns null as soon as the members outgrow the head. */
+  #updateOfHead(members: readonly ScoredMember[], next: NextScore): Update | null {
+    const update = new Update()
+    const changes = new Map<string, ScoredMember & { readonly previous: number | null }>()
     let growth = 0
-    readAll(changes, ({ name, score, previous = null }) => {
-      const item = { key: scoreKey(score, name), value: NO_BYTES }
-      edits.push({ rank: tree.seek(item.key).rank, removed: 0, item })
-      if (previous === null) growth += itemBytes(item)
-      else edits.push(removalAt(this.rankOf(previous, name)))
-    })
-    if (!collection.isHashed && !collection.fitsHead(growth)) {
-      collection.startHashing()
-      this.#index.set(this.slice(0, this.length).map(indexItemOf))
+    for (const { name, score: given } of members) {
+      const text = mapKeyOf(name)
+      const previous = this.scoreOf(name)
+      const current = changes.get(text)?.score ?? previous
+      const score = update.count(current, next(current, given))
+      if (score === null || score === current) continue
+      if (current === null) growth += itemBytes(scoreItem(score, name))
+      if (!this.collection.fitsHead(growth)) return null
+      changes.set(text, { name, score, previous })
     }
-    if (collection.isHashed) this.#index.set(changes.map(indexItemOf))
-    tree.edit(edits.toSorted(compareEdits))
-    for (const change of changes) if (change.name.length >= COMMON_PREFIX_BYTES_MAX) this.#checkPrefix(change)
+    for (const { name, score, previous } of changes.values())
+      if (score !== previous) update.move(name, previous, score)
+    return update
+  }
+
+  /** Changes the index, which it creates if necessary. The caller must change the tree of scores. */
+  #updateIndex(members: readonly ScoredMember[], next: NextScore): Update {
+    const index = this.#index
+    if (!this.collection.isHashed) {
+      this.collection.startHashing()
+      index.set(this.slice(0, this.length).map(indexItemOf))
+    }
+    this.collection.charge(members.length * UPDATE_WORK)
+    const update = new Update()
+    const items = index.locate(members.map(({ name }) => name))
+    const changed: PrefixedItem[] = []
+    /** The score that the earlier occurrences of the current name have left. */
+    let pending: number | null = null
+    items.forEach((item, at) => {
+      const previous = scoreIn(item.stored)
+      const current = pending ?? previous
+      const score = update.count(current, next(current, members[item.index]?.score ?? 0))
+      const isRepeated = item.hasKeyOf(items[at + 1])
+      pending = isRepeated ? score : null
+      if (isRepeated || score === null || score === previous) return
+      update.move(item.name, previous, score)
+      item.value = scoreKey(score, NO_BYTES)
+      changed.push(item)
+    })
+    index.tree.put(changed)
+    return update
   }
 
   /** Throws if another member has this stored member's score and prefix. All such members are adjacent. */
@@ -131,12 +215,22 @@ export class SortedSet {
 
   /** Returns the number of members that existed. */
   delete(names: readonly Buffer[]): number {
-    const ranks: number[] = []
-    readAll(names, (name) => {
-      const score = this.scoreOf(name)
-      if (score !== null) ranks.push(this.rankOf(score, name))
-    })
-    if (this.collection.isHashed && ranks.length > 0) this.#index.delete(names)
+    const items: PrefixedItem[] = []
+    const indexRanks: number[] = []
+    if (this.collection.isHashed)
+      for (const { name, rank, stored } of this.#index.locate(names)) {
+        if (stored === null) continue
+        items.push(scoreItem(readScore(stored, 0), name))
+        indexRanks.push(rank)
+      }
+    else
+      for (const name of names) {
+        const score = this.scoreOf(name)
+        if (score !== null) items.push(scoreItem(score, name))
+      }
+    if (items.length === 0) return 0
+    const ranks = this.tree.locate(items).map(({ rank }) => rank)
+    if (indexRanks.length > 0) this.#index.tree.removeEach(indexRanks)
     return this.tree.removeEach(ranks)
   }
 
@@ -153,7 +247,10 @@ export class SortedSet {
       collection.clear()
       this.set(kept)
     } else {
-      if (collection.isHashed) this.#index.delete(this.slice(from, to).map(({ name }) => name))
+      if (collection.isHashed) {
+        collection.expectLookups(collection.index, to - from)
+        this.#index.delete(this.tree.slice(from, to, scoredNameOf))
+      }
       this.tree.remove(from, to)
     }
   }

@@ -1,6 +1,8 @@
 // The bytes of one page of a tree (docs/internals/collections.md, "Pages"). A page is never changed in place, so views of it stay valid.
 //
 // Commands search and patch these bytes without decoding the page.
+import { compareRange, copyRange, viewOf } from './byte-ranges.ts'
+import { PrefixedItem } from './prefixed-item.ts'
 
 export interface Item {
   readonly key: Buffer
@@ -27,8 +29,6 @@ export const EMPTY_LEAF: Buffer = Buffer.of(0)
 
 const PAGE_NUMBER_BYTES = 6
 const CHILD_BYTES = PAGE_NUMBER_BYTES + 4
-/** Up to this length, a loop is faster than a call into Node. */
-const SHORT_BYTES = 48
 
 export const heightOf = (page: Buffer): number => page[0] ?? 0
 
@@ -39,6 +39,8 @@ export class ItemCursor {
   keyAt = 0
   valueAt = 0
   end = 0
+  /** Caches `page.buffer`, because V8 does not inline that getter. */
+  #memory: ArrayBufferLike | null = null
 
   /** The first `next()` moves to the item at the offset `start`. */
   constructor(page: Buffer, start: number = ITEMS_AT) {
@@ -64,12 +66,18 @@ export class ItemCursor {
     return true
   }
 
+  /** Works like `page.subarray`. */
+  view(from: number, to: number): Buffer {
+    if (from > to) throw UNREADABLE_PAGE
+    return viewOf((this.#memory ??= this.page.buffer), this.page.byteOffset + from, to - from)
+  }
+
   get key(): Buffer {
-    return this.keyAt === this.valueAt ? NO_BYTES : this.page.subarray(this.keyAt, this.valueAt)
+    return this.keyAt === this.valueAt ? NO_BYTES : this.view(this.keyAt, this.valueAt)
   }
 
   get value(): Buffer {
-    return this.valueAt === this.end ? NO_BYTES : this.page.subarray(this.valueAt, this.end)
+    return this.valueAt === this.end ? NO_BYTES : this.view(this.valueAt, this.end)
   }
 
   /** In an inner page: the child's page number. */
@@ -124,8 +132,14 @@ export function childItem(separator: Buffer, number: number, count: number): Ite
   return { key: separator, value }
 }
 
-export const itemBytes = ({ key, value }: Item): number =>
-  lengthBytes(key.length) + lengthBytes(value.length) + key.length + value.length
+const keyBytes = (item: Item): number =>
+  item instanceof PrefixedItem ? item.prefixBytes + item.name.length : item.key.length
+
+export function itemBytes(item: Item): number {
+  const keyLength = keyBytes(item)
+  const valueLength = item.value.length
+  return lengthBytes(keyLength) + lengthBytes(valueLength) + keyLength + valueLength
+}
 
 /** Returns a changed copy of the page. The patches are in order and do not overlap. */
 export function patchPage(page: Buffer, patches: readonly Patch[]): Buffer {
@@ -144,34 +158,19 @@ export function patchPage(page: Buffer, patches: readonly Patch[]): Buffer {
 }
 
 /** Returns `start` followed by the items. */
-export const appendItems = (start: Buffer, items: readonly Item[]): Buffer =>
-  patchPage(
-    start,
-    items.map((item) => ({ from: start.length, to: start.length, item })),
-  )
-
-export const compareBytes = (left: Buffer, right: Buffer): number => compareRange(left, 0, left.length, right)
-
-function compareRange(bytes: Buffer, from: number, to: number, other: Buffer): number {
-  const common = Math.min(to - from, other.length)
-  for (let index = 0; index < common; index += 1) {
-    const difference = (bytes[from + index] ?? 0) - (other[index] ?? 0)
-    if (difference !== 0) return difference
-    if (index === SHORT_BYTES) return bytes.compare(other, 0, other.length, from, to)
-  }
-  return to - from - other.length
+export function appendItems(start: Buffer, items: readonly Item[]): Buffer {
+  const page = Buffer.allocUnsafe(items.reduce((length, item) => length + itemBytes(item), start.length))
+  items.reduce((at, item) => writeItem(item, page, at), copyRange(start, 0, start.length, page, 0))
+  return page
 }
 
-/** Returns the offset in `target` after the copied bytes. */
-export function copyRange(source: Buffer, from: number, to: number, target: Buffer, at: number): number {
-  if (to - from > SHORT_BYTES) source.copy(target, at, from, to)
-  else for (let index = from; index < to; index += 1) target[at + index - from] = source[index] ?? 0
-  return at + to - from
-}
-
-function writeItem({ key, value }: Item, page: Buffer, at: number): number {
-  const keyAt = writeLength(value.length, page, writeLength(key.length, page, at))
-  return copyRange(value, 0, value.length, page, copyRange(key, 0, key.length, page, keyAt))
+function writeItem(item: Item, page: Buffer, at: number): number {
+  const { value } = item
+  const keyLength = keyBytes(item)
+  const keyAt = writeLength(value.length, page, writeLength(keyLength, page, at))
+  if (item instanceof PrefixedItem) item.writeKey(page, keyAt)
+  else copyRange(item.key, 0, keyLength, page, keyAt)
+  return copyRange(value, 0, value.length, page, keyAt + keyLength)
 }
 
 const lengthBytes = (length: number): number => (length < 0x80 ? 1 : 1 + lengthBytes(length >>> 7))

@@ -7,10 +7,11 @@ import { longOf, type Ranks, refuse } from '../collections/commands/parsing.ts'
 import { SORTED_INTEGERS_MAX, sortedIntegersOf } from '../collections/commands/sets.ts'
 import { Dictionary } from '../collections/dictionary.ts'
 import { type CollectionHost, withHost } from '../collections/host.ts'
-import { parseScore } from '../collections/score.ts'
-import { scoredMemberOf } from '../collections/sorted-set.ts'
+import { parseScore, scoreItem } from '../collections/score.ts'
+import { scoredNameOf } from '../collections/sorted-set.ts'
 import { readAll } from '../collections/tree/page-store.ts'
-import { compareBytes } from '../formats/page.ts'
+import { compareBytes } from '../formats/byte-ranges.ts'
+import { type PrefixedItem, sortedByKey } from '../formats/prefixed-item.ts'
 import type { KeyCommand, KeyCommands, KeySelector } from '../command.ts'
 import { CommandError, wrongType } from '../errors.ts'
 import { parseInteger } from '../values.ts'
@@ -82,7 +83,7 @@ function ranksIn(length: number, { offset, count }: SortOptions): Ranks {
 function membersOf(source: Collection, [from, to]: Ranks): Buffer[] {
   const { type, tree } = source
   if (type === 'list') return tree.slice(from, to, ({ value }) => value)
-  if (type === 'zset') return tree.slice(from, to, (cursor) => scoredMemberOf(cursor).name)
+  if (type === 'zset') return tree.slice(from, to, scoredNameOf)
   const set = new Dictionary(source)
   if (set.length > SORTED_INTEGERS_MAX) return tree.slice(from, to, set.nameOf)
   const names = set.names()
@@ -123,12 +124,25 @@ const byText =
     return one && other ? compareBytes(one, other) : Number(other === null) - Number(one === null)
   }
 
-/** Members with equal weights are ordered by their bytes. That includes two infinities, whose difference is NaN. */
-function byNumber(weights: readonly (Buffer | null)[], members: readonly Buffer[]): Comparison {
+/** Returns the members with these ranks. Members with equal weights are ordered by their bytes. */
+function byNumber(
+  weights: readonly (Buffer | null)[],
+  members: readonly Buffer[],
+  [from, to]: Ranks,
+): Buffer[] {
   const numbers = weights.map(numberOf)
-  return (left, right) =>
-    (numbers[left] ?? 0) - (numbers[right] ?? 0) ||
-    compareBytes(members[left] ?? EMPTY_BUFFER, members[right] ?? EMPTY_BUFFER)
+  if (from === to) return []
+  // Sorting bare numbers is fast, and shows which members can be within the LIMIT.
+  const sorted = new Float64Array(numbers).toSorted()
+  const [min = 0, max = 0] = [sorted[from], sorted[to - 1]]
+  const items: PrefixedItem[] = []
+  numbers.forEach((number, index) => {
+    if (number >= min && number <= max) items.push(scoreItem(number, members[index] ?? EMPTY_BUFFER))
+  })
+  const skipped = sorted.indexOf(min)
+  return sortedByKey(items)
+    .slice(from - skipped, to - skipped)
+    .map(({ name }) => name)
 }
 
 function sortedMembers(
@@ -142,11 +156,16 @@ function sortedMembers(
   const members = membersOf(source, [0, length])
   // All weights are read before any is parsed, so that the leader fetches the missing ones from disk together.
   const weights = by === 'member' ? members : readAll(members, (member) => reader.read(by, member))
-  const compare = options.isAlpha ? byText(weights) : byNumber(weights, members)
+  const [from, to] = ranksIn(length, options)
+  if (!options.isAlpha)
+    return options.isDescending
+      ? byNumber(weights, members, [length - to, length - from]).toReversed()
+      : byNumber(weights, members, [from, to])
+  const compare = byText(weights)
   return members
     .map((_, index) => index)
     .toSorted(options.isDescending ? (left, right) => compare(right, left) : compare)
-    .slice(...ranksIn(length, options))
+    .slice(from, to)
     .map((index) => members[index] ?? EMPTY_BUFFER)
 }
 

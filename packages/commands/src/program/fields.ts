@@ -1,5 +1,6 @@
 // The fields from which the encodings of programs and their replies are built. Bytes and lists begin with their length as a u32.
 import { ByteReader, type ByteWriter } from '@quorate/protocol'
+import { viewOf } from '../formats/byte-ranges.ts'
 
 /**
  * The encoding's version. Changing it requires a new feature level, because the port and the leader may run different releases, and
@@ -26,7 +27,7 @@ export class ProgramReader extends ByteReader {
   /** Returns a view. */
   buffer(): Buffer {
     const length = this.u32()
-    return Buffer.from(this.#memory, this.#start + this.skip(length), length)
+    return viewOf(this.#memory, this.#start + this.skip(length), length)
   }
 }
 

@@ -56,6 +56,8 @@ function filter(names: Buffer[], sets: readonly Dictionary[], wanted: 'all' | 'n
 function intersection(sets: readonly Dictionary[], limit = Infinity): Buffer[] {
   const [smallest, ...others] = sets.toSorted((left, right) => left.length - right.length)
   if (smallest === undefined) return []
+  const [second] = others
+  second?.collection.expectLookups(second.tree, Math.min(limit, smallest.length))
   let common: Buffer[] = []
   for (let from = 0, to = limit; from < smallest.length && common.length < limit; from = to, to *= 2)
     common = common.concat(
@@ -68,7 +70,7 @@ const difference: Combine = ([first, ...others]) => filter(first?.names() ?? [],
 
 const union: Combine = (sets) => {
   for (const { collection, length } of sets) collection.charge(length * UNION_WORK)
-  return distinct(readAll(sets, (set) => set.names()).flat(), (name) => name)
+  return distinct(readAll(sets, (set) => set.names()).flat(), (name) => name) ?? []
 }
 
 const combine =

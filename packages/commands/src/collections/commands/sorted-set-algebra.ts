@@ -9,11 +9,12 @@ import type { CollectionHost } from '../host.ts'
 import { parseScore } from '../score.ts'
 import { type ScoredMember, SortedSet } from '../sorted-set.ts'
 import { readAll } from '../tree/page-store.ts'
-import { compareBytes, NO_BYTES } from '../../formats/page.ts'
+import { compareBytes } from '../../formats/byte-ranges.ts'
+import { NO_BYTES } from '../../formats/page.ts'
 import { choiceOf, limitOf, longOf, refuse } from './parsing.ts'
 import { membersReply, storeMembers } from './scored-members.ts'
 
-type Source = Pick<SortedSet, 'length' | 'slice' | 'scoresOf'>
+type Source = Pick<SortedSet, 'tree' | 'length' | 'slice' | 'scoresOf'>
 
 interface Query {
   readonly inputs: { readonly source: Source; weight: number }[]
@@ -41,6 +42,7 @@ function openSource(host: CollectionHost, key: Buffer): Source {
   if (collection.type === 'zset') return new SortedSet(collection)
   const set = new Dictionary(collection)
   return {
+    tree: set.tree,
     length: set.length,
     slice: (from, to) => set.tree.slice(from, to, (cursor) => ({ name: set.nameOf(cursor), score: 1 })),
     scoresOf: (names) => set.getAll(names).map((value) => (value === null ? null : 1)),
@@ -79,19 +81,19 @@ const smallestFirst = ({ inputs }: Query): Query['inputs'] =>
   inputs.toSorted((left, right) => left.source.length - right.source.length)
 
 const union: Combine = (query, host) => {
-  const members = new Map<string, ScoredMember>()
-  readAll(smallestFirst(query), ({ source, weight }) => {
-    host.charge(source.length * MERGE_WORK)
+  const members = new Map<string, { readonly name: Buffer; score: number }>()
+  for (const { source } of query.inputs) host.charge(source.length * MERGE_WORK)
+  // A missing page repeats the command, so all pages are read before any member is merged.
+  readAll(query.inputs, ({ source }) => source.tree.readPages())
+  for (const { source, weight } of smallestFirst(query)) {
     for (const { name, score } of source.slice(0, source.length)) {
       const text = mapKeyOf(name)
       const known = members.get(text)
       const weighted = orZero(score * weight)
-      members.set(text, {
-        name,
-        score: known === undefined ? weighted : query.aggregate(known.score, weighted),
-      })
+      if (known === undefined) members.set(text, { name, score: weighted })
+      else known.score = query.aggregate(known.score, weighted)
     }
-  })
+  }
   return [...members.values()]
 }
 

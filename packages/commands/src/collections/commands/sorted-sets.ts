@@ -1,14 +1,13 @@
 // The commands that add, find and pop members of a sorted set. A blocking command tries once here; the Redis port does the waiting.
-import { mapKeyOf } from '@quorate/protocol'
 import { keywordOf, syntaxError } from '../../arguments.ts'
 import { countedKeys, type KeyCommands } from '../../command.ts'
 import { NULL_ARRAY } from '../../reply.ts'
 import { type Handler, reading, writing } from '../command.ts'
 import type { CollectionHost } from '../host.ts'
 import { parseScore } from '../score.ts'
-import { type ScoreChange, type ScoredMember, scoredMemberOf } from '../sorted-set.ts'
+import { type ScoredMember, scoredMemberOf } from '../sorted-set.ts'
 import { NO_BYTES } from '../../formats/page.ts'
-import { countOf, fieldsOf, parseMultiPop, parseTimeout, refuse, takeRanks } from './parsing.ts'
+import { countOf, parseMultiPop, parseTimeout, refuse, takeRanks } from './parsing.ts'
 import { parseSample, sample } from './sampling.ts'
 import { membersReply, openSortedSet, pairOf, scoreReply } from './scored-members.ts'
 
@@ -26,14 +25,16 @@ function parseAdd(
   for (; addFlags.has(keywordOf(args[at])); at += 1) flags.add(keywordOf(args[at]))
   if (at === args.length || (args.length - at) % 2 === 1) syntaxError()
   if (flags.has('NX') && flags.has('XX')) refuse('ERR XX and NX options at the same time are not compatible')
-  if (['GT', 'LT', 'NX'].filter((flag) => flags.has(flag)).length > 1)
+  if (flags.size > 1 && ['GT', 'LT', 'NX'].filter((flag) => flags.has(flag)).length > 1)
     refuse('ERR GT, LT, and/or NX options at the same time are not compatible')
   if (flags.has('INCR') && args.length - at > 2)
     refuse('ERR INCR option supports a single increment-element pair')
-  const members = fieldsOf(args, at, 'zadd').map(({ key: score, value: name }) => ({
-    name,
-    score: parseScore(score) ?? refuse('ERR value is not a valid float'),
-  }))
+  const members: ScoredMember[] = []
+  for (; at < args.length; at += 2)
+    members.push({
+      name: args[at + 1] ?? NO_BYTES,
+      score: parseScore(args[at] ?? NO_BYTES) ?? refuse('ERR value is not a valid float'),
+    })
   return { flags, members }
 }
 
@@ -51,25 +52,12 @@ const add =
   (args, host) => {
     const { flags, members } = parseAdd(args, implied)
     const set = openSortedSet(host, args[0])
-    const stored = set.scoresOf(members.map(({ name }) => name))
-    // A name may occur more than once, and each occurrence sees the score that the one before has set.
-    const changes = new Map<string, ScoreChange>()
-    let counted = 0
-    let score: number | null = null
-    for (const [index, { name, score: given }] of members.entries()) {
-      const text = mapKeyOf(name)
-      const previous = stored[index] ?? null
-      const current = changes.get(text)?.score ?? previous
-      score = nextScore(flags, current, given)
-      if (score === null || score === current) continue
-      if (current === null || flags.has('CH')) counted += 1
-      changes.set(text, { name, score, previous })
-    }
-    if (changes.size > 0) {
-      set.set([...changes.values()].filter((change) => change.score !== change.previous))
-      set.collection.save()
-    }
-    return flags.has('INCR') ? scoreReply(score) : counted
+    const { added, changed, score } = set.set(members, (current, given) =>
+      flags.size === 0 ? given : nextScore(flags, current, given),
+    )
+    if (changed > 0) set.collection.save()
+    if (flags.has('INCR')) return scoreReply(score)
+    return flags.has('CH') ? changed : added
   }
 
 /** Pops from the first of the sets that exists. */

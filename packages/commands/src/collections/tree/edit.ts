@@ -53,7 +53,18 @@ const childOf = ({ at, end, key, child, count }: ItemCursor): Child => ({
 
 /** Returns the new root. */
 export function editRoot(store: PageStore, root: Buffer, edits: readonly Edit[], growth: Growth): Buffer {
-  let page = editPage(store, root, 0, edits, growth)
+  return rootOf(store, editPage(store, root, 0, edits, growth), growth)
+}
+
+/** Returns the root of a new tree with these items. */
+export function buildRoot(store: PageStore, items: readonly Item[]): Buffer {
+  store.charge(REWRITE_WORK)
+  return rootOf(store, appendItems(EMPTY_LEAF, items), 'end')
+}
+
+/** Adds or removes levels until the top page has the size of a root. */
+function rootOf(store: PageStore, top: Buffer, growth: Growth): Buffer {
+  let page = top
   if (page.length === ITEMS_AT) return EMPTY_LEAF
   while (page.length > store.pageBytes) {
     const parts = splitPage(page, store.pageBytes, growth)

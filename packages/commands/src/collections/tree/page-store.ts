@@ -20,15 +20,20 @@ export interface PageStore {
 
 const SIBLINGS_WORK = 3
 
-/** Reads a child of `parent`. The check of the height also rules out cycles in a damaged tree. */
 export function readChild(store: PageStore, parent: Buffer, number: number): Buffer {
+  const page = childOrNull(store, parent, number)
+  if (page === null) throw UNREADABLE_PAGE
+  return page
+}
+
+/** Reads a child of `parent`, or returns null if it is unreadable. The check of the height also rules out cycles in a damaged tree. */
+export function childOrNull(store: PageStore, parent: Buffer, number: number): Buffer | null {
   const page = store.read(number)
   if (page === null && store.readsAhead === true) {
     store.charge(SIBLINGS_WORK)
     for (const sibling = new ItemCursor(parent); sibling.next();) store.read(sibling.child)
   }
-  if (page === null || page[0] !== heightOf(parent) - 1) throw UNREADABLE_PAGE
-  return page
+  return page?.[0] === heightOf(parent) - 1 ? page : null
 }
 
 /**

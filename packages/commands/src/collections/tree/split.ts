@@ -2,7 +2,8 @@
 //
 // A large member gets a page of its own. A separator is as long as the common prefix of two neighbours, and an inner page may need three.
 // Members of a sorted set with the same score must therefore differ within 256 KiB.
-import { copyRange, heightOf, ItemCursor, ITEMS_AT, NO_BYTES } from '../../formats/page.ts'
+import { copyRange } from '../../formats/byte-ranges.ts'
+import { heightOf, ItemCursor, ITEMS_AT, NO_BYTES } from '../../formats/page.ts'
 
 /** Where a tree grows. A queue grows only at one end, so its pages would stay half empty if they were split evenly. */
 export type Growth = 'start' | 'middle' | 'end'

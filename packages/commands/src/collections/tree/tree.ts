@@ -1,16 +1,11 @@
 // A B+tree that finds items by key or by rank (docs/internals/collections.md, "Pages"). Keys are ordered by their bytes. A tree whose keys
 // are all empty is a plain sequence.
-import { type Edit, editRoot } from './edit.ts'
+import { PrefixedItem, sortedByKey } from '../../formats/prefixed-item.ts'
+import { buildRoot, type Edit, editRoot } from './edit.ts'
+import { readPages, SEARCH_WORK, searchPage } from './search.ts'
 import { type PageStore, readAll, readChild } from './page-store.ts'
-import {
-  compareBytes,
-  EMPTY_LEAF,
-  heightOf,
-  type Item,
-  ItemCursor,
-  NO_BYTES,
-  UNREADABLE_PAGE,
-} from '../../formats/page.ts'
+import { compareBytes } from '../../formats/byte-ranges.ts'
+import { EMPTY_LEAF, heightOf, type Item, ItemCursor, NO_BYTES, UNREADABLE_PAGE } from '../../formats/page.ts'
 
 export interface Position {
   /** The number of items before the key. */
@@ -19,7 +14,7 @@ export interface Position {
   readonly value: Buffer | null
 }
 
-const SEARCH_WORK = 0.6
+const SORT_WORK = 0.6
 const VISIT_WORK = 0.03
 const DECODE_WORK = 0.3
 const EDIT_WORK = 0.4
@@ -47,27 +42,23 @@ export class Tree {
   }
 
   seek(key: Buffer): Position {
-    let page = this.root
-    let rank = 0
-    this.#store.charge(SEARCH_WORK * (heightOf(page) + 1))
-    while (heightOf(page) > 0) {
-      const cursor = new ItemCursor(page)
-      cursor.next()
-      let { at, count } = cursor
-      while (cursor.next() && cursor.compareKey(key) <= 0) {
-        rank += count
-        at = cursor.at
-        count = cursor.count
-      }
-      const chosen = new ItemCursor(page, at)
-      chosen.next()
-      page = readChild(this.#store, page, chosen.child)
-    }
-    for (const cursor = new ItemCursor(page); cursor.next(); rank += 1) {
-      const order = cursor.compareKey(key)
-      if (order >= 0) return { rank, value: order === 0 ? cursor.value : null }
-    }
-    return { rank, value: null }
+    const item = new PrefixedItem(0, 0, 0, key, NO_BYTES, 0)
+    this.locate([item])
+    return { rank: item.rank, value: item.stored }
+  }
+
+  /** Sets `rank` and `stored` of new items, and returns them in the order of their keys. Items with equal keys keep their order. */
+  locate(items: readonly PrefixedItem[]): readonly PrefixedItem[] {
+    if (items.length === 0) return items
+    if (items.length > 1) this.#store.charge((items.length - 1) * SORT_WORK)
+    const sorted = sortedByKey(items)
+    if (!searchPage(this.#store, this.root, 0, sorted, 0, sorted.length)) throw UNREADABLE_PAGE
+    return sorted
+  }
+
+  /** Throws unless all pages are in memory. */
+  readPages(): void {
+    if (!readPages(this.#store, this.root)) throw UNREADABLE_PAGE
   }
 
   /** Visits the items with the ranks `[from, to)`, which must exist. The cursor is valid only during the call. */
@@ -117,7 +108,17 @@ export class Tree {
   }
 
   insert(rank: number, items: readonly Item[]): void {
-    this.edit(items.map((item) => ({ rank, removed: 0, item })))
+    if (this.length > 0 || items.length === 0)
+      return this.edit(items.map((item) => ({ rank, removed: 0, item })))
+    this.#store.charge(items.length * EDIT_WORK)
+    this.root = buildRoot(this.#store, items)
+    this.length = items.length
+  }
+
+  /** Adds or replaces items that `locate` has returned. Their keys must be distinct. */
+  put(items: readonly PrefixedItem[]): void {
+    if (this.length === 0) this.insert(0, items)
+    else this.edit(items.map((item) => ({ rank: item.rank, removed: item.stored === null ? 0 : 1, item })))
   }
 
   remove(from: number, to: number): void {
@@ -126,7 +127,10 @@ export class Tree {
 
   /** Removes the items at the ranks, which may repeat and be in any order. Returns how many it removed. */
   removeEach(ranks: readonly number[]): number {
-    const edits = [...new Set(ranks)].map(removalAt).toSorted(compareEdits)
+    const edits = ranks
+      .toSorted((left, right) => left - right)
+      .filter((rank, at, sorted) => at === 0 || rank !== sorted[at - 1])
+      .map(removalAt)
     this.edit(edits)
     return edits.length
   }

@@ -1,0 +1,33 @@
+// Compares, copies and views the short ranges of bytes of which members consist.
+
+/** Up to this length, a loop is faster than a call into Node. */
+const SHORT_BYTES = 48
+
+export const compareBytes = (left: Buffer, right: Buffer): number => compareRange(left, 0, left.length, right)
+
+export function compareRange(bytes: Buffer, from: number, to: number, other: Buffer): number {
+  const common = Math.min(to - from, other.length)
+  for (let index = 0; index < common; index += 1) {
+    const difference = (bytes[from + index] ?? 0) - (other[index] ?? 0)
+    if (difference !== 0) return difference
+    if (index === SHORT_BYTES) return bytes.compare(other, 0, other.length, from, to)
+  }
+  return to - from - other.length
+}
+
+/** Returns the offset in `target` after the copied bytes. */
+export function copyRange(source: Buffer, from: number, to: number, target: Buffer, at: number): number {
+  if (to - from > SHORT_BYTES) source.copy(target, at, from, to)
+  else for (let index = from; index < to; index += 1) target[at + index - from] = source[index] ?? 0
+  return at + to - from
+}
+
+/** The class of Node's Buffers. `Buffer.from` and `subarray` end in it, after checks that take longer than the construction. */
+const BufferView = Reflect.get(Buffer, Symbol.species) as new (
+  memory: ArrayBufferLike,
+  offset: number,
+  length: number,
+) => Buffer
+
+export const viewOf = (memory: ArrayBufferLike, offset: number, length: number): Buffer =>
+  new BufferView(memory, offset, length)

@@ -1,0 +1,109 @@
+// Commands with many members against a model, and against the same members sent one at a time.
+import fc from 'fast-check'
+import { expect, it } from 'vitest'
+import { PrefixedItem, sortedByKey } from '../../src/formats/prefixed-item.ts'
+import { bytes, MemoryHost } from '../memory-host.ts'
+import { checkRows } from './rows.ts'
+
+const hostWith = (pageBytes: number): MemoryHost =>
+  Object.assign(new MemoryHost(), { pageBytes, database: 16 })
+const many = <Value>(value: fc.Arbitrary<Value>) =>
+  fc.array(value, { minLength: 1, maxLength: 150, size: 'max' })
+const name = fc
+  .nat(120)
+  .map((number) => (number === 0 ? '' : String(number).padStart(number % 40 === 1 ? 300 : 0, '\u00FF')))
+const score = fc.constantFrom(-1e15, -2.5, -1, 0, 1, 2, 3.25, 1e15, 1e15 + 1)
+const pageSizes = fc.constantFrom(64, 300, 2_048)
+
+it('items are sorted by the bytes of their keys, and equal keys keep their order', () => {
+  const word = fc.constantFrom(0, 1, 255, 256, 2 ** 31 - 1, -(2 ** 31), -1)
+  fc.assert(
+    fc.property(many(fc.tuple(word, word, fc.constantFrom('', 'a', 'ab'))), (keys) => {
+      const items = keys.map(
+        ([high, low, text], at) => new PrefixedItem(8, high, low, bytes(text), bytes(''), at),
+      )
+      expect(sortedByKey(items).map(({ index }) => index)).toEqual(
+        items.toSorted((left, right) => left.key.compare(right.key)).map(({ index }) => index),
+      )
+    }),
+    { numRuns: 30 },
+  )
+})
+
+it('HSET, HDEL and HMGET of many fields, with repeats, behave like a map', () => {
+  const step = fc.tuple(many(fc.tuple(name, name)), many(name), many(name))
+  fc.assert(
+    fc.property(pageSizes, fc.array(step, { minLength: 3, maxLength: 4 }), (pageBytes, steps) => {
+      const host = hostWith(pageBytes).enlarge()
+      const model = new Map<string, string>()
+      for (const [pairs, removed, asked] of steps) {
+        const { size } = model
+        for (const [field, value] of pairs) model.set(field, value)
+        expect(host.send('HSET', 'h', ...pairs.flat())).toBe(model.size - size)
+        expect(host.send('HDEL', 'h', ...removed)).toBe(removed.filter((field) => model.delete(field)).length)
+        expect(host.send('HMGET', 'h', ...asked)).toEqual(asked.map((field) => model.get(field) ?? null))
+        expect(checkRows(host)).toBe(0)
+      }
+    }),
+    { numRuns: 10 },
+  )
+})
+
+it('ZADD and ZREM of many members, with repeats, behave like one command for each member', () => {
+  const flags = fc.constantFrom([], ['CH'], ['NX'], ['XX', 'CH'], ['GT', 'CH'], ['LT'])
+  const step = fc.tuple(flags, many(fc.tuple(score, name)), many(name))
+  fc.assert(
+    fc.property(pageSizes, fc.array(step, { minLength: 3, maxLength: 4 }), (pageBytes, steps) => {
+      const host = hostWith(pageBytes)
+      const model = new Map<string, number>()
+      for (const [words, pairs, removed] of steps) {
+        const counted = pairs.filter(([given, member]) => {
+          const old = model.get(member)
+          const refusing = old === undefined ? ['XX'] : ['NX', given < old ? 'GT' : 'LT']
+          if (given === old || refusing.includes(words[0])) return false
+          model.set(member, given)
+          return old === undefined || words.includes('CH')
+        })
+        expect(host.send('ZADD', 'z', ...words, ...pairs.flat().map(String))).toBe(counted.length)
+        expect(host.send('ZREM', 'z', ...removed)).toBe(
+          removed.filter((member) => model.delete(member)).length,
+        )
+        const ranked = [...model.keys()]
+          .toSorted()
+          .toSorted((left, right) => model.get(left) - model.get(right))
+        expect(host.send('ZRANGE', 'z', '0', '-1')).toEqual(ranked)
+        expect(host.send('ZMSCORE', 'z', 'absent', ...ranked)).toEqual([
+          null,
+          ...ranked.map((member) => ({ printed: String(model.get(member)) })),
+        ])
+        expect(checkRows(host)).toBe(0)
+      }
+    }),
+    { numRuns: 10 },
+  )
+})
+
+it('a collection stays in its head if a long command only repeats a few members', () => {
+  const host = hostWith(64)
+  const pairs = Array.from({ length: 200 }, (_, at) => [String(at % 2), String(at % 3)]).flat()
+  host.run([
+    ['HSET', 'h', ...pairs],
+    ['ZADD', 'z', ...pairs],
+  ])
+  expect(['h', 'z'].map((key) => host.send('OBJECT', 'ENCODING', key))).toEqual(['listpack', 'listpack'])
+})
+
+it('SORT with a LIMIT returns that part of the whole order', () => {
+  const number = fc.tuple(score, fc.constantFrom('', 'e0')).map((parts) => parts.join(''))
+  fc.assert(
+    fc.property(many(number), fc.nat(40), fc.nat(80), (elements, offset, count) => {
+      const host = hostWith(300)
+      host.send('RPUSH', 'l', ...elements)
+      const sorted = elements.toSorted().toSorted((left, right) => Number(left) - Number(right))
+      const command = ['SORT', 'l', 'LIMIT', String(offset), String(count)]
+      expect(host.send(...command)).toEqual(sorted.slice(offset, offset + count))
+      expect(host.send(...command, 'DESC')).toEqual(sorted.toReversed().slice(offset, offset + count))
+    }),
+    { numRuns: 20 },
+  )
+})

@@ -9,6 +9,7 @@ import { callAborted } from './failures.ts'
 import type { Failure } from './outcome.ts'
 
 export interface DeadlinesOwner {
+  readonly elections: { check(call: Call): void }
   /** Called when the call's pause ends or its latest attempt times out. The deadline may have passed too. */
   wake(call: Call): void
   fail(call: Call, failure: Failure): void
@@ -134,8 +135,9 @@ export class Deadlines {
 
   /** Asks again whether the calls of unsent requests are still wanted, after they have waited for a handshake or through a stall. */
   failAborted(requests: readonly Request[]): void {
-    for (const request of requests)
-      for (const call of waitingIn(request)) if (call.isAborted) this.#owner.fail(call, callAborted)
+    const calls = requests.flatMap(waitingIn)
+    for (const call of calls) this.#owner.elections.check(call)
+    for (const call of calls) if (call.isAborted) this.#owner.fail(call, callAborted)
   }
 
   readonly #endTurn = (): void => {

@@ -136,6 +136,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     call.phase = 'attempt'
     const settles = call.openAttempts > 0 && (group !== wanted || call.lastFailure?.code === 'MOVED')
     const link = this.links.to(address)
+    if (!link.isReady) this.elections.awaitsHandshake(call, group, now)
     const request = link.enqueue(call, group, settles, now)
     const attemptMs = link.isUnresponsive ? Math.min(call.attemptMs, WELCOME_TIMEOUT_MS) : call.attemptMs
     this.deadlines.awaitAttempt(call, request, Math.min(now + attemptMs, call.deadlineAt))

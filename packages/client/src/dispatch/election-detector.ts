@@ -28,6 +28,11 @@ export class ElectionDetector implements ElectionWaits {
     return this.#lastCounts.get(group) ?? 0
   }
 
+  /** Notes that the call's attempt waits for a connection. A partition can delay that for a whole election, without any failure. */
+  awaitsHandshake(call: Call, group: GroupId, now: number): void {
+    call.leaderWait ??= { group, since: now, failures: 0, hasMetFailedNode: false }
+  }
+
   /** Notes that the call's latest attempt has ended with `call.lastFailure`. */
   attemptFailed(call: Call, { group, sentAt, id }: Request): void {
     const failure = call.lastFailure
@@ -49,7 +54,7 @@ export class ElectionDetector implements ElectionWaits {
     call.leaderWait = { group, since: -Infinity, failures: 1, hasMetFailedNode: true }
   }
 
-  /** Counts the call if it has waited long enough. Call this before each further attempt. */
+  /** Counts the call if it has waited long enough. Call this before each further attempt, and after a handshake. */
   check({ leaderWait: wait }: Call): void {
     if (wait === null) return
     const limitMs = wait.hasMetFailedNode ? LEADERLESS_AFTER_FAILURE_MS : LEADERLESS_MS

@@ -238,3 +238,27 @@ test.each([
   await time.run(100)
   expect(await time.until(cache.get('key'))).toBe('new')
 })
+
+test.each([
+  [400, { ok: 1 }],
+  [600, { code: 'ABORTED', outcome: 'not-done' }],
+])('a write that an election would abort waits %i ms for a handshake: %o', async (delayMs, expected) => {
+  const cluster = await createFakeCluster({ shards: 1 })
+  const { time, runtime } = cluster
+  const connections: Connection[] = []
+  let dialMs = 0
+  const dial: Network['dial'] = (address, handlers) => {
+    const opened = () => void runtime.timers.after(dialMs, () => handlers.opened?.())
+    connections.push(runtime.network.dial(address, { ...handlers, opened }))
+    return connections.at(-1)
+  }
+  const network = { ...runtime.network, dial }
+  const cache = await time.until(connect(cluster.addresses, { runtime: { ...runtime, network } }))
+  await time.until(cache.set('session', 'opened'))
+  dialMs = delayMs
+  for (const connection of connections.splice(0)) connection.close()
+  await time.run(10)
+  const { electionWaits } = cache
+  const end = ending(cache.incr('count', 1, { [IS_ABORTED]: () => electionWaits.count > 0 }))
+  expect(await time.until(end)).toEqual(expected)
+})

@@ -10,7 +10,7 @@ import { LEVEL, limits } from '@quorate/protocol'
 import { execFile } from 'node:child_process'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { count, location, optional, text } from '../command/flags.ts'
+import { count, location, optional, text, toggle } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { scriptedRun, SERVED_TIMEOUT_MS } from '../command/scripted-run.ts'
 import { checkout as thisCheckout } from '../install/package.ts'
@@ -59,8 +59,9 @@ export const upgrade: NamedRun = scriptedRun({
     shards: count('number of shards', 4),
     clients: count('total number of clients across all versions', 16),
     fullMib: optional(count('keep the cache full and evicting, at this limit in MiB', 64)),
+    largeCalls: toggle('let the Redis clients also send calls with up to 30,000 members or 3 MB'),
   },
-  scenario: ({ from, checkout, steps, shards, clients, fullMib }) => {
+  scenario: ({ from, checkout, steps, shards, clients, fullMib, largeCalls }) => {
     const directory = makeWorkDirectory('releases')
     process.once('exit', () => removeWorkDirectory(directory))
     const packed = packedReleases.map((name) => unpackRelease(name, path.join(directory, name)))
@@ -83,7 +84,13 @@ export const upgrade: NamedRun = scriptedRun({
       }),
       clients: Math.ceil(clients / builds.length),
       start: (context, cluster) =>
-        start(context, cluster, { builds, released, order: steps.split(','), isFull: fullMib !== undefined }),
+        start(context, cluster, {
+          builds,
+          released,
+          order: steps.split(','),
+          isFull: fullMib !== undefined,
+          hasLargeCalls: largeCalls,
+        }),
     }
   },
 })
@@ -96,6 +103,7 @@ interface Plan {
   /** The nodes to switch to the other version, in order. */
   readonly order: readonly string[]
   readonly isFull: boolean
+  readonly hasLargeCalls: boolean
 }
 
 interface Clients {
@@ -121,7 +129,7 @@ async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan
   const keys = keyed.keys()
   const options = { endpoints: cluster.endpoints, clients: context.clients, shape: mixedShape }
   const loads = await Promise.all(plan.builds.map((build) => startReleasedLoad(build, options, record)))
-  const redis = new RedisCounters()
+  const redis = new RedisCounters(plan.hasLargeCalls)
   for (const node of cluster.machines) redis.connect(node)
   const stopRedis = (): Promise<unknown> =>
     Promise.all(cluster.machines.map(async (node) => redis.disconnect(node)))

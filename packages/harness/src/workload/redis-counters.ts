@@ -3,6 +3,7 @@
 import { Redis } from 'ioredis'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Machine } from '../lab/machine.ts'
+import { sendLargeCalls } from './redis-large-calls.ts'
 
 const KEYS = ['{counters}left', '{counters}right'] as const
 const SCRIPT = "return { redis.call('incr', KEYS[1]), redis.call('incr', KEYS[2]) }"
@@ -14,8 +15,14 @@ export class RedisCounters {
   readonly #clients = new Map<string, { readonly stop: AbortController; readonly ended: Promise<void> }>()
   readonly #completed = new Map<string, number>()
   readonly #confirmed = new Set<number>()
+  readonly #hasLargeCalls: boolean
   #highest = 0
   #failure: Error | null = null
+
+  /** With `hasLargeCalls`, each client also sends large calls between its increments. */
+  constructor(hasLargeCalls: boolean) {
+    this.#hasLargeCalls = hasLargeCalls
+  }
 
   connect(node: Machine): void {
     const stop = new AbortController()
@@ -54,7 +61,8 @@ export class RedisCounters {
     // The port may open after the node is served, so the client keeps dialling. A command that fails rejects by itself.
     redis.on('error', () => {})
     try {
-      while (!signal.aborted) {
+      for (let round = 0; !signal.aborted; round += 1) {
+        if (this.#hasLargeCalls) await sendLargeCalls(redis, node.name, round)
         let before = this.#highest
         for (const [left, right] of await incrementTwice(redis)) {
           if (typeof left !== 'number' || left !== right || left <= before || this.#confirmed.has(left))

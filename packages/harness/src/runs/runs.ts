@@ -1,6 +1,7 @@
 // The list of named runs, which are started by `quorate-harness run NAME`.
 import type { NamedRun } from '../command/named-run.ts'
 import { backup } from './backup.ts'
+import { badNeighbour } from './bad-neighbour/bad-neighbour.ts'
 import { benchAliases } from './bench-aliases.ts'
 import { browser } from './browser.ts'
 import { containers } from './containers/containers.ts'
@@ -43,7 +44,7 @@ import { soak } from './soak/soak.ts'
 import { upgrade } from './upgrade.ts'
 
 /** Trials whose steps are defined by a script. */
-const scripted = [elastic, growAndShrink, shardChanges, upgrade, eviction, backup]
+const scripted = [elastic, growAndShrink, shardChanges, upgrade, eviction, backup, badNeighbour]
 
 /** Standalone checks and benchmarks, which are not trials. */
 const checks = [

@@ -107,6 +107,14 @@ export class QuorateCluster {
     return this.#reader.read()
   }
 
+  /** Adds up the highest terms of all groups. Every election and leadership transfer raises the sum. */
+  async sumOfTerms(): Promise<number> {
+    const terms: number[] = []
+    for (const { shards } of await this.statuses())
+      for (const { group, term } of shards) terms[group] = Math.max(terms[group] ?? 0, term)
+    return terms.reduce((sum, term) => sum + term, 0)
+  }
+
   /** Waits until at least as many nodes respond as there are bootstrap nodes, and every shard and the meta group have a serving leader. */
   async waitUntilServed(timeoutMs: number): Promise<void> {
     await this.waitFor('every node answers and every shard is served', timeoutMs, (statuses) =>

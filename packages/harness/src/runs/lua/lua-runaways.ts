@@ -66,16 +66,16 @@ async function sendAll(cluster: QuorateCluster, cache: Cache, waitMsMax: number)
   const rows: string[][] = []
   let longestWaitMs = 0
   for (const [name, script] of Object.entries(runawayScripts)) {
-    const before = await termsOf(cluster)
+    const before = await cluster.sumOfTerms()
     const { reply, value, elapsedMs, waitMs, peakBytes } = await measure(
       script,
       await place(cluster, cache),
       cache,
     )
-    const after = await termsOf(cluster)
+    const after = await cluster.sumOfTerms()
     if (!reply.startsWith(LIMIT_ERROR)) violations.push(`${name}: the reply is ${reply.slice(0, 200)}`)
     if (value !== '"before"') violations.push(`${name}: the key has changed to ${value}`)
-    if (after !== before) violations.push(`${name}: the terms have changed from ${before} to ${after}`)
+    if (after !== before) violations.push(`${name}: the terms rose by ${after - before}`)
     if (waitMs > waitMsMax) violations.push(`${name}: another shard waited ${waitMs.toFixed(0)} ms`)
     longestWaitMs = Math.max(longestWaitMs, waitMs)
     const figures = [elapsedMs, waitMs, peakBytes / 2 ** 20].map((figure) => figure.toFixed(0))
@@ -132,12 +132,4 @@ async function place(cluster: QuorateCluster, cache: Cache): Promise<Placement> 
       return { leader: cluster.machine(id), scriptKey, otherKey }
   }
   throw new Error('no node leads two shards')
-}
-
-/** Lists the highest term of each group. An election would raise it. */
-async function termsOf(cluster: QuorateCluster): Promise<string> {
-  const terms: number[] = []
-  for (const { shards } of await cluster.statuses())
-    for (const { group, term } of shards) terms[group] = Math.max(terms[group] ?? 0, term)
-  return terms.join()
 }

@@ -39,13 +39,16 @@ export class Glob {
     return this.matchesWithin(text, Infinity) === true
   }
 
-  /** Like `matches`, but gives up and returns null once it has examined this many bytes again. */
-  matchesWithin(text: Uint8Array, stepsMax: number): boolean | null {
+  /** Like `matches` for text[from..end), but gives up and returns null once it has examined `stepsMax` bytes again. */
+  matchesWithin(text: Uint8Array, stepsMax: number, from = 0, end: number = text.length): boolean | null {
     let stepsLeft = stepsMax
-    if (text.length < this.#minLength) return false
+    if (end - from < this.#minLength) return false
     const tokens = this.#tokens
-    let [at, next, star, taken] = [0, 0, -1, 0]
-    while (at < text.length) {
+    let at = from
+    let next = 0
+    let star = -1
+    let taken = 0
+    while (at < end) {
       const token = tokens[next]
       if (token === null) {
         star = next

@@ -66,6 +66,8 @@ export const limits = {
   movedRows: 4096,
   /** Entries per scan page. Together with the page's byte limit, this keeps a page to a few ms of the leader's time. */
   scanEntries: 1000,
+  /** The pattern of a key scan, which the leader compiles for each page. */
+  scanPatternBytes: 255,
   storedAnswerBytes: 1024,
   /** 64 MiB. */
   storedAnswersBytesPerShard: 67_108_864,

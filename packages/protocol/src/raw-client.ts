@@ -14,6 +14,8 @@ export interface KeyRange {
   readonly slots: readonly { readonly first: number; readonly last: number }[]
   /** For a listing that resumes, the last key that it has passed in the first slot. */
   readonly after?: Uint8Array
+  /** See `ScanSection.pattern`. It has at most `limits.scanPatternBytes`. */
+  readonly pattern?: Uint8Array
 }
 
 export interface ListedPage extends KeyPage {

@@ -14,9 +14,11 @@ const SECTION_BYTES = 4 + SLOTS_BYTES + 6
 const ENTRY_BYTES = 22
 /** The bit of an entry's `keyLength` that marks the entry as pinned. Real key lengths never use this bit. */
 const PINNED = 0x80_00
+/** The bit of a request's `limit` that says that `patternLength u8 | pattern` follows. */
+const HAS_PATTERN = 0x80_00
 
-export function scanSectionBytes({ after, prefix }: ScanSection): number {
-  return SECTION_BYTES + after.length + prefix.length
+export function scanSectionBytes({ after, prefix, pattern }: ScanSection): number {
+  return SECTION_BYTES + after.length + prefix.length + (pattern === undefined ? 0 : 1 + pattern.length)
 }
 
 /** Returns an upper bound of a page's length on the wire. */
@@ -35,21 +37,26 @@ export function scannedEntryBytes({ key, value }: Pick<ScannedEntry, 'key' | 'va
 export function writeScanSection(writer: ByteWriter, section: ScanSection): void {
   const problem = validateScan(section)
   if (problem !== null) assert.fail(problem)
-  const { group, slots, after, prefix, limit } = section
+  const { group, slots, after, prefix, limit, pattern } = section
   writer.u32(group, 'group')
   writer.raw(slots)
   writeKey(writer, after)
   writeKey(writer, prefix)
-  writer.u16(limit, 'limit')
+  if (pattern === undefined) return writer.u16(limit, 'limit')
+  writer.u16(limit | HAS_PATTERN, 'limit')
+  writer.u8(pattern.length, 'pattern length')
+  writer.raw(pattern)
 }
 
-/** Reads a scan request. Its byte arrays are *views* of the frame. */
+/** Reads a scan request. Its byte arrays are *views* of the frame, except for the pattern. */
 export function readScanSection(reader: ByteReader): ScanSection {
   const group = reader.u32()
   const slots = reader.view(SLOTS_BYTES)
   const after = reader.view(reader.u16())
   const prefix = reader.view(reader.u16())
-  const section = { group, slots, after, prefix, limit: reader.u16() }
+  const markedLimit = reader.u16()
+  const plain = { group, slots, after, prefix, limit: markedLimit & ~HAS_PATTERN }
+  const section = (markedLimit & HAS_PATTERN) === 0 ? plain : { ...plain, pattern: reader.copy(reader.u8()) }
   const problem = validateScan(section)
   return problem === null ? section : reader.fail(problem)
 }

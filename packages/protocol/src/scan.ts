@@ -23,6 +23,11 @@ export interface ScanSection {
    * `after` and `limit`. It covers the databases whose keys all start with `prefix`.
    */
   readonly returns?: 'keys' | 'counts'
+  /**
+   * A glob for the part of a key behind `prefix`, which requires `FEATURE_SCAN_PATTERNS`. A `KeyPage` may then leave out keys that do not
+   * match, but the caller must still filter it.
+   */
+  readonly pattern?: Uint8Array
 }
 
 export interface ScannedEntry {

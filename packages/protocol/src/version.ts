@@ -134,12 +134,18 @@ export const FEATURE_READ_DEADLINES = 1_073_741_824
  * @sender node
  */
 export const FEATURE_NODE_LINKS = 1_073_741_824
+/**
+ * The node accepts a pattern in key scans.
+ * @sender node
+ */
+export const FEATURE_SCAN_PATTERNS = 1_073_741_824
 
 /** The bits that a node of this version announces to its clients. */
 export const NODE_FEATURES: number =
   FEATURE_RELAXED_READS |
   FEATURE_SCANS |
   FEATURE_KEY_SCANS |
+  FEATURE_SCAN_PATTERNS |
   FEATURE_CLUSTER_PLAN |
   FEATURE_SLOT_MOVES |
   FEATURE_TOKENS |

@@ -3,6 +3,8 @@ import {
   FEATURE_CLIENT_TRACKING,
   FEATURE_HEADER_READS,
   FEATURE_KEY_SCANS,
+  FEATURE_SCAN_PATTERNS,
+  type ScanSection,
   FEATURE_READ_DEADLINES,
   KNOWN_VERSION_BYTES,
   REQUEST_HEAD_BYTES_MAX,
@@ -99,9 +101,7 @@ function writeRequest(frame: RequestsWriter, request: Request, topology: Topolog
     const section = encodeSection({ kind: 'openSession', group, notAfter: notAfter(first) })
     frame.section(requestId, group, section)
   } else if (first instanceof PageCall) {
-    const section = first.sectionFor(group)
-    const { returns: _, ...plain } = section
-    frame.scan(requestId, (features & FEATURE_KEY_SCANS) === 0 ? plain : section)
+    frame.scan(requestId, supportedScan(first.sectionFor(group), features))
   } else if (first?.isHeaderRead === true && (features & FEATURE_HEADER_READS) !== 0) {
     frame.headerKeys(requestId, group, calls, how)
   } else if (request.near === null) {
@@ -124,3 +124,10 @@ function remainingMsOf({ calls, sentAt }: Request): number {
 
 export const correctionFrame = (correction: ReadCorrection): Uint8Array =>
   encodeClientFrame({ type: 'readCorrection', ...correction })
+
+/** Leaves out the fields that an older node would not decode. It then returns more than the caller needs. */
+function supportedScan({ returns, pattern, ...plain }: ScanSection, features: number): ScanSection {
+  if (returns === undefined || (features & FEATURE_KEY_SCANS) === 0) return plain
+  const sendsPattern = pattern !== undefined && (features & FEATURE_SCAN_PATTERNS) !== 0
+  return sendsPattern ? { ...plain, returns, pattern } : { ...plain, returns }
+}

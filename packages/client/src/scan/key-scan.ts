@@ -33,7 +33,7 @@ export async function* scanKeys(
 ): AsyncGenerator<ListedPage> {
   for await (const { result, listedUpTo } of pagesOf(
     range,
-    { returns: 'keys', limit },
+    { returns: 'keys', limit, ...(range.pattern !== undefined && { pattern: range.pattern }) },
     LISTED_SHARDS,
     deps,
   )) {
@@ -76,7 +76,7 @@ const added = (one: DatabaseCount, other: DatabaseCount | undefined): DatabaseCo
  */
 async function* pagesOf(
   range: KeyRange,
-  kind: Pick<ScanSection, 'returns' | 'limit'>,
+  kind: Pick<ScanSection, 'returns' | 'limit' | 'pattern'>,
   concurrency: number,
   { topology, fetch }: KeyScanDeps,
 ): AsyncGenerator<{ readonly result: ScanResult; readonly listedUpTo: ScanCursor | null }> {

@@ -41,6 +41,12 @@ const literalPrefixOf = (pattern: Buffer): Buffer => {
   return pattern.subarray(0, Math.min(end === -1 ? pattern.length : end, PREFIX_BYTES_MAX))
 }
 
+function filterOf(whole: Buffer): KeyFilter {
+  const literalPrefix = literalPrefixOf(whole)
+  const pattern = whole.subarray(literalPrefix.length)
+  return pattern.length > limits.scanPatternBytes ? { literalPrefix } : { literalPrefix, pattern }
+}
+
 const [LIST_KEYS, FLUSH_KEYS] = [Buffer.from('listkeys'), Buffer.from('flushkeys')]
 
 const listedAmong = (stored: readonly Buffer[]): Buffer[] => [LIST_KEYS, ...stored]
@@ -52,7 +58,7 @@ async function scan([cursor = EMPTY_BUFFER, ...rest]: readonly Buffer[], context
   if (count < 1) syntaxError()
   const matches = Buffer.isBuffer(pattern) ? matcherOf(pattern) : () => true
   const filter = {
-    ...(Buffer.isBuffer(pattern) && { literalPrefix: literalPrefixOf(pattern) }),
+    ...(Buffer.isBuffer(pattern) && filterOf(pattern)),
     ...(Buffer.isBuffer(type) && { type: type.toString().toLowerCase() }),
   }
   const number = cursorNumberOf(cursor.toString('latin1'))
@@ -146,7 +152,7 @@ async function keys([pattern = EMPTY_BUFFER]: readonly Buffer[], context: Contex
   const matches = matcherOf(pattern)
   const found: Buffer[] = []
   const slots = listedSlots(context)
-  for await (const { names } of listNames(context, { literalPrefix: literalPrefixOf(pattern) }, slots))
+  for await (const { names } of listNames(context, filterOf(pattern), slots))
     for (const name of noteListed(context, slots, await matching(context, names, matches))) found.push(name)
   return found
 }

@@ -7,6 +7,8 @@ import { nameOf } from './key-read.ts'
 
 export interface KeyFilter {
   readonly literalPrefix?: Buffer
+  /** A glob for the rest of a name, with which a shard may leave out keys. The caller must still match the names. */
+  readonly pattern?: Buffer
   readonly type?: string
   /** The most keys that a shard returns at a time. */
   readonly limit?: number
@@ -19,7 +21,7 @@ export const listedSlots = ({ clusterClient, topology, now }: Context): readonly
 /** Yields the data keys in the slots. The first slot resumes after the key `last`. */
 export async function* listNames(
   context: Context,
-  { literalPrefix = EMPTY_BUFFER, type, limit }: KeyFilter = {},
+  { literalPrefix = EMPTY_BUFFER, pattern, type, limit }: KeyFilter = {},
   slots: readonly SlotRange[] = listedSlots(context),
   last: Uint8Array = EMPTY_BUFFER,
 ): AsyncGenerator<NamePage> {
@@ -38,9 +40,10 @@ export async function* listNames(
     )
     .filter(({ key }) => Buffer.compare(key, after) > 0)
     .map(({ key }) => key.subarray(length))
+  const range = { prefix, slots, after, ...(pattern !== undefined && { pattern }) }
   // These keys come first, because the caller may stop at any position.
   if (overlaid.length > 0) yield { names: overlaid, examined: 0, listedUpTo: null }
-  for await (const { keys, examined, listedUpTo } of cache.scanKeys({ prefix, slots, after }, limit)) {
+  for await (const { keys, examined, listedUpTo } of cache.scanKeys(range, limit)) {
     const names = keys
       .filter(
         ({ key, kind }) =>

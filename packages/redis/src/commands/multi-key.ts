@@ -16,10 +16,10 @@ import {
 import { slotOf } from '@quorate/protocol'
 import { type CommandHandler, type Context, keyOf, type Request } from '../context.ts'
 import { errorReplyOf, failureOf, failureOfSome } from '../protocol/failure-of.ts'
-import { inBatches } from '../keyspace/batches.ts'
+import { inBatches, startInSlices } from '../keyspace/batches.ts'
 import { clientValueOf, isDecodedLargeHead, stringOfDecoded, typeOfDecoded } from '../keyspace/codec.ts'
 import { deleteMany, readMany } from '../keyspace/many-keys.ts'
-import { splitBySlot } from '../keyspace/split.ts'
+import { keysBySlot, type Piece, pieceOf } from '../keyspace/split.ts'
 import { exceedsRow } from '../keyspace/values.ts'
 import { prepareCommand, programOf } from '../programs/prepare.ts'
 import { runAsProgram, runOne } from '../programs/run-program.ts'
@@ -28,7 +28,6 @@ import { unless } from '../state/store.ts'
 
 export const mget: CommandHandler = async (names, context, request) => {
   const strings = names.map((): Buffer | null => null)
-  const keys = names.map((name) => keyOf(context, name))
   const slotsWithLarge = new Set<number>()
   let bytes = 0
   const keep = (index: number, text: Buffer | null): void => {
@@ -36,14 +35,15 @@ export const mget: CommandHandler = async (names, context, request) => {
     if (bytes > REPLY_BYTES_MAX) throw new CommandError(valuesTooLarge)
     strings[index] = text
   }
-  await readMany(context, keys, { withValues: true }, (index, value) => {
-    if (isDecodedLargeHead(value)) slotsWithLarge.add(slotOf(keys[index] ?? EMPTY_BUFFER))
+  await readMany(context, names, { withValues: true }, (index, value) => {
+    if (isDecodedLargeHead(value)) slotsWithLarge.add(slotOf(keyOf(context, names[index] ?? EMPTY_BUFFER)))
     else if (typeOfDecoded(value) === 'string') keep(index, stringOfDecoded(value))
   })
   if (slotsWithLarge.size === 0) return strings
   // A program reads all keys of such a slot again, so that they still show one moment.
-  for (const piece of splitBySlot(request, context.client.database)) {
-    if (!slotsWithLarge.has(slotOf(piece.keys[0] ?? EMPTY_BUFFER))) continue
+  for (const group of await keysBySlot(context.client.slice, names, context.client.database)) {
+    if (!slotsWithLarge.has(slotOf(group[0]?.key ?? EMPTY_BUFFER))) continue
+    const piece = pieceOf(request, group)
     for (const [at, text] of (await mgetAsProgram(piece.request, context)).entries())
       keep(piece.positions?.[at] ?? at, text)
   }
@@ -62,29 +62,21 @@ async function mgetAsProgram(request: Request, context: Context): Promise<readon
 /** Returns how many of the keys exist. A key that is listed twice is counted twice. */
 export async function countOf(names: readonly Buffer[], context: Context): Promise<number> {
   let count = 0
-  await readMany(
-    context,
-    names.map((name) => keyOf(context, name)),
-    { withValues: false },
-    () => (count += 1),
-  )
+  await readMany(context, names, { withValues: false }, () => (count += 1))
   return count
 }
 
 export async function deleteKeys(names: readonly Buffer[], context: Context): Promise<Reply> {
-  const results = await deleteMany(
-    context,
-    names.map((name) => keyOf(context, name)),
-  )
+  const results = await deleteMany(context, names)
   const failed = results.filter((end) => end instanceof QuorateError).map(failureOf)
   return failureOfSome(failed, results.length) ?? results.filter((end) => end === true).length
 }
 
 export const mset: CommandHandler = async (args, context, request) => {
   if (args.length % 2 !== 0) throw new CommandError(wrongArgumentCount('mset'))
-  const pieces = splitBySlot(request, context.client.database)
-  const results = await inBatches(pieces, (some) =>
-    Promise.all(some.map((piece) => msetSlot(piece.request, context).catch(errorReplyOf))),
+  const { slice, database } = context.client
+  const results = await inBatches(await keysBySlot(slice, request.keys, database), (some) =>
+    startInSlices(slice, some, (group) => msetSlot(pieceOf(request, group), context).catch(errorReplyOf)),
   )
   return (
     failureOfSome(
@@ -95,10 +87,10 @@ export const mset: CommandHandler = async (args, context, request) => {
 }
 
 /** Runs one slot's part of an MSET. Native writes are used where possible, because they share a request and programs do not. */
-async function msetSlot(request: Request, context: Context): Promise<CommandReply> {
-  const [name = EMPTY_BUFFER, text = EMPTY_BUFFER] = request.args
+async function msetSlot({ request, keys }: Piece, context: Context): Promise<CommandReply> {
+  const [, text = EMPTY_BUFFER] = request.args
   const { database, settings } = context.client
-  const key = keyOf(context, name)
+  const [key = EMPTY_BUFFER] = keys
   const isPinned = isPinnedDatabase(database) || isUnderLockPrefix(key, settings)
   if (request.keys.length > 1 || isPinned || exceedsRow(request)) return runAsProgram(request, context)
   await context.cache.set(key, clientValueOf(storedValueOf(text)), unless(context.isAbandoned))

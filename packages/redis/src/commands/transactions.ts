@@ -1,6 +1,7 @@
 // MULTI, EXEC and WATCH. Commands are queued, and then executed together.
 import { CommandError, ErrorReply, NULL_ARRAY, OK, type Reply } from '@quorate/commands'
 import { type CommandExecutor, type Commands, type Context, keyOf } from '../context.ts'
+import { startInSlices } from '../keyspace/batches.ts'
 import { nameOf } from '../keyspace/key-read.ts'
 import type { Watched } from '../state/store.ts'
 import { executeMulti } from '../multi/execute.ts'
@@ -21,7 +22,11 @@ async function watch(names: readonly Buffer[], context: Context): Promise<Reply>
   const { cache, client } = context
   if (client.queue !== null) throw new CommandError('ERR WATCH inside MULTI is not allowed')
   const { watched } = client
-  const keys = new Map(names.map((name) => keyOf(context, name)).map((key) => [nameOf(key), key]))
+  const keys = new Map<string, Buffer>()
+  await client.slice.forEach(names, (name) => {
+    const key = keyOf(context, name)
+    keys.set(nameOf(key), key)
+  })
   // A key that is already watched keeps the version from its first WATCH.
   const added = [...keys].filter(([name]) => !watched.has(name))
   const all = [...Array.from(watched.values(), ({ key }) => key), ...added.map(([, key]) => key)]
@@ -29,8 +34,10 @@ async function watch(names: readonly Buffer[], context: Context): Promise<Reply>
     throw new CommandError(`ERR a connection can watch at most ${WATCHED_MAX} keys`)
   if (all.reduce((bytes, key) => bytes + key.length, 0) > WATCHED_BYTES_MAX)
     throw new CommandError(`ERR a connection can watch at most ${WATCHED_BYTES_MAX} bytes of keys`)
-  const seen = await Promise.all(
-    added.map(async ([name, key]) => [name, await watchKey(cache, key)] as const),
+  const seen = await startInSlices(
+    client.slice,
+    added,
+    async ([name, key]) => [name, await watchKey(cache, key)] as const,
   )
   client.watched = new Map([...watched, ...seen])
   return OK
@@ -44,7 +51,7 @@ async function unwatch({ cache, client }: Context): Promise<Reply> {
   const written = [...client.watched.values()].filter(({ hasPlaceholder }) => hasPlaceholder)
   client.watched = noWatchedKeys
   client.hasFailedWatch = false
-  await Promise.allSettled(written.map((watched) => deletePlaceholder(cache, watched)))
+  await startInSlices(client.slice, written, (watched) => deletePlaceholder(cache, watched).catch(() => null))
   return OK
 }
 

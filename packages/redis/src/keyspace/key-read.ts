@@ -3,11 +3,12 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Entry } from '@quorate/client'
 import { CommandError, REPLY_BYTES_MAX, valuesTooLarge } from '@quorate/commands'
-import { type Position, type Value, mapKeyOf } from '@quorate/protocol'
+import { limits, type Position, type Result, type Value, mapKeyOf } from '@quorate/protocol'
 import type { Store } from '../state/store.ts'
+import { startInSteps } from './batches.ts'
 
 export interface KeyRead {
-  readonly entry: Entry | undefined
+  readonly entry: Pick<Entry, 'value' | 'ttl'> | undefined
   /** The undecoded value, also of a placeholder. */
   readonly stored?: Value | undefined
   /** 0 if the key has no entry, not even a placeholder. */
@@ -23,23 +24,27 @@ export interface KeyRead {
 /** Indexed by `nameOf`. */
 export type KeyReads = ReadonlyMap<string, KeyRead>
 
-export async function readKey(store: Pick<Store, 'getEntry'>, key: Buffer): Promise<KeyRead> {
-  let seen: Omit<KeyRead, 'entry'> = { version: 0, expiresAt: 0, bytes: 0, seenAt: null }
-  const entry = await store.getEntry(key, {
+export function readKey(store: Pick<Store, 'getEntry'>, key: Buffer, withValue = true): Promise<KeyRead> {
+  let found: Extract<Result, { type: 'entry' }> | undefined
+  let seenAt: Position | null = null
+  const reading = store.getEntry(key, {
     observer: ({ result, position }) => {
-      const { version, expiresAt } = result?.type === 'entry' ? result : { version: 0, expiresAt: 0 }
-      const bytes = result?.type === 'entry' && result.value.type === 'bytes' ? result.value.bytes.length : 0
-      seen = {
-        version,
-        expiresAt,
-        bytes,
-        seenAt: position,
-        stored: result?.type === 'entry' ? result.value : undefined,
-      }
+      found = result?.type === 'entry' ? result : undefined
+      seenAt = position
     },
   })
-  return { ...seen, entry, version: entry?.version ?? seen.version }
+  // Spreading objects here would cost more than the rest of the read.
+  return reading.then((entry) => ({
+    entry: withValue || entry === undefined ? entry : withoutValue,
+    stored: withValue ? found?.value : undefined,
+    version: entry?.version ?? found?.version ?? 0,
+    expiresAt: found?.expiresAt ?? 0,
+    bytes: found?.value.type === 'bytes' ? found.value.bytes.length : 0,
+    seenAt,
+  }))
 }
+
+const withoutValue = { value: null }
 
 export interface KeyReadOptions {
   /** The reads of a previous, failed attempt. They reveal which keys other clients keep changing. */
@@ -52,6 +57,8 @@ export interface KeyReadOptions {
 
 /** The maximum number of reads in flight. The Quorate client refuses more than 100,000, and is shared with other connections. */
 const CONCURRENT_READS_MAX = 10_000
+/** Up to this many keys fit into one short turn. */
+const UNPACED_READS_MAX = 3_000
 
 /**
  * Reads distinct keys of one slot, and tries to get a point-in-time snapshot. Use `isConsistentSnapshot` to check whether it succeeded. A
@@ -66,17 +73,21 @@ export async function readSnapshot(
   const reads = new Map<string, KeyRead>()
   let bytes = 0
   const readOne = async (key: Buffer): Promise<void> => {
-    const [name, seen] = [nameOf(key), await readKey(store, key)]
+    const seen = await readKey(store, key, withValues)
+    const name = nameOf(key)
     if (withValues) bytes += seen.bytes - (reads.get(name)?.bytes ?? 0)
     if (bytes > REPLY_BYTES_MAX) throw new CommandError(valuesTooLarge)
-    reads.set(
-      name,
-      withValues ? seen : { ...seen, stored: undefined, entry: seen.entry && { ...seen.entry, value: null } },
-    )
+    reads.set(name, seen)
   }
+  // One request for each turn keeps the turns of port and leader short (rule 20), but lets writes come between the requests. After a
+  // failed attempt, the requests leave together, because keys that others write steadily would otherwise never show one moment.
+  const isPaced = before === undefined && keys.length > UNPACED_READS_MAX
+  const perTurn = isPaced ? limits.sectionCommands : CONCURRENT_READS_MAX
   const readAll = async (some: readonly Buffer[]): Promise<void> => {
-    for (let at = 0; at < some.length; at += CONCURRENT_READS_MAX)
-      await Promise.all(some.slice(at, at + CONCURRENT_READS_MAX).map(readOne))
+    if (some.length <= perTurn) await Promise.all(some.map(readOne))
+    else
+      for (let at = 0; at < some.length; at += CONCURRENT_READS_MAX)
+        await startInSteps(some.slice(at, at + CONCURRENT_READS_MAX), perTurn, nextTurn, readOne)
   }
   await readAll(keys)
   if (isSufficient([...reads.values()])) return reads

@@ -4,10 +4,9 @@
 // keep creating and deleting the keys, the deletion is still atomic, but its count can be out of date. If MGET or EXISTS finds more than
 // 1,000 keys of one slot missing, only the keys that exist show one moment. Each missing key was missing at some time during the command.
 import assert from 'node:assert/strict'
-import { type Change, QuorateError } from '@quorate/client'
+import { type Change, type OperationOptions, QuorateError } from '@quorate/client'
 import { bufferOf } from '@quorate/commands'
-import { limits } from '@quorate/protocol'
-import { groupBySlot } from '../cluster/slots.ts'
+import { type AbortOption, IS_ABORTED, limits } from '@quorate/protocol'
 import type { Context } from '../context.ts'
 import { forEachGroup } from './batches.ts'
 import {
@@ -19,6 +18,7 @@ import {
   readSnapshot,
 } from './key-read.ts'
 import { CONFLICT, retryOnConflict } from './retry.ts'
+import { keysBySlot, type PlacedKey } from './split.ts'
 import { type Store, unless } from '../state/store.ts'
 
 /** The number of keys to read or delete per batch. A batch can be larger if one slot has more keys. */
@@ -30,35 +30,39 @@ const TRANSACTION_KEY_BYTES = 2_097_152
 const DELETE_CONFLICTS_MAX = 16
 
 /**
- * Calls `found` for each key that exists, with its index in `keys`.
+ * Calls `found` for each key that exists, with its index in `names`.
  * @throws CommandError
  */
 export async function readMany(
   context: Context,
-  keys: readonly Buffer[],
+  names: readonly Buffer[],
   { withValues }: Required<Pick<KeyReadOptions, 'withValues'>>,
   found: (index: number, value: unknown) => void,
 ): Promise<void> {
   const {
     cache,
-    client: { slice },
+    client: { slice, database },
   } = context
-  const readSlot = async (group: readonly (readonly [number, Buffer])[]): Promise<void> => {
+  const readSlot = async (group: readonly PlacedKey[]): Promise<void> => {
     const [first] = group
     if (first !== undefined && group.length === 1) {
-      const value = await cache.get(first[1])
-      if (value !== undefined) found(first[0], value)
+      const value = await cache.get(first.key)
+      if (value !== undefined) found(first.at, value)
       return
     }
     const named = new Map<string, Buffer>()
-    await slice.forEach(group, ([, key]) => named.set(nameOf(key), key))
+    const uses = await slice.map(group, ({ at, key }) => {
+      const name = nameOf(key)
+      named.set(name, key)
+      return { at, name }
+    })
     const reads = await readConsistently(context, [...named.values()], withValues)
-    await slice.forEach(group, ([index, key]) => {
-      const entry = reads.get(nameOf(key))?.entry
-      if (entry !== undefined) found(index, entry.value)
+    await slice.forEach(uses, ({ at, name }) => {
+      const entry = reads.get(name)?.entry
+      if (entry !== undefined) found(at, entry.value)
     })
   }
-  await forEachGroup(groupBySlot(keys.entries(), ([, key]) => key).values(), READ_BATCH_SIZE, readSlot)
+  await forEachGroup(slice, await keysBySlot(slice, names, database), READ_BATCH_SIZE, readSlot)
 }
 
 function readConsistently(
@@ -84,39 +88,46 @@ function areConsistent(reads: readonly KeyRead[]): boolean {
 }
 
 /** Resolves with true for each key that existed, false for each that did not, and an error for each that may still exist. */
-export async function deleteMany(context: Context, args: readonly Buffer[]): Promise<unknown[]> {
-  const keys = distinct(args)
-  if (keys.length === 1) return deleteEach(context, keys)
-  const results: unknown[][] = []
-  await forEachGroup(groupBySlot(keys, (key) => key).values(), DELETE_BATCH_SIZE, async (group) => {
+export async function deleteMany(context: Context, names: readonly Buffer[]): Promise<unknown[]> {
+  const { slice, database } = context.client
+  const results: unknown[] = []
+  await forEachGroup(slice, await keysBySlot(slice, names, database), DELETE_BATCH_SIZE, async (group) => {
     // Split the keys to fit the transaction limit. Refusing instead would break programs that delete all keys of a hash tag with one DEL.
     for (const some of transactionsOf(group))
-      results.push(await (some.length === 1 ? deleteEach(context, some) : deleteSlot(context, some)))
+      results.push(...(await (some.length === 1 ? deleteEach(context, some) : deleteSlot(context, some))))
   })
-  return results.flat()
+  return results
 }
 
-function* transactionsOf(keys: readonly Buffer[]): Generator<readonly Buffer[]> {
-  let [from, bytes] = [0, 0]
-  for (const [at, { length }] of keys.entries()) {
-    if (at - from === limits.sectionCommands || bytes + length > TRANSACTION_KEY_BYTES) {
-      yield keys.slice(from, at)
-      ;[from, bytes] = [at, 0]
+/** Yields each distinct key once. */
+function* transactionsOf(group: readonly PlacedKey[]): Generator<readonly Buffer[]> {
+  const seen = new Set<string>()
+  const keys: Buffer[] = []
+  let bytes = 0
+  for (const { key } of group) {
+    const name = nameOf(key)
+    if (seen.has(name)) continue
+    seen.add(name)
+    if (keys.length === limits.sectionCommands || bytes + key.length > TRANSACTION_KEY_BYTES) {
+      yield keys.splice(0)
+      bytes = 0
     }
-    bytes += length
+    keys.push(key)
+    bytes += key.length
   }
-  yield keys.slice(from)
+  yield keys
 }
 
 /** A placeholder is deleted too, but does not count. */
 async function deleteEach({ cache, isAbandoned }: Context, keys: readonly Buffer[]): Promise<unknown[]> {
   const placeholders = new Set<string>()
-  const results = await cache.delMany(keys, {
-    ...unless(isAbandoned),
+  const options: OperationOptions & AbortOption = {
+    [IS_ABORTED]: isAbandoned,
     observer: ({ key, result }) => {
       if (result?.type === 'deleted' && result.isPlaceholder) placeholders.add(nameOf(bufferOf(key)))
     },
-  })
+  }
+  const results = await cache.delMany(keys, options)
   return [...results].map(([key, result]) => (placeholders.has(nameOf(key)) ? false : result))
 }
 
@@ -160,7 +171,3 @@ async function presenceOf(cache: Store, keys: readonly Buffer[]): Promise<(boole
     return (await Promise.all(checks)).map(({ applied }) => applied)
   }
 }
-
-const distinct = (keys: readonly Buffer[]): Buffer[] => [
-  ...new Map(keys.map((key) => [nameOf(key), key])).values(),
-]

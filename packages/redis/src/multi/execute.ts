@@ -23,7 +23,7 @@ import { checkSlots } from '../cluster/slots.ts'
 import type { Command, CommandExecutor, Context, ListedKey, Request } from '../context.ts'
 import { causeOf } from '../protocol/error-causes.ts'
 import { errorReplyOf, failureOfSome } from '../protocol/failure-of.ts'
-import { inBatches } from '../keyspace/batches.ts'
+import { inBatches, startInSlices } from '../keyspace/batches.ts'
 import { nameOf } from '../keyspace/key-read.ts'
 import { tryAgain } from '../keyspace/retry.ts'
 import { newSeed, prepareCommand, type PreparedCommand } from '../programs/prepare.ts'
@@ -42,9 +42,10 @@ export async function executeMulti(
   context: Context,
   executor: CommandExecutor,
 ): Promise<readonly CommandReply[] | typeof NULL_ARRAY> {
-  const plan = planOf(requests, context.client.database, context.client.settings)
+  const { slice, database, settings } = context.client
+  const plan = await planOf(slice, requests, database, settings)
   for (const request of requests) {
-    await context.client.slice.yieldIfOver()
+    await slice.yieldIfOver()
     cacheScriptOf(request)
   }
   const execution = new Execution(context, executor)
@@ -54,9 +55,14 @@ export async function executeMulti(
     // Subscribers may read the keys, so the messages wait for the last slot's commit.
     await execution.publish()
   }
-  return requests.map(({ definition }, commandIndex) =>
+  return slice.map(requests, ({ definition }, commandIndex) =>
     mergeReplies(execution.repliesTo(commandIndex), definition),
   )
+}
+
+interface SentPart {
+  readonly part: Part
+  readonly command: PreparedCommand
 }
 
 interface PartReply {
@@ -114,7 +120,9 @@ class Execution {
   async #runStep({ transactions, wide }: Step, trial: Transaction | null): Promise<void> {
     const others = transactions.filter((one) => one !== trial)
     for (const wave of wavesOf(others, this.#context.client.settings))
-      await inBatches(wave, (some) => Promise.all(some.map((one) => this.#commitOne(one))))
+      await inBatches(wave, (some) =>
+        startInSlices(this.#context.client.slice, some, (one) => this.#commitOne(one)),
+      )
     if (wide !== null) await this.#runAlone(wide, this.#wideContext(wide))
   }
 
@@ -166,12 +174,14 @@ class Execution {
   /** With `isBound`, even a lone script must stay in the transaction's slot. */
   async #commit(transaction: Transaction, isBound = false): Promise<boolean> {
     const watched = [...this.#context.client.watched.values()]
-    const prepared = transaction.parts.map((part) => ({ part, command: prepare(part, transaction) }))
-    const sent = prepared.flatMap(({ part, command }) =>
-      command instanceof ErrorReply ? [] : [{ part, command }],
-    )
+    const { slice } = this.#context.client
+    const prepared = await slice.map(transaction.parts, (part) => ({
+      part,
+      command: prepare(part, transaction),
+    }))
+    const sent = prepared.filter((one): one is SentPart => !(one.command instanceof ErrorReply))
     const result = await runProgram(this.#context, {
-      key: watched[0]?.key ?? keysOf(transaction)[0] ?? null,
+      key: watched[0]?.key ?? transaction.parts.find(({ keys }) => keys.length > 0)?.keys[0] ?? null,
       commands: sent.map(({ command }) => command),
       isTransaction: true,
       seed: newSeed(),
@@ -193,11 +203,11 @@ class Execution {
     }
     for (const { part, command } of prepared)
       if (command instanceof ErrorReply) this.#record({ part, reply: command })
-    for (const [at, { part }] of sent.entries()) {
+    await slice.map(sent, ({ part }, at) => {
       const reply = result.replies[at] ?? null
       if (isWide(part)) this.#addOverlay({ part, reply }, transaction)
       else this.#record({ part, reply: this.#limited(reply, part) })
-    }
+    })
     for (const { commandIndex, message } of result.messages) {
       this.#messages.push({ commandIndex: sent[commandIndex]?.part.commandIndex ?? 0, message })
       this.#messageBytes += publishedBytesOf(message)

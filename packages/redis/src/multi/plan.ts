@@ -22,6 +22,7 @@ import { slotOf } from '@quorate/protocol'
 import { checkSlots, commonSlotOf } from '../cluster/slots.ts'
 import type { Request } from '../context.ts'
 import { type Piece, splitBySlot } from '../keyspace/split.ts'
+import type { TimeSlice } from '../state/time-slice.ts'
 
 /** A command, or the part of a command that concerns one slot. */
 export interface Part extends Piece {
@@ -68,18 +69,25 @@ const RANKS = 3
  * `selected` is the database before the first command.
  * @throws CommandError if a command needs several slots. The other commands must not run then, because the client relies on all of them.
  */
-export function planOf(
+export async function planOf(
+  slice: TimeSlice,
   requests: readonly Request[],
   selected: number,
   settings: CommandSettings = defaultSettings,
-): Plan {
+): Promise<Plan> {
   const planner = new MultiPlanner()
   const last: Part[] = []
   let database = selected
-  for (const [commandIndex, request] of requests.entries()) {
+  await slice.map(requests, (request, commandIndex) => {
     const { definition } = request
     for (const piece of splitBySlot(request, database)) {
-      const part = { ...piece, commandIndex, database }
+      const part = {
+        request: piece.request,
+        keys: piece.keys,
+        positions: piece.positions,
+        commandIndex,
+        database,
+      }
       if (definition?.script === undefined) checkSlots(usedKeysOf(part, settings))
       if (definition?.databaseWide !== undefined) planner.addWide(part)
       else if (part.keys.length > 0) planner.add(part)
@@ -87,7 +95,7 @@ export function planOf(
       else last.push(part)
     }
     database = databaseAfter(request, database, settings)
-  }
+  })
   const steps = planner.finish()
   return { steps, trial: trialOf(steps), last }
 }

@@ -36,4 +36,15 @@ export class TimeSlice {
       visit(item)
     }
   }
+
+  /** Like `forEach`, but resolves with the result for each item. */
+  async map<Item, Result>(
+    items: readonly Item[],
+    convert: (item: Item, at: number) => Result,
+  ): Promise<Result[]> {
+    const results: Result[] = []
+    for (const item of items)
+      if (results.push(convert(item, results.length)) % ITEMS_PER_CHECK === 0) await this.yieldIfOver()
+    return results
+  }
 }

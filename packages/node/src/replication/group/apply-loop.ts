@@ -15,6 +15,8 @@ import type { ReplicaHost } from './host.ts'
  * regardless of its size.
  */
 export const APPLY_BYTES_PER_TURN = 1_048_576
+/** No further log entry begins in a turn after this many changes, because 1 MiB can hold 40,000 deletions. */
+export const APPLY_CHANGES_PER_TURN = 2_000
 
 /** Far below the backlog at which a replica counts as behind, so that it can take over at any time. */
 export const LAZY_ENTRIES_MAX: number = fixed.applyEntriesPerTurn / 4
@@ -149,6 +151,7 @@ export class ApplyLoop {
     const state = this.#target.state()
     let left: number = fixed.applyEntriesPerTurn
     let bytes = 0
+    const versionMax = state.lastVersion + APPLY_CHANGES_PER_TURN
     while (left > 0 && state.appliedIndex < this.#commitIndex) {
       // A partly applied entry cannot wait for a checkpoint, because that checkpoint would wait for the entry.
       if (this.#host.memory.isFull && state.isPartlyApplied !== true) {
@@ -165,6 +168,7 @@ export class ApplyLoop {
       // Applying the entry may have stopped this replica.
       if (this.#stopped) return
       if (state.isPartlyApplied === true) break
+      if (state.lastVersion >= versionMax) break
     }
     if (state.appliedIndex >= this.#commitIndex) this.#readAhead = NONE
     this.#target.caughtUp()

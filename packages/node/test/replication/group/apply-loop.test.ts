@@ -5,6 +5,7 @@ import type { ReplicatedState } from '@quorate/state-machine'
 import { expect, test } from 'vitest'
 import {
   APPLY_BYTES_PER_TURN,
+  APPLY_CHANGES_PER_TURN,
   ApplyLoop,
   type ApplyTarget,
   LAZY_ENTRIES_MAX,
@@ -32,7 +33,7 @@ interface Rig {
 }
 
 /** Makes a loop over `count` entries of `bytes` each. If `fetches`, each entry has to wait for a row of the store. */
-function rig(count: number, bytes: number, fetches: boolean): Rig {
+function rig(count: number, bytes: number, fetches: boolean, changes = 1): Rig {
   const log = Array.from({ length: count }, (_, at): LogEntry => ({
     index: at + 1,
     term: 1,
@@ -42,10 +43,12 @@ function rig(count: number, bytes: number, fetches: boolean): Rig {
   }))
   const state = {
     appliedIndex: 0,
+    lastVersion: 0,
     scan: null,
     prefetch: () => (fetches ? [new Uint8Array(1)] : []),
     apply: ({ index }: LogEntry) => {
       state.appliedIndex = index
+      state.lastVersion += changes
       return []
     },
   }
@@ -84,8 +87,8 @@ function rig(count: number, bytes: number, fetches: boolean): Rig {
   })
 }
 
-async function apply(count: number, bytes: number, fetches: boolean = false): Promise<Course> {
-  const { loop, state, next, read } = rig(count, bytes, fetches)
+async function apply(count: number, bytes: number, fetches: boolean = false, changes = 1): Promise<Course> {
+  const { loop, state, next, read } = rig(count, bytes, fetches, changes)
   const turns: number[] = []
   let before = 0
   const note = (): void => {
@@ -105,6 +108,7 @@ test('a replica applies a bounded part of its backlog in each turn, so that hear
   expect((await apply(150, 100)).turns).toEqual([64, 64, 22])
   expect((await apply(3, 4 * APPLY_BYTES_PER_TURN)).turns).toEqual([1, 1, 1])
   expect((await apply(9, APPLY_BYTES_PER_TURN / 4)).turns).toEqual([4, 4, 1])
+  expect((await apply(5, 100, false, APPLY_CHANGES_PER_TURN / 2)).turns).toEqual([2, 2, 1])
 })
 
 test('each log entry is read from the log once, even if it has to wait for rows', async () => {

@@ -22,7 +22,7 @@ import { deleteMany, readMany } from '../keyspace/many-keys.ts'
 import { keysBySlot, type Piece, pieceOf } from '../keyspace/split.ts'
 import { exceedsRow } from '../keyspace/values.ts'
 import { prepareCommand, programOf } from '../programs/prepare.ts'
-import { runAsProgram, runOne } from '../programs/run-program.ts'
+import { runOne } from '../programs/run-program.ts'
 import type { CommandReply } from '../protocol/reply.ts'
 import { unless } from '../state/store.ts'
 
@@ -92,7 +92,10 @@ async function msetSlot({ request, keys }: Piece, context: Context): Promise<Com
   const { database, settings } = context.client
   const [key = EMPTY_BUFFER] = keys
   const isPinned = isPinnedDatabase(database) || isUnderLockPrefix(key, settings)
-  if (request.keys.length > 1 || isPinned || exceedsRow(request)) return runAsProgram(request, context)
+  if (request.keys.length > 1 || isPinned || exceedsRow(request)) {
+    const command = prepareCommand(request, database, keys)
+    return command instanceof ErrorReply ? command : runOne(context, programOf([command], context))
+  }
   await context.cache.set(key, clientValueOf(storedValueOf(text)), unless(context.isAbandoned))
   return OK
 }

@@ -283,10 +283,13 @@ class Execution {
 const isWide = ({ request }: Part): boolean => request.definition?.databaseWide !== undefined
 
 /** Returns the command for the slot's program, or its reply if it fails before that. */
-function prepare({ request, database }: Part, transaction: Transaction): PreparedCommand | ErrorReply {
+function prepare(
+  { request, database, keys: partKeys }: Part,
+  transaction: Transaction,
+): PreparedCommand | ErrorReply {
   const { definition, args } = request
   if (definition?.databaseWide === undefined) {
-    const command = prepareCommand(request, database)
+    const command = prepareCommand(request, database, partKeys)
     const isMerged = definition?.split === 'values' && !(command instanceof ErrorReply)
     return isMerged ? { ...command, needsDecoding: true } : command
   }

@@ -55,9 +55,12 @@ export const newSeed = (): number => Math.floor(Math.random() * 2 ** 30)
 const [EVALSHA, EVALSHA_RO] = [Buffer.from('evalsha'), Buffer.from('evalsha_ro')]
 
 /** The request must be valid. Returns the reply if the command fails without a program. */
-export function prepareCommand(request: Request, database: number): PreparedCommand | ErrorReply {
+export function prepareCommand(
+  request: Request,
+  database: number,
+  keys: readonly Buffer[] = storedKeysOf(request, database),
+): PreparedCommand | ErrorReply {
   const { argv, args, definition } = request
-  const keys = storedKeysOf(request, database)
   if (keys.some(exceedsKeyLimit)) return wrongKeyLength
   const isReadOnly = definition?.isReadOnly ?? definition?.pubsub === 'publish'
   if (definition?.script === undefined)

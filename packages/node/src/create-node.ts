@@ -57,6 +57,10 @@ export function createNode(options: NodeOptions): QuorateNode {
 class Node implements QuorateNode {
   readonly halted: Promise<Error>
   readonly credentials: QuorateNode['credentials']
+  readonly meters: QuorateNode['meters'] = {
+    open: (identify) => this.#deps?.fairQueuing.meters.open(identify) ?? null,
+    groups: () => this.#deps?.fairQueuing.meters.groups() ?? [],
+  }
   readonly #options: ResolvedNodeOptions
   readonly #guard: Guard
   /** The caller's runtime, wrapped so that an exception in any callback halts the node. */

@@ -4,6 +4,8 @@ import type {
   CommandFlow,
   PortAccess,
   PortLink,
+  ClientGroup,
+  OpenMeter,
   PubSubClient,
   PubSubListener,
   Operation,
@@ -223,6 +225,11 @@ export interface QuorateNode {
    * @internal
    */
   limitExceeded(where: { limit: string; command: string; database: number }, error: string): void
+  /**
+   * The accounts of the clients' recent work, to which a Redis port adds its connections.
+   * @internal
+   */
+  readonly meters: { readonly open: OpenMeter; groups(): readonly ClientGroup[] }
   /** Returns the name of a token; null if this node does not know it. */
   tokenName(token: string): string | null
   /** Returns the clients that are connected to the client port. Redis clients are not included. */

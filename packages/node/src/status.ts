@@ -1,5 +1,5 @@
 // A node's reports about itself: its status document and its readiness.
-import type { HealthCheck, RedisSettings, SlotSize } from '@quorate/protocol'
+import type { ClientGroup, HealthCheck, RedisSettings, SlotSize } from '@quorate/protocol'
 import type { ShardCounts } from '@quorate/state-machine'
 import type { Durations } from '@quorate/storage'
 
@@ -63,6 +63,10 @@ export interface NodeStatus {
   readonly memory?: MemoryStatus
   /** Total busy time of the event loop. If it grows by nearly 1,000 ms per second, the node is saturated. */
   readonly busyMs?: number
+  /** The last time in ten minutes that clients kept a thread 80 % busy for three seconds. Absent if they have not. */
+  readonly saturation?: Saturation
+  /** The clients of both ports with the most recent work. At most 16, the busiest first. Absent from older nodes. */
+  readonly busiestClients?: readonly ClientGroup[]
   /** Absent from nodes of older versions. */
   readonly near?: NearStatus
   /** Clients throttled by fair queuing in the last ten minutes. At most 16, the most recent last. */
@@ -131,6 +135,26 @@ export interface ClientReport {
   readonly done: number
   /** How long fair queuing has throttled the client. Absent from older nodes. */
   readonly heldMs?: number
+  /** Keys read, commands executed and scan pages; for Redis, commands. Older nodes omit this and the following fields. */
+  readonly operations?: number
+  /** The work of about the last five seconds, without waiting. 1,000 would fill a thread. */
+  readonly workMsPerSecond?: number
+  /** Replies and messages that wait in the node, because the client has not read the earlier ones. */
+  readonly unreadBytes?: number
+  /** The name from `CLIENT SETNAME`; null without one. */
+  readonly name?: string | null
+  /** If the connection serves the Redis or operator port of a node, the name of that node; otherwise null. */
+  readonly link?: string | null
+}
+
+/** A time in which clients' work filled a thread. */
+export interface Saturation {
+  /** `main` serves all requests, and `worker` runs large calls. */
+  readonly thread: 'main' | 'worker'
+  /** How long it has lasted. */
+  readonly forMs: number
+  /** Time since the thread was last seen full. It is sampled once a second. */
+  readonly lastMsAgo: number
 }
 
 /** A client that was throttled for one second within a two-second window. */

@@ -3,6 +3,7 @@ import type { CommandFlow } from '@quorate/protocol'
 import type { NodeContext } from '../base/context.ts'
 import type { ShareMeasures } from '../measures.ts'
 import type { HeldClient } from '../status.ts'
+import { ClientMeters } from './client-meters.ts'
 import { ThrottledClients } from './throttled-clients.ts'
 import { type Backlog, RequestQueue } from './request-queue.ts'
 import { Scheduler } from './scheduler.ts'
@@ -16,6 +17,7 @@ export interface FairQueuingDeps extends Pick<NodeContext, 'now' | 'event'> {
 }
 
 export class FairQueuing {
+  readonly meters: ClientMeters
   readonly #throttled: ThrottledClients
   /** Each port has its own scheduler, because a Redis command in flight also needs capacity on the native port. */
   readonly #native: PortQueue
@@ -39,6 +41,7 @@ export class FairQueuing {
         isStopped: false,
       }
     }
+    this.meters = new ClientMeters(deps.now())
     this.#throttled = throttled
     this.#native = portFor('quorate')
     this.#redis = portFor('redis')
@@ -81,6 +84,7 @@ export class FairQueuing {
   }
 
   tick(now: number): void {
+    this.meters.tick(now)
     const isNewPeriod = now >= this.#periodEndsAt
     if (isNewPeriod) this.#periodEndsAt = now + PERIOD_MS
     for (const queue of this.#backlog.queues) queue.expire(now)

@@ -70,6 +70,7 @@ import { Broker } from '../pubsub/broker.ts'
 import type { NodeSettings } from '../base/settings.ts'
 import { FairQueuing } from '../fairness/fair-queuing.ts'
 import type { Turn } from '../base/turn.ts'
+import { SaturationDetector } from '../observability/saturation.ts'
 import { LargeProgramExecutor } from '../shard/programs/large/large-executor.ts'
 import { ProgramExecutor } from '../shard/programs/program-executor.ts'
 import { Watches } from '../shard/watch/watches.ts'
@@ -146,6 +147,7 @@ export class NodeDeps implements NodeContext {
   readonly pairs: PeerTransport
   readonly broker: Broker
   readonly fairQueuing: FairQueuing
+  readonly saturation: SaturationDetector
   readonly exceededLimits: ExceededLimits
 
   // Replicas and their state on disk.
@@ -235,6 +237,7 @@ export class NodeDeps implements NodeContext {
     this.watches = new Watches(this)
     this.programs = new ProgramExecutor(this.turn, runnerWithin(this.processMemory))
     this.largePrograms = new LargeProgramExecutor(this)
+    this.saturation = new SaturationDetector(this)
     this.host = this.#replicaHost()
     this.replicas = new Replicas(this)
     this.scrubber = new Scrubber(this)
@@ -326,6 +329,7 @@ export class NodeDeps implements NodeContext {
     this.joining.tick(now)
     this.broker.tick()
     this.fairQueuing.tick(now)
+    this.saturation.tick(now)
   }
 
   /** Called on each tick for each replica with pending work. Returns `skip` if its Raft core must not receive this tick. */

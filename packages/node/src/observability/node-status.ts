@@ -190,6 +190,8 @@ export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
     ...(info.certificates.length > 0 && { certificates: info.certificates }),
     clients: clientsStatus(info.clients),
     near: deps.nearClients.status,
+    ...deps.saturation.statusAt(now),
+    busiestClients: deps.fairQueuing.meters.busiest,
     heldClients: deps.fairQueuing.throttled,
     exceededLimits: deps.exceededLimits.status,
     nodes: (deps.map.map?.nodes ?? []).map((node) => {

@@ -12,6 +12,10 @@ import type { ReadRequest } from '../base/requests.ts'
 import type { Replica } from '../replication/group/replica.ts'
 import type { Rejection } from '../base/overloads.ts'
 import { fetchWeightOf, type ReadLimiter } from './read-limiter.ts'
+import type { Stopwatch } from '../base/stopwatch.ts'
+
+/** The work of reading a row from the store. It is an estimate, because other requests run while the store reads. */
+const WALKED_ROW = { us: 4, bytesPerUs: 128 }
 
 export interface ReadCallbacks {
   readonly answers: (answers: readonly Answer[]) => void
@@ -34,6 +38,8 @@ interface RunningRead extends Pick<ReadSpec, 'waiter' | 'fetches'> {
   /** The replica's state when the read began. */
   readonly state: ShardState
   readonly callbacks: ReadCallbacks
+  /** Only a scan is timed. */
+  readonly stopwatch: Stopwatch | undefined
 }
 
 /** Evaluates the keys, or the page of a scan, at log time `t`. Calls exactly one function of `callbacks`, now or later. */
@@ -44,7 +50,7 @@ export function executeRead(
   callbacks: ReadCallbacks,
 ): void {
   const { state } = replica
-  const read = { host, replica, state, callbacks, waiter, fetches }
+  const read = { host, replica, state, callbacks, waiter, fetches, stopwatch: scan?.stopwatch }
   // A read without keys only confirms the leadership. Renewals of locks use it, and must not wait for a large log entry.
   if (state.isPartlyApplied && (keys.length > 0 || scan !== undefined))
     return void advanceLater(
@@ -52,14 +58,17 @@ export function executeRead(
       Promise.resolve(() => (scan === undefined ? state.beginRead(keys, t) : state.beginScan(scan, t))),
     )
   try {
+    read.stopwatch?.start()
     advance(read, scan === undefined ? state.beginRead(keys, t) : state.beginScan(scan, t))
   } catch (error) {
     fail(read, error)
   }
 }
 
+/** The caller has started the stopwatch before it took the step. */
 function advance(read: RunningRead, step: ReadStep | ScanStep): void {
   const { callbacks } = read
+  read.stopwatch?.stop()
   if (step.type === 'answers') callbacks.answers(step.answers)
   else if (step.type === 'tick') callbacks.tick(step.t)
   else if (step.type === 'tooLarge') callbacks.refused('read_too_large')
@@ -88,6 +97,7 @@ async function advanceLater(read: RunningRead, next: Promise<() => ReadStep | Sc
     if (replica.condition !== 'live') return callbacks.refused('REPLICA_STOPPED')
     // If a snapshot replaced the state during the fetch, the rows are outdated.
     if (replica.state !== state) return callbacks.refused('NOT_LEADER')
+    read.stopwatch?.start()
     advance(read, complete())
   } catch (error) {
     fail(read, error)
@@ -96,12 +106,13 @@ async function advanceLater(read: RunningRead, next: Promise<() => ReadStep | Sc
 
 /** Returns a function that passes the rows to the state and returns the next step. */
 async function fetchRows(
-  { host, replica, state }: RunningRead,
+  { host, replica, state, stopwatch }: RunningRead,
   step: Fetch,
 ): Promise<() => ReadStep | ScanStep> {
   const { group, generation } = replica
   if ('walk' in step) {
     const walked = await host.store.walk(group, generation, step.walk)
+    for (const { value } of walked.rows) stopwatch?.add(WALKED_ROW.us + value.length / WALKED_ROW.bytesPerUs)
     return () => state.completeScan(step.ticket, walked)
   }
   const rows = await host.store.getMany(group, generation, step.rows)

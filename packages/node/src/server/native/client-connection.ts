@@ -25,6 +25,7 @@ import {
   type SlotEncoding,
 } from '@quorate/protocol'
 import { type Connection, messageOf } from '@quorate/runtime'
+import { ClientActivity } from './client-activity.ts'
 import { CopyRequests } from './copy-requests.ts'
 import { LargeTransfers, type LargeTransfersDeps } from './large-transfers.ts'
 import { LockRequests, type LockRequestsDeps } from './lock-requests.ts'
@@ -75,11 +76,12 @@ export interface ClientConnectionDeps
   readonly frames: MapFrames
   readonly access: Pick<AccessControl, 'callerOf'>
   readonly hot: Pick<HotKeySampler, 'counts'>
-  readonly fairQueuing: Pick<FairQueuing, 'open'>
+  readonly fairQueuing: Pick<FairQueuing, 'open' | 'meters'>
 }
 
 export class ClientConnection {
   readonly map: ClientMapState = new ClientMapState()
+  readonly activity: ClientActivity
   readonly #connection: Connection
   readonly #deps: ClientConnectionDeps
   readonly #outbox: Outbox
@@ -106,8 +108,6 @@ export class ClientConnection {
   #near: NearRequests | null = null
   /** Null until the client has completed the handshake. */
   #caller: Caller | null = null
-  readonly #connectedAt: number
-  #done = 0
   #lastReceivedAt: number
 
   constructor(connection: Connection, deps: ClientConnectionDeps) {
@@ -123,20 +123,12 @@ export class ClientConnection {
       overloaded: (arrival, reason) => this.#shed(arrival, reason),
     })
     this.#lastReceivedAt = deps.service.now()
-    this.#connectedAt = this.#lastReceivedAt
+    this.activity = new ClientActivity(connection, this.#throttle.flow, deps)
   }
 
   /** Null until the client has completed the handshake. */
   get report(): ClientReport | null {
-    if (this.#caller === null) return null
-    return {
-      address: this.#connection.remote,
-      token: this.#caller.name,
-      connectedMsAgo: Math.round(this.#deps.service.now() - this.#connectedAt),
-      underWay: this.#budget.requests,
-      done: this.#done,
-      heldMs: Math.round(this.#throttle.flow.heldMs),
-    }
+    return this.#caller === null ? null : this.activity.report(this.#budget.requests)
   }
 
   /** Records the arrival of the client's last frame as a use of its token. */
@@ -152,6 +144,7 @@ export class ClientConnection {
   receive(bytes: Uint8Array): void {
     if (this.#outbox.isClosed) return
     this.#lastReceivedAt = this.#deps.service.now()
+    this.activity.received(bytes.length)
     if (bytes[0] === FRAGMENT && this.#caller !== null) return this.#fragment(bytes)
     let frame: ClientFrame
     try {
@@ -175,6 +168,7 @@ export class ClientConnection {
     if (frame.type === 'locks') return this.#lock(frame.requests, caller)
     if (frame.type === 'claims') return this.#sessions.claim(frame.grants)
     if (frame.type === 'readCorrection') return this.#deps.counts.correct(frame)
+    if (frame.type === 'nodeLink') return void (this.activity.link = frame.node)
     if (frame.type === 'copy') return this.#copy(frame, caller)
     if (frame.type === 'watch' || frame.type === 'unwatch') return this.#watches.receive(frame, caller)
     if (frame.type !== 'requests')
@@ -217,6 +211,7 @@ export class ClientConnection {
   ended(): void {
     this.#outbox.close()
     this.#throttle.close()
+    this.activity.close()
     this.#large?.close()
     this.#locks?.closed()
     this.#copies?.close()
@@ -278,6 +273,7 @@ export class ClientConnection {
   }
 
   #lock(requests: readonly LockRequest[], caller: Caller): void {
+    this.activity.count(requests.length)
     this.#locks ??= new LockRequests(this.#outbox, this.#budget, this.#refusals, this.#deps)
     if (!this.#locks.receive(requests, caller)) this.#denied(caller, 'write')
   }
@@ -339,6 +335,7 @@ export class ClientConnection {
       reply: end.reply,
       refused,
       reserve,
+      activity: this.activity,
       features: this.#features,
     })
   }
@@ -445,6 +442,7 @@ export class ClientConnection {
       service: this.#deps.service,
       hot: this.#deps.hot,
       sessions: this.#sessions,
+      activity: this.activity,
       outbox: this.#outbox,
       hints: this.#hints,
       logDenial: (caller, right) => this.#denied(caller, right),
@@ -458,7 +456,7 @@ export class ClientConnection {
         : reply
     if (framed === 'slow_client') return this.#overloaded(request, framed)
     this.#deps.counts.replied(kind, framed ?? reply)
-    this.#done += 1
+    this.activity.replied(framed ?? reply)
     if (framed !== null) this.#queue(framed)
     else this.#deps.turn.at('clients', this.#flush)
   }

@@ -24,6 +24,7 @@ export type Outgoing = ClientReply | NearNotice
 export interface OutboxOwner {
   /** The map that the client has. */
   readonly map: { readonly epoch: number }
+  readonly activity?: { sent(frameBytes: number): void }
   close(): void
 }
 
@@ -120,6 +121,7 @@ export class Outbox {
     // the outcome of its requests as unknown.
     if (this.#connection.bufferedBytes > CLIENT_BUFFER_BYTES) return this.#owner.close()
     this.#lastSentAt = this.#clock.now()
+    this.#owner.activity?.sent(frame.length)
     this.#connection.send(frame)
   }
 }

@@ -14,6 +14,7 @@ import { type Caller, mayRead, mayWrite } from '../../access/caller.ts'
 import { mayPublish } from '../../access/channel-rights.ts'
 import type { ServedShard, Service } from '../service.ts'
 import { isTooFarAhead } from './admit-write.ts'
+import type { ClientActivity } from './client-activity.ts'
 import type { Outbox } from './outbox.ts'
 import { timeOf } from './read-request.ts'
 import type { Responder } from './responder.ts'
@@ -28,6 +29,7 @@ export interface ProgramConnection {
   readonly hot: Pick<HotKeySampler, 'counts'>
   readonly sessions: SessionOwnership
   readonly outbox: Outbox
+  readonly activity: ClientActivity
   readonly hints: SlotHints | null
   readonly logDenial: (caller: Caller, right: 'read' | 'write') => void
 }
@@ -37,7 +39,7 @@ export function beginProgram(
   caller: Caller,
   shard: ServedShard,
   end: Responder,
-  { service, hot, sessions, outbox, hints, logDenial }: ProgramConnection,
+  { service, hot, sessions, outbox, activity, hints, logDenial }: ProgramConnection,
 ): void {
   const { requestId } = given
   const { group, attempt, key, body, isLarge = false } = given.section
@@ -53,10 +55,12 @@ export function beginProgram(
     slot: slotOf(key),
     body,
     caller: new ProgramRights(caller, service, logDenial),
+    stopwatch: activity.newStopwatch(),
     bundle: bundle?.map((one) => ({
       slot: slotOf(one.key),
       body: one.body,
       caller: new ProgramRights(caller, service, logDenial),
+      stopwatch: activity.newStopwatch(),
       followsPrevious: one.followsPrevious,
       isSkipped: one.isSkipped,
     })),
@@ -68,7 +72,8 @@ export function beginProgram(
     if (code === 'MOVED') hints?.refused(group, given)
     end.refused(code)
   }
-  const answers = (all: readonly Answer[]): void => {
+  const answers = (untimed: readonly Answer[]): void => {
+    const all = untimed.map((one) => activity.withWork(one, program.bundle ?? [program]))
     const overload = attempt === null && !isLarge ? outbox.reserve(all) : null
     if (overload !== null) return refused(overload)
     hints?.answered(group, given, all)

@@ -11,6 +11,7 @@ import type { NearCaller } from '../../shard/near/invalidation-barrier.ts'
 import type { ServedShard } from '../service.ts'
 import type { Rejection } from '../../base/overloads.ts'
 import type { ReadWaiter } from '../../base/read-waiter.ts'
+import type { ClientActivity } from './client-activity.ts'
 import { pageFor, scanFor } from './older-scans.ts'
 
 export type ClientRead = Extract<ClientRequest, { type: 'read' | 'scan' }>
@@ -42,6 +43,7 @@ export function beginRead(
     readonly refused: (code: Rejection) => void
     /** Reserves buffer space for the answers until they are sent. Returns null on success, otherwise the overload reason. */
     readonly reserve: (answers: readonly Answer[]) => OverloadReason | null
+    readonly activity: ClientActivity
     /** The bits of the client's hello. */
     readonly features: number
   },
@@ -61,16 +63,14 @@ export function beginRead(
     else end.reply({ type: 'answers', requestId, leaderTime: shard.clock, answers: given, age })
   }
   if (request.type === 'scan') {
+    const scan = { ...scanFor(end.features, request.section), stopwatch: end.activity.newStopwatch() }
     const page: typeof answers = (whole, age, grant) =>
       answers(
-        whole.map((one) => pageFor(end.features, one)),
+        whole.map((one) => end.activity.withWork(pageFor(end.features, one), [scan])),
         age,
         grant,
       )
-    return shard.read(
-      { keys: [], scan: scanFor(end.features, request.section), answers: page, refused, waiter },
-      nearCaller,
-    )
+    return shard.read({ keys: [], scan, answers: page, refused, waiter }, nearCaller)
   }
   const { section, how } = request
   const { keys } = section

@@ -27,7 +27,8 @@ import {
   type ShardState,
 } from '@quorate/state-machine'
 import type { Rejection } from '../../base/overloads.ts'
-import type { ProgramCaller, ProgramOfBundle, ProgramRequest } from '../../base/requests.ts'
+import type { ClientProgram, ProgramCaller, ProgramOfBundle, ProgramRequest } from '../../base/requests.ts'
+import { timedStep } from '../../base/stopwatch.ts'
 import type { ProgramAdmission } from '../write-admission.ts'
 import { BundleProgress } from './bundle-progress.ts'
 import type { LoggedRun } from './coalesce.ts'
@@ -216,7 +217,7 @@ export class ProgramBatch {
     const { attempt, request } = program
     const { reportsVersions = false } = request
     const view = this.#viewFor(request, request.caller, policy)
-    const outcome = yield* this.#runBody(request.body, view)
+    const outcome = yield* this.#runBody(request, view)
     const changes = yield* this.#changesOf(view, outcome, policy)
     const logged = this.#loggedOf(attempt, view.slot, replied(outcome.reply), changes)
     const excess = excessOf(view, logged)
@@ -257,7 +258,7 @@ export class ProgramBatch {
     for (let one = results.next(); one !== null; one = mayGoOn() ? results.next() : null) {
       const view = this.#viewFor(one, one.caller, policy)
       views.push(view)
-      const outcome = yield* this.#runBody(one.body, view)
+      const outcome = yield* this.#runBody(one, view)
       const changes = yield* this.#changesOf(view, outcome, policy)
       const logged = this.#loggedOf(null, one.slot, replied(noBytes), changes)
       // A program that is too large for the bundle runs again alone, and learns there whether it exceeds a limit.
@@ -293,11 +294,11 @@ export class ProgramBatch {
     return policy === 'wait' ? yield* awaitChanges(view, outcome) : changesOf(view, outcome.effects)
   }
 
-  *#runBody(body: Uint8Array, view: ProgramView): Steps<ProgramOutcome> {
+  *#runBody({ body, stopwatch }: ClientProgram, view: ProgramView): Steps<ProgramOutcome> {
     const run: Iterator<void, ProgramOutcome> = this.#deps.runner.run(body, view)
     try {
       for (;;) {
-        const step = run.next()
+        const step = timedStep(run, stopwatch)
         if (step.done === true) return step.value
         if (view.awaited.length > 0) this.#waits += 1
         yield view.awaited.splice(0)

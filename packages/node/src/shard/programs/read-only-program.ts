@@ -4,6 +4,7 @@ import { isCollectionKey, programLimits, type ProgramResult } from '@quorate/pro
 import { asError } from '@quorate/runtime'
 import { isExpired, isServed, keyName, type ProgramRows, type ShardState } from '@quorate/state-machine'
 import type { ClientProgram, ProgramOfBundle, ProgramRequest } from '../../base/requests.ts'
+import { timedStep } from '../../base/stopwatch.ts'
 import type { ReplicaHost } from '../../replication/group/host.ts'
 import type { Replica } from '../../replication/group/replica.ts'
 import type { ReadCallbacks } from '../execute-read.ts'
@@ -114,7 +115,7 @@ export class ReadOnlyProgram {
     if (draws === undefined) this.#draws.set(program, (draws = []))
     const view = new ProgramView(source, program.slot, program.caller, draws)
     const run: Iterator<void, ProgramOutcome> = this.#deps.executor.runner.run(program.body, view)
-    const step = run.next()
+    const step = timedStep(run, program.stopwatch)
     // The state could change during a yield, so the port has to send a long program in another way.
     if (step.done !== true) run.return?.()
     const outcome = step.done === true ? step.value : null

@@ -65,6 +65,11 @@ export class LargeProgramExecutor {
     }
   }
 
+  /** True while a program holds the permit. */
+  get isBusy(): boolean {
+    return this.#waiting.length > 0
+  }
+
   /** Calls `start` once no earlier program holds the permit. The returned function releases the permit, or cancels the wait. */
   acquire(start: () => void): () => void {
     if (this.#waiting.push(start) === 1) this.#grant()

@@ -96,6 +96,8 @@ export class LargeProgram {
     // Apply gives the stored answer, or the reason why the attempt may not run.
     if (attempt !== null && !this.#mayRun(attempt, stamp)) return this.#proposeUnchanged(run, null)
     this.#run = run
+    // The whole run counts, with its fetches, because no other program can use the worker meanwhile.
+    this.#request.stopwatch?.start()
     const leftMs = attempt === null ? limits.operationTimeoutMsMax : attempt.notAfter - stamp
     run.timer = host.timers.after(leftMs, () => this.#end(run, 'not_ready'))
     large.begin(
@@ -112,6 +114,7 @@ export class LargeProgram {
   abandon(): void {
     if (this.#run === null) return
     this.#run.timer?.cancel()
+    this.#request.stopwatch?.stop()
     this.#run = null
     this.#deps.large.terminate()
   }
@@ -171,6 +174,7 @@ export class LargeProgram {
   #finished(run: Run, outcome: LargeOutcome): void {
     const { replica } = this.#deps
     run.timer?.cancel()
+    this.#request.stopwatch?.stop()
     this.#run = null
     // Configuration entries are appended even while proposals are held. The effects would then not directly follow their base.
     if (!run.answers.isCurrent) return run.owner.abandoned()

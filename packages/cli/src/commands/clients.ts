@@ -1,11 +1,14 @@
 // `quorate clients`
 import type { ClientReport } from '@quorate/node'
+import { type ClientGroup, mergeGroups } from '@quorate/protocol'
 import { useStdoutColor, reportFailure } from '../client-options.ts'
 import type { AddCommand } from '../context.ts'
+import { escapeLine } from '../escape-controls.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { addReportOptions, fetchReports, type ReportOptions } from '../one-node/fetch-reports.ts'
-import { humanDuration } from '../operator/sizes.ts'
+import { busiestFirst, describeClient } from '../operator/client-ranking.ts'
+import { humanBytes, humanDuration } from '../operator/sizes.ts'
 import { printList } from '../output.ts'
 import { formatTable } from '../table.ts'
 
@@ -14,6 +17,7 @@ interface ConnectedClients {
   /** All connections; `clients` lists at most 1,000 of them. */
   readonly connections: number
   readonly clients: readonly ConnectedClient[]
+  readonly groups?: readonly ClientGroup[]
 }
 
 interface ConnectedClient extends ClientReport {
@@ -21,9 +25,25 @@ interface ConnectedClient extends ClientReport {
   readonly protocol: string
 }
 
+const HEADS = [
+  'NODE',
+  'ADDRESS',
+  'PROTOCOL',
+  'TOKEN',
+  'FOR',
+  'WAITING',
+  'DONE',
+  'OPERATIONS',
+  'WORK',
+  'HELD BACK',
+  'NAME',
+]
+/** Any busy connection has a few unsent bytes now and then. */
+const UNREAD_BYTES_MIN = 16_384
+
 export const addClients: AddCommand = (program, context, finish) => {
   addReportOptions(program.command('clients'))
-    .description('list the clients of each node with address, token and request counts')
+    .description('list the clients of each node with address, name, token and recent work')
     .addHelpText(
       'after',
       examples(
@@ -35,31 +55,60 @@ export const addClients: AddCommand = (program, context, finish) => {
       finish(
         await reportFailure(context, options, async () => {
           const reports = (await fetchReports(context, options, '/clients')) as ConnectedClients[]
-          const all = reports.flatMap(({ node, clients }) => clients.map((client) => ({ node, ...client })))
+          const all = reports
+            .flatMap(({ node, clients }) => clients.map((client) => ({ node, ...client })))
+            .toSorted(busiestFirst)
           await printList(context, options, {
             records: all,
             names: all.map(({ address }) => address),
-            table: () => {
-              const rows = all.map(
-                ({ node, address, protocol, token, connectedMsAgo, underWay, done, heldMs = 0 }) => [
-                  node,
-                  address,
-                  protocol,
-                  token ?? '',
-                  humanDuration(connectedMsAgo),
-                  String(underWay),
-                  String(done),
-                  heldMs < 1_000 ? '' : humanDuration(heldMs),
-                ],
-              )
-              const heads = ['NODE', 'ADDRESS', 'PROTOCOL', 'TOKEN', 'FOR', 'WAITING', 'DONE', 'HELD BACK']
-              return `${formatTable([heads, ...rows], useStdoutColor(context, options))}${truncationNote(reports)}`
-            },
+            table: () =>
+              formatTable([HEADS, ...all.map(rowOf)], useStdoutColor(context, options)) +
+              truncationNote(reports) +
+              summaryOf(reports),
           })
           return exitCodes.done
         }),
       )
     })
+}
+
+function rowOf(client: ConnectedClient & { readonly node: string }): string[] {
+  const { workMsPerSecond, heldMs = 0, link } = client
+  return [
+    client.node,
+    client.address,
+    client.protocol,
+    client.token ?? '',
+    humanDuration(client.connectedMsAgo),
+    String(client.underWay),
+    String(client.done),
+    String(client.operations ?? ''),
+    workMsPerSecond === undefined ? '' : `${Math.round(workMsPerSecond)} ms/s`,
+    heldMs < 1_000 ? '' : humanDuration(heldMs),
+    link == null ? (client.name ?? '') : `(link of ${link})`,
+  ]
+}
+
+/** Names the clients that stand out. The rows do not show an application that spreads its load over many connections. */
+function summaryOf(reports: readonly ConnectedClients[]): string {
+  const groups = mergeGroups(reports.flatMap((report) => report.groups ?? [])).filter(
+    ({ link }) => link === null,
+  )
+  const [busiest] = groups
+  const [largest] = groups.toSorted((one, other) => other.connections - one.connections)
+  const [slowest] = reports
+    .flatMap(({ clients }) => clients)
+    .filter(({ link, unreadBytes = 0 }) => link === null && unreadBytes >= UNREAD_BYTES_MIN)
+    .toSorted((one, other) => (other.unreadBytes ?? 0) - (one.unreadBytes ?? 0))
+  const lines: string[] = []
+  if (busiest !== undefined && busiest.workMsPerSecond >= 1)
+    lines.push(`most work: ${describeClient(busiest)}, ${Math.round(busiest.workMsPerSecond)} ms per second`)
+  if (slowest !== undefined)
+    lines.push(`most unread replies: ${describeClient(slowest)}, ${humanBytes(slowest.unreadBytes ?? 0)}`)
+  // One client has a connection to each node.
+  if (largest !== undefined && largest.connections > reports.length)
+    lines.push(`most connections: ${describeClient(largest)}`)
+  return lines.map((line) => `${escapeLine(line)}\n`).join('')
 }
 
 /** Returns a note for each node whose client list is truncated. */

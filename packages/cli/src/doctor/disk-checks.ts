@@ -5,9 +5,12 @@ import { sum } from '../cache-totals.ts'
 import type { ListedNode } from '../cluster-status.ts'
 import { humanBytes } from '../operator/sizes.ts'
 import { type Check, type Finding, withPlan } from './finding.ts'
+import { overloadBehind } from './load-checks.ts'
 import { retire, startEmpty } from './repair-steps.ts'
 import { isDispensable } from './voters.ts'
 
+/** A node's `meanWriteMs` covers this time. */
+const MEAN_WRITE_SPAN_MS = 60_000
 /** A disk is reported as slow at this latency, because every acknowledgement waits for a disk write. Suitable disks take 1 to 10 ms. */
 const SLOW_WRITE_MS = 100
 /** A node should have room to grow by this fraction of its entries' size. The reserve alone would warn too late on a large disk. */
@@ -127,6 +130,9 @@ export const slowDisks: Check = ({ nodes }) =>
     if (node.state === 'unreachable') return []
     const { meanWriteMs } = node.log
     if (meanWriteMs == null || meanWriteMs < SLOW_WRITE_MS) return []
+    const overload = overloadBehind([node], MEAN_WRITE_SPAN_MS, 0)
+    const what = `${node.id} took ${Math.round(meanWriteMs)} ms to finish a write in the last minute`
+    if (overload !== null) return [{ level: 'wrong', node: node.id, what, ...overload }]
     return [
       {
         level: 'wrong',

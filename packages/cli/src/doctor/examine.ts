@@ -5,6 +5,7 @@ import { sharedDatabases } from './database-checks.ts'
 import { endingLogs, fullDisks, slowDisks, unhealthyDisks } from './disk-checks.ts'
 import type { Check, ClusterInfo, Finding } from './finding.ts'
 import { distantLeaders, unmetPreference } from './leader-checks.ts'
+import { fullThreads } from './load-checks.ts'
 import { invalidCertificates, expiringCertificates, lowMemory, skewedClocks } from './machine-checks.ts'
 import {
   drainedNodes,
@@ -50,6 +51,8 @@ export const checks: Readonly<Record<string, Check>> = {
   'nodes answer': unreachableNodes,
   /** A node that is not serving, for example because it has halted. */
   'nodes serve': nonServingNodes,
+  /** A node whose main thread or worker has been 80 % busy with clients' work for three seconds, and the client that causes most of it. */
+  'threads keep up': fullThreads,
   /** A link between running nodes that was silent or lost three times in ten minutes. Only advice after a quiet minute. */
   'links are stable': interruptedLinks,
   /** Likewise, three elections in one shard. Leadership transfers do not count. */

@@ -1,6 +1,7 @@
 // Checks for faults that come and go, and that the cluster's present state therefore hides: interrupted links and repeated elections.
 import { humanDuration } from '../operator/sizes.ts'
 import { type Check, type ClusterInfo, type Finding, formatShards } from './finding.ts'
+import { answering, overloadBehind } from './load-checks.ts'
 
 /** One outage interrupts a link once, and causes one or two elections in a shard. */
 const REPEATS_MIN = 3
@@ -25,6 +26,10 @@ export const interruptedLinks: Check = (info) => {
       what: `the link from ${worst.from} to ${worst.to} was silent or lost ${worst.count} times in ten minutes${more}; ${last}`,
       means: `${suspect === undefined ? '' : `each of these links has ${suspect} at one end; `}packets are lost or a node pauses, which delays requests and can cause elections`,
       do: `measure the packet loss from ${worst.from} to ${worst.to} with "ping" or "mtr"; if there is none, check ${suspect ?? 'both nodes'} for CPU throttling and swapping, and look for a firewall that drops connections`,
+      ...overloadBehind(
+        answering(info).filter(({ id }) => id === worst.from || id === worst.to),
+        worst.lastMsAgo,
+      ),
     },
   ]
 }
@@ -53,11 +58,13 @@ export const repeatedElections: Check = (info) => {
         unstableLinks(info).length > 0
           ? 'repair the silent or lost links first'
           : 'look for crashes and slow disks with "quorate events --since 10m" on each node; check for packet loss, CPU throttling and swapping',
+      ...overloadBehind(
+        answering(info).filter((node) => node.shards.some(({ group }) => group === worst.group)),
+        worst.lastMsAgo,
+      ),
     },
   ]
 }
-
-const answering = ({ nodes }: ClusterInfo) => nodes.filter((node) => node.state !== 'unreachable')
 
 const unstableLinks = (info: ClusterInfo) =>
   repeated(

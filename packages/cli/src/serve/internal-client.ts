@@ -4,6 +4,7 @@ import type { QuorateNode } from '@quorate/node'
 import { createRealRuntime } from '@quorate/runtime'
 import { canBeBearer } from '@quorate/transport'
 import { createInternalNetwork, type NetworkFlags } from './internal-network.ts'
+import { withNodeLinks } from './node-links.ts'
 
 /**
  * Connects to the cluster as a client with the given token. Without TLS the token is forwarded unencrypted, which is also how this node
@@ -17,12 +18,20 @@ export async function connectInternalClient(
 ): Promise<Cache> {
   if (token !== null && !canBeBearer(token))
     throw new QuorateError('NOT_ALLOWED', 'not-done', 'the token contains invalid characters')
-  const network = createInternalNetwork({
+  const internal = createInternalNetwork({
     flags,
     token: () => token,
     nodes: () => node.portLink().members(),
     peerCredentials: node.credentials?.nodes,
   })
+  const network = withNodeLinks(
+    internal,
+    () =>
+      node
+        .portLink()
+        .members()
+        .find(({ isOwn }) => isOwn)?.name ?? null,
+  )
   // Disable the near cache, because the ports that use this client promise linearizable reads that do not depend on clocks.
   return connect([node.clientAddress], { codec, nearCacheBytes: 0, runtime: createRealRuntime({ network }) })
 }

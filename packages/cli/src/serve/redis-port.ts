@@ -37,6 +37,7 @@ export interface RedisPortDeps {
     | 'largeProgramBytes'
     | 'limitExceeded'
     | 'measures'
+    | 'meters'
     | 'openMessages'
     | 'openShare'
     | 'portLink'
@@ -124,6 +125,7 @@ function openServer(deps: RedisPortDeps, now: () => number): Promise<RedisServer
     connect: (token) => connectInternalClient(node, flags, token, redisCodec),
     openMessages: (token, listener) => node.openMessages(token, listener),
     openShare: (from, resume) => node.openShare(from, resume),
+    openMeter: node.meters.open,
     tooSlow: (from) => log({ code: 'redis_subscriber_slow', from }),
     evicted: (from, bytes, bytesMax) => log({ code: 'redis_client_evicted', from, bytes, bytesMax }),
     missing,

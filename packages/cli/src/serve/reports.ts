@@ -2,12 +2,13 @@
 import type { QuorateNode } from '@quorate/node'
 import type { RedisServer } from '@quorate/redis'
 import { escapeJson } from '../escape-controls.ts'
+import { busiestFirst } from '../operator/client-ranking.ts'
 import { logLevels } from './log-options.ts'
 import type { RecentEvents } from './recent-events.ts'
 
 export interface ReportDeps {
   readonly name: string
-  readonly node: Pick<QuorateNode, 'admits' | 'clients' | 'hotKeys' | 'status' | 'tokenName'>
+  readonly node: Pick<QuorateNode, 'admits' | 'clients' | 'hotKeys' | 'meters' | 'status' | 'tokenName'>
   readonly events: Pick<RecentEvents, 'answer'>
   /** Returns the clients connected to the Redis ports. */
   readonly redisClients: () => readonly RedisClient[]
@@ -98,7 +99,7 @@ function clientsReport({ token }: ReportRequest, { name, node, redisClients }: R
   const now = Date.now()
   const clients = [
     ...node.clients().map((client) => ({ protocol: 'quorate', ...client })),
-    ...redisClients().map(({ address, since, token: secret, underWay, done, heldMs }) => ({
+    ...redisClients().map(({ address, since, token: secret, underWay, done, heldMs, ...load }) => ({
       protocol: 'redis',
       address,
       token: secret === null ? null : node.tokenName(secret),
@@ -106,20 +107,36 @@ function clientsReport({ token }: ReportRequest, { name, node, redisClients }: R
       underWay,
       done,
       heldMs,
+      operations: done,
+      workMsPerSecond: load.workMsPerSecond,
+      unreadBytes: load.unreadBytes,
+      name: load.name,
+      link: null,
     })),
   ]
-  const shown = clients.toSorted((one, other) => other.done - one.done).slice(0, clientsMax)
+  const shown = firstOf(clients.toSorted(busiestFirst), ({ unreadBytes = 0 }) => unreadBytes)
   return json(
     escapeJson(
       JSON.stringify({
         node: name,
         /** Total number of connected clients. */
         connections: clients.length,
-        /** Up to 1,000 clients, those with the most requests first. */
+        /** Up to 1,000 clients, those with the most recent work first, and the nodes' links last. */
         clients: shown,
+        /** Up to 1,000 groups of connections that seem to be one application, the busiest first. Absent from older nodes. */
+        groups: firstOf(node.meters.groups(), ({ connections }) => connections),
       }),
     ),
   )
+}
+
+/** Cuts a ranking by work, but keeps the largest item by another measure: a client that only holds memory or connections does no work. */
+function firstOf<Item>(ranked: readonly Item[], sizeOf: (item: Item) => number): readonly Item[] {
+  if (ranked.length <= clientsMax) return ranked
+  const largest = ranked
+    .slice(clientsMax - 1)
+    .reduce((one, other) => (sizeOf(other) > sizeOf(one) ? other : one))
+  return [...ranked.slice(0, clientsMax - 1), largest]
 }
 
 /** Parses a timestamp into Unix ms, or returns the `next` cursor of an earlier response unchanged. Returns null for anything else. */

@@ -361,6 +361,8 @@ test.each(Object.keys(checks))(
       ...stabilityChecks,
       ...roomChecks,
       ...databaseChecks,
+      // Its cases are in load-checks.test.ts.
+      'threads keep up',
     ]).toContain(check)
     expect(checks[check]?.(infoWith())).toEqual([])
   },
@@ -438,14 +440,14 @@ describe('the doctor command', () => {
   test('doctor exits 0 if nothing is wrong, and 5 otherwise', async () => {
     expect(await terminal.type('doctor')).toEqual({
       code: 0,
-      out: 'the cluster survives the failure of 1 node\nnothing is wrong: 35 checks\n',
+      out: 'the cluster survives the failure of 1 node\nnothing is wrong: 36 checks\n',
       err: '',
     })
     terminal.cache.admin.current = { ...soundView, replaceAfterMs: 0 }
     expect(await terminal.type('doctor')).toMatchObject({
       code: 0,
       out: expect.stringMatching(
-        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\nthe cluster survives .*\nnothing is wrong: 35 checks; 1 could be better\n$/,
+        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\nthe cluster survives .*\nnothing is wrong: 36 checks; 1 could be better\n$/,
       ) as string,
     })
     terminal.cache.admin.current = { ...soundView, paused: true }

@@ -46,6 +46,7 @@ async function open(
       credentials: node.credentials,
       admits: (token) => node.admits(token),
       limitExceeded: (where, error) => node.limitExceeded(where, error),
+      meters: node.meters,
       measures: () => node.measures(),
       openMessages: (token, listener) => node.openMessages(token, listener),
       hotKeyCounts: () => node.hotKeyCounts(),

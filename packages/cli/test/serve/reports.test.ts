@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import type { ClientReport, HotReport } from '@quorate/node'
-import { tagStatePrefix } from '@quorate/protocol'
+import { type ClientGroup, tagStatePrefix } from '@quorate/protocol'
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { waitingMax } from '../../src/serve/hot-reports.ts'
 import type { HttpPort } from '../../src/serve/http-port.ts'
@@ -14,6 +14,7 @@ import { operatorDeps, quietNode } from '../support/operator-deps.ts'
 let http: HttpPort
 let clients: readonly ClientReport[] = []
 let redisClients: ReturnType<OperatorHttpDeps['redisClients']> = []
+let groups: readonly ClientGroup[] = []
 let standalone = false
 let hotKeys = quietNode.hotKeys
 let time = Date.parse('2026-12-22T12:00:00Z')
@@ -24,6 +25,7 @@ let rights: Readonly<Record<string, readonly string[]>> | null = null
 async function open(): Promise<void> {
   events = new RecentEvents('n1', () => time)
   rights = null
+  groups = []
   standalone = false
   const node: OperatorHttpDeps['node'] = {
     ...quietNode,
@@ -31,6 +33,7 @@ async function open(): Promise<void> {
       rights === null ||
       (rights[token] !== undefined && (right === undefined || rights[token].includes(right))),
     clients: () => clients,
+    meters: { ...quietNode.meters, groups: () => groups },
     status: () => ({ ...nodeStatus('n1', []), redis: { standalone, policies: {}, lockPrefixes: null } }),
     hotKeys: (durationMs) => hotKeys(durationMs),
     tokenName: (secret) => (secret === 'secret' ? 'web' : null),
@@ -225,7 +228,7 @@ describe('/clients', () => {
     expect(status).toBe(200)
     expect(body).not.toContain('secret')
     const { clients: shown, ...rest } = JSON.parse(body) as { clients: ClientReport[] }
-    expect(rest).toEqual({ node: 'n1', connections: 4 })
+    expect(rest).toEqual({ node: 'n1', connections: 4, groups: [] })
     expect(shown[0]).toEqual({ protocol: 'quorate', ...client('10.0.0.2:5000', 9) })
     expect(shown[1]).toMatchObject({
       protocol: 'redis',
@@ -241,6 +244,38 @@ describe('/clients', () => {
       clients: ClientReport[]
     }
     expect([many.connections, many.clients.length, many.clients[0]?.done]).toEqual([1502, 1000, 1499])
+  })
+
+  test('`quorate clients` ranks by recent work, puts links last, and names the clients that stand out', async () => {
+    await open()
+    const native = (address: string, done: number, more: object) => ({
+      ...client(address, done),
+      link: null,
+      ...more,
+    })
+    clients = [
+      native('node:1', 900, { workMsPerSecond: 900, link: 'n2' }),
+      native('reader:1', 20, { workMsPerSecond: 80, operations: 20_000 }),
+    ]
+    redisClients = [
+      { address: 'web:1', since: 0, token: null, underWay: 0, done: 206, name: 'shop', workMsPerSecond: 2 },
+    ]
+    groups = clients.map((one) => ({ ...one, protocol: 'quorate', name: null, connections: 1 }))
+    const lines = async () =>
+      (await openTerminal().type('clients', '--node', http.address)).out.trim().split('\n')
+    expect((await lines()).slice(1)).toEqual([
+      expect.stringMatching(/reader:1 .* 20 +20000 +80 ms\/s$/),
+      expect.stringMatching(/web:1 .* 206 +206 +2 ms\/s +shop$/),
+      expect.stringMatching(/node:1 .* \(link of n2\)$/),
+      'most work: the client at reader:1 (token web), 80 ms per second',
+    ])
+    const idle = Array.from({ length: 1_200 }, (_, at) => native(`pool:${at}`, 1, {}))
+    clients = [...idle, native('stuck:1', 0, { unreadBytes: 2 ** 20 })]
+    groups = [{ ...groups[1], address: 'pool:0', connections: 1_200, workMsPerSecond: 0 }]
+    expect((await lines()).slice(-2)).toEqual([
+      expect.stringMatching(/^most unread replies: the client at stuck:1 .*MiB$/),
+      'most connections: the client at pool:0 (token web, 1200 connections)',
+    ])
   })
 
   test('`quorate clients` shows the connected clients, and /clients needs the admin right if tokens are in use', async () => {

@@ -6,6 +6,7 @@ export const quietNode: OperatorHttpDeps['node'] = {
   admits: () => true,
   tokenName: () => null,
   clients: () => [],
+  meters: { open: () => null, groups: () => [] },
   hotKeys: () => Promise.reject(new Error('it does not run')),
   readiness: () => [],
   measures: () => null,

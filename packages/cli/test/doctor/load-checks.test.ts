@@ -1,0 +1,75 @@
+// `quorate doctor` names the client that fills a leader's thread, and then suspects neither disks nor packets.
+import { expect, test } from 'vitest'
+import { runChecks } from '../../src/doctor/examine.ts'
+import { infoWith } from '../support/cluster-info.ts'
+
+const saturation = { thread: 'main', forMs: 12_000, lastMsAgo: 500 }
+const group = (address: string, workMsPerSecond: number, more: object = {}) => ({
+  protocol: 'quorate',
+  address,
+  token: null,
+  name: null,
+  link: null,
+  connections: 1,
+  workMsPerSecond,
+  ...more,
+})
+const redis = (name: string, work: number, connections = 1) =>
+  group(`${name}:1`, work, { protocol: 'redis', name, connections })
+const findingsOf = (...changes: object[]) =>
+  runChecks(infoWith({ nodes: infoWith().nodes.map((node, at) => Object.assign({}, node, changes[at])) }))
+
+test('doctor names a Redis client of another node, but none whose work goes to other leaders', () => {
+  const busiestClients = [
+    group('n2:1', 700, { link: 'n2' }),
+    group('native:1', 100),
+    group('n3:1', 5, { link: 'n3' }),
+  ]
+  expect(
+    findingsOf(
+      { saturation, busiestClients },
+      { busiestClients: [redis('report', 600, 150), redis('web', 30)] },
+      { busiestClients: [redis('elsewhere', 900)] },
+    ),
+  ).toMatchObject([
+    {
+      level: 'advice',
+      what: 'the main thread of n1 is full, and most of its work comes from the Redis client at report:1 (name report, no token, 150 connections)',
+    },
+  ])
+})
+
+test('doctor advises to stop nobody if the load is spread, and is silent once it has ended', () => {
+  const busiestClients = [
+    group('n1:1', 500, { link: 'n1' }),
+    group('a:1', 310),
+    redis('b', 300),
+    redis('c', 300),
+  ]
+  expect(findingsOf({ saturation, busiestClients })).toMatchObject([
+    { what: expect.stringMatching(/largest part .* a:1/), do: expect.stringContaining('add nodes') },
+  ])
+  expect(findingsOf({ saturation: { ...saturation, lastMsAgo: 5_000 }, busiestClients })).toEqual([])
+  expect(findingsOf({ busiestClients })).toEqual([])
+})
+
+test.each([
+  ['during', 500, 0],
+  ['long after', 300_000, 3],
+])(
+  'of three faults %s a saturation that ended %i ms ago, doctor blames disks or packets for %i',
+  (_, lastMsAgo, blamed) => {
+    const [{ shards, log }] = infoWith().nodes
+    const repeats = { count: 3, lastMsAgo: 2_000 }
+    const faults = [
+      { nodes: [{ name: 'n3', interruptions: repeats }] },
+      { shards: shards.with(1, { ...shards[1], electionsWon: repeats }) },
+      { log: { ...log, meanWriteMs: 200 } },
+    ]
+    const findings = faults.flatMap((fault) =>
+      findingsOf({ ...fault, saturation: { ...saturation, lastMsAgo } }),
+    )
+    expect(findings).toHaveLength(3)
+    expect(findings.filter((one) => /disk|packet/.test(one.what + one.means + one.do))).toHaveLength(blamed)
+  },
+)

@@ -17,7 +17,7 @@ import {
   limits,
   quotedKey,
 } from '@quorate/protocol'
-import { ATTEMPTS_PER_DEADLINE } from '../limits.ts'
+import { ATTEMPTS_PER_DEADLINE, KEEPALIVE_OVERDUE_MS } from '../limits.ts'
 import type { Topology } from '../route/topology.ts'
 import type { Alarm, AlarmStep } from '../time/timer-wheel.ts'
 import { type DraftOwner, NO_DRAFT } from './drafts.ts'
@@ -161,6 +161,20 @@ export abstract class Call implements DraftOwner {
     this.request = null
     if (request.state === 'queued') request.forget(this)
     else (this.older ??= []).push(request)
+  }
+
+  /**
+   * Takes up an earlier attempt of a read that still waits at this node, if the node is alive. Returns null if there is none. A second copy
+   * would queue behind the first, and run when nobody waits for it (rule 54).
+   */
+  resumeAttempt(destination: Destination, group: GroupId, now: number): Request | null {
+    const { older } = this
+    if (older === null || this.kind !== 'read') return null
+    if (now - destination.lastContactAt >= KEEPALIVE_OVERDUE_MS) return null
+    const at = older.findIndex(
+      (one) => one.destination === destination && one.group === group && one.state === 'sent',
+    )
+    return at === -1 ? null : (older.splice(at, 1)[0] ?? null)
   }
 
   /** Gives up all attempts, so that their answers no longer reach the call. */

@@ -8,6 +8,7 @@ import {
   type SessionId,
   FEATURE_NEAR_CACHES,
   FEATURE_READ_CORRECTIONS,
+  FEATURE_READ_DEADLINES,
   FEATURE_RELAXED_READS,
   FEATURE_SLOT_MOVES,
   FEATURE_TOKENS,
@@ -153,7 +154,8 @@ export class NodeLink implements Destination {
    * `Request` for `settles`. `now` is the monotonic time in ms.
    */
   enqueue(call: Call, group: GroupId, settles: boolean, now: number): Request {
-    const request = this.#batcher.add(call, group, settles)
+    const open = this.#supports(FEATURE_READ_DEADLINES) ? call.resumeAttempt(this, group, now) : null
+    const request = open ?? this.#batcher.add(call, group, settles)
     this.#armFlush(now)
     return request
   }

@@ -114,6 +114,10 @@ export interface Context {
   readonly hasLeft: () => boolean
   /** Every call that changes a client's keys must carry this check, or it could undo a later write (rule 53). */
   readonly isAbandoned: AbortCheck
+  /** Returns true if nobody reads the connection's replies any more. */
+  readonly isUnread: () => boolean
+  /** The same check, set only for jobs that do nothing but read. They ask it before each step, and end if it returns true (rule 54). */
+  readonly isUnwanted?: () => boolean
   readonly client: ClientState
   readonly subscriber: Subscriber
   readonly tracking: ClientTracking

@@ -187,7 +187,6 @@ function bundleOf(calls: Calls, skipped: Skipped): SharedProgram {
   }
   const [{ key, isReadOnly }] = calls[0].programs
   let body = encode()
-  if (isReadOnly) return { key, body, isReadOnly, isShared: true }
   /** Returns true if a call is left. */
   const skip = (isUnwanted: (call: ProgramCall) => boolean, errorOf: () => Error): boolean => {
     const { size } = skipped

@@ -8,6 +8,7 @@ export type WaitingClient = Pick<RawClient, 'shardOf'> & Partial<Pick<RawClient,
 export interface Abandonment {
   /** The check for the writes that start now. Each stall replaces it, and the earlier checks then abort their writes. */
   readonly isAbandoned: AbortCheck
+  readonly isUnread: () => boolean
   /** Called when a job has got the client of its token, or with null when that has failed. */
   connectEnded(cache: WaitingClient | null, waitedMs: number): void
   isFromBeforeStall(job: Job): boolean

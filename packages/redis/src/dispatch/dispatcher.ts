@@ -33,6 +33,7 @@ import type { JobOwner } from './end-call.ts'
 import { executeCommand, QUEUED, runCommand } from './execute-command.ts'
 import { type Job, preparedOf } from './job.ts'
 import { jobOf } from './job-of.ts'
+import { isReadJob, readContextOf } from './read-jobs.ts'
 import { type GuardedConnection, needsNoCluster, NO_TOKEN, RefusalGuard } from './refusal-guard.ts'
 import { startCall } from './start-call.ts'
 
@@ -223,7 +224,7 @@ export class Dispatcher implements JobOwner {
       const moved = redirection(job, context)
       if (moved !== null) this.finish(job, moved)
       else if (job.order === 'key') startCall(job, context, this, abandoned.isFromBeforeStall(job))
-      else this.#run(job, job.order === 'crossSlot' ? this.#contextOf(job, context) : context)
+      else this.#run(job, this.#contextOf(job, isReadJob(job) ? readContextOf(context) : context))
     } catch (error) {
       this.finish(job, this.errorReply(error))
     }
@@ -262,8 +263,9 @@ export class Dispatcher implements JobOwner {
     else end(reply)
   }
 
-  /** Returns the context for a handler that runs beside later commands, which may select another database. */
+  /** A handler that runs beside later commands needs its own context, because they may select another database. */
   #contextOf(job: Job, context: Context): Context {
+    if (job.order !== 'crossSlot') return context
     const client = { ...context.client, database: job.database }
     return { ...context, client, earlierAnswered: () => this.earlierAnswered(job) }
   }
@@ -416,6 +418,7 @@ export class Dispatcher implements JobOwner {
       isEnding: () => this.#owner.isEnding,
       hasLeft: () => this.#owner.hasLeft,
       isAbandoned: this.#owner.abandoned.isAbandoned,
+      isUnread: this.#owner.abandoned.isUnread,
       blocked: () => this.#owner.blocked(),
       client,
       subscriber,

@@ -4,6 +4,7 @@ import { limits } from '@quorate/protocol'
 import type { Context } from '../context.ts'
 import type { JobOwner } from './end-call.ts'
 import { type CallJobs, CALL_BYTES_MAX, isNativeWrite, type Job } from './job.ts'
+import { isReadJob, readContextOf } from './read-jobs.ts'
 import { startNative } from './start-native.ts'
 import { startPrograms } from './start-programs.ts'
 
@@ -16,7 +17,10 @@ export function startCall(first: Job, context: Context, owner: JobOwner, onlyRea
   if (onlyReads) upTo(jobs, ({ writes }) => writes)
   if (jobs.length >= ALTERNATIONS_MIN && alternates(jobs, context))
     startPrograms(upTo(jobs, isNativeCount), context, owner)
-  else if (!startNative(jobs, context, owner)) startPrograms(upTo(jobs, isNativeWrite), context, owner)
+  else if (!startNative(jobs, context, owner)) {
+    upTo(jobs, isNativeWrite)
+    startPrograms(jobs, jobs.every(isReadJob) ? readContextOf(context) : context, owner)
+  }
 }
 
 /** Returns the job and those that may share its call. The pipeline bounds their number. */

@@ -1,8 +1,9 @@
 // Lists the keys of a client's database (docs/internals/redis-port.md, "Whole databases").
-import { bufferOf, EMPTY_BUFFER, prefixOf } from '@quorate/commands'
+import { bufferOf, CommandError, EMPTY_BUFFER, prefixOf } from '@quorate/commands'
 import { databaseOfKey, isDataKind, slotOf, startsWith } from '@quorate/protocol'
 import { ALL_SLOTS, hasSlot, type SlotRange } from '../cluster/topology.ts'
 import type { Context, NamePage } from '../context.ts'
+import { unwantedRead } from '../protocol/failure-of.ts'
 import { nameOf } from './key-read.ts'
 
 export interface KeyFilter {
@@ -44,6 +45,7 @@ export async function* listNames(
   // These keys come first, because the caller may stop at any position.
   if (overlaid.length > 0) yield { names: overlaid, examined: 0, listedUpTo: null }
   for await (const { keys, examined, listedUpTo } of cache.scanKeys(range, limit)) {
+    if (context.isUnwanted?.() === true) throw new CommandError(unwantedRead)
     const names = keys
       .filter(
         ({ key, kind }) =>

@@ -66,7 +66,7 @@ function requestOf(
     isLarge: place === 'worker',
     // An error in place of a pop's reply would lose the element, so the client outlasts an outage for as long as the connection lives.
     awaitsReply: commands.some(mayPop) ? (): boolean => !context.isEnding() : undefined,
-    isAborted: isAborted ?? (isReadOnly ? undefined : context.isAbandoned),
+    isAborted: isAborted ?? (isReadOnly ? context.isUnwanted : context.isAbandoned),
     onOutage,
     reportsVersions,
     mayBlock: body.blocksIfEmpty,

@@ -5,7 +5,7 @@
 //
 // A run guesses that unread keys are missing, reads them, and is repeated. A script without keys leaves for a leader at its first key.
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { type ProgramOutcome, type ProgramReply, ReplySize } from '@quorate/commands'
+import { CommandError, type ProgramOutcome, type ProgramReply, ReplySize } from '@quorate/commands'
 import { isCollectionKey, slotOf } from '@quorate/protocol'
 import type { Context } from '../context.ts'
 import {
@@ -20,6 +20,7 @@ import { type PortProgramReply, withCauses } from './decode-reply.ts'
 import { PortHost } from './port-host.ts'
 import { type PortProgram, type PreparedCommand, withScripts } from './prepare.ts'
 import { reportProgram } from '../state/command-work.ts'
+import { unwantedRead } from '../protocol/failure-of.ts'
 import { portRunner } from '../state/script-cache.ts'
 import { PortLimitError, TransactionMemory } from '../state/transaction-memory.ts'
 
@@ -119,6 +120,7 @@ class PortRun {
     const { client, now } = this.#context
     // The check and the run are one synchronous step. Otherwise all programs of a pipeline would pass the check before the first one ran.
     while (client.slice.isOver()) await nextTurn()
+    if (this.#context.isUnwanted?.() === true) throw new CommandError(unwantedRead)
     const host = new PortHost(this.#program.key, now(), this.#reads, this.#receivers)
     const run = portRunner.runAtPort(withScripts(this.#program), host)
     let workMs = 0

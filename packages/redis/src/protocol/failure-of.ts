@@ -32,6 +32,10 @@ export function errorReplyOf(error: unknown): ErrorReply {
   throw error
 }
 
+export const unwantedRead: ErrorReply = new ErrorReply(
+  'ERR ABORTED: the client closed its connection while the command waited; nothing was done',
+)
+
 export const internalError: ErrorReply = new ErrorReply('ERR internal error; see the node log for details')
 
 /** Returns true if the node or the cluster failed the command, as opposed to an error that Redis would give too. */

@@ -1,5 +1,5 @@
 // Decides which commands of a connection must not run any more, because their client may have given up on them and written newer values
-// through another connection (docs/correctness.md, rule 53).
+// through another connection (docs/correctness.md, rule 53), and which reads have lost their reader (rule 54).
 import type { Socket } from 'node:net'
 import { ErrorReply } from '@quorate/commands'
 import { type AbortCheck, slotOf } from '@quorate/protocol'
@@ -8,12 +8,15 @@ import type { Abandonment, WaitingClient } from '../dispatch/abandonment.ts'
 import { validateRequest } from '../dispatch/execute-command.ts'
 import type { Job } from '../dispatch/job.ts'
 import type { Pipeline } from '../dispatch/pipeline.ts'
+import { isReadJob } from '../dispatch/read-jobs.ts'
 import { mayWrite } from '../dispatch/refusal-guard.ts'
 import { prepareCommand } from '../programs/prepare.ts'
+import { unwantedRead } from '../protocol/failure-of.ts'
 import type { StallDetector } from '../state/stall-detector.ts'
 import type { ConnectionCloser } from './connection-closer.ts'
 import { InputMark, type InputMarkDeps } from './input-mark.ts'
 import { PlannedClose, type PlannedCloseDeps } from './planned-close.ts'
+import { ReaderCheck } from './reader-check.ts'
 import type { ReplyWriter } from './reply-writer.ts'
 
 const afterStall = new ErrorReply(
@@ -41,6 +44,7 @@ export interface AbandonedCommandsOwner {
 
 export class AbandonedCommands implements Abandonment {
   isAbandoned: AbortCheck
+  readonly isUnread: () => boolean
   readonly #deps: AbandonedCommandsDeps
   readonly #owner: AbandonedCommandsOwner
   readonly #close: PlannedClose
@@ -58,6 +62,7 @@ export class AbandonedCommands implements Abandonment {
     this.#deps = deps
     this.#owner = owner
     this.isAbandoned = this.#newCheck()
+    this.isUnread = new ReaderCheck(deps).isUnread
     this.#close = new PlannedClose(deps)
     // The other listeners start commands, which ask how the client has left.
     deps.socket.prependListener('end', this.#close.left).prependListener('error', this.#close.left)
@@ -118,9 +123,11 @@ export class AbandonedCommands implements Abandonment {
     // A transaction of several slots must fail whole, so it cannot leave the check to its calls.
     if (order === 'barrier') this.#deps.stalls.check()
     const hasGivenUp = this.#givesUp()
-    if (!hasGivenUp && !this.isFromBeforeStall(job)) return null
+    const isUnwanted = this.isUnread() && isReadJob(job)
+    if (!hasGivenUp && !isUnwanted && !this.isFromBeforeStall(job)) return null
     const isQueued = order === 'barrier' && transaction === null && this.#owner.client.queue !== null
     if (order === 'atOnce' || isQueued || validateRequest(request) !== null) return null
+    if (isUnwanted) return unwantedRead
     const requests = transaction?.commands ?? [request]
     if (hasGivenUp) return requests.some(usesKeysOrPublishes) ? afterLeaving : null
     return requests.some((one) => writes(one, database)) ? afterStall : null

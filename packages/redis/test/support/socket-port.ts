@@ -19,13 +19,15 @@ export async function openSocketPort(options: Partial<RedisServerOptions> = {}) 
   const leader = {
     /** The names of the commands of all writing programs. */
     writes: [] as string[],
+    /** The number of read-only programs. */
+    reads: 0,
     /** No program runs before this promise resolves. */
     held: Promise.resolve(),
   }
   const runProgram = async (program: Program): Promise<ProgramResult> => {
     if (program.isAborted?.(false) === true) throw new QuorateError('ABORTED', 'not-done', 'aborted')
-    if (!program.isReadOnly)
-      leader.writes.push(...decodeProgram(program.body).commands.map(({ argv }) => String(argv[0])))
+    if (program.isReadOnly) leader.reads += 1
+    else leader.writes.push(...decodeProgram(program.body).commands.map(({ argv }) => String(argv[0])))
     await leader.held
     host.isReadOnly = program.isReadOnly
     return {

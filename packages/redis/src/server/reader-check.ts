@@ -1,0 +1,41 @@
+// Decides whether anybody still reads the replies of a connection (docs/correctness.md, rule 54).
+import type { Socket } from 'node:net'
+import { limits } from '@quorate/protocol'
+
+/**
+ * Until the next reply, TCP does not tell a client that has closed its socket from one that has closed only its side and still reads. Such
+ * a client therefore gets as long for each reply as any call of the port.
+ */
+const HALF_CLOSED_MS = limits.operationTimeoutMsDefault
+
+interface ReaderCheckDeps {
+  readonly socket: Socket
+  readonly pipeline: { readonly answered: number }
+  readonly now: () => number
+}
+
+export class ReaderCheck {
+  readonly #deps: ReaderCheckDeps
+  /** The last progress that was noticed since the client closed its side. Null while that side is open. */
+  #progress: { readonly at: number; readonly answered: number } | null = null
+
+  constructor(deps: ReaderCheckDeps) {
+    this.#deps = deps
+    deps.socket.prependListener('end', () => {
+      this.#noteProgress()
+      deps.socket.prependListener('drain', () => this.#noteProgress())
+    })
+  }
+
+  readonly isUnread = (): boolean => {
+    const { socket, pipeline, now } = this.#deps
+    if (socket.destroyed) return true
+    if (this.#progress === null) return false
+    if (this.#progress.answered !== pipeline.answered) this.#noteProgress()
+    return now() - this.#progress.at > HALF_CLOSED_MS
+  }
+
+  #noteProgress(): void {
+    this.#progress = { at: this.#deps.now(), answered: this.#deps.pipeline.answered }
+  }
+}

@@ -1,0 +1,77 @@
+// The port does no work for a reply that nobody reads (rule 54).
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { QuorateError } from '@quorate/client'
+import type { Program } from '@quorate/protocol'
+import { expect, it } from 'vitest'
+import { openSocketPort, until } from '../support/socket-port.ts'
+
+it('the waiting reads of a client whose socket is gone are dropped, and the writes between them run', async () => {
+  const { connect, hold, leader, server } = await openSocketPort()
+  const { socket, atPort } = await connect()
+  const release = hold()
+  socket.write('hincrby h f 1\r\n')
+  await until(() => leader.writes).toHaveLength(1)
+  socket.write('hgetall h\r\nkeys *\r\nhdel h f\r\nmulti\r\nhlen h\r\nsadd s m\r\nexec\r\n')
+  await until(() => atPort.bytesRead).toBe(socket.bytesWritten)
+  socket.resetAndDestroy()
+  await until(() => atPort.closed).toBe(true)
+  release()
+  await until(() => server.clients()).toHaveLength(0)
+  expect([leader.reads, leader.writes]).toEqual([0, ['hincrby', 'hdel', 'hlen', 'sadd']])
+})
+
+/** Opens a port whose listings and programs take one step in each turn, and end only if the port stops them. */
+async function openEndless() {
+  const state = { now: 0, steps: 0, isRunning: false }
+  const step = async (): Promise<void> => {
+    state.isRunning = true
+    state.steps += 1
+    await nextTurn()
+  }
+  const cache = {
+    close: async () => undefined,
+    shardOf: () => 1,
+    countKeys: async () => null,
+    async *scanKeys() {
+      try {
+        for (;;) yield await step().then(() => ({ keys: [], examined: 0, listedUpTo: null }))
+      } finally {
+        state.isRunning = false
+      }
+    },
+    async runProgram({ isAborted }: Program) {
+      while (isAborted?.(false) !== true) await step()
+      state.isRunning = false
+      throw new QuorateError('ABORTED', 'not-done', 'aborted')
+    },
+  }
+  const port = await openSocketPort({ connect: async () => cache, now: () => state.now })
+  return { state, ...port, ...(await port.connect()) }
+}
+
+it.each(['keys *', 'scan 0', 'dbsize', 'randomkey', 'hgetall h', 'hlen h\r\nmulti\r\nhlen h\r\nexec'])(
+  '%j stops after CLIENT KILL',
+  async (commands) => {
+    const { state, socket, connect } = await openEndless()
+    socket.write(`${commands}\r\n`)
+    await until(() => state.isRunning).toBe(true)
+    await (await connect()).ask(`client kill addr 127.0.0.1:${socket.localPort}`)
+    await until(() => state.isRunning).toBe(false)
+  },
+)
+
+it.each(['keys *', 'hgetall h'])(
+  '%s goes on for five seconds after its client has closed its side',
+  async (command) => {
+    const { state, socket, atPort, ask } = await openEndless()
+    const reply = ask(command)
+    state.now = 60_000
+    socket.end()
+    await until(() => atPort.readableEnded).toBe(true)
+    state.now += 5_000
+    state.steps = 0
+    await until(() => state.steps).toBeGreaterThan(2)
+    state.now += 1
+    expect(await reply).toMatch(/^-ERR ABORTED: the client closed its connection/)
+  },
+)

@@ -56,9 +56,26 @@ export interface Lanes {
   high: number
 }
 
+/** From this length on, reading whole words saves more than a DataView costs. */
+const VIEWED_BYTES_MIN = 256
+
 /** Adds bytes to both lanes in one pass. Equivalent to calling `hashBytes` on each lane. */
 export function hashBytesInto(lanes: Lanes, bytes: Uint8Array): void {
-  hashRangeInto(lanes, bytes, 0, bytes.length)
+  const { length } = bytes
+  if (length < VIEWED_BYTES_MIN) return hashRangeInto(lanes, bytes, 0, length)
+  const view = new DataView(bytes.buffer, bytes.byteOffset, length)
+  const aligned = length & ~3
+  let low = lanes.low | 0
+  let high = lanes.high | 0
+  for (let at = 0; at < aligned; at += 4) {
+    const word = scramble(view.getInt32(at, true))
+    low = mix(low, word)
+    high = mix(high, word)
+  }
+  let tail = 0
+  for (let at = length - 1; at >= aligned; at--) tail = (tail << 8) | view.getUint8(at)
+  lanes.low = mixWord(mixWord(low, tail), length)
+  lanes.high = mixWord(mixWord(high, tail), length)
 }
 
 /** Like `hashBytesInto`, but for bytes[at..at + length). */

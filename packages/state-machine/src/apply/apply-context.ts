@@ -70,6 +70,25 @@ export function getEntry({ key, hash, slot }: HashedKey, context: ApplyContext):
   return inMemory === undefined ? storedEntry(key, hash, slot, context) : inMemory
 }
 
+/** Like `getEntry`, but does not copy the value, which is therefore valid only until the next put. */
+export function viewEntry(hashedKey: HashedKey, context: ApplyContext): MaybeEntry {
+  const { key, hash } = hashedKey
+  const { table, ref } = context.known.locate(key, 0, key.length, hash)
+  context.known.clearLastResult()
+  if (ref === 0) return getEntry(hashedKey, context)
+  const { records } = table
+  if (records.isAbsent(ref)) return null
+  const valueAt = records.valueAt(ref)
+  return {
+    value: records.chunk(ref).bytes.subarray(valueAt, valueAt + records.valueLength(ref)),
+    version: records.version(ref),
+    deadline: records.deadline(ref),
+    pinned: records.isPinned(ref),
+    low: records.low(ref) >>> 0,
+    high: records.high(ref) >>> 0,
+  }
+}
+
 /**
  * Returns the stored entry for a key that is not in memory. `prefetch` has already fetched every such key that the store could contain, and
  * no key has dropped out of memory since.
@@ -120,7 +139,7 @@ export function putEntry(
   if (context.slots.isServed(slot)) informPolicy(key, hash, before, after, context.policy)
   countKey(key, slot, weightOf(key, before), weightOf(key, after), context)
   const { active } = context.known.overlay
-  const ref = active.putEntry(key, hash, after)
+  const ref = after === null ? active.putEntry(key, hash, null) : active.putHashed(key, hash, after)
   if (before !== null && after !== null) active.records.setVisited(ref, true)
 }
 

@@ -10,7 +10,7 @@ import {
 import { assert } from '../assert.ts'
 import { type MaybeEntry, makeEntry } from '../entries/entry.ts'
 import type { AppliedAnswer } from '../sessions/stored-answer.ts'
-import { type ApplyContext, getEntry, putEntry } from './apply-context.ts'
+import { type ApplyContext, getEntry, putEntry, viewEntry } from './apply-context.ts'
 import { checkAttempt, positionOf, refused } from './check-attempt.ts'
 import { reportChange } from './entry-change.ts'
 
@@ -58,12 +58,14 @@ function applyAll(effects: readonly LoggedEffect[], slot: number, context: Apply
   const first = context.firstVersion ?? context.lastVersion + 1
   for (const effect of effects) {
     const hashedKey = { key: effect.key, hash: context.known.hash(effect.key), slot }
-    const before = getEntry(hashedKey, context)
+    // Only `expire` passes the old value on to the new entry, and so needs a copy.
+    const before = effect.op === 'expire' ? getEntry(hashedKey, context) : viewEntry(hashedKey, context)
     const after = entryAfter(effect, before, context.lastVersion + 1)
     if (before === null && after === null) continue
     context.lastVersion += 1
-    putEntry(hashedKey, before, after, context)
+    // Report the change first, because `putEntry` may overwrite the old value.
     reportChange(effectKinds[effect.op], hashedKey, before, after, context, first)
+    putEntry(hashedKey, before, after, context)
   }
 }
 

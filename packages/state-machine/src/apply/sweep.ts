@@ -1,8 +1,8 @@
 // Removes expired entries in (deadline, key) order (docs/internals/time.md). Each removal is a separate change with its own version.
-import { type ApplyContext, getEntry, type HashedKey, putEntry } from './apply-context.ts'
+import { type ApplyContext, putEntry, viewEntry } from './apply-context.ts'
 import { reportChange } from './entry-change.ts'
 import { assert, failInvariant } from '../assert.ts'
-import { isExpired, type MaybeEntry } from '../entries/entry.ts'
+import { isExpired } from '../entries/entry.ts'
 import { type ExpiringKey, expiringKey } from './prepared-entry.ts'
 
 /** `prepared` holds the keys as `prefetch` found them, which spares converting and hashing them again. */
@@ -31,23 +31,5 @@ export function sweep(limit: number, prepared: readonly ExpiringKey[], context: 
     // Report the change first, because `putEntry` may free the memory of the value.
     reportChange('expired', hashedKey, before, null, context)
     putEntry(hashedKey, before, null, context)
-  }
-}
-
-/** Like `getEntry`, but does not copy the value, which is therefore valid only until the next put. */
-function viewEntry(hashedKey: HashedKey, context: ApplyContext): MaybeEntry {
-  const { key, hash } = hashedKey
-  const { table, ref } = context.known.locate(key, 0, key.length, hash)
-  if (ref === 0) return getEntry(hashedKey, context)
-  const { records } = table
-  if (records.isAbsent(ref)) return null
-  const valueAt = records.valueAt(ref)
-  return {
-    value: records.chunk(ref).bytes.subarray(valueAt, valueAt + records.valueLength(ref)),
-    version: records.version(ref),
-    deadline: records.deadline(ref),
-    pinned: records.isPinned(ref),
-    low: records.low(ref) >>> 0,
-    high: records.high(ref) >>> 0,
   }
 }

@@ -116,6 +116,22 @@ export class EntryTable {
     return this.put(before, key, 0, key.length, hash, source, 0, value.length, version, deadline, pinned)
   }
 
+  /** Like `putEntry`, but keeps the entry's own hash, which must have been made with this key. */
+  putHashed(key: Uint8Array, hash: number, { value, version, deadline, low, high, pinned }: Entry): number {
+    const { records } = this
+    const ref = this.#allocateRecord(
+      this.find(key, 0, key.length, hash),
+      key,
+      0,
+      key.length,
+      hash,
+      value.length,
+    )
+    records.chunk(ref).bytes.set(value, records.valueAt(ref))
+    records.fill(ref, value.length, version, deadline, low, high, pinned)
+    return ref
+  }
+
   /** Applies a record of a newer table to this table: copies an entry, or removes a key that the record marks as absent. */
   merge({ records: from }: EntryTable, ref: number): void {
     const { bytes } = from.chunk(ref)

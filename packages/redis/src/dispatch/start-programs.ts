@@ -10,6 +10,12 @@ import { endCall, type JobOwner } from './end-call.ts'
 import { type CallJobs, isNativeWrite, preparedOf } from './job.ts'
 import { type Part, replyOf, runPart } from './run-part.ts'
 
+/**
+ * A leader ends a shared program after 5 ms of work, which about this many arguments of commands on collections take. Further commands
+ * would be encoded, sent and decoded again with each program, until their turn comes.
+ */
+const SHARED_ARGUMENTS_MAX = 5_000
+
 /** Sends the first job, and as many of the others as can share its call. */
 export function startPrograms(candidates: CallJobs, context: Context, owner: JobOwner): void {
   const [first] = candidates
@@ -44,12 +50,15 @@ export function startPrograms(candidates: CallJobs, context: Context, owner: Job
 function partsOf(jobs: CallJobs, context: Context, owner: JobOwner): Part[] {
   const parts: Part[] = []
   let open: { readonly jobs: CallJobs; readonly commands: PreparedCommand[] } | null = null
+  let sharedArguments = 0
   for (const job of jobs) {
     const commands = preparedOf(job).filter(isCommand)
     if (commands.length === 0) break
     const isTransaction = job.transaction !== null
     const mayShare = !isTransaction && !writesTooMuch(commands)
     if (open !== null && mayShare && !(isNativeWrite(job) && open.jobs.some(({ writes }) => writes))) {
+      if (sharedArguments >= SHARED_ARGUMENTS_MAX) break
+      sharedArguments += argumentsOf(commands[0])
       open.jobs.push(job)
       open.commands.push(...commands)
       continue
@@ -57,11 +66,16 @@ function partsOf(jobs: CallJobs, context: Context, owner: JobOwner): Part[] {
     const program = programOf(commands, context, () => owner.earlierAnswered(job), isTransaction)
     const part: Part = { jobs: [job], program }
     parts.push(part)
+    sharedArguments = argumentsOf(commands[0])
     open = mayShare ? { jobs: part.jobs, commands } : null
   }
   const alone = parts.length > 1 ? parts.findIndex(leavesAlone) : -1
   return alone === -1 ? parts : parts.slice(0, Math.max(1, alone))
 }
+
+/** A script may do little with its arguments, so they do not count. */
+const argumentsOf = (command: PreparedCommand | undefined): number =>
+  command?.script === null ? command.argv.length : 0
 
 const leavesAlone = ({ program }: Part): boolean => routeOf(program).place !== 'leader'
 

@@ -15,6 +15,7 @@ export type Reply =
   | MapReply
   | SetReply
   | PairsReply
+  | PackedReply
   | DoubleReply
   | BigNumberReply
   | VerbatimReply
@@ -72,6 +73,28 @@ export class PairsReply {
 
   constructor(pairs: readonly (readonly [Reply, Reply])[]) {
     this.pairs = pairs
+  }
+}
+
+/** An aggregate of strings that is already encoded for a program's reply. Only a leader holds one, and never within a script. */
+export class PackedReply {
+  readonly aggregate: 'array' | 'set' | 'map' | 'pairs'
+  /** The number of strings. */
+  readonly count: number
+  /** The total length of the strings. */
+  readonly contentBytes: number
+  readonly parts: readonly Buffer[]
+
+  constructor(
+    aggregate: PackedReply['aggregate'],
+    count: number,
+    contentBytes: number,
+    parts: readonly Buffer[],
+  ) {
+    this.aggregate = aggregate
+    this.count = count
+    this.contentBytes = contentBytes
+    this.parts = parts
   }
 }
 
@@ -134,7 +157,11 @@ export class ReplySize {
     else if (reply instanceof MapReply) this.add(reply.entries)
     else if (reply instanceof PairsReply) this.add(reply.pairs)
     else if (reply instanceof SetReply) this.add(reply.members)
-    else {
+    else if (reply instanceof PackedReply) {
+      this.bytes += reply.contentBytes
+      // A pair counts as a value of its own.
+      this.values += reply.count * (reply.aggregate === 'map' || reply.aggregate === 'pairs' ? 1.5 : 1)
+    } else {
       this.values += reply.length
       for (const each of reply) this.add(each)
     }

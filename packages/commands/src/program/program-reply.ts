@@ -11,6 +11,7 @@ import {
   NestedMapReply,
   NULL_ARRAY,
   OK,
+  PackedReply,
   pairsOf,
   PairsReply,
   type Reply,
@@ -152,7 +153,10 @@ function writeObject(writer: ByteWriter, reply: Extract<Reply, object>): void {
   else if (reply instanceof PairsReply)
     writeList(tagged(writer, tags.pairs), flatten(reply.pairs), writeReply)
   else if (reply instanceof SetReply) writeList(tagged(writer, tags.set), reply.members, writeReply)
-  else writeList(tagged(writer, tags.array), reply, writeReply)
+  else if (reply instanceof PackedReply) {
+    tagged(writer, tags[reply.aggregate]).u32(reply.count, 'count')
+    for (const part of reply.parts) writer.raw(part)
+  } else writeList(tagged(writer, tags.array), reply, writeReply)
 }
 
 const readers: Readonly<Record<number, (reader: ProgramReader) => Reply>> = {

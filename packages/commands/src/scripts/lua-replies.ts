@@ -1,4 +1,5 @@
 // Converts between the replies of commands and those of the Lua engine.
+import assert from 'node:assert/strict'
 import type { LuaReply } from '@quorate/lua'
 import {
   BigNumberReply,
@@ -8,6 +9,7 @@ import {
   MapReply,
   NestedMapReply,
   NULL_ARRAY,
+  PackedReply,
   pairsOf,
   type Reply,
   SetReply,
@@ -32,6 +34,7 @@ export function toLua(reply: Reply, resp: 2 | 3): LuaReply {
   if (reply instanceof NestedMapReply && resp === 2) return reply.entries.map(convert)
   if (reply instanceof MapReply) return { map: flatten(reply.entries).map(convert) }
   if (reply instanceof SetReply) return { set: reply.members.map(convert) }
+  assert(!(reply instanceof PackedReply), 'a script got a packed reply')
   return convert(resp === 2 ? flatten(reply.pairs) : reply.pairs)
 }
 

@@ -107,3 +107,30 @@ it('SORT with a LIMIT returns that part of the whole order', () => {
     { numRuns: 20 },
   )
 })
+
+it('a long range is encoded from its pages to the same reply as from decoded members', () => {
+  const pairs = Array.from({ length: 600 }, (_, at) => [
+    String(at / 4),
+    String(at).padEnd(at === 7 ? 70_000 : at % 140, 'x'),
+  ]).flat()
+  const reads = [
+    'LRANGE l 3 -2',
+    'ZRANGE z 1 -3',
+    'ZRANGE z 0 -1 WITHSCORES',
+    'HGETALL h',
+    'HKEYS h',
+    'HVALS h',
+    'SMEMBERS s',
+  ]
+  const host = hostWith(2_048)
+  for (const command of ['RPUSH l', 'ZADD z', 'HSET h', 'SADD s']) host.send(...command.split(' '), ...pairs)
+  for (const words of reads.map((read) => read.split(' '))) {
+    const reply = host.send(...words)
+    const values = Array.isArray(reply) ? reply : Object.values(reply).flat(2)
+    const texts = values.map((value) => value.printed ?? String(value))
+    expect(texts).toEqual(host.send('EVAL', 'return redis.call(unpack(ARGV))', '0', ...words))
+  }
+  expect(reads.map((read) => host.send(...read.split(' ')).constructor.name).join(' ')).toBe(
+    'Array Array PairsReply MapReply Array Array SetReply',
+  )
+})

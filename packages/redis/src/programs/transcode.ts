@@ -29,7 +29,7 @@ export const TRANSCODED_BYTES_MIN = 262_144
 const STEP_VALUES = 1_024
 const STEP_BYTES = 1_048_576
 
-const [ARRAY, SET, MAP, BULK, DOUBLE] = [0x2a, 0x7e, 0x25, 0x24, 0x2c]
+const [ARRAY, SET, MAP, DOUBLE] = [0x2a, 0x7e, 0x25, 0x2c]
 
 /** Strings and numbers are decoded as usual. The result holds views of `bytes`. */
 export async function transcodeProgramReply(
@@ -99,7 +99,8 @@ class Transcoder {
   }
 
   #writeValue(): void {
-    const [cursor, output] = [this.#cursor, this.#output]
+    const cursor = this.#cursor
+    const output = this.#output
     const kind = cursor.peek()
     if (kind === 'other') {
       const encoded = encodeReply(cursor.value(), this.#version)
@@ -109,11 +110,11 @@ class Transcoder {
     }
     const length = cursor.header()
     if (kind !== 'bulk' && kind !== 'double') return this.#begin(kind, length)
-    if (kind === 'double' && this.#version === 3) output.byte(DOUBLE)
-    else output.header(BULK, length)
+    this.#contentBytes += length
+    if (kind === 'bulk' || this.#version === 2) return output.bulk(this.#source, cursor.skip(length), length)
+    output.byte(DOUBLE)
     output.bytes(this.#source, cursor.skip(length), length)
     output.endLine()
-    this.#contentBytes += length
   }
 
   #begin(kind: AggregateKind, count: number): void {

@@ -7,7 +7,7 @@ const CHUNK_BYTES = 262_144
 const HEADER_BYTES_MAX = 13
 /** Up to this many bytes, copying in a loop is faster than calling `Buffer.copy`. */
 const SHORT_BYTES = 48
-const [CR, LF, ZERO] = [0x0d, 0x0a, 0x30]
+const [CR, LF, BULK, ZERO] = [0x0d, 0x0a, 0x24, 0x30]
 
 export class ChunkWriter {
   readonly #parts: Buffer[] = []
@@ -30,13 +30,23 @@ export class ChunkWriter {
   /** Writes a line such as `*12`. */
   header(type: number, count: number): void {
     this.#makeRoom(HEADER_BYTES_MAX)
-    this.byte(type)
-    let digits = 1
-    for (let limit = 10; count >= limit; limit *= 10) digits += 1
-    for (let at = digits - 1, rest = count; at >= 0; at -= 1, rest = Math.floor(rest / 10))
-      this.#chunk[this.#to + at] = ZERO + (rest % 10)
-    this.#to += digits
-    this.endLine()
+    this.#to = writeHeader(this.#chunk, this.#to, type, count)
+  }
+
+  /** Writes a whole bulk string. See `bytes`. */
+  bulk(source: Buffer, from: number, length: number): void {
+    if (length > SHORT_BYTES) {
+      this.header(BULK, length)
+      this.bytes(source, from, length)
+      return this.endLine()
+    }
+    this.#makeRoom(HEADER_BYTES_MAX + length + 2)
+    const chunk = this.#chunk
+    const to = writeHeader(chunk, this.#to, BULK, length)
+    for (let at = 0; at < length; at += 1) chunk[to + at] = source[from + at] ?? 0
+    chunk[to + length] = CR
+    chunk[to + length + 1] = LF
+    this.#to = to + length + 2
   }
 
   /** Long bytes are not copied, so the caller must not modify `source` afterwards. */
@@ -47,7 +57,8 @@ export class ChunkWriter {
       return
     }
     this.#makeRoom(length)
-    const [chunk, to] = [this.#chunk, this.#to]
+    const chunk = this.#chunk
+    const to = this.#to
     if (length > SHORT_BYTES) source.copy(chunk, to, from, from + length)
     else for (let at = 0; at < length; at += 1) chunk[to + at] = source[from + at] ?? 0
     this.#to += length
@@ -70,4 +81,15 @@ export class ChunkWriter {
     if (this.#to > this.#from) this.#parts.push(this.#chunk.subarray(this.#from, this.#to))
     this.#from = this.#to
   }
+}
+
+/** Returns the offset after the line. */
+function writeHeader(chunk: Buffer, from: number, type: number, count: number): number {
+  let last = from + 1
+  for (let limit = 10; count >= limit; limit *= 10) last += 1
+  chunk[from] = type
+  for (let at = last, rest = count; at > from; at -= 1, rest = (rest / 10) | 0) chunk[at] = ZERO + (rest % 10)
+  chunk[last + 1] = CR
+  chunk[last + 2] = LF
+  return last + 3
 }

@@ -1,5 +1,6 @@
 // Encodes replies in the protocol version that each client has selected. RESP3 has more types, so a RESP2 client gets the closest
 // equivalent, as in Redis.
+import assert from 'node:assert/strict'
 import {
   BigNumberReply,
   DoubleReply,
@@ -9,6 +10,7 @@ import {
   NestedMapReply,
   NULL_ARRAY,
   OK,
+  PackedReply,
   PairsReply,
   type Reply,
   SetReply,
@@ -156,6 +158,7 @@ function write(reply: PortReply, version: RespVersion, pieces: (string | Buffer)
   else if (reply instanceof EncodedReply) pieces.push(reply.bytes)
   else if (reply instanceof PushReply)
     for (const list of reply.lists) writeList(version === 3 ? '>' : '*', list, version, pieces)
+  else if (reply instanceof PackedReply) assert.fail('a run at the port has read pages')
   else if (version === 3) writeResp3(reply, pieces)
   else write(resp2FormOf(reply), version, pieces)
 }

@@ -10,6 +10,7 @@ import { Dictionary } from '../dictionary.ts'
 import type { CollectionHost } from '../host.ts'
 import { parseScore } from '../score.ts'
 import { type Item, NO_BYTES } from '../../formats/page.ts'
+import { packedDictionary, packedRange, packValue } from './packed-ranges.ts'
 import { fieldsOf, refuse } from './parsing.ts'
 import { parseSample, sample } from './sampling.ts'
 
@@ -69,9 +70,9 @@ export const hashCommands: KeyCommands = {
   }),
   hincrby: writing(3, 3, incrementInteger),
   hincrbyfloat: writing(3, 3, incrementDecimal),
-  hdel: writing(2, Infinity, ([key, ...fields], host) => {
-    const hash = openHash(host, key)
-    const deleted = hash.delete(fields)
+  hdel: writing(2, Infinity, (args, host) => {
+    const hash = openHash(host, args[0])
+    const deleted = hash.delete(args.slice(1))
     if (deleted > 0) hash.collection.save()
     return deleted
   }),
@@ -80,14 +81,20 @@ export const hashCommands: KeyCommands = {
   hexists: reading(2, 2, ([key, field = NO_BYTES], host) => Number(openHash(host, key).get(field) !== null)),
   hstrlen: reading(2, 2, ([key, field = NO_BYTES], host) => openHash(host, key).get(field)?.length ?? 0),
   hlen: reading(1, 1, ([key], host) => openHash(host, key).length),
-  hkeys: reading(1, 1, ([key], host) => openHash(host, key).names()),
+  hkeys: reading(1, 1, ([key], host) => {
+    const hash = openHash(host, key)
+    return packedDictionary(host, hash, 'array') ?? hash.names()
+  }),
   hvals: reading(1, 1, ([key], host) => {
     const { tree } = openHash(host, key)
-    return tree.slice(0, tree.length, ({ value }) => value)
+    return (
+      packedRange(host, tree, [0, tree.length], 'array', packValue) ??
+      tree.slice(0, tree.length, ({ value }) => value)
+    )
   }),
   hgetall: reading(1, 1, ([key], host) => {
-    const { tree, entryOf } = openHash(host, key)
-    return new MapReply(tree.slice(0, tree.length, entryOf))
+    const hash = openHash(host, key)
+    return packedDictionary(host, hash, 'map') ?? new MapReply(hash.tree.slice(0, hash.length, hash.entryOf))
   }),
   hrandfield: reading(1, Infinity, ([key, ...options], host) => {
     const { count, hasOption } = parseSample(options, 'WITHVALUES')

@@ -7,6 +7,7 @@ import { type Handler, reading, writing } from '../command.ts'
 import type { CollectionHost } from '../host.ts'
 import { type Item, type ItemCursor, NO_BYTES } from '../../formats/page.ts'
 import type { Tree } from '../tree/tree.ts'
+import { packedRange, packValue } from './packed-ranges.ts'
 import {
   choiceOf,
   countOf,
@@ -72,10 +73,10 @@ function rankAt({ length }: Tree, argument: Buffer | undefined): number | null {
 
 const push =
   (side: Side, condition?: 'ifExists'): Handler =>
-  ([key, ...elements], host) => {
-    const list = openList(host, key)
+  (args, host) => {
+    const list = openList(host, args[0])
     if (condition === 'ifExists' && !list.exists) return 0
-    pushTo(list, side, elements)
+    pushTo(list, side, args.slice(1))
     list.save()
     return list.tree.length
   }
@@ -188,7 +189,8 @@ export const listCommands: KeyCommands = {
   lrange: reading(3, 3, ([key, first, last], host) => {
     const [start, stop] = [longOf(first), longOf(last)]
     const { tree } = openList(host, key)
-    return tree.slice(...ranksOf(start, stop, tree.length), elementOf)
+    const ranks = ranksOf(start, stop, tree.length)
+    return packedRange(host, tree, ranks, 'array', packValue) ?? tree.slice(...ranks, elementOf)
   }),
   lset: writing(3, 3, ([key, index, element = NO_BYTES], host) => {
     const list = openList(host, key)

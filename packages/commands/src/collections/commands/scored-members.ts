@@ -6,7 +6,7 @@ import { formatScore } from '../score.ts'
 import { type ScoredMember, SortedSet } from '../sorted-set.ts'
 import { NO_BYTES } from '../../formats/page.ts'
 
-const FORMAT_WORK = 1.5
+export const FORMAT_WORK = 1.5
 
 export const openSortedSet = (host: CollectionHost, key: Buffer = NO_BYTES): SortedSet =>
   new SortedSet(Collection.open(host, key, 'zset'))

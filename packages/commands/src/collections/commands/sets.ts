@@ -8,6 +8,7 @@ import { Dictionary, distinct } from '../dictionary.ts'
 import type { CollectionHost } from '../host.ts'
 import { readAll } from '../tree/page-store.ts'
 import { NO_BYTES } from '../../formats/page.ts'
+import { packedDictionary } from './packed-ranges.ts'
 import { choiceOf, countOf, keyCountOf, limitOf, refuse } from './parsing.ts'
 import { drawRanks, sample, signedCountOf } from './sampling.ts'
 
@@ -121,15 +122,15 @@ const move: Handler = ([from = NO_BYTES, to = NO_BYTES, name = NO_BYTES], host) 
 }
 
 export const setCommands: KeyCommands = {
-  sadd: writing(2, Infinity, ([key, ...names], host) => {
-    const set = openSet(host, key)
-    const added = add(set, names)
+  sadd: writing(2, Infinity, (args, host) => {
+    const set = openSet(host, args[0])
+    const added = add(set, args.slice(1))
     if (added > 0) set.collection.save()
     return added
   }),
-  srem: writing(2, Infinity, ([key, ...names], host) => {
-    const set = openSet(host, key)
-    const removed = set.delete(names)
+  srem: writing(2, Infinity, (args, host) => {
+    const set = openSet(host, args[0])
+    const removed = set.delete(args.slice(1))
     if (removed > 0) set.collection.save()
     return removed
   }),
@@ -142,7 +143,11 @@ export const setCommands: KeyCommands = {
       .getAll(names)
       .map((value) => Number(value !== null)),
   ),
-  smembers: reading(1, 1, ([key], host) => membersReply(openSet(host, key).names())),
+  smembers: reading(1, 1, ([key], host) => {
+    const set = openSet(host, key)
+    const packed = set.length > SORTED_INTEGERS_MAX ? packedDictionary(host, set, 'set') : null
+    return packed ?? membersReply(set.names())
+  }),
   srandmember: reading(1, Infinity, ([key, given, extra], host) => {
     if (extra !== undefined) syntaxError()
     const count = given === undefined ? 1 : signedCountOf(given)

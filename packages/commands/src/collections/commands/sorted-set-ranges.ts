@@ -4,8 +4,9 @@ import type { KeyCommands } from '../../command.ts'
 import { type Handler, reading, writing } from '../command.ts'
 import type { CollectionHost } from '../host.ts'
 import { parseDouble } from '../score.ts'
-import type { ScoredMember, SortedSet } from '../sorted-set.ts'
+import type { SortedSet } from '../sorted-set.ts'
 import { NO_BYTES } from '../../formats/page.ts'
+import { packedScoredMembers } from './packed-ranges.ts'
 import { longOf, type Ranks, ranksOf, refuse, takeRanks } from './parsing.ts'
 import { membersReply, openSortedSet, storeMembers } from './scored-members.ts'
 
@@ -100,24 +101,30 @@ function select(
   host: CollectionHost,
   args: readonly Buffer[],
   { kind, isReversed, offset, count }: Query,
-): ScoredMember[] {
+): { set: SortedSet; ranks: Ranks } {
   const { set, ranks } = openRange(host, args, kind, isReversed)
   const remaining = ranks[1] - ranks[0] - offset
-  if (offset < 0 || remaining <= 0) return []
+  if (offset < 0 || remaining <= 0) return { set, ranks: [0, 0] }
   const afterOffset = takeRanks(ranks, remaining, !isReversed)
-  const members = set.slice(...takeRanks(afterOffset, count < 0 ? Infinity : count, isReversed))
-  return isReversed ? members.toReversed() : members
+  return { set, ranks: takeRanks(afterOffset, count < 0 ? Infinity : count, isReversed) }
 }
 
 const range =
   (implied: Implied): Handler =>
   (args, host) => {
     const query = parseQuery(args, implied)
-    return membersReply(host, select(host, args, query), query.hasScores)
+    const { set, ranks } = select(host, args, query)
+    if (query.isReversed) return membersReply(host, set.slice(...ranks).toReversed(), query.hasScores)
+    return (
+      packedScoredMembers(host, set.tree, ranks, query.hasScores) ??
+      membersReply(host, set.slice(...ranks), query.hasScores)
+    )
   }
 
-const storeRange: Handler = ([destination = NO_BYTES, ...args], host) =>
-  storeMembers(host, destination, select(host, args, parseQuery(args, { hasScores: false })))
+const storeRange: Handler = ([destination = NO_BYTES, ...args], host) => {
+  const { set, ranks } = select(host, args, parseQuery(args, { hasScores: false }))
+  return storeMembers(host, destination, set.slice(...ranks))
+}
 
 const countRange =
   (kind: RangeKind): Handler =>

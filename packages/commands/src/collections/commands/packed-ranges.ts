@@ -1,0 +1,64 @@
+// Replies with a long range of members, without an object for each (docs/internals/collections.md, "Many members").
+import { heightOf, type ItemCursor, UNREADABLE_PAGE } from '../../formats/page.ts'
+import { ReplyPacker } from '../../program/reply-packer.ts'
+import type { PackedReply } from '../../reply.ts'
+import type { Dictionary } from '../dictionary.ts'
+import type { CollectionHost } from '../host.ts'
+import { formatScore, readScore, SCORE_BYTES } from '../score.ts'
+import type { Tree } from '../tree/tree.ts'
+import type { Ranks } from './parsing.ts'
+import { FORMAT_WORK } from './scored-members.ts'
+
+/** Fewer members do not pay for the packer's memory. */
+const PACKED_MEMBERS_MIN = 64
+const PACK_WORK = { array: 0.15, set: 0.15, map: 0.3, pairs: 0.3 }
+
+type Pack = (packer: ReplyPacker, cursor: ItemCursor) => void
+
+/** Returns null if the caller must decode the members. Scripts need them decoded, and so does the Redis port, which reads only heads. */
+export function packedRange(
+  host: CollectionHost,
+  tree: Tree,
+  [from, to]: Ranks,
+  aggregate: PackedReply['aggregate'],
+  pack: Pack,
+): PackedReply | null {
+  if (to - from < PACKED_MEMBERS_MIN || host.isInScript || heightOf(tree.root) === 0) return null
+  host.charge((to - from) * PACK_WORK[aggregate])
+  host.reserveMembers(to - from)
+  const packer = new ReplyPacker()
+  tree.forEach(from, to, (cursor) => pack(packer, cursor))
+  return packer.finish(aggregate)
+}
+
+/** Packs all names of a dictionary, and for a map also the values. */
+export const packedDictionary = (
+  host: CollectionHost,
+  { tree, prefixBytes }: Dictionary,
+  aggregate: 'array' | 'set' | 'map',
+): PackedReply | null =>
+  packedRange(host, tree, [0, tree.length], aggregate, (packer, cursor) => {
+    packName(packer, cursor, prefixBytes)
+    if (aggregate === 'map') packValue(packer, cursor)
+  })
+
+export const packValue: Pack = (packer, { page, valueAt, end }) => packer.bulk(page, valueAt, end)
+
+export const packedScoredMembers = (
+  host: CollectionHost,
+  tree: Tree,
+  ranks: Ranks,
+  hasScores: boolean,
+): PackedReply | null =>
+  packedRange(host, tree, ranks, hasScores ? 'pairs' : 'array', (packer, cursor) => {
+    packName(packer, cursor, SCORE_BYTES)
+    if (!hasScores) return
+    const score = readScore(cursor.page, cursor.keyAt)
+    if (!Number.isSafeInteger(score)) host.charge(FORMAT_WORK)
+    packer.double(formatScore(score))
+  })
+
+function packName(packer: ReplyPacker, { page, keyAt, valueAt }: ItemCursor, prefixBytes: number): void {
+  if (keyAt + prefixBytes > valueAt) throw UNREADABLE_PAGE
+  packer.bulk(page, keyAt + prefixBytes, valueAt)
+}

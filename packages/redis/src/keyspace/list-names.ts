@@ -44,8 +44,9 @@ export async function* listNames(
   const range = { prefix, slots, after, ...(pattern !== undefined && { pattern }) }
   // These keys come first, because the caller may stop at any position.
   if (overlaid.length > 0) yield { names: overlaid, examined: 0, listedUpTo: null }
-  for await (const { keys, examined, listedUpTo } of cache.scanKeys(range, limit)) {
+  for await (const { keys, examined, listedUpTo, workUs } of cache.scanKeys(range, limit)) {
     if (context.isUnwanted?.() === true) throw new CommandError(unwantedRead)
+    context.client.work?.scanned(workUs, keys.length)
     const names = keys
       .filter(
         ({ key, kind }) =>

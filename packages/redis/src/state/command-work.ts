@@ -124,5 +124,6 @@ export function reportProgram(
 /** A client's name can have a megabyte, and the status of a node must fit into one frame. */
 const SHOWN_NAME_LENGTH = 128
 
+/** A long name is copied, because a substring would keep all of it in memory after its connection has closed. */
 export const shownNameOf = ({ name }: { readonly name: string }): string | null =>
-  name === '' ? null : name.slice(0, SHOWN_NAME_LENGTH)
+  name.length > SHOWN_NAME_LENGTH ? Buffer.from(name.slice(0, SHOWN_NAME_LENGTH)).toString() : name || null

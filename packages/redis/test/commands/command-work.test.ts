@@ -57,6 +57,7 @@ it.each([
   ['the last command of a shared program', 'hdel a 0\r\nsrem a 400', 'srem 397.5'],
   ['a transaction as its EXEC', 'multi\r\nhdel a 60\r\nsrem a 60\r\nexec', 'exec 120'],
   ['a discarded run together with the next', 'srem {a}large 60', 'srem 120'],
+  ['all pages of a scan', 'keys *', 'keys 120'],
 ])('SLOWLOG shows %s', async (_, commands, entry) => {
   const { connect, slow } = open()
   const { send } = connect()

@@ -38,3 +38,14 @@ test('a link gets the work of each program without its waiting, and other client
   await world.wait(reader.request((requestId) => ({ type: 'read', requestId, section })))
   expect(leader.node.clients().at(-1)).toMatchObject({ done: 1, operations: 50, link: null })
 })
+
+test('the status shows the names and tokens of busy clients only to an admin', async () => {
+  const world = await ProgramWorld.start({ allowAdmin: false })
+  const { node } = world.leader
+  const identity = { protocol: 'redis', address: 'app:1', token: 'jobs', name: 'report', link: null }
+  node.meters.open(() => identity).charge(1_000_000)
+  await world.cluster.run(1_100)
+  expect(node.status().busiestClients).toMatchObject([identity])
+  const { busiestClients } = await world.wait(world.client.status())
+  expect(busiestClients).toMatchObject([{ ...identity, token: null, name: null }])
+})

@@ -39,7 +39,7 @@ import { restoreRows } from './restore-rows.ts'
 import { SessionTable } from './sessions/session-table.ts'
 import type { ReadStep, ReadTicket } from './reads/shard-read.ts'
 import type { CopyRequest, CopyStep, CopyTicket } from './reads/shard-copy.ts'
-import type { ScanStep, ScanTicket, WalkedEntries } from './reads/shard-scan.ts'
+import type { ScanStep, ScanTicket, SearchBudget, WalkedEntries } from './reads/shard-scan.ts'
 import type { ShardCheckpoint, ShardState, ShardStateOptions, ShardStats } from './shard-state.ts'
 import { type ShardCounts, zeroShardCounts } from './shard-counts.ts'
 import type { SlotOwner, SlotState } from './slots/slot-owner.ts'
@@ -105,7 +105,7 @@ export class ShardMachine implements ShardState {
     this.eviction = new VictimSearch(this.#known, this.#slots, policy, this.#loader, this.#databases)
     this.#reads = new PointReads(this, this.#known, this.#slots, this.counts, policy)
     const counted = { databases: this.#databases, deadlines: this.#deadlines, loader: this.#loader }
-    this.#pages = new PageReads(this, this.#known.overlay, this.#slots, (section, end, t) =>
+    this.#pages = new PageReads(this, this.#known, this.#slots, (section, end, t) =>
       countDatabases(section, end, t, counted),
     )
   }
@@ -378,8 +378,8 @@ export class ShardMachine implements ShardState {
     return new ProgramSessions(this.#sessions, this.#slots, stamp, Math.max(stamp, this.#clock))
   }
 
-  beginScan(section: ScanSection, t: number): ScanStep {
-    return this.#wholePages.beginScan(section, t)
+  beginScan(section: ScanSection, t: number, budget?: SearchBudget): ScanStep {
+    return this.#wholePages.beginScan(section, t, budget)
   }
 
   completeScan(ticket: ScanTicket, walked: WalkedEntries): ScanStep {

@@ -10,7 +10,7 @@ import type { ProgramRows } from './programs/program-rows.ts'
 import type { ProgramSessions } from './programs/program-sessions.ts'
 import type { ReadStep, ReadTicket } from './reads/shard-read.ts'
 import type { CopyRequest, CopyStep, CopyTicket } from './reads/shard-copy.ts'
-import type { ScanStep, ScanTicket, WalkedEntries } from './reads/shard-scan.ts'
+import type { ScanStep, ScanTicket, SearchBudget, WalkedEntries } from './reads/shard-scan.ts'
 import type { EntryChange, Removal, ReplicatedState, RowScan, SlotChange } from './replicated-state.ts'
 import type { SlotOwner, SlotState } from './slots/slot-owner.ts'
 import type { ShardCounts } from './shard-counts.ts'
@@ -76,9 +76,9 @@ export interface ShardState extends ReplicatedState {
   completeRead(ticket: ReadTicket, rows: readonly (Uint8Array | undefined)[]): ReadStep
   /**
    * Starts reading the next page of a scan at log time `t` (in ms). The answer is a `page`, or a `MOVED` refusal if this shard does not
-   * serve the first slot. If a later slot is not served, the page ends before that slot.
+   * serve the first slot. If a later slot is not served, the page ends before that slot. Only a key scan with a budget can search memory.
    */
-  beginScan(section: ScanSection, t: number): ScanStep
+  beginScan(section: ScanSection, t: number, budget?: SearchBudget): ScanStep
   /** Returns the page, or requests the rows again if they may have become stale (rule 27). Throws `BadStateError` on an invalid row. */
   completeScan(ticket: ScanTicket, walked: WalkedEntries): ScanStep
   /** Starts the reads of one read-only program, or of one batch of programs. */

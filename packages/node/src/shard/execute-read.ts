@@ -11,11 +11,17 @@ import type { ReplicaHost } from '../replication/group/host.ts'
 import type { ReadRequest } from '../base/requests.ts'
 import type { Replica } from '../replication/group/replica.ts'
 import type { Rejection } from '../base/overloads.ts'
+import { isLargeRead, KEYS_PER_TURN } from '../base/read-budget.ts'
+import { isAbandoned } from '../base/read-waiter.ts'
 import { fetchWeightOf, type ReadLimiter } from './read-limiter.ts'
 import type { Stopwatch } from '../base/stopwatch.ts'
 
 /** The work of reading a row from the store. It is an estimate, because other requests run while the store reads. */
 const WALKED_ROW = { us: 4, bytesPerUs: 128 }
+
+/** One page may search about 600,000 short keys in memory, in 32 steps. More turns could use up its timeout on a busy node. */
+const SEARCH_WORK_MAX = 1_048_576
+const SEARCH_STEP_WORK = 32_768
 
 export interface ReadCallbacks {
   readonly answers: (answers: readonly Answer[]) => void
@@ -28,6 +34,8 @@ type Fetch = Extract<ReadStep | ScanStep, { type: 'fetch' }>
 
 interface ReadSpec extends Pick<ReadRequest, 'keys' | 'scan' | 'waiter'> {
   readonly t: number
+  /** The number of scans that wait behind this one. */
+  readonly waitingScans?: number
   /** If set, each fetch of the keys' rows waits here. */
   readonly fetches?: ReadLimiter | undefined
 }
@@ -46,32 +54,57 @@ interface RunningRead extends Pick<ReadSpec, 'waiter' | 'fetches'> {
 export function executeRead(
   host: ReplicaHost,
   replica: Replica<ShardState>,
-  { keys, scan, t, waiter, fetches }: ReadSpec,
+  spec: ReadSpec,
   callbacks: ReadCallbacks,
 ): void {
   const { state } = replica
+  const { keys, scan, waiter, fetches } = spec
   const read = { host, replica, state, callbacks, waiter, fetches, stopwatch: scan?.stopwatch }
+  if (isLargeRead(keys) && !host.readBudget.tryTake(keys.length))
+    return void advanceWithinBudget(read, keys.length, () => begin(read, spec))
   // A read without keys only confirms the leadership. Renewals of locks use it, and must not wait for a large log entry.
   if (state.isPartlyApplied && (keys.length > 0 || scan !== undefined))
     return void advanceLater(
       read,
-      Promise.resolve(() => (scan === undefined ? state.beginRead(keys, t) : state.beginScan(scan, t))),
+      Promise.resolve(() => begin(read, spec)),
     )
   try {
     read.stopwatch?.start()
-    advance(read, scan === undefined ? state.beginRead(keys, t) : state.beginScan(scan, t))
+    advance(read, begin(read, spec))
   } catch (error) {
     fail(read, error)
   }
 }
 
 /** The caller has started the stopwatch before it took the step. */
+function begin(
+  { host, state }: RunningRead,
+  { keys, scan, t, waitingScans = 0 }: ReadSpec,
+): ReadStep | ScanStep {
+  if (scan === undefined) return state.beginRead(keys, t)
+  // A long search costs less than the many short pages that it replaces, but the reads behind it could time out.
+  const workMax = Math.max(SEARCH_STEP_WORK, SEARCH_WORK_MAX / (1 + waitingScans + host.readBudget.count))
+  return state.beginScan(scan, t, { workMax, stepWork: SEARCH_STEP_WORK })
+}
+
+async function advanceWithinBudget(
+  read: RunningRead,
+  keys: number,
+  next: () => ReadStep | ScanStep,
+): Promise<void> {
+  await read.host.readBudget.take(keys)
+  if (isAbandoned(read.waiter, read.host.now())) read.callbacks.refused('read_deadline')
+  else await advanceLater(read, Promise.resolve(next))
+}
+
 function advance(read: RunningRead, step: ReadStep | ScanStep): void {
   const { callbacks } = read
   read.stopwatch?.stop()
   if (step.type === 'answers') callbacks.answers(step.answers)
   else if (step.type === 'tick') callbacks.tick(step.t)
   else if (step.type === 'tooLarge') callbacks.refused('read_too_large')
+  else if (step.type === 'search')
+    void advanceWithinBudget(read, (KEYS_PER_TURN * step.work) / SEARCH_STEP_WORK, step.next)
   else fetchInTurn(read, step)
 }
 

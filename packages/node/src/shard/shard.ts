@@ -451,7 +451,12 @@ export class Shard implements ReplicaBehaviour {
       return executeRead(this.#host, this.replica, { keys, t, waiter, fetches: this.#fetches }, end)
     const begin = (callbacks: ReadCallbacks): void => {
       if (this.replica.condition !== 'live') return callbacks.refused('REPLICA_STOPPED')
-      executeRead(this.#host, this.replica, { keys, scan, t }, callbacks)
+      executeRead(
+        this.#host,
+        this.replica,
+        { keys, scan, t, waiter, waitingScans: this.#scans.count },
+        callbacks,
+      )
     }
     this.#scans.enqueue(end, begin, waiter)
   }

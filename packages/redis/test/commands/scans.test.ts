@@ -62,6 +62,33 @@ it('a SCAN stops inside a very large slot even if no key matches, and has slot c
   expect(afterLarge).toBeGreaterThan(slotOf(Buffer.from('b')))
 })
 
+it('a shard with all keys in memory sends KEYS and SCAN only the keys that match', async () => {
+  const port = await startPort(namesTo(300, '{a}'))
+  const raw = port.cache as unknown as RawClient
+  const scanKeys = raw.scanKeys.bind(raw)
+  let sent = 0
+  raw.scanKeys = async function* (range: KeyRange) {
+    for await (const page of scanKeys(range)) {
+      sent += page.keys.length
+      yield page
+    }
+  }
+  expect(await port.ask('KEYS *77')).toEqual(['*3', '{a}177', '{a}277', '{a}77'])
+  expect((await scanAll(port, 'MATCH {a}?77')).names).toEqual(['{a}177', '{a}277'])
+  expect(await port.ask('KEYS {a}7')).toEqual(['*1', '{a}7'])
+  expect(sent).toBe(6)
+})
+
+it('a node of 0.8.0 gets key scans without their pattern', async () => {
+  const cluster = await createFakeCluster({ shards: 1 })
+  cluster.features |= FEATURE_KEY_SCANS
+  const { send, answers } = await connectFake(cluster)
+  send(['KEYS *7'])
+  expect(await answers()).toEqual(['*0'])
+  const scans = cluster.received.flatMap(({ request }) => (request.type === 'scan' ? request.section : []))
+  expect([scans[0]?.returns, scans[0]?.pattern]).toEqual(['keys', undefined])
+})
+
 it('KEYS and SCAN list a collection by its type, and FLUSHDB deletes placeholders but spares locks and other databases', async () => {
   const port = await startPort(['plain'])
   const { cluster, cache, ask } = port

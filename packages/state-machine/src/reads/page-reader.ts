@@ -27,7 +27,7 @@ import { rowKind } from '../rows/row-kind.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
 
 /** 1 MiB. A page ends as soon as it reaches this size, so its last entry may exceed the limit by up to another MiB. */
-const PAGE_BYTES = 1_048_576
+export const PAGE_BYTES = 1_048_576
 /** The maximum number of slots searched for one page. This keeps a page to a few milliseconds even if no key matches the prefix. */
 const PAGE_SLOTS = 256
 

@@ -2,36 +2,44 @@
 // drives them.
 import type { CountPage, Position, Result, ScanSection } from '@quorate/protocol'
 import { assert } from '../assert.ts'
-import type { Overlay } from '../entries/overlay.ts'
+import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
 import type { ReadState } from './read-state.ts'
+import { KeySearch } from './key-search.ts'
 import { cursorAt, firstSlot, PageReader } from './page-reader.ts'
 import type { CopyRequest, CopyStep, CopyTicket } from './shard-copy.ts'
-import type { ScanStep, ScanTicket, WalkedEntries } from './shard-scan.ts'
+import type { ScanStep, ScanTicket, SearchBudget, WalkedEntries } from './shard-scan.ts'
 
 /** Counts the keys in the section's slots below `end`, at time `t`. */
 type CountDatabases = (section: ScanSection, end: number, t: number) => CountPage['databases']
 
 export class PageReads {
   readonly #now: ReadState
+  readonly #entries: InMemoryEntries
   readonly #slots: SlotTable
   readonly #pages: PageReader
   readonly #countDatabases: CountDatabases
 
-  constructor(now: ReadState, overlay: Overlay, slots: SlotTable, countDatabases: CountDatabases) {
+  constructor(now: ReadState, entries: InMemoryEntries, slots: SlotTable, countDatabases: CountDatabases) {
     this.#countDatabases = countDatabases
     this.#now = now
     this.#slots = slots
-    this.#pages = new PageReader(overlay, slots)
+    this.#entries = entries
+    this.#pages = new PageReader(entries.overlay, slots)
   }
 
-  beginScan(section: ScanSection, t: number): ScanStep {
+  beginScan(section: ScanSection, t: number, budget?: SearchBudget): ScanStep {
     const plan = this.#pages.plan(section)
     if (plan === null) {
       const position = this.#positionOf(section, Math.max(t, this.#now.clock))
       return { type: 'answers', answers: [{ type: 'refused', code: 'MOVED', position }] }
     }
     if (section.returns === 'counts') return this.#count(section, Math.max(t, this.#now.clock))
+    if (section.returns === 'keys' && plan.walk !== null && budget !== undefined) {
+      const search = KeySearch.plan(this.#entries, this.#slots, section, budget)
+      if (search !== null)
+        return { type: 'search', work: search.stepWork, next: () => this.#search(search, section, t) }
+    }
     const ticket: ScanTicket = {
       owner: this,
       section,
@@ -57,6 +65,17 @@ export class PageReads {
     }
     const page = this.#pages.read({ section, end, t }, walked, clock)
     return page === null ? { type: 'tick', t } : this.#answer(section, t, { type: 'page', ...page })
+  }
+
+  #search(search: KeySearch, section: ScanSection, wanted: number): ScanStep {
+    const progress = search.step()
+    if (progress === 'more')
+      return { type: 'search', work: search.stepWork, next: () => this.#search(search, section, wanted) }
+    const end = this.#slots.firstUnserved(section.slots)
+    if (progress === 'failed' || end === firstSlot(section.slots)) return this.beginScan(section, wanted)
+    const t = Math.max(wanted, this.#now.clock)
+    const page = search.page(end, t, this.#now.clock)
+    return page === null ? { type: 'tick', t } : this.#answer(section, t, { type: 'keys', ...page })
   }
 
   #count(section: ScanSection, t: number): ScanStep {

@@ -1,7 +1,8 @@
 /**
  * A paged scan (rule 27). As for a read, the host first confirms a read position and applies the log up to it, then runs:
  *
- *     let step = state.beginScan(section, t)
+ *     let step = state.beginScan(section, t, budget)
+ *     while (step.type === 'search') step = step.next() // each in a later turn, and not within a log entry
  *     while (step.type === 'fetch') step = state.completeScan(step.ticket, await store.walk(..., step.walk))
  *     step.answers[0]
  *
@@ -14,6 +15,13 @@ export type ScanStep =
   | { readonly type: 'answers'; readonly answers: readonly [Answer] }
   | { readonly type: 'tick'; readonly t: number }
   | { readonly type: 'fetch'; readonly ticket: ScanTicket; readonly walk: EntryWalk }
+  | { readonly type: 'search'; readonly work: number; readonly next: () => ScanStep }
+
+/** The work that a key scan may spend on searching the entries in memory for one page. Visiting a record with a short key is one unit. */
+export interface SearchBudget {
+  readonly workMax: number
+  readonly stepWork: number
+}
 
 /**
  * Describes the rows that the host must read: in each slot, the rows of `kind` whose keys start with `prefix`. In the first slot, reading

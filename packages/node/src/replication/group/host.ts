@@ -12,6 +12,7 @@ import type { Quiescence } from '../heartbeat/quiescence.ts'
 import type { QuiescibleReplica } from '../heartbeat/quiescible-replica.ts'
 import type { ReadRounds } from '../heartbeat/read-rounds.ts'
 import type { Journal } from '../../base/journal.ts'
+import type { ReadBudget } from '../../base/read-budget.ts'
 import type { GroupCommit } from './group-commit.ts'
 import type { MemoryBudget } from './memory-budget.ts'
 import type { Turn } from '../../base/turn.ts'
@@ -76,6 +77,7 @@ export interface ReplicaHost {
   readonly settings: NodeSettings
   readonly journal: Pick<Journal, 'append' | 'whenSynced' | 'entries' | 'syncedPosition' | 'bytesWritten'>
   readonly groupCommit: GroupCommit
+  readonly readBudget: ReadBudget
   readonly map: ReplicaLocations
   /** Sends a frame to a node. The frame is lost if the node is null or cannot be reached. */
   readonly peers: { send(node: DirId | null, frame: PeerFrame): void }

@@ -1,0 +1,188 @@
+// Finds a page of a key scan among the entries in memory, without the store (docs/internals/memory.md, "Searching for keys").
+//
+// Each step visits one range of hashes in all tables. Records move between tables and chunks meanwhile, but their hashes stay.
+import {
+  decodeValue,
+  Glob,
+  isCollectionKey,
+  keyKindOf,
+  type KeyPage,
+  limits,
+  type ScannedKey,
+  type ScanSection,
+  slotAt,
+} from '@quorate/protocol'
+import { isExpired } from '../entries/entry.ts'
+import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
+import { HASHES } from '../entries/record-index.ts'
+import type { SlotTable } from '../slots/slot-table.ts'
+import { FirstKeys } from './first-keys.ts'
+import { cursorAt, firstSlot, PAGE_BYTES } from './page-reader.ts'
+import type { SearchBudget } from './shard-scan.ts'
+
+/** The costs of both ways are estimated from about this many records. */
+const SAMPLE_RECORDS = 256
+/** The unit of work is the visit of one record. Going through this many bytes of a key or a row costs as much. */
+const BYTES_PER_WORK = 32
+/** The work of copying and sorting a matching key. */
+const MATCH_WORK = 8
+/** The work of reading a row from the store, checking it and sending its key. */
+const ROW_WORK = 48
+/** The store reads about this many rows at the start of a walk, and after each seek, whether they have the prefix or not. */
+const WALK_ROWS = 64
+const SEEK_ROWS = 16
+
+export class KeySearch {
+  readonly #entries: InMemoryEntries
+  readonly #slots: SlotTable
+  readonly #section: ScanSection
+  readonly #firstSlot: number
+  readonly #glob: Glob | null
+  /** Invariant: it was offered each matching key with a hash below `#nextHash` that has an entry, unless the key is in `#added`. */
+  readonly #found: FirstKeys
+  /** The keys that have entered the active overlay since the last step. */
+  readonly #added: Uint8Array[] = []
+  #nextHash = 0
+  #stepHashes: number = HASHES
+  #work = 0
+
+  private constructor(entries: InMemoryEntries, slots: SlotTable, section: ScanSection) {
+    this.#slots = slots
+    this.#entries = entries
+    this.#section = section
+    this.#firstSlot = firstSlot(section.slots)
+    this.#glob = section.pattern === undefined ? null : new Glob(section.pattern)
+    this.#found = new FirstKeys(section.limit)
+  }
+
+  /** Returns null if the store must list the keys, or does so at less cost. */
+  static plan(
+    entries: InMemoryEntries,
+    slots: SlotTable,
+    section: ScanSection,
+    budget: SearchBudget,
+  ): KeySearch | null {
+    const records = entries.tables.reduce((sum, { count }) => sum + count, 0)
+    if (!entries.hot.cold.isEmpty || records > budget.workMax) return null
+    const search = new KeySearch(entries, slots, section)
+    const { work, pages, storeWork } = search.#estimate(Math.max(1, records / SAMPLE_RECORDS))
+    // Each page visits all records again. Without this comparison, listing all keys would take quadratic time.
+    if (work > budget.workMax || work * pages > storeWork) return null
+    search.#work = work
+    search.#stepHashes = Math.ceil(HASHES * Math.min(1, budget.stepWork / work))
+    return search
+  }
+
+  /** The estimated work of one step. Even a search of few records builds a page. */
+  get stepWork(): number {
+    return Math.max(SAMPLE_RECORDS, (this.#work * this.#stepHashes) / HASHES)
+  }
+
+  /** After `done`, call `page` before the state changes. After `failed`, the store must list the keys. */
+  step(): 'more' | 'done' | 'failed' {
+    const { overlay, hot } = this.#entries
+    const knowsAdded = this.#nextHash === 0 || overlay.stopCollecting(this.#added)
+    if (!knowsAdded || !hot.cold.isEmpty) return 'failed'
+    for (const key of this.#added.splice(0)) this.#offer(key, 0, key.length)
+    const end = Math.min(HASHES, this.#nextHash + this.#stepHashes)
+    for (const table of this.#entries.tables) {
+      const { records } = table
+      // A record of the active overlay can get an entry in place, and its key would not be collected.
+      const takesAbsent = table === overlay.active
+      for (const ref of table.withHashes(this.#nextHash, end))
+        if (takesAbsent || !records.isAbsent(ref))
+          this.#offer(records.chunk(ref).bytes, records.keyAt(ref), records.keyLength(ref))
+    }
+    this.#nextHash = end
+    if (end === HASHES) return 'done'
+    overlay.collectNewKeys(this.#added)
+    return 'more'
+  }
+
+  /** Returns the page for the slots below `end`, or null if one of its entries expires between the log clock and `t`. */
+  page(end: number, t: number, clock: number): KeyPage | null {
+    const { positions, next } = this.#found.page()
+    const keys: ScannedKey[] = []
+    for (const { slot, after: key } of positions) {
+      if (slot >= end) break
+      const { table, ref } = this.#entries.locate(key, 0, key.length, this.#entries.hash(key))
+      this.#entries.clearLastResult()
+      if (ref === 0 || table.records.isAbsent(ref)) continue
+      const { value, deadline } = table.view(ref)
+      if (isExpired(deadline, clock)) continue
+      if (isExpired(deadline, t)) return null
+      keys.push({ key, kind: keyKindOf(key, decodeValue(value)), isExpiring: deadline !== 0 })
+    }
+    const cursor = next !== null && next.slot < end ? next : cursorAt(end)
+    const slots = this.#slots.nonEmptyIn(this.#section.slots, cursor?.slot ?? end, limits.slots).length
+    return {
+      keys,
+      examined: slots + Math.max(positions.length, Math.ceil(this.#work / ROW_WORK)),
+      next: cursor,
+    }
+  }
+
+  /** Estimates the work of one search, the number of pages that remain, and the store's work for all of them, from one record in `weight`. */
+  #estimate(weight: number): { work: number; pages: number; storeWork: number } {
+    let [work, pages, rowsInSlots, rowsInRange, rowBytes] = [0, 0, 0, 0, 0]
+    for (const table of this.#entries.tables)
+      for (const ref of table.withHashes(0, Math.ceil(HASHES / weight))) {
+        const { records } = table
+        const { bytes } = records.chunk(ref)
+        const at = records.keyAt(ref)
+        const length = records.keyLength(ref)
+        work += weight * (1 + length / BYTES_PER_WORK)
+        const slot = this.#slotIfAhead(bytes, at, length)
+        if (slot < 0) continue
+        rowsInSlots += weight
+        rowBytes += weight * (length + records.valueLength(ref))
+        if (!this.#hasPrefix(bytes, at, length)) continue
+        rowsInRange += weight
+        if (!this.#mayMatch(bytes, at, length)) continue
+        work += weight * MATCH_WORK
+        pages += weight * Math.max(1 / this.#section.limit, length / PAGE_BYTES)
+      }
+    const seeks = this.#slots.nonEmptyIn(
+      this.#section.slots,
+      limits.slots,
+      (rowsInSlots - rowsInRange) / SEEK_ROWS,
+    ).length
+    const rowWork = ROW_WORK + rowBytes / Math.max(1, rowsInSlots) / BYTES_PER_WORK
+    const storeWork = WALK_ROWS * ROW_WORK + (rowsInRange + seeks * SEEK_ROWS) * rowWork
+    return { work, pages: Math.max(1, pages), storeWork }
+  }
+
+  #offer(bytes: Uint8Array, at: number, length: number): void {
+    if (!this.#hasPrefix(bytes, at, length) || !this.#mayMatch(bytes, at, length)) return
+    const slot = this.#slotIfAhead(bytes, at, length)
+    if (slot >= 0) this.#found.add(slot, bytes.subarray(at, at + length))
+  }
+
+  #hasPrefix(bytes: Uint8Array, at: number, length: number): boolean {
+    const { prefix } = this.#section
+    return compare(bytes, at, Math.min(length, prefix.length), prefix) === 0
+  }
+
+  /** A key that needs much backtracking is left to the caller, so that no pattern makes a step long. */
+  #mayMatch(bytes: Uint8Array, at: number, length: number): boolean {
+    return this.#glob?.matchesWithin(bytes, length, at + this.#section.prefix.length, at + length) !== false
+  }
+
+  /** Returns the key's slot, or -1 if the key is not in the scan's slots, lies behind its cursor, or is never listed (rule 38). */
+  #slotIfAhead(bytes: Uint8Array, at: number, length: number): number {
+    if (isCollectionKey(bytes, at, length)) return -1
+    const { slots, after } = this.#section
+    const slot = slotAt(bytes, at, length)
+    if (((slots[slot >> 3] ?? 0) & (1 << (slot & 7))) === 0) return -1
+    return slot === this.#firstSlot && compare(bytes, at, length, after) <= 0 ? -1 : slot
+  }
+}
+
+function compare(bytes: Uint8Array, at: number, length: number, other: Uint8Array): number {
+  const common = Math.min(length, other.length)
+  for (let index = 0; index < common; index += 1) {
+    const difference = (bytes[at + index] ?? 0) - (other[index] ?? 0)
+    if (difference !== 0) return difference
+  }
+  return length - other.length
+}

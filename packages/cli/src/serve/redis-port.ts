@@ -153,6 +153,7 @@ function sharedStateOf({ node, dataDirectory }: RedisPortDeps, now: () => number
   const hasSpace = (): boolean => node.measures()?.lowOnSpace !== true
   return createSharedState(node.largeProgramBytes, {
     link: node.portLink(),
+    cluster: node.portLink(),
     now,
     scriptFiles:
       dataDirectory === undefined ? undefined : { directory: path.join(dataDirectory, 'scripts'), hasSpace },

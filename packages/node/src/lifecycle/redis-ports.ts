@@ -37,6 +37,12 @@ export class RedisPorts {
       const found = this.#access.callerOf({ remote: '', token })
       return 'code' in found ? null : found.name
     },
+    isAdmin: (token) => {
+      const found = this.#access.callerOf({ remote: '', token })
+      // A node that requires no tokens accepts any password, and gives its caller no name.
+      return !('code' in found) && found.name !== null && found.rights.has('admin') && found.prefixes === null
+    },
+    tokens: () => this.#deps?.plan.record.plan.tokens ?? [],
     watchTokens: (listener) => void this.#tokenListeners.push(listener),
     logRefusal: (refusal) => this.#audit?.logRefusal({ ...refusal, port: 'redis' }),
   }

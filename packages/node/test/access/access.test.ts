@@ -95,6 +95,23 @@ it('a Redis port refuses a token only if tokens are required and a confirmed pla
   expect(refusing.map(([name]) => name)).toEqual(['knows other tokens'])
 })
 
+it('only a known token with the right admin and no prefix is an admin at the Redis port', () => {
+  const tokens = (
+    [
+      { name: 'admin', rights: ['admin'], prefixes: [] },
+      { name: 'tenant', rights: ['read', 'write', 'admin'], prefixes: ['a:'] },
+      { name: 'app', rights: ['read', 'write'], prefixes: [] },
+    ] as const
+  ).map((token) => ({ ...token, hash: tokenHash(token.name) }))
+  const plan = planRecord(1, serializePlan({ ...emptyPlan, tokens }))
+  for (const isRequired of [true, false]) {
+    const { link } = new RedisPorts(
+      new AccessControl({ isRequired, adminToken: null, allowAdmin: true }, () => plan),
+    )
+    expect(['admin', 'tenant', 'app', 'unknown'].filter((token) => link.isAdmin(token))).toEqual(['admin'])
+  }
+})
+
 it('a caller may write or read several keys only if its prefixes cover every key', () => {
   const key = fc.stringMatching(/^[ab]{1,3}$/)
   fc.assert(

@@ -50,6 +50,10 @@ export interface PortAccess {
   refusalOf(token: string): string | null
   /** Returns null if the node does not know the token. */
   nameOf(token: string): string | null
+  /** Returns true if the node knows the token, and it has the right `admin` without a prefix. */
+  isAdmin(token: string): boolean
+  /** Returns the cluster's tokens. `hash` is the `tokenHash` of the secret. */
+  tokens(): readonly { readonly name: string; readonly hash: string }[]
   /** Calls `listener` after each change of the plan, which holds the tokens. */
   watchTokens(listener: () => void): void
   logRefusal(refusal: PortRefusal): void

@@ -1,4 +1,4 @@
-// CLIENT LIST, INFO, KILL and UNBLOCK. They reach the clients that use the caller's token.
+// CLIENT LIST, INFO, KILL and UNBLOCK. `ClientDirectory` decides which clients the caller's token reaches.
 import {
   CommandError,
   integerOf,
@@ -40,10 +40,17 @@ export async function killClients(args: readonly Buffer[], { client, server }: C
     if (ended.length === 0) throw new CommandError('ERR No such client')
     return OK
   }
-  const kinds = { ID: 'value', ADDR: 'value', LADDR: 'value', SKIPME: 'value', TYPE: 'value' } as const
+  const kinds = {
+    ID: 'value',
+    ADDR: 'value',
+    LADDR: 'value',
+    SKIPME: 'value',
+    TYPE: 'value',
+    USER: 'value',
+  } as const
   const options = parseOptions(args, kinds)
   if (options.size === 0) return syntaxError()
-  const [id, address, localAddress, skipMe, type] = Object.keys(kinds).map((name) =>
+  const [id, address, localAddress, skipMe, type, user] = Object.keys(kinds).map((name) =>
     options.get(name)?.toString(),
   )
   const ended = await server.clients({
@@ -52,6 +59,7 @@ export async function killClients(args: readonly Buffer[], { client, server }: C
     address,
     localAddress,
     type: type?.toLowerCase(),
+    user,
     except: skipMe?.toLowerCase() === 'no' ? undefined : client.id,
     caller: client.id,
   })

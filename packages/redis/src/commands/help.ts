@@ -10,10 +10,13 @@ const usages: Readonly<Record<string, readonly [operands: string, purpose: strin
   'client|id': ['', "Returns this connection's id."],
   'client|info': ['', 'Describes this connection.'],
   'client|kill': [
-    '<address> | [ID <id>] [ADDR <address>] [LADDR <address>] [TYPE <type>] [SKIPME YES|NO]',
-    'Closes the matching connections that use your token.',
+    '<address> | [ID <id>] [ADDR <address>] [LADDR <address>] [TYPE <type>] [USER <token name>] [SKIPME YES|NO]',
+    'Closes the matching connections that use your token. With the right admin, ID, ADDR and USER reach those of all tokens.',
   ],
-  'client|list': ['[TYPE <type> | ID <id> ...]', 'Describes the connections that use your token.'],
+  'client|list': [
+    '[TYPE <type> | ID <id> ...]',
+    'Describes the connections that use your token, or all with the right admin.',
+  ],
   'client|no-evict': ['ON|OFF', 'Has no effect.'],
   'client|no-touch': ['ON|OFF', 'Has no effect.'],
   'client|reply': ['ON|OFF|SKIP', 'Turns replies on or off, or leaves out the next reply.'],

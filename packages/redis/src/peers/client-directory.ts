@@ -1,11 +1,15 @@
 // Finds the clients of all nodes, for CLIENT LIST, KILL and UNBLOCK (docs/internals/redis-port.md, "One server").
-import { ErrorReply, NULL_ARRAY, shownDatabase } from '@quorate/commands'
-import { limits, tokenHash, topicKinds } from '@quorate/protocol'
+import { CommandError, ErrorReply, NULL_ARRAY, shownDatabase } from '@quorate/commands'
+import { type ClusterContact, limits, type PortAccess, tokenHash, topicKinds } from '@quorate/protocol'
 import { TimeSlice } from '../state/time-slice.ts'
 import type { ClientQuery, ListedClient } from '../state/server-info.ts'
 import { IDS_PER_NODE, type Peers } from './peers.ts'
 
 const CLIENTS_PER_CHECK = 128
+/** Each request makes a peer visit all its clients, and the peer has only a second to respond. */
+const OWNERS_AT_ONCE = 8
+/** Stands for all tokens in the place of a hash. A node of 0.8.0 finds no such client, and so gives no response. */
+const ALL_OWNERS = '*'
 
 /** Client libraries expect every field of Redis, so those about buffers that the port lacks are 0. */
 const bufferFields = (input: number, output: number): string =>
@@ -24,7 +28,21 @@ export interface DirectoryEntry {
 /** Peers learn only the hash of the caller's token. */
 export const ownerOf = (token: string | null): string => (token === null ? '' : tokenHash(token))
 
+export type DirectoryCluster = Pick<PortAccess, 'isAdmin' | 'tokens'> & Pick<ClusterContact, 'members'>
+
+const withoutTokens: DirectoryCluster = { isAdmin: () => false, tokens: () => [], members: () => [] }
+
+interface DirectoryOptions {
+  readonly now?: (() => number) | undefined
+  readonly cluster?: DirectoryCluster | undefined
+  readonly counterStart?: number
+}
+
+/** With `isRepeated`, only a node that does not know `ALL_OWNERS` responds. */
+type PeerRequest = readonly [owner: string, query: ClientQuery, isRepeated?: true]
+
 export class ClientDirectory {
+  readonly #cluster: DirectoryCluster
   readonly #peers: Peers
   readonly #now: () => number
   /** The connections of each port of this node. */
@@ -38,18 +56,20 @@ export class ClientDirectory {
   /** True if a connection may have an id without the node's number. */
   #hasEarlyIds = false
 
-  constructor(peers: Peers, now: () => number = Date.now, counterStart: number = 0) {
+  constructor(
+    peers: Peers,
+    { now = Date.now, cluster = withoutTokens, counterStart = 0 }: DirectoryOptions = {},
+  ) {
+    this.#cluster = cluster
     this.#counter = counterStart
     this.#peers = peers
     this.#now = now
     peers.serve('clients', async (body) => {
-      const [owner, query] = JSON.parse(body.toString()) as [string, ClientQuery]
-      const owners = new Map<string | null, string>()
-      const isOwn = (token: string | null): boolean => {
-        if (!owners.has(token)) owners.set(token, ownerOf(token))
-        return owners.get(token) === owner
-      }
-      const text = Buffer.from((await this.#execute(query, this.#ports, isOwn)).join(''))
+      const [owner, query, isRepeated] = JSON.parse(body.toString()) as PeerRequest
+      if (isRepeated) return null
+      const lines = await this.#execute(query, this.#ports, owner)
+      // The empty line shows that this node knows `ALL_OWNERS`, even if it has found no client.
+      const text = Buffer.from(`${owner === ALL_OWNERS ? '\n' : ''}${lines.join('')}`)
       return text.subarray(0, text.lastIndexOf('\n', limits.publishedBytes - 1) + 1)
     })
   }
@@ -83,25 +103,84 @@ export class ClientDirectory {
       for (const { client } of port) if (client.id < IDS_PER_NODE) client.id += nodeNumber * IDS_PER_NODE
   }
 
-  /** Executes the query on those clients of one port that use the token. Resolves with a line for each client that it has affected. */
+  /** Executes the query on those clients of one port that the token reaches. Resolves with a line for each affected client. */
   async queryPort(
     query: ClientQuery,
     token: string | null,
     port: ReadonlySet<DirectoryEntry>,
   ): Promise<string[]> {
-    return this.#completed(await this.#execute(query, [port], (other) => other === token))
+    return this.#completed(await this.#execute(query, [port], this.#ownerFor(query, token)))
   }
 
   /** Like `queryPort`, for all ports of the nodes in reach. */
   async queryCluster(query: ClientQuery, token: string | null): Promise<string[]> {
-    let lines = await this.#execute(query, this.#ports, (other) => other === token)
+    const owner = this.#ownerFor(query, token)
+    let lines = await this.#execute(query, this.#ports, owner)
     if (lines.length === query.ids?.length) return this.#completed(lines)
-    const request = Buffer.from(JSON.stringify([ownerOf(token), query]))
-    for (const response of await this.#peers.askAll('clients', request)) {
-      await this.#slice.yieldIfOver()
-      lines = lines.concat(response.toString().match(/[^\n]*\n/g) ?? [])
-    }
+    const responses = await this.#ask([owner, query])
+    lines = lines.concat(...responses)
+    if (owner === ALL_OWNERS && responses.length < this.#cluster.members().length - 1)
+      lines = lines.concat(await this.#askForEachOwner(query))
     return this.#completed(lines)
+  }
+
+  /** Returns the owner of the clients that the query may reach, or `ALL_OWNERS`. @throws CommandError for a `user` out of reach. */
+  #ownerFor({ action, ids, address, user }: ClientQuery, token: string | null): string {
+    const isAdmin = token !== null && this.#cluster.isAdmin(token)
+    if (user === undefined) {
+      // An application with all rights may send CLIENT KILL TYPE to drop its own connections, and must not hit other applications.
+      const namesVictim = action === 'kill' && (ids !== undefined || address !== undefined)
+      return isAdmin && (action === 'list' || namesVictim) ? ALL_OWNERS : ownerOf(token)
+    }
+    if (!isAdmin)
+      throw new CommandError('NOPERM CLIENT KILL USER needs a token with the right admin for all keys')
+    const [owner] = this.#users().find(([, name]) => name === user) ?? []
+    if (owner === undefined) throw new CommandError(`ERR No such user '${user}'`)
+    return owner
+  }
+
+  #users(): (readonly [owner: string, name: string])[] {
+    return [
+      ...this.#cluster.tokens().map(({ hash, name }) => [hash, name] as const),
+      [ownerOf(null), 'default'],
+    ]
+  }
+
+  /** Returns a function that gives the `user` to show for a client's token, or null if the client is not the owner's. */
+  #userLookup(owner: string): (token: string | null) => string | null {
+    const names = new Map(owner === ALL_OWNERS ? this.#users() : [[owner, 'default']])
+    const otherwise = owner === ALL_OWNERS ? '(unknown)' : null
+    const found = new Map<string | null, string | undefined>()
+    return (token) => {
+      if (!found.has(token)) found.set(token, names.get(ownerOf(token)))
+      return found.get(token) ?? otherwise
+    }
+  }
+
+  /** Resolves with the lines of each peer that has responded. */
+  async #ask(request: PeerRequest): Promise<string[][]> {
+    const responses: string[][] = []
+    for (const response of await this.#peers.askAll('clients', Buffer.from(JSON.stringify(request)))) {
+      await this.#slice.yieldIfOver()
+      responses.push(response.toString().match(/[^\n]+\n/g) ?? [])
+    }
+    return responses
+  }
+
+  /** Reaches all clients at the nodes of 0.8.0, which serve one token in each request. */
+  async #askForEachOwner(query: ClientQuery): Promise<string[]> {
+    const users = this.#users()
+    const lines: string[] = []
+    while (users.length > 0) {
+      const requests = users.splice(0, OWNERS_AT_ONCE).map(async ([owner, name]) => {
+        for (const response of await this.#ask([owner, query, true]))
+          await this.#slice.forEach(response, (line) =>
+            lines.push(line.replace(' user=default ', ` user=${name} `)),
+          )
+      })
+      await Promise.all(requests)
+    }
+    return lines
   }
 
   /** Adds the fields about buffers to the lines that lack them. */
@@ -117,12 +196,13 @@ export class ClientDirectory {
   async #execute(
     query: ClientQuery,
     ports: Iterable<ReadonlySet<DirectoryEntry>>,
-    isOwn: (token: string | null) => boolean,
+    owner: string,
   ): Promise<string[]> {
     this.completeEarlyIds()
     const { action, ids, except } = query
     const wanted = ids === undefined ? null : new Set(ids.map(Number))
     const now = this.#now()
+    const userOf = this.#userLookup(owner)
     const lines: string[] = []
     let visited = 0
     for (const port of ports)
@@ -133,9 +213,11 @@ export class ClientDirectory {
         // The check before the first client starts the slice.
         if (visited % CLIENTS_PER_CHECK === 0) await this.#slice.yieldIfOver()
         visited += 1
-        const client = port.has(entry) && isOwn(entry.token) ? entry.listed : null
-        if (client === null || !matches(client, query)) continue
-        lines.push(lineOf(client, now))
+        const user = port.has(entry) ? userOf(entry.token) : null
+        if (user === null) continue
+        const client = entry.listed
+        if (!matches(client, query)) continue
+        lines.push(lineOf(client, user, now))
         if (action === 'kill') client.end(id === query.caller)
         else if (action === 'unblock') client.unblock?.(NULL_ARRAY)
         else if (action === 'unblockWithError') client.unblock?.(unblocked)
@@ -155,7 +237,7 @@ export const isSubscriber = ({ count }: Pick<ListedClient, 'count'>): boolean =>
 
 const typeOf = (client: ListedClient): string => (isSubscriber(client) ? 'pubsub' : 'normal')
 
-function lineOf(client: ListedClient, now: number): string {
+function lineOf(client: ListedClient, user: string, now: number): string {
   const { id, address, localAddress, name, library, version, database, count, queued, command } = client
   const [age, idle] = [client.since, client.activeAt].map((at) => Math.max(0, Math.floor((now - at) / 1_000)))
   const flags = `${isSubscriber(client) ? 'P' : ''}${queued < 0 ? '' : 'x'}${client.unblock === null ? '' : 'b'}${client.tracking?.flags ?? ''}`
@@ -164,7 +246,7 @@ function lineOf(client: ListedClient, now: number): string {
     `id=${id} addr=${address} laddr=${localAddress} name=${name} age=${age} db=${shownDatabase(database, client.settings)} idle=${idle}`,
     `flags=${flags || 'N'} sub=${count('channel')} psub=${count('pattern')} ssub=${count('sharded')} multi=${queued}`,
     ...(inputBytes + outputBytes > 0 ? [bufferFields(inputBytes, outputBytes)] : []),
-    `cmd=${command} user=default redir=${client.tracking?.redirect ?? -1} resp=${version} lib-name=${library}`,
+    `cmd=${command} user=${user} redir=${client.tracking?.redirect ?? -1} resp=${version} lib-name=${library}`,
   ]
   return `${fields.join(' ')}\n`
 }

@@ -1,7 +1,7 @@
 // The state that the Redis ports of one node share.
 import { randomUUID } from 'node:crypto'
 import type { PortLink } from '@quorate/protocol'
-import { ClientDirectory } from '../peers/client-directory.ts'
+import { ClientDirectory, type DirectoryCluster } from '../peers/client-directory.ts'
 import { MapReaders } from '../peers/map-readers.ts'
 import { Peers } from '../peers/peers.ts'
 import { ScanCursors } from '../peers/scan-cursors.ts'
@@ -31,6 +31,8 @@ export interface SharedState {
 export interface SharedStateOptions {
   /** Reaches the ports of the other nodes. Without it, the node keeps its scripts, clients and cursors to itself. */
   readonly link?: PortLink
+  /** Without it, no token reaches the clients of another token. */
+  readonly cluster?: DirectoryCluster
   /** Without it, loaded scripts are only in memory. */
   readonly scriptFiles?: ScriptFilesOptions | undefined
   /** The wall clock of the ports. Default: `Date.now`. */
@@ -42,7 +44,7 @@ export interface SharedStateOptions {
 /** `commandBytesMax` is the largest body of a program that the node accepts. */
 export function createSharedState(
   commandBytesMax?: number,
-  { link, scriptFiles, now, runId = randomUUID() }: SharedStateOptions = {},
+  { link, cluster, scriptFiles, now, runId = randomUUID() }: SharedStateOptions = {},
 ): SharedState {
   const peers = new Peers(link)
   const files = scriptFiles === undefined ? null : new ScriptFiles(scriptFiles)
@@ -56,7 +58,7 @@ export function createSharedState(
     cursors: new ScanCursors(peers),
     mapReaders: new MapReaders(peers),
     shardedSubscriptions: new ShardedSubscriptions(peers),
-    clientDirectory: new ClientDirectory(peers, now),
+    clientDirectory: new ClientDirectory(peers, { now, cluster }),
     nodeTracking: new NodeTracking(peers, runId),
   }
 }

@@ -83,6 +83,8 @@ export interface ClientQuery {
   readonly address?: string | undefined
   readonly localAddress?: string | undefined
   readonly type?: string | undefined
+  /** The name of a token. Peers ignore it, and get that token's hash beside the query. */
+  readonly user?: string | undefined
   /** The id of a client to leave out. */
   readonly except?: number | undefined
   /** The id of the client that asks. If the query kills it, it still gets its reply. */
@@ -110,7 +112,7 @@ export interface ServerInfo {
   /** Returns true while the node has reached the leader of no shard for five seconds. */
   readonly isIsolated: () => boolean
   readonly numbers: () => KeyspaceStats
-  /** Executes the query on the clients that use the caller's token. Resolves with the line of CLIENT LIST for each affected client. */
+  /** Executes the query on the clients that the caller's token reaches. Resolves with the line of CLIENT LIST for each affected client. */
   readonly clients: (query: ClientQuery) => Promise<readonly string[]>
   readonly slowLog: SlowLogView
   /** Covers the clients of all tokens. */

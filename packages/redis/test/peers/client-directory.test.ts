@@ -52,7 +52,7 @@ it('a node lets the event loop turn while it describes its clients', async () =>
 })
 
 it('client ids that wrap around skip those of open connections', () => {
-  const directory = new ClientDirectory(new Peers(new PortMesh().link(1)), Date.now, IDS_PER_NODE - 2)
+  const directory = new ClientDirectory(new Peers(new PortMesh().link(1)), { counterStart: IDS_PER_NODE - 2 })
   for (const counter of [1, 2, 4])
     directory.addPort(new Set([{ client: { id: IDS_PER_NODE + counter } } as DirectoryEntry]))
   const counters = Array.from({ length: 4 }, () => directory.nextId() - IDS_PER_NODE)

@@ -2,22 +2,40 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import type { Cache } from '@quorate/client'
+import { tokenHash } from '@quorate/protocol'
 import { expect, it, onTestFinished } from 'vitest'
+import type { DirectoryCluster } from '../../src/peers/client-directory.ts'
 import { openRedisServer } from '../../src/server/server.ts'
 import { createSharedState } from '../../src/server/shared-state.ts'
 import { PortMesh } from '../support/port-mesh.ts'
 import { unthrottledFlow } from '../support/unthrottled-flow.ts'
+
+const cluster = {
+  isAdmin: (token: string) => token === 'root',
+  tokens: () => ['root', 'app', 'else'].map((token) => ({ name: `${token}-name`, hash: tokenHash(token) })),
+  members: () => Array.from({ length: 3 }),
+} as DirectoryCluster
+
+/** This node reads requests as 0.8.0 does: it compares the owner with hashes only, and ignores all behind the query. */
+const OLD_NODE = 8
+function asOldRequest(request: Uint8Array): Uint8Array {
+  const [owner, query] = JSON.parse(Buffer.from(request).toString('utf8', 1))
+  const known = [owner.replace('*', 'no hash'), { ...query, user: undefined }]
+  return Buffer.concat([request.subarray(0, 1), Buffer.from(JSON.stringify(known))])
+}
 
 /** Opens a node's port. Resolves with a function that connects to it with a token and a name. */
 async function startPort(mesh: PortMesh, number: number, isCluster = false) {
   // As in a real node, the port accepts its first connection before the node knows its number.
   let isStarted = false
   const link = { ...mesh.link(number), nodeNumber: () => (isStarted ? number : 0) }
+  if (number === OLD_NODE)
+    link.listen = (handler) => mesh.link(number).listen((request) => handler(asOldRequest(request)))
   const server = await openRedisServer({
     host: '127.0.0.1',
     port: 0,
     isCluster,
-    shared: createSharedState(undefined, { link }),
+    shared: createSharedState(undefined, { link, cluster }),
     connect: async () => {
       isStarted = true
       return { close: async () => undefined } as Cache
@@ -89,6 +107,56 @@ it('CLIENT KILL closes a client of another node, but not one of another token', 
   expect(await web.ask('CLIENT KILL TYPE normal')).toBe(':1\r\n')
   await closed
   expect([await web.ask('PING'), await stranger.ask('PING')]).toEqual(['+PONG\r\n', '+PONG\r\n'])
+})
+
+/** Connects an operator, and a client of the token `app` at each of three nodes. */
+async function startOperator(thirdNode: number) {
+  const mesh = new PortMesh()
+  const [one, two, three] = [
+    await startPort(mesh, 1),
+    await startPort(mesh, 2),
+    await startPort(mesh, thirdNode),
+  ]
+  const apps = [await one('app', 'a'), await two('app', 'b'), await three('app', 'c')]
+  return { mesh, apps, operator: await one('root', 'operator'), stranger: await three('else', 'stranger') }
+}
+
+it.each([
+  ['in one request', 3, 1],
+  ['beside a node of 0.8.0', OLD_NODE, 5],
+])('an admin lists each client of each token once, %s', async (_, thirdNode, requests) => {
+  const { mesh, operator } = await startOperator(thirdNode)
+  const lines = [...(await operator.ask('CLIENT LIST')).matchAll(/ name=(\w+) .* user=(\w+)-name /g)]
+  expect(lines.map(([, name, user]) => `${name}:${user}`).join(' ')).toBe(
+    'a:app operator:root b:app c:app stranger:else',
+  )
+  expect(mesh.requests).toBe(requests)
+})
+
+it.each(['ID #', 'ADDR @', '@', 'USER app-name'])(
+  'an admin ends the clients of another token at old and new nodes with CLIENT KILL %s',
+  async (filter) => {
+    const { apps, operator } = await startOperator(OLD_NODE)
+    for (const { id, socket } of apps)
+      await operator.ask(
+        `CLIENT KILL ${filter.replace('#', id).replace('@', `127.0.0.1:${socket.localPort}`)}`,
+      )
+    expect(await operator.names()).toEqual(['operator', 'stranger'])
+  },
+)
+
+it('TYPE or LADDR alone ends no client of another token, and USER needs an admin and a known name', async () => {
+  const { operator, stranger } = await startOperator(OLD_NODE)
+  for (const filter of [
+    'TYPE normal',
+    `LADDR 127.0.0.1:${operator.socket.remotePort}`,
+    'SKIPME yes',
+    'USER default',
+    'USER app-name TYPE pubsub',
+  ])
+    expect(await operator.ask(`CLIENT KILL ${filter}`)).toBe(':0\r\n')
+  expect(await operator.ask('CLIENT KILL USER *')).toBe("-ERR No such user '*'\r\n")
+  expect(await stranger.ask('CLIENT KILL USER app-name')).toMatch(/^-NOPERM/)
 })
 
 it.each([

@@ -121,6 +121,15 @@ groups:
         annotations:
           summary: '{{ $labels.node }} is overloaded, and refuses requests.'
           task: docs/operations/tasks.md#when-the-cluster-is-slow
+      - alert: QuoratePortFull
+        expr: >-
+          quorate_port_connections / quorate_port_connections_max > 0.8
+          or increase(quorate_port_dropped_connections_total[5m]) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: The {{ $labels.port }} port of {{ $labels.node }} is at or near its limit of connections.
+          task: docs/operations/settings.md#connection-limits
       # A database with an eviction policy is meant to be nearly full, and stays below 95 % while it has keys to evict.
       - alert: QuorateDatabaseFull
         expr: >-

@@ -32,6 +32,9 @@ function soundCluster(job = 'quorate'): Record<string, string | null> {
       [`quorate_database_bytes{${labels},database="16"}`, always(790)],
       [`quorate_database_limit_bytes{${labels},database="16"}`, always(1000)],
       [`quorate_database_evicts{${labels},database="16"}`, always(0)],
+      [`quorate_port_connections{${labels},port="redis"}`, always(7_900)],
+      [`quorate_port_connections_max{${labels},port="redis"}`, always(10_000)],
+      [`quorate_port_dropped_connections_total{${labels},port="redis"}`, always(7)],
       [`quorate_moves_paused{${labels}}`, always(0)],
       [`quorate_certificate_days{${labels},between="nodes"}`, always(100)],
       [`quorate_authority_days{${labels},between="nodes"}`, always(1000)],
@@ -178,6 +181,18 @@ const cases: readonly (readonly [
     changed(full, /n2.*write_queue/, '0+9x200'),
     20,
     { QuorateDatabaseFull: ['quorate'], QuorateOverloaded: ['n2'] },
+  ],
+  [
+    'a port is nearly full',
+    changed(sound, /port_connections\{.*n2/, always(8_100)),
+    5,
+    { QuoratePortFull: ['n2'] },
+  ],
+  [
+    'a port is full between scrapes',
+    changed(sound, /port_dropped.*n2/, '0+9x200'),
+    5,
+    { QuoratePortFull: ['n2'] },
   ],
   ['much is evicted', changed(sound, /evictions/, '0+10x200'), 80, { QuorateEvictions: ['quorate'] }],
 ]

@@ -43,6 +43,7 @@ import { completeSettings } from './base/settings.ts'
 import { collectNodeMetrics } from './observability/metrics.ts'
 import { readinessInfoOf, readinessOf } from './observability/readiness.ts'
 import type { NodeMeasures } from './measures.ts'
+import { PortUsages } from './observability/port-usages.ts'
 import type { ClientReport, HotReport, NodeStatus, ReadinessCheck } from './status.ts'
 import { RedisPorts } from './lifecycle/redis-ports.ts'
 import { Ticker } from './lifecycle/ticker.ts'
@@ -80,6 +81,8 @@ class Node implements QuorateNode {
   readonly #tokenUses: TokenUses
   readonly #ticker: Ticker
   readonly #redisPorts: RedisPorts
+  readonly #ports = new PortUsages()
+  readonly addPort = this.#ports.add
   #phase: 'new' | 'running' | 'stopped' | 'halted' = 'new'
   /** True once everything is open and recovered. */
   #isOpen = false
@@ -197,6 +200,7 @@ class Node implements QuorateNode {
       clientAddress: this.clientAddress,
       peerAddress: this.peerAddress,
       clients: this.#clients,
+      ...this.#ports.status,
       certificates: deps.certificates.report(),
     })
   }
@@ -276,7 +280,7 @@ class Node implements QuorateNode {
   measures(): NodeMeasures | null {
     if (this.#deps === null) return null
     const certificates = this.#deps.certificates.report()
-    return { ...collectNodeMetrics(this.#deps, this.#clients), certificates }
+    return { ...collectNodeMetrics(this.#deps, this.#clients), ...this.#ports.status, certificates }
   }
 
   readiness(): ReadinessCheck[] {
@@ -418,12 +422,13 @@ class Node implements QuorateNode {
     })
     this.#clients = clients
     const accept: Accept = (one) => (one.isClient === true ? clients : deps.pairs.acceptor).accept(one)
-    peers.bound(this.#opened(await this.#peerNetwork.listen(peers.listens, accept)))
-    own.bound(this.#opened(await this.#runtime.network.listen(own.listens, clients.accept)))
+    peers.bound(this.#opened('peer', await this.#peerNetwork.listen(peers.listens, accept)))
+    own.bound(this.#opened('client', await clients.listen(this.#runtime.network, own.listens)))
   }
 
-  /** Registers the listener for closing. Returns its address, with the port actually bound. */
-  #opened(listener: Listener): string {
+  /** Registers the listener for closing and for the status. Returns its address, with the port actually bound. */
+  #opened(port: 'client' | 'peer', listener: Listener): string {
+    this.addPort(port, listener.usage)
     this.#closers.push(() => listener.close())
     return listener.address
   }

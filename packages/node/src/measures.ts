@@ -6,6 +6,7 @@ import type {
   CertificateReport,
   DatabaseStatus,
   LockFigures,
+  PortStatus,
   MemoryStatus,
   NearStatus,
   RequestDurations,
@@ -56,6 +57,8 @@ export interface NodeMeasures {
     readonly falseMisses: number
     readonly unseenMisses: number
   }
+  /** The connections of each port, and their limit. */
+  readonly ports?: readonly PortStatus[]
   /** How often this node has answered `OVERLOADED` since it started, by reason. */
   readonly overloads: Readonly<Record<OverloadReason, number>>
   /** The near caches of this node's clients. */

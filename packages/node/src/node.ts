@@ -21,7 +21,7 @@ import type { OpenStateStore } from '@quorate/storage'
 import type { NodeEvent } from './event.ts'
 import type { NodeSettings } from './base/settings.ts'
 import type { NodeMeasures } from './measures.ts'
-import type { ClientReport, HotReport, NodeStatus, ReadinessCheck } from './status.ts'
+import type { ClientReport, HotReport, NodeStatus, PortStatus, ReadinessCheck } from './status.ts'
 
 /** Options of {@link createNode}. */
 export interface NodeOptions {
@@ -180,6 +180,11 @@ export interface QuorateNode {
    * @internal
    */
   readablePrefixes(token: string | undefined): readonly Uint8Array[]
+  /**
+   * Includes a port that the caller has opened in the status and the metrics.
+   * @internal
+   */
+  addPort(port: PortStatus['port'], usage: () => Omit<PortStatus, 'port'>): void
   /**
    * Opens pub/sub for one Redis client connection. Throws if the node is not started.
    * @internal

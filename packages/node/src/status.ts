@@ -1,5 +1,6 @@
 // A node's reports about itself: its status document and its readiness.
 import type { ClientGroup, HealthCheck, RedisSettings, SlotSize } from '@quorate/protocol'
+import type { PortUsage } from '@quorate/runtime'
 import type { ShardCounts } from '@quorate/state-machine'
 import type { Durations } from '@quorate/storage'
 
@@ -69,6 +70,8 @@ export interface NodeStatus {
   readonly busiestClients?: readonly ClientGroup[]
   /** Absent from nodes of older versions. */
   readonly near?: NearStatus
+  /** The connections of each port, and their limit. Absent from older nodes. */
+  readonly ports?: readonly PortStatus[]
   /** Clients throttled by fair queuing in the last ten minutes. At most 16, the most recent last. */
   readonly heldClients?: readonly HeldClient[]
   /** The limits that commands at this node's Redis ports have exceeded since it started. Absent from older nodes. */
@@ -410,4 +413,10 @@ export interface RecentCount {
   readonly count: number
   /** The time since it last happened. */
   readonly lastMsAgo: number
+}
+
+/** The connections of one port of a node. */
+export interface PortStatus extends PortUsage {
+  /** `client`, `peer`, `operator`, `redis` or `redis-cluster`. */
+  readonly port: 'client' | 'peer' | 'operator' | 'redis' | 'redis-cluster'
 }

@@ -26,6 +26,7 @@ export {
   type Listener,
   type Network,
   NetworkError,
+  type PortUsage,
 } from './network.ts'
 export { idleMsOf, IN_FLIGHT_MAX, Pacer, type PacerDeps } from './pacer.ts'
 export { hasRoomInContainer, type ProcessMemory } from './process-memory.ts'

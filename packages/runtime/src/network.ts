@@ -52,7 +52,23 @@ export interface Connection {
   close(): void
 }
 
+/** How close a port is to its limit of connections. */
+export interface PortUsage {
+  /** Open connections, including those that are still in their handshake. */
+  readonly connections: number
+  /** The most that the port can hold now. */
+  readonly connectionsMax: number
+  /** True if the limit of open files, which all ports share, sets `connectionsMax`. */
+  readonly isLimitedByFiles: boolean
+  /** Connections that were refused or closed at the limit since the process started. */
+  readonly dropped: number
+  /** The three hosts with the most connections, largest first. */
+  readonly hosts: readonly { readonly host: string; readonly connections: number }[]
+}
+
 export interface Listener {
+  /** Absent if the network has no limit of connections. */
+  readonly usage?: () => PortUsage
   /** The bound address, with the actual port. */
   readonly address: string
   close(): Promise<void>

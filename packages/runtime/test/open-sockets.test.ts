@@ -1,5 +1,5 @@
 // However many connections come, a process keeps descriptors for its files, and those who only connect keep nobody out.
-import { once } from 'node:events'
+import { EventEmitter, once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { afterEach, expect, test } from 'vitest'
 import { OpenSockets } from '../src/real/open-sockets.ts'
@@ -60,4 +60,45 @@ test('if all connections have sent data, a connection beyond the limit is closed
   expect(reported).toBe(1)
   kept[0]?.destroy()
   await expect.poll(async () => isAnswered(await dial(port))).toBe(true)
+})
+
+/** A port without a network. Each connection that it keeps sends data at once. */
+function fakePort(open: OpenSockets, limits: Parameters<OpenSockets['limit']>[1] = {}) {
+  const server = new EventEmitter()
+  const usage = open.limit(server, limits)
+  const accept = (remoteAddress: string) => {
+    const socket = Object.assign(new EventEmitter(), {
+      remoteAddress,
+      bytesRead: 0,
+      destroyed: false,
+      destroy: (): void => void Object.assign(socket, { destroyed: true }).emit('close'),
+    })
+    server.emit('connection', socket)
+    return Object.assign(socket, { bytesRead: 1 })
+  }
+  return { usage, accept }
+}
+
+test('a port reports the limit at which it really drops connections, and the hosts that hold the most', () => {
+  const open = new OpenSockets(20)
+  const [port, other] = [fakePort(open), fakePort(open, { connectionsMax: 8 })]
+  Array.from('xxxxx', other.accept)
+  const accepted = Array.from('abbcccccccdddeezz', port.accept)
+  const hosts = Object.entries({ c: 7, d: 3, b: 2 }).map(([host, connections]) => ({ host, connections }))
+  expect(port.usage()).toEqual({
+    connections: 15,
+    connectionsMax: 15,
+    isLimitedByFiles: true,
+    dropped: 2,
+    hosts,
+  })
+  for (const socket of accepted) socket.destroy()
+  expect(port.usage()).toMatchObject({ connections: 0, hosts: [] })
+  expect(other.usage()).toMatchObject({ connections: 5, connectionsMax: 8, isLimitedByFiles: false })
+})
+
+test('only the newest few refused connections stay open for their error', () => {
+  const { accept } = fakePort(new OpenSockets(100), { connectionsMax: 1, refuse: () => undefined })
+  const stillOpen = Array.from('abcdef', accept).filter(({ destroyed }) => !destroyed)
+  expect(stillOpen.map(({ remoteAddress }) => remoteAddress)).toEqual(['a', 'e', 'f'])
 })

@@ -40,7 +40,7 @@ export async function openDevPage(deps: DevPageDeps): Promise<HttpPort> {
     answer: (request) => handleRequest(request, { ...deps, monitor, load, secret }),
   })
   return {
-    address: server.address,
+    ...server,
     close: async () => {
       load.stop()
       await Promise.all([server.close(), monitor.close()])

@@ -22,6 +22,7 @@ import {
   blockedMoves,
   skippedNodes,
 } from './plan-checks.ts'
+import { fullPorts } from './port-checks.ts'
 import { decliningReplicas, failingReplicas, laggingReplicas } from './replica-checks.ts'
 import { crowdedShards } from './room-checks.ts'
 import {
@@ -71,6 +72,8 @@ export const checks: Readonly<Record<string, Check>> = {
   'disks are fast': slowDisks,
   /** A node that uses 90 % of its memory limit. */
   'memory suffices': lowMemory,
+  /** A port with over 80 % of its limit of connections, and the hosts that hold them. A full port counts as wrong. */
+  'ports have room': fullPorts,
   /** A clock that is off by more than 0.5 s, or a shard's log clock that is over 1 s ahead of the wall clock. */
   'clocks agree': (info) => [...skewedClocks(info), ...leadingLogClocks(info)],
   /** A certificate that would be rejected. */

@@ -2,13 +2,14 @@
 import { LEVEL_MIN, LONG_KEYS_LEVEL } from '@quorate/protocol'
 import { featureLevelsOf } from '../operator/feature-level.ts'
 import { type Check, type Finding, withPlan } from './finding.ts'
+import { isRefusingClients } from './port-checks.ts'
 import { isAbsent, isFormerDirectory, openNetworkTo, startAgain, upgrade } from './repair-steps.ts'
 
 /** Reports nodes that this client cannot reach. Nodes that their peers cannot reach either are reported by `absentNodes`. */
 export const unreachableNodes: Check = (info) =>
   info.nodes.flatMap((node): Finding[] => {
     const { view } = info
-    if (node.state !== 'unreachable') return []
+    if (node.state !== 'unreachable' || isRefusingClients(node)) return []
     const seen = typeof view === 'string' ? undefined : view.nodes.find(({ name }) => name === node.id)
     if (seen !== undefined && (isAbsent(seen) || isFormerDirectory(seen))) return []
     const repair =

@@ -1,5 +1,5 @@
 // An HTTP listener with its limits, its origin and host checks, and the headers common to all responses.
-import { messageOf, openSockets } from '@quorate/runtime'
+import { messageOf, openSockets, type PortUsage } from '@quorate/runtime'
 import {
   type NetworkTls,
   createHttpListener,
@@ -22,6 +22,7 @@ const headerBytesMax = 8192
 export interface HttpPort {
   /** The bound address. If port 0 was requested, it contains the assigned port. */
   readonly address: string
+  readonly usage: () => PortUsage
   close(): Promise<void>
 }
 
@@ -67,10 +68,11 @@ export async function openHttpPort(deps: HttpPortDeps): Promise<HttpPort> {
   }
   const listener =
     tls === null ? createHttpListener(options, handlers) : createHttpsListener(options, handlers, tls)
-  openSockets.limit(listener.tcpServer, { connectionsMax })
+  const usage = openSockets.limit(listener.tcpServer, { connectionsMax })
   const bound = await listen(listener.tcpServer, address)
   return {
     address: bound,
+    usage,
     close: () => new Promise((resolve) => listener.close(resolve)),
   }
 }

@@ -12,6 +12,19 @@ import {
 const flag = (value: boolean): number => (value ? 1 : 0)
 const seconds = (milliseconds: number): number => milliseconds / 1000
 
+const perPort = (
+  type: 'gauge' | 'counter',
+  name: string,
+  help: string,
+  field: 'connections' | 'connectionsMax' | 'dropped',
+): MetricDefinition => ({
+  name,
+  type,
+  help,
+  labels: ['port'],
+  read: ({ ports = [] }) => ports.map((one) => ({ labels: { port: one.port }, value: one[field] })),
+})
+
 const nodeDefinitions: readonly MetricDefinition[] = [
   nodeMetric(
     'gauge',
@@ -100,6 +113,24 @@ const nodeDefinitions: readonly MetricDefinition[] = [
     'quorate_client_connections',
     'Connected clients',
     ({ clients }) => clients.connections,
+  ),
+  perPort(
+    'gauge',
+    'quorate_port_connections',
+    'Open connections of the port client, peer, operator, redis or redis-cluster',
+    'connections',
+  ),
+  perPort(
+    'gauge',
+    'quorate_port_connections_max',
+    'Connections that the port can hold, given the open files that other ports use',
+    'connectionsMax',
+  ),
+  perPort(
+    'counter',
+    'quorate_port_dropped_connections_total',
+    'Connections refused or closed because the port was full',
+    'dropped',
   ),
   {
     name: 'quorate_client_requests_total',

@@ -67,7 +67,7 @@ export async function openOperatorHttp(deps: OperatorHttpDeps): Promise<HttpPort
     answer: (request) => handleRequest(request, { ...deps, hot, metrics, page, halted, check }),
   })
   return {
-    address: port.address,
+    ...port,
     close: () => Promise.all([port.close(), page.close()]).then(() => undefined),
   }
 }

@@ -30,6 +30,7 @@ export interface RedisPortDeps {
     Partial<Pick<ServeFlags, 'id' | `redis${'Cluster' | 'Advertise' | 'Sentinel'}`>>
   readonly node: Pick<
     QuorateNode,
+    | 'addPort'
     | 'admits'
     | 'clientAddress'
     | 'credentials'
@@ -107,16 +108,7 @@ function openServer(deps: RedisPortDeps, now: () => number): Promise<RedisServer
     isolationChanged: (isIsolated) =>
       log({ code: isIsolated ? 'redis_isolated' : 'redis_isolation_ended', address }),
     ...(tls !== undefined && { tls }),
-    bound: (server) =>
-      openSockets.limit(server, {
-        connectionsMax: CONNECTIONS_MAX,
-        full: () =>
-          log({
-            code: 'connections_full',
-            address,
-            connectionsMax: Math.min(CONNECTIONS_MAX, openSockets.max),
-          }),
-      }),
+    bound: limitConnections(deps),
     watchSettings: (listener) => node.watchRedisSettings(listener),
     readsAllKeys: (token) => node.admits(token ?? undefined, 'read'),
     readablePrefixes: (token) => node.readablePrefixes(token ?? undefined),
@@ -132,6 +124,20 @@ function openServer(deps: RedisPortDeps, now: () => number): Promise<RedisServer
     exceeded: (where, error) => node.limitExceeded(where, error),
     failed: (error) => log({ code: 'redis_door_fault', reason: messageOf(error) }),
   })
+}
+
+function limitConnections({
+  address,
+  isCluster,
+  node,
+  log,
+}: RedisPortDeps): NonNullable<RedisServerOptions['bound']> {
+  const full = (): void =>
+    log({ code: 'connections_full', address, connectionsMax: Math.min(CONNECTIONS_MAX, openSockets.max) })
+  return (server, refuse) => {
+    const usage = openSockets.limit(server, { connectionsMax: CONNECTIONS_MAX, full, refuse })
+    node.addPort(isCluster === true ? 'redis-cluster' : 'redis', usage)
+  }
 }
 
 function tlsOf({ flags, node, log }: RedisPortDeps): RedisServerOptions['tls'] {

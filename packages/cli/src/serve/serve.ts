@@ -125,6 +125,7 @@ const httpOf = (
     const hasRedis = flags.redis !== undefined || flags.redisCluster !== undefined
     const checkRedis = hasRedis ? redisCheckOf(node, flags) : undefined
     const port = await openOperatorHttp({ ...deps, ...reports, connect, checkRedis })
+    node.addPort('operator', port.usage)
     opened(port.address)
     return port
   },

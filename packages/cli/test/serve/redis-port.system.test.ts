@@ -11,6 +11,7 @@ import { text } from 'node:stream/consumers'
 import { connect as dialSecure } from 'node:tls'
 import { afterEach, expect, test, vi } from 'vitest'
 import { claimPeriod } from '../../src/lock/claim-period.ts'
+import { metricDefinitions } from '../../src/serve/node-metrics.ts'
 import { openRedisPort, type RedisPortDeps } from '../../src/serve/redis-port.ts'
 import { freePort } from '../support/shell.ts'
 
@@ -44,6 +45,7 @@ async function open(
     node: {
       clientAddress: addressOf(node),
       credentials: node.credentials,
+      addPort: (port, usage) => node.addPort(port, usage),
       admits: (token) => node.admits(token),
       limitExceeded: (where, error) => node.limitExceeded(where, error),
       meters: node.meters,
@@ -74,6 +76,19 @@ async function sendCommands(socket: Socket, ...lines: readonly string[]): Promis
 const authority = await createAuthority({ name: 'test', days: 2 })
 const uris = ['quorate:node:n1']
 const files = await createCertificate(authority, { name: 'n1', hosts: ['127.0.0.1'], uris, days: 1 })
+
+test("a node's status and metrics count the connections of each port", async () => {
+  const { port, node } = await open({}, {})
+  const socket = dial(port, '127.0.0.1')
+  ends.push(() => void socket.destroy())
+  const redis = { port: 'redis', connections: 1, hosts: [{ host: '127.0.0.1', connections: 1 }] }
+  await expect.poll(() => node.status().ports).toMatchObject([{ port: 'peer' }, { port: 'client' }, redis])
+  const metric = metricDefinitions.find(({ name }) => name === 'quorate_port_connections')
+  expect(metric?.read(node.measures() ?? expect.unreachable())).toContainEqual({
+    labels: { port: 'redis' },
+    value: 1,
+  })
+})
 
 test('with optional TLS, the Redis port serves both TLS clients and plain clients', async () => {
   const tls = { ...files, ca: authority.cert, optional: true }

@@ -384,6 +384,7 @@ export const withoutScenario: Readonly<Record<string, string>> = {
   'one version': 'it reports only releases without a cluster plan, beside which no node of this release runs',
   'queues are kept': IN_APPLICATION,
   'commands are within limits': IN_APPLICATION,
+  'ports have room': IN_APPLICATION,
   'near caches are prompt': IN_APPLICATION,
   'clients keep to their shares': IN_APPLICATION,
 }

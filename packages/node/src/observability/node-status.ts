@@ -115,7 +115,7 @@ function clientsStatus(clients: ClientCounts | null): NonNullable<NodeStatus['cl
   }
 }
 
-interface NodeInfo {
+interface NodeInfo extends Pick<NodeStatus, 'ports'> {
   readonly state: NodeStatus['state']
   readonly name: string
   readonly clientAddress: string
@@ -189,6 +189,7 @@ export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
     clockAheadMs: deps.peerHealth.clockAheadMs(),
     ...(info.certificates.length > 0 && { certificates: info.certificates }),
     clients: clientsStatus(info.clients),
+    ...(info.ports !== undefined && { ports: info.ports }),
     near: deps.nearClients.status,
     ...deps.saturation.statusAt(now),
     busiestClients: deps.fairQueuing.meters.busiest,

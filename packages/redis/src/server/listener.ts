@@ -2,6 +2,7 @@
 import { createServer, type Server, type Socket } from 'node:net'
 import { createSecureContext, type SecureContext, type SecureContextOptions, TLSSocket } from 'node:tls'
 import { acceptPriority, HandshakeQueue } from '@quorate/runtime'
+import { discardInput } from './discard-input.ts'
 
 export interface ListenerTls {
   /** Returns the certificate and key. The result is a new object whenever they have changed. */
@@ -12,9 +13,12 @@ export interface ListenerTls {
   readonly failed: (host: string, reason: string) => void
 }
 
+/** Gets the server before it listens. A listener for `connection` may call `refuse`, and that client then gets only an error. */
+export type LimitConnections = (server: Server, refuse: (socket: object) => void) => void
+
 export interface RedisListener {
   readonly server: Server
-  /** Destroys the connections that have not completed their handshake yet. */
+  /** Destroys the connections that `accept` has not got. */
   readonly close: () => void
 }
 
@@ -27,33 +31,48 @@ const TLS_HANDSHAKE = 22
 export const FIRST_COMMAND_MS = 60_000
 /** The TCP keep-alive delay. A client may disappear without closing its connection, so the kernel probes it. */
 const KEEP_ALIVE_MS = 30_000
+const TOO_MANY_CLIENTS = '-ERR max number of clients reached\r\n'
 const NO_TLS = '-ERR this port requires TLS\r\n'
 
-export function createListener(tls: ListenerTls | null, accept: (socket: Socket) => void): RedisListener {
-  /** Connections that have not completed their handshake. */
-  const handshaking = new Set<Socket>()
+export function createListener(
+  tls: ListenerTls | null,
+  limit: LimitConnections | undefined,
+  accept: (socket: Socket) => void,
+): RedisListener {
+  const refused = new WeakSet<object>()
+  /** Connections that are in their handshake, or are being refused. */
+  const pending = new Set<Socket>()
   const handshakes = new HandshakeQueue()
   const options = { allowHalfOpen: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS }
   // `allowHalfOpen` is set because a client may close its sending side and keep reading, as `nc -N` does.
-  const server = createServer(options, (socket) => {
+  const server = createServer(options)
+  limit?.(server, (socket) => void refused.add(socket))
+  server.on('connection', (socket) => {
     acceptPriority.accepted()
-    if (tls === null) return accept(socket)
-    handshaking.add(socket)
+    if (tls === null && !refused.has(socket)) return accept(socket)
+    pending.add(socket)
     const timer = setTimeout(() => socket.destroy(), FIRST_COMMAND_MS).unref()
     const ended = (): void => {
       clearTimeout(timer)
-      handshaking.delete(socket)
+      pending.delete(socket)
     }
     socket.on('error', () => undefined).once('close', ended)
+    if (tls === null) return sendRefusal(socket)
     detectTls(socket, tls, handshakes, (client) => {
+      if (refused.has(socket)) return sendRefusal(client)
       ended()
       accept(client)
     })
   })
   const close = (): void => {
-    for (const socket of handshaking) socket.destroy()
+    for (const socket of pending) socket.destroy()
   }
   return { server, close }
+}
+
+function sendRefusal(client: Socket): void {
+  client.on('error', () => undefined).end(TOO_MANY_CLIENTS)
+  discardInput(client, () => void client.destroy())
 }
 
 function detectTls(

@@ -12,7 +12,7 @@ import { AcceptBacklog } from './accept-backlog.ts'
 import type { ConnectionReport } from './client-report.ts'
 import { Connection, type ConnectionDeps } from './connection.ts'
 import { Failover } from './failover.ts'
-import { createListener, type ListenerTls } from './listener.ts'
+import { createListener, type LimitConnections, type ListenerTls } from './listener.ts'
 import { PortSettings, type WatchSettings } from './port-settings.ts'
 import { PortTokens } from './port-tokens.ts'
 import { type TopologyDeps, TopologyCache } from '../cluster/topology.ts'
@@ -80,8 +80,7 @@ export interface RedisServerOptions
   readonly idleMs?: ConnectionDeps['idleMs']
   /** Enables TLS on this port. */
   readonly tls?: ListenerTls
-  /** Called with the server before it starts listening, so that the caller can limit its connections. */
-  readonly bound?: (server: Server) => void
+  readonly bound?: LimitConnections
   /** Called with the command's name whenever a client sends an unsupported command. */
   readonly missing?: (command: string) => void
   readonly evicted?: ConnectionDeps['evicted']
@@ -150,7 +149,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
     ...reportersOf(options),
   }
   const backlog = new AcceptBacklog()
-  const { server, close } = createListener(tls, (socket) => {
+  const { server, close } = createListener(tls, options.bound, (socket) => {
     const connection = new Connection(socket, clientDirectory.nextId(), deps)
     if (backlog.mayHoldOldConnections) connection.processStalled()
     counters.add(connection, socket)
@@ -312,8 +311,7 @@ function followPlan(
 }
 
 /** Resolves with the bound address. */
-async function listen(server: Server, { host, port, bound, failed }: RedisServerOptions): Promise<string> {
-  bound?.(server)
+async function listen(server: Server, { host, port, failed }: RedisServerOptions): Promise<string> {
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject).listen(port, host, LISTEN_BACKLOG, resolve)
   })

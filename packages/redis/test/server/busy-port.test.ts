@@ -1,8 +1,10 @@
 // Connections come and go without holding up the port's other clients (docs/correctness.md, rule 20).
 import { once } from 'node:events'
 import net from 'node:net'
-import { acceptPriority } from '@quorate/runtime'
+import tls from 'node:tls'
+import { acceptPriority, openSockets } from '@quorate/runtime'
 import { expect, it, onTestFinished } from 'vitest'
+import { createAuthority } from '../../../certificates/src/index.ts'
 import { openSocketPort, until } from '../support/socket-port.ts'
 
 it.each(['CLIENT KILL', 'the timeout after QUIT'])(
@@ -45,4 +47,17 @@ it('commands wait while a busy port accepts connections, and are answered afterw
   expect(new Set(await Promise.all(replies))).toEqual(new Set(['+PONG\r\n']))
   expect(arrivalsWhileAccepting).toBeGreaterThan(0)
   expect(new Set(startsWhileAccepting)).toEqual(new Set([false]))
+})
+
+it.each(['without', 'with'])("a full port %s TLS sends Redis's error, and runs no command", async (mode) => {
+  const credentials = await createAuthority({ name: 'test', days: 1 })
+  const { server, leader } = await openSocketPort({
+    bound: (listener, refuse) => void openSockets.limit(listener, { connectionsMax: 0, refuse }),
+    ...(mode === 'with' && { tls: { credentials: () => credentials, isOptional: false, failed: () => {} } }),
+  })
+  const address = { host: '127.0.0.1', port: Number(server.address.split(':')[1]), rejectUnauthorized: false }
+  const socket = mode === 'with' ? tls.connect(address) : net.connect(address)
+  socket.write('RPUSH list a\r\n')
+  expect(String(await socket.toArray())).toBe('-ERR max number of clients reached\r\n')
+  expect([leader.writes, server.clients()]).toEqual([[], []])
 })

@@ -1,5 +1,6 @@
 // Limits the total number of connections that this process accepts on all its ports. Otherwise connections could use up the open-file
 // limit, and a node halts when its store cannot open a file.
+import type { PortUsage } from '../network.ts'
 import { openFilesMax } from './open-files.ts'
 
 /**
@@ -8,6 +9,7 @@ import { openFilesMax } from './open-files.ts'
  */
 interface Socket {
   readonly bytesRead: number
+  readonly remoteAddress?: string | undefined
   once(event: 'close', listener: () => void): unknown
   off(event: 'close', listener: () => void): unknown
   destroy(): unknown
@@ -28,19 +30,28 @@ const SOCKETS_OF_OPEN_FILES = 0.7
 const RESERVED = 16
 /** Caps each port's reserve at this fraction of the total, which matters only if the limit is very low. */
 const RESERVED_FRACTION = 0.1
+/** Refused connections that are still getting their error may exceed the limit by this fraction. */
+const REFUSED_FRACTION = 0.02
+const REFUSED_MAX = 256
+const HOSTS_LISTED = 3
 
 export interface PortLimits {
   /** The maximum number of connections on this port, even if the process could accept more. */
   readonly connectionsMax?: number
   /** Called the first time that a connection is closed because a limit was reached. */
   readonly full?: () => void
+  /** Takes a new connection that exceeds a limit, to send it an error and close it. By default, the connection is destroyed. */
+  readonly refuse?: (socket: object) => void
 }
 
 interface Port {
   readonly connectionsMax: number
   readonly full: () => void
+  readonly refuse: PortLimits['refuse']
+  /** The open connections of each host. Invariant: the counts are positive, and add up to `open`. */
+  readonly hosts: Map<string, number>
   open: number
-  hasReportedFull: boolean
+  dropped: number
 }
 
 /**
@@ -54,30 +65,49 @@ export class OpenSockets {
   readonly #ports = new Set<Port>()
   /** Connections that had sent no data when last checked, oldest first, each with its port and close handler. */
   readonly #silent = new Map<Socket, { readonly port: Port; readonly ended: () => void }>()
+  /** The connections that `refuse` has taken and not yet closed, oldest first. */
+  readonly #refused = new Set<Socket>()
 
   constructor(max: number) {
     this.max = max
     this.#reserved = Math.min(RESERVED, Math.floor(max * RESERVED_FRACTION))
   }
 
-  /** Applies the limits to all connections that `server` accepts from now on. */
-  limit(server: Server, { connectionsMax = Infinity, full = () => undefined }: PortLimits = {}): void {
-    const port = { connectionsMax, full, open: 0, hasReportedFull: false }
+  /** Applies the limits to all connections that `server` accepts from now on. Returns a function that reports the port's usage. */
+  limit(
+    server: Server,
+    { connectionsMax = Infinity, full = () => undefined, refuse }: PortLimits = {},
+  ): () => PortUsage {
+    const port = { connectionsMax, full, refuse, hosts: new Map<string, number>(), open: 0, dropped: 0 }
     this.#ports.add(port)
     server.on('connection', (socket) => this.#opened(socket, port))
     server.on('close', () => this.#ports.delete(port))
+    return () => this.#usageOf(port)
+  }
+
+  #usageOf(port: Port): PortUsage {
+    let room = this.max
+    for (const other of this.#ports) if (other !== port) room -= Math.max(other.open, this.#reserved)
+    return {
+      connections: port.open,
+      connectionsMax: Math.min(port.connectionsMax, room),
+      isLimitedByFiles: room <= port.connectionsMax,
+      dropped: port.dropped,
+      hosts: largestOf(port.hosts),
+    }
   }
 
   #opened(socket: Socket, port: Port): void {
+    const host = socket.remoteAddress ?? 'unknown'
     const ended = (): void => {
       this.#silent.delete(socket)
-      port.open -= 1
+      count(port, host, -1)
     }
-    port.open += 1
+    count(port, host, 1)
     this.#silent.set(socket, { port, ended })
     socket.once('close', ended)
-    if (port.open > port.connectionsMax) this.#close(port, (other) => other === port)
-    else if (this.#isFull) this.#close(port, (other) => other.open > this.#reserved)
+    if (port.open > port.connectionsMax) this.#close(socket, port, (other) => other === port)
+    else if (this.#isFull) this.#close(socket, port, (other) => other.open > this.#reserved)
   }
 
   get #isFull(): boolean {
@@ -93,20 +123,51 @@ export class OpenSockets {
    * Closes the oldest connection on a candidate port that has not sent any data. The connection just accepted qualifies, so there is always
    * a match.
    */
-  #close(acceptingPort: Port, isCandidate: (port: Port) => boolean): void {
+  #close(accepted: Socket, acceptingPort: Port, isCandidate: (port: Port) => boolean): void {
     for (const [socket, { port, ended }] of this.#silent) {
       if (socket.bytesRead > 0) this.#silent.delete(socket)
       else if (isCandidate(port)) {
         // Update the count now, because more connections may be accepted before the socket's `close` event fires.
         socket.off('close', ended)
-        socket.destroy()
+        if (socket === accepted) this.#refuse(socket, port)
+        else socket.destroy()
         ended()
         break
       }
     }
-    if (!acceptingPort.hasReportedFull) acceptingPort.full()
-    acceptingPort.hasReportedFull = true
+    acceptingPort.dropped += 1
+    if (acceptingPort.dropped === 1) acceptingPort.full()
   }
+
+  #refuse(socket: Socket, { refuse }: Port): void {
+    if (refuse === undefined) return void socket.destroy()
+    const [oldest] = this.#refused
+    if (oldest !== undefined && this.#refused.size >= Math.min(REFUSED_MAX, this.max * REFUSED_FRACTION)) {
+      this.#refused.delete(oldest)
+      oldest.destroy()
+    }
+    this.#refused.add(socket)
+    socket.once('close', () => this.#refused.delete(socket))
+    refuse(socket)
+  }
+}
+
+function count(port: Port, host: string, change: 1 | -1): void {
+  const connections = (port.hosts.get(host) ?? 0) + change
+  port.open += change
+  if (connections === 0) port.hosts.delete(host)
+  else port.hosts.set(host, connections)
+}
+
+/** Avoids sorting all hosts, of which there may be thousands. */
+function largestOf(hosts: ReadonlyMap<string, number>): PortUsage['hosts'] {
+  let largest: PortUsage['hosts'] = []
+  for (const [host, connections] of hosts)
+    if (connections > (largest[HOSTS_LISTED - 1]?.connections ?? 0))
+      largest = [...largest, { host, connections }]
+        .toSorted((one, other) => other.connections - one.connections)
+        .slice(0, HOSTS_LISTED)
+  return largest
 }
 
 /** The open-file limit is per process, so all ports of all nodes in the process use this single instance. */

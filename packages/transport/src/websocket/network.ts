@@ -103,7 +103,7 @@ async function listen(
   const httpListener =
     tls === null ? createHttpListener(options, handlers) : createHttpsListener(options, handlers, tls)
   const { tcpServer } = httpListener
-  openSockets.limit(tcpServer, {
+  const usage = openSockets.limit(tcpServer, {
     connectionsMax,
     full: () => settings.connectionDropped({ address: bound, connectionsMax }),
   })
@@ -113,6 +113,7 @@ async function listen(
   listensAt = isEveryAddress(own) ? undefined : own.address
   return {
     address: bound,
+    usage,
     // Stops accepting connections. The port is free when the promise resolves. Accepted connections stay open until they are closed
     // individually, so do not wait for the server's `close` event, which fires only after all of them have closed.
     close: () => {

@@ -1,6 +1,6 @@
 // Accepts client connections, and closes connections that stay idle for too long.
 import { describeOverload, encodeServerFrame } from '@quorate/protocol'
-import type { Connection, Timer } from '@quorate/runtime'
+import type { Connection, Listener, Network, PortUsage, Timer } from '@quorate/runtime'
 import { type Accept, limitedAccept } from '../accept-limits.ts'
 import { ClientConnection, type ClientConnectionDeps } from './client-connection.ts'
 import { RequestCounts } from '../../observability/request-counts.ts'
@@ -41,6 +41,7 @@ export class ClientAcceptor {
   readonly #frames = new MapFrames()
   /** Pushes newer shard maps to the clients. */
   readonly maps: MapPushes
+  #usage: Listener['usage']
   #sweep: Timer | null = null
   /** Null while no request is pending, because most nodes are idle most of the time. */
   #keepaliveTimer: Timer | null = null
@@ -56,12 +57,41 @@ export class ClientAcceptor {
         deps.overloads.add('connection_limit')
         const message = describeOverload(
           'connection_limit',
-          `this node has reached its limit of ${CLIENT_CONNECTIONS} clients`,
+          `this node has reached its limit of ${CLIENT_CONNECTIONS} clients${this.#describeHosts(connection)}`,
         )
         connection.send(encodeServerFrame({ type: 'unwelcome', code: 'OVERLOADED', message }))
       },
     })
     this.#arm()
+  }
+
+  /** Opens the client port. The listener's usage includes this acceptor's own limit. */
+  async listen(network: Network, address: string): Promise<Listener> {
+    const listener = await network.listen(address, this.accept)
+    const { usage } = listener
+    this.#usage = usage
+    if (usage === undefined) return listener
+    return {
+      address: listener.address,
+      close: () => listener.close(),
+      usage: () => this.#withOwnLimit(usage()),
+    }
+  }
+
+  #withOwnLimit(usage: PortUsage): PortUsage {
+    const dropped = usage.dropped + this.#deps.overloads.byReason.connection_limit
+    if (usage.connectionsMax < CLIENT_CONNECTIONS) return { ...usage, dropped }
+    // The clients that other nodes run arrive at the peer port, but count against this limit too.
+    const connections = Math.max(usage.connections, this.connections)
+    return { ...usage, connections, connectionsMax: CLIENT_CONNECTIONS, isLimitedByFiles: false, dropped }
+  }
+
+  /** `quorate doctor` cannot fetch the status of a full node, so the refusal names the hosts to a caller who may see the status. */
+  #describeHosts(connection: Connection): string {
+    if (this.#usage === undefined || 'code' in this.#deps.access.callerOf(connection)) return ''
+    return this.#usage()
+      .hosts.map(({ host, connections }) => `, ${connections} from ${host}`)
+      .join('')
   }
 
   get connections(): number {

@@ -49,7 +49,9 @@ function acceptorOf(time: VirtualTime, shard: ServedShard | null, overloads = ne
     admin: null,
     hot: { counts: null },
     overloads,
-    access: { callerOf: () => anonymousAdmin },
+    access: {
+      callerOf: ({ token }) => (token === 'wrong' ? { code: 'NOT_ALLOWED', message: '' } : anonymousAdmin),
+    },
     audit: { logRefusal: () => undefined, operation: () => undefined },
     tokenUses: new TokenUses(() => time.nowMs),
   })
@@ -98,7 +100,7 @@ it('a client that waits for a slow answer gets keep-alives, and their timer stop
   expect(time.armed()).toBe(atRest)
 })
 
-it('the connection after the 10,000th is refused with its reason, and counted', () => {
+it('the connection after the 10,000th is refused with its reason, and counted', async () => {
   const overloads = new OverloadCounts()
   const acceptor = acceptorOf(new VirtualTime(), null, overloads)
   const heard: unknown[] = []
@@ -112,4 +114,28 @@ it('the connection after the 10,000th is refused with its reason, and counted', 
   const message = 'this node has reached its limit of 10000 clients (connection_limit)'
   expect(heard).toEqual([{ type: 'unwelcome', code: 'OVERLOADED', message }])
   expect(overloads.byReason.connection_limit).toBe(1)
+
+  const hosts = [{ host: '10.0.0.7', connections: 9_990 }]
+  const usage = () => ({
+    connections: 9_990,
+    connectionsMax: 14_000,
+    isLimitedByFiles: true,
+    dropped: 0,
+    hosts,
+  })
+  const listen = async (address: string) => ({ address, usage, close: async () => {} })
+  const listener = await acceptor.listen({ listen, dial: () => expect.unreachable() }, 'n1:7400')
+  expect(listener.usage?.()).toEqual({
+    connections: 10_000,
+    connectionsMax: 10_000,
+    isLimitedByFiles: false,
+    dropped: 1,
+    hosts,
+  })
+  for (const token of ['wrong', 'right'])
+    acceptor.accept({ remote: 'one more', token, bufferedBytes: 0, send, close: () => {} })
+  expect(heard.slice(1)).toMatchObject([
+    { message },
+    { message: expect.stringContaining('9990 from 10.0.0.7') },
+  ])
 })

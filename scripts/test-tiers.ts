@@ -153,6 +153,7 @@ export const slowUnitTests: readonly string[] = [
   'state-machine/test/eviction/lasting-collections.test.ts',
   'state-machine/test/eviction/victim-search.test.ts',
   'state-machine/test/loading/shard-loader.test.ts',
+  'state-machine/test/reads/key-search.test.ts',
   'state-machine/test/reads/scans.test.ts',
   'state-machine/test/scrub.test.ts',
   'state-machine/test/sessions/answer-window.test.ts',

@@ -47,6 +47,8 @@ export function mergeGroups(parts: readonly ClientGroup[]): ClientGroup[] {
     const group = groups.get(key)
     if (group === undefined) groups.set(key, { ...part })
     else {
+      // Operators need an address that they can disconnect. Without a name, the open connection could belong to another program of the host.
+      if (group.connections === 0 && part.connections > 0 && part.name !== null) group.address = part.address
       group.connections += part.connections
       group.workMsPerSecond += part.workMsPerSecond
     }

@@ -12,6 +12,8 @@ import {
 const DECAY_MS = 5_000
 /** The estimated work of accepting a connection, so that a loop of connects shows up. */
 const CONNECT_US = 200
+/** The closed connections of a group are forgotten this long after the last close, so that a client that has left hides no other. */
+const CLOSED_MS = 3_000
 /** Beyond this many groups of closed connections, the less busy half is forgotten. */
 export const CLOSED_GROUPS_MAX = 256
 /** The status lists this many groups, and reuses the list for this long, because any client can ask for it in a loop. */
@@ -77,7 +79,10 @@ export class ClientMeters {
   readonly #time: TickTime
   readonly #open = new Map<Meter, () => ClientIdentity>()
   /** By the key of their group. */
-  #closed = new Map<string, { readonly identity: ClientIdentity; readonly work: RecentWork }>()
+  #closed = new Map<
+    string,
+    { readonly identity: ClientIdentity; readonly work: RecentWork; readonly at: number }
+  >()
   #busiest: { readonly at: number; readonly groups: readonly ClientGroup[] } | null = null
 
   constructor(now: number) {
@@ -121,6 +126,7 @@ export class ClientMeters {
 
   tick(now: number): void {
     this.#time.now = now
+    for (const [key, { at }] of this.#closed) if (now - at >= CLOSED_MS) this.#closed.delete(key)
   }
 
   /** The work stays with the group, because a client that times out or is disconnected often comes back on a new connection. */
@@ -130,7 +136,8 @@ export class ClientMeters {
     this.#open.delete(meter)
     const key = groupKeyOf(partOf(identity, 0, meter.work))
     const group = this.#closed.get(key) ?? { identity, work: new RecentWork(this.#time) }
-    this.#closed.set(key, meter.work.us > group.work.us ? { identity, work: group.work } : group)
+    const busiest = meter.work.us > group.work.us ? identity : group.identity
+    this.#closed.set(key, { identity: busiest, work: group.work, at: this.#time.now })
     group.work.add(meter.work.us)
     meter.work = group.work
     if (this.#closed.size <= CLOSED_GROUPS_MAX) return

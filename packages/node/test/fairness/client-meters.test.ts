@@ -31,6 +31,15 @@ test.each([
   ])
 })
 
+test('a named client that has connected again keeps its work, under the address that is open', () => {
+  const meters = new ClientMeters(0)
+  const first = open(meters, 'app:1', 'report')
+  first.charge(499_600)
+  first.close()
+  open(meters, 'app:2', 'report')
+  expect(meters.groups()).toMatchObject([{ address: 'app:2', connections: 1, workMsPerSecond: 100 }])
+})
+
 test('the work of closed connections stays for a while, and takes bounded memory', () => {
   const meters = new ClientMeters(0)
   const gone = open(meters, 'gone:1')
@@ -41,7 +50,7 @@ test('the work of closed connections stays for a while, and takes bounded memory
   for (let host = 0; host < 1_000; host += 1) open(meters, `host${host}:1`).close()
   expect(meters.groups()[0]).toMatchObject({ address: 'gone:1', connections: 0, workMsPerSecond: 200 })
   expect(meters.groups().length).toBeLessThanOrEqual(CLOSED_GROUPS_MAX)
-  meters.tick(60_000)
+  meters.tick(3_000)
   expect(meters.groups()).toEqual([])
 })
 

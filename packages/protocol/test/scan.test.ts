@@ -72,3 +72,11 @@ test('encoding a scan that the decoder would refuse throws', () => {
   ]
   for (const fields of wrong) expect(() => encode({ ...good, ...fields })).toThrow(/scan|prefix|entries/)
 })
+
+test.each([0, 1, limits.scanPatternBytes])('a key scan carries a pattern of %i bytes', (length) => {
+  const section = { ...good, returns: 'keys', pattern: new Uint8Array(length).fill(0x2a) } as const
+  const frame = encode(section)
+  expect(decodeClientFrame(frame)).toMatchObject({ requests: [{ section }] })
+  expect(frame.length - encode(good).length).toBe(scanRequestBytes(section) - scanRequestBytes(good))
+  expect(() => decodeClientFrame(frame.subarray(0, -1))).toThrow(BadFrameError)
+})

@@ -47,14 +47,12 @@ export const scanSection: fc.Arbitrary<ScanSection> = fc
     group,
     slots: fc.integer({ min: 1, max: 255 }).map((byte) => new Uint8Array(2048).fill(byte)),
     prefix: bytes(9),
-    pattern: fc.option(bytes(9)),
     behind: fc.option(bytes(9)),
     returns: fc.constantFrom(null, 'keys' as const, 'counts' as const),
     limit: fc.integer({ min: 1, max: limits.scanEntries }),
   })
-  .map(({ behind, returns, pattern, ...rest }) => ({
+  .map(({ behind, returns, ...rest }) => ({
     ...rest,
-    ...(pattern !== null && { pattern }),
     ...(returns !== null && { returns }),
     after: new Uint8Array(behind === null ? [] : [...rest.prefix, ...behind]),
   }))

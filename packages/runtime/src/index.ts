@@ -19,6 +19,7 @@ export {
 export type { CpuLoad } from './cpu-load.ts'
 export { asError, connectCodeOf, isError, messageOf } from './errors.ts'
 export { decodeText } from './file-text.ts'
+export { startHandshakeTimer } from './handshake-timer.ts'
 export type { HostAddress, NameService } from './name-service.ts'
 export {
   type Connection,

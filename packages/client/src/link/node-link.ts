@@ -18,7 +18,7 @@ import {
   decodeServerFrame,
   serverFrameTypes,
 } from '@quorate/protocol'
-import { type Connection, messageOf, type Timer } from '@quorate/runtime'
+import { type Connection, messageOf, startHandshakeTimer, type Timer } from '@quorate/runtime'
 import type { Call, Destination, Request } from '../calls/call.ts'
 import type { Deadlines } from '../calls/deadlines.ts'
 import { isStaleRead } from '../calls/operation-body.ts'
@@ -131,7 +131,7 @@ export class NodeLink implements Destination {
       ask: (frame) => this.#ask(frame),
       silent: () => this.#giveUp('TIMEOUT', 'the node stopped responding'),
     })
-    this.#welcomeTimer = runtime.timers.after(WELCOME_TIMEOUT_MS, () => this.#handshakeDelayed())
+    this.#welcomeTimer = startHandshakeTimer(runtime.timers, WELCOME_TIMEOUT_MS, this.#handshakeDelayed)
     this.#connection = runtime.network.dial(address, {
       opened: () => this.#connection.send(encodeHello(topology.clusterId)),
       frame: (bytes) => this.#receive(bytes),
@@ -236,7 +236,7 @@ export class NodeLink implements Destination {
     this.#connection.close()
   }
 
-  #handshakeDelayed(): void {
+  readonly #handshakeDelayed = (): void => {
     if (this.#state !== 'opening') return
     // A client without a map redials instead of waiting, because the same host name may resolve to other nodes.
     const mayStay = this.#connection.isReached === true && this.#topology.map !== null
@@ -244,7 +244,7 @@ export class NodeLink implements Destination {
       return this.#giveUp('CANNOT_CONNECT', this.#connection.dnsProblem ?? UNANSWERED)
     this.isUnresponsive = true
     const remainingMs = HANDSHAKE_TIMEOUT_MS - WELCOME_TIMEOUT_MS
-    this.#welcomeTimer = this.#runtime.timers.after(remainingMs, () => this.#handshakeDelayed())
+    this.#welcomeTimer = startHandshakeTimer(this.#runtime.timers, remainingMs, this.#handshakeDelayed)
     const message = `${this.address}: ${UNANSWERED}`
     this.#links.handshakeDelayed(this, { code: 'CANNOT_CONNECT', message })
     this.#adminRequests.closed('CANNOT_CONNECT', message)

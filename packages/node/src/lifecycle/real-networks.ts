@@ -15,6 +15,9 @@ import type { NodeOptions, QuorateNode } from '../node.ts'
 import type { NodeCertificate } from './certificate-monitor.ts'
 import { guardWith } from './guarded-runtime.ts'
 
+/** A process that opens hundreds of TLS connections is silent on each for seconds. Closing them would make it start all over. */
+const CLIENT_TLS_MS = 30_000
+
 export interface RealNetworks {
   readonly clients: Network
   readonly peers: Network
@@ -50,8 +53,7 @@ export function realNetworks({ allowOrigins = [], log, tls }: NodeOptions): Real
     const failed = ({ host, reason }: FailedHandshake): void => once(JSON.stringify({ from: host, reason }))
     return createWebSocketNetwork({
       ...common,
-      direct: between === 'clients',
-      servesClients: between === 'clients',
+      ...(between === 'clients' && { direct: true, servesClients: true, handshakeTimeoutMs: CLIENT_TLS_MS }),
       tls: { ...certificate, optional: tls.optional === true, failed },
     })
   }

@@ -7,6 +7,7 @@ import {
   createRealTimers,
   messageOf,
   shareErrorOnDestroy,
+  startHandshakeTimer,
 } from '@quorate/runtime'
 import { WebSocket } from 'ws'
 import { formatAddress, isLoopback, parseAddress } from '../address.ts'
@@ -126,7 +127,7 @@ function dial(
   })
   socket.once('unexpected-response', (_, response) => void readRefusal(response, abort))
   // Use a separate timer, because the handshake timeout in `ws` restarts whenever a byte arrives.
-  const opening = timers.after(settings.handshakeTimeoutMs, () =>
+  const opening = startHandshakeTimer(timers, settings.handshakeTimeoutMs, () =>
     abort(connection.dnsProblem ?? 'the opening handshake has timed out'),
   )
   for (const end of ['open', 'close']) socket.once(end, () => opening.cancel())

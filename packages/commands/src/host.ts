@@ -50,13 +50,16 @@ export interface LargeProgramHost {
   listKeys(prefix: Uint8Array): readonly Pick<ScannedKey, 'key' | 'kind'>[]
 }
 
+/** `collections`, the default, stands for pages and owner records. */
+type NeededRows = 'pages' | 'collections' | 'all'
+
 export interface RowWaits {
   beginCommand(): void
   /**
    * Returns true if the command has missed a row that is worth waiting for. The host has then forgotten the command's reads and random
-   * numbers, and fetches the missing rows during the run's next yield.
+   * numbers, and fetches the missing rows during the run's next yield. The host may wait for more rows than `needed`.
    */
-  retractIfMissing(): boolean
+  retractIfMissing(needed?: NeededRows): boolean
 }
 
 export interface ProgramOutcome<Reply = Uint8Array> {

@@ -131,7 +131,7 @@ export class Collection {
   }
 
   /**
-   * Reads all pages of a hashed tree if this many lookups would reach nearly all of them. A large program begins without pages and repeats
+   * Reads all pages of a tree if this many random lookups would reach nearly all of them. A large program begins without pages and repeats
    * a command for each level that it misses, so the command should miss them before it has hashed and sorted its names.
    */
   expectLookups(tree: Tree, count: number): void {

@@ -9,13 +9,15 @@ import type { PageStore } from './tree/page-store.ts'
 import { UNREADABLE_PAGE } from '../formats/page.ts'
 
 interface Page {
+  /** The key of the row, if it was read. */
+  readonly key: Uint8Array | null
   readonly stored: Buffer | null
   /** Set if `stored` takes several rows. */
   readonly continued: { readonly overflow: Overflow; readonly rows: readonly Buffer[] } | null
   current: Buffer | null
 }
 
-const absent = (current: Buffer | null): Page => ({ stored: null, continued: null, current })
+const absent = (current: Buffer | null): Page => ({ key: null, stored: null, continued: null, current })
 
 /** The rows of one page, by their numbers. */
 type Rows = ReadonlyMap<number, Buffer | null>
@@ -49,11 +51,12 @@ export class StoredPages implements PageStore {
   read(number: number): Buffer | null {
     const known = this.#pages.get(number)
     if (known !== undefined) return known.current
-    const row = this.#readRow(number, this.#memberBytes)
+    const key = this.#keyOf(number)
+    const row = this.#readRow(key, this.#memberBytes)
     const overflow = row === null ? null : overflowOf(row)
     const page =
       row === null || overflow === null
-        ? { stored: row, continued: null, current: row }
+        ? { key, stored: row, continued: null, current: row }
         : this.#readContinued(row, overflow)
     this.#pages.set(number, page)
     return page.current
@@ -61,7 +64,8 @@ export class StoredPages implements PageStore {
 
   /** Deletes a row, which may be a page, a part of one, or absent. Do not mix this with `read` and `write`. */
   deleteRow(number: number): void {
-    this.#pages.set(number, { stored: this.#readRow(number, 0), continued: null, current: null })
+    const key = this.#keyOf(number)
+    this.#pages.set(number, { key, stored: this.#readRow(key, 0), continued: null, current: null })
   }
 
   add(page: Buffer): number {
@@ -96,7 +100,9 @@ export class StoredPages implements PageStore {
       const { stored, continued, current } = page
       if (current === stored || (stored !== null && current?.equals(stored) === true)) continue
       const isOneRow = continued === null && (current?.length ?? 0) <= host.rowBytes
-      bytes += isOneRow ? this.#writeRow(id, number, stored, current) : this.#writeRows(id, number, page)
+      bytes += isOneRow
+        ? this.#writeRow(page.key ?? pageKey(host.slot, id, number), stored, current)
+        : this.#writeRows(id, number, page)
     }
     if (wasPaged !== bytes > 0) this.#writeOwner(id, wasPaged ? null : this.#key)
     return bytes > 0 ? { id, bytes, nextNumber: this.#nextNumber } : NO_PAGES
@@ -109,8 +115,12 @@ export class StoredPages implements PageStore {
     this.#writeOwner(this.#summary.id, key)
   }
 
-  #readRow(number: number, expectedBytes: number): Buffer | null {
-    const row = this.#host.readPage(pageKey(this.#host.slot, this.#summary.id, number), expectedBytes)
+  #keyOf(number: number): Uint8Array {
+    return pageKey(this.#host.slot, this.#summary.id, number)
+  }
+
+  #readRow(key: Uint8Array, expectedBytes: number): Buffer | null {
+    const row = this.#host.readPage(key, expectedBytes)
     this.#checkOwner()
     return row
   }
@@ -121,17 +131,16 @@ export class StoredPages implements PageStore {
     if (first + count > this.#summary.nextNumber) throw UNREADABLE_PAGE
     const rows = [firstRow]
     for (let number = first; number < first + count; number += 1) {
-      const row = this.#readRow(number, firstRow.length)
+      const row = this.#readRow(this.#keyOf(number), firstRow.length)
       if (row !== null) rows.push(row)
     }
     if (rows.length <= count) return absent(null)
     const stored = joinRows(rows)
-    return { stored, continued: { overflow, rows }, current: stored }
+    return { key: null, stored, continued: { overflow, rows }, current: stored }
   }
 
   /** Returns the growth in bytes. */
-  #writeRow(id: Uint8Array, number: number, before: Buffer | null, after: Buffer | null): number {
-    const key = pageKey(this.#host.slot, id, number)
+  #writeRow(key: Uint8Array, before: Buffer | null, after: Buffer | null): number {
     this.#host.writeInternal(this.#key, key, after)
     return entryBytes(key, after) - entryBytes(key, before)
   }
@@ -144,7 +153,8 @@ export class StoredPages implements PageStore {
     let growth = 0
     for (const at of new Set([...before.keys(), ...after.keys()])) {
       const [was, is] = [before.get(at) ?? null, after.get(at) ?? null]
-      if (was === null || is?.equals(was) !== true) growth += this.#writeRow(id, at, was, is)
+      if (was === null || is?.equals(was) !== true)
+        growth += this.#writeRow(pageKey(this.#host.slot, id, at), was, is)
     }
     return growth
   }

@@ -27,6 +27,7 @@ export const NO_BYTES: Buffer = Buffer.alloc(0)
 export const ITEMS_AT = 1
 export const EMPTY_LEAF: Buffer = Buffer.of(0)
 
+const MOVED_BYTES_MAX = 4_096
 const PAGE_NUMBER_BYTES = 6
 const CHILD_BYTES = PAGE_NUMBER_BYTES + 4
 
@@ -132,8 +133,7 @@ export function childItem(separator: Buffer, number: number, count: number): Ite
   return { key: separator, value }
 }
 
-const keyBytes = (item: Item): number =>
-  item instanceof PrefixedItem ? item.prefixBytes + item.name.length : item.key.length
+const keyBytes = (item: Item): number => (item instanceof PrefixedItem ? item.keyBytes : item.key.length)
 
 export function itemBytes(item: Item): number {
   const keyLength = keyBytes(item)
@@ -146,6 +146,14 @@ export function patchPage(page: Buffer, patches: readonly Patch[]): Buffer {
   let length = page.length
   for (const { from, to, item } of patches) length += (item === null ? 0 : itemBytes(item)) - (to - from)
   const patched = Buffer.allocUnsafe(length)
+  const only = patches.length === 1 ? patches[0] : undefined
+  // Unlike `Buffer.copy`, these two calls make no views, which cost more than copying a page twice.
+  if (only?.item && length >= page.length && page.length <= MOVED_BYTES_MAX) {
+    patched.set(page)
+    if (length > page.length) patched.copyWithin(only.to + length - page.length, only.to, page.length)
+    writeItem(only.item, patched, only.from)
+    return patched
+  }
   let read = 0
   let written = 0
   for (const { from, to, item } of patches) {

@@ -12,6 +12,8 @@ export class PrefixedItem {
   readonly high: number
   readonly low: number
   readonly name: Buffer
+  /** The length of the key. Reading it from the name would miss the CPU's cache once the items are sorted. */
+  readonly keyBytes: number
   value: Buffer
   /** The item's position in the caller's list. */
   readonly index: number
@@ -25,12 +27,13 @@ export class PrefixedItem {
     this.high = high
     this.low = low
     this.name = name
+    this.keyBytes = prefixBytes + name.length
     this.value = value
     this.index = index
   }
 
   get key(): Buffer {
-    const key = Buffer.allocUnsafe(this.prefixBytes + this.name.length)
+    const key = Buffer.allocUnsafe(this.keyBytes)
     this.writeKey(key, 0)
     return key
   }

@@ -1,6 +1,6 @@
 // SORT and SORT_RO (docs/guide/from-redis.md, "Differences").
 //
-// A SORT of more than about 10,000 members is a large call.
+// A SORT that orders more than about 10,000 members is a large call.
 import { EMPTY_BUFFER, keywordOf, syntaxError } from '../arguments.ts'
 import { Collection } from '../collections/collection.ts'
 import { longOf, type Ranks, refuse } from '../collections/commands/parsing.ts'
@@ -126,6 +126,7 @@ const byText =
 
 /** Returns the members with these ranks. Members with equal weights are ordered by their bytes. */
 function byNumber(
+  source: Collection,
   weights: readonly (Buffer | null)[],
   members: readonly Buffer[],
   [from, to]: Ranks,
@@ -135,11 +136,13 @@ function byNumber(
   // Sorting bare numbers is fast, and shows which members can be within the LIMIT.
   const sorted = new Float64Array(numbers).toSorted()
   const [min = 0, max = 0] = [sorted[from], sorted[to - 1]]
+  const skipped = sorted.indexOf(min)
+  // Members that tie with the first or the last one must be sorted too.
+  source.charge(sortWork(sorted.lastIndexOf(max) + 1 - skipped) - sortWork(to - from))
   const items: PrefixedItem[] = []
   numbers.forEach((number, index) => {
     if (number >= min && number <= max) items.push(scoreItem(number, members[index] ?? EMPTY_BUFFER))
   })
-  const skipped = sorted.indexOf(min)
   return sortedByKey(items)
     .slice(from - skipped, to - skipped)
     .map(({ name }) => name)
@@ -152,15 +155,15 @@ function sortedMembers(
   reader: PatternReader,
 ): Buffer[] {
   const { length } = source.tree
-  source.charge(length * (Math.log2(length + 1) * COMPARISON_WORK + workOf(by)))
+  const [from, to] = ranksIn(length, options)
+  source.charge(sortWork(options.isAlpha ? length : to - from) + length * workOf(by))
   const members = membersOf(source, [0, length])
   // All weights are read before any is parsed, so that the leader fetches the missing ones from disk together.
   const weights = by === 'member' ? members : readAll(members, (member) => reader.read(by, member))
-  const [from, to] = ranksIn(length, options)
   if (!options.isAlpha)
     return options.isDescending
-      ? byNumber(weights, members, [length - to, length - from]).toReversed()
-      : byNumber(weights, members, [from, to])
+      ? byNumber(source, weights, members, [length - to, length - from]).toReversed()
+      : byNumber(source, weights, members, [from, to])
   const compare = byText(weights)
   return members
     .map((_, index) => index)
@@ -168,6 +171,8 @@ function sortedMembers(
     .slice(from, to)
     .map((index) => members[index] ?? EMPTY_BUFFER)
 }
+
+const sortWork = (count: number): number => count * Math.log2(count + 1) * COMPARISON_WORK
 
 const workOf = (pattern: Pattern): number => (typeof pattern === 'string' ? VALUE_WORK : LOOKUP_WORK)
 

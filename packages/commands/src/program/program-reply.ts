@@ -1,6 +1,7 @@
 // The reply to a program, and its encoding.
 import { ByteWriter, type ChannelMessage } from '@quorate/protocol'
 import { wrongType } from '../errors.ts'
+import { tags } from '../formats/reply-tags.ts'
 import { decodeLimitError, encodeLimitError } from '../limit-errors.ts'
 import {
   BigNumberReply,
@@ -48,28 +49,8 @@ export type ProgramReply =
 export const isEmptyReply = (reply: Reply): boolean =>
   reply === 0 || reply === NULL_ARRAY || (reply instanceof ErrorReply && reply.text === wrongType.text)
 
-// Only append to these two tables, because sessions store the numbers.
+// Only append to this table, because sessions store the numbers.
 export const types = ['ran', 'failed', 'otherSlot', 'watchFailed', 'scriptMissing', 'tooLarge'] as const
-export const tags = {
-  null: 0,
-  nullArray: 1,
-  ok: 2,
-  boolean: 3,
-  integer: 4,
-  bigint: 5,
-  bulk: 6,
-  array: 7,
-  status: 8,
-  error: 9,
-  unsupported: 10,
-  map: 11,
-  set: 12,
-  pairs: 13,
-  double: 14,
-  bigNumber: 15,
-  verbatim: 16,
-  nestedMap: 17,
-} as const
 
 export function encodeProgramReply(reply: ProgramReply): Uint8Array {
   const writer = new ByteWriter(0)

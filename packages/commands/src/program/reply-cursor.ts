@@ -1,7 +1,8 @@
 // Reads an encoded program reply one value at a time, for a reply that is too long to decode in one step.
+import { tags } from '../formats/reply-tags.ts'
 import type { Reply } from '../reply.ts'
 import { ProgramReader, readList } from './fields.ts'
-import { type PublishedMessage, readMessage, readReply, tags, types } from './program-reply.ts'
+import { type PublishedMessage, readMessage, readReply, types } from './program-reply.ts'
 
 export type AggregateKind = 'array' | 'set' | 'map' | 'nestedMap' | 'pairs'
 

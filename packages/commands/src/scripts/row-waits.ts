@@ -1,10 +1,13 @@
 // Runs one command at a host that waits for rows on disk instead of guessing them (docs/internals/programs.md, "Rows on disk").
 import { WAITS } from '@quorate/lua'
-import type { CommandContext, KeyCommand } from '../command.ts'
+import { type CommandContext, type KeyCommand, keyOf } from '../command.ts'
 import { CommandError, TooLarge } from '../errors.ts'
 import type { RowWaits } from '../host.ts'
 import type { Reply } from '../reply.ts'
 import { callCommand } from '../table.ts'
+
+/** A command with this many arguments takes longer than a fetch, so it does not run on the guess that its key is missing. */
+const MANY_ARGUMENTS = 1_000
 
 /**
  * Works like `callCommand`, but returns `WAITS` if the command has missed a row. The caller must then yield, and call again. Such an
@@ -17,6 +20,7 @@ export function callOrWait(
   waits: RowWaits,
 ): Reply | typeof WAITS {
   const { draft, budget } = context
+  if (args.length >= MANY_ARGUMENTS && missesKey(command, args, context, waits)) return WAITS
   const { spent } = budget
   let outcome: Reply | CommandError | TooLarge
   waits.beginCommand()
@@ -28,7 +32,8 @@ export function callOrWait(
     if (!(error instanceof CommandError || error instanceof TooLarge)) throw error
     outcome = error
   }
-  if (waits.retractIfMissing()) {
+  // A command that succeeds without an owner record has only checked that a random id is unused, and that guess is nearly always right.
+  if (waits.retractIfMissing(outcome instanceof Error ? 'collections' : 'pages')) {
     draft.retractAttempt()
     budget.spent = spent
     return WAITS
@@ -36,4 +41,28 @@ export function callOrWait(
   draft.keepAttempt()
   if (outcome instanceof Error) throw outcome
   return outcome
+}
+
+/** Asks the host for the key of a single-key command, and leaves no trace in the draft or the budget. */
+function missesKey(
+  { keyAt }: KeyCommand,
+  args: readonly Buffer[],
+  context: CommandContext,
+  waits: RowWaits,
+): boolean {
+  const name = keyAt === undefined ? undefined : args[keyAt]
+  if (name === undefined) return false
+  const { draft, budget } = context
+  const { spent } = budget
+  waits.beginCommand()
+  draft.beginAttempt()
+  try {
+    draft.get(keyOf(context, name))
+  } catch (error) {
+    // The command itself reports the error.
+    if (!(error instanceof TooLarge || error instanceof CommandError)) throw error
+  }
+  draft.retractAttempt()
+  budget.spent = spent
+  return waits.retractIfMissing('all')
 }

@@ -1,6 +1,6 @@
 // Replies with a long range of members, without an object for each (docs/internals/collections.md, "Many members").
 import { heightOf, type ItemCursor, UNREADABLE_PAGE } from '../../formats/page.ts'
-import { ReplyPacker } from '../../program/reply-packer.ts'
+import { ReplyPacker } from '../../formats/reply-packer.ts'
 import type { PackedReply } from '../../reply.ts'
 import type { Dictionary } from '../dictionary.ts'
 import type { CollectionHost } from '../host.ts'

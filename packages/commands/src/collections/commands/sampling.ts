@@ -33,6 +33,7 @@ export function drawRanks(collection: Collection, count: number): number[] {
   if (length === 0) return []
   collection.charge(Math.abs(Math.min(count, length)) * DRAW_WORK)
   collection.reserveMembers(Math.abs(Math.min(count, length)))
+  collection.expectLookups(collection.tree, Math.abs(Math.min(count, length)))
   if (count < 0) return Array.from({ length: -count }, () => collection.randomBelow(length))
   // Floyd's algorithm makes every subset equally likely, with one draw for each rank.
   const ranks = new Set<number>()

@@ -109,10 +109,10 @@ const intersection: Combine = (query) => {
       .map(({ name, score }) => ({ name, score: orZero(score * first.weight) }))
     readAll(others, ({ source, weight }) => {
       const scores = source.scoresOf(members.map(({ name }) => name))
-      members = members.flatMap(({ name, score }, index) => {
-        const other = scores[index] ?? null
-        return other === null ? [] : { name, score: query.aggregate(score, other * weight) }
+      members.forEach((member, index) => {
+        member.score = query.aggregate(member.score, (scores[index] ?? 0) * weight)
       })
+      members = members.filter((_, index) => scores[index] !== null)
     })
     common = common.concat(members)
   }

@@ -145,6 +145,7 @@ function distribute(page: Buffer, pageStart: number, edits: readonly Edit[]): Ed
     const start = end
     const first = next
     end += cursor.count
+    if ((edits[next]?.rank ?? 0) > end) continue
     while (beginsIn(edits[next], cursor, end)) next += 1
     if (next === first) continue
     edited.push({ child: childOf(cursor), start, edits: edits.slice(first, next) })

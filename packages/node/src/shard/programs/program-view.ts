@@ -13,6 +13,7 @@ import {
   type ChannelMessage,
   limits,
   isCollectionKey,
+  isOwnerKey,
   type LargeProgramLimits,
   type ProgramEntry,
   programLimits,
@@ -163,9 +164,13 @@ export class ProgramView implements ProgramHost {
     let mark = this.#mark()
     this.waits = {
       beginCommand: () => void (mark = this.#mark()),
-      retractIfMissing: () => {
+      retractIfMissing: (needed = 'collections') => {
+        if (this.guessed.length === mark.guessed) return false
         const missed = this.guessed.slice(mark.guessed)
-        const isWorthWaiting = rows === 'all' ? missed.length > 0 : missed.some((key) => isCollectionKey(key))
+        const isWorthWaiting =
+          rows === 'all' ||
+          needed === 'all' ||
+          missed.some((key) => isCollectionKey(key) && (needed === 'collections' || !isOwnerKey(key)))
         if (!isWorthWaiting || !mayWait()) return false
         this.#retractTo(mark)
         return true

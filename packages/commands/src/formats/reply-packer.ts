@@ -1,7 +1,7 @@
 // Encodes a long list of strings as `program-reply.ts` would, straight from the bytes of pages.
-import { copyRange } from '../formats/byte-ranges.ts'
+import { copyRange } from './byte-ranges.ts'
 import { PackedReply } from '../reply.ts'
-import { tags } from './program-reply.ts'
+import { tags } from './reply-tags.ts'
 
 /** `tag u8 | length u32`. */
 const HEADER_BYTES = 5

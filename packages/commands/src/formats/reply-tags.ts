@@ -1,0 +1,21 @@
+// The first byte of each value in an encoded reply. Only append to this table, because sessions store the numbers.
+export const tags = {
+  null: 0,
+  nullArray: 1,
+  ok: 2,
+  boolean: 3,
+  integer: 4,
+  bigint: 5,
+  bulk: 6,
+  array: 7,
+  status: 8,
+  error: 9,
+  unsupported: 10,
+  map: 11,
+  set: 12,
+  pairs: 13,
+  double: 14,
+  bigNumber: 15,
+  verbatim: 16,
+  nestedMap: 17,
+} as const

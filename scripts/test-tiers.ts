@@ -108,6 +108,7 @@ export const slowUnitTests: readonly string[] = [
   'node/test/replication/pacing.test.ts',
   'node/test/server/hostile-wire.test.ts',
   'node/test/server/node-service.test.ts',
+  'node/test/shard/abandoned-reads.test.ts',
   'node/test/shard/database-eviction.test.ts',
   'node/test/shard/hot-keys-survive.test.ts',
   'node/test/shard/node-eviction.test.ts',

@@ -1,5 +1,5 @@
 // Evaluates a read-only program in place of a read's keys. Each run sees one applied state, so the program starts over after a fetch.
-import type { ProgramOutcome } from '@quorate/commands'
+import { type ProgramOutcome, turnBudget } from '@quorate/commands'
 import { isCollectionKey, programLimits, type ProgramResult } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
 import { isExpired, isServed, keyName, type ProgramRows, type ShardState } from '@quorate/state-machine'
@@ -16,10 +16,7 @@ import { FETCHED_BYTES_MAX } from './miss-policy.ts'
 import { type ProgramExecutor, SLICE_WORK } from './program-executor.ts'
 import { type ProgramSettings, ProgramView, tooLarge, type ViewSource } from './program-view.ts'
 
-/**
- * A program that keeps finding new keys is given up after this many runs, or this much work. Each run fetches at least one key, and a
- * script cannot use as many keys within its slice, so only a script whose keys change with the time gets this far.
- */
+/** A program that keeps finding new keys on disk is given up after this many runs, or this much work. Each run fetches at least one key. */
 const RUNS_MAX = 4_096
 const WORK_MAX = RUNS_MAX * (SLICE_WORK / 2)
 /** A blocked program is answered after this long, which is before its client would send another attempt. */
@@ -45,7 +42,7 @@ interface FinishedRun {
 /** `outcome` is null if the program has yielded. */
 function resultOf({ exceeded }: ProgramView, outcome: ProgramOutcome | null): ProgramResult {
   if (exceeded !== null) return tooLarge(exceeded)
-  if (outcome === null) return tooLarge('read_only_work', SLICE_WORK / 1_000)
+  if (outcome === null) return tooLarge('read_only_work', turnBudget.work / 1_000)
   const { reply } = outcome
   if (reply.length > programLimits.replyBytes) return tooLarge('reply_bytes', reply.length)
   return { type: 'program', status: 'replied', reply }
@@ -120,7 +117,7 @@ export class ReadOnlyProgram {
     if (step.done !== true) run.return?.()
     const outcome = step.done === true ? step.value : null
     const result = resultOf(view, outcome)
-    const { work = SLICE_WORK, blocks = false, isComplete = false } = outcome ?? {}
+    const { work = turnBudget.work, blocks = false, isComplete = false } = outcome ?? {}
     return { views: [view], result, work, blocks, isComplete: isComplete && result.status === 'replied' }
   }
 

@@ -16,11 +16,14 @@ interface ReaderCheckDeps {
 
 export class ReaderCheck {
   readonly #deps: ReaderCheckDeps
+  /** A socket has no address if its client reset it before it was accepted. Node still delivers its input, and then an ordinary end. */
+  readonly #wasReset: boolean
   /** The last progress that was noticed since the client closed its side. Null while that side is open. */
   #progress: { readonly at: number; readonly answered: number } | null = null
 
   constructor(deps: ReaderCheckDeps) {
     this.#deps = deps
+    this.#wasReset = deps.socket.remoteAddress === undefined
     deps.socket.prependListener('end', () => {
       this.#noteProgress()
       deps.socket.prependListener('drain', () => this.#noteProgress())
@@ -29,7 +32,7 @@ export class ReaderCheck {
 
   readonly isUnread = (): boolean => {
     const { socket, pipeline, now } = this.#deps
-    if (socket.destroyed) return true
+    if (socket.destroyed || this.#wasReset) return true
     if (this.#progress === null) return false
     if (this.#progress.answered !== pipeline.answered) this.#noteProgress()
     return now() - this.#progress.at > HALF_CLOSED_MS

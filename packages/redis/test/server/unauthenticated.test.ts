@@ -24,7 +24,10 @@ function socketWith(bytes: string): { readonly socket: Socket; readonly answered
   })
   stream.push(bytes)
   const [setNoDelay, setTimeout] = [() => stream, () => stream]
-  return { socket: Object.assign(stream, { setNoDelay, setTimeout }) as unknown as Socket, answered }
+  return {
+    socket: Object.assign(stream, { setNoDelay, setTimeout, remoteAddress: 'app' }) as unknown as Socket,
+    answered,
+  }
 }
 
 test('an unauthenticated command gets NOAUTH at once, without a request to the node', async () => {

@@ -1,4 +1,5 @@
 // The port does no work for a reply that nobody reads (rule 54).
+import { execFileSync } from 'node:child_process'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { QuorateError } from '@quorate/client'
 import type { Program } from '@quorate/protocol'
@@ -18,6 +19,15 @@ it('the waiting reads of a client whose socket is gone are dropped, and the writ
   release()
   await until(() => server.clients()).toHaveLength(0)
   expect([leader.reads, leader.writes]).toEqual([0, ['hincrby', 'hdel', 'hlen', 'sadd']])
+})
+
+it('the reads of a client that has reset its socket before it was accepted are dropped', async () => {
+  const { leader, server } = await openSocketPort()
+  const client = `const socket = net.connect(${server.address.split(':')[1]}, '127.0.0.1', () =>
+    socket.write(process.argv[1], () => socket.resetAndDestroy()))`
+  execFileSync(process.execPath, ['-e', client, 'hgetall h\r\nwait 0 0\r\nselect 16\r\nhdel h f\r\n'])
+  await until(() => leader.writes).toEqual(['hdel'])
+  expect(leader.reads).toBe(0)
 })
 
 /** Opens a port whose listings and programs take one step in each turn, and end only if the port stops them. */

@@ -44,7 +44,11 @@ export async function connectFake(
   })
   const { commandStats = new CommandStats() } = deps
   const connection = new Connection(
-    Object.assign(socket, { setNoDelay: () => socket, setTimeout: () => socket }) as unknown as Socket,
+    Object.assign(socket, {
+      setNoDelay: () => socket,
+      setTimeout: () => socket,
+      remoteAddress: 'app',
+    }) as unknown as Socket,
     1,
     {
       clientPool: new ClientPool(async () => cache),

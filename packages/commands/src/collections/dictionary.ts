@@ -43,7 +43,10 @@ export class Dictionary {
   ]
 
   get(name: Buffer): Buffer | null {
-    return this.collection.isHashed ? (this.locate([name])[0]?.stored ?? null) : this.#findInHead(name).value
+    const { collection } = this
+    if (!collection.isHashed) return this.#findInHead(name).value
+    collection.charge(HASH_WORK + name.length / HASHED_BYTES_PER_WORK)
+    return this.tree.locateOne(hashedItem(collection.seed, name, NO_BYTES, 0)).stored
   }
 
   getAll(names: readonly Buffer[]): (Buffer | null)[] {

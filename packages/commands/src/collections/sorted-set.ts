@@ -94,7 +94,7 @@ export class SortedSet {
 
   /** Returns the number of members that sort before this score and name. */
   rankOf(score: number, name: Buffer): number {
-    return this.tree.seek(scoreKey(score, name)).rank
+    return this.tree.locateOne(scoreItem(score, name)).rank
   }
 
   /** Returns the number of members with a smaller name. The set must not be empty and, as in Redis, its names must ascend. */

@@ -89,9 +89,7 @@ export class ItemCursor {
 
   /** In an inner page: the number of items in the leaves below the child. */
   get count(): number {
-    const { page, end } = this
-    const low = (page[end - 4] ?? 0) | ((page[end - 3] ?? 0) << 8) | ((page[end - 2] ?? 0) << 16)
-    return low + (page[end - 1] ?? 0) * 0x1_00_00_00
+    return countBefore(this.page, this.end)
   }
 
   /** Returns a negative number if the item's key sorts before `key`, and 0 if they are equal. */
@@ -121,6 +119,12 @@ export class ItemCursor {
     }
     throw UNREADABLE_PAGE
   }
+}
+
+/** Returns `ItemCursor.count` of the item that ends at this offset. */
+export function countBefore(page: Buffer, end: number): number {
+  const low = (page[end - 4] ?? 0) | ((page[end - 3] ?? 0) << 8) | ((page[end - 2] ?? 0) << 16)
+  return low + (page[end - 1] ?? 0) * 0x1_00_00_00
 }
 
 export const itemOf = ({ key, value }: ItemCursor): Item => ({ key, value })

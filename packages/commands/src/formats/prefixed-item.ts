@@ -8,7 +8,7 @@ const PRESORTED_ITEMS_MIN = 32
 export class PrefixedItem {
   /** At most 8. */
   readonly prefixBytes: number
-  /** The prefix as two big-endian, signed words. Invariant: the bits after `prefixBytes` are 0. */
+  /** The start of the key as two big-endian, signed words. Invariant: they hold at least the prefix, and are padded with zeros. */
   readonly high: number
   readonly low: number
   readonly name: Buffer

@@ -6,7 +6,7 @@ import { tags } from './reply-tags.ts'
 /** `tag u8 | length u32`. */
 const HEADER_BYTES = 5
 /** A longer string stays a view, so that a reply that exceeds its limit is refused before it takes much memory. */
-const COPIED_BYTES_MAX = 128
+export const COPIED_BYTES_MAX = 128
 const FIRST_CHUNK_BYTES = 2_048
 const CHUNK_BYTES_MAX = 65_536
 

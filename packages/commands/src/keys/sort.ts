@@ -31,6 +31,8 @@ interface SortOptions {
 
 const OPERANDS: ReadonlyMap<string, number> = new Map(Object.entries({ LIMIT: 2, BY: 1, GET: 1, STORE: 1 }))
 
+/** Sorting fewer members costs less than selecting those within a LIMIT. */
+const FEW_MEMBERS = 32
 const COMPARISON_WORK = 0.1
 const VALUE_WORK = 0.3
 /** The work of a lookup beyond what the draft charges for its key. */
@@ -133,12 +135,9 @@ function byNumber(
 ): Buffer[] {
   const numbers = weights.map(numberOf)
   if (from === to) return []
-  // Sorting bare numbers is fast, and shows which members can be within the LIMIT.
-  const sorted = new Float64Array(numbers).toSorted()
-  const [min = 0, max = 0] = [sorted[from], sorted[to - 1]]
-  const skipped = sorted.indexOf(min)
+  const { min, max, skipped, count } = weightsWithin(numbers, from, to)
   // Members that tie with the first or the last one must be sorted too.
-  source.charge(sortWork(sorted.lastIndexOf(max) + 1 - skipped) - sortWork(to - from))
+  source.charge(sortWork(count) - sortWork(to - from))
   const items: PrefixedItem[] = []
   numbers.forEach((number, index) => {
     if (number >= min && number <= max) items.push(scoreItem(number, members[index] ?? EMPTY_BUFFER))
@@ -146,6 +145,20 @@ function byNumber(
   return sortedByKey(items)
     .slice(from - skipped, to - skipped)
     .map(({ name }) => name)
+}
+
+/** Returns the weights at the ends of the ranks, and how many weights are below and between them. Sorting bare numbers is fast. */
+function weightsWithin(
+  weights: readonly number[],
+  from: number,
+  to: number,
+): { min: number; max: number; skipped: number; count: number } {
+  if (to - from === weights.length || weights.length < FEW_MEMBERS)
+    return { min: -Infinity, max: Infinity, skipped: 0, count: weights.length }
+  const sorted = new Float64Array(weights).toSorted()
+  const [min = 0, max = 0] = [sorted[from], sorted[to - 1]]
+  const skipped = sorted.indexOf(min)
+  return { min, max, skipped, count: sorted.lastIndexOf(max) + 1 - skipped }
 }
 
 function sortedMembers(

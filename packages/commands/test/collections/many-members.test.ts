@@ -2,6 +2,7 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { PrefixedItem, sortedByKey } from '../../src/formats/prefixed-item.ts'
+import { ProgramRunner } from '../../src/index.ts'
 import { bytes, MemoryHost } from '../memory-host.ts'
 import { checkRows } from './rows.ts'
 
@@ -111,7 +112,7 @@ it('SORT with a LIMIT returns that part of the whole order', () => {
 it('a long range is encoded from its pages to the same reply as from decoded members', () => {
   const pairs = Array.from({ length: 600 }, (_, at) => [
     String(at / 4),
-    String(at).padEnd(at === 7 ? 70_000 : at % 140, 'x'),
+    String(at).padEnd(at === 7 ? 3_000 : at % 9 === 0 ? 125 + (at % 7) : 0, 'x'),
   ]).flat()
   const reads = [
     'LRANGE l 3 -2',
@@ -133,4 +134,14 @@ it('a long range is encoded from its pages to the same reply as from decoded mem
   expect(reads.map((read) => host.send(...read.split(' ')).constructor.name).join(' ')).toBe(
     'Array Array PairsReply MapReply Array Array SetReply',
   )
+})
+
+it('a range within a head stays decoded, because the Redis port may run its command', () => {
+  const host = hostWith(2_048)
+  const elements = Array.from({ length: 100 }, (_, at) => String(at))
+  host.send('RPUSH', 'l', ...elements)
+  const commands = [{ database: 16, argv: ['LRANGE', 'l', '0', '-1'].map(bytes) }]
+  expect(new ProgramRunner().runAtPort({ commands }, host).next().value.reply.replies).toEqual([
+    elements.map(bytes),
+  ])
 })

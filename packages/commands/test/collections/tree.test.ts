@@ -115,6 +115,29 @@ it('a collection tree with keys behaves like a sorted array, and leaks no page',
   )
 })
 
+it('a search finds the rank of any key among keys that share their first bytes', () => {
+  const key = fc
+    .array(fc.constantFrom('00', '00000000', '01', 'ff'), { maxLength: 6 })
+    .map((parts) => parts.join(''))
+  const keys = fc.uniqueArray(key, { maxLength: 60, size: 'max' })
+  fc.assert(
+    fc.property(pageSizes, keys, keys, (pageBytes, stored, others) => {
+      const { tree } = emptyTree(pageBytes)
+      tree.insert(
+        0,
+        stored.toSorted().map((hex) => ({ key: Buffer.from(hex, 'hex'), value: NO_BYTES })),
+      )
+      const asked = [...stored, ...others]
+      expect(
+        asked
+          .map((hex) => tree.seek(Buffer.from(hex, 'hex')))
+          .map(({ rank, value }) => `${rank} ${value !== null}`),
+      ).toEqual(asked.map((hex) => `${stored.filter((other) => other < hex).length} ${stored.includes(hex)}`))
+    }),
+    { numRuns: 40 },
+  )
+})
+
 it('a collection tree without keys behaves like an array', () => {
   const step = fc.tuple(fc.nat(), fc.array(values, { maxLength: 30, size: 'max' }), fc.nat(), fc.nat(25))
   fc.assert(

@@ -1,5 +1,5 @@
 // Pipelined commands and transactions share log entries, and each still has its own events.
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { startNodes } from '../support/node-ports.ts'
 
 const { cluster, open } = await startNodes(['n1'], 1, { redisNotify: 'KA' })
@@ -21,6 +21,15 @@ describe.each([0, 16])('in database %i', (database) => {
     expect(replies.filter((reply) => reply.startsWith('-'))).toEqual([])
     expect(lastIndex() - before).toBeLessThanOrEqual(30)
   })
+})
+
+it('a program carries only a few long commands of a pipeline, because the leader would not reach the others', async () => {
+  const { ask, cache } = await open()
+  const runProgram = vi.spyOn(cache, 'runProgram')
+  const replies = await ask(...Array.from({ length: 6 }, () => `SREM absent${' x'.repeat(2_500)}`))
+  expect(replies).toEqual(Array.from({ length: 6 }, () => ':0'))
+  // An argument takes five bytes.
+  expect(runProgram.mock.calls.map(([{ body }]) => Math.round(body.length / 12_500))).toEqual([2, 2, 2])
 })
 
 /** Release 0.5.0, in which no two transactions shared a commit, gives the same events. */

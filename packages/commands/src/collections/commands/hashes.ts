@@ -86,9 +86,9 @@ export const hashCommands: KeyCommands = {
     return packedDictionary(host, hash, 'array') ?? hash.names()
   }),
   hvals: reading(1, 1, ([key], host) => {
-    const { tree } = openHash(host, key)
+    const { collection, tree } = openHash(host, key)
     return (
-      packedRange(host, tree, [0, tree.length], 'array', packValue) ??
+      packedRange(host, collection, [0, tree.length], 'array', packValue) ??
       tree.slice(0, tree.length, ({ value }) => value)
     )
   }),

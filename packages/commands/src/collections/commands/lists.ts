@@ -188,9 +188,10 @@ export const listCommands: KeyCommands = {
   }),
   lrange: reading(3, 3, ([key, first, last], host) => {
     const [start, stop] = [longOf(first), longOf(last)]
-    const { tree } = openList(host, key)
+    const list = openList(host, key)
+    const { tree } = list
     const ranks = ranksOf(start, stop, tree.length)
-    return packedRange(host, tree, ranks, 'array', packValue) ?? tree.slice(...ranks, elementOf)
+    return packedRange(host, list, ranks, 'array', packValue) ?? tree.slice(...ranks, elementOf)
   }),
   lset: writing(3, 3, ([key, index, element = NO_BYTES], host) => {
     const list = openList(host, key)

@@ -1,11 +1,11 @@
 // Replies with a long range of members, without an object for each (docs/internals/collections.md, "Many members").
 import { heightOf, type ItemCursor, UNREADABLE_PAGE } from '../../formats/page.ts'
-import { ReplyPacker } from '../../formats/reply-packer.ts'
+import { COPIED_BYTES_MAX, ReplyPacker } from '../../formats/reply-packer.ts'
 import type { PackedReply } from '../../reply.ts'
+import type { Collection } from '../collection.ts'
 import type { Dictionary } from '../dictionary.ts'
 import type { CollectionHost } from '../host.ts'
 import { formatScore, readScore, SCORE_BYTES } from '../score.ts'
-import type { Tree } from '../tree/tree.ts'
 import type { Ranks } from './parsing.ts'
 import { FORMAT_WORK } from './scored-members.ts'
 
@@ -18,12 +18,13 @@ type Pack = (packer: ReplyPacker, cursor: ItemCursor) => void
 /** Returns null if the caller must decode the members. Scripts need them decoded, and so does the Redis port, which reads only heads. */
 export function packedRange(
   host: CollectionHost,
-  tree: Tree,
+  { tree, memberBytes }: Collection,
   [from, to]: Ranks,
   aggregate: PackedReply['aggregate'],
   pack: Pack,
 ): PackedReply | null {
-  if (to - from < PACKED_MEMBERS_MIN || host.isInScript || heightOf(tree.root) === 0) return null
+  if (to - from < PACKED_MEMBERS_MIN || memberBytes > COPIED_BYTES_MAX) return null
+  if (host.isInScript || heightOf(tree.root) === 0) return null
   host.charge((to - from) * PACK_WORK[aggregate])
   host.reserveMembers(to - from)
   const packer = new ReplyPacker()
@@ -34,10 +35,10 @@ export function packedRange(
 /** Packs all names of a dictionary, and for a map also the values. */
 export const packedDictionary = (
   host: CollectionHost,
-  { tree, prefixBytes }: Dictionary,
+  { collection, length, prefixBytes }: Dictionary,
   aggregate: 'array' | 'set' | 'map',
 ): PackedReply | null =>
-  packedRange(host, tree, [0, tree.length], aggregate, (packer, cursor) => {
+  packedRange(host, collection, [0, length], aggregate, (packer, cursor) => {
     packName(packer, cursor, prefixBytes)
     if (aggregate === 'map') packValue(packer, cursor)
   })
@@ -46,11 +47,11 @@ export const packValue: Pack = (packer, { page, valueAt, end }) => packer.bulk(p
 
 export const packedScoredMembers = (
   host: CollectionHost,
-  tree: Tree,
+  collection: Collection,
   ranks: Ranks,
   hasScores: boolean,
 ): PackedReply | null =>
-  packedRange(host, tree, ranks, hasScores ? 'pairs' : 'array', (packer, cursor) => {
+  packedRange(host, collection, ranks, hasScores ? 'pairs' : 'array', (packer, cursor) => {
     packName(packer, cursor, SCORE_BYTES)
     if (!hasScores) return
     const score = readScore(cursor.page, cursor.keyAt)

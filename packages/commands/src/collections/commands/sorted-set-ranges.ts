@@ -116,7 +116,7 @@ const range =
     const { set, ranks } = select(host, args, query)
     if (query.isReversed) return membersReply(host, set.slice(...ranks).toReversed(), query.hasScores)
     return (
-      packedScoredMembers(host, set.tree, ranks, query.hasScores) ??
+      packedScoredMembers(host, set.collection, ranks, query.hasScores) ??
       membersReply(host, set.slice(...ranks), query.hasScores)
     )
   }

@@ -4,7 +4,7 @@ import { PrefixedItem, sortedByKey } from '../../formats/prefixed-item.ts'
 import { buildRoot, type Edit, editRoot } from './edit.ts'
 import { readPages, SEARCH_WORK, searchPage } from './search.ts'
 import { type PageStore, readAll, readChild } from './page-store.ts'
-import { compareBytes } from '../../formats/byte-ranges.ts'
+import { compareBytes, wordAt } from '../../formats/byte-ranges.ts'
 import { EMPTY_LEAF, heightOf, type Item, ItemCursor, NO_BYTES, UNREADABLE_PAGE } from '../../formats/page.ts'
 
 export interface Position {
@@ -42,9 +42,15 @@ export class Tree {
   }
 
   seek(key: Buffer): Position {
-    const item = new PrefixedItem(0, 0, 0, key, NO_BYTES, 0)
+    const { rank, stored } = this.locateOne(
+      new PrefixedItem(0, wordAt(key, 0), wordAt(key, 4), key, NO_BYTES, 0),
+    )
+    return { rank, value: stored }
+  }
+
+  locateOne(item: PrefixedItem): PrefixedItem {
     this.locate([item])
-    return { rank: item.rank, value: item.stored }
+    return item
   }
 
   /** Sets `rank` and `stored` of new items, and returns them in the order of their keys. Items with equal keys keep their order. */

@@ -1,7 +1,7 @@
 // The recent work of clients, and the saturation that it explains.
 import { expect, test } from 'vitest'
 import { ClientMeters, CLOSED_GROUPS_MAX } from '../../src/fairness/client-meters.ts'
-import { SaturationDetector } from '../../src/observability/saturation.ts'
+import { SaturationDetector } from '../../src/fairness/saturation.ts'
 
 const open = (meters: ClientMeters, address: string, name: string | null = null) =>
   meters.open(() => ({ protocol: 'redis', address, token: null, name, link: null }))

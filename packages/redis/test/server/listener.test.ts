@@ -119,6 +119,9 @@ it('the Redis port reports the connected clients and their request counts', asyn
       underWay: 0,
       done: 3,
       heldMs: 0,
+      name: null,
+      workMsPerSecond: 0,
+      unreadBytes: 0,
     },
   ])
 })

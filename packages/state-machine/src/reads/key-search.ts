@@ -31,6 +31,8 @@ const ROW_WORK = 48
 /** The store reads about this many rows at the start of a walk, and after each seek, whether they have the prefix or not. */
 const WALK_ROWS = 64
 const SEEK_ROWS = 16
+/** The estimates are rough, so a search must promise to be this many times cheaper than the store. */
+const GAIN_MIN = 2
 
 export class KeySearch {
   readonly #entries: InMemoryEntries
@@ -64,10 +66,12 @@ export class KeySearch {
   ): KeySearch | null {
     const records = entries.tables.reduce((sum, { count }) => sum + count, 0)
     if (!entries.hot.cold.isEmpty || records > budget.workMax) return null
+    // An ordinary SCAN asks for a few slots at a time, and should not pay for the sample.
+    if (isWalkedWithin(GAIN_MIN * records, slots, section)) return null
     const search = new KeySearch(entries, slots, section)
     const { work, pages, storeWork } = search.#estimate(Math.max(1, records / SAMPLE_RECORDS))
     // Each page visits all records again. Without this comparison, listing all keys would take quadratic time.
-    if (work > budget.workMax || work * pages > storeWork) return null
+    if (work > budget.workMax || GAIN_MIN * work * pages > storeWork) return null
     search.#work = work
     search.#stepHashes = Math.ceil(HASHES * Math.min(1, budget.stepWork / work))
     return search
@@ -176,6 +180,17 @@ export class KeySearch {
     if (((slots[slot >> 3] ?? 0) & (1 << (slot & 7))) === 0) return -1
     return slot === this.#firstSlot && compare(bytes, at, length, after) <= 0 ? -1 : slot
   }
+}
+
+/** Returns true if the store reads all rows of the scan's slots with less than this work. */
+function isWalkedWithin(work: number, slots: SlotTable, section: ScanSection): boolean {
+  let left = work - WALK_ROWS * ROW_WORK
+  for (const slot of slots.nonEmptyIn(section.slots, limits.slots, left / ROW_WORK)) {
+    const { count, bytes } = slots.contentOf(slot)
+    left -= count * ROW_WORK + bytes / BYTES_PER_WORK
+    if (left <= 0) break
+  }
+  return left > 0
 }
 
 function compare(bytes: Uint8Array, at: number, length: number, other: Uint8Array): number {

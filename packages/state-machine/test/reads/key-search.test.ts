@@ -124,7 +124,8 @@ function halfSearched(replica: StateTestReplica, t = 0): ScanStep {
 
 test('a search finds the keys that are created between its steps, also after a checkpoint', () => {
   const replica = filled()
-  write(replica, 0, 100, 'del')
+  write(replica, 500, 580)
+  write(replica, 400, 580, 'del')
   const step = halfSearched(replica)
   write(replica, 0, 600)
   replica.checkpoint()

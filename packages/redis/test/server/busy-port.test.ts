@@ -61,3 +61,21 @@ it.each(['without', 'with'])("a full port %s TLS sends Redis's error, and runs n
   expect(String(await socket.toArray())).toBe('-ERR max number of clients reached\r\n')
   expect([leader.writes, server.clients()]).toEqual([[], []])
 })
+
+it('slow TLS handshakes that arrive together start in different turns', async () => {
+  const events: string[] = []
+  const credentials = (): object => {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 11)
+    events.push('handshake')
+    setImmediate(() => events.push('turn'))
+    return {}
+  }
+  const { server, accepted } = await openSocketPort({
+    tls: { credentials, isOptional: false, failed: () => {} },
+  })
+  const sockets = [1, 2].map(() => net.connect(Number(server.address.split(':')[1]), '127.0.0.1').resume())
+  await until(() => accepted.length).toBe(2)
+  for (const socket of sockets) socket.write('\u0016')
+  await until(() => events.length).toBe(4)
+  expect(events).toEqual(['handshake', 'turn', 'handshake', 'turn'])
+})

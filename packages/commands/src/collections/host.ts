@@ -84,13 +84,19 @@ export class CollectionHost {
 
   /** Charges work to the command, and throws if that exceeds its limit. Call this before doing the work. */
   charge(work: number): void {
+    const { budget } = this.#context
+    checkWork(budget.spent - this.#workBefore + work, this.largeLimits)
+    this.expectWork(work)
+    budget.charge(work)
+  }
+
+  /** Throws if this much further work would exceed `turnBudget`. A command that knows its size early wastes less on the main thread. */
+  expectWork(work: number): void {
     const { budget, draft, host } = this.#context
     const spent = budget.spent + work
-    checkWork(spent - this.#workBefore, this.largeLimits)
     // Only a writing program pauses between its commands.
     if (draft.hasTurnBudget && spent - (host.isReadOnly ? 0 : this.#workBefore) > turnBudget.work)
       throw exceedsTurnBudget()
-    budget.charge(work)
   }
 
   /** Call this before the command makes an object for each of this many members. */

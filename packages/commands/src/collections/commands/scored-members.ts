@@ -8,6 +8,9 @@ import { NO_BYTES } from '../../formats/page.ts'
 
 export const FORMAT_WORK = 1.5
 
+/** About the sum of the charges for adding one member to both trees of a sorted set. */
+export const ADDED_MEMBER_WORK = 3
+
 export const openSortedSet = (host: CollectionHost, key: Buffer = NO_BYTES): SortedSet =>
   new SortedSet(Collection.open(host, key, 'zset'))
 
@@ -28,6 +31,7 @@ export function membersReply(
 
 /** Replaces the key, whatever its type, by a sorted set of these members. Returns their number. */
 export function storeMembers(host: CollectionHost, key: Buffer, members: readonly ScoredMember[]): number {
+  host.expectWork(members.length * ADDED_MEMBER_WORK)
   const set = new SortedSet(Collection.replace(host, key, 'zset'))
   set.set(members)
   set.collection.save()

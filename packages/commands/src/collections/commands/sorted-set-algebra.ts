@@ -12,7 +12,7 @@ import { readAll } from '../tree/page-store.ts'
 import { compareBytes } from '../../formats/byte-ranges.ts'
 import { NO_BYTES } from '../../formats/page.ts'
 import { choiceOf, limitOf, longOf, refuse } from './parsing.ts'
-import { membersReply, storeMembers } from './scored-members.ts'
+import { ADDED_MEMBER_WORK, membersReply, storeMembers } from './scored-members.ts'
 
 type Source = Pick<SortedSet, 'tree' | 'length' | 'slice' | 'scoresOf'>
 
@@ -138,8 +138,13 @@ function withStore(name: string, combine: Combine, options: readonly string[]): 
     members.sort((left, right) => left.score - right.score || compareBytes(left.name, right.name))
     return membersReply(host, members, query.hasScores)
   }
-  const store: Handler = ([destination = NO_BYTES, ...args], host) =>
-    storeMembers(host, destination, combine(parseQuery(host, `${name}store`, args, options), host))
+  const store: Handler = ([destination = NO_BYTES, ...args], host) => {
+    const query = parseQuery(host, `${name}store`, args, options)
+    // A union has at least the members of each input.
+    if (combine === union)
+      for (const { source } of query.inputs) host.expectWork(source.length * (MERGE_WORK + ADDED_MEMBER_WORK))
+    return storeMembers(host, destination, combine(query, host))
+  }
   return {
     [name]: reading(2, Infinity, read, countedKeys(0)),
     [`${name}store`]: writing(3, Infinity, store, countedKeys(1, { hasTarget: true })),

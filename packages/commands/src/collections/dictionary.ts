@@ -121,8 +121,6 @@ export class Dictionary {
       members.map(({ key }) => key),
       members.map(({ value }) => value),
     )
-    const isChange = ({ stored, value }: PrefixedItem): boolean =>
-      stored === null || compareBytes(stored, value) !== 0
     this.tree.put(items.filter((item, at) => !item.hasKeyOf(items[at + 1]) && isChange(item)))
   }
 
@@ -173,6 +171,9 @@ export function distinct<Member>(
   }
   return [...byName.values()]
 }
+
+const isChange = ({ stored, value }: PrefixedItem): boolean =>
+  stored === null || compareBytes(stored, value) !== 0
 
 const hasRepeats = (names: readonly Buffer[]): boolean =>
   names.some((name, at) => names.some((other, before) => before < at && compareBytes(name, other) === 0))

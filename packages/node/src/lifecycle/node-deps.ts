@@ -148,7 +148,7 @@ export class NodeDeps implements NodeContext {
   readonly pairs: PeerTransport
   readonly broker: Broker
   readonly fairQueuing: FairQueuing
-  readonly saturation: SaturationDetector
+  readonly saturation: SaturationDetector = new SaturationDetector(this)
   readonly exceededLimits: ExceededLimits
 
   // Replicas and their state on disk.
@@ -238,7 +238,6 @@ export class NodeDeps implements NodeContext {
     this.watches = new Watches(this)
     this.programs = new ProgramExecutor(this.turn, runnerWithin(this.processMemory))
     this.largePrograms = new LargeProgramExecutor(this)
-    this.saturation = new SaturationDetector(this)
     this.host = this.#replicaHost()
     this.replicas = new Replicas(this)
     this.scrubber = new Scrubber(this)

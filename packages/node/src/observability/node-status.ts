@@ -148,6 +148,17 @@ function drainStatus({ plan, map }: NodeDeps): Pick<NodeStatus, 'drainedNodes'> 
   return drainedNodes.length === 0 ? {} : { drainedNodes }
 }
 
+function loadStatus(
+  { saturation, fairQueuing }: NodeDeps,
+  now: number,
+): Pick<NodeStatus, 'saturation' | 'busiestClients' | 'heldClients'> {
+  return {
+    ...saturation.statusAt(now),
+    busiestClients: fairQueuing.meters.busiest,
+    heldClients: fairQueuing.throttled,
+  }
+}
+
 export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
   const { storage } = deps
   const { dirId, boot, clusterId } = storage.identity
@@ -191,9 +202,7 @@ export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
     clients: clientsStatus(info.clients),
     ...(info.ports !== undefined && { ports: info.ports }),
     near: deps.nearClients.status,
-    ...deps.saturation.statusAt(now),
-    busiestClients: deps.fairQueuing.meters.busiest,
-    heldClients: deps.fairQueuing.throttled,
+    ...loadStatus(deps, now),
     exceededLimits: deps.exceededLimits.status,
     nodes: (deps.map.map?.nodes ?? []).map((node) => {
       const lastContactAt = deps.peerHealth.lastContactAt(node.dirId)

@@ -34,7 +34,7 @@ function open() {
     deps
       .serverInfoFor('root')
       .slowLog.entries()
-      .map(({ argv, durationMs }) => `${argv[0]} ${durationMs}`)
+      .map(({ argv, durationMs }) => `${String(argv[0])} ${durationMs}`)
   return { connect, slow, charged, stats: deps.commandStats }
 }
 

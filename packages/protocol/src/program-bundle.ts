@@ -22,7 +22,7 @@ export const bundleLimits = {
   programs: 512,
   /** No further program runs after this size of replies (256 KiB). */
   replyBytes: 262_144,
-  /** A program whose reply would take the bundle's reply beyond this size (1 MiB) does not run. */
+  /** A writing program whose reply would take the bundle's reply beyond this size (1 MiB) does not run. */
   replyBytesMax: 1_048_576,
 } as const
 

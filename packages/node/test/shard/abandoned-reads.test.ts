@@ -75,3 +75,15 @@ it('a read that waits for its read round or for a slow disk is dropped at its de
   await world.wait(world.native.set('cold', 'in memory'))
   expect(await world.wait(request({ ...get, remainingMs: 0 }))).toBe(DROPPED)
 })
+
+it('a bundle of several slots passes the heavy reads of its first slot, and keeps a long reply', async () => {
+  const world = await ProgramWorld.start()
+  const flood = Array.from({ length: 50 }, () => world.readOnly('big', () => ({ work: 5_000 })))
+  const parts = [
+    { key: 'big', program: () => ({ reply: String(world.runs) }) },
+    { key: 'other', program: () => ({ reply: 'x'.repeat(2_000_000) }) },
+  ]
+  const [[place, long]] = await world.wait(Promise.all([world.bundle(parts, null), ...flood]))
+  expect(Number(place)).toBeLessThan(5)
+  expect(long?.length).toBe(2_000_000)
+})

@@ -37,8 +37,8 @@ export class BundleProgress {
     return null
   }
 
-  hasRoomFor(reply: Uint8Array): boolean {
-    return this.replyBytes + reply.length <= bundleLimits.replyBytesMax
+  hasRoomFor(reply: Uint8Array, bytesMax: number = bundleLimits.replyBytesMax): boolean {
+    return this.replyBytes + reply.length <= bytesMax
   }
 
   /** `result` is null for a program that has no effect and has to be sent again. */

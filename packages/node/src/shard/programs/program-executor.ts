@@ -38,9 +38,9 @@ export class ProgramExecutor {
     else this.#deferred.add(task)
   }
 
-  /** Like `schedule`, for a read-only program. Slots take turns instead of connections, because a port sends for all its clients. */
-  scheduleRead(slot: number, read: ReadTask): void {
-    if (this.#work >= SLICE_WORK || this.#hasWaiting) this.#reads.add(slot, read)
+  /** Like `schedule`, for a read-only program. The flows take turns of one slice each. */
+  scheduleRead(flow: number, read: ReadTask): void {
+    if (this.#work >= SLICE_WORK || this.#hasWaiting) this.#reads.add(flow, read)
     else if (isAbandoned(read.waiter)) read.refused('read_deadline')
     else this.#run(read.run)
   }

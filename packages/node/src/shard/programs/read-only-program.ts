@@ -1,6 +1,6 @@
 // Evaluates a read-only program in place of a read's keys. Each run sees one applied state, so the program starts over after a fetch.
 import { type ProgramOutcome, turnBudget } from '@quorate/commands'
-import { isCollectionKey, programLimits, type ProgramResult } from '@quorate/protocol'
+import { isCollectionKey, limits, programLimits, type ProgramResult } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
 import { isExpired, isServed, keyName, type ProgramRows, type ShardState } from '@quorate/state-machine'
 import type { ClientProgram, ProgramOfBundle, ProgramRequest } from '../../base/requests.ts'
@@ -48,6 +48,15 @@ function resultOf({ exceeded }: ProgramView, outcome: ProgramOutcome | null): Pr
   return { type: 'program', status: 'replied', reply }
 }
 
+/**
+ * Slots take turns instead of connections, because a port sends for all its clients. A bundle of several slots shares its flow with none of
+ * them, or a small read would wait behind all heavy reads of another slot.
+ */
+function flowOf({ slot, bundle }: ProgramRequest): number {
+  const other = bundle?.find((one) => one.slot !== slot)?.slot ?? slot
+  return slot * limits.slots + other
+}
+
 export class ReadOnlyProgram {
   readonly #deps: ReadOnlyProgramDeps
   readonly #request: ProgramRequest
@@ -72,7 +81,7 @@ export class ReadOnlyProgram {
 
   /** Calls exactly one of the callbacks, now or later. */
   start(): void {
-    const { slot, waiter } = this.#request
+    const { waiter } = this.#request
     const run = (): number => {
       const { replica } = this.#deps
       if (replica.condition !== 'live') this.#callbacks.refused('REPLICA_STOPPED')
@@ -82,7 +91,7 @@ export class ReadOnlyProgram {
       else this.#answer(null)
       return 0
     }
-    this.#deps.executor.scheduleRead(slot, { waiter, run, refused: this.#callbacks.refused })
+    this.#deps.executor.scheduleRead(flowOf(this.#request), { waiter, run, refused: this.#callbacks.refused })
   }
 
   get #now(): number {
@@ -127,7 +136,8 @@ export class ReadOnlyProgram {
     let work = 0
     for (let one = results.next(); one !== null; one = work < SLICE_WORK ? results.next() : null) {
       const run = this.#runOne(one, source)
-      const fits = results.hasRoomFor(run.result.reply)
+      // This reply is not stored, so it may be as long as that of a single program. A result that is left out costs a second run.
+      const fits = results.hasRoomFor(run.result.reply, programLimits.replyBytes)
       results.add(fits ? run.result : null, fits && run.isComplete)
       views.push(...run.views)
       work += run.work

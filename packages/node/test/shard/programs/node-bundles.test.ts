@@ -1,5 +1,5 @@
 // Bundles in clusters of real nodes (docs/internals/programs.md, "Bundles").
-import { limits } from '@quorate/protocol'
+import { limits, programLimits } from '@quorate/protocol'
 import { expect, it, vi } from 'vitest'
 import { bytes, increment, type Part, ProgramWorld, put, read } from '../../support/program-world.ts'
 
@@ -75,7 +75,7 @@ it('with full disks, a bundle still deletes, and leaves out the programs that st
 it('a read-only bundle keeps the order of its programs, and ends after a program that yields', async () => {
   const world = await ProgramWorld.start()
   const incomplete: Part = { key: 'a', program: () => ({ reply: 'half', isComplete: false }) }
-  const huge: Part = { key: 'a', program: () => ({ reply: 'x'.repeat(1_100_000) }) }
+  const huge: Part = { key: 'a', program: () => ({ reply: 'x'.repeat(programLimits.replyBytes) }) }
   const yielding: Part = { key: 'a', program: () => ({ yields: 1 }) }
   const follower = { ...reading('a'), followsPrevious: true }
   const bundle = [reading('a'), follower, incomplete, follower, huge, follower, yielding, reading('b')]

@@ -29,7 +29,7 @@ it('at the bound, a client that never reads is disconnected, and its waiting com
   })
   const [{ socket, atPort }, other] = [await connect(), await connect()]
   socket.write([...echoes(200), 'del k\r\n', ...echoes(300)].join(''))
-  await once(atPort, 'close')
+  await until(() => atPort.closed).toBe(true)
   await until(() => server.clients()).toHaveLength(1)
   expect(await other.ask('hset h f 1')).toBe(':1\r\n')
   expect([evictions, leader.writes]).toEqual([[[expect.closeTo(25_165_824, -6), 25_165_824]], ['hset']])

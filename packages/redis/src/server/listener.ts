@@ -1,7 +1,7 @@
 // Accepts TLS connections, plaintext connections, or both while a cluster is switching over. The first byte shows which a client uses.
 import { createServer, type Server, type Socket } from 'node:net'
 import { createSecureContext, type SecureContext, type SecureContextOptions, TLSSocket } from 'node:tls'
-import { acceptPriority, HandshakeQueue } from '@quorate/runtime'
+import { HandshakeQueue } from '@quorate/runtime'
 import { discardInput } from './discard-input.ts'
 
 export interface ListenerTls {
@@ -48,7 +48,6 @@ export function createListener(
   const server = createServer(options)
   limit?.(server, (socket) => void refused.add(socket))
   server.on('connection', (socket) => {
-    acceptPriority.accepted()
     if (tls === null && !refused.has(socket)) return accept(socket)
     pending.add(socket)
     const timer = setTimeout(() => socket.destroy(), FIRST_COMMAND_MS).unref()

@@ -31,12 +31,14 @@ it('commands wait while a busy port accepts connections, and are answered afterw
   const startsWhileAccepting: boolean[] = []
   let arrivalsWhileAccepting = 0
   const { server } = await openSocketPort({
-    bound: (listener) =>
-      void listener.on('connection', (socket) => {
+    bound: (listener) => {
+      openSockets.limit(listener)
+      listener.on('connection', (socket) => {
         // This makes the turn a long one.
         Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3)
         socket.on('data', () => (arrivalsWhileAccepting += Number(acceptPriority.isDeferring)))
-      }),
+      })
+    },
     openShare: () => (startsWhileAccepting.push(acceptPriority.isDeferring), null),
   })
   const replies = Array.from({ length: 10 }, async () => {

@@ -1,6 +1,7 @@
 // Limits the total number of connections that this process accepts on all its ports. Otherwise connections could use up the open-file
 // limit, and a node halts when its store cannot open a file.
 import type { PortUsage } from '../network.ts'
+import { acceptPriority } from './accept-priority.ts'
 import { openFilesMax } from './open-files.ts'
 
 /**
@@ -81,6 +82,8 @@ export class OpenSockets {
     const port = { connectionsMax, full, refuse, hosts: new Map<string, number>(), open: 0, dropped: 0 }
     this.#ports.add(port)
     server.on('connection', (socket) => this.#opened(socket, port))
+    // Every real port passes through here, and no simulated one, whose run must not depend on the real length of a turn.
+    server.on('connection', acceptPriority.accepted)
     server.on('close', () => this.#ports.delete(port))
     return () => this.#usageOf(port)
   }

@@ -2,7 +2,6 @@
 import type { IncomingHttpHeaders, IncomingMessage, RequestListener } from 'node:http'
 import type { AddressInfo, Server } from 'node:net'
 import {
-  acceptPriority,
   type Connection,
   type ConnectionHandlers,
   LISTEN_BACKLOG,
@@ -107,7 +106,7 @@ async function listen(
     connectionsMax,
     full: () => settings.connectionDropped({ address: bound, connectionsMax }),
   })
-  await bind(tcpServer.on('connection', acceptPriority.accepted), host, port)
+  await bind(tcpServer, host, port)
   const own = tcpServer.address() as AddressInfo
   bound = formatAddress(host, own.port)
   listensAt = isEveryAddress(own) ? undefined : own.address

@@ -1,5 +1,5 @@
 // Each check of `quorate doctor` finds what it is for, and is silent about a sound cluster.
-import { describeOverload, FEATURE_CLUSTER_PLAN, QuorateError } from '@quorate/protocol'
+import { FEATURE_CLUSTER_PLAN, QuorateError } from '@quorate/protocol'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { listNodes, summariseShards } from '../../src/cluster-status.ts'
 import { checks, runChecks } from '../../src/doctor/examine.ts'
@@ -24,21 +24,6 @@ const underKernels = (...boots: readonly string[]) =>
 const withCertificate = (fields: object): Change => ({
   nodes: withNode(1, { certificates: [{ between: 'nodes', daysLeft: 300, objections: [], ...fields }] }),
 })
-
-const withRedisPort = (connections: number, connectionsMax: number): Change => {
-  const hosts = [{ host: '10.0.0.7', connections }]
-  const port = {
-    port: 'redis',
-    connections,
-    connectionsMax,
-    isLimitedByFiles: connectionsMax < 10_000,
-    dropped: 0,
-    hosts,
-  }
-  return {
-    nodes: withNode(1, { ports: [port, { ...port, port: 'client', connections: 0.8 * connectionsMax }] }),
-  }
-}
 
 const withDelays = (...changes: readonly object[]): Change => {
   const delay = { address: '10.0.0.7:51234', token: 'shop', recalls: 1, longestMs: 600, lastMsAgo: 5000 }
@@ -306,24 +291,6 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
     'quorate node remove n3',
   ],
   [
-    'ports have room',
-    withRedisPort(10_000, 10_000),
-    'the redis port of n2 holds 10000 of at most 10000 connections: 10000 from 10.0.0.7',
-    'leaks connections',
-  ],
-  [
-    'ports have room',
-    withRedisPort(600, 700),
-    'the redis port of n2 holds 600 of at most 700 connections: 600 from 10.0.0.7',
-    'LimitNOFILE',
-  ],
-  [
-    'ports have room',
-    { nodes: withNode(1, { state: 'unreachable', error: describeOverload('connection_limit') }) },
-    'the client port of n2 is full',
-    'leaks connections',
-  ],
-  [
     'near caches are prompt',
     withDelays({}),
     'the client at 10.0.0.7:51234 (token shop) delayed responses from n2 by up to 600 ms',
@@ -380,8 +347,8 @@ test.each(titled)('the doctor check "%s" reports: %s', (check, what, hint, chang
 const leaderChecks = ['leaders are near', 'leaders can be preferred']
 /** The cases of these checks are in stability-checks.test.ts. */
 const stabilityChecks = ['links are stable', 'elections are rare']
-/** The cases of this check are in room.test.ts. */
-const roomChecks = ['shards have room']
+/** The cases of these checks are in room.test.ts and port-checks.test.ts. */
+const roomChecks = ['shards have room', 'ports have room']
 /** The cases of this check are in database-checks.test.ts. */
 const databaseChecks = ['busy databases are apart']
 

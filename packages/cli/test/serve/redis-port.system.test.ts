@@ -84,7 +84,8 @@ test("a node's status and metrics count the connections of each port", async () 
   const redis = { port: 'redis', connections: 1, hosts: [{ host: '127.0.0.1', connections: 1 }] }
   await expect.poll(() => node.status().ports).toMatchObject([{ port: 'peer' }, { port: 'client' }, redis])
   const metric = metricDefinitions.find(({ name }) => name === 'quorate_port_connections')
-  expect(metric?.read(node.measures() ?? expect.unreachable())).toContainEqual({
+  const measures = node.measures()
+  expect(measures && metric?.read(measures)).toContainEqual({
     labels: { port: 'redis' },
     value: 1,
   })

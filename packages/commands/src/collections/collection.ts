@@ -18,7 +18,7 @@ import type { CollectionHost } from './host.ts'
 import { checkCollectionSize, checkHeadSize } from './limits.ts'
 import { StoredPages } from './stored-pages.ts'
 import { heightOf, type Item, itemBytes, itemOf } from '../formats/page.ts'
-import { Tree } from './tree/tree.ts'
+import { COPY_WORK, Tree } from './tree/tree.ts'
 
 // When most members are removed, it is cheaper to rebuild the collection from the remaining ones, provided that they fit easily into one
 // log entry.
@@ -117,6 +117,12 @@ export class Collection {
     this.#host.charge(work)
   }
 
+  /** Throws now if later charges of this much would, so that the main thread does not begin work that the worker must repeat. */
+  expectWork(work: number): void {
+    this.#host.charge(work)
+    this.#host.charge(-work)
+  }
+
   reserveMembers(count: number): void {
     this.#host.reserveMembers(count)
   }
@@ -208,6 +214,7 @@ export class Collection {
 
   /** Saves a copy with pages of its own. */
   copyTo(key: Buffer): void {
+    this.expectWork((this.tree.length + this.index.length) * COPY_WORK)
     const copy = new Collection(this.#host, key, emptyHead(this.type), false)
     copy.seed = this.seed
     copy.counters = this.counters

@@ -6,7 +6,7 @@ import type { Edit } from './tree/edit.ts'
 import { PrefixedItem } from '../formats/prefixed-item.ts'
 import { compareBytes } from '../formats/byte-ranges.ts'
 import { type Item, itemBytes, type ItemCursor, itemOf, NO_BYTES } from '../formats/page.ts'
-import type { Position, Tree } from './tree/tree.ts'
+import { type Position, SORT_WORK, type Tree } from './tree/tree.ts'
 
 const HASH_BYTES = 6
 const HASH_END = 2 ** (8 * HASH_BYTES)
@@ -61,6 +61,13 @@ export class Dictionary {
     return this.tree.locate(this.#itemsOf(names, values))
   }
 
+  /** Call this before any costly preparation of the names. It throws if the command lacks the work or the pages for them. */
+  expectLookups(count: number): void {
+    if (count <= FEW_MEMBERS || !this.collection.isHashed) return
+    this.collection.expectWork(count * (HASH_WORK + SORT_WORK))
+    this.collection.expectLookups(this.tree, count)
+  }
+
   names(): Buffer[] {
     return this.tree.slice(0, this.length, this.nameOf)
   }
@@ -110,8 +117,8 @@ export class Dictionary {
 
   #itemsOf(names: readonly Buffer[], values?: readonly Buffer[]): PrefixedItem[] {
     const { collection } = this
+    this.expectLookups(names.length)
     collection.charge(names.length * HASH_WORK)
-    collection.expectLookups(this.tree, names.length)
     collection.charge(names.reduce((bytes, { length }) => bytes + length, 0) / HASHED_BYTES_PER_WORK)
     return names.map((name, index) => hashedItem(collection.seed, name, values?.[index] ?? NO_BYTES, index))
   }

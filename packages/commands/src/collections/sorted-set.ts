@@ -248,7 +248,7 @@ export class SortedSet {
       this.set(kept)
     } else {
       if (collection.isHashed) {
-        collection.expectLookups(collection.index, to - from)
+        this.#index.expectLookups(to - from)
         this.#index.delete(this.tree.slice(from, to, scoredNameOf))
       }
       this.tree.remove(from, to)

@@ -1,9 +1,10 @@
 // Commands with many members against a model, and against the same members sent one at a time.
 import fc from 'fast-check'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { PrefixedItem, sortedByKey } from '../../src/formats/prefixed-item.ts'
 import { ProgramRunner } from '../../src/index.ts'
-import { bytes, MemoryHost } from '../memory-host.ts'
+import { turnBudget } from '../../src/work-limit.ts'
+import { bytes, exceededLimit, MemoryHost } from '../memory-host.ts'
 import { checkRows } from './rows.ts'
 
 const hostWith = (pageBytes: number): MemoryHost =>
@@ -144,4 +145,12 @@ it('a range within a head stays decoded, because the Redis port may run its comm
   expect(new ProgramRunner().runAtPort({ commands }, host).next().value.reply.replies).toEqual([
     elements.map(bytes),
   ])
+})
+
+it('an intersection that must exceed the budget of a turn ends before it reads a page', () => {
+  const host = hostWith(2_048)
+  host.run([['SADD', 's', ...Array.from({ length: 0.85 * turnBudget.work }, (_, at) => String(at))]])
+  const read = vi.spyOn(host, 'read')
+  expect(exceededLimit(host.run([['SINTER', 's', 's']], { hasTurnBudget: true }))).toBe('command_work')
+  expect(read.mock.calls.length).toBe(1)
 })

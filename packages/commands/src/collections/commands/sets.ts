@@ -57,8 +57,7 @@ function filter(names: Buffer[], sets: readonly Dictionary[], wanted: 'all' | 'n
 function intersection(sets: readonly Dictionary[], limit = Infinity): Buffer[] {
   const [smallest, ...others] = sets.toSorted((left, right) => left.length - right.length)
   if (smallest === undefined) return []
-  const [second] = others
-  second?.collection.expectLookups(second.tree, Math.min(limit, smallest.length))
+  others[0]?.expectLookups(Math.min(limit, smallest.length))
   let common: Buffer[] = []
   for (let from = 0, to = limit; from < smallest.length && common.length < limit; from = to, to *= 2)
     common = common.concat(

@@ -14,10 +14,12 @@ export interface Position {
   readonly value: Buffer | null
 }
 
-const SORT_WORK = 0.6
+export const SORT_WORK = 0.6
 const VISIT_WORK = 0.03
 const DECODE_WORK = 0.3
 const EDIT_WORK = 0.4
+/** The least work of reading an item and inserting it into another tree. */
+export const COPY_WORK: number = DECODE_WORK + EDIT_WORK
 
 /** Ends a visit early. */
 const STOPPED = new Error('the visitor has stopped')

@@ -8,22 +8,10 @@ import {
   perThrottledToken,
   shardLabel,
 } from './metric-definition.ts'
+import { portMetrics } from './port-metrics.ts'
 
 const flag = (value: boolean): number => (value ? 1 : 0)
 const seconds = (milliseconds: number): number => milliseconds / 1000
-
-const perPort = (
-  type: 'gauge' | 'counter',
-  name: string,
-  help: string,
-  field: 'connections' | 'connectionsMax' | 'dropped',
-): MetricDefinition => ({
-  name,
-  type,
-  help,
-  labels: ['port'],
-  read: ({ ports = [] }) => ports.map((one) => ({ labels: { port: one.port }, value: one[field] })),
-})
 
 const nodeDefinitions: readonly MetricDefinition[] = [
   nodeMetric(
@@ -114,24 +102,7 @@ const nodeDefinitions: readonly MetricDefinition[] = [
     'Connected clients',
     ({ clients }) => clients.connections,
   ),
-  perPort(
-    'gauge',
-    'quorate_port_connections',
-    'Open connections of the port client, peer, operator, redis or redis-cluster',
-    'connections',
-  ),
-  perPort(
-    'gauge',
-    'quorate_port_connections_max',
-    'Connections that the port can hold, given the open files that other ports use',
-    'connectionsMax',
-  ),
-  perPort(
-    'counter',
-    'quorate_port_dropped_connections_total',
-    'Connections refused or closed because the port was full',
-    'dropped',
-  ),
+  ...portMetrics,
   {
     name: 'quorate_client_requests_total',
     type: 'counter',

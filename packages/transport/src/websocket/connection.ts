@@ -1,5 +1,11 @@
 // Adapts a WebSocket to the `Connection` interface, for both the dialling and the accepting side.
-import { acceptPriority, connectCodeOf, type Connection, type ConnectionHandlers } from '@quorate/runtime'
+import {
+  acceptPriority,
+  connectCodeOf,
+  type Connection,
+  type ConnectionHandlers,
+  shareErrorOnDestroy,
+} from '@quorate/runtime'
 import { WebSocket } from 'ws'
 import { dnsProblemOf } from '../dns/lookup.ts'
 import type { WebSocketSettings } from './options.ts'
@@ -45,6 +51,8 @@ class WebSocketSender {
   }
 
   opened(): void {
+    // Only from now on does `ws` listen for the socket's errors.
+    if (this.#wire.socket !== null) shareErrorOnDestroy(this.#wire.socket)
     this.#wire.direct?.open(this.#receive)
     for (const frame of this.#drop()) this.send(frame)
   }

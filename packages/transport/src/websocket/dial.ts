@@ -6,7 +6,6 @@ import {
   type ConnectionHandlers,
   createRealTimers,
   messageOf,
-  shareErrorOnDestroy,
   startHandshakeTimer,
 } from '@quorate/runtime'
 import { WebSocket } from 'ws'
@@ -120,8 +119,6 @@ function dial(
     hasSentCertificate = false
     if (settings.announcesClient && !(CLIENT_HEADER in headers)) return abort(CLIENT_UNCONFIRMED)
     wire.socket = raw
-    // Only from then on does `ws` listen for the socket's errors.
-    socket.once('open', () => shareErrorOnDestroy(raw))
     tls?.peerSockets?.add(raw)
     if (tls?.between === 'nodes') other.nodeNames = nodeNamesOf(raw)
   })

@@ -1,5 +1,5 @@
 // Implements `Network` over WebSocket (ws). It sends no pings, because the layer above monitors the liveness of peers.
-import type { IncomingHttpHeaders, IncomingMessage, RequestListener } from 'node:http'
+import type { IncomingHttpHeaders, IncomingMessage, RequestListener, ServerOptions } from 'node:http'
 import type { AddressInfo, Server } from 'node:net'
 import {
   type Connection,
@@ -9,7 +9,6 @@ import {
   type Network,
   NetworkError,
   openSockets,
-  shareErrorOnDestroy,
 } from '@quorate/runtime'
 import { WebSocketServer } from 'ws'
 import { formatAddress, parseAddress } from '../address.ts'
@@ -73,22 +72,13 @@ async function listen(
   sockets.on('headers', (headers, request) => {
     if (CLIENT_HEADER in request.headers) headers.push(`${CLIENT_HEADER}: 1`)
   })
-  const options = {
-    // These timeouts keep a client that never finishes its request from holding a socket forever.
-    headersTimeout: settings.handshakeTimeoutMs,
-    requestTimeout: settings.handshakeTimeoutMs,
-    connectionsCheckingInterval: HANDSHAKE_CHECK_MS,
-    // Enable TCP keep-alive, because a peer may disappear without closing its connection.
-    keepAlive: true,
-    keepAliveInitialDelay: KEEP_ALIVE_MS,
-  }
+  const options = serverOptions(settings)
   const handlers = {
     request: onlyWebSocket(originGuard),
     upgrade: (request, socket, head) => {
       sockets.handleUpgrade(request, socket, head, (opened) => {
         if (!(CLIENT_HEADER in request.headers)) settings.tls?.peerSockets?.add(socket)
         const other = { ...callerOf(request, settings), listensAt }
-        shareErrorOnDestroy(socket)
         const wire = new Wire(socket)
         if (settings.direct || other.isClient === true)
           acceptDirectChannel(request.socket, settings.maxFrameBytes, wire)
@@ -122,6 +112,16 @@ async function listen(
     },
   }
 }
+
+const serverOptions = (settings: WebSocketSettings): ServerOptions => ({
+  // These timeouts keep a client that never finishes its request from holding a socket forever.
+  headersTimeout: settings.handshakeTimeoutMs,
+  requestTimeout: settings.handshakeTimeoutMs,
+  connectionsCheckingInterval: HANDSHAKE_CHECK_MS,
+  // Enable TCP keep-alive, because a peer may disappear without closing its connection.
+  keepAlive: true,
+  keepAliveInitialDelay: KEEP_ALIVE_MS,
+})
 
 const isEveryAddress = ({ address }: AddressInfo): boolean => address === '0.0.0.0' || address === '::'
 

@@ -126,7 +126,7 @@ export class KeySearch {
     }
   }
 
-  /** Estimates the work of one search, the number of pages that remain, and the store's work for all of them, from one record in `weight`. */
+  /** Estimates the work of one search, the remaining pages, and the store's work for all of them, from one record in `weight`. */
   #estimate(weight: number): { work: number; pages: number; storeWork: number } {
     let [work, pages, rowsInSlots, rowsInRange, rowBytes] = [0, 0, 0, 0, 0]
     for (const table of this.#entries.tables)

@@ -1,4 +1,5 @@
 // Pages of keys that a shard finds in memory, compared with those that it reads from its store.
+import assert from 'node:assert/strict'
 import { Glob, type KeyPage, limits, type ScanSection, slotOf, startsWith } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
@@ -37,7 +38,7 @@ function pageOf(replica: StateTestReplica, first: ScanStep): KeyPage | null {
   let step = first
   while (step.type === 'search') step = step.next()
   while (step.type === 'fetch') step = replica.state.completeScan(step.ticket, replica.walk(step.walk))
-  const [answer] = step.type === 'answers' ? step.answers : expect.unreachable(step.type)
+  const [answer] = step.type === 'answers' ? step.answers : assert.fail(step.type)
   return answer.type === 'applied' && answer.result.type === 'keys' ? answer.result : null
 }
 
@@ -51,7 +52,10 @@ test('a search gives the matching keys that the store would give at its end, wha
       const running = new Map<ScanSection, ScanStep>()
       for (const change of steps) {
         run.step(change)
-        if (change.do === 'restart') (running.clear(), replica.settle())
+        if (change.do === 'restart') {
+          running.clear()
+          replica.settle()
+        }
         for (const section of wanted) {
           const before = running.get(section)
           const step =
@@ -72,8 +76,9 @@ test('a search gives the matching keys that the store would give at its end, wha
               .filter(({ key }) => (slotOf(key) - slot || Buffer.compare(key, after)) <= 0),
           )
           expect(page.keys.length).toBeLessThanOrEqual(section.limit)
-          if (after.length === 0) expect(page.next).toEqual(whole.next)
-          else expect(slot).toBeLessThan(whole.next?.slot ?? limits.slots)
+          if (after.length === 0) assert.deepEqual(page.next, whole.next)
+          else
+            assert(slot < (whole.next?.slot ?? limits.slots), 'the cursor passes a slot that is not served')
           compared += page.keys.length
         }
       }
@@ -118,7 +123,7 @@ const sevens: ScanSection = { ...everything, pattern: text('*7') }
 function halfSearched(replica: StateTestReplica, t = 0): ScanStep {
   let step = replica.state.beginScan(sevens, t, budget)
   for (let steps = 0; steps < 5; steps += 1)
-    step = step.type === 'search' ? step.next() : expect.unreachable(step.type)
+    step = step.type === 'search' ? step.next() : assert.fail(step.type)
   return step
 }
 

@@ -76,7 +76,6 @@ export function executeRead(
   }
 }
 
-/** The caller has started the stopwatch before it took the step. */
 function begin(
   { host, state }: RunningRead,
   { keys, scan, t, waitingScans = 0 }: ReadSpec,
@@ -91,12 +90,16 @@ async function advanceWithinBudget(
   read: RunningRead,
   keys: number,
   next: () => ReadStep | ScanStep,
+  cancel?: () => void,
 ): Promise<void> {
   await read.host.readBudget.take(keys)
-  if (isAbandoned(read.waiter, read.host.now())) read.callbacks.refused('read_deadline')
-  else await advanceLater(read, Promise.resolve(next))
+  if (isAbandoned(read.waiter, read.host.now())) {
+    cancel?.()
+    read.callbacks.refused('read_deadline')
+  } else await advanceLater(read, Promise.resolve(next))
 }
 
+/** The caller has started the stopwatch before it took the step. */
 function advance(read: RunningRead, step: ReadStep | ScanStep): void {
   const { callbacks } = read
   read.stopwatch?.stop()
@@ -104,7 +107,7 @@ function advance(read: RunningRead, step: ReadStep | ScanStep): void {
   else if (step.type === 'tick') callbacks.tick(step.t)
   else if (step.type === 'tooLarge') callbacks.refused('read_too_large')
   else if (step.type === 'search')
-    void advanceWithinBudget(read, (KEYS_PER_TURN * step.work) / SEARCH_STEP_WORK, step.next)
+    void advanceWithinBudget(read, (KEYS_PER_TURN * step.work) / SEARCH_STEP_WORK, step.next, step.cancel)
   else fetchInTurn(read, step)
 }
 

@@ -1,6 +1,6 @@
 // A node evaluates only a few large reads in each turn (docs/correctness.md, rule 20).
 import { setImmediate as microtasksDone } from 'node:timers/promises'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { ReadBudget } from '../../src/base/read-budget.ts'
 import { executeRead } from '../../src/shard/execute-read.ts'
 
@@ -38,4 +38,15 @@ it('large reads wait for later turns in their order, but a small read and a read
     [3, 4, 5],
     [6],
   ])
+})
+
+it('a search for keys is cancelled if its client has left', async () => {
+  const host = { now: () => 0, readBudget: new ReadBudget({ endOfTurn: () => undefined }) }
+  const [cancel, refused] = [vi.fn<() => void>(), vi.fn<() => void>()]
+  const state = { beginScan: () => ({ type: 'search', work: 1, cancel }) }
+  const spec = { keys: [], scan: {}, t: 0, waiter: { connection: { isClosed: true } } }
+  executeRead(host as never, { state } as never, spec as never, { refused } as never)
+  await microtasksDone()
+  expect(cancel).toHaveBeenCalledOnce()
+  expect(refused.mock.calls).toEqual([['read_deadline']])
 })

@@ -3,7 +3,7 @@
 import { assert } from '../assert.ts'
 import { EntryTable } from './entry-table.ts'
 
-/** A list of new keys is given up at this length, so that an abandoned one does not grow for ever. */
+/** A list of new keys is given up at this length, which bounds its memory and the next step of its search. */
 const COLLECTED_KEYS_MAX = 16_384
 
 export class Overlay {

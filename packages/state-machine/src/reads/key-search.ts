@@ -103,6 +103,10 @@ export class KeySearch {
     return 'more'
   }
 
+  cancel(): void {
+    this.#entries.overlay.stopCollecting(this.#added)
+  }
+
   /** Returns the page for the slots below `end`, or null if one of its entries expires between the log clock and `t`. */
   page(end: number, t: number, clock: number): KeyPage | null {
     const { positions, next } = this.#found.page()

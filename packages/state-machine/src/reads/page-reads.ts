@@ -37,8 +37,7 @@ export class PageReads {
     if (section.returns === 'counts') return this.#count(section, Math.max(t, this.#now.clock))
     if (section.returns === 'keys' && plan.walk !== null && budget !== undefined) {
       const search = KeySearch.plan(this.#entries, this.#slots, section, budget)
-      if (search !== null)
-        return { type: 'search', work: search.stepWork, next: () => this.#search(search, section, t) }
+      if (search !== null) return this.#nextStep(search, section, t)
     }
     const ticket: ScanTicket = {
       owner: this,
@@ -67,10 +66,14 @@ export class PageReads {
     return page === null ? { type: 'tick', t } : this.#answer(section, t, { type: 'page', ...page })
   }
 
+  #nextStep(search: KeySearch, section: ScanSection, t: number): ScanStep {
+    const next = (): ScanStep => this.#search(search, section, t)
+    return { type: 'search', work: search.stepWork, next, cancel: () => search.cancel() }
+  }
+
   #search(search: KeySearch, section: ScanSection, wanted: number): ScanStep {
     const progress = search.step()
-    if (progress === 'more')
-      return { type: 'search', work: search.stepWork, next: () => this.#search(search, section, wanted) }
+    if (progress === 'more') return this.#nextStep(search, section, wanted)
     const end = this.#slots.firstUnserved(section.slots)
     if (progress === 'failed' || end === firstSlot(section.slots)) return this.beginScan(section, wanted)
     const t = Math.max(wanted, this.#now.clock)

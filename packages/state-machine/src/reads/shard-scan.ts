@@ -15,7 +15,13 @@ export type ScanStep =
   | { readonly type: 'answers'; readonly answers: readonly [Answer] }
   | { readonly type: 'tick'; readonly t: number }
   | { readonly type: 'fetch'; readonly ticket: ScanTicket; readonly walk: EntryWalk }
-  | { readonly type: 'search'; readonly work: number; readonly next: () => ScanStep }
+  /** The host calls either `next` or `cancel`, unless it discards the state. */
+  | {
+      readonly type: 'search'
+      readonly work: number
+      readonly next: () => ScanStep
+      readonly cancel: () => void
+    }
 
 /** The work that a key scan may spend on searching the entries in memory for one page. Visiting a record with a short key is one unit. */
 export interface SearchBudget {

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict'
 import { Glob, type KeyPage, limits, type ScanSection, slotOf, startsWith } from '@quorate/protocol'
 import fc from 'fast-check'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
+import { Overlay } from '../../src/entries/overlay.ts'
 import type { ScanStep } from '../../src/index.ts'
 import { commandsEntry, foundAll, GROUP, StateTestReplica } from '../support/replica.ts'
 import { ShardScenarioRun } from '../support/run-scenario.ts'
@@ -137,6 +138,18 @@ test('a search finds the keys that are created between its steps, also after a c
   write(replica, 600, 700)
   replica.settle()
   expect(pageOf(replica, step)?.keys).toHaveLength(70)
+})
+
+test('a cancelled search no longer copies the keys that are created', () => {
+  const replica = filled()
+  const collect = vi.spyOn(Overlay.prototype, 'collectNewKeys')
+  const step = halfSearched(replica)
+  const [collected] = collect.mock.lastCall ?? []
+  collect.mockRestore()
+  write(replica, 500, 501)
+  if (step.type === 'search') step.cancel()
+  write(replica, 501, 510)
+  expect(collected).toHaveLength(1)
 })
 
 test('a search leaves its page to the store if keys become cold between its steps', () => {

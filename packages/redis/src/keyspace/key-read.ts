@@ -61,6 +61,13 @@ const CONCURRENT_READS_MAX = 10_000
 const UNPACED_READS_MAX = 3_000
 
 /**
+ * One request for each turn keeps the turns of port and leader short (rule 20), but lets writes come between the requests. After a failed
+ * attempt, the requests leave together, because keys that others write steadily would otherwise never show one moment.
+ */
+export const isPaced = (keys: readonly Buffer[], before: KeyReads | undefined): boolean =>
+  before === undefined && keys.length > UNPACED_READS_MAX
+
+/**
  * Reads distinct keys of one slot, and tries to get a point-in-time snapshot. Use `isConsistentSnapshot` to check whether it succeeded. A
  * shard answers each request atomically, but one request holds only 1,000 keys and 4 MiB of values.
  * @throws CommandError
@@ -79,10 +86,7 @@ export async function readSnapshot(
     if (bytes > REPLY_BYTES_MAX) throw new CommandError(valuesTooLarge)
     reads.set(name, seen)
   }
-  // One request for each turn keeps the turns of port and leader short (rule 20), but lets writes come between the requests. After a
-  // failed attempt, the requests leave together, because keys that others write steadily would otherwise never show one moment.
-  const isPaced = before === undefined && keys.length > UNPACED_READS_MAX
-  const perTurn = isPaced ? limits.sectionCommands : CONCURRENT_READS_MAX
+  const perTurn = isPaced(keys, before) ? limits.sectionCommands : CONCURRENT_READS_MAX
   const readAll = async (some: readonly Buffer[]): Promise<void> => {
     if (some.length <= perTurn) await Promise.all(some.map(readOne))
     else

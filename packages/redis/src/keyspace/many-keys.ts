@@ -11,6 +11,7 @@ import type { Context } from '../context.ts'
 import { forEachGroup } from './batches.ts'
 import {
   isConsistentSnapshot,
+  isPaced,
   type KeyRead,
   type KeyReadOptions,
   type KeyReads,
@@ -72,8 +73,10 @@ function readConsistently(
 ): Promise<KeyReads> {
   let earlier: KeyReads | undefined
   return retryOnConflict(now, async () => {
+    // A paced attempt must account for its missing keys too, or it would often show half of an MSET that creates them.
+    const isAccepted = isPaced(keys, earlier) ? isConsistentSnapshot : areConsistent
     earlier = await readSnapshot(cache, keys, { earlier, withValues, isSufficient: areConsistent })
-    return areConsistent([...earlier.values()]) ? earlier : CONFLICT
+    return isAccepted([...earlier.values()]) ? earlier : CONFLICT
   })
 }
 

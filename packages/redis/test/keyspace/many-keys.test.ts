@@ -53,6 +53,16 @@ it('an MGET of several requests shows one moment, although its keys change in ev
   expect(new Set((reply as Buffer[]).map(String)).size).toBe(1)
 })
 
+it('a read of several requests sees all or none of the keys that one write creates between them', async () => {
+  const names = namesTo(3_100, '{a}')
+  const store = new ModelStore()
+  let turns = 0
+  const { reply } = await run(store, ['EXISTS', ...names], () => {
+    if ((turns += 1) === 2) store.write(names.map((name) => [name, 0]))
+  })
+  expect([0, 3_100]).toContain(reply)
+})
+
 it.each(['MSET', 'DEL', 'WATCH'])('%s starts the calls for many slots in several turns', async (command) => {
   const names = namesTo(400, 'key:')
   const args = command === 'MSET' ? names.flatMap((name) => [name, '1']) : names

@@ -9,7 +9,7 @@
 // at both sizes, so `XREAD` without `COUNT` returns as much in a large program as in an ordinary one.
 import { scriptLimits } from '@quorate/lua'
 import { TooLarge } from './errors.ts'
-import { limitError } from './limit-errors.ts'
+import { limitError, programLimitError } from './limit-errors.ts'
 
 /** What a program may do on a leader's main thread without a pause for heartbeats (docs/correctness.md, rule 20). */
 export const turnBudget = {
@@ -23,6 +23,12 @@ export const exceedsTurnBudget = (): TooLarge =>
   new TooLarge(
     limitError('command_work', "ERR the call is too large for its node's main thread; nothing was done"),
   )
+
+/** A read that could have paused before its current command may fit the port, where it neither holds writes nor waits for the worker. */
+export const readExceedsTurnBudget = (earlierWork: number): TooLarge =>
+  earlierWork < scriptLimits.sliceWork
+    ? exceedsTurnBudget()
+    : new TooLarge(programLimitError('read_only_work', turnBudget.work / 1_000))
 
 /** About 30 s. The shard's writes wait meanwhile, and the program's deadline is 60 s. */
 export const LARGE_WORK_MAX = 30_000_000

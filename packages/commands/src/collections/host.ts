@@ -7,7 +7,7 @@ import { bufferOf } from '../values.ts'
 import { type Head, HeadValue } from '../formats/head.ts'
 import { checkMembersHeld, checkPagesRead, checkWork, isNearLimit } from './limits.ts'
 import { UNREADABLE_PAGE } from '../formats/page.ts'
-import { exceedsTurnBudget, turnBudget } from '../work-limit.ts'
+import { exceedsTurnBudget, readExceedsTurnBudget, turnBudget } from '../work-limit.ts'
 
 const HEAD_WORK = 1
 const READ_BYTES_PER_WORK = 1024
@@ -96,7 +96,7 @@ export class CollectionHost {
     const spent = budget.spent + work
     // Only a writing program pauses between its commands.
     if (draft.hasTurnBudget && spent - (host.isReadOnly ? 0 : this.#workBefore) > turnBudget.work)
-      throw exceedsTurnBudget()
+      throw host.isReadOnly ? readExceedsTurnBudget(this.#workBefore) : exceedsTurnBudget()
   }
 
   /** Call this before the command makes an object for each of this many members. */

@@ -1,7 +1,7 @@
 // A call runs on the leader's main thread up to the budget, and otherwise in the worker, where it cannot delay the heartbeats.
 import { encodeProgramReply, type ErrorReply, limitError, turnBudget } from '@quorate/commands'
 import type { RawClient } from '@quorate/protocol'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { startNodes } from '../support/node-ports.ts'
 
 const { open } = await startNodes(['n1'])
@@ -31,7 +31,7 @@ const setKeys = (count: number): string =>
 
 it.each([
   ['a read within the budget', `EVAL_RO "return ${draw(0.3)}+${draw(0.1)}" 1 s`, drawn(0.4), ['read']],
-  ['a read beyond it', `EVAL_RO "return ${draw(0.3)}+${draw(0.8)}" 1 s`, drawn(1.1), ['read', 'large read']],
+  ['a read beyond it', `EVAL_RO "return ${draw(0.1)}+${draw(1)}" 1 s`, drawn(1.1), ['read', 'large read']],
   [
     'a write that pauses between its commands',
     `EVAL "return ${draw(0.5)}+${draw(0.6)}" 1 s`,
@@ -55,6 +55,14 @@ it('a MULTI that reads for more than a slice runs once, and not as a write', asy
   const { ask, sent } = await openRecording()
   const replies = await ask('MULTI', `EVAL_RO "return ${draw(0.3)}" 1 s`, 'TTL s', 'EXEC')
   expect([replies.slice(-2), sent]).toEqual([[drawn(0.3), ':-1'], ['read']])
+})
+
+it('reads of small collections that exceed the budget together run at the port, and not in the worker', async () => {
+  const { ask, sent, cache } = await openRecording()
+  const readsAtPort = vi.spyOn(cache, 'getEntry')
+  const replies = await ask(`EVAL_RO "return ${draw(0.3)}+${draw(0.8)}" 1 s`)
+  expect([replies, sent]).toEqual([[drawn(1.1)], ['read']])
+  expect(readsAtPort).toHaveBeenCalled()
 })
 
 it('a write of many members keeps its place among the commands and transactions of a pipeline', async () => {

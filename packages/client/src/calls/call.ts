@@ -190,7 +190,7 @@ export abstract class Call implements DraftOwner {
     this.isUnbatched = true
   }
 
-  /** Only the writes of the Redis port have one. */
+  /** Only the writes and programs of the Redis port have one. */
   get abortCheck(): AbortCheck | undefined {
     return undefined
   }

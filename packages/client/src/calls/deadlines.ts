@@ -155,7 +155,11 @@ export class Deadlines {
     const delayMs = this.#clock.monotonicMs() - since
     if (delayMs < STALL_THRESHOLD_MS) return 0
     for (const call of this.calls())
-      if (call.turn === turn && call.attempts === 0 && call.abortCheck === undefined)
+      if (
+        call.turn === turn &&
+        call.attempts === 0 &&
+        (call.kind === 'read' || call.abortCheck === undefined)
+      )
         this.#postpone(call, delayMs)
     return delayMs
   }

@@ -1,5 +1,5 @@
 // A process that computed for long, or was stopped, must not take its own silence for that of the nodes.
-import { IS_ABORTED } from '@quorate/protocol'
+import { FEATURE_PROGRAMS, IS_ABORTED, type RawClient } from '@quorate/protocol'
 import type { Connection, Network } from '@quorate/runtime'
 import { expect, test } from 'vitest'
 import { connect, type ConnectOptions } from '../../src/index.ts'
@@ -237,6 +237,27 @@ test.each([
   expect(await time.until(end)).toMatchObject({ code })
   await time.run(100)
   expect(await time.until(cache.get('key'))).toBe('new')
+})
+
+test('an unsent read of the Redis port gets its full timeout after a stall', async () => {
+  const { cluster, runtime, stall } = await createStalling()
+  const { time } = cluster
+  cluster.features |= FEATURE_PROGRAMS
+  const cache = await time.until(connect(cluster.addresses, { runtime, timeout: 1_000 }))
+  await time.until(cache.get('key'))
+  await time.run(10)
+  cluster.intercept = () => true
+  const startedAt = time.nowMs
+  const program = {
+    key: Buffer.from('key'),
+    body: Uint8Array.of(1),
+    isReadOnly: true,
+    isAborted: () => false,
+  }
+  const end = ending((cache as unknown as RawClient).runProgram(program))
+  await stall(2_000)
+  await time.until(end)
+  expect(time.nowMs - startedAt).toBeGreaterThanOrEqual(3_000)
 })
 
 test.each([

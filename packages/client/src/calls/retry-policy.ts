@@ -71,17 +71,20 @@ export function isFinal(code: ErrorCode): boolean {
   return retryActionFor(code) === 'end' || code === 'DISK_FULL'
 }
 
-/** Whether the refusal of a shared call may be due to the slot, the rights, the size or the long key of only one of its parts. */
-export const mayConcernOnePart = (code: ErrorCode): boolean =>
+/**
+ * Whether the refusal of a shared call may be due to the slot, the rights, the size or the long key of only one of its parts. A missed
+ * deadline concerns all parts, which would otherwise return to the busy node with new deadlines.
+ */
+export const mayConcernOnePart = ({ code, reason }: Failure): boolean =>
   code === 'MOVED' ||
-  code === 'OVERLOADED' ||
+  (code === 'OVERLOADED' && reason !== 'read_deadline') ||
   code === 'NOT_ALLOWED' ||
   code === 'DISK_FULL' ||
   code === 'MIXED_VERSIONS'
 
 /** Whether the refusal ends a call that has no open attempt. */
-export const endsCall = ({ isShared }: Call, code: ErrorCode): boolean =>
-  isFinal(code) || (isShared && mayConcernOnePart(code))
+export const endsCall = ({ isShared }: Call, failure: Failure): boolean =>
+  isFinal(failure.code) || (isShared && mayConcernOnePart(failure))
 
 /**
  * Returns the delay before a call's next attempt. The delay doubles with each failed round of connecting to all nodes, or with each further

@@ -390,7 +390,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
       mayBeTooLarge(failure, leader, this.now - request.sentAt)
     )
       call.isUnbatched = true
-    if (call.openAttempts === 0 && endsCall(call, code) && reaction !== 'again')
+    if (call.openAttempts === 0 && endsCall(call, failure) && reaction !== 'again')
       return this.fail(call, failure)
     const isArriving = (code === 'OVERLOADED' || code === 'MOVED') && this.#isArriving(call, group)
     call.overloadCount = code === 'OVERLOADED' && !isArriving ? call.overloadCount + 1 : 0

@@ -136,7 +136,7 @@ export class ProgramSender {
       if (!this.#isClosed) this.#readOnly ??= this.#timers.after(READ_ONLY_MS, () => (this.#readOnly = null))
       return result
     }
-    if (outcome === 'not-done' && isShared && mayConcernOnePart(failure.code)) return REFUSED
+    if (outcome === 'not-done' && isShared && mayConcernOnePart(failure)) return REFUSED
     throw errorOf(failure, outcome)
   }
 

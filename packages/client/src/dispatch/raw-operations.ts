@@ -78,6 +78,6 @@ const resultOf = (answer: Answer): Result =>
 /** Returns null if a shard has refused a shared call. */
 function answersOf(end: KeysResult, isShared: boolean): readonly Answer[] | null {
   if ('answers' in end) return end.answers
-  if (isShared && end.outcome === 'not-done' && mayConcernOnePart(end.failure.code)) return null
+  if (isShared && end.outcome === 'not-done' && mayConcernOnePart(end.failure)) return null
   throw errorOf(end.failure, end.outcome)
 }

@@ -28,3 +28,10 @@ it.each([
     expect(await readAfter(refused(code), 'k')).toEqual(single)
   },
 )
+
+it('a shared read that is too late is not split, because each part would get a new deadline', async () => {
+  const { cluster, cache } = await createScripted()
+  cluster.script = () => ({ ...refused('OVERLOADED'), reason: 'read_deadline' })
+  const reading = (cache as unknown as RawClient).readRaw([Buffer.from('k'), Buffer.from('other')])
+  expect(await cluster.time.until(ending(reading))).toEqual({ code: 'OVERLOADED', outcome: 'not-done' })
+})

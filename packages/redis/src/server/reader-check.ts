@@ -1,6 +1,7 @@
 // Decides whether anybody still reads the replies of a connection (docs/correctness.md, rule 54).
 import type { Socket } from 'node:net'
 import { limits } from '@quorate/protocol'
+import type { Pipeline } from '../dispatch/pipeline.ts'
 
 /**
  * Until the next reply, TCP does not tell a client that has closed its socket from one that has closed only its side and still reads. Such
@@ -10,7 +11,7 @@ const HALF_CLOSED_MS = limits.operationTimeoutMsDefault
 
 interface ReaderCheckDeps {
   readonly socket: Socket
-  readonly pipeline: { readonly answered: number }
+  readonly pipeline: Pick<Pipeline, 'answered' | 'first'>
   readonly now: () => number
 }
 
@@ -34,7 +35,9 @@ export class ReaderCheck {
     const { socket, pipeline, now } = this.#deps
     if (socket.destroyed || this.#wasReset) return true
     if (this.#progress === null) return false
-    if (this.#progress.answered !== pipeline.answered) this.#noteProgress()
+    // The pipeline starts the successors of a finished job before it answers that job.
+    if (this.#progress.answered !== pipeline.answered || pipeline.first?.state === 'finished')
+      this.#noteProgress()
     return now() - this.#progress.at > HALF_CLOSED_MS
   }
 

@@ -1,5 +1,6 @@
 // The port does no work for a reply that nobody reads (rule 54).
 import { execFileSync } from 'node:child_process'
+import { text } from 'node:stream/consumers'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { QuorateError } from '@quorate/client'
 import type { Program } from '@quorate/protocol'
@@ -28,6 +29,20 @@ it('the reads of a client that has reset its socket before it was accepted are d
   execFileSync(process.execPath, ['-e', client, 'hgetall h\r\nwait 0 0\r\nselect 16\r\nhdel h f\r\n'])
   await until(() => leader.writes).toEqual(['hdel'])
   expect(leader.reads).toBe(0)
+})
+
+it('a client that has closed its side gets the reply of a read that has waited for a slow write', async () => {
+  let now = 0
+  const { connect, hold, leader } = await openSocketPort({ now: () => now })
+  const { socket, atPort } = await connect()
+  const release = hold()
+  socket.write('hincrby h f 7\r\n')
+  await until(() => leader.writes).toHaveLength(1)
+  socket.end('hlen h\r\n')
+  await until(() => atPort.readableEnded).toBe(true)
+  now += 6_000
+  release()
+  expect(await text(socket)).toBe(':7\r\n:1\r\n')
 })
 
 /** Opens a port whose listings and programs take one step in each turn, and end only if the port stops them. */

@@ -18,6 +18,7 @@ export interface CommandContext {
     | 'random'
     | 'pageBytes'
     | 'rowBytes'
+    | 'waits'
     | 'collectionBytesMax'
     | 'isReadOnly'
     | 'large'

@@ -50,16 +50,15 @@ export interface LargeProgramHost {
   listKeys(prefix: Uint8Array): readonly Pick<ScannedKey, 'key' | 'kind'>[]
 }
 
-/** `collections`, the default, stands for pages and owner records. */
-type NeededRows = 'pages' | 'collections' | 'all'
-
 export interface RowWaits {
   beginCommand(): void
+  /** Names a random key. The guess that it is missing is nearly always right, so the command need not wait for it. */
+  expectMissing?(key: Uint8Array): void
   /**
    * Returns true if the command has missed a row that is worth waiting for. The host has then forgotten the command's reads and random
-   * numbers, and fetches the missing rows during the run's next yield. The host may wait for more rows than `needed`.
+   * numbers, and fetches the missing rows during the run's next yield. With `all`, every row is worth waiting for.
    */
-  retractIfMissing(needed?: NeededRows): boolean
+  retractIfMissing(needed?: 'all'): boolean
 }
 
 export interface ProgramOutcome<Reply = Uint8Array> {

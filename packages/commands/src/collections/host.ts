@@ -142,6 +142,12 @@ export class CollectionHost {
     return bytesOf(this.#context.draft.getInternal(bufferOf(key))?.value)
   }
 
+  /** Returns true if no row has this random key. */
+  isUnused(key: Uint8Array): boolean {
+    this.#context.host.waits?.expectMissing?.(key)
+    return this.readInternal(key) === null
+  }
+
   /** Writes a page or an owner record, or deletes it with null. */
   writeInternal(headKey: Buffer, key: Uint8Array, bytes: Uint8Array | null): void {
     const { draft } = this.#context

@@ -24,6 +24,6 @@ export const ownerRecordOf = (key: Buffer): Uint8Array =>
 export function unusedId(host: CollectionHost): Uint8Array {
   const id = Buffer.allocUnsafe(COLLECTION_ID_BYTES)
   do for (let at = 0; at < id.length; at += 4) id.writeUInt32LE(host.randomBelow(2 ** 32), at)
-  while (host.readInternal(ownerKey(host.slot, id)) !== null)
+  while (!host.isUnused(ownerKey(host.slot, id)))
   return id
 }

@@ -32,8 +32,7 @@ export function callOrWait(
     if (!(error instanceof CommandError || error instanceof TooLarge)) throw error
     outcome = error
   }
-  // A command that succeeds without an owner record has only checked that a random id is unused, and that guess is nearly always right.
-  if (waits.retractIfMissing(outcome instanceof Error ? 'collections' : 'pages')) {
+  if (waits.retractIfMissing()) {
     draft.retractAttempt()
     budget.spent = spent
     return WAITS

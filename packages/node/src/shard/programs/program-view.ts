@@ -13,7 +13,6 @@ import {
   type ChannelMessage,
   limits,
   isCollectionKey,
-  isOwnerKey,
   type LargeProgramLimits,
   type ProgramEntry,
   programLimits,
@@ -162,15 +161,17 @@ export class ProgramView implements ProgramHost {
   /** Lets commands wait for the rows that they miss, or only for the pages of collections, for as long as `mayWait` allows. */
   waitFor(rows: 'all' | 'pages', mayWait: () => boolean): void {
     let mark = this.#mark()
+    let randomKey: string | null = null
     this.waits = {
       beginCommand: () => void (mark = this.#mark()),
-      retractIfMissing: (needed = 'collections') => {
+      expectMissing: (key) => void (randomKey = keyName(key)),
+      retractIfMissing: (needed) => {
         if (this.guessed.length === mark.guessed) return false
         const missed = this.guessed.slice(mark.guessed)
         const isWorthWaiting =
           rows === 'all' ||
           needed === 'all' ||
-          missed.some((key) => isCollectionKey(key) && (needed === 'collections' || !isOwnerKey(key)))
+          missed.some((key) => isCollectionKey(key) && keyName(key) !== randomKey)
         if (!isWorthWaiting || !mayWait()) return false
         this.#retractTo(mark)
         return true

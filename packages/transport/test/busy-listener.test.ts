@@ -1,14 +1,15 @@
 // Connections come and go without holding up the others (docs/correctness.md, rule 20).
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import type { Socket } from 'node:net'
-import { acceptPriority, type Connection } from '@quorate/runtime'
+import { createAuthority, createCertificate } from '@quorate/certificates'
+import { acceptPriority, type Connection, HandshakeQueue } from '@quorate/runtime'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { createWebSocketNetwork } from '../src/index.ts'
+import { createWebSocketNetwork, Credentials, type NetworkTls } from '../src/index.ts'
 
 const until = <Value>(read: () => Value) => expect.poll(read, { interval: 2, timeout: 20_000 })
 
 /** Opens a connection. `events` has what its accepting side receives. */
-async function openPair(servesClients: boolean) {
+async function openPair(servesClients: boolean, tls: NetworkTls | null = null) {
   const sockets = new Map<string, Socket>()
   const connections = new Map<string, Connection>()
   for (const side of ['client', 'server']) {
@@ -17,7 +18,7 @@ async function openPair(servesClients: boolean) {
     onTestFinished(() => void unsubscribe(`net.${side}.socket`, note))
   }
   const events: unknown[] = []
-  const network = createWebSocketNetwork({ servesClients, closeTimeoutMs: 1 })
+  const network = createWebSocketNetwork({ servesClients, tls, closeTimeoutMs: 1 })
   const listener = await network.listen('127.0.0.1:0', (connection) => {
     connections.set('server', connection)
     return { frame: ([byte]) => void events.push(byte), closed: () => void events.push('closed') }
@@ -28,6 +29,17 @@ async function openPair(servesClients: boolean) {
   })
   return { sockets, connections, events }
 }
+
+test('a TLS handshake starts from the queue that spreads handshakes over turns', async () => {
+  const authority = await createAuthority({ name: 'test', days: 2 })
+  const own = await createCertificate(authority, { name: 'n1', hosts: ['127.0.0.1'], uris: [], days: 1 })
+  const credentials = new Credentials({ ...own, ca: authority.cert })
+  const add = vi.spyOn(HandshakeQueue.prototype, 'add')
+  onTestFinished(() => add.mockRestore())
+  const { connections } = await openPair(true, { between: 'clients', credentials })
+  connections.get('client')?.close()
+  expect(add).toHaveBeenCalledOnce()
+})
 
 test.each(['client', 'server'])(
   'a close that times out at the %s builds one error for all unsent frames',

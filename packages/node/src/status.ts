@@ -168,6 +168,8 @@ export interface HeldClient {
   readonly protocol: 'quorate' | 'redis'
   /** The token's name; null without a token, or if the viewer lacks the `admin` right. */
   readonly token: string | null
+  /** If the connection serves the Redis or operator port of a node, the name of that node. */
+  readonly link?: string
   /** Time spent throttled, excluding short bursts. */
   readonly heldMs: number
   /** Time since it was last throttled. */

@@ -91,9 +91,8 @@ function rowOf(client: ConnectedClient & { readonly node: string }): string[] {
 
 /** Names the clients that stand out. The rows do not show an application that spreads its load over many connections. */
 function summaryOf(reports: readonly ConnectedClients[]): string {
-  const groups = mergeGroups(reports.flatMap((report) => report.groups ?? [])).filter(
-    ({ link }) => link === null,
-  )
+  const all = mergeGroups(reports.flatMap((report) => report.groups ?? []))
+  const groups = all.filter(({ link }) => link === null)
   const [busiest] = groups
   const [largest] = groups.toSorted((one, other) => other.connections - one.connections)
   const [slowest] = reports
@@ -103,12 +102,33 @@ function summaryOf(reports: readonly ConnectedClients[]): string {
   const lines: string[] = []
   if (busiest !== undefined && busiest.workMsPerSecond >= 1)
     lines.push(`most work: ${describeClient(busiest)}, ${Math.round(busiest.workMsPerSecond)} ms per second`)
+  const unexplained = all.find(
+    (group) =>
+      group.workMsPerSecond > Math.max(1, busiest?.workMsPerSecond ?? 0) && !isExplained(group, reports),
+  )
+  if (unexplained !== undefined)
+    lines.push(
+      `work of unlisted clients: ${describeClient(unexplained)}, ${Math.round(unexplained.workMsPerSecond)} ms per second`,
+    )
   if (slowest !== undefined)
     lines.push(`most unread replies: ${describeClient(slowest)}, ${humanBytes(slowest.unreadBytes ?? 0)}`)
   // One client has a connection to each node.
   if (largest !== undefined && largest.connections > reports.length)
     lines.push(`most connections: ${describeClient(largest)}`)
   return lines.map((line) => `${escapeLine(line)}\n`).join('')
+}
+
+/**
+ * Returns true if the Redis clients behind a link account for half of its work. Its node may not have been asked, and any client can claim
+ * to be a link.
+ */
+function isExplained(
+  { link, token, workMsPerSecond }: ClientGroup,
+  reports: readonly ConnectedClients[],
+): boolean {
+  const groups = reports.find(({ node }) => node === link)?.groups ?? []
+  const behind = groups.filter((group) => group.protocol === 'redis' && group.token === token)
+  return 2 * behind.reduce((sum, group) => sum + group.workMsPerSecond, 0) >= workMsPerSecond
 }
 
 /** Returns a note for each node whose client list is truncated. */

@@ -12,6 +12,7 @@ import { fetchWithTraffic } from '../doctor/fetch-cluster-info.ts'
 import { checks, type Diagnosis, runChecks } from '../doctor/examine.ts'
 import { describeFailureTolerance, failureToleranceOf } from '../doctor/failure-tolerance.ts'
 import { fetchHashTags } from '../doctor/fetch-hash-tags.ts'
+import { fullThreads } from '../doctor/load-checks.ts'
 import { describeRoom, roomHintOf } from '../doctor/room-checks.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
@@ -64,9 +65,14 @@ function report(findings: readonly Diagnosis[], wrong: number, summary: string, 
     const head = level === 'wrong' ? colorize('wrong:', 'red', color) : colorize('advice:', 'yellow', color)
     return `${head} ${escapeLine(what)}\n    ${escapeLine(means)}\n    ${escapeLine(hint)}\n\n`
   })
+  const count = `${Object.keys(checks).length} checks`
+  // A full thread is only advice, but calls may be timing out behind it.
+  const withoutFault = findings.some(({ check }) => checks[check] === fullThreads)
+    ? colorize(`no fault was found, but a thread is full: ${count}`, 'yellow', color)
+    : colorize(`nothing is wrong: ${count}`, 'green', color)
   const verdict =
     wrong === 0
-      ? colorize(`nothing is wrong: ${Object.keys(checks).length} checks`, 'green', color)
+      ? withoutFault
       : colorize(`${wrong} ${wrong === 1 ? 'thing is' : 'things are'} wrong`, 'red', color)
   return `${paragraphs.join('')}${summary}${verdict}${advice === 0 ? '' : `; ${advice} could be better`}\n`
 }

@@ -6,8 +6,8 @@ import type { Check, Finding } from './finding.ts'
 /** After a network fault every client may be affected, so only the worst ones are listed. */
 const LISTED_MAX = 5
 
-const describeClient = (address: string, token: string | null): string =>
-  `the client at ${address} (${token === null ? 'no token' : `token ${token}`})`
+const describeClient = (address: string, token: string | null, link?: string): string =>
+  `the ${link === undefined ? 'client' : `link of ${link}`} at ${address} (${token === null ? 'no token' : `token ${token}`})`
 
 /** Reports the clients whose near caches have delayed responses to other clients, most frequent first. */
 export const slowNearCaches: Check = ({ nodes }) =>
@@ -43,14 +43,16 @@ export const throttledClients: Check = ({ nodes }) =>
     )
     .toSorted((one, other) => other.heldMs - one.heldMs)
     .slice(0, LISTED_MAX)
-    .map(({ node, address, protocol, token, heldMs, lastMsAgo }): Finding => {
+    .map(({ node, address, protocol, token, link, heldMs, lastMsAgo }): Finding => {
       const port = protocol === 'redis' ? `the Redis port of ${node}` : node
+      const client =
+        link === undefined ? 'the client' : `the busiest Redis client of ${link} ("quorate clients")`
       return {
         level: 'advice',
         node,
-        what: `${describeClient(address, token)} was throttled by ${port} for exceeding its fair share`,
+        what: `${describeClient(address, token, link)} was throttled by ${port} for exceeding its fair share`,
         means: `its requests waited for ${humanDuration(heldMs)} while other clients were served, most recently ${humanDuration(lastMsAgo)} ago`,
-        do: 'no action is needed for a bulk job; otherwise check the client for a runaway loop, or reduce its concurrency',
+        do: `no action is needed for a bulk job; otherwise check ${client} for a runaway loop, or reduce its concurrency`,
       }
     })
 

@@ -1,7 +1,9 @@
 // `quorate doctor` names the client that fills a leader's thread, and then suspects neither disks nor packets.
+import { FEATURE_CLUSTER_PLAN } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { runChecks } from '../../src/doctor/examine.ts'
-import { infoWith } from '../support/cluster-info.ts'
+import { infoWith, reports } from '../support/cluster-info.ts'
+import { openTerminal } from '../support/fake-cache.ts'
 
 const saturation = { thread: 'main', forMs: 12_000, lastMsAgo: 500 }
 const group = (address: string, workMsPerSecond: number, more: object = {}) => ({
@@ -51,6 +53,30 @@ test('doctor advises to stop nobody if the load is spread, and is silent once it
   ])
   expect(findingsOf({ saturation: { ...saturation, lastMsAgo: 5_000 }, busiestClients })).toEqual([])
   expect(findingsOf({ busiestClients })).toEqual([])
+})
+
+test('the last line of doctor mentions a full thread, and the exit code stays 0', async () => {
+  const terminal = openTerminal()
+  const { map, view } = infoWith()
+  const load = { saturation, busiestClients: [group('a:1', 900)] }
+  terminal.cache.reports = reports.map((report) => ({
+    ...report,
+    features: FEATURE_CLUSTER_PLAN,
+    status: { ...report.status, ...load },
+  }))
+  terminal.cache.map = map
+  terminal.cache.admin.current = view
+  expect(await terminal.type('doctor')).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(/but a thread is full: .*\n$/),
+  })
+})
+
+test('for a throttled link, doctor points to the Redis clients of its node', () => {
+  const heldClients = [group('n2:1', 0, { link: 'n2', heldMs: 4_000, lastMsAgo: 0 })]
+  expect(findingsOf({ heldClients })).toMatchObject([
+    { what: expect.stringMatching(/^the link of n2 at/), do: expect.stringContaining('Redis client of n2') },
+  ])
 })
 
 test.each([

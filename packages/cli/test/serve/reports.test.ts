@@ -268,7 +268,11 @@ describe('/clients', () => {
       expect.stringMatching(/web:1 .* 206 +206 +2 ms\/s +shop$/),
       expect.stringMatching(/node:1 .* \(link of n2\)$/),
       'most work: the client at reader:1 (token web), 80 ms per second',
+      'work of unlisted clients: the link of n2 at node:1 (token web), 900 ms per second',
     ])
+    const behind = { ...groups[1], protocol: 'redis', workMsPerSecond: 450 }
+    groups = [{ ...groups[0], link: 'n1' }, groups[1], behind]
+    expect((await lines()).at(-1)).toMatch(/^most work: the Redis client/)
     const idle = Array.from({ length: 1_200 }, (_, at) => native(`pool:${at}`, 1, {}))
     clients = [...idle, native('stuck:1', 0, { unreadBytes: 2 ** 20 })]
     groups = [{ ...groups[1], address: 'pool:0', connections: 1_200, workMsPerSecond: 0 }]

@@ -27,6 +27,8 @@ export interface PortQueue {
 export class Flow {
   /** Total time for which this connection has been throttled, in ms. */
   heldMs = 0
+  /** The node whose port has opened this connection, as the connection says. It is only a label, and gives no right. */
+  link: string | null = null
   readonly #port: PortQueue
   readonly #address: string
   readonly #client: FlowState
@@ -105,7 +107,8 @@ export class Flow {
     const spanMs = this.heldMs - this.#span.heldMs
     // A bulk job that is the only active client delays no other client, so it is not reported.
     if (spanMs < REPORT_THRESHOLD_MS || scheduler.isAlone) return
-    throttled.report({ address: this.#address, protocol, token: this.token }, spanMs)
+    const { token, link } = this
+    throttled.report({ address: this.#address, protocol, token, ...(link !== null && { link }) }, spanMs)
     this.#span = { since: now, heldMs: this.heldMs }
   }
 }

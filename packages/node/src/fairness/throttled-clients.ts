@@ -27,7 +27,7 @@ export class ThrottledClients {
     return this.#tokens.of(token)
   }
 
-  report(client: Pick<HeldClient, 'address' | 'protocol' | 'token'>, heldMs: number): void {
+  report(client: Pick<HeldClient, 'address' | 'protocol' | 'token' | 'link'>, heldMs: number): void {
     const { address, protocol, token } = client
     const known = this.#recent.find(address)
     // Log only once per token. Otherwise a program with more connections than the recent list can hold would flood the log.

@@ -170,6 +170,7 @@ it('large requests begin one after another, while small requests and refusals do
 
 it('requests that a shard never answers stop blocking the queue, and requests that wait too long are refused', async () => {
   const { time, fairQueuing, events, acceptor, shop, greedy, reads, begun } = openNode()
+  greedy.wire.frame(encodeClientFrame({ type: 'nodeLink', node: 'n2' }))
   for (let id = 1; id <= 80; id += 1) greedy.read(id)
   for (let ms = 10; ms < WAIT_MS_MAX; ms += 10) {
     shop.read(100, 1)
@@ -191,7 +192,9 @@ it('requests that a shard never answers stop blocking the queue, and requests th
     waiting: 0,
     tokens: [{ token: 'batch', heldMs, waited: 78, refused: refused.length }],
   })
-  expect(fairQueuing.throttled).toMatchObject([{ address: 'batch:1', token: 'batch', protocol: 'quorate' }])
+  expect(fairQueuing.throttled).toMatchObject([
+    { address: 'batch:1', token: 'batch', protocol: 'quorate', link: 'n2' },
+  ])
   expect(events).toEqual([{ code: 'client_held_back', by: 'batch', from: 'batch:1', protocol: 'quorate' }])
 })
 

@@ -19,8 +19,6 @@ export interface ClientActivityDeps {
 }
 
 export class ClientActivity {
-  /** The node whose port has opened this connection, as the connection says. It is only a label, and gives no right. */
-  link: string | null = null
   readonly #connection: Connection
   readonly #flow: Flow
   readonly #clock: ClientActivityDeps['service']
@@ -41,6 +39,14 @@ export class ClientActivity {
       name: null,
       link: this.link,
     }))
+  }
+
+  get link(): string | null {
+    return this.#flow.link
+  }
+
+  set link(node: string | null) {
+    this.#flow.link = node
   }
 
   report(underWay: number): ClientReport {

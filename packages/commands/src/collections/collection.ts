@@ -123,6 +123,11 @@ export class Collection {
     this.#host.charge(-work)
   }
 
+  /** Like `expectWork`, but only for `turnBudget`, so that an estimate above the later charges changes no reply. */
+  expectTurnWork(work: number): void {
+    this.#host.expectWork(work)
+  }
+
   reserveMembers(count: number): void {
     this.#host.reserveMembers(count)
   }

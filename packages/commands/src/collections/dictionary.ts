@@ -10,7 +10,7 @@ import { type Position, SORT_WORK, type Tree } from './tree/tree.ts'
 
 const HASH_BYTES = 6
 const HASH_END = 2 ** (8 * HASH_BYTES)
-const HASH_WORK = 0.6
+const HASH_WORK = 0.45
 const HASHED_BYTES_PER_WORK = 400
 /** Comparing this many names with each other is faster than converting them to strings. */
 const FEW_MEMBERS = 8

@@ -57,6 +57,8 @@ const NODE_BYTES = 4096
 
 const ENTRY_WORK = 1
 const FIELD_WORK = 0.5
+/** Decoding a short entry and encoding its reply. The charges leave out the reply, and they decide where a partial read ends. */
+const LISTED_ENTRY_WORK = 2.4
 
 export class Stream {
   readonly collection: Collection
@@ -113,7 +115,13 @@ export class Stream {
     return value === null ? null : this.#entryOf({ key, value })
   }
 
+  /** Throws if a reply with this many entries would exceed `turnBudget`. */
+  expectEntries(count: number): void {
+    this.collection.expectTurnWork(count * LISTED_ENTRY_WORK)
+  }
+
   slice(from: number, to: number): StreamEntry[] {
+    this.expectEntries(to - from)
     return this.tree.slice(from, to, this.#entryOf)
   }
 

@@ -7,11 +7,11 @@ import type { Dictionary } from '../dictionary.ts'
 import type { CollectionHost } from '../host.ts'
 import { formatScore, readScore, SCORE_BYTES } from '../score.ts'
 import type { Ranks } from './parsing.ts'
-import { FORMAT_WORK } from './scored-members.ts'
 
 /** Fewer members do not pay for the packer's memory. */
 const PACKED_MEMBERS_MIN = 64
 const PACK_WORK = { array: 0.15, set: 0.15, map: 0.3, pairs: 0.3 }
+const FRACTION_WORK = 0.75
 
 type Pack = (packer: ReplyPacker, cursor: ItemCursor) => void
 
@@ -55,7 +55,7 @@ export const packedScoredMembers = (
     packName(packer, cursor, SCORE_BYTES)
     if (!hasScores) return
     const score = readScore(cursor.page, cursor.keyAt)
-    if (!Number.isSafeInteger(score)) host.charge(FORMAT_WORK)
+    if (!Number.isSafeInteger(score)) host.charge(FRACTION_WORK)
     packer.double(formatScore(score))
   })
 

@@ -6,10 +6,10 @@ import { formatScore } from '../score.ts'
 import { type ScoredMember, SortedSet } from '../sorted-set.ts'
 import { NO_BYTES } from '../../formats/page.ts'
 
-export const FORMAT_WORK = 1.5
+const FORMAT_WORK = 1.5
 
-/** About the sum of the charges for adding one member to both trees of a sorted set. */
-export const ADDED_MEMBER_WORK = 3
+/** Adding one member to both trees of a sorted set. It exceeds the sum of the charges, because V8 takes long to optimise that code. */
+export const ADDED_MEMBER_WORK = 4
 
 export const openSortedSet = (host: CollectionHost, key: Buffer = NO_BYTES): SortedSet =>
   new SortedSet(Collection.open(host, key, 'zset'))

@@ -14,7 +14,7 @@ import { drawRanks, sample, signedCountOf } from './sampling.ts'
 
 /** Redis keeps a set of up to this many integers in ascending order, and programs come to rely on that. */
 export const SORTED_INTEGERS_MAX = 512
-const UNION_WORK = 0.5
+const UNION_WORK = 0.35
 
 type Combine = (sets: readonly Dictionary[]) => readonly Buffer[]
 

@@ -25,8 +25,8 @@ interface Query {
 
 type Combine = (query: Query, host: CollectionHost) => ScoredMember[]
 
-const MERGE_WORK = 0.6
-const SORT_WORK = 1
+const MERGE_WORK = 0.4
+const SORT_WORK = 0.4
 
 /** Replaces NaN with 0, as Redis does. NaN results from `inf - inf` and `0 * inf`. */
 const orZero = (score: number): number => score || 0

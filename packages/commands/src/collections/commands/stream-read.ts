@@ -45,6 +45,8 @@ export class PartialRead {
   /** Returns the first entries with the ranks `[from, to)`. */
   take(stream: Stream, key: Buffer, from: number, to: number): StreamEntry[] {
     const entries: StreamEntry[] = []
+    if (!this.#isFull && from < to)
+      stream.expectEntries(Math.min(to - from, this.#bytesLeft / stream.collection.memberBytes))
     while (!this.#isFull && from + entries.length < to) {
       const start = from + entries.length
       stream.forEachWhile(start, Math.min(to, start + this.likelyCount(stream)), (entry) => {

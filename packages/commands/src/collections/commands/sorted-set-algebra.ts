@@ -86,13 +86,14 @@ const union: Combine = (query, host) => {
   // A missing page repeats the command, so all pages are read before any member is merged.
   readAll(query.inputs, ({ source }) => source.tree.readPages())
   for (const { source, weight } of smallestFirst(query)) {
-    for (const { name, score } of source.slice(0, source.length)) {
+    // V8 optimises a callback sooner than a long loop, which matters in a new worker.
+    source.slice(0, source.length).forEach(({ name, score }) => {
       const text = mapKeyOf(name)
       const known = members.get(text)
       const weighted = orZero(score * weight)
       if (known === undefined) members.set(text, { name, score: weighted })
       else known.score = query.aggregate(known.score, weighted)
-    }
+    })
   }
   return [...members.values()]
 }

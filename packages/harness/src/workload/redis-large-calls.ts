@@ -25,6 +25,6 @@ export async function sendLargeCalls(redis: Redis, tag: string, round: number): 
   check('SREM', await redis.srem(all, odd), odd.length)
   check('SUNIONSTORE', await redis.sunionstore(half, all, half), size)
   check('SET and GET', [await redis.set(text, value), await redis.get(text)], ['OK', value])
-  check('KEYS', (await redis.keys(`{${tag}}*`)).toSorted(), [all, half, text])
+  check('KEYS', (await redis.keys(`*${tag}}*al?`)).toSorted(), [all, half])
   check('DEL', await redis.del(all, half, text), 3)
 }

@@ -14,7 +14,7 @@ export interface ReadWaiter {
  * A read is late after this fraction of its time. In the order of arrival, an overloaded queue would start every read just before its
  * deadline, and no answer would arrive in time. The last quarter is left for the read itself and for the way back.
  */
-const LATE_FRACTION = 0.75
+export const LATE_FRACTION = 0.75
 
 /** A caller that checks many reads can pass the time, to read the clock only once. */
 export function isAbandoned(waiter: ReadWaiter | undefined, now?: number): boolean {

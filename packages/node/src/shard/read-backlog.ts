@@ -1,4 +1,4 @@
-// Decides which of the reads that wait for the thread or the disk starts next (docs/internals/backpressure.md, "Reads under overload").
+// Decides which of the reads that wait for the thread or the disk starts next (docs/internals/backpressure.md, "Late requests").
 import type { Rejection } from '../base/overloads.ts'
 import { isAbandoned, isLate, type ReadWaiter } from '../base/read-waiter.ts'
 

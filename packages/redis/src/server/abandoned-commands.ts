@@ -16,7 +16,7 @@ import type { StallDetector } from '../state/stall-detector.ts'
 import type { ConnectionCloser } from './connection-closer.ts'
 import { InputMark, type InputMarkDeps } from './input-mark.ts'
 import { PlannedClose, type PlannedCloseDeps } from './planned-close.ts'
-import { ReaderCheck } from './reader-check.ts'
+import { ReaderCheck, type ReaderCheckDeps } from './reader-check.ts'
 import type { ReplyWriter } from './reply-writer.ts'
 
 const afterStall = new ErrorReply(
@@ -29,7 +29,8 @@ const afterLeaving = new ErrorReply(
 /** A token's client that takes this long to connect has waited for the cluster, for example for the plan after a restart. */
 const CONNECT_MS_MAX = 500
 
-export interface AbandonedCommandsDeps extends InputMarkDeps, PlannedCloseDeps {
+export interface AbandonedCommandsDeps
+  extends InputMarkDeps, PlannedCloseDeps, Pick<ReaderCheckDeps, 'exemptSockets'> {
   readonly socket: Socket
   readonly replies: ReplyWriter
   readonly closer: Pick<ConnectionCloser, 'hasEnded'>

@@ -38,6 +38,7 @@ export interface ConnectionDeps
     Pick<TrackingDeps, 'nodeTracking' | 'readablePrefixes'> {
   readonly openShare: OpenFlow
   readonly stalls: StallDetector
+  readonly exemptSockets: Set<Socket>
   readonly settings: () => CommandSettings
   /** Calls `run` after a delay of `ms`, without keeping the process alive. */
   readonly after: (ms: number, run: () => void) => void
@@ -112,8 +113,11 @@ export class Connection
     this.#dispatcher = new Dispatcher(deps, this, this.#pipeline)
     const parts = { socket, source: this.#source, pipeline: this.#pipeline, replies: this.#replies }
     this.#closer = new ConnectionCloser({ ...parts, backpressure: this.#backpressure }, this)
-    const { stalls, after, now } = deps
-    this.abandoned = new AbandonedCommands({ ...parts, closer: this.#closer, stalls, after, now }, this)
+    const { stalls, exemptSockets, after, now } = deps
+    this.abandoned = new AbandonedCommands(
+      { ...parts, closer: this.#closer, stalls, exemptSockets, after, now },
+      this,
+    )
     this.#firstCommandTimer = setTimeout(() => {
       if (!this.#dispatcher.hasAcquired) this.#closer.abort()
     }, FIRST_COMMAND_MS).unref()

@@ -8,8 +8,12 @@ import type { Pipeline } from '../dispatch/pipeline.ts'
  * a client therefore gets as long for each reply as any call of the port.
  */
 const HALF_CLOSED_MS = limits.operationTimeoutMsDefault
+/** This many such clients of a node get any time. One `KEYS` through `nc -N` is thus answered, but a flood still ends with its client. */
+const EXEMPT_MAX = 2
 
-interface ReaderCheckDeps {
+export interface ReaderCheckDeps {
+  /** The node's half-closed sockets that are exempt from `HALF_CLOSED_MS`. Invariant: none has emitted `close`. */
+  readonly exemptSockets: Set<Socket>
   readonly socket: Socket
   readonly pipeline: Pick<Pipeline, 'answered' | 'first'>
   readonly now: () => number
@@ -38,7 +42,14 @@ export class ReaderCheck {
     // The pipeline starts the successors of a finished job before it answers that job.
     if (this.#progress.answered !== pipeline.answered || pipeline.first?.state === 'finished')
       this.#noteProgress()
-    return now() - this.#progress.at > HALF_CLOSED_MS
+    return now() - this.#progress.at > HALF_CLOSED_MS && !this.#mayBeExempt()
+  }
+
+  #mayBeExempt(): boolean {
+    const { socket, exemptSockets } = this.#deps
+    if (!exemptSockets.has(socket) && exemptSockets.size < EXEMPT_MAX)
+      exemptSockets.add(socket.once('close', () => exemptSockets.delete(socket)))
+    return exemptSockets.has(socket)
   }
 
   #noteProgress(): void {

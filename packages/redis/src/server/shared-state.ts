@@ -1,5 +1,6 @@
 // The state that the Redis ports of one node share.
 import { randomUUID } from 'node:crypto'
+import type { Socket } from 'node:net'
 import type { PortLink } from '@quorate/protocol'
 import { ClientDirectory, type DirectoryCluster } from '../peers/client-directory.ts'
 import { MapReaders } from '../peers/map-readers.ts'
@@ -20,6 +21,8 @@ export interface SharedState {
   readonly clientMemory: ClientMemory
   readonly slowLog: SlowLog
   readonly stalls: StallDetector
+  /** See `ReaderCheck`. */
+  readonly exemptSockets: Set<Socket>
   readonly scripts: SharedScripts
   readonly cursors: ScanCursors
   readonly mapReaders: MapReaders
@@ -54,6 +57,7 @@ export function createSharedState(
     clientMemory: new ClientMemory(CLIENT_MEMORY_UNITS * largeMemory.commandBytesMax),
     slowLog: new SlowLog(),
     stalls: new StallDetector(),
+    exemptSockets: new Set(),
     scripts: new SharedScripts(scriptCache, peers, files),
     cursors: new ScanCursors(peers),
     mapReaders: new MapReaders(peers),

@@ -5,6 +5,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { QuorateError } from '@quorate/client'
 import type { Program } from '@quorate/protocol'
 import { expect, it } from 'vitest'
+import { createSharedState } from '../../src/server/shared-state.ts'
 import { openSocketPort, until } from '../support/socket-port.ts'
 
 it('the waiting reads of a client whose socket is gone are dropped, and the writes between them run', async () => {
@@ -33,7 +34,9 @@ it('the reads of a client that has reset its socket before it was accepted are d
 
 it('a client that has closed its side gets the reply of a read that has waited for a slow write', async () => {
   let now = 0
-  const { connect, hold, leader } = await openSocketPort({ now: () => now })
+  // Other clients have taken the exemptions.
+  const shared = { ...createSharedState(), exemptSockets: new Set([{}, {}]) }
+  const { connect, hold, leader } = await openSocketPort({ now: () => now, shared })
   const { socket, atPort } = await connect()
   const release = hold()
   socket.write('hincrby h f 7\r\n')
@@ -86,17 +89,31 @@ it.each(['keys *', 'scan 0', 'dbsize', 'randomkey', 'hgetall h', 'hlen h\r\nmult
 )
 
 it.each(['keys *', 'hgetall h'])(
-  '%s goes on for five seconds after its client has closed its side',
+  '%s goes on for two clients that have closed their side, and for five seconds for any other',
   async (command) => {
-    const { state, socket, atPort, ask } = await openEndless()
-    const reply = ask(command)
-    state.now = 60_000
-    socket.end()
-    await until(() => atPort.readableEnded).toBe(true)
-    state.now += 5_000
-    state.steps = 0
-    await until(() => state.steps).toBeGreaterThan(2)
-    state.now += 1
-    expect(await reply).toMatch(/^-ERR ABORTED: the client closed its connection/)
+    const { state, connect, ask } = await openEndless()
+    const pass = async (ms: number) => {
+      state.now += ms
+      state.steps = 0
+      await until(() => state.steps).toBeGreaterThan(20)
+    }
+    const halfClosed = async () => {
+      const { socket, atPort } = await connect()
+      const client = { port: socket.localPort, reply: '' }
+      socket.on('data', (chunk) => (client.reply += chunk))
+      socket.resume().end(`${command}\r\n`)
+      await until(() => atPort.readableEnded).toBe(true)
+      await pass(5_000)
+      expect(client.reply).toBe('')
+      await pass(1)
+      return client
+    }
+    const [first, second, third] = [await halfClosed(), await halfClosed(), await halfClosed()]
+    await until(() => third.reply).toMatch(/^-ERR ABORTED: the client closed its connection/)
+    await ask(`client kill addr 127.0.0.1:${first.port}`)
+    const fourth = await halfClosed()
+    await pass(60_000)
+    expect([first.reply, second.reply, fourth.reply]).toEqual(['', '', ''])
+    for (const { port } of [second, fourth]) await ask(`client kill addr 127.0.0.1:${port}`)
   },
 )

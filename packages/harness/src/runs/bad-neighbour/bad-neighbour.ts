@@ -21,13 +21,13 @@ import { launcher, runQuorate } from '../../store/quorate-serve.ts'
 import type { ScriptContext, ScriptedLoad, ScriptSteps } from '../../trial/script.ts'
 import { type KeyedLoad, startKeyed } from '../../workload/keyed.ts'
 import { type Cause, causes, type Target, writeData } from './causes.ts'
-import { ordinaryMsOf, p99Of, recoveryMsOf } from './impact.ts'
+import { ORDINARY_FOR_MS, ordinaryMsOf, p99Of, recoveryMsOf } from './impact.ts'
 import type { ClientCommand, ClientCounts } from './main-client.ts'
 
 const POLL_MS = 250
 const BASELINE_SECONDS = 3
-/** A cluster that is still slow this long after a cause has ended fails the run. It is several times the deadline of a request. */
-const RECOVERY_MS_MAX = 30_000
+/** A cluster that is still slow this long after a cause has ended fails the run. It is twice the deadline of a request. */
+const RECOVERY_MS_MAX = 10_000
 const OVERLOAD_FACTOR = 3
 /** The fractions of a cause's workers that are added, one after the other, to find the best rate. */
 const WORKER_FRACTIONS = [0.03, 0.12]
@@ -111,7 +111,7 @@ class Overloads {
   readonly #cluster: QuorateCluster
   readonly #target: Target
   readonly #loads: readonly KeyedLoad[]
-  #ordinaryMs = 0
+  #ordinaryMs = ordinaryMsOf([])
 
   constructor(cluster: QuorateCluster, target: Target, loads: readonly KeyedLoad[]) {
     this.#cluster = cluster
@@ -120,28 +120,30 @@ class Overloads {
   }
 
   async play(steps: ScriptSteps, { chosen, lengthMs, skipsRates }: Plan): Promise<void> {
+    // New nodes are slow for several seconds, and would make a long latency count as ordinary.
+    await this.#waitForRecovery(performance.now())
     const fromMs = performance.now()
     await steps.baseline(BASELINE_SECONDS)
     this.#ordinaryMs = ordinaryMsOf(this.#historiesSince(fromMs).flat())
     printLine(`latency is ordinary up to ${this.#ordinaryMs.toFixed(0)} ms`)
     for (const [name, { workers, measuresRate, line = 'most work' }] of chosen) {
-      await this.#step(steps, name, name, async (client) => {
+      await this.#step(steps, name, { cause: name, end: 'kill' }, async (client) => {
         await client.request({ do: 'addWorkers', count: workers })
         await Promise.all([sleep(lengthMs), sleep(lengthMs / 2).then(() => this.#findClient(name, line))])
       })
       if (measuresRate === true && !skipsRates)
-        await this.#step(steps, `${name} x${OVERLOAD_FACTOR}`, name, (client) =>
+        await this.#step(steps, `${name} x${OVERLOAD_FACTOR}`, { cause: name, end: 'stop' }, (client) =>
           measureRate(client, workers, lengthMs),
         )
     }
     printLine(formatTable(HEADER, this.#rows))
   }
 
-  /** Runs `load` in a new client, kills that client, and waits for the recovery. */
+  /** Runs `load` in a new client, and waits for the recovery. After `stop`, the client stays connected, so only deadlines end its requests. */
   async #step(
     steps: ScriptSteps,
     title: string,
-    cause: string,
+    { cause, end }: { readonly cause: string; readonly end: 'kill' | 'stop' },
     load: (client: Client) => Promise<void>,
   ): Promise<void> {
     const termsBefore = await this.#cluster.sumOfTerms()
@@ -153,10 +155,11 @@ class Overloads {
     await client.request({ do: 'open', cause, target: this.#target })
     const fromMs = performance.now()
     await steps.run(title, [], () => load(client))
-    const { served, failed } = await client.request({ do: 'count' })
-    await client.kill()
+    const { served, failed } = await client.request({ do: 'stop' })
+    if (end === 'kill') await client.kill()
     const endMs = performance.now()
     const recoveryMs = await this.#waitForRecovery(endMs)
+    await client.kill()
     const elections = (await this.#cluster.sumOfTerms()) - termsBefore
     const failures = since().flatMap((history) => history.filter(({ type }) => type !== 'ok'))
     for (const operation of failures) this.failures.add(operation)
@@ -173,7 +176,7 @@ class Overloads {
   }
 
   async #waitForRecovery(endMs: number): Promise<number | null> {
-    while (performance.now() - endMs < RECOVERY_MS_MAX) {
+    while (performance.now() - endMs < RECOVERY_MS_MAX + ORDINARY_FOR_MS) {
       await sleep(POLL_MS)
       const recoveryMs = recoveryMsOf(this.#historiesSince(0).flat(), endMs, this.#ordinaryMs)
       if (recoveryMs !== null) return recoveryMs

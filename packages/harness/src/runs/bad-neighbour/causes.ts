@@ -10,6 +10,7 @@ const FIELDS = 10_000
 const BATCH = 500
 const REDIS_CONNECTIONS = 5_000
 const NATIVE_CLIENTS = 1_000
+const ROW = Buffer.alloc(10_000)
 const SCRIPT = "for i = 1, 1000 do redis.call('hincrby', KEYS[1], i, 1) end"
 
 export interface Target {
@@ -127,7 +128,7 @@ export const causes: Readonly<Record<string, Cause>> = {
   'native-writes': {
     workers: 5_000,
     measuresRate: true,
-    open: nativeClient((cache, number) => cache.set(`row:${number % BATCH}`, bytes(10_000))),
+    open: nativeClient((cache, number) => cache.set(`row:${number % BATCH}`, ROW)),
   },
   'native-large-values': {
     workers: 10,

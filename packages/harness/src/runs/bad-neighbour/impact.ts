@@ -5,7 +5,7 @@ import { percentile } from '../../trial/percentile.ts'
 type TimedOperation = Pick<Operation, 'process' | 'type' | 'callMs' | 'returnMs'>
 
 /** Latency must stay ordinary for this long, because a node that works off a backlog also answers quickly now and then. */
-const ORDINARY_FOR_MS = 2_000
+export const ORDINARY_FOR_MS = 2_000
 /** Syncs and garbage collections take up to this long on a machine that all nodes share. */
 const ORDINARY_MS_MIN = 100
 const ORDINARY_TIMES_P99 = 2

@@ -1,4 +1,4 @@
-// The process of the client that overloads the cluster. It connects from `LOCAL_ADDRESS`, and sends until its parent kills it.
+// The process of the client that overloads the cluster. It connects from `LOCAL_ADDRESS`.
 import net from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { causes, type Request, type Target } from './causes.ts'
@@ -9,7 +9,7 @@ export type ClientCommand =
   | { readonly do: 'addWorkers'; readonly count: number }
   /** Ends the workers, and starts requests at this rate, however many are in flight. */
   | { readonly do: 'offer'; readonly perSecond: number }
-  | { readonly do: 'count' }
+  | { readonly do: 'count' | 'stop' }
 
 /** The answer to every command. */
 export interface ClientCounts {
@@ -20,13 +20,14 @@ export interface ClientCounts {
 }
 
 const OFFER_INTERVAL_MS = 5
+const OFFER_LAG_MS_MAX = 100
 /** A request can fail without any I/O, and a worker that repeated it at once would block the event loop. */
 const FAILURE_PAUSE_MS = 10
 
 const counts = { sent: 0, served: 0, failed: 0 }
 const sockets = new Set<net.Socket>()
 let request: Request = () => Promise.reject(new Error('no cause is open'))
-let isOffering = false
+let mode: 'workers' | 'offer' | 'stopped' = 'workers'
 
 // Quorate's client has no option for its local address, and hides its sockets. `ws` opens them with this function.
 Object.assign(net, {
@@ -51,14 +52,17 @@ async function send(): Promise<void> {
 async function work(): Promise<void> {
   for (;;) {
     await send()
-    if (isOffering) return
+    if (mode !== 'workers') return
   }
 }
 
 function offer(perSecond: number): void {
-  isOffering = true
+  mode = 'offer'
   let dueAtMs = performance.now()
   setInterval(() => {
+    if (mode === 'stopped') return
+    // A process that has fallen behind would fall further behind with each turn, and never come to its sockets.
+    dueAtMs = Math.max(dueAtMs, performance.now() - OFFER_LAG_MS_MAX)
     for (const nowMs = performance.now(); dueAtMs < nowMs; dueAtMs += 1_000 / perSecond) void send()
   }, OFFER_INTERVAL_MS)
 }
@@ -67,6 +71,7 @@ async function execute(command: ClientCommand): Promise<void> {
   if (command.do === 'open') request = (await causes[command.cause]?.open(command.target, sockets)) ?? request
   if (command.do === 'addWorkers') for (let added = 0; added < command.count; added += 1) void work()
   if (command.do === 'offer') offer(command.perSecond)
+  if (command.do === 'stop') mode = 'stopped'
   process.send?.({ ...counts, atMs: performance.now() } satisfies ClientCounts)
 }
 

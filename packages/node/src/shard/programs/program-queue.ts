@@ -13,6 +13,7 @@ import type { BlockedReads } from './blocked-reads.ts'
 import { coalesce } from './coalesce.ts'
 import { fetchRows } from '../fetch-rows.ts'
 import type { LargeProgram, RunOwner } from './large/large-program.ts'
+import { type BackloggedProgram, postponeLate } from './late-programs.ts'
 import {
   type AdmittedRun,
   type BatchedProgram,
@@ -47,7 +48,8 @@ export interface ProgramQueueDeps {
 }
 
 /** A queued program. If the leader's own program has no effects, it may skip the log, and its requester gets an empty answer list. */
-type WaitingProgram = BatchedProgram & { readonly requester: Requester }
+type WaitingProgram = BatchedProgram &
+  Pick<BackloggedProgram, 'lateAfter'> & { readonly requester: Requester }
 
 interface RunningBatch {
   readonly batch: ProgramBatch
@@ -55,6 +57,8 @@ interface RunningBatch {
   /** The last index of the log, all of which was applied when the batch began. */
   readonly base: number
   readonly stamp: number
+  /** The number of programs that waited when the batch began. */
+  readonly waiting: number
   wasSuspended: boolean
 }
 
@@ -63,12 +67,14 @@ const bytesOf = (program: WaitingProgram): number =>
 
 export class ProgramQueue {
   readonly #deps: ProgramQueueDeps
-  /** In the order of arrival. The programs of the running batch stay at the front until it ends. Empty unless the replica leads. */
+  /** In the order of arrival, except for late ones. The programs of the running batch stay at the front until it ends. Empty unless the replica leads. */
   readonly #waiting: WaitingProgram[] = []
   #waitingBytes = 0
   #running: RunningBatch | null = null
   /** True if the previous batch finished no program, so that the next batch must run only the first one. */
   #runsAlone = false
+  /** True if the previous batch did not come to all programs that waited when it began. */
+  #hasBacklog = false
   /** The large program that holds the node's worker. It runs instead of a batch, and is not among `#waiting`. */
   #large: LargeProgram | null = null
   /** True if a large program ran last. Waiting programs then go first, so that a stream of large ones cannot starve them. */
@@ -152,6 +158,7 @@ export class ProgramQueue {
     const { host, replica, executor } = this.#deps
     const { state } = replica
     const stamp = replica.nextStamp()
+    if (this.#hasBacklog) postponeLate(this.#waiting, limits.sectionCommands, stamp)
     const programs = this.#waiting.slice(0, this.#runsAlone ? 1 : limits.sectionCommands)
     const deps = {
       state,
@@ -161,7 +168,14 @@ export class ProgramQueue {
       admit: this.#admit,
     }
     const batch = new ProgramBatch(deps, programs, stamp)
-    this.#running = { batch, steps: batch.run(), base: state.appliedIndex, stamp, wasSuspended: false }
+    this.#running = {
+      batch,
+      steps: batch.run(),
+      base: state.appliedIndex,
+      stamp,
+      waiting: this.#waiting.length,
+      wasSuspended: false,
+    }
     return this.#advance(this.#running)
   }
 
@@ -232,11 +246,12 @@ export class ProgramQueue {
     return taken
   }
 
-  #propose({ batch: { runs }, base, stamp, wasSuspended }: RunningBatch): void {
+  #propose({ batch: { runs }, base, stamp, waiting, wasSuspended }: RunningBatch): void {
     const { replica, barriers, blocked } = this.#deps
     const barrier = barriers.current ?? assert.fail('a leader has no invalidation barrier')
     this.#running = null
     this.#runsAlone = runs.length === 0
+    this.#hasBacklog = runs.length < waiting
     // The leader's own programs may have read the effects of others, so they skip the log only if nothing else is logged.
     const isEmpty = runs.every(({ logged }) => typeof logged === 'string' || logged.every(isIdle))
     const accepted: AdmittedRun[] = []

@@ -72,6 +72,30 @@ it('a stream of long scripts does not starve other writes', async () => {
   expect((await world.wait(Promise.all(scripts))).at(-1)).toBe('20')
 })
 
+it.each([
+  ['at three times the load that it can serve', 3],
+  ['in one burst that needs nearly all of their time', Infinity],
+])('a shard answers writing programs in time %s', async (_, factor) => {
+  const world = await ProgramWorld.start()
+  const { time } = world.cluster
+  const startedMs = time.nowMs
+  await world.wait(Promise.all(times(10, () => world.write('n', increment('n', 20)))))
+  const eachMs = (time.nowMs - startedMs) / 10
+  const timeoutMs = Math.round(20 * eachMs)
+  const send = async () => {
+    const [sentMs, notAfter] = [time.nowMs, world.client.notAfter() - 30_000 + timeoutMs]
+    const reply = await world.write('n', increment('n', 20), { notAfter })
+    return reply === 'LATE' ? 'not run' : time.nowMs - sentMs <= timeoutMs ? 'in time' : 'too late'
+  }
+  const ends = times(18, send)
+  while (factor < Infinity && ends.length < 200) {
+    await world.cluster.run(eachMs / factor)
+    ends.push(send())
+  }
+  const inTime = (await world.wait(Promise.all(ends))).filter((end) => end === 'in time')
+  expect(inTime.length).toBeGreaterThanOrEqual(Math.max(18, ends.length / factor))
+})
+
 it('a batch of programs starts over if a configuration enters the log while the batch is suspended', async () => {
   const world = await ProgramWorld.start()
   const spare = world.cluster.join('n4')

@@ -67,8 +67,8 @@ async function openEndless() {
         state.isRunning = false
       }
     },
-    async runProgram({ isAborted }: Program) {
-      while (isAborted?.(false) !== true) await step()
+    async runProgram(program: Program) {
+      while (program.isAborted?.(false) !== true) await step()
       state.isRunning = false
       throw new QuorateError('ABORTED', 'not-done', 'aborted')
     },
@@ -83,7 +83,7 @@ it.each(['keys *', 'scan 0', 'dbsize', 'randomkey', 'hgetall h', 'hlen h\r\nmult
     const { state, socket, connect } = await openEndless()
     socket.write(`${commands}\r\n`)
     await until(() => state.isRunning).toBe(true)
-    await (await connect()).ask(`client kill addr 127.0.0.1:${socket.localPort}`)
+    expect(await (await connect()).ask(`client kill addr 127.0.0.1:${socket.localPort}`)).toBe(':1\r\n')
     await until(() => state.isRunning).toBe(false)
   },
 )

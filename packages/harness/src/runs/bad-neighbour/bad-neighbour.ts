@@ -67,7 +67,7 @@ export const badNeighbour: NamedRun = scriptedRun({
         http: machine.address('http').listen,
       }),
       start: (context, cluster) =>
-        start(context, cluster, { chosen, lengthMs: time * 1_000, skipsRates: skipRates }),
+        startLoads(context, cluster, { chosen, lengthMs: time * 1_000, skipsRates: skipRates }),
     }
   },
 })
@@ -78,7 +78,11 @@ function causeNamed(name: string): Cause {
   throw new HarnessUsageError(`unknown cause "${name}"; expected ${Object.keys(causes).join(', ')}`)
 }
 
-async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan): Promise<ScriptedLoad> {
+async function startLoads(
+  context: ScriptContext,
+  cluster: QuorateCluster,
+  plan: Plan,
+): Promise<ScriptedLoad> {
   // Both Redis clients use the same node, so that they also share its port.
   const node = cluster.machine('n1')
   const target = { endpoints: cluster.endpoints, redis: node.address('redis').listen }
@@ -96,8 +100,13 @@ async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan
   return {
     play: (steps) => overloads.play(steps, plan),
     stop: async () => void (await Promise.all(loads.map((load) => load.stop()))),
-    judge: async () =>
-      (await Promise.all(loads.map((load) => load.judge())).finally(() => redis.close())).flat(),
+    judge: async () => {
+      try {
+        return (await Promise.all(loads.map((load) => load.judge()))).flat()
+      } finally {
+        await redis.close()
+      }
+    },
     lacks: () => overloads.problems.map((message) => ({ by: 'overload', message, operations: [] })),
     allowsFailure: (operation) => overloads.failures.has(operation),
   }

@@ -88,7 +88,8 @@ it.each([
     return reply === 'LATE' ? 'not run' : time.nowMs - sentMs <= timeoutMs ? 'in time' : 'too late'
   }
   const ends = times(18, send)
-  while (factor < Infinity && ends.length < 200) {
+  const total = factor < Infinity ? 200 : ends.length
+  while (ends.length < total) {
     await world.cluster.run(eachMs / factor)
     ends.push(send())
   }

@@ -2,7 +2,7 @@
 import { EventEmitter, once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { afterEach, expect, test } from 'vitest'
-import { OpenSockets } from '../src/real/open-sockets.ts'
+import { OpenSockets } from '../../src/real/open-sockets.ts'
 
 const servers: Server[] = []
 const sockets: Socket[] = []

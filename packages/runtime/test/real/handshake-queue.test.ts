@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, test } from 'vitest'
-import { HandshakeQueue } from '../src/real/handshake-queue.ts'
+import { HandshakeQueue } from '../../src/real/handshake-queue.ts'
 
 test('handshakes start in order for 10 ms of each turn, except those of clients that have left', async () => {
   let now = 0

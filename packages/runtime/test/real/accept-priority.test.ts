@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { AcceptPriority } from '../src/real/accept-priority.ts'
+import { AcceptPriority } from '../../src/real/accept-priority.ts'
 
 const ACCEPT_MS = 0.25
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { SkippableTime } from '../src/real/skippable-time.ts'
+import { SkippableTime } from '../../src/real/skippable-time.ts'
 
 test('a timer is in the foreground only while it keeps the process alive, and a background timer never is', () => {
   const time = new SkippableTime()

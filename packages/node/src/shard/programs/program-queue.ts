@@ -13,7 +13,7 @@ import type { BlockedReads } from './blocked-reads.ts'
 import { coalesce } from './coalesce.ts'
 import { fetchRows } from '../fetch-rows.ts'
 import type { LargeProgram, RunOwner } from './large/large-program.ts'
-import { type BackloggedProgram, postponeLate } from './late-programs.ts'
+import { type BackloggedProgram, LatePrograms } from './late-programs.ts'
 import {
   type AdmittedRun,
   type BatchedProgram,
@@ -48,8 +48,7 @@ export interface ProgramQueueDeps {
 }
 
 /** A queued program. If the leader's own program has no effects, it may skip the log, and its requester gets an empty answer list. */
-type WaitingProgram = BatchedProgram &
-  Pick<BackloggedProgram, 'lateAfter'> & { readonly requester: Requester }
+type WaitingProgram = BatchedProgram & BackloggedProgram
 
 interface RunningBatch {
   readonly batch: ProgramBatch
@@ -67,14 +66,13 @@ const bytesOf = (program: WaitingProgram): number =>
 
 export class ProgramQueue {
   readonly #deps: ProgramQueueDeps
-  /** In the order of arrival, except for late ones. The programs of the running batch stay at the front until it ends. Empty unless the replica leads. */
+  /** In the order of arrival. The programs of the running batch stay at the front until it ends. Empty unless the replica leads. */
   readonly #waiting: WaitingProgram[] = []
   #waitingBytes = 0
   #running: RunningBatch | null = null
   /** True if the previous batch finished no program, so that the next batch must run only the first one. */
   #runsAlone = false
-  /** True if the previous batch did not come to all programs that waited when it began. */
-  #hasBacklog = false
+  readonly #late: LatePrograms
   /** The large program that holds the node's worker. It runs instead of a batch, and is not among `#waiting`. */
   #large: LargeProgram | null = null
   /** True if a large program ran last. Waiting programs then go first, so that a stream of large ones cannot starve them. */
@@ -82,6 +80,7 @@ export class ProgramQueue {
 
   constructor(deps: ProgramQueueDeps) {
     this.#deps = deps
+    this.#late = new LatePrograms(deps.host.timers)
   }
 
   get isEmpty(): boolean {
@@ -158,7 +157,8 @@ export class ProgramQueue {
     const { host, replica, executor } = this.#deps
     const { state } = replica
     const stamp = replica.nextStamp()
-    if (this.#hasBacklog) postponeLate(this.#waiting, limits.sectionCommands, stamp)
+    for (const program of this.#late.drop(this.#waiting, limits.sectionCommands, stamp))
+      this.#waitingBytes -= bytesOf(program)
     const programs = this.#waiting.slice(0, this.#runsAlone ? 1 : limits.sectionCommands)
     const deps = {
       state,
@@ -251,7 +251,7 @@ export class ProgramQueue {
     const barrier = barriers.current ?? assert.fail('a leader has no invalidation barrier')
     this.#running = null
     this.#runsAlone = runs.length === 0
-    this.#hasBacklog = runs.length < waiting
+    this.#late.batchEnded(runs.length < waiting)
     // The leader's own programs may have read the effects of others, so they skip the log only if nothing else is logged.
     const isEmpty = runs.every(({ logged }) => typeof logged === 'string' || logged.every(isIdle))
     const accepted: AdmittedRun[] = []

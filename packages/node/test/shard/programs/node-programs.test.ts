@@ -75,26 +75,33 @@ it('a stream of long scripts does not starve other writes', async () => {
 it.each([
   ['at three times the load that it can serve', 3],
   ['in one burst that needs nearly all of their time', Infinity],
-])('a shard answers writing programs in time %s', async (_, factor) => {
+])('a shard answers writing programs in time and in order %s', async (_, factor) => {
   const world = await ProgramWorld.start()
   const { time } = world.cluster
   const startedMs = time.nowMs
   await world.wait(Promise.all(times(10, () => world.write('n', increment('n', 20)))))
   const eachMs = (time.nowMs - startedMs) / 10
   const timeoutMs = Math.round(20 * eachMs)
+  let sequence = 10
   const send = async () => {
-    const [sentMs, notAfter] = [time.nowMs, world.client.notAfter() - 30_000 + timeoutMs]
-    const reply = await world.write('n', increment('n', 20), { notAfter })
-    return reply === 'LATE' ? 'not run' : time.nowMs - sentMs <= timeoutMs ? 'in time' : 'too late'
+    const sentMs = time.nowMs
+    const attempt = { sequence: (sequence += 1), notAfter: world.client.notAfter() - 30_000 + timeoutMs }
+    const write = () => world.write('n', increment('n', 20), attempt).then(Number)
+    // A client sends a copy if it has had no answer for a part of its timeout.
+    const copy = new Promise((resolve) => time.timers.after(timeoutMs * 0.6, () => resolve(write())))
+    const count = await write()
+    return { isInTime: count > 0 && time.nowMs - sentMs <= timeoutMs, count: (await copy) || count }
   }
-  const ends = times(18, send)
-  const total = factor < Infinity ? 200 : ends.length
-  while (ends.length < total) {
+  const sent = times(18, send)
+  const total = factor < Infinity ? 200 : sent.length
+  while (sent.length < total) {
     await world.cluster.run(eachMs / factor)
-    ends.push(send())
+    sent.push(send())
   }
-  const inTime = (await world.wait(Promise.all(ends))).filter((end) => end === 'in time')
-  expect(inTime.length).toBeGreaterThanOrEqual(Math.max(18, ends.length / factor))
+  const ends = await world.wait(Promise.all(sent))
+  expect(ends.filter(({ isInTime }) => isInTime).length).toBeGreaterThanOrEqual(Math.max(18, total / factor))
+  const counts = ends.map(({ count }) => count).filter((count) => count > 0)
+  expect(counts).toEqual(counts.toSorted((a, b) => a - b))
 })
 
 it('a batch of programs starts over if a configuration enters the log while the batch is suspended', async () => {

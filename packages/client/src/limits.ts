@@ -10,6 +10,11 @@ export const OUTSTANDING_BYTES_MAX = 268_435_456
  * client retries, and be sent up to three times, which wastes the cluster's capacity.
  */
 export const BATCH_BYTES_MAX = 524_288
+/** The range of the limit on a client's unanswered writes to one shard: from one log entry to what a leader may have uncommitted. */
+export const WRITE_WINDOW_BYTES_MIN = 1_048_576
+export const WRITE_WINDOW_BYTES_MAX = 4_194_304
+/** That limit shrinks while writes take this many ms, which is half the time after which they are sent again by default. */
+export const WRITE_SLOW_MS = 800
 /**
  * An attempt times out after the operation's `timeout` divided by this. It may still take effect, but the next attempt starts
  * (docs/internals/sessions.md, "Retries").

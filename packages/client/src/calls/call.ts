@@ -23,6 +23,7 @@ import type { Alarm, AlarmStep } from '../time/timer-wheel.ts'
 import { type DraftOwner, NO_DRAFT } from './drafts.ts'
 import type { Age, AppliedAnswer, Failure } from './outcome.ts'
 import type { Session } from './session.ts'
+import type { QueueEntry, WriteWindow } from './write-window.ts'
 import type { PrecedingCommands } from '../api/command-sequence.ts'
 import type { OperationBody } from './operation-body.ts'
 
@@ -84,6 +85,9 @@ export abstract class Call implements DraftOwner {
   /** The session of the write, which is identified by `(session, sequence)`; null while no sequence number is assigned. */
   session: Session | null = null
   sequence = 0
+  /** Only `WriteWindow` changes these two. A call that waits there is in the phase `backoff`. */
+  window: WriteWindow<Call> | null = null
+  queueEntry: QueueEntry<Call> | null = null
   /** The request that carries the latest attempt. Only this attempt can trigger a retry, but older attempts may still deliver an answer. */
   request: Request | null = null
   /** When the latest attempt times out or the deadline passes, whichever is first. Monotonic time in whole ms. */
@@ -193,6 +197,11 @@ export abstract class Call implements DraftOwner {
   /** Only the writes and programs of the Redis port have one. */
   get abortCheck(): AbortCheck | undefined {
     return undefined
+  }
+
+  /** Whether the write counts in its shard's `WriteWindow`. The Redis port has its own limits, which are fair to its clients. */
+  get usesWindow(): boolean {
+    return false
   }
 
   /** True if the caller no longer wants the call, which must then make no further attempt. */

@@ -4,6 +4,7 @@ import type { GroupId, SessionGrant, SessionId } from '@quorate/protocol'
 import { Call } from './call.ts'
 import type { Failure } from './outcome.ts'
 import type { Session } from './session.ts'
+import { WriteWindow } from './write-window.ts'
 
 export class SessionPools {
   readonly #pools = new Map<GroupId, SessionPool>()
@@ -46,10 +47,11 @@ export class SessionPools {
 /** The sessions of one shard, and the calls that are waiting for a session. */
 export class SessionPool {
   readonly group: GroupId
+  readonly window: WriteWindow<Call> = new WriteWindow()
   /** The call that is opening a session right now. */
   opening: Call | null = null
   /** True while sequence numbers are being assigned to waiting calls. Guards against reentrancy. */
-  isServing = false
+  #isServing = false
   readonly #sessions: Session[] = []
   /** Invariant: these calls are in the phase `session`, have no sequence number, and wait in no other pool. */
   readonly #waiting = new Set<Call>()
@@ -81,6 +83,22 @@ export class SessionPool {
       return true
     }
     return false
+  }
+
+  /** Starts the waiting calls, as long as there are sequence numbers for them. */
+  serveWaiting(start: (call: Call) => void): void {
+    // Guard against reentrancy: a call that starts after its deadline fails synchronously, releases its sequence number and re-enters this
+    // method, so thousands of such calls would overflow the stack.
+    if (this.#isServing) return
+    this.#isServing = true
+    try {
+      for (const call of this.#waiting) {
+        if (!this.assignSequence(call)) return
+        start(call)
+      }
+    } finally {
+      this.#isServing = false
+    }
   }
 
   /** Adds a new session. Also drops sessions that may have expired on the shard, because no other code would clean them up. */

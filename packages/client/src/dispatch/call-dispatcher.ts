@@ -65,6 +65,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
   readonly #timeoutMs: number
   readonly #sessions = new SessionPools()
   readonly #replicas: NearestReplicas
+  readonly #resume = (call: Call): void => this.#attempt(call)
   #closed = false
 
   constructor(
@@ -172,9 +173,14 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
 
   // Assigning sequence numbers to writes (docs/internals/sessions.md, "Sessions").
 
-  /** Assigns the call a session and sequence number. Returns false if the call has to wait for a session. */
+  /** Assigns the call a session and sequence number. Returns false if the call has to wait for a session or for earlier writes. */
   #assignSequence(call: Call, group: GroupId): boolean {
     const pool = this.#sessions.of(group)
+    if (call.usesWindow && !pool.window.admits(call)) {
+      call.phase = 'backoff'
+      this.deadlines.pause(call, call.deadlineAt)
+      return false
+    }
     // The call's slot may have moved while it waited for a session of another shard.
     if (call.phase === 'session' && !pool.waiting.has(call)) this.#sessions.leave(call)
     if (pool.assignSequence(call)) return true
@@ -192,22 +198,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     call.session = null
     session.finish(call.sequence, call.commands)
     const pool = this.#sessions.of(session.id.group)
-    if (pool.waiting.size > 0) this.#serveWaiting(pool)
-  }
-
-  #serveWaiting(pool: SessionPool): void {
-    // Guard against reentrancy: a call that starts after its deadline fails synchronously, releases its sequence number and re-enters this
-    // method, so thousands of such calls would overflow the stack.
-    if (pool.isServing) return
-    pool.isServing = true
-    try {
-      for (const call of pool.waiting) {
-        if (!pool.assignSequence(call)) return
-        this.#attempt(call)
-      }
-    } finally {
-      pool.isServing = false
-    }
+    if (pool.waiting.size > 0) pool.serveWaiting(this.#resume)
   }
 
   #openSession(pool: SessionPool): void {
@@ -240,7 +231,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
 
   // Handling the end of an attempt: a result from its link (`AttemptEvents`), or a timeout.
 
-  leaderReplied({ destination, group, session }: Request, time: LogTime): void {
+  leaderReplied({ destination, group, session, draftBytes }: Request, time: LogTime): void {
     const { address } = destination
     if (this.#topology.recordLeader(group, address)) this.#events.emit('leader', { shard: group, address })
     this.#topology.noteTime(group, time)
@@ -248,6 +239,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     if (session === null) return
     session.time = tighterTime(session.time, time)
     session.used(time.sentAt)
+    this.#sessions.of(group).window.adapt(draftBytes, time.receivedAt - time.sentAt)
   }
 
   /** Records only the node's latency. A follower may answer a stale read, so the reply reveals neither the leader nor its log time. */
@@ -265,7 +257,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
       const grant = request.destination.takeGrant(session)
       if (grant !== null) this.links.claim([grant])
       call.pool.add(new Session(session, time, this.#runtime.clock, grant, this.#runtime.counterStart))
-      this.#serveWaiting(call.pool)
+      call.pool.serveWaiting(this.#resume)
     }
     // If the answer to a stale read has no age, the node does not support stale reads and performed a linearizable read, so the age is 0.
     const shownAge = age === undefined && isStaleRead(call.how) ? 0 : age
@@ -345,6 +337,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     const { destination } = request
     const wasSent = request.state !== 'queued'
     this.#leaveAttempt(call, request, 'TIMEOUT')
+    if (wasSent) call.window?.adapt(call.length, this.now - request.sentAt)
     if (wasSent) destination.suspect(request.sentAt)
     else
       call.lastFailure = { code: 'CANNOT_CONNECT', message: `${destination.address} did not connect in time` }
@@ -494,6 +487,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     if (call.phase === 'session') this.#sessions.leave(call)
     call.forgetAttempts()
     this.#releaseSequence(call)
+    call.window?.release(call, this.#runtime.clock, this.#resume)
     return true
   }
 }

@@ -82,6 +82,10 @@ export class UserCall extends Call {
     return this.options[IS_ABORTED]
   }
 
+  override get usesWindow(): boolean {
+    return this.abortCheck === undefined
+  }
+
   groupIn(topology: Topology): GroupId {
     return topology.groupOf(this.slot)
   }

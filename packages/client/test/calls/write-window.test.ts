@@ -1,0 +1,76 @@
+// A client that writes more than its node can take keeps the excess to itself (rule 54).
+import type { Network } from '@quorate/runtime'
+import { expect, test } from 'vitest'
+import { connect } from '../../src/index.ts'
+import { createFakeCluster } from '../support/fake-cluster.ts'
+import { createScripted, ending } from '../support/scripted.ts'
+
+const VALUE = new Uint8Array(50_000)
+const WRITES_PER_SECOND = 40
+
+/** Connects to a node that reads `WRITES_PER_SECOND` values a second, in the order in which they were sent. */
+async function connectToSlowNode() {
+  const cluster = await createFakeCluster({ nodes: 1, shards: 1 })
+  const { time, runtime } = cluster
+  const counts = { sent: 0, served: 0, unknown: 0, 'not-done': 0 }
+  let freeAt = 0
+  const dial: Network['dial'] = (address, handlers) => {
+    const inner = runtime.network.dial(address, handlers)
+    const send = (bytes: Uint8Array): void => {
+      const now = runtime.clock.monotonicMs()
+      const values = Math.floor(bytes.length / VALUE.length)
+      counts.sent += values
+      freeAt = Math.max(freeAt, now) + (1_000 * values) / WRITES_PER_SECOND
+      time.timers.after(freeAt - now, () => inner.send(bytes))
+    }
+    return { remote: inner.remote, bufferedBytes: 0, close: () => inner.close(), send }
+  }
+  const network = { ...runtime.network, dial }
+  const cache = await time.until(connect(cluster.addresses, { runtime: { ...runtime, network } }))
+  const offer = async (seconds: number): Promise<void> => {
+    for (let step = 0; step < seconds * WRITES_PER_SECOND; step += 1) {
+      for (const key of ['a', 'b', 'c'])
+        void ending(cache.set(key, VALUE)).then((end) => (counts['ok' in end ? 'served' : end.outcome] += 1))
+      await time.run(1_000 / WRITES_PER_SECOND)
+    }
+  }
+  return { counts, offer }
+}
+
+test('at three times the load, a node gets each write once, and in time to answer it', async () => {
+  const { counts, offer } = await connectToSlowNode()
+  await offer(10)
+  Object.assign(counts, { sent: 0, served: 0, unknown: 0 })
+  await offer(5)
+  expect(counts.served).toBeGreaterThan(0.9 * 5 * WRITES_PER_SECOND)
+  expect(counts.sent).toBeLessThan(1.1 * counts.served)
+  expect(counts.unknown).toBe(0)
+})
+
+test('a lone burst that needs most of its timeout is served to its end, in order', async () => {
+  const { cluster, cache, names } = await createScripted({ latencyMs: 100, timeout: 1_400 })
+  const written = await cluster.time.until(
+    Promise.all(Array.from({ length: 400 }, () => cache.set('key', VALUE))),
+  )
+  const versions = written.map(({ version }) => version)
+  expect(versions).toEqual(versions.toSorted((left, right) => left - right))
+  expect(names()).toHaveLength(400)
+})
+
+test('a waiting write ends as not done at its timeout or abort, and frees its place', async () => {
+  const { cluster, cache } = await createScripted({ latencyMs: 100 })
+  const controller = new AbortController()
+  const earlier = Array.from({ length: 100 }, () => cache.set('key', VALUE))
+  const ends = [{ timeout: 150 }, { signal: controller.signal }].map((options) =>
+    ending(cache.set('unsent', 1, options)),
+  )
+  const later = cache.set('key', 1)
+  await cluster.time.run(10)
+  controller.abort()
+  await cluster.time.until(Promise.all([...earlier, later]))
+  expect(await Promise.all(ends)).toEqual([
+    { code: 'TIMEOUT', outcome: 'not-done' },
+    { code: 'ABORTED', outcome: 'not-done' },
+  ])
+  expect(await cluster.time.until(cache.get('unsent'))).toBeUndefined()
+})

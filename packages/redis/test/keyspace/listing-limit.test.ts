@@ -1,7 +1,10 @@
 // New KEYS commands are refused only while running ones fail from overload.
+import { inspect } from 'node:util'
 import { QuorateError } from '@quorate/client'
 import { expect, it } from 'vitest'
 import { ListingLimit } from '../../src/keyspace/listing-limit.ts'
+import { modelClient } from '../support/model-client.ts'
+import { ModelStore } from '../support/model-store.ts'
 
 function createListings() {
   const limit = new ListingLimit()
@@ -49,4 +52,20 @@ it('a failure among few listings, or for another reason, sets no limit', async (
   expect(offer(100)).toBe(115)
   await end(1, 'NO_LEADER')
   expect(offer(100)).toBe(214)
+})
+
+it('after a failed page, a further KEYS is refused before it scans', async () => {
+  const store = new ModelStore()
+  const pages: ((error: Error) => void)[] = []
+  store.scanKeys = async function* () {
+    yield await new Promise<never>((_, reject) => void pages.push(reject))
+  }
+  const { send } = modelClient(store)
+  const list = () => send('keys', '*').catch((error: unknown) => error)
+  const [first] = Array.from({ length: 20 }, list)
+  await expect.poll(() => pages.length).toBe(20)
+  pages[0]?.(new QuorateError('OVERLOADED', 'not-done', 'a page failed'))
+  await first
+  store.scanKeys = () => expect.unreachable('scanned')
+  expect(inspect(await list())).toContain('more KEYS commands run')
 })

@@ -82,6 +82,11 @@ export class ProgramCall extends Call {
     return this.program.isAborted
   }
 
+  /** A large value has no draft and so takes no room, but it must not be sent before an older write that would undo it. */
+  override get usesWindow(): boolean {
+    return this.program.isLarge === true && this.abortCheck === undefined
+  }
+
   override get isAborted(): boolean {
     if (super.isAborted) return true
     if (this.program.laterBody !== undefined) this.#body = this.program.laterBody()

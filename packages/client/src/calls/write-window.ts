@@ -38,11 +38,13 @@ export class QueueEntry<Write> {
   }
 }
 
-/** Invariant: while a write waits, another is in flight, whose `release` continues the queue. */
+/** Invariants: writes start in the order of their arrival. While one is queued, another is in flight, whose `release` continues the queue. */
 export class WriteWindow<Write extends WindowedWrite<Write>> {
   readonly #waiting = new QueueEntry<Write>(null)
   /** Writes that have waited for half of their timeout. In the order of arrival, every write would start just before its deadline. */
-  readonly #late = new QueueEntry<Write>(null)
+  #late = new QueueEntry<Write>(null)
+  /** The longest timeout that a write of this backlog has missed. Writes with more time may be a burst that the shard can serve whole. */
+  #missedTimeoutMs = 0
   #bytes = 0
   #bytesMax = WRITE_WINDOW_BYTES_MAX
   /** A write that fails as it starts is released synchronously, and thousands of them would overflow the stack. */
@@ -52,7 +54,9 @@ export class WriteWindow<Write extends WindowedWrite<Write>> {
   admits(write: Write): boolean {
     if (write.window === null) {
       write.window = this
-      if (this.#bytes < this.#bytesMax && this.#first === null) this.#bytes += write.length
+      const isFirst = this.#first === null
+      if (isFirst) this.#missedTimeoutMs = 0
+      if (isFirst && this.#bytes < this.#bytesMax) this.#bytes += write.length
       else write.queueEntry = this.#waiting.append(write)
     }
     return write.queueEntry === null
@@ -73,9 +77,11 @@ export class WriteWindow<Write extends WindowedWrite<Write>> {
     else ended.queueEntry.remove()
     ended.window = ended.queueEntry = null
     if (this.#isStarting || this.#first === null) return
+    const now = clock.monotonicMs()
+    if (now >= ended.deadlineAt) this.#missedTimeoutMs = Math.max(this.#missedTimeoutMs, ended.timeoutMs)
     this.#isStarting = true
     try {
-      this.#startWaiting(clock.monotonicMs(), start)
+      this.#startWaiting(now, start)
     } finally {
       this.#isStarting = false
     }
@@ -87,10 +93,14 @@ export class WriteWindow<Write extends WindowedWrite<Write>> {
 
   #startWaiting(now: number, start: (write: Write) => void): void {
     for (let write = this.#first; write !== null && this.#bytes < this.#bytesMax; write = this.#first) {
-      const becomesLate = write === this.#waiting.next.write && write.deadlineAt - now < write.timeoutMs / 2
+      const wasLate = write === this.#late.next.write
+      const becomesLate =
+        !wasLate && write.timeoutMs <= this.#missedTimeoutMs && write.deadlineAt - now < write.timeoutMs / 2
       write.queueEntry?.remove()
       write.queueEntry = becomesLate ? this.#late.append(write) : null
       if (becomesLate) continue
+      // The older writes could undo this one, so they stay unsent until their deadlines.
+      if (!wasLate && this.#late.next.write !== null) this.#late = new QueueEntry<Write>(null)
       this.#bytes += write.length
       start(write)
     }

@@ -1,6 +1,7 @@
 // A client that writes more than its node can take keeps the excess to itself (rule 54).
 import type { Network } from '@quorate/runtime'
 import { expect, test } from 'vitest'
+import { type WindowedWrite, WriteWindow } from '../../src/calls/write-window.ts'
 import { connect } from '../../src/index.ts'
 import { createFakeCluster } from '../support/fake-cluster.ts'
 import { createScripted, ending } from '../support/scripted.ts'
@@ -73,4 +74,38 @@ test('a waiting write ends as not done at its timeout or abort, and frees its pl
     { code: 'ABORTED', outcome: 'not-done' },
   ])
   expect(await cluster.time.until(cache.get('unsent'))).toBeUndefined()
+})
+
+test('a late write of a burst does not undo a newer delete', async () => {
+  const { cluster, cache } = await createScripted({ latencyMs: 100, timeout: 1_400 })
+  const burst = Array.from({ length: 450 }, () => cache.set('key', VALUE))
+  await cluster.time.run(700)
+  await cluster.time.until(Promise.all([...burst, cache.del('key')]))
+  expect(await cluster.time.until(cache.has('key'))).toBe(false)
+})
+
+test('a late write is never sent after a newer one', () => {
+  interface Write extends WindowedWrite<Write> {
+    readonly name: string
+  }
+  const window = new WriteWindow<Write>()
+  const writes = Object.entries({ expired: 100, late: 110, newer: 190 }).map(([name, deadlineAt]): Write => ({
+    name,
+    deadlineAt,
+    timeoutMs: 100,
+    length: 2 ** 22,
+    window: null,
+    queueEntry: null,
+  }))
+  const sent = writes.filter((write) => window.admits(write))
+  for (const write of sent) window.release(write, { monotonicMs: () => 100 }, (next) => sent.push(next))
+  expect(sent.map(({ name }) => name)).toEqual(['expired', 'newer'])
+})
+
+test('a large value waits for its turn behind earlier writes', async () => {
+  const { cluster, cache } = await createScripted({ latencyMs: 100 })
+  const earlier = Array.from({ length: 100 }, () => cache.set('key', VALUE))
+  const large = ending(cache.set('key', new Uint8Array(2 ** 21), { timeout: 150 }))
+  await cluster.time.until(Promise.all(earlier))
+  expect(await large).toEqual({ code: 'TIMEOUT', outcome: 'not-done' })
 })

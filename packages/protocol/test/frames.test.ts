@@ -262,15 +262,17 @@ test('the count of near reads is appended to a requests frame without changing t
 })
 
 test('reads of every kind carry their remaining time, and writes cannot', () => {
+  const expectFrame = (bytes: Uint8Array, frame: object) => expect(decodeClientFrame(bytes)).toEqual(frame)
+  const expectRefusal = (bytes: Uint8Array) =>
+    expect(() => decodeClientFrame(bytes)).toThrow('a write has a remaining time')
   const property = fc.property(clientFrame, fc.nat(), (frame, remainingMs) => {
     for (const request of frame.type === 'requests' ? frame.requests : []) {
       if (request.type === 'write') continue
       const timed = { type: 'requests', mapEpoch: 1, requests: [{ ...request, remainingMs }] } as const
       const bytes = encodeClientFrame(timed)
       expect(bytes).toHaveLength(13 + clientRequestBytes(timed.requests[0]))
-      if (request.type === 'program' && request.section.attempt !== null)
-        expect(() => decodeClientFrame(bytes)).toThrow('a write has a remaining time')
-      else expect(decodeClientFrame(bytes)).toEqual(timed)
+      if (request.type === 'program' && request.section.attempt !== null) expectRefusal(bytes)
+      else expectFrame(bytes, timed)
     }
   })
   fc.assert(property)

@@ -385,6 +385,7 @@ export const withoutScenario: Readonly<Record<string, string>> = {
   'queues are kept': IN_APPLICATION,
   'commands are within limits': IN_APPLICATION,
   'ports have room': IN_APPLICATION,
+  'threads keep up': IN_APPLICATION,
   'near caches are prompt': IN_APPLICATION,
   'clients keep to their shares': IN_APPLICATION,
 }

@@ -1,5 +1,5 @@
-// A shard: the replica of a group that holds entries. Handles writes and reads, claims the shard's first slots, and runs expiry, eviction
-// and the comparison of state hashes.
+// A shard: the replica of a group that holds entries. Handles writes and reads, and runs expiry, eviction and the comparison of state
+// hashes.
 import {
   commandKeys,
   encodeSection,
@@ -9,12 +9,12 @@ import {
   type ProgramAttempt,
   type RelaxedRead,
   type SectionHeader,
-  type ShardMap,
   slotOf,
 } from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
 import type { LogEntry } from '@quorate/storage'
 import { byteLimitOf } from './byte-limit.ts'
+import { ShardBootstrap } from './shard-bootstrap.ts'
 import { ShardEviction } from './shard-eviction.ts'
 import { WriteAdmission } from './write-admission.ts'
 import { executeRead, type ReadCallbacks } from './execute-read.ts'
@@ -70,6 +70,7 @@ export class Shard implements ReplicaBehaviour {
   readonly moving: MovingShard
   readonly locks: ShardLocks
   readonly watch: ShardWatch
+  readonly bootstrap: ShardBootstrap
   readonly #host: ReplicaHost
   readonly #reads = new ReadQueue()
   /** Lease reads waiting for apply to reach the commit index recorded when they arrived. */
@@ -90,9 +91,6 @@ export class Shard implements ReplicaBehaviour {
   readonly #barriers: ShardBarriers
   readonly #notifier: KeyspaceNotifier
   readonly #programs: ShardPrograms
-  #isBootstrapping = false
-  /** True if the shard has ever had slots. */
-  #isBootstrapped = false
 
   constructor(
     host: ReplicaHost,
@@ -106,11 +104,12 @@ export class Shard implements ReplicaBehaviour {
     this.#host = host
     this.replica = replica
     this.#barriers = new ShardBarriers(host, replica, nearClients)
+    this.bootstrap = new ShardBootstrap(host, replica)
     const moving = new HostedShard(
       host,
       replica,
       this.#barriers,
-      () => this.#pendingBootstrapEpoch(host.map.map) !== null,
+      () => this.bootstrap.pendingEpoch(host.map.map) !== null,
     )
     moving.urgentStepQueued = () => this.#programs.interruptLarge()
     this.moving = moving
@@ -309,7 +308,7 @@ export class Shard implements ReplicaBehaviour {
     this.watch.roleChanged()
     if (!this.replica.isLeader) this.#refuseReads('NOT_LEADER')
     if (!this.replica.isLeader) this.#programs.stop('NOT_LEADER')
-    this.#isBootstrapping = false
+    this.bootstrap.roleChanged()
     this.#sweeper.schedule()
     this.#eviction.roleChanged()
   }
@@ -362,46 +361,6 @@ export class Shard implements ReplicaBehaviour {
     this.#sweeper.stop()
     this.#eviction.stop()
     this.#programs.stop('REPLICA_STOPPED')
-  }
-
-  /**
-   * Proposes taking ownership of the initial slots that the map assigned to this shard, if this replica leads and the shard has no slots
-   * yet. Apply accepts such a proposal only once.
-   */
-  claimFirstSlots(map: ShardMap): void {
-    const { replica } = this
-    if (this.#isBootstrapping || !replica.isLeader || !replica.raft.servesReads) return
-    if (replica.condition !== 'live' || replica.state.appliedIndex < replica.raft.commitIndex) return
-    const foundedAt = this.#pendingBootstrapEpoch(map)
-    if (foundedAt === null) return
-    const slots = new Uint8Array(limits.slots / 8)
-    for (const [slot, owner] of map.slots.entries())
-      if (owner === replica.group) slots[slot >> 3] = (slots[slot >> 3] ?? 0) | (1 << (slot & 7))
-    this.#isBootstrapping = true
-    const again = (): void => {
-      this.#isBootstrapping = false
-      this.#host.quiet.stepped(replica)
-    }
-    const bytes = encodeSection({ kind: 'found', group: replica.group, epoch: foundedAt, slots })
-    replica.proposals.enqueue({ bytes, requester: { answers: again, refused: again, open: again } })
-    this.#host.turn.at('propose', replica.proposeQueued)
-  }
-
-  /** Returns the epoch of the initial slots that this shard has yet to claim, or null if there are none. */
-  #pendingBootstrapEpoch(map: ShardMap | null): number | null {
-    if (this.state.stats.slots > 0) return null
-    const foundedAt = map?.groups.find(({ group }) => group === this.replica.group)?.foundedAt ?? 0
-    return foundedAt === 0 || this.#hasHadSlots() ? null : foundedAt
-  }
-
-  /**
-   * Returns true if a bootstrap or a move has ever touched one of this shard's slots. A shard that has given away all its slots must not
-   * bootstrap again.
-   */
-  #hasHadSlots(): boolean {
-    for (let slot = 0; slot < limits.slots && !this.#isBootstrapped; slot += 1)
-      this.#isBootstrapped = this.state.slotOwner(slot).lastMove > 0
-    return this.#isBootstrapped
   }
 
   readonly #beginReads = (): void => {

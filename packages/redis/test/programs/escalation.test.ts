@@ -1,7 +1,7 @@
 // When the port sends a program again as a large one, and when it must not.
 import { QuorateError } from '@quorate/client'
 import { decodeProgram, OK, programLimitError, turnBudget } from '@quorate/commands'
-import { type Program, type ProgramResult } from '@quorate/protocol'
+import type { Program, ProgramResult } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import type { Store } from '../../src/state/store.ts'
 import { ModelStore } from '../support/model-store.ts'

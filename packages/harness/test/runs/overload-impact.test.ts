@@ -40,5 +40,6 @@ describe('the time to recover from an overload', () => {
   it('allows a longer latency on a machine that is slow without a cause', () => {
     expect(ordinaryMsOf(quick('a', 0, 1_000))).toBe(100)
     expect(ordinaryMsOf([operation('a', 0, 80), operation('a', 80, null, 'info')])).toBe(160)
+    expect(ordinaryMsOf([operation('a', 0, 250)])).toBe(200)
   })
 })

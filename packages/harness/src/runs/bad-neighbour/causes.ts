@@ -10,7 +10,7 @@ const FIELDS = 10_000
 const BATCH = 500
 const REDIS_CONNECTIONS = 5_000
 const NATIVE_CLIENTS = 1_000
-const ROW = Buffer.alloc(10_000)
+const ROW = new Uint8Array(10_000)
 const SCRIPT = "for i = 1, 1000 do redis.call('hincrby', KEYS[1], i, 1) end"
 
 export interface Target {

@@ -8,6 +8,8 @@ type TimedOperation = Pick<Operation, 'process' | 'type' | 'callMs' | 'returnMs'
 export const ORDINARY_FOR_MS = 2_000
 /** Syncs and garbage collections take up to this long on a machine that all nodes share. */
 const ORDINARY_MS_MIN = 100
+/** One checkpoint during the short baseline must not make every latency ordinary. */
+const ORDINARY_MS_MAX = 200
 const ORDINARY_TIMES_P99 = 2
 
 const latencyOf = ({ type, callMs, returnMs }: TimedOperation): number =>
@@ -19,7 +21,7 @@ export const p99Of = (history: readonly TimedOperation[]): number =>
 
 /** Returns the longest latency that counts as ordinary. */
 export const ordinaryMsOf = (baseline: readonly TimedOperation[]): number =>
-  Math.max(ORDINARY_MS_MIN, ORDINARY_TIMES_P99 * p99Of(baseline))
+  Math.max(ORDINARY_MS_MIN, Math.min(ORDINARY_MS_MAX, ORDINARY_TIMES_P99 * p99Of(baseline)))
 
 /**
  * Returns how long after `endMs` the latency of all processes became ordinary, or null if the history does not show that yet. Each process

@@ -8,6 +8,7 @@ import { NO_REPLY } from '../protocol/reply.ts'
 import type { Subscriber } from '../pubsub/subscriber.ts'
 import type { ClientTracking } from '../tracking/client-tracking.ts'
 import type { Backpressure } from './backpressure.ts'
+import { scheduleClose } from './close-queue.ts'
 import { discardInput } from './discard-input.ts'
 import { LeftoverCommands } from './leftover-commands.ts'
 import type { ReplyWriter } from './reply-writer.ts'
@@ -57,7 +58,8 @@ export class ConnectionCloser {
     deps.socket
       .on('end', () => {
         this.hasInputEnded = true
-        owner.proceed()
+        if (deps.pipeline.first === null && deps.source.needsInput) scheduleClose(() => owner.proceed())
+        else owner.proceed()
       })
       .on('error', () => this.outlivesSocket())
       .on('close', () => this.#socketClosed())

@@ -81,3 +81,17 @@ it('slow TLS handshakes that arrive together start in different turns', async ()
   await until(() => events.length).toBe(4)
   expect(events).toEqual(['handshake', 'turn', 'handshake', 'turn'])
 })
+
+it('idle connections whose client closes them all at once end in several turns', async () => {
+  const { server, accepted } = await openSocketPort()
+  const port = Number(server.address.split(':')[1])
+  const sockets = Array.from({ length: 300 }, () => net.connect(port, '127.0.0.1'))
+  onTestFinished(() => sockets.forEach((socket) => socket.destroy()))
+  await until(() => accepted.length).toBe(300)
+  const countEnded = () => accepted.filter((socket) => socket.writableEnded).length
+  const endedInFirstTurn = new Promise((resolve) => setImmediate(() => resolve(countEnded())))
+  // The kernel need not report all ends in one poll.
+  for (const socket of accepted) socket.push(null)
+  expect(await endedInFirstTurn).toBe(256)
+  await until(countEnded).toBe(300)
+})

@@ -18,6 +18,7 @@ import { flushKeys } from '../keyspace/flush.ts'
 import { matcherOf } from '../keyspace/glob.ts'
 import { type KeyFilter, listedSlots, listNames } from '../keyspace/list-names.ts'
 import { ListingLimit } from '../keyspace/listing-limit.ts'
+import { TurnLimit } from '../state/turn-limit.ts'
 
 const COUNT = 10
 /** The number of slots with which a SCAN begins. */
@@ -151,6 +152,8 @@ const namesBefore = ({ slot, after }: ScanCursor, names: readonly Buffer[], cont
 
 /** Connections with the same batcher also share their queues at the leaders. */
 const listingLimits = new WeakMap<Context['batcher'], ListingLimit>()
+/** A `KEYS` takes about a millisecond to divide all slots by their shards. */
+const listingStarts = new TurnLimit(16)
 
 function keys([pattern = EMPTY_BUFFER]: readonly Buffer[], context: Context): Promise<Reply> {
   const limit = listingLimits.get(context.batcher) ?? new ListingLimit()
@@ -159,6 +162,7 @@ function keys([pattern = EMPTY_BUFFER]: readonly Buffer[], context: Context): Pr
 }
 
 async function listMatches(pattern: Buffer, context: Context): Promise<Reply> {
+  await new Promise<void>(listingStarts.run)
   const matches = matcherOf(pattern)
   const found: Buffer[] = []
   const slots = listedSlots(context)

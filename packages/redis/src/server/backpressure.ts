@@ -9,6 +9,7 @@
 import type { Socket } from 'node:net'
 import type { CommandReader } from '../protocol/command-reader.ts'
 import type { ClientMemory, MemoryHolder } from '../state/client-memory.ts'
+import { TurnLimit } from '../state/turn-limit.ts'
 
 /** The socket is paused once more than this many bytes of commands are waiting to start. */
 export const UNPARSED_BYTES_MAX = 65_536
@@ -19,6 +20,10 @@ const CONNECTION_BYTES = 16_384
 /** How much input the port takes during an election (16 MiB), and how often a paused connection asks whether it waits for one. */
 const ELECTION_BYTES_MAX = 16_777_216
 const ELECTION_CHECK_MS = 50
+/** A shorter chunk has emptied its socket. This is the size of a full TLS record. */
+const LONG_CHUNK_BYTES = 16_384
+/** Node reads up to 2 MiB from each socket in a turn. Beyond this sum (4 MiB), each socket gets only one more chunk. */
+const longInput = new TurnLimit(4_194_304)
 
 export interface BackpressureDeps {
   readonly clientMemory: ClientMemory
@@ -67,6 +72,17 @@ export class Backpressure {
     if (!this.#isPaused) return
     this.#isPaused = false
     this.#socket.resume()
+  }
+
+  /** Called after a chunk of input has been handled. Pauses the socket for the rest of a turn that has read much. */
+  received(bytes: number): void {
+    if (bytes < LONG_CHUNK_BYTES || longInput.take(bytes) || this.#isPaused) return
+    // After a stall, a paused socket would release the replies before the old input has ended.
+    if (this.#owner.abandoned.holdsReplies) return
+    this.#socket.pause()
+    setImmediate(() => {
+      if (!this.#isPaused) this.#socket.resume()
+    })
   }
 
   /** Called while more than `UNPARSED_BYTES_MAX` of commands wait. */

@@ -6,9 +6,9 @@ import type { Job } from '../dispatch/job.ts'
 import type { Pipeline } from '../dispatch/pipeline.ts'
 import { NO_REPLY } from '../protocol/reply.ts'
 import type { Subscriber } from '../pubsub/subscriber.ts'
+import { TurnLimit } from '../state/turn-limit.ts'
 import type { ClientTracking } from '../tracking/client-tracking.ts'
 import type { Backpressure } from './backpressure.ts'
-import { scheduleClose } from './close-queue.ts'
 import { discardInput } from './discard-input.ts'
 import { LeftoverCommands } from './leftover-commands.ts'
 import type { ReplyWriter } from './reply-writer.ts'
@@ -16,6 +16,8 @@ import type { RequestSource } from './request-source.ts'
 
 /** How long in-flight commands may take to finish when the server shuts down. */
 const STOP_MS = 1_000
+/** A client that exits closes all its connections at once. Closing this many takes about 15 ms. */
+const idleCloses = new TurnLimit(256)
 
 export interface CloserOwner {
   readonly client: ClientState
@@ -58,7 +60,7 @@ export class ConnectionCloser {
     deps.socket
       .on('end', () => {
         this.hasInputEnded = true
-        if (deps.pipeline.first === null && deps.source.needsInput) scheduleClose(() => owner.proceed())
+        if (deps.pipeline.first === null && deps.source.needsInput) idleCloses.run(() => owner.proceed())
         else owner.proceed()
       })
       .on('error', () => this.outlivesSocket())

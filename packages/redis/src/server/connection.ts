@@ -126,6 +126,7 @@ export class Connection
       this.abandoned.received(chunk, this.#activeAt)
       this.#source.push(chunk)
       this.proceed()
+      this.#backpressure.received(chunk.length)
     })
   }
 

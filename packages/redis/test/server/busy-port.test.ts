@@ -95,3 +95,28 @@ it('idle connections whose client closes them all at once end in several turns',
   expect(await endedInFirstTurn).toBe(256)
   await until(countEnded).toBe(300)
 })
+
+it('a turn reads little more than 4 MiB, and the rest of the input follows', async () => {
+  const { connect } = await openSocketPort()
+  const clients = await Promise.all(Array.from({ length: 10 }, connect))
+  const chunk = Buffer.alloc(65_536)
+  let chunksRead = 0
+  for (const { atPort } of clients) {
+    atPort.push(`*3\r\n$4\r\nECHO\r\n$1\r\nx\r\n$${10 * chunk.length}\r\n`)
+    atPort.on('data', () => (chunksRead += 1))
+    for (let count = 0; count < 10; count += 1) atPort.push(chunk)
+  }
+  expect(chunksRead).toBe(64 + 4)
+  for (const { ask } of clients) expect(await ask('')).toContain('wrong number of arguments')
+})
+
+it('KEYS commands of many connections start in several turns', async () => {
+  let started = 0
+  const cache = { close: async () => undefined, shardOf: () => 1, scanKeys: () => ((started += 1), []) }
+  const { connect } = await openSocketPort({ connect: async () => cache })
+  const clients = await Promise.all(Array.from({ length: 20 }, connect))
+  const startedInFirstTurn = new Promise((resolve) => setImmediate(() => resolve(started)))
+  for (const { atPort } of clients) atPort.push('KEYS *\r\n')
+  expect(await startedInFirstTurn).toBe(16)
+  await until(() => started).toBe(20)
+})

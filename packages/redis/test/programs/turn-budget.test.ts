@@ -52,9 +52,11 @@ it.each([
 })
 
 it('a MULTI that reads for more than a slice runs once, and not as a write', async () => {
-  const { ask, sent } = await openRecording()
+  const { ask, sent, cache } = await openRecording()
+  const readsAtPort = vi.spyOn(cache, 'getEntry')
   const replies = await ask('MULTI', `EVAL_RO "return ${draw(0.3)}" 1 s`, 'TTL s', 'EXEC')
   expect([replies.slice(-2), sent]).toEqual([[drawn(0.3), ':-1'], ['read']])
+  expect(readsAtPort).not.toHaveBeenCalled()
 })
 
 it('reads of small collections that exceed the budget together run at the port, and not in the worker', async () => {

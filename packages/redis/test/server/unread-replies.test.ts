@@ -14,7 +14,7 @@ it('the waiting reads of a client whose socket is gone are dropped, and the writ
   const release = hold()
   socket.write('hincrby h f 1\r\n')
   await until(() => leader.writes).toHaveLength(1)
-  socket.write('hgetall h\r\nkeys *\r\nhdel h f\r\nmulti\r\nhlen h\r\nsadd s m\r\nexec\r\n')
+  socket.write('hgetall h\r\nkeys *\r\nhdel h f\r\nwait 0 0\r\nmulti\r\nhlen h\r\nsadd s m\r\nexec\r\n')
   await until(() => atPort.bytesRead).toBe(socket.bytesWritten)
   socket.resetAndDestroy()
   await until(() => atPort.closed).toBe(true)

@@ -1,6 +1,7 @@
 // The order in which waiting reads start (rule 54). Time is a counter, and each read takes one unit of it.
+import { acceptPriority } from '@quorate/runtime'
 import fc from 'fast-check'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { CAPACITY_ALONE } from '../../src/fairness/scheduler.ts'
 import { RequestThrottle } from '../../src/server/native/request-throttle.ts'
 import { ProgramExecutor, SLICE_WORK } from '../../src/shard/programs/program-executor.ts'
@@ -129,4 +130,20 @@ it('a queue of heavy reads holds up neither the reads of another slot nor writes
   executor.schedule(task('write', 10))
   for (let left = 3; left > 0; left -= 1) step()
   expect(ran.join(' ')).toBe('heavy heavy write small small small heavy')
+})
+
+it('a backlog of programs waits while connections are accepted, and then goes on', () => {
+  const { executor, step } = manualExecutor()
+  let runs = 0
+  for (let count = 0; count < 2; count += 1) executor.schedule(() => ((runs += 1), SLICE_WORK))
+  const isDeferring = vi.spyOn(acceptPriority, 'isDeferring', 'get').mockReturnValue(true)
+  const defer = vi.spyOn(acceptPriority, 'defer').mockReturnValue()
+  onTestFinished(() => void vi.restoreAllMocks())
+  step()
+  step()
+  expect(runs).toBe(1)
+  isDeferring.mockReturnValue(false)
+  defer.mock.calls[0][0]()
+  step()
+  expect(runs).toBe(2)
 })

@@ -3,6 +3,7 @@
 // Work is counted, not timed, so the simulator stays deterministic. A script yields about every 5 ms, and all shards of a node share 5 ms
 // of each turn of the event loop.
 import { ProgramRunner } from '@quorate/commands'
+import { acceptPriority } from '@quorate/runtime'
 import { isAbandoned } from '../../base/read-waiter.ts'
 import type { Turn } from '../../base/turn.ts'
 import { ReadBacklog, type WaitingRead } from '../read-backlog.ts'
@@ -61,6 +62,9 @@ export class ProgramExecutor {
   }
 
   readonly #runDeferred = (): void => {
+    // A backlog makes every turn long, so new connections would wait in the kernel, where their requests have no deadline.
+    if (acceptPriority.isDeferring)
+      return acceptPriority.defer(() => this.#turn.at('admit', this.#runDeferred))
     this.#readsGoFirst = !this.#readsGoFirst
     if (this.#readsGoFirst) this.#runReads()
     this.#runTasks()

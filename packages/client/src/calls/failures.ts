@@ -13,6 +13,10 @@ import type { Call } from './call.ts'
 import type { Failure } from './outcome.ts'
 
 export const timedOut: Failure = { code: 'TIMEOUT', message: 'the deadline passed' }
+export const windowFull: Failure = {
+  code: 'TIMEOUT',
+  message: `${timedOut.message} while the write waited for this client's earlier writes to its shard`,
+}
 export const clientClosed: Failure = { code: 'CLOSED', message: 'the client was closed' }
 export const noNodeAnswered: Failure = { code: 'CANNOT_CONNECT', message: 'no node has answered yet' }
 export const unassigned: Failure = { code: 'NO_LEADER', message: 'the key is not assigned to any shard' }

@@ -15,6 +15,7 @@ import {
   sessionUnneeded,
   timedOut,
   unassigned,
+  windowFull,
 } from '../calls/failures.ts'
 import type { Age, Failure } from '../calls/outcome.ts'
 import {
@@ -326,6 +327,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
       return this.deadlines.awaitAttempt(call, request, Math.min(now + call.attemptMs, call.deadlineAt))
     if (this.now >= call.deadlineAt && !call.extendDeadline(this.now)) {
       if (call.phase === 'session') call.lastFailure = this.#sessions.failureFor(call) ?? call.lastFailure
+      if (call.queueEntry !== null) call.lastFailure = windowFull
       return this.#timeOut(call, this.now)
     }
     if (call.phase === 'attempt' && call.request !== null) this.#timeOutAttempt(call, call.request)

@@ -65,6 +65,7 @@ test('a waiting write ends as not done at its timeout or abort, and frees its pl
   const ends = [{ timeout: 150 }, { signal: controller.signal }].map((options) =>
     ending(cache.set('unsent', 1, options)),
   )
+  const message = cache.set('unsent', 1, { timeout: 150 }).catch(String)
   const later = cache.set('key', 1)
   await cluster.time.run(10)
   controller.abort()
@@ -73,6 +74,7 @@ test('a waiting write ends as not done at its timeout or abort, and frees its pl
     { code: 'TIMEOUT', outcome: 'not-done' },
     { code: 'ABORTED', outcome: 'not-done' },
   ])
+  expect(await message).toContain("waited for this client's earlier writes")
   expect(await cluster.time.until(cache.get('unsent'))).toBeUndefined()
 })
 

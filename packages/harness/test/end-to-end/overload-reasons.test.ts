@@ -53,20 +53,26 @@ test('a read of too many large values is counted as read_too_large, and succeeds
 })
 
 test('a client that has waited too long in the fair queue is refused with the reason fair_share', async () => {
-  // Without a size limit, as eviction would refuse these writes first.
-  near = await NearWorld.start()
+  // Without a size limit, as eviction would refuse these writes first. With one shard, they would wait in the client's write window.
+  near = await NearWorld.start({ shards: 6 })
   program = await near.program()
-  await near.wait(program.cache.set('first', 1))
+  const keys = Array.from({ length: 60 }, (_, at) => `large:${at}`)
+  await near.wait(program.cache.setMany(keys.map((key) => [key, 1])))
   const other = await near.program()
-  await near.wait(other.cache.get('other'))
+  await near.wait(other.cache.getMany(keys.map((key) => `other:${key}`)))
   for (const machine of near.cluster.machines) machine.setDiskLatency(200, 200)
   const writes: Promise<unknown>[] = []
-  const write = () => program.cache.set('large', new Uint8Array(500_000), { timeout: 1_400 })
-  while (writes.push(write()) < 30) await near.pass(0.1)
+  const write = () => program.cache.set(keys[writes.length], new Uint8Array(500_000), { timeout: 1_400 })
+  while (writes.push(write()) < keys.length) await near.pass(0.1)
   const ended = Promise.allSettled(writes)
   // A client that is alone gets a larger quota.
   for (let ms = 0; ms < 1_400; ms += 100) {
-    await near.wait(other.cache.get('other', { consistency: 'lease' }))
+    await near.wait(
+      other.cache.getMany(
+        keys.map((key) => `other:${key}`),
+        { consistency: 'lease' },
+      ),
+    )
     await near.pass(100)
   }
   await near.wait(ended)

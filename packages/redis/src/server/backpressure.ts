@@ -20,9 +20,9 @@ const CONNECTION_BYTES = 16_384
 /** How much input the port takes during an election (16 MiB), and how often a paused connection asks whether it waits for one. */
 const ELECTION_BYTES_MAX = 16_777_216
 const ELECTION_CHECK_MS = 50
-/** A shorter chunk has emptied its socket. This is the size of a full TLS record. */
+/** This is the size of a full TLS record. Shorter chunks do not count, so that small commands never pause a socket. */
 const LONG_CHUNK_BYTES = 16_384
-/** Node reads up to 2 MiB from each socket in a turn. Beyond this sum (4 MiB), each socket gets only one more chunk. */
+/** Node reads up to 2 MiB from each socket in a turn. Beyond this sum (4 MiB), each long chunk pauses its socket. */
 const longInput = new TurnLimit(4_194_304)
 
 export interface BackpressureDeps {

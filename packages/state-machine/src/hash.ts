@@ -65,17 +65,11 @@ export function hashBytesInto(lanes: Lanes, bytes: Uint8Array): void {
   if (length < VIEWED_BYTES_MIN) return hashRangeInto(lanes, bytes, 0, length)
   const view = new DataView(bytes.buffer, bytes.byteOffset, length)
   const aligned = length & ~3
-  let low = lanes.low | 0
-  let high = lanes.high | 0
-  for (let at = 0; at < aligned; at += 4) {
-    const word = scramble(view.getInt32(at, true))
-    low = mix(low, word)
-    high = mix(high, word)
-  }
+  mixWords(lanes, view, aligned)
   let tail = 0
   for (let at = length - 1; at >= aligned; at--) tail = (tail << 8) | view.getUint8(at)
-  lanes.low = mixWord(mixWord(low, tail), length)
-  lanes.high = mixWord(mixWord(high, tail), length)
+  lanes.low = mixWord(mixWord(lanes.low, tail), length)
+  lanes.high = mixWord(mixWord(lanes.high, tail), length)
 }
 
 /** Like `hashBytesInto`, but for bytes[at..at + length). */
@@ -109,11 +103,15 @@ export function copyAndHashInto(
   to: DataView,
   toAt: number,
 ): void {
-  let { low, high } = lanes
   const aligned = length & ~3
-  for (let at = 0; at < aligned; at += 4) {
-    const bytes = from.getInt32(fromAt + at, true)
-    to.setInt32(toAt + at, bytes, true)
+  // With `| 0`, V8 checks these numbers once instead of for every word.
+  const end = (fromAt + aligned) | 0
+  const distance = (toAt - fromAt) | 0
+  let low = lanes.low | 0
+  let high = lanes.high | 0
+  for (let at = fromAt | 0; at < end; at = (at + 4) | 0) {
+    const bytes = from.getInt32(at, true)
+    to.setInt32((at + distance) | 0, bytes, true)
     const word = scramble(bytes)
     low = mix(low, word)
     high = mix(high, word)
@@ -128,6 +126,20 @@ export function copyAndHashInto(
   const size = scramble(length)
   lanes.low = mix(mix(low, last), size)
   lanes.high = mix(mix(high, last), size)
+}
+
+/** Inside `hashBytesInto`, where the DataView is created, V8 compiles this loop to code that takes over twice as long. */
+function mixWords(lanes: Lanes, view: DataView, length: number): void {
+  const end = length | 0
+  let low = lanes.low | 0
+  let high = lanes.high | 0
+  for (let at = 0; at < end; at += 4) {
+    const word = scramble(view.getInt32(at, true))
+    low = mix(low, word)
+    high = mix(high, word)
+  }
+  lanes.low = low
+  lanes.high = high
 }
 
 /** Adds a safe integer to both lanes. */
@@ -167,17 +179,16 @@ export function hashToHex(hash: Hash): string {
   return hash.high.toString(16).padStart(8, '0') + hash.low.toString(16).padStart(8, '0')
 }
 
-function mixWord(hash: number, word: number): number {
-  return mix(hash, scramble(word))
-}
+// These three are constants, because V8 checks for every word whether a module's function declaration has been reassigned.
+const mixWord = (hash: number, word: number): number => mix(hash, scramble(word))
 
 /** The first step of mixing in a word. The result is the same for both lanes. */
-function scramble(word: number): number {
+const scramble = (word: number): number => {
   const product = Math.imul(word, 0xcc9e2d51)
   return Math.imul((product << 15) | (product >>> 17), 0x1b873593)
 }
 
-function mix(hash: number, word: number): number {
+const mix = (hash: number, word: number): number => {
   const lane = hash ^ word
   return (Math.imul((lane << 13) | (lane >>> 19), 5) + 0xe6546b64) | 0
 }

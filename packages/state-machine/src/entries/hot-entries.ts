@@ -11,7 +11,7 @@
  */
 import type { ChunkPool } from './chunk-pool.ts'
 import { COLD_KEY_BYTES, ColdKeys } from './cold-keys.ts'
-import type { EntryFields } from './entry.ts'
+import type { EntryFields, MaybeEntry } from './entry.ts'
 import { EntryTable } from './entry-table.ts'
 import type { Overlay } from './overlay.ts'
 import { RecordCursor } from './record-cursor.ts'
@@ -111,8 +111,9 @@ export class HotEntries {
   }
 
   /** Caches a row of the store. The key must have no record in memory. The caller updates the index of cold keys, and then calls `trim`. */
-  insert(key: Uint8Array, hash: number, known: EntryFields | null): void {
-    this.#table.putEntry(key, hash, known)
+  insert(key: Uint8Array, hash: number, known: EntryFields | MaybeEntry): void {
+    if (known !== null && 'low' in known) this.#table.putHashed(key, hash, known)
+    else this.#table.putEntry(key, hash, known)
   }
 
   /** Adds an overlay that has just been written to the store. */

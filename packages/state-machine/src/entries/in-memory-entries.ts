@@ -9,7 +9,7 @@
  * general one. The keys of a log entry are looked up together, so that their misses of the CPU's cache overlap.
  */
 import { ChunkPool } from './chunk-pool.ts'
-import { entryBytes, type EntryFields, type MaybeEntry } from './entry.ts'
+import { entryBytes, type MaybeEntry } from './entry.ts'
 import type { EntryTable } from './entry-table.ts'
 import { HotEntries, workFor } from './hot-entries.ts'
 import { keyHash, type KeySeed } from './key-hash.ts'
@@ -62,7 +62,7 @@ export class InMemoryEntries {
   }
 
   /** Caches what the store holds for a key, unless the key has got a record meanwhile. The row must be current (rule 27). */
-  cacheRow(key: Uint8Array, hash: number, row: EntryFields | null): void {
+  cacheRow(key: Uint8Array, hash: number, row: MaybeEntry): void {
     if (this.has(key, 0, key.length, hash)) return
     if (row !== null) this.hot.cold.remove(key, 0, key.length, hash, entryBytes(key, row))
     this.hot.insert(key, hash, row)

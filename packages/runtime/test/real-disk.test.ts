@@ -130,3 +130,19 @@ test('a rename succeeds if its callback is called without arguments, as on Deno'
   vi.spyOn(fs, 'rename').mockImplementation((_from, _to, done) => done())
   await expect(createRealDisk().replace('a', 'b')).resolves.toBeUndefined()
 })
+
+test('a write of several buffers continues wherever the system has cut it short', () => {
+  const whole = Buffer.from('abcde')
+  for (let cut = 0; cut <= whole.length; cut += 1) {
+    vi.spyOn(fs, 'writevSync').mockImplementation((descriptor, _buffers, position) =>
+      fs.writeSync(descriptor, whole, 0, cut, position),
+    )
+    const file = createRealDisk().create(path.join(directory, `${cut}`))
+    file.write(
+      ['ab', '', 'cde'].map((text) => Buffer.from(text)),
+      1,
+    )
+    expect(Buffer.from(file.read(0, 9)).toString()).toBe('\0abcde')
+    file.close()
+  }
+})

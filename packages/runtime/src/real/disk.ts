@@ -116,14 +116,17 @@ function realFile(file: string, flags: string): DiskFile {
 }
 
 function writeAll(descriptor: number, buffers: readonly Uint8Array[], position: number): void {
-  let at = position
-  for (const buffer of buffers)
-    for (let from = 0; from < buffer.length;) {
-      const written = fs.writeSync(descriptor, buffer, from, buffer.length - from, at)
+  // One call usually writes all buffers. The loop writes a single buffer, or the rest after a short write.
+  let at = buffers.length > 1 ? position + fs.writevSync(descriptor, buffers, position) : position
+  let end = position
+  for (const buffer of buffers) {
+    end += buffer.length
+    while (at < end) {
+      const written = fs.writeSync(descriptor, buffer, buffer.length - (end - at), end - at, at)
       if (written === 0) throw new DiskError('EIO', 'write failed: 0 bytes written')
-      from += written
       at += written
     }
+  }
 }
 
 async function writeZeros(descriptor: number, file: string, position: number, length: number): Promise<void> {

@@ -1,6 +1,7 @@
 // A batch is a block-aligned set of records written together, with a header that lists their replicas
 // (docs/internals/storage-formats.md, "Log format").
 import assert from 'node:assert/strict'
+import { type BorrowedPayload, piecesOf } from './borrowed-payloads.ts'
 import { checksum, seedAt } from './checksum.ts'
 import { BLOCK_BYTES, KEPT_BUFFER_BYTES_MAX } from './limits.ts'
 import type { ReplicaKey } from './record.ts'
@@ -53,8 +54,10 @@ export interface BatchPlan {
 }
 
 export interface BuiltBatch {
-  /** The batch, padded to whole blocks. This is a view of the builder's buffer, valid only until the next batch is built. */
-  readonly bytes: Buffer
+  /** The batch, padded to whole blocks. Large payloads alternate with views of the builder's buffer, which the next batch overwrites. */
+  readonly pieces: readonly Uint8Array[]
+  /** The total length of the pieces. */
+  readonly bytes: number
   /** Each record's offset in the segment, or -1 for a hard state that was skipped because a later hard state supersedes it. */
   readonly offsets: readonly number[]
 }
@@ -93,8 +96,9 @@ export class BatchBuilder {
     const out = needed > this.#buffer.length ? Buffer.allocUnsafeSlow(alignToBlock(needed)) : this.#buffer
     if (out.length <= KEPT_BUFFER_BYTES_MAX) this.#buffer = out
     const offsets = records.map(() => -1)
+    const borrowed: BorrowedPayload[] = []
     const put = (at: number, record: StoredRecord): number =>
-      writeRecord(out, at, seedAt(this.#identity.seed, segment, offset + at), record)
+      writeRecord(out, at, seedAt(this.#identity.seed, segment, offset + at), record, borrowed)
 
     const headerBytes = FIXED_HEADER_BYTES + groups.length * GROUP_BYTES
     let at = headerBytes
@@ -117,7 +121,7 @@ export class BatchBuilder {
     const end = alignToBlock(at)
     out.fill(0, at, end)
     this.#writeHeader(out, plan, groups, hardStates.length, sectionBytes)
-    return { bytes: out.subarray(0, end), offsets }
+    return { pieces: piecesOf(out, 0, end, borrowed), bytes: end, offsets }
   }
 
   #writeHeader(

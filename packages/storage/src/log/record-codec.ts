@@ -1,6 +1,7 @@
 // Encodes and decodes log records: `checksum | length | kind | group | incarnation | payload`
 // (docs/internals/storage-formats.md, "Log format").
 import assert from 'node:assert/strict'
+import { BORROWED_BYTES_MIN, type BorrowedPayload, piecesOf } from './borrowed-payloads.ts'
 import { checksum } from './checksum.ts'
 import { RECORD_BYTES_MAX } from './limits.ts'
 import type { CompactionPoint, LogEntry, LogRecord, ReplicaKey } from './record.ts'
@@ -50,10 +51,20 @@ export function recordBytes(record: StoredRecord): number {
   return RECORD_HEADER_BYTES + payloadBytes(record)
 }
 
-/** Writes `record` at offset `at` and returns its end offset. `start` is the checksum seed for the record's position on disk. */
-export function writeRecord(out: Buffer, at: number, start: number, record: StoredRecord): number {
+/**
+ * Writes `record` at offset `at` and returns its end offset. `start` is the checksum seed for the record's position on disk. Large payloads
+ * are appended to `borrowed` instead of being copied.
+ */
+export function writeRecord(
+  out: Buffer,
+  at: number,
+  start: number,
+  record: StoredRecord,
+  borrowed: BorrowedPayload[],
+): number {
+  const borrowedBefore = borrowed.length
   const payload = at + RECORD_HEADER_BYTES
-  const end = writePayload(out, payload, record)
+  const end = writePayload(out, payload, record, borrowed)
   const length = end - at
   if (length > RECORD_BYTES_MAX)
     assert.fail(`a record of ${length} bytes exceeds the limit of ${RECORD_BYTES_MAX}`)
@@ -61,7 +72,11 @@ export function writeRecord(out: Buffer, at: number, start: number, record: Stor
   out[at + 8] = KINDS.indexOf(record.kind) + 1
   out.writeUInt32LE(record.group, at + 9)
   out.writeDoubleLE(record.incarnation, at + 13)
-  out.writeUInt32LE(checksum(out.subarray(at + 4, end), start), at)
+  let sum = start
+  if (borrowed.length === borrowedBefore) sum = checksum(out.subarray(at + 4, end), sum)
+  else
+    for (const piece of piecesOf(out, at + 4, end, borrowed.slice(borrowedBefore))) sum = checksum(piece, sum)
+  out.writeUInt32LE(sum, at)
   return end
 }
 
@@ -117,11 +132,11 @@ function payloadBytes(record: StoredRecord): number {
   }
 }
 
-function writePayload(out: Buffer, at: number, record: StoredRecord): number {
+function writePayload(out: Buffer, at: number, record: StoredRecord, borrowed: BorrowedPayload[]): number {
   switch (record.kind) {
     case 'entries':
     case 'moved':
-      return writeEntries(out, at, record.entries)
+      return writeEntries(out, at, record.entries, borrowed)
     case 'hardState':
       out.writeDoubleLE(record.hardState.currentTerm, at)
       return out.writeDoubleLE(record.hardState.votedFor ?? 0, at + 8)
@@ -146,7 +161,12 @@ function writePayload(out: Buffer, at: number, record: StoredRecord): number {
   }
 }
 
-function writeEntries(out: Buffer, start: number, entries: readonly LogEntry[]): number {
+function writeEntries(
+  out: Buffer,
+  start: number,
+  entries: readonly LogEntry[],
+  borrowed: BorrowedPayload[],
+): number {
   out.writeUInt32LE(entries.length, start)
   let at = out.writeDoubleLE(entries[0]?.index ?? 0, start + 4)
   for (const { term, stamp, type, payload } of entries) {
@@ -154,7 +174,10 @@ function writeEntries(out: Buffer, start: number, entries: readonly LogEntry[]):
     out.writeDoubleLE(stamp, at + 8)
     out[at + 16] = ENTRY_TYPES.indexOf(type)
     out.writeUInt32LE(payload.byteLength, at + 17)
-    at = writeBytes(out, at + ENTRY_HEADER_BYTES, payload)
+    at += ENTRY_HEADER_BYTES
+    if (payload.byteLength < BORROWED_BYTES_MIN) out.set(payload, at)
+    else borrowed.push({ at, payload })
+    at += payload.byteLength
   }
   return at
 }

@@ -103,7 +103,7 @@ async function writeOpening(
   const { rows, tail, table, syncedUpTo } = recovered
   const preamble = rows.records()
   const newRecords = [...tail.map(({ record }) => record), ...quarantineRecords(recovered)]
-  const { bytes, offsets } = builder.build({
+  const { pieces, bytes, offsets } = builder.build({
     segment: number,
     offset: 0,
     opensSegment: true,
@@ -111,7 +111,7 @@ async function writeOpening(
     firstSegment: oldestNeeded(table.values(), number),
     records: [...preamble, ...newRecords],
   })
-  file.write([bytes], 0)
+  file.write(pieces, 0)
   await file.datasync()
   tail.forEach(({ record, run }, index) => {
     if (run !== null)
@@ -122,7 +122,7 @@ async function writeOpening(
       }
   })
   for (const record of newRecords) rows.apply(record)
-  return bytes.length
+  return bytes
 }
 
 /** Returns a record for each replica quarantined during this startup, and a `nodeDamaged` record if the whole node is damaged. */

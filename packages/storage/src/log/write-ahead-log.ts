@@ -243,7 +243,7 @@ export class SegmentedLog implements WriteAheadLog {
 
   #writeBatch(records: readonly StoredRecord[], firstSegment = 0): readonly number[] {
     const { number, end, file } = this.#current
-    const { bytes, offsets } = this.#deps.builder.build({
+    const { pieces, bytes, offsets } = this.#deps.builder.build({
       segment: number,
       offset: end,
       opensSegment: end === 0,
@@ -251,10 +251,10 @@ export class SegmentedLog implements WriteAheadLog {
       firstSegment,
       records,
     })
-    file.write([bytes], end)
-    this.#current.end = end + bytes.length
+    file.write(pieces, end)
+    this.#current.end = end + bytes
     this.#batches += 1
-    this.#bytesWritten += bytes.length
+    this.#bytesWritten += bytes
     return offsets
   }
 

@@ -28,7 +28,8 @@ function segmentOf(payloads: readonly number[]): { file: DiskFile; batches: Plac
   const plan = { segment: SEGMENT, opensSegment: false, syncedUpTo: 0, firstSegment: 0 }
   let offset = 0
   const batches = payloads.map((payload, at) => {
-    const { bytes } = builder.build({ ...plan, offset, records: [entries(1, at + 1, at + 1, 1, payload)] })
+    const { pieces } = builder.build({ ...plan, offset, records: [entries(1, at + 1, at + 1, 1, payload)] })
+    const bytes = Buffer.concat(pieces)
     file.write([bytes], offset)
     const placed = { offset, bytes: bytes.findLastIndex((byte) => byte !== 0) + 1 }
     offset += bytes.length

@@ -80,9 +80,12 @@ export interface SlotChange {
   readonly sourceVersion: number
 }
 
+/** `key` and `tail` may be views of the state's memory, which are valid until `release`. */
 export interface RowChange extends RowKey {
   /** Null deletes the row. */
   readonly value: Uint8Array | null
+  /** If present, the row's value is `value` followed by these bytes. */
+  readonly tail?: Uint8Array
 }
 
 /** The data that a checkpoint writes: the rows changed since the previous checkpoint, and the matching header. */

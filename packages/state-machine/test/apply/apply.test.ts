@@ -6,6 +6,7 @@ import { describe, expect, test } from 'vitest'
 import { BadStateError, createShardState, rowKind } from '../../src/index.ts'
 import { commandsEntry, foundAll, foundFor, GROUP, payloadOf, StateTestReplica } from '../support/replica.ts'
 import { plain } from '../support/plain.ts'
+import { storedChange } from '../support/stored-change.ts'
 
 const key = new TextEncoder().encode('k')
 const otherKey = new TextEncoder().encode('other')
@@ -80,7 +81,9 @@ describe('apply', () => {
     const state = createShardState(GROUP, { keySeed, hotBytesMax: 0 })
     state.apply({ index: 1, term: 1, ...commandsEntry(1_000, foundFor([key], 1), open) }, [])
     state.apply({ index: 2, term: 1, ...commandsEntry(1_000, incrSection(1)) }, [])
-    const row = [...state.freeze().changes].find(({ kind }) => kind === rowKind.entry)?.value ?? undefined
+    const row =
+      Array.from(state.freeze().changes, storedChange).find(({ kind }) => kind === rowKind.entry)?.value ??
+      undefined
     const entry = { index: 3, term: 1, ...commandsEntry(1_000, incrSection(2)) }
     expect(state.prefetch(entry)).toEqual([])
     state.release()
@@ -214,7 +217,8 @@ describe('apply', () => {
     expect(replica.read([key], 1_000)).toMatchObject([{ result: { value: { bytes } } }])
     const { state } = replica
     const row =
-      [...state.freeze().changes].find(({ kind }) => kind === rowKind.entry)?.value ?? new Uint8Array(0)
+      Array.from(state.freeze().changes, storedChange).find(({ kind }) => kind === rowKind.entry)?.value ??
+      new Uint8Array(0)
     row.fill(0)
     expect(replica.read([key], 1_000)).toMatchObject([{ result: { value: { bytes } } }])
   })

@@ -13,6 +13,7 @@ import { rowWriter } from '../../src/rows/row-writer.ts'
 import { SlotOwnership } from '../../src/slots/slot-ownership.ts'
 import { commandsEntry, GROUP, StateTestReplica } from '../support/replica.ts'
 import { foundSome } from '../support/scenario.ts'
+import { storedChange } from '../support/stored-change.ts'
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 const open: Section = { kind: 'openSession', group: GROUP, notAfter: 9e9 }
@@ -75,7 +76,7 @@ function ownershipOf(row: Uint8Array): SlotOwnership {
 describe('the disk format', () => {
   test('the stored rows match docs/internals/sessions.md byte for byte', () => {
     const { changes, machine } = small().state.freeze()
-    const rows = [...changes]
+    const rows = Array.from(changes, storedChange)
     const entry = rows.find(({ kind }) => kind === rowKind.entry)
     expect(entry).toMatchObject({ slot: 15_495, key: new TextEncoder().encode('a') })
     // Format, version 2, deadline 0, tagged value.

@@ -19,6 +19,7 @@ import {
   type VictimRequest,
   type WalkedEntries,
 } from '../../src/index.ts'
+import { storedChange } from './stored-change.ts'
 
 export const GROUP = 3
 
@@ -127,7 +128,7 @@ export class StateTestReplica {
     for (let written = 0; written < count; written++) {
       const next = this.#writing.next()
       if (next.done === true) return this.#commit(this.#frozen)
-      this.#batch.push(next.value)
+      this.#batch.push(storedChange(next.value))
     }
   }
 

@@ -7,7 +7,8 @@ import { encodeHead } from './head-row.ts'
 import { headKey, openRows, type OpenedRows, readFirstRows, readHeads } from './open-rows.ts'
 import { type RawRow, type RowBatch, type RowEngine, UnreadableRowError } from './row-engine.ts'
 import { generationRange, groupRange, rowKey, SYSTEM_GROUP } from './row-key.ts'
-import { appendChecksum, appendChecksumInScratch, verifyChecksum } from './row-checksum.ts'
+import { appendChecksum, verifyChecksum } from './row-checksum.ts'
+import { RowEncoder } from './row-encoder.ts'
 import { RowSnapshot } from './row-snapshot.ts'
 import { walkRows } from './row-walk.ts'
 import {
@@ -58,6 +59,7 @@ export class CheckedStateStore implements StateStore {
   #writeNumber: number
   #lastGeneration: number
   readonly #groups: StoredGroups
+  readonly #encoder: RowEncoder = new RowEncoder()
   /** Serializes batch writes, so that batches are numbered in the order they are written. */
   #lastWrite: Promise<void> = Promise.resolve()
   /** Maps each group in the current checkpoint to its generation. Null if no checkpoint is in progress. */
@@ -344,19 +346,18 @@ export class CheckedStateStore implements StateStore {
   ): Promise<void> {
     let sliceBytes = 0
     for (const { group, generation, changes } of changeSets) {
+      this.#encoder.setGeneration(group, generation)
       for (const change of changes) {
-        const { kind, slot, value } = change
+        const { kind, slot } = change
         // `assert` would build its message for every row.
-        if (!(kind >= 1 && kind <= KIND_MAX && slot <= SLOT_MAX))
+        if (!(isWithin(kind, 1, KIND_MAX) && isWithin(slot, 0, SLOT_MAX)))
           assert.fail(`invalid state machine row: kind ${kind}, slot ${slot}`)
-        const key = rowKey(group, generation, change)
-        if (value === null) batch.del(key)
-        else batch.put(key, appendChecksumInScratch(key, value))
-        sliceBytes += ROW_COST_BYTES + key.length + (value?.length ?? 0)
+        sliceBytes += ROW_COST_BYTES + this.#encoder.add(batch, change)
         if (sliceBytes < SLICE_BYTES) continue
         sliceBytes = 0
         await this.#engine.endOfTurn()
         this.#assertWritable()
+        this.#encoder.setGeneration(group, generation)
       }
     }
   }
@@ -415,6 +416,10 @@ export class CheckedStateStore implements StateStore {
       `the head row of group ${group} cannot be read, so its current generation is unknown`,
     )
   }
+}
+
+function isWithin(value: number, min: number, max: number): boolean {
+  return Number.isInteger(value) && value >= min && value <= max
 }
 
 function nameOf(group: number, generation: number): string {

@@ -42,10 +42,10 @@ export class MemoryEngine implements RowEngine {
     const operations: RowOperation[] = []
     return {
       put: (key, value) => {
-        operations.push([key, new Uint8Array(value)])
+        operations.push([Buffer.from(key), new Uint8Array(value)])
       },
       del: (key) => {
-        operations.push([key, null])
+        operations.push([Buffer.from(key), null])
       },
       write: () => this.#write(operations),
       discard: async () => {},

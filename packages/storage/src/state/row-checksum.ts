@@ -13,16 +13,9 @@ export function appendChecksum(key: Uint8Array, value: Uint8Array): Buffer {
   return sealed
 }
 
-/** Large enough for most rows. */
-const scratch = new Uint8Array(16_384)
-const scratchView = new DataView(scratch.buffer)
-
-/** Like `appendChecksum`, but the result may be valid only until the next call. This spares an allocation for each row of a checkpoint. */
-export function appendChecksumInScratch(key: Uint8Array, value: Uint8Array): Uint8Array {
-  if (value.length + ROW_CHECKSUM_BYTES > scratch.length) return appendChecksum(key, value)
-  scratch.set(value)
-  scratchView.setUint32(value.length, checksumOf(key, value))
-  return scratch.subarray(0, value.length + ROW_CHECKSUM_BYTES)
+/** Returns the checksum of a row whose value follows its key in memory. */
+export function checksumOfJoined(keyAndValue: Uint8Array): number {
+  return zlib.crc32(keyAndValue)
 }
 
 /** Returns a view of the value without its checksum, or null if the checksum does not match this key and value. */

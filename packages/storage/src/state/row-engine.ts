@@ -32,8 +32,8 @@ export interface RowEngine {
   close(): Promise<void>
 }
 
+/** `put` and `del` copy their arguments, so the caller may reuse that memory. */
 export interface RowBatch {
-  /** Copies `value`, so the caller may reuse its memory. */
   put(key: Uint8Array, value: Uint8Array): void
   del(key: Uint8Array): void
   /**

@@ -5,6 +5,8 @@ import type { StateRow } from './state-store.ts'
 
 /** Bytes before the user key. */
 export const KEY_PREFIX_BYTES = 15
+export const KIND_AT = 12
+export const SLOT_AT = 13
 
 /** The group number reserved for the store's internal rows. All real groups have lower numbers. */
 export const SYSTEM_GROUP = 0xffff_ffff
@@ -59,8 +61,8 @@ export function rowKey(
   const key = Buffer.allocUnsafe(KEY_PREFIX_BYTES + row.key.length)
   key.writeUInt32BE(group, 0)
   writeUint53(key, generation, 4)
-  key.writeUInt8(kind, 12)
-  key.writeUInt16BE(slot, 13)
+  key.writeUInt8(kind, KIND_AT)
+  key.writeUInt16BE(slot, SLOT_AT)
   key.set(row.key, KEY_PREFIX_BYTES)
   return key
 }
@@ -75,7 +77,7 @@ export function parseKeyPrefix(key: Uint8Array): RowKeyPrefix | null {
   return {
     group: readUint32(key, 0),
     generation: readUint32(key, 4) * TWO_TO_32 + readUint32(key, 8),
-    kind: key[12] ?? 0,
+    kind: key[KIND_AT] ?? 0,
     slot: readUint32(key, 11) & SLOT_MAX,
   }
 }

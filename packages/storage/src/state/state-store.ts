@@ -20,6 +20,8 @@ export interface StateChange {
   readonly slot: number
   readonly key: Uint8Array
   readonly value: Uint8Array | null
+  /** If present, the row's value is `value` followed by these bytes. This spares the caller a copy. */
+  readonly tail?: Uint8Array
 }
 
 /** A replica's checkpoint metadata. It is written in the same atomic batch as the replica's rows. */
@@ -38,7 +40,7 @@ export interface ReplicaHead {
 
 export interface ReplicaCheckpoint {
   readonly head: ReplicaHead
-  /** Iterated over several event loop turns while the batch is built, and must not change during that time. */
+  /** Iterated over several event loop turns while the batch is built, and must not change during that time. The store keeps copies. */
   readonly changes: Iterable<StateChange>
 }
 

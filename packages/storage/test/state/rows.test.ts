@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { createSeededRandom, VirtualTime } from '@quorate/runtime'
 import { describe, expect, it } from 'vitest'
 import { createMemoryStateWorld } from '../../src/index.ts'
-import { head, row } from '../../src/state/conformance/world.ts'
+import { contents, head, row } from '../../src/state/conformance/world.ts'
 import { decodeHead, encodeHead, MalformedHeadError } from '../../src/state/head-row.ts'
 import { MemoryDirectory, type RowOperation } from '../../src/state/memory-directory.ts'
 import { MemoryEngine } from '../../src/state/memory-engine.ts'
@@ -197,6 +197,19 @@ describe('the numbering of checkpoints and batches', () => {
 })
 
 describe('large checkpoints', () => {
+  it('batches that are filled in turns keep their rows in their own generations', async () => {
+    const timers = new VirtualTime().autoAdvance().timers
+    const store = await createMemoryStateWorld({ timers, random: createSeededRandom(1) }).open('node', 'd')
+    const [first, second] = [await store.nextGeneration(), await store.nextGeneration()]
+    const rows = Array.from({ length: 1_000 }, (_, at) => row(`k${at}`, 'v'))
+    await Promise.all([
+      store.checkpoint([{ head: head(1, first, 1), changes: rows }], 1),
+      store.stage(2, second, rows),
+    ])
+    expect(await contents(store, 1, first)).toHaveLength(rows.length)
+    expect(await contents(store, 2, second)).toHaveLength(rows.length)
+  })
+
   it('a checkpoint adds fewer than 250 rows to its batch in each turn of the event loop', async () => {
     const timers = new VirtualTime().autoAdvance().timers
     const store = await createMemoryStateWorld({ timers, random: createSeededRandom(1) }).open('node', 'd')

@@ -26,8 +26,8 @@ function chargeStoreToDisk(machine: Machine): void {
     const store = await states.open(directory, dirId)
     const checkpoint = store.checkpoint.bind(store)
     store.checkpoint = async (replicas, position) => {
-      for (const { value } of replicas.flatMap(({ changes }) => [...changes]))
-        resize(fileBytes + (value?.length ?? 0))
+      for (const { value, tail } of replicas.flatMap(({ changes }) => [...changes]))
+        resize(fileBytes + (value?.length ?? 0) + (tail?.length ?? 0))
       if (disk.capacityBytes < disk.usedBytes) throw new Error('no space left on device')
       return checkpoint(replicas, position)
     }

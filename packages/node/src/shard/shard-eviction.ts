@@ -12,7 +12,7 @@ import { byteLimitOf } from './byte-limit.ts'
 import { DatabaseEvictions } from './database-evictions.ts'
 import { statsWithoutDatabases } from './database-quotas.ts'
 import { type EvictionQuota, Evictor, type EvictorDeps } from './evictor.ts'
-import { removalBatchSize } from './expiry-sweeper.ts'
+import { type ExpirySweeper, removalBatchSize } from './expiry-sweeper.ts'
 import type { ShardBarriers } from './near/shard-barriers.ts'
 import { PINNED_FRACTION, ShrinkThrottle } from './shrink-throttle.ts'
 
@@ -33,6 +33,7 @@ export interface Garbage {
 
 export interface ShardEvictionDeps extends EvictorDeps {
   readonly barriers: Pick<ShardBarriers, 'current'>
+  readonly sweeper: Pick<ExpirySweeper, 'flush'>
   readonly garbage: () => Garbage
 }
 
@@ -54,6 +55,8 @@ export class ShardEviction implements EvictionQuota {
    * applied.
    */
   #termStart = Number.POSITIVE_INFINITY
+  /** Only the first of consecutive rounds waits for a sweep. Otherwise a steady stream of expiries would slow eviction down. */
+  #phase: 'idle' | 'sweeping' | 'evicting' = 'idle'
   /** The shard's limit when this replica last began to evict, or 0 if it never has. */
   limitAtEviction = 0
 
@@ -124,14 +127,23 @@ export class ShardEviction implements EvictionQuota {
   }
 
   nextRequest(): VictimRequest | null {
+    if (this.#phase === 'sweeping') return null
     const bytes = this.#excess()
-    if (bytes === 0) return null
+    if (bytes === 0) this.#phase = 'idle'
+    else if (this.#phase === 'evicting') this.#deps.sweeper.flush()
+    else this.#phase = this.#deps.sweeper.flush(this.#swept) ? 'sweeping' : 'evicting'
+    if (this.#phase !== 'evicting') return null
     const { stats } = this.#state
     this.limitAtEviction = this.#limit
     const averageBytes = stats.bytes / Math.max(1, stats.keys)
     const count = Math.min(removalBatchSize(stats, fixed.evictEntries), Math.ceil(bytes / averageBytes))
     const isUrgent = this.#neededBytes > 0 || this.#stats.bytes > this.#limit * (1 + URGENT_EXCESS)
     return { bytes, count, isUrgent }
+  }
+
+  readonly #swept = (): void => {
+    this.#phase = 'evicting'
+    this.maybeEvict()
   }
 
   search(request: VictimRequest): void {

@@ -117,9 +117,14 @@ export class Shard implements ReplicaBehaviour {
     this.#notifier = new KeyspaceNotifier(host, this.#barriers)
     this.watch = new ShardWatch({ host, replica, barriers: this.#barriers, watches })
     this.#hashes = hashes
-    this.#sweeper = new ExpirySweeper(host, replica, replica.proposeQueued)
+    this.#sweeper = new ExpirySweeper(host, replica, () => this.#admission.isNearPinnedQuota)
     const parts = { host, replica, barriers: this.#barriers }
-    const deps = { ...parts, propose: replica.proposeQueued, garbage: () => this.#programs }
+    const deps = {
+      ...parts,
+      propose: replica.proposeQueued,
+      sweeper: this.#sweeper,
+      garbage: () => this.#programs,
+    }
     this.#eviction = new ShardEviction(deps, () => this.#admission.pendingBytes)
     this.#admission = new WriteAdmission({ ...deps, lockCount: () => this.locks.count }, this.#eviction)
     const [admission, eviction, fetches] = [this.#admission, this.#eviction, this.#fetches]
@@ -220,6 +225,17 @@ export class Shard implements ReplicaBehaviour {
 
   /** Answers a linearizable read exactly once, after leadership is confirmed by a read round that started after this call. */
   read(read: ReadRequest, nearRequester: NearCaller | null = null): void {
+    if (read.scan?.returns === 'counts') this.#readAfterSweep(read, nearRequester)
+    else this.#readNow(read, nearRequester)
+  }
+
+  /** Key counts include expired entries until these are swept. */
+  #readAfterSweep(read: ReadRequest, nearRequester: NearCaller | null): void {
+    const begin = (): void => this.#readNow(read, nearRequester)
+    if (!this.#sweeper.flush(begin)) begin()
+  }
+
+  #readNow(read: ReadRequest, nearRequester: NearCaller | null): void {
     const admitted = this.#admit(read, nearRequester)
     if (admitted !== null) this.#waitForRound(admitted)
   }

@@ -73,6 +73,7 @@ export class BoundedShard {
       replica: replica as unknown as Replica<ShardState>,
       propose: () => {},
       barriers: { current: null },
+      sweeper: { flush: () => false },
       garbage: () => ({ garbageBytes: () => 0, pinnedGarbageBytes: () => 0 }),
     }
     this.eviction = new ShardEviction(deps, () => this.admission.pendingBytes)

@@ -29,6 +29,9 @@ export class GroupCommit {
   /** The number of consecutive turns up to `#decidedInTurn` in which entries were delayed. Invariant: at most `DELAYED_TURNS_MAX`. */
   #delayedTurns = 0
   #delayedSince = 0
+  #lastEntryAt = Number.NEGATIVE_INFINITY
+  /** Each function is called once, before the next entry of any group is made. It may queue a section that then shares that entry's sync. */
+  readonly beforeNextEntry: Set<() => void> = new Set()
 
   constructor(deps: GroupCommitDeps) {
     this.#deps = deps
@@ -36,6 +39,19 @@ export class GroupCommit {
 
   writeQueued(): void {
     this.#hasNewWrites = true
+  }
+
+  get msSinceLastEntry(): number {
+    return this.#deps.now() - this.#lastEntryAt
+  }
+
+  /** Called before a leader takes the sections of an entry from its queue. */
+  entryDue(): void {
+    this.#lastEntryAt = this.#deps.now()
+    if (this.beforeNextEntry.size === 0) return
+    const waiting = [...this.beforeNextEntry]
+    this.beforeNextEntry.clear()
+    for (const enqueue of waiting) enqueue()
   }
 
   /** Called when a group begins or ceases to have entries in flight. */

@@ -244,6 +244,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   #propose(when: 'now' | 'whenDue'): void {
     while (this.proposals.queued) {
       if (when === 'whenDue' && this.isLeader && !this.#pacing.isDue()) return
+      if (this.isLeader) this.#host.groupCommit.entryDue()
       // If the batch does not fit, keep it queued, because the Raft core would drop all of it.
       if (this.isLeader && !this.raft.hasCapacityFor(this.proposals.nextBytes)) return
       const batch = this.proposals.takeBatch()

@@ -39,8 +39,19 @@ export function buffersIn(value: unknown, isBuiltIn: boolean): unknown {
     return isBuiltIn && isCollection(value)
       ? mapMembers(value, (member) => buffersIn(member, isBuiltIn))
       : value
+  // Unlike `Object.entries`, these loops allocate nothing. Only the arrays of a custom codec can have properties besides their items.
+  if (isBuiltIn && Array.isArray(value)) {
+    for (let index = 0; index < value.length; index += 1) {
+      const item: unknown = value[index]
+      if (typeof item === 'object' && item !== null) value[index] = buffersIn(item, isBuiltIn)
+    }
+    return value
+  }
   const fields = value as Record<string, unknown>
-  for (const [key, part] of Object.entries(fields))
-    if (typeof part === 'object' && part !== null) fields[key] = buffersIn(part, isBuiltIn)
+  for (const key in fields) {
+    const part = fields[key]
+    if (typeof part === 'object' && part !== null && Object.hasOwn(fields, key))
+      fields[key] = buffersIn(part, isBuiltIn)
+  }
   return value
 }

@@ -136,13 +136,16 @@ class PlainDataCheck {
 
   #checkRecord(value: object): void {
     const prototype: unknown = Object.getPrototypeOf(value)
-    if (!isBare(prototype) && !isObjectPrototype(prototype)) return this.#checkInstance(value)
+    // The order matters for speed: `isBare` would list the properties of `Object.prototype` for each ordinary object.
+    if (!isObjectPrototype(prototype) && !isBare(prototype)) return this.#checkInstance(value)
     // A registered class may have an empty prototype, which looks like that of plain data.
     if (prototype !== Object.prototype && this.#supported.classes?.classOf(value) !== undefined)
       return this.#checkRegistered(value)
     const keys = Object.keys(value)
     this.needsCopy ||= prototype !== Object.prototype || keys.length > MAP_16_FIELDS_MAX
-    if (Reflect.ownKeys(value).length !== keys.length) this.#refuse('a symbol or hidden property')
+    // These two calls take a third of the time of `Reflect.ownKeys`.
+    const keyCount = Object.getOwnPropertyNames(value).length + Object.getOwnPropertySymbols(value).length
+    if (keyCount !== keys.length) this.#refuse('a symbol or hidden property')
     for (const key of keys) {
       this.#path.push(key)
       if (key === '__proto__') this.#refuse('a property named __proto__')

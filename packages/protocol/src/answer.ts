@@ -401,9 +401,10 @@ function readConditionFailed(reader: ByteReader): Result {
 
 function writeLengthAndValue(writer: ByteWriter, value: Value): void {
   writer.u32(valueLength(value), 'value length')
-  writeValue(writer, value)
+  writeValue(writer, value, 'share')
 }
 
+/** The value is a copy, because it goes to the application, which may keep or change it. */
 function readLengthAndValue(reader: ByteReader): Value {
   return readValue(reader, reader.u32(), 'copy')
 }

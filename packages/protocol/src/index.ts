@@ -98,6 +98,7 @@ export {
 export {
   clientReplyBytesMax,
   decodeServerFrame,
+  encodeRepliesInParts,
   encodeServerFrame,
   REPLIES_HEADER_BYTES,
 } from './client/server-frame-codec.ts'
@@ -111,7 +112,12 @@ export { FragmentSender } from './fragment/fragment-sender.ts'
 // Frames between nodes, and the channels that carry them.
 export type * from './peer-frame.ts'
 export { clientFrameTypes, peerFrameTypes, serverFrameTypes } from './frame-types.ts'
-export { decodePeerFrame, encodePeerFrame, MESSAGES_HEADER_BYTES } from './peer/peer-frame-codec.ts'
+export {
+  decodePeerFrame,
+  encodeMessagesInParts,
+  encodePeerFrame,
+  MESSAGES_HEADER_BYTES,
+} from './peer/peer-frame-codec.ts'
 export { groupMessageBytesMax } from './peer/group-message-codec.ts'
 export { rowChecksum, snapshotRowBytesMax } from './peer/snapshot-row.ts'
 export { channelOf, channels, isAllowedOnChannel } from './peer/channel.ts'
@@ -250,7 +256,17 @@ export {
 export { levelOfKeys, levelOfPayload } from './section/payload-level.ts'
 
 // Functions that copy decoded bytes, for callers that need to retain them.
-export { allocOwned, ownedCopy, transientCopy } from './bytes/allocate.ts'
+export { releasedMemory } from './bytes/released-memory.ts'
+export { type FrameParts, sendFrame } from './frame-parts.ts'
+export {
+  allocOwned,
+  fillsItsBuffer,
+  concatParts,
+  lengthOfParts,
+  ownedCopy,
+  retained,
+  SHARED_BYTES_MIN,
+} from './bytes/allocate.ts'
 export {
   isPinnedDatabaseSlot,
   keyAfterDatabase,

@@ -51,7 +51,8 @@ export function decodeValue(bytes: Uint8Array): Value {
   return readValue(reader, bytes.length, 'view')
 }
 
-export function writeValue(writer: ByteWriter, value: Value): void {
+/** Pass `share` only for a value whose bytes never change. */
+export function writeValue(writer: ByteWriter, value: Value, take: 'copy' | 'share' = 'copy'): void {
   if (value.type === 'integer') {
     writer.u8(TAG_INTEGER, 'tag')
     writer.integer(value.integer, 'integer value')
@@ -59,7 +60,8 @@ export function writeValue(writer: ByteWriter, value: Value): void {
   }
   if (value.bytes.length > limits.valueBytes) assert.fail(`value too large: ${value.bytes.length} bytes`)
   writer.u8(TAG_BYTES, 'tag')
-  writer.raw(value.bytes)
+  if (take === 'share') writer.share(value.bytes)
+  else writer.raw(value.bytes)
 }
 
 /** Reads a tagged value of `length` bytes. */

@@ -12,7 +12,10 @@ export interface Network {
 export interface ConnectionHandlers {
   /** Called when an outgoing connection is ready. Frames sent before then were queued. Not called for accepted connections. */
   opened?(): void
-  /** Called with each complete frame. `bytes` is a view that is valid only during the call, so copy it to keep it. */
+  /**
+   * Called with each complete frame. `bytes` is a view that is valid only during the call, so copy it to keep it. On an accepted
+   * connection, a frame of at least 4 KiB stays valid: neither the network nor the receiver may ever change it.
+   */
   frame(bytes: Uint8Array): void
   closed(reason: string): void
 }
@@ -49,6 +52,8 @@ export interface Connection {
   readonly isClient?: boolean | undefined
   /** Queues one frame; the caller must not touch the bytes afterwards. After close it does nothing. */
   send(frame: Uint8Array): void
+  /** Like `send`, for one frame in consecutive parts, which nobody may change afterwards. Without this method, the caller joins them. */
+  sendParts?(parts: readonly Uint8Array[]): void
   close(): void
 }
 

@@ -1,4 +1,5 @@
 // The conformance suite that every `Network` implementation must pass: `networkConformance('name', open)`.
+import { sendFrame, SHARED_BYTES_MIN } from '@quorate/protocol'
 import type { Connection, ConnectionHandlers, Listener, Network } from '@quorate/runtime'
 import { NetworkError } from '@quorate/runtime'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
@@ -35,6 +36,7 @@ export function networkConformance(name: string, open: () => Promise<NetworkUnde
     afterEach(() => under.dispose())
 
     streamTests(() => under)
+    bufferTests(() => under)
     closeTests(() => under)
     callbackTests(() => under)
     listenTests(() => under)
@@ -98,6 +100,33 @@ function streamTests(under: () => NetworkUnderTest): void {
     expect(far().connection.remote).toMatch(/.+:\d+$/)
   })
 }
+
+function bufferTests(under: () => NetworkUnderTest): void {
+  test('a frame that is sent in parts arrives as one', async () => {
+    const { near, far } = await connected(under())
+    const frames = [125, 126, 16_384, 16_385, 65_535, 65_536].map(patterned)
+    for (const { connection } of [near, far()])
+      for (const frame of frames) sendFrame(connection, [frame.subarray(0, 9), frame.subarray(9)])
+    await until(under(), () => near.frames.length + far().frames.length === 2 * frames.length)
+    for (const side of [near, far()]) expect(sameFrames(side.frames, frames)).toBe(true)
+  })
+
+  test('the accepting side may keep a large frame', async () => {
+    const kept: Uint8Array[] = []
+    const listener = await under().acceptor.listen(under().freeAddress, () => ({
+      frame: (bytes) => void kept.push(bytes),
+      closed: () => undefined,
+    }))
+    const { connection } = dial(under().dialler, listener.address)
+    const frames = [SHARED_BYTES_MIN, 70_000, SHARED_BYTES_MIN].map(patterned)
+    for (const frame of frames) sendFrame(connection, [frame])
+    await until(under(), () => kept.length === frames.length)
+    expect(sameFrames(kept, frames)).toBe(true)
+  })
+}
+
+const sameFrames = (found: readonly Uint8Array[], sent: readonly Uint8Array[]): boolean =>
+  sent.every((frame, at) => same(frame, found[at] ?? new Uint8Array(0)))
 
 function closeTests(under: () => NetworkUnderTest): void {
   test('a close reaches both sides exactly once, after the frames sent before it', async () => {

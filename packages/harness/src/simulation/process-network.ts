@@ -1,7 +1,8 @@
 // The network of one simulated process. It wraps the in-memory hub, and does three things with each arriving frame:
 // - holds it while the process is paused
 // - records it in the trace
-// - overwrites its buffer after the receiver's handler has returned
+// - overwrites its buffer after the receiver's handler has returned, unless the receiver may keep it
+import { SHARED_BYTES_MIN } from '@quorate/protocol'
 import type { Connection, ConnectionHandlers, Network } from '@quorate/runtime'
 import { crc32 } from 'node:zlib'
 import type { SimulatedProcess } from './simulated-process.ts'
@@ -32,6 +33,7 @@ export function createProcessNetwork(
           accept(wrapConnection(connection, world.conditions)),
           hostOf(connection.remote),
           world,
+          SHARED_BYTES_MIN,
         ),
       ),
   }
@@ -61,6 +63,7 @@ function wrapHandlers(
   handlers: ConnectionHandlers,
   host: string,
   world: ProcessNetworkDeps,
+  keptBytesMin = Infinity,
 ): ConnectionHandlers {
   return {
     opened: () => process.receiveLater('opened', 0, () => handlers.opened?.(), handlers),
@@ -70,7 +73,7 @@ function wrapHandlers(
       const handle = (): void => {
         world.frameArrived?.(host, process.name, kept)
         handlers.frame(kept)
-        kept.fill(POISON)
+        if (kept.length < keptBytesMin) kept.fill(POISON)
       }
       process.receive('frame', crc32(kept), handle, handlers)
     },

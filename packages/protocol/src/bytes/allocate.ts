@@ -15,6 +15,8 @@ const TRANSIENT_BYTES_MAX = 16_384
 /** Kept below 128 KiB, the threshold at which glibc uses a fresh mmap for each allocation. */
 const SLAB_BYTES = 122_880
 const ALIGNMENT = 8
+/** From this length on, bytes are shared instead of copied where their owner allows it. A shorter copy costs less than the bookkeeping. */
+export const SHARED_BYTES_MIN = 4_096
 
 let slab: ArrayBufferLike = new ArrayBuffer(0)
 let used = 0
@@ -51,4 +53,34 @@ export function transientCopy(bytes: Uint8Array): Uint8Array {
   const copy = allocTransient(bytes.length)
   copy.set(bytes)
   return copy
+}
+
+/** Returns true if a view keeps at most a sixteenth more memory alive than its length, which is what the memory limits count. */
+export function fillsItsBuffer({ length, buffer }: Uint8Array): boolean {
+  return buffer.byteLength - length <= length >> 4
+}
+
+/** Takes a view of a frame that a node has received, and returns bytes that may outlive the frame: the view itself, or else a copy. */
+export function retained(view: Uint8Array): Uint8Array {
+  return view.length >= SHARED_BYTES_MIN && fillsItsBuffer(view) ? view : transientCopy(view)
+}
+
+export function lengthOfParts(parts: readonly Uint8Array[]): number {
+  let length = 0
+  for (const part of parts) length += part.length
+  return length
+}
+
+/** Copies the parts into `target`, from the offset `start` on. */
+export function concatParts(
+  parts: readonly Uint8Array[],
+  target: Uint8Array = allocTransient(lengthOfParts(parts)),
+  start = 0,
+): Uint8Array {
+  let at = start
+  for (const part of parts) {
+    target.set(part, at)
+    at += part.length
+  }
+  return target
 }

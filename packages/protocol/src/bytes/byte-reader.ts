@@ -1,7 +1,7 @@
 // Reads the little-endian fields of the wire format from untrusted bytes. Throws only BadFrameError.
 import { BadFrameError } from '../bad-frame-error.ts'
 import { isInteger, isLogPosition, isMilliseconds, isNatural } from './numbers.ts'
-import { ownedCopy, transientCopy } from './allocate.ts'
+import { ownedCopy } from './allocate.ts'
 import { hexOf, IDENTITY_BYTES, decodeUtf8 } from './text.ts'
 
 /** V8 keeps arrays up to this length on its heap, where they are cheap to make. */
@@ -124,11 +124,6 @@ export class ByteReader {
     const copy = new Uint8Array(length)
     for (let index = 0; index < length; index += 1) copy[index] = this.#bytes[at + index] ?? 0
     return copy
-  }
-
-  /** Like `copy`, for short-lived bytes. */
-  transientCopy(length: number): Uint8Array {
-    return transientCopy(this.view(length))
   }
 
   /**

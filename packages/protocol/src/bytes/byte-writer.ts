@@ -1,7 +1,8 @@
 // Writes the little-endian fields of the wire format. A value that does not fit its field is a programming error and fails an assertion.
 import assert from 'node:assert/strict'
-import { allocTransient } from './allocate.ts'
+import { allocTransient, concatParts, SHARED_BYTES_MIN } from './allocate.ts'
 import { isInteger, isLogPosition, isMilliseconds, isNatural, U16_MAX, U32_MAX, U8_MAX } from './numbers.ts'
+import { releasedMemory } from './released-memory.ts'
 import { bytesOfHex, isIdentity, isWellFormed, utf8 } from './text.ts'
 
 /** A growable buffer with a write position. `finish` returns the written bytes, after which the writer cannot be used. */
@@ -10,10 +11,19 @@ export class ByteWriter {
   #bytes: Uint8Array
   #view: DataView
   #offset = 0
+  /** True if `finish` hands out `#bytes` itself, which therefore never enters the pool. */
+  readonly #isResult: boolean
+  /** The arrays that `share` has not copied, each with the offset in `#bytes` before which it belongs. */
+  #shared: { readonly at: number; readonly bytes: Uint8Array }[] | null = null
 
-  /** The capacity is only a hint, because the buffer grows as needed. Pass `own` for a long-lived writer that never calls `finish`. */
-  constructor(capacityBytes: number, memory: 'scratch' | 'own' = 'scratch') {
-    this.#scratch = memory === 'own' ? makeScratch(capacityBytes) : acquireScratch(capacityBytes)
+  /**
+   * The capacity is only a hint, because the buffer grows as needed. Pass `own` for a long-lived writer that never calls `finish`. Pass
+   * `sized` if the capacity is a close upper bound, so that a large result is written in place.
+   */
+  constructor(capacityBytes: number, memory: 'scratch' | 'own' | 'sized' = 'scratch') {
+    this.#isResult = memory === 'sized' && capacityBytes >= SHARED_BYTES_MIN
+    if (this.#isResult) this.#scratch = scratchOf(allocTransient(capacityBytes))
+    else this.#scratch = memory === 'own' ? makeScratch(capacityBytes) : acquireScratch(capacityBytes)
     this.#bytes = this.#scratch.bytes
     this.#view = this.#scratch.view
   }
@@ -78,6 +88,15 @@ export class ByteWriter {
     this.#bytes.set(bytes, at)
   }
 
+  /**
+   * Like `raw`, for bytes that never change. The writer only refers to long ones, which neither `length` nor any offset includes, and
+   * which need no capacity.
+   */
+  share(bytes: Uint8Array): void {
+    if (bytes.length < SHARED_BYTES_MIN) this.raw(bytes)
+    else (this.#shared ??= []).push({ at: this.#offset, bytes })
+  }
+
   /** Copies the bytes of another writer, from its offset `start` to `end`. */
   copy(from: ByteWriter, start: number, end: number): void {
     this.raw(from.written(start, end))
@@ -112,6 +131,7 @@ export class ByteWriter {
 
   /** Resets the write position, so that the buffer is reused. */
   rewind(): void {
+    releasedMemory.poison?.(this.#bytes, 0, this.#offset)
     this.#offset = 0
   }
 
@@ -133,13 +153,34 @@ export class ByteWriter {
 
   /** Returns the written bytes, in memory that no other writer uses. The writer must not be used afterwards. */
   finish(): Uint8Array {
+    const parts = this.finishInParts()
+    return Array.isArray(parts) ? concatParts(parts) : parts
+  }
+
+  /** Like `finish`, but returns consecutive parts if that saves copying the arrays of `share`. */
+  finishInParts(): Uint8Array | Uint8Array[] {
+    const copied = this.#takeCopied()
+    if (this.#shared === null) return copied
+    const parts: Uint8Array[] = []
+    let from = 0
+    for (const { at, bytes } of this.#shared) {
+      parts.push(copied.subarray(from, at), bytes)
+      from = at
+    }
+    if (from < copied.length) parts.push(copied.subarray(from))
+    return parts
+  }
+
+  #takeCopied(): Uint8Array {
     const length = this.#offset
     this.#offset = Number.POSITIVE_INFINITY
+    if (this.#isResult) return this.#bytes.subarray(0, length)
     // A buffer that is too large for the pool and nearly full would be copied only to be dropped.
     if (length > SCRATCH_BYTES_KEPT_MAX && this.#bytes.length - length <= SPARE_BYTES)
       return this.#bytes.subarray(0, length)
     const own = allocTransient(length)
     own.set(this.#bytes.subarray(0, length))
+    releasedMemory.poison?.(this.#bytes, 0, length)
     releaseScratch(this.#scratch)
     return own
   }
@@ -192,11 +233,11 @@ function acquireScratch(capacityBytes: number): Scratch {
 }
 
 function makeScratch(capacityBytes: number): Scratch {
-  const bytes = Buffer.allocUnsafeSlow(capacityBytes)
-  return {
-    bytes: new Uint8Array(bytes.buffer),
-    view: new DataView(bytes.buffer),
-  }
+  return scratchOf(new Uint8Array(Buffer.allocUnsafeSlow(capacityBytes).buffer))
+}
+
+function scratchOf(bytes: Uint8Array): Scratch {
+  return { bytes, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length) }
 }
 
 function releaseScratch(scratch: Scratch): void {

@@ -56,6 +56,7 @@ export interface SequencedDraft extends Draft {
   readonly extraOffsets?: readonly number[]
 }
 
+const NEAR_READS_BYTES = 8
 const NONE: readonly number[] = []
 
 export interface CommandsHeader {
@@ -74,9 +75,9 @@ export class RequestsWriter {
   remainingMs: number | undefined = undefined
   readonly #writer: ByteWriter
 
-  /** `requests` is the number of requests that will be written, and `bytes` is the estimated size of the frame. */
+  /** `requests` is the number of requests that will be written, and `bytes` is an upper bound of their size. */
   constructor(mapEpoch: number, requests: number, bytes: number) {
-    this.#writer = new ByteWriter(REQUESTS_HEADER_BYTES + bytes)
+    this.#writer = new ByteWriter(REQUESTS_HEADER_BYTES + bytes + NEAR_READS_BYTES, 'sized')
     this.#writer.u8(clientFrameTypes.requests, 'frame type')
     this.#writer.natural(mapEpoch, 'mapEpoch')
     this.#writer.u32(requests, 'requests')

@@ -9,6 +9,7 @@ import type { ClientReply, ServerFrame } from '../client-frame.ts'
 import type { Answer } from '../command.ts'
 import { errorCodes } from '../errors.ts'
 import { answerJson, message, name, shardMap } from '../frame-fields.ts'
+import type { FrameParts } from '../frame-parts.ts'
 import { checkedFrame, decodableFrame, frameTypeOf } from '../frame-length.ts'
 import { frameCodecs, type FrameCodecs, type FrameTable } from '../frame-table.ts'
 import { serverFrameTypes } from '../frame-types.ts'
@@ -112,14 +113,25 @@ export function clientReplyBytesMax(reply: ClientReply | NearNotice): number {
   )
 }
 
+/** Encodes a `replies` frame for `sendFrame`. Large values are not copied, so they must never change. */
+export function encodeRepliesInParts(
+  mapEpoch: number,
+  replies: readonly (ClientReply | NearNotice)[],
+): FrameParts {
+  return writeReplies(mapEpoch, replies).finishInParts()
+}
+
 function encodeReplies({ mapEpoch, replies }: Extract<ServerFrame, { type: 'replies' }>): Uint8Array {
-  const capacity = replies.reduce((sum, reply) => sum + clientReplyBytesMax(reply), REPLIES_HEADER_BYTES)
-  const writer = new ByteWriter(capacity)
+  return checkedFrame(writeReplies(mapEpoch, replies).finish())
+}
+
+function writeReplies(mapEpoch: number, replies: readonly (ClientReply | NearNotice)[]): ByteWriter {
+  const writer = new ByteWriter(REPLIES_HEADER_BYTES)
   writer.u8(serverFrameTypes.replies, 'frame type')
   writer.natural(mapEpoch, 'mapEpoch')
   writer.u32(replies.length, 'replies')
   for (const reply of replies) writeReply(writer, reply)
-  return checkedFrame(writer.finish())
+  return writer
 }
 
 function writeReply(writer: ByteWriter, reply: ClientReply | NearNotice): void {

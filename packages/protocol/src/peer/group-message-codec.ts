@@ -1,6 +1,7 @@
 // Encodes and decodes one Raft message within a `messages` frame, including the payloads of its entries.
 import assert from 'node:assert/strict'
 import type { AppendRequest, EntryMeta, Message } from '@quorate/raft'
+import { retained } from '../bytes/allocate.ts'
 import type { ByteReader } from '../bytes/byte-reader.ts'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
 import { decodeConfiguration, encodeConfiguration } from '../configuration.ts'
@@ -49,9 +50,7 @@ export function writeGroupMessage(
   writeBody(writer, message, payloads)
 }
 
-/**
- * Reads a message. Each payload is copied separately, because payloads stay in the in-memory log tail long after the frame is discarded.
- */
+/** Reads a message. Payloads stay in the in-memory log tail, so each is copied unless it is nearly all of the frame's buffer. */
 export function readGroupMessage(reader: ByteReader): GroupMessage {
   const type = reader.u8()
   const group = reader.u32()
@@ -175,7 +174,7 @@ function writeEntry(writer: ByteWriter, meta: EntryMeta, { type, stamp, payload 
   writer.u32(meta.bytes, 'entry bytes')
   writer.natural(stamp, 'stamp')
   writer.u32(payload.length, 'payload length')
-  writer.raw(payload)
+  writer.share(payload)
 }
 
 function readAppendRequest(reader: ByteReader, term: number, payloads: EntryPayload[]): AppendRequest {
@@ -195,7 +194,7 @@ function readEntry(reader: ByteReader, index: number, payloads: EntryPayload[]):
   if (type === undefined) reader.fail('unknown entry type')
   const bytes = reader.u32()
   const stamp = reader.natural()
-  const payload = reader.transientCopy(reader.u32())
+  const payload = retained(reader.view(reader.u32()))
   if (type === 'noop' && payload.length > 0) reader.fail('a no-op entry must not have a payload')
   payloads.push({ type, stamp, payload })
   if (type !== 'configuration') return { index, term, bytes }

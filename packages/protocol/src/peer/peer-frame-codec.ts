@@ -26,6 +26,7 @@ import {
 } from '../bytes/msgpack-layout.ts'
 import { decodeConfiguration, encodeConfiguration } from '../configuration.ts'
 import { address, answerJson, hello, message, name, requestJson, shardMap } from '../frame-fields.ts'
+import type { FrameParts } from '../frame-parts.ts'
 import { checkedFrame, frameTypeOf } from '../frame-length.ts'
 import { frameCodecs, type FrameTable } from '../frame-table.ts'
 import { peerFrameTypes } from '../frame-types.ts'
@@ -34,7 +35,7 @@ import { decodeSlotMoves, encodeSlotMoves, type SlotMove } from '../operator/slo
 import type { GroupMessage, NodeUtilization, PeerFrame } from '../peer-frame.ts'
 import { decodeBusAck, decodeBusMessages, encodeBusFrame } from './bus-codec.ts'
 import { channels } from './channel.ts'
-import { groupMessageBytesMax, readGroupMessage, writeGroupMessage } from './group-message-codec.ts'
+import { readGroupMessage, writeGroupMessage } from './group-message-codec.ts'
 import {
   decodeHeartbeat,
   decodeHeartbeatAnswer,
@@ -188,8 +189,8 @@ export function encodePeerFrame(frame: PeerFrame): Uint8Array {
 }
 
 /**
- * Decodes a peer's frame. Payloads and rows are copied, so the result is safe to retain. Command payloads are validated separately, by
- * `validateSections`.
+ * Decodes a peer's frame. The result is safe to retain, if a frame of at least `SHARED_BYTES_MIN` never changes. Command payloads are
+ * validated separately, by `validateSections`.
  * @throws BadFrameError unless `bytes` is exactly one well-formed frame
  */
 export function decodePeerFrame(bytes: Uint8Array): PeerFrame {
@@ -198,14 +199,21 @@ export function decodePeerFrame(bytes: Uint8Array): PeerFrame {
   return decode(bytes)
 }
 
+/** Encodes a `messages` frame for `sendFrame`. Large payloads are not copied, so the frames for all followers share them. */
+export function encodeMessagesInParts(messages: readonly GroupMessage[]): FrameParts {
+  return writeMessages(messages).finishInParts()
+}
+
 function encodeMessages({ messages }: Extract<PeerFrame, { type: 'messages' }>): Uint8Array {
-  let capacity = MESSAGES_HEADER_BYTES
-  for (const each of messages) capacity += groupMessageBytesMax(each)
-  const writer = new ByteWriter(capacity)
+  return checkedFrame(writeMessages(messages).finish())
+}
+
+function writeMessages(messages: readonly GroupMessage[]): ByteWriter {
+  const writer = new ByteWriter(MESSAGES_HEADER_BYTES)
   writer.u8(peerFrameTypes.messages, 'frame type')
   writer.u32(messages.length, 'messages')
   for (const each of messages) writeGroupMessage(writer, each)
-  return checkedFrame(writer.finish())
+  return writer
 }
 
 function decodeMessages(bytes: Uint8Array): PeerFrame {

@@ -10,7 +10,7 @@ import {
 } from '@quorate/commands'
 import { isLargeValueHead, type Value } from '@quorate/protocol'
 import type { Request } from '../context.ts'
-import { encodeBulk, EncodedReply, type PortReply } from '../protocol/reply.ts'
+import { encodeBulk, EncodedReply, LONG_BULK_BYTES, type PortReply } from '../protocol/reply.ts'
 
 /** `encodeBulk` can skip a header of up to this length. */
 const SKIPPED_BYTES_MAX = 4
@@ -19,12 +19,12 @@ const SKIPPED_BYTES_MAX = 4
 export const isLargeString = (value: Value): boolean =>
   value.type === 'bytes' && isLargeValueHead(value.bytes)
 
-/** Strings and binary values are copied directly, because even a view of them would take as long as the read itself. */
+/** Short strings and binary values are copied directly, because even a view of them would take as long as the read itself. */
 export function replyOfStored(value: Value): PortReply {
   if (value.type === 'integer') return redisStringOf(value)
   const { bytes } = value
   const start = headerBytesOf(bytes)
-  if (start > 0 && start <= SKIPPED_BYTES_MAX) {
+  if (start > 0 && start <= SKIPPED_BYTES_MAX && bytes.length < LONG_BULK_BYTES) {
     const reply = encodeBulk(bytes, start)
     // The decoder replaces invalid UTF-8 in a string, and GET must return the same value as other commands.
     if (isBinary(bytes) || isUtf8(reply)) return new EncodedReply(reply)

@@ -1,7 +1,7 @@
 // Parses commands from Redis clients: arrays of bulk strings, which libraries send, and inline commands, which people type. Anything else
 // closes the connection with the same error message as in Redis.
 import { EMPTY_BUFFER } from '@quorate/commands'
-import { largeProgramLimits } from '@quorate/protocol'
+import { largeProgramLimits, SHARED_BYTES_MIN } from '@quorate/protocol'
 import { InputBacklog } from './input-backlog.ts'
 import { isBinaryStart, isHttpRequest } from './http-request.ts'
 
@@ -95,6 +95,9 @@ export class CommandReader {
   /** The next argument of a large command, which is filled as its bytes arrive, so that the input buffer never holds a second copy. */
   #partial: Buffer | null = null
   #filled = 0
+  /** The input before `#from`: the beginning of a long argument of any other command. Views of chunks that nobody writes to any more. */
+  #pieces: Buffer[] | null = null
+  #pieceBytes = 0
   /** The input behind `#to`. Null unless it has bytes. */
   #backlog: InputBacklog | null = null
   /** True if `next` has asked for more than the buffer holds. */
@@ -115,7 +118,7 @@ export class CommandReader {
 
   /** The number of bytes received but not yet parsed. */
   get unreadBytes(): number {
-    return this.#to - this.#from + (this.#backlog?.bytes ?? 0)
+    return this.#pieceBytes + this.#to - this.#from + (this.#backlog?.bytes ?? 0)
   }
 
   /** Adds received bytes. The caller must not modify the chunk afterwards. */
@@ -133,13 +136,20 @@ export class CommandReader {
     copy.#left = this.#left
     copy.#length = this.#length
     copy.#commandBytes = this.#commandBytes
-    copy.push(Buffer.concat([this.#bytes.subarray(this.#from, this.#to), ...(this.#backlog?.peek() ?? [])]))
+    copy.push(
+      Buffer.concat([
+        ...(this.#pieces ?? []),
+        this.#bytes.subarray(this.#from, this.#to),
+        ...(this.#backlog?.peek() ?? []),
+      ]),
+    )
     return copy
   }
 
   /** Drops the unparsed input. No command may be read afterwards. */
   clear(): void {
-    this.#backlog = this.#arguments = this.#partial = null
+    this.#backlog = this.#arguments = this.#partial = this.#pieces = null
+    this.#pieceBytes = 0
     this.#skip(this.#to - this.#from)
   }
 
@@ -212,11 +222,11 @@ export class CommandReader {
         return this.#skipRest(this.#skipped, limits)
       }
       if (this.#commandBytes > this.room) return null
-      if (this.#partial === null && this.#to - this.#from >= length + 2) {
+      if (this.#partial === null && this.#pieces === null && this.#to - this.#from >= length + 2) {
         found.push(copyOf(this.#bytes, this.#from, length))
         this.#skip(length + 2)
       } else {
-        const argument = this.#commandBytes > LARGE_COMMAND_BYTES ? this.#fill(length) : null
+        const argument = this.#commandBytes > LARGE_COMMAND_BYTES ? this.#fill(length) : this.#collect(length)
         if (argument === null) return null
         found.push(argument)
       }
@@ -225,6 +235,30 @@ export class CommandReader {
     }
     this.#arguments = null
     return found
+  }
+
+  /**
+   * Sets the unread bytes aside, so that an argument that arrives in many chunks is copied once. Returns the argument once it is complete.
+   * Unlike `#fill`, it takes no memory for bytes that a client has only announced.
+   */
+  #collect(length: number): Buffer | null {
+    const unread = this.#to - this.#from
+    const missing = length - this.#pieceBytes
+    if (this.#pieces !== null && unread >= missing + 2) {
+      this.#pieces.push(this.#bytes.subarray(this.#from, this.#from + missing))
+      const argument = Buffer.concat(this.#pieces, length)
+      this.#skip(missing + 2)
+      this.#pieces = null
+      this.#pieceBytes = 0
+      return argument
+    }
+    // Short chunks gather in the buffer first, because each piece takes far more memory than a few bytes.
+    if (unread < SHARED_BYTES_MIN || unread > missing) return null
+    this.#pieces ??= []
+    this.#pieces.push(this.#bytes.subarray(this.#from, this.#to))
+    this.#pieceBytes += unread
+    this.#skip(unread)
+    return null
   }
 
   /** Moves the unread bytes into the next argument. Returns the argument once it is complete. */
@@ -326,8 +360,8 @@ export class CommandReader {
   }
 
   /**
-   * Moves the unread bytes to the front of the buffer, reallocating if necessary. The size doubles each time, because a long value arrives
-   * in many chunks.
+   * Moves the unread bytes to the front of the buffer, reallocating if necessary. The size doubles each time, because input may arrive in
+   * many short chunks.
    */
   #ensureCapacity(count: number): void {
     const left = this.#to - this.#from

@@ -15,8 +15,10 @@ import {
   type Reply,
   SetReply,
   StatusReply,
+  STRING_BYTES_MAX,
   VerbatimReply,
 } from '@quorate/commands'
+import { fillsItsBuffer } from '@quorate/protocol'
 
 export type RespVersion = 2 | 3
 
@@ -104,6 +106,23 @@ export function encodeInParts(reply: PortReply, version: RespVersion): Buffer[] 
   }
   if (from < pieces.length) parts.push(join(from === 0 ? pieces : pieces.slice(from)))
   return parts
+}
+
+/** From this size on, writing a string and its header as separate buffers costs less than joining them. */
+export const LONG_BULK_BYTES = 16_384
+const LINE_END = Buffer.from('\r\n')
+
+/** Encodes a reply whole or in parts. The parts may refer to the reply's buffers, so the caller must not modify those afterwards. */
+export function encodeForSocket(reply: PortReply, version: RespVersion): Buffer | Buffer[] {
+  if (Array.isArray(reply) || reply instanceof TranscodedReply) return encodeInParts(reply, version)
+  // A slice of a larger buffer would keep more memory alive than the limits on unread replies count.
+  if (
+    reply instanceof Buffer &&
+    reply.length >= LONG_BULK_BYTES &&
+    (fillsItsBuffer(reply) || reply.length > STRING_BYTES_MAX)
+  )
+    return [Buffer.from(`$${reply.length}\r\n`, 'latin1'), reply, LINE_END]
+  return encodeReply(reply, version)
 }
 
 /**

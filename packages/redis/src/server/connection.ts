@@ -1,6 +1,6 @@
 // One Redis client connection: reads commands and sends their replies in the same order (docs/internals/redis-port.md).
 import type { Socket } from 'node:net'
-import { type CommandSettings, ErrorReply, OK, STRING_BYTES_MAX } from '@quorate/commands'
+import { type CommandSettings, ErrorReply, OK } from '@quorate/commands'
 import { limits, type OpenFlow, SENT_BYTES_PER_US } from '@quorate/protocol'
 import { acceptPriority } from '@quorate/runtime'
 import { type ClientState, newClient, type Request } from '../context.ts'
@@ -9,7 +9,7 @@ import type { Job } from '../dispatch/job.ts'
 import { ANSWERS_BYTES, Pipeline, type PipelineOwner } from '../dispatch/pipeline.ts'
 import { RedisProtocolError, WebRequestError } from '../protocol/command-reader.ts'
 import { HTTP_RESPONSE } from '../protocol/http-request.ts'
-import { encodeInParts, encodeReply, type PortReply, TranscodedReply } from '../protocol/reply.ts'
+import { encodeForSocket, type PortReply } from '../protocol/reply.ts'
 import { Subscriber, type SubscriberDeps } from '../pubsub/subscriber.ts'
 import { ClientTracking, type TrackingDeps } from '../tracking/client-tracking.ts'
 import { AbandonedCommands } from './abandoned-commands.ts'
@@ -398,11 +398,7 @@ export class Connection
 
   #encoded(reply: PortReply): Buffer | Buffer[] {
     try {
-      const mayBeLong =
-        Array.isArray(reply) ||
-        reply instanceof TranscodedReply ||
-        (reply instanceof Buffer && reply.length > STRING_BYTES_MAX)
-      return (mayBeLong ? encodeInParts : encodeReply)(reply, this.client.version)
+      return encodeForSocket(reply, this.client.version)
     } catch (error) {
       // This reply could not be sent, so close the connection. Otherwise the client would take the next reply as the answer to this
       // command.

@@ -11,7 +11,7 @@ import {
   LARGE_COMMAND_BYTES,
   unauthenticatedLimits,
 } from '../../src/protocol/command-reader.ts'
-import { encodeReply, type RespVersion } from '../../src/protocol/reply.ts'
+import { encodeForSocket, encodeReply, type RespVersion } from '../../src/protocol/reply.ts'
 
 /** Pushes the bytes in pieces, and returns the commands and, behind them, the words with which the connection ends. */
 function read(
@@ -48,6 +48,33 @@ const argument = fc.oneof(
   fc.constantFrom(Buffer.from('\r\n*1\r\n$'), Buffer.alloc(70_000, '\n')),
 )
 const cuts = fc.array(fc.nat(), { maxLength: 6 })
+
+describe('long strings', () => {
+  const text = Buffer.from(Array.from({ length: 20_000 }, (_, at) => at % 251))
+  const bulk = encodeReply(text, 2)
+  const command = Buffer.concat([Buffer.from('*1\r\n'), bulk])
+
+  it.each([1, 2, 3, 100, 5_000])(
+    'an argument that lacks %i bytes counts as unread, and a copy of the reader has it too',
+    (lacking) => {
+      const reader = new CommandReader()
+      expect(read(command.subarray(0, -lacking), [5_000, 5_001, 10_000], undefined, reader)).toEqual([])
+      expect(reader.unreadBytes).toBe(text.length + 2 - lacking)
+      for (const one of [reader.copy() ?? reader, reader]) {
+        const found = read(Buffer.concat([command.subarray(-lacking), command]), [], undefined, one)
+        expect(found.flat().map((each) => text.equals(Buffer.from(each)))).toEqual([true, true])
+        expect(one.unreadBytes).toBe(0)
+      }
+    },
+  )
+
+  it('a reply refers to its string, unless that would keep a larger buffer alive', () => {
+    for (const reply of [text, Buffer.concat([text, text]).subarray(text.length)]) {
+      const parts = [encodeForSocket(reply, 2)].flat()
+      expect([Buffer.concat(parts).equals(bulk), parts.includes(reply)]).toEqual([true, reply === text])
+    }
+  })
+})
 
 describe('commands', () => {
   it('the parser returns the commands that a client wrote, for any chunking of the bytes', () => {

@@ -4,6 +4,7 @@
 // Frames are delivered in order, and never inside `send`. One delivery ends after 1 MiB. The socket stays open and carries only the close.
 // Connections between nodes never use calls.
 import { AsyncResource } from 'node:async_hooks'
+import { concatParts, lengthOfParts, SHARED_BYTES_MIN } from '@quorate/protocol'
 import { createRealTimers } from '@quorate/runtime'
 
 const timers = createRealTimers()
@@ -49,11 +50,8 @@ class DirectQueue {
 
   add(frame: Uint8Array): void {
     if (this.#isAbandoned || this.#isFinished) return
-    // Copy the frame, because the node sends the same bytes to many clients and a user's codec may keep or modify its input.
-    const copy = Buffer.allocUnsafe(frame.length)
-    copy.set(frame)
-    this.#frames.push(copy)
-    this.bytes += copy.length
+    this.#frames.push(frame)
+    this.bytes += frame.length
   }
 
   /** Delivers the frames that were queued before this call. If the receiver throws, the remaining frames stay queued. */
@@ -139,14 +137,22 @@ export class DirectEnd {
   readonly #incoming: DirectQueue
   readonly #outgoing: DirectQueue
   readonly #scheduler: DeliveryScheduler
+  readonly #isDialling: boolean
 
+  /** Returns the dialling end and the accepting end. */
   static pair(): readonly [DirectEnd, DirectEnd] {
     const [there, back] = [new DirectQueue(), new DirectQueue()]
     const scheduler = new DeliveryScheduler([there, back])
-    return [new DirectEnd(back, there, scheduler), new DirectEnd(there, back, scheduler)]
+    return [new DirectEnd(back, there, scheduler, true), new DirectEnd(there, back, scheduler, false)]
   }
 
-  private constructor(incoming: DirectQueue, outgoing: DirectQueue, scheduler: DeliveryScheduler) {
+  private constructor(
+    incoming: DirectQueue,
+    outgoing: DirectQueue,
+    scheduler: DeliveryScheduler,
+    isDialling: boolean,
+  ) {
+    this.#isDialling = isDialling
     this.#incoming = incoming
     this.#outgoing = outgoing
     this.#scheduler = scheduler
@@ -168,7 +174,22 @@ export class DirectEnd {
     this.#scheduler.wake()
   }
 
+  /**
+   * A client gets a copy, because the node sends the same bytes to many clients and a user's codec may keep or modify its input. A node
+   * never changes a large frame, and so gets the client's own.
+   */
   send(frame: Uint8Array): void {
+    if (this.#isDialling && frame.length >= SHARED_BYTES_MIN) return this.#add(frame)
+    const copy = Buffer.allocUnsafe(frame.length)
+    copy.set(frame)
+    this.#add(copy)
+  }
+
+  sendParts(parts: readonly Uint8Array[]): void {
+    this.#add(concatParts(parts, Buffer.allocUnsafe(lengthOfParts(parts))))
+  }
+
+  #add(frame: Uint8Array): void {
     this.#outgoing.add(frame)
     this.#scheduler.wake()
   }

@@ -1,5 +1,5 @@
 // One direction of an in-memory connection. It delivers frames after a simulated delay.
-import { allocOwned } from '@quorate/protocol'
+import { ownedCopy, SHARED_BYTES_MIN } from '@quorate/protocol'
 import type { Timer, Timers } from '@quorate/runtime'
 import type { Faults } from './faults.ts'
 
@@ -36,7 +36,7 @@ export interface PipeOptions {
   readonly receive: (frame: Uint8Array) => void
 }
 
-/** The byte with which a frame is overwritten after its handler returns. */
+/** The byte with which a frame is overwritten after its handler returns, unless it is so large that the receiver may keep it. */
 const SCRIBBLE = 0xdb
 
 export function createPipe(options: PipeOptions): Pipe {
@@ -47,9 +47,11 @@ export function createPipe(options: PipeOptions): Pipe {
   let stopped = false
 
   const isPartitioned = (): boolean => faults.isPartitioned(from, to) || options.isBlackHoled()
-  const deliverFrame = (copy: Uint8Array): void => {
+  // A real socket may read a frame long after `send`. An earlier copy would hide a sender that reuses the frame's memory.
+  const deliverFrame = (frame: Uint8Array): void => {
+    const copy = ownedCopy(frame)
     options.receive(copy)
-    if (options.scribble) copy.fill(SCRIBBLE)
+    if (options.scribble && copy.length < SHARED_BYTES_MIN) copy.fill(SCRIBBLE)
   }
   const later = (delayMs: number, callback: () => void): void => {
     const timer = timers.after(delayMs, () => {
@@ -79,16 +81,14 @@ export function createPipe(options: PipeOptions): Pipe {
       const delays = faults.delays(from, to, frame)
       if (faults.isLossy(from, to)) {
         for (const delay of delays) {
-          const copy = copyOf(frame)
           later(delay, () => {
-            if (!isPartitioned()) deliverFrame(copy)
+            if (!isPartitioned()) deliverFrame(frame)
           })
         }
         return true
       }
       if (delays.length === 0) return false
-      const copy = copyOf(frame)
-      enqueue(copy.byteLength, Math.max(...delays), () => deliverFrame(copy))
+      enqueue(frame.byteLength, Math.max(...delays), () => deliverFrame(frame))
       return true
     },
     finish: (arrived) => {
@@ -113,9 +113,3 @@ export function createPipe(options: PipeOptions): Pipe {
 /** The frames of a lossy link bypass the queue. Without the distance, a close would overtake every last frame, such as a refusal. */
 const closeDelayMs = ({ faults, from, to }: PipeOptions): number =>
   faults.latencyMs + (faults.isLossy(from, to) ? faults.distanceMs(from, to) : 0)
-
-function copyOf(frame: Uint8Array): Uint8Array {
-  const copy = allocOwned(frame.length)
-  copy.set(frame)
-  return copy
-}

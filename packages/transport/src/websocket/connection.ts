@@ -1,4 +1,5 @@
 // Adapts a WebSocket to the `Connection` interface, for both the dialling and the accepting side.
+import { concatParts, lengthOfParts } from '@quorate/protocol'
 import {
   acceptPriority,
   connectCodeOf,
@@ -40,14 +41,16 @@ class WebSocketSender {
 
   send(frame: Uint8Array): void {
     const { readyState } = this.#socket
-    if (readyState === WebSocket.OPEN) {
-      const { direct } = this.#wire
-      if (direct !== null) direct.send(frame)
-      else if (!this.#wire.send(frame)) this.#socket.send(frame)
-    } else if (readyState === WebSocket.CONNECTING) {
+    if (readyState === WebSocket.OPEN) this.#wire.send(frame)
+    else if (readyState === WebSocket.CONNECTING) {
       this.#unsent.push(frame)
       this.#unsentBytes += frame.byteLength
     }
+  }
+
+  sendParts(parts: readonly Uint8Array[], length: number): void {
+    if (this.#socket.readyState === WebSocket.OPEN) this.#wire.sendParts(parts, length)
+    else this.send(concatParts(parts))
   }
 
   opened(): void {
@@ -153,8 +156,14 @@ export class WebSocketConnection implements Connection {
   }
 
   send(frame: Uint8Array): void {
-    assertLength(frame, this.#deps.settings)
+    assertLength(frame.byteLength, this.#deps.settings)
     if (!this.#isClosing && !this.#isEnded) this.#sender.send(frame)
+  }
+
+  sendParts(parts: readonly Uint8Array[]): void {
+    const length = lengthOfParts(parts)
+    assertLength(length, this.#deps.settings)
+    if (!this.#isClosing && !this.#isEnded) this.#sender.sendParts(parts, length)
   }
 
   close(): void {
@@ -216,7 +225,7 @@ export class WebSocketConnection implements Connection {
   }
 }
 
-function assertLength({ byteLength }: Uint8Array, { maxFrameBytes }: WebSocketSettings): void {
+function assertLength(byteLength: number, { maxFrameBytes }: WebSocketSettings): void {
   if (byteLength > maxFrameBytes)
     throw new RangeError(`a frame of ${byteLength} bytes exceeds the limit of ${maxFrameBytes}`)
 }

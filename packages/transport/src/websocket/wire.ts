@@ -1,6 +1,8 @@
-// Writes binary WebSocket messages directly to the underlying socket (RFC 6455, 5.2). The header and payload are copied into one buffer,
-// because writing two buffers costs more than the copy.
+// Writes binary WebSocket messages directly to the underlying socket (RFC 6455, 5.2), because `ws` neither joins a short message with its
+// header nor takes a long one in parts.
+import assert from 'node:assert/strict'
 import type { Duplex } from 'node:stream'
+import { fillsItsBuffer, concatParts } from '@quorate/protocol'
 import type { DirectEnd } from '../direct/channel.ts'
 
 /**
@@ -11,8 +13,8 @@ const JOINED_BYTES_MAX = 16_384
 /** The first header byte of an unfragmented binary message: the FIN bit and opcode 2. */
 const BINARY = 0x82
 const MASKED = 0x80
-/** This value in the length field means that the actual length is in the next two bytes. */
-const LONGER = 126
+/** These values in the length field mean that the actual length is in the next two or eight bytes. */
+const [LENGTH_16, LENGTH_64] = [126, 127]
 const MASK_BYTES = 4
 
 export class Wire {
@@ -30,26 +32,47 @@ export class Wire {
     this.#isDialling = socket === null
   }
 
-  /**
-   * Sends a frame. Returns false if the frame is too large or there is no socket yet, in which case the caller must send it through `ws`.
-   */
-  send(frame: Uint8Array): boolean {
-    const { socket } = this
+  /** Sends a frame. The WebSocket must be open. */
+  send(frame: Uint8Array): void {
+    if (this.direct !== null) return this.direct.send(frame)
     const { length } = frame
-    if (socket === null || length > JOINED_BYTES_MAX) return false
-    const lengthEnd = length < LONGER ? 2 : 4
-    const start = lengthEnd + (this.#isDialling ? MASK_BYTES : 0)
-    const bytes = Buffer.allocUnsafe(start + length)
-    bytes[0] = BINARY
-    bytes[1] = (this.#isDialling ? MASKED : 0) | Math.min(length, LONGER)
-    if (length >= LONGER) {
-      bytes[2] = length >> 8
-      bytes[3] = length & 0xff
+    if (length > JOINED_BYTES_MAX) return this.sendParts([frame], length)
+    const bytes = this.#header(length, length)
+    bytes.set(frame, bytes.length - length)
+    this.#openSocket.write(bytes)
+  }
+
+  /** Like `send`, for a frame of `length` bytes in parts. The socket refers to the parts until the kernel has taken them. */
+  sendParts(parts: readonly Uint8Array[], length: number): void {
+    if (this.direct !== null) return this.direct.sendParts(parts)
+    const socket = this.#openSocket
+    if (length <= JOINED_BYTES_MAX) {
+      const bytes = this.#header(length, length)
+      return void socket.write(concatParts(parts, bytes, bytes.length - length))
     }
+    // The limits on a backlog count its length, so its parts must not keep larger buffers alive.
+    const hasBacklog = socket.writableLength > 0
+    socket.cork()
+    socket.write(this.#header(length, 0))
+    for (const part of parts) socket.write(hasBacklog && !fillsItsBuffer(part) ? Buffer.from(part) : part)
+    socket.uncork()
+  }
+
+  get #openSocket(): Duplex {
+    return this.socket ?? assert.fail('the WebSocket is not open')
+  }
+
+  /** Returns the header of a message of `length` bytes, followed by `room` bytes that the caller must fill. */
+  #header(length: number, room: number): Buffer {
+    const code = length < LENGTH_16 ? length : length <= 0xff_ff ? LENGTH_16 : LENGTH_64
+    const lengthEnd = code < LENGTH_16 ? 2 : code === LENGTH_16 ? 4 : 10
+    const end = lengthEnd + (this.#isDialling ? MASK_BYTES : 0)
+    const bytes = Buffer.allocUnsafe(end + room)
+    bytes[0] = BINARY
+    bytes[1] = (this.#isDialling ? MASKED : 0) | code
+    for (let at = lengthEnd - 1, rest = length; at >= 2; at -= 1, rest >>>= 8) bytes[at] = rest & 0xff
     // The dialling side uses an all-zero mask (see network.ts).
-    for (let at = lengthEnd; at < start; at += 1) bytes[at] = 0
-    bytes.set(frame, start)
-    socket.write(bytes)
-    return true
+    for (let at = lengthEnd; at < end; at += 1) bytes[at] = 0
+    return bytes
   }
 }

@@ -1,12 +1,15 @@
 // The dialling side of one of a link's three connections. Performs the handshake, sends frames, and detects a silent peer.
 import {
   decodePeerFrame,
+  encodeMessagesInParts,
   encodePeerFrame,
+  type FrameParts,
   limits,
   type PeerFrame,
   type PeerHello,
   type PeerRefusal,
   type ReadRoundAnswer,
+  sendFrame,
   type ShardMap,
 } from '@quorate/protocol'
 import type { Connection, Network } from '@quorate/runtime'
@@ -120,6 +123,7 @@ export class OutboundChannel {
   }
 
   send(frame: PeerFrame): void {
+    if (frame.type === 'messages') return this.sendBytes(encodeMessagesInParts(frame.messages))
     const bytes = frame.type === 'map' ? encodeMap(frame) : encodePeerFrame(frame)
     this.#sent += bytes.length
     if (frame.type === 'heartbeat' && frame.idle)
@@ -128,9 +132,8 @@ export class OutboundChannel {
   }
 
   /** Sends a frame that is already encoded. */
-  sendBytes(frame: Uint8Array): void {
-    this.#sent += frame.length
-    this.#connection.send(frame)
+  sendBytes(frame: FrameParts): void {
+    this.#sent += sendFrame(this.#connection, frame)
   }
 
   /** Called when the peer has answered the heartbeat with this sequence number. */

@@ -4,11 +4,14 @@ import {
   type Answer,
   type ClientReply,
   clientReplyBytesMax,
+  encodeRepliesInParts,
   encodeServerFrame,
+  type FrameParts,
   limits,
   type NearNotice,
   type OverloadReason,
   REPLIES_HEADER_BYTES,
+  sendFrame,
   type ServerFrame,
 } from '@quorate/protocol'
 import type { Connection } from '@quorate/runtime'
@@ -71,7 +74,7 @@ export class Outbox {
     this.#replies.length = 0
   }
 
-  /** Queues a reply for the next `flush`. */
+  /** Queues a reply for the next `flush`. Its values must never change, because the socket may read them much later. */
   queue(reply: Outgoing): void {
     if (!this.#isClosed) this.#replies.push(reply)
   }
@@ -108,20 +111,20 @@ export class Outbox {
   }
 
   sendReplies(replies: readonly Outgoing[]): void {
-    this.send({ type: 'replies', mapEpoch: this.#owner.map.epoch, replies })
+    if (!this.#isClosed) this.sendBytes(encodeRepliesInParts(this.#owner.map.epoch, replies))
   }
 
   send(frame: Exclude<ServerFrame, { type: 'map' | 'welcome' }>): void {
     if (!this.#isClosed) this.sendBytes(encodeServerFrame(frame))
   }
 
-  sendBytes(frame: Uint8Array): void {
+  sendBytes(frame: FrameParts): void {
     if (this.#isClosed) return
     // A client that sends requests but never reads the answers would exhaust this node's memory, so disconnect it. The client then treats
     // the outcome of its requests as unknown.
     if (this.#connection.bufferedBytes > CLIENT_BUFFER_BYTES) return this.#owner.close()
     this.#lastSentAt = this.#clock.now()
-    this.#owner.activity?.sent(frame.length)
-    this.#connection.send(frame)
+    const length = sendFrame(this.#connection, frame)
+    this.#owner.activity?.sent(length)
   }
 }

@@ -7,7 +7,7 @@ import {
   type ClientRequest,
   limits,
   type OverloadReason,
-  transientCopy,
+  retained,
   requestCost,
 } from '@quorate/protocol'
 import { isAbandoned, isLate, type ReadWaiter } from '../../base/read-waiter.ts'
@@ -187,9 +187,9 @@ export class RequestThrottle {
   }
 }
 
-/** Copies the request, because the connection reuses the frame's buffer after this turn. */
+/** Returns a request that may outlive its frame. */
 function cloneRequest(request: ClientRequest): ClientRequest {
-  if (request.type === 'write') return { ...request, section: transientCopy(request.section) }
+  if (request.type === 'write') return { ...request, section: retained(request.section) }
   return request.type === 'program' ? request : cloneRead(request)
 }
 

@@ -1,5 +1,5 @@
 // Checks one connection's writes, and passes them to their shards.
-import { type Answer, type ClientRequest, transientCopy } from '@quorate/protocol'
+import { type Answer, type ClientRequest, retained } from '@quorate/protocol'
 import type { Requester } from '../../base/requests.ts'
 import type { NearClient } from '../../shard/near/near-client.ts'
 import type { Caller } from '../../access/caller.ts'
@@ -28,7 +28,7 @@ export function beginWrite(
   { service, hot, sessions, hints, features, nearClient }: WriteConnection,
 ): void {
   const { requestId, group } = request
-  const section = transientCopy(request.section)
+  const section = retained(request.section)
   const own: WriteRequest = { type: 'write', requestId, group, section }
   const { leaderTime } = shard
   const admission = admitWrite(section, { group, caller, leaderTime })

@@ -5,7 +5,8 @@
  * A slab is emptied when the unused chunks add up to one and a half slabs. When the caches have shrunk by an eighth, the node forces the
  * garbage collection that frees the slabs.
  */
-import { CHUNK_UNITS, type RecordChunk, recordChunk, UNIT_BYTES } from './record-chunk.ts'
+import { CHUNK_UNITS, type ChunkSource, type RecordChunk, recordChunk, UNIT_BYTES } from './record-chunk.ts'
+import { SpareChunks } from './spare-chunks.ts'
 
 const CHUNK_BYTES = CHUNK_UNITS * UNIT_BYTES
 const SLAB_CHUNKS = 32
@@ -16,7 +17,10 @@ interface Slab {
   readonly free: number[]
 }
 
-export class ChunkPool {
+export class ChunkPool implements ChunkSource {
+  /** A long-lived arena grows slowly, because unused room in a chunk counts against no limit. */
+  readonly growth: number = 1 / 8
+  readonly forOverlays: SpareChunks = new SpareChunks()
   #slabs: Slab[] = []
   /** The slab that should become empty. No chunk is taken from it. */
   #draining: Slab | null = null
@@ -25,18 +29,16 @@ export class ChunkPool {
     return this.#slabs.length * SLAB_CHUNKS * CHUNK_BYTES
   }
 
-  /** The memory of a slab that the tables should move their records out of, or null. */
   get draining(): ArrayBufferLike | null {
     return this.#draining?.buffer ?? null
   }
 
-  /** Returns a chunk whose memory may still hold old records. */
   take(): RecordChunk {
     const slab = this.#slabs.find((one) => one.free.length > 0 && one !== this.#draining) ?? this.#addSlab()
     return recordChunk(CHUNK_UNITS, slab.buffer, slab.free.pop())
   }
 
-  /** Takes back a chunk that nothing refers to any more. Chunks of other origin are left to the garbage collector. */
+  /** Chunks of other origin are left to the garbage collector. */
   release({ bytes }: RecordChunk): void {
     const slab = this.#slabs.find(({ buffer }) => buffer === bytes.buffer)
     if (slab === undefined) return

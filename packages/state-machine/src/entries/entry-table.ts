@@ -4,10 +4,10 @@
  * checkpoint reads it, and all reads return copies.
  */
 import { ownedCopy } from '@quorate/protocol'
-import type { ChunkPool } from './chunk-pool.ts'
 import { type Entry, type EntryFields, type MaybeEntry, PIN_HASHED } from './entry.ts'
 import { copyAndHashInto, finishHash, hashNumberInto, hashRangeInto, type Lanes, laneSeeds } from '../hash.ts'
 import { RecordArena } from './record-arena.ts'
+import type { ChunkSource } from './record-chunk.ts'
 import { RecordIndex } from './record-index.ts'
 
 const lanes: Lanes = { low: 0, high: 0 }
@@ -22,7 +22,7 @@ export class EntryTable {
   #bytes = 0
   #deadBytes = 0
 
-  constructor(pool: ChunkPool | null = null) {
+  constructor(pool: ChunkSource | null = null) {
     this.records = new RecordArena(pool)
   }
 

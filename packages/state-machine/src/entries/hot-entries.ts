@@ -178,7 +178,9 @@ export class HotEntries {
         released.remove(ref)
       }
       this.#merged = ref
-      if (ref === 0) this.#tables = this.#tables.filter((table) => table !== released)
+      if (ref !== 0) continue
+      this.#tables = this.#tables.filter((table) => table !== released)
+      released.records.freeAll()
     }
   }
 

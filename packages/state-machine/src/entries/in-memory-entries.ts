@@ -23,12 +23,13 @@ export interface FoundRecord {
 }
 
 export class InMemoryEntries {
-  readonly overlay: Overlay = new Overlay()
+  readonly overlay: Overlay
   readonly hot: HotEntries
   readonly #seed: KeySeed
   readonly #found: FoundRecord
 
   constructor(hotBytesMax: () => number, seed: KeySeed, pool: ChunkPool = new ChunkPool()) {
+    this.overlay = new Overlay(pool.forOverlays)
     this.hot = new HotEntries(hotBytesMax, this.overlay, pool)
     this.#seed = seed
     this.#found = { table: this.overlay.active, ref: 0 }

@@ -2,14 +2,21 @@
 // during a checkpoint, also in the frozen table.
 import { assert } from '../assert.ts'
 import { EntryTable } from './entry-table.ts'
+import type { SpareChunks } from './spare-chunks.ts'
 
 /** A list of new keys is given up at this length, which bounds its memory and the next step of its search. */
 const COLLECTED_KEYS_MAX = 16_384
 
 export class Overlay {
-  #active: EntryTable = new EntryTable()
+  readonly #chunks: SpareChunks | null
+  #active: EntryTable
   #frozen: EntryTable | null = null
   readonly #newKeyLists: Set<Uint8Array[]> = new Set()
+
+  constructor(chunks: SpareChunks | null = null) {
+    this.#chunks = chunks
+    this.#active = new EntryTable(chunks)
+  }
 
   /** The table that receives writes. */
   get active(): EntryTable {
@@ -30,7 +37,7 @@ export class Overlay {
   freeze(): void {
     assert(this.#frozen === null, 'overlay: frozen twice')
     this.#frozen = this.#active
-    this.#active = new EntryTable()
+    this.#active = new EntryTable(this.#chunks)
     this.#active.onNewKey = this.#frozen.onNewKey
   }
 

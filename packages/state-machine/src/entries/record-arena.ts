@@ -9,10 +9,9 @@
  * The key directly follows the header, so that comparing it touches no extra cache line.
  */
 import { assert } from '../assert.ts'
-import type { ChunkPool } from './chunk-pool.ts'
 import { ENTRY_OVERHEAD_BYTES } from './entry.ts'
 import { LOOPED_BYTES_MAX } from './key-name.ts'
-import { CHUNK_UNITS, type RecordChunk, recordChunk, UNIT_BYTES } from './record-chunk.ts'
+import { CHUNK_UNITS, type ChunkSource, type RecordChunk, recordChunk, UNIT_BYTES } from './record-chunk.ts'
 
 /** The fields of a record that a write needs before it replaces the record. */
 export interface RecordHeader {
@@ -33,8 +32,6 @@ const UNIT_MASK = CHUNK_UNITS - 1
 const CHUNKS_MAX = 32_768
 /** The size of the first chunk: 4 KiB. Chunks grow with the arena, so a table with few entries stays small. */
 const FIRST_CHUNK_UNITS = 512
-/** A new chunk of a long-lived arena has about this fraction of the arena's size, because unused room in it counts against no limit. */
-const POOLED_GROWTH = 1 / 8
 /** 128 KiB. A larger record gets its own chunk, which is freed when the record is superseded. */
 const OWN_CHUNK_UNITS = 16_384
 /** A record whose value capacity is below this size never has its own chunk, however long its key is. */
@@ -63,7 +60,7 @@ const KEY_HASH = 9
 export class RecordArena {
   /** Number 0 is never used, so that no reference is 0. */
   readonly #chunks: RecordChunk[] = [noChunk]
-  readonly #pool: ChunkPool | null
+  readonly #pool: ChunkSource | null
   /** The total size of the chunks for small records. */
   #sharedUnits = 0
   /** The number of the chunk to which small records are appended, or 0. */
@@ -73,8 +70,8 @@ export class RecordArena {
   /** How many times a freed chunk number has been reused. Records in such a chunk precede older records in iteration order. */
   reusedChunks = 0
 
-  /** An arena with a pool must return its chunks with `freeAll`. */
-  constructor(pool: ChunkPool | null) {
+  /** An arena with a `ChunkPool` must return its chunks with `freeAll`. */
+  constructor(pool: ChunkSource | null) {
     this.#pool = pool
   }
 
@@ -363,7 +360,7 @@ export class RecordArena {
       return (this.#last << UNIT_BITS) | (last.used - units)
     }
     const pool = this.#pool
-    const grown = pool === null ? this.#sharedUnits : this.#sharedUnits * POOLED_GROWTH
+    const grown = this.#sharedUnits * (pool?.growth ?? 1)
     const size = Math.min(CHUNK_UNITS, nextPowerOfTwo(Math.max(FIRST_CHUNK_UNITS, grown, units)))
     const chunk = pool !== null && size === CHUNK_UNITS ? pool.take() : recordChunk(size)
     chunk.used = units

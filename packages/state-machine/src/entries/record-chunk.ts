@@ -19,6 +19,18 @@ export interface RecordChunk {
   deadBytes: number
 }
 
+/** Supplies an arena with full chunks. */
+export interface ChunkSource {
+  /** Until its chunks are full ones, a new chunk has about this fraction of the arena's size. */
+  readonly growth: number
+  /** The memory that the tables should move their records out of, or null. */
+  readonly draining: ArrayBufferLike | null
+  /** Returns a chunk whose memory may still hold old records. */
+  take(): RecordChunk
+  /** Takes back a chunk of any size that nothing refers to any more. */
+  release(chunk: RecordChunk): void
+}
+
 export function recordChunk(
   units: number,
   buffer: ArrayBufferLike = new ArrayBuffer(units * UNIT_BYTES),

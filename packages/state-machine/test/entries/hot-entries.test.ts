@@ -259,3 +259,25 @@ test('the pool gives up its slabs when the shards shrink, are emptied or are dis
   other.settle()
   expect([pool.bytes, other.hot.bytes]).toEqual([0, 0])
 })
+
+test('the chunks of an overlay are reused once it is merged, and given up if no overlay needs them', () => {
+  const pool = new ChunkPool()
+  const [one, other] = [new Memory(1_000 * MIB, pool), new Memory(1_000 * MIB, pool)]
+  /** Returns the memory of the overlay's only full chunk. */
+  const fill = (memory: Memory, version: number): ArrayBufferLike => {
+    memory.fill('k', 12, 100_000, version)
+    const key = bytesOf('k11')
+    const { table, ref } = memory.known.locate(key, 0, key.length, memory.known.hash(key))
+    return table.records.chunk(ref).bytes.buffer
+  }
+  const first = fill(one, 1)
+  expect(fill(other, 2) === first).toBe(false)
+  one.settle()
+  pool.forOverlays.trim()
+  expect(fill(other, 3) === first).toBe(true)
+  expect([one, other].map((memory) => memory.find('k11')?.value.at(-1))).toEqual([1, 3])
+  other.settle()
+  pool.forOverlays.trim()
+  pool.forOverlays.trim()
+  expect(fill(one, 4) === first).toBe(false)
+})

@@ -23,7 +23,7 @@ interface CheckpointedReplica {
 export interface CheckpointerDeps extends Pick<NodeContext, 'settings' | 'now' | 'timers' | 'halt'> {
   readonly storage: Pick<Storage, 'store' | 'log' | 'sizes' | 'hasHeadroomAfter'>
   readonly memorySizes: Pick<MemorySizes, 'changedBytesMax'>
-  readonly memory: Pick<MemoryBudget, 'bytes'>
+  readonly memory: Pick<MemoryBudget, 'bytes' | 'trimSpareChunks'>
   readonly journal: Pick<Journal, 'append' | 'whenSynced'>
   readonly replicas: {
     get(group: number): CheckpointedReplica | undefined
@@ -235,6 +235,7 @@ export class Checkpointer {
     const elapsedMs = Math.max(1, this.#deps.now() - this.#lastAt)
     this.#lastAt = this.#deps.now()
     this.#lastBytes = log.stats.bytesWritten
+    this.#deps.memory.trimSpareChunks()
     const chosen: FrozenReplica[] = []
     for (const { replica } of replicas.all()) {
       if (replica.condition !== 'live' || replica.installing) continue

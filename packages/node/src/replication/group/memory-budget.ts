@@ -61,6 +61,11 @@ export class MemoryBudget {
     return { hotBytesMax: () => this.quotas.of(group), chunkPool: this.#chunkPool }
   }
 
+  /** Frees the memory that was kept for dirty entries, but not needed since the last call. */
+  trimSpareChunks(): void {
+    this.#chunkPool.forOverlays.trim()
+  }
+
   /** Records the current size of the group's dirty entries. Pass 0 for a removed group. */
   setDirtyBytes(group: number, bytes: number): void {
     this.#bytes += bytes - (this.#byGroup.get(group) ?? 0)

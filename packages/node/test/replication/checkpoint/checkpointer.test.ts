@@ -23,7 +23,10 @@ interface Fake {
   /** No replica needs the log up to this index. */
   readonly sender: { compactionIndexMax: number }
   /** The sizes that the checkpointer reads, and those that it gave the write buffer and the log. */
-  readonly sizes: Record<'dirty' | 'stored' | 'changedMax' | 'free' | 'writeBuffer' | 'retained', number>
+  readonly sizes: Record<
+    'dirty' | 'spare' | 'stored' | 'changedMax' | 'free' | 'writeBuffer' | 'retained',
+    number
+  >
 }
 
 const MIB = 1_048_576
@@ -47,7 +50,15 @@ function fake(overlayBytes: readonly number[] = [0]): Fake {
   const wanted: Fake['wanted'] = []
   const compacted: unknown[] = []
   const sender = { compactionIndexMax: Infinity }
-  const sizes = { dirty: 0, stored: 0, changedMax: Infinity, free: Infinity, writeBuffer: 0, retained: 0 }
+  const sizes = {
+    dirty: 0,
+    spare: 0,
+    stored: 0,
+    changedMax: Infinity,
+    free: Infinity,
+    writeBuffer: 0,
+    retained: 0,
+  }
   const state = (bytes: number) => ({
     overlayBytes: bytes,
     get appliedIndex() {
@@ -132,6 +143,7 @@ function fake(overlayBytes: readonly number[] = [0]): Fake {
       },
     },
     memory: {
+      trimSpareChunks: () => void (sizes.spare = 0),
       get bytes() {
         return sizes.dirty
       },
@@ -153,6 +165,13 @@ function fake(overlayBytes: readonly number[] = [0]): Fake {
     sizes,
   }
 }
+
+it('an idle node gives up the memory that it kept for overlays', async () => {
+  const { time, sizes, written } = fake([])
+  sizes.spare = MIB
+  await time.run(10_100)
+  expect([sizes.spare, written]).toEqual([0, []])
+})
 
 describe('requested checkpoints', () => {
   it('a checkpoint waits until the log is synced up to its index, without blocking the event loop (rule 13)', async () => {

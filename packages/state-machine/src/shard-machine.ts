@@ -99,7 +99,7 @@ export class ShardMachine implements ShardState {
     const policy = new S3Fifo(quota, this.#slots)
     this.#policy = policy
     this.#known = new InMemoryEntries(() => Math.max(quota() / 2, quota() - policy.bytes), keySeed, chunkPool)
-    this.#deadlines = new DeadlineIndex(options.deadlineWindow ?? DEADLINE_WINDOW, this.#slots)
+    this.#deadlines = new DeadlineIndex(options.deadlineWindow ?? DEADLINE_WINDOW, this.#slots, this.#known)
     this.#loader = new ShardLoader(this, this.#known, this.#slots, [policy, this.#databases])
     this.cache = new ShardCache(this.#known.hot, this.#loader, policy)
     this.eviction = new VictimSearch(this.#known, this.#slots, policy, this.#loader, this.#databases)
@@ -417,26 +417,19 @@ export class ShardMachine implements ShardState {
 
   *#frozenRows(number: number): Generator<RowChange> {
     this.#assertFrozen(number)
-    for (const change of this.#allFrozenRows()) {
-      yield change
-      this.#assertFrozen(number)
-    }
+    const { frozen } = this.#known.overlay
+    assert(frozen !== null, `group ${this.group}: nothing is frozen`)
+    const metadata = [this.#slots.frozenRows(), this.#sessions.frozenRows()]
+    for (const rows of [...metadata, frozenEntryRows(frozen), this.#deadlines.frozenRows()])
+      for (const change of rows) {
+        yield change
+        this.#assertFrozen(number)
+      }
   }
 
   #assertFrozen(number: number): void {
-    assert(
-      this.#freezes === number && this.#releases < number,
-      `rows of freeze ${number} were read after its release`,
-    )
-  }
-
-  *#allFrozenRows(): Generator<RowChange> {
-    yield* this.#slots.frozenRows()
-    yield* this.#sessions.frozenRows()
-    const { frozen } = this.#known.overlay
-    assert(frozen !== null, `group ${this.group}: nothing is frozen`)
-    yield* frozenEntryRows(frozen)
-    yield* this.#deadlines.frozenRows()
+    if (this.#freezes !== number || this.#releases >= number)
+      failInvariant(`rows of freeze ${number} were read after its release`)
   }
 
   release(): void {

@@ -111,6 +111,20 @@ const mayBeLock = (key: Uint8Array, entry: MaybeEntry): entry is Entry =>
 
 /** Replaces a key's entry, keeping the slot totals, the deadline index and the overlay consistent. */
 export function putEntry(
+  hashedKey: HashedKey,
+  before: MaybeEntry,
+  after: MaybeEntry,
+  context: ApplyContext,
+): void {
+  const { key, hash, slot } = hashedKey
+  const from = before?.deadline ?? 0
+  const to = after?.deadline ?? 0
+  if (from !== to) context.deadlines.replace(key, 0, key.length, hash, from, to, context.slots.isServed(slot))
+  putIndexedEntry(hashedKey, before, after, context)
+}
+
+/** Like `putEntry`, for a caller that has already updated the deadline index. */
+export function putIndexedEntry(
   { key, hash, slot }: HashedKey,
   before: MaybeEntry,
   after: MaybeEntry,
@@ -124,14 +138,12 @@ export function putEntry(
     (after?.high ?? 0) - (before?.high ?? 0),
     pinnedBytes(key, after) - pinnedBytes(key, before),
   )
-  const [wasPinned, pinnedValue] = [mayBeLock(key, before), mayBeLock(key, after) ? after.value : null]
+  const wasPinned = mayBeLock(key, before)
+  const pinnedValue = mayBeLock(key, after) ? after.value : null
   if (wasPinned || pinnedValue !== null)
     reportLock(context.lockChanges, key, wasPinned, pinnedValue, after?.version ?? 0)
   const garbage = garbageCandidateOf(key, slot, before, after)
   if (garbage !== null) context.garbageCandidates.push(garbage)
-  const [deadlineBefore, deadlineAfter] = [before?.deadline ?? 0, after?.deadline ?? 0]
-  if (deadlineBefore !== deadlineAfter)
-    context.deadlines.replace(keyName(key), deadlineBefore, deadlineAfter, context.slots.isServed(slot))
   if (before !== null) context.known.beforeReplace(key, 0, key.length, hash, entryBytes(key, before))
   if ((before === null) !== (after === null))
     context.loader.countEntry(key, 0, key.length, after === null ? -1 : 1)

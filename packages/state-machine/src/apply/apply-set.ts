@@ -16,7 +16,6 @@ import type { EntryTable } from '../entries/entry-table.ts'
 import { contentOf, TAGGED_PLACEHOLDER_BYTES } from '../entries/entry-content.ts'
 import { type S3Fifo, skipsSmallQueue } from '../eviction/s3-fifo.ts'
 import { reportLock } from './lock-change.ts'
-import { keyName } from '../entries/key-name.ts'
 
 /** A scratch object that describes the key's entry before the current command. It is reused for every command. */
 const before = {
@@ -98,7 +97,7 @@ export function applySet(
   if (weight !== before.weight)
     countKey(bytes.subarray(keyAt, keyAt + keyLength), slot, before.weight, weight, context)
   if (before.deadline !== deadline)
-    context.deadlines.replace(keyName(bytes.subarray(keyAt, keyAt + keyLength)), before.deadline, deadline)
+    context.deadlines.replace(bytes, keyAt, keyLength, hash, before.deadline, deadline)
   if (pins || before.pinned) {
     const value = pins ? bytes.subarray(valueAt, valueAt + valueLength) : null
     reportLock(context.lockChanges, bytes.subarray(keyAt, keyAt + keyLength), before.pinned, value, version)

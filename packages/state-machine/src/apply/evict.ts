@@ -2,7 +2,7 @@
 // since it was chosen, so that a newer write survives.
 import { type EvictSection, keyKindOf, pinnedDatabaseOf, slotOf } from '@quorate/protocol'
 import { type Entry, entryValue } from '../entries/entry.ts'
-import { type ApplyContext, getEntry, putEntry } from './apply-context.ts'
+import { type ApplyContext, putEntry, viewEntry } from './apply-context.ts'
 import { reportChange } from './entry-change.ts'
 
 export function evict({ victims, inDatabases }: EvictSection, context: ApplyContext): void {
@@ -10,7 +10,7 @@ export function evict({ victims, inDatabases }: EvictSection, context: ApplyCont
     const hashedKey = { key, hash: context.known.hash(key), slot: slotOf(key) }
     // This shard must not modify slots that have moved away or are still arriving.
     if (!context.slots.isServed(hashedKey.slot)) continue
-    const before = getEntry(hashedKey, context)
+    const before = viewEntry(hashedKey, context)
     if (before === null || before.version !== version) continue
     // Pages and owner records have no database prefix, so they stay pinned.
     if (before.pinned && (inDatabases !== true || pinnedDatabaseOf(key) === undefined)) continue
@@ -25,9 +25,10 @@ export function evict({ victims, inDatabases }: EvictSection, context: ApplyCont
       // Copy the key, because the payload's buffer will be reused.
       key: key.slice(),
     })
+    // Report the change first, because the removal may free the memory of the value.
+    reportChange('evicted', hashedKey, before, null, context)
     putEntry(hashedKey, before, null, context)
     context.policy.evicted(hashedKey.hash, version)
-    reportChange('evicted', hashedKey, before, null, context)
   }
 }
 

@@ -10,8 +10,9 @@ import {
 } from '@quorate/protocol'
 import { BadStateError } from '../rows/bad-state-error.ts'
 import type { DeadlineIndex } from '../deadlines/deadline-index.ts'
+import { deadlineOf, keyOf, nameOf } from '../deadlines/deadline-name.ts'
 import { decodeEntryRow, type MaybeEntry } from '../entries/entry.ts'
-import { keyName, keyFromName } from '../entries/key-name.ts'
+import { keyName } from '../entries/key-name.ts'
 import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
 import type { LookedUpKeys } from '../entries/looked-up-keys.ts'
 import type { AppliedEntry, RowKey, RowScan } from '../replicated-state.ts'
@@ -26,7 +27,9 @@ export interface MissingKey {
   readonly slot: number
 }
 
-export interface ExpiringKey extends MissingKey {
+export interface ExpiringKey extends Omit<MissingKey, 'name'> {
+  /** The key's sort key in the index. */
+  readonly text: string
   /** The key's deadline in the index. */
   readonly deadline: number
 }
@@ -95,7 +98,7 @@ export function prepareEntry(entry: AppliedEntry, state: PrepareContext): Prepar
   if (isValid) walk.lookUpCommandKeys()
   if (isValid && walk.sweeps > 0) {
     const expired = expiredFor(walk, Math.max(state.clock, entry.stamp), state)
-    expiring = expired?.map(({ name, deadline }) => expiringKey(name, deadline, state.known)) ?? []
+    expiring = expired?.map((text) => expiringKey(text, state.known)) ?? []
     for (const { key, hash } of expiring) walk.noteIfMissing(key, 0, key.length, hash)
     scan = expired === null ? state.deadlines.scan() : null
   }
@@ -223,9 +226,9 @@ class PayloadScanner {
   }
 }
 
-export function expiringKey(name: string, deadline: number, known: InMemoryEntries): ExpiringKey {
-  const key = keyFromName(name)
-  return { name, key, hash: known.hash(key), slot: slotOf(key), deadline }
+export function expiringKey(text: string, known: InMemoryEntries): ExpiringKey {
+  const key = keyOf(text)
+  return { text, key, hash: known.hash(key), slot: slotOf(key), deadline: deadlineOf(text) }
 }
 
 function* changedKeys({ programs }: EffectsSection): Iterable<Uint8Array> {
@@ -245,6 +248,8 @@ function expiredFor(
   clock: number,
   { group, deadlines }: PrepareContext,
 ): ReturnType<DeadlineIndex['expired']> {
+  const expired = deadlines.expired(clock, sweeps)
+  if (expired === null || expired.length < sweeps) return expired
   const touched = new KeySet<string>()
   for (const section of sections) {
     if (section.group !== group) continue
@@ -279,10 +284,10 @@ export function fillMissing(
     const row = rows[at]
     fetched.set(name, row === undefined ? null : decodeEntryRow(key, row))
   }
-  for (const { key, name, hash, slot, deadline } of expiring) {
+  for (const { key, text, hash, slot, deadline } of expiring) {
     const { table, ref } = known.locate(key, 0, key.length, hash)
     // A record that marks a key as absent has the deadline 0.
-    if ((ref === 0 ? fetched.get(name)?.deadline : table.records.deadline(ref)) !== deadline)
+    if ((ref === 0 ? fetched.get(nameOf(text))?.deadline : table.records.deadline(ref)) !== deadline)
       throw new BadStateError(`slot ${slot}: indexed deadline ${deadline} has no matching entry`)
   }
 }

@@ -1,5 +1,5 @@
 // Removes expired entries in (deadline, key) order (docs/internals/time.md). Each removal is a separate change with its own version.
-import { type ApplyContext, putEntry, viewEntry } from './apply-context.ts'
+import { type ApplyContext, putIndexedEntry, viewEntry } from './apply-context.ts'
 import { reportChange } from './entry-change.ts'
 import { assert, failInvariant } from '../assert.ts'
 import { isExpired } from '../entries/entry.ts'
@@ -13,9 +13,10 @@ export function sweep(limit: number, prepared: readonly ExpiringKey[], context: 
     found !== null,
     `group ${context.group}: a sweep of ${limit} entries goes past the prefetched deadlines`,
   )
-  for (const [at, { name, deadline }] of found.entries()) {
+  for (const [at, text] of found.entries()) {
     // The lists differ if an earlier section of the log entry has removed an expired key.
-    const hashedKey = prepared[at]?.name === name ? prepared[at] : expiringKey(name, deadline, context.known)
+    const hashedKey = prepared[at]?.text === text ? prepared[at] : expiringKey(text, context.known)
+    const { deadline } = hashedKey
     const before = viewEntry(hashedKey, context)
     if (before === null || !isExpired(before.deadline, clock))
       failInvariant(`group ${context.group}: indexed deadline ${deadline} has no matching entry`)
@@ -28,8 +29,9 @@ export function sweep(limit: number, prepared: readonly ExpiringKey[], context: 
       deadline,
       key: hashedKey.key,
     })
-    // Report the change first, because `putEntry` may free the memory of the value.
+    // Report the change first, because the removal may free the memory of the value.
     reportChange('expired', hashedKey, before, null, context)
-    putEntry(hashedKey, before, null, context)
+    deadlines.removeFirst(text)
+    putIndexedEntry(hashedKey, before, null, context)
   }
 }

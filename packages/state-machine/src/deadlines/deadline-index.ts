@@ -10,27 +10,18 @@
  * Members in slots that this shard does not serve are *suspended*: sweeps must not remove them, and the leader must not wait for their
  * deadlines. They are resumed when their slot is served again.
  *
- * Until the next checkpoint, swept deadlines wait in one sorted buffer outside the JavaScript heap. A deadline that is set and removed
- * between two checkpoints never reaches the disk.
+ * A deadline that is set and removed between two checkpoints never reaches the disk.
  */
-import { asKeyMap, KeySet, UNHASHED_LENGTH } from '@quorate/protocol'
+import { KeySet } from '@quorate/protocol'
 import { assert, failInvariant } from '../assert.ts'
 import { BadStateError } from '../rows/bad-state-error.ts'
-import {
-  deadlineSortKey,
-  deadlineOf,
-  deadlineRowKey,
-  decodeDeadlineRowKey,
-  nameOf,
-  slotOfDeadline,
-} from './deadline-name.ts'
+import { deadlineOf, deadlineRowKey, decodeDeadlineRowKey, nameOf, slotOfDeadline } from './deadline-name.ts'
 import { DeadlineWindow, totalWeight, weightOf } from './deadline-window.ts'
-import { ENTRY_OVERHEAD_BYTES } from '../entries/entry.ts'
 import type { RowChange, RowScan } from '../replicated-state.ts'
 import { rowKind } from '../rows/row-kind.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
-import { SortedStrings } from './sorted-strings.ts'
-import { StringHeap } from './string-heap.ts'
+import { DEADLINE_FORMAT, DeadlineChanges } from './deadline-changes.ts'
+import { type KeyHasher, SortKeyBuffer } from './sort-key-buffer.ts'
 
 /** A window that has grown to twice this weight (see `weightOf`) is cut back to this size. */
 export const DEADLINE_WINDOW = 4096
@@ -39,24 +30,8 @@ const SCAN_WEIGHT = 1024
 /** The first scan after a restart assumes long keys, because all shards scan at once. */
 const FIRST_ROW_WEIGHT = 16
 
-const DEADLINE_FORMAT = 1
 const noNames: ReadonlySet<string> = new Set()
-const rowValue = Uint8Array.of(DEADLINE_FORMAT)
-
-/** The changes to the index between two checkpoints. */
-interface Changes {
-  /** Maps a sort key to true if it was added to the index, or false if it was removed. These changes are newer than `swept`. */
-  members: Map<string, boolean>
-  /** Sort keys that were removed from the front of the index. They are kept apart because there may be millions. */
-  readonly swept: SortedStrings
-  /** Added sort keys that lie beyond the in-memory window (at or above its horizon). Some may have been removed again. */
-  readonly later: StringHeap
-  /**
-   * Added sort keys that would belong in the in-memory window, but whose slot is not served. They are in neither the window nor `later`.
-   */
-  suspended: string[]
-  bytes: number
-}
+const changed = new SortKeyBuffer()
 
 export class DeadlineIndex {
   readonly #windowMax: number
@@ -71,13 +46,16 @@ export class DeadlineIndex {
    */
   readonly #suspended: Map<number, Set<string> | null> = new Map()
   #suspendedWeight = 0
-  #active: Changes = noChanges()
-  #frozen: Changes | null = null
+  readonly #hasher: KeyHasher
+  #active: DeadlineChanges
+  #frozen: DeadlineChanges | null = null
   #releases = 0
   /** The expected weight of the rows that follow the window. The store limits a scan only by its number of rows. */
   #rowWeight = FIRST_ROW_WEIGHT
 
-  constructor(windowMax: number, slots: Pick<SlotTable, 'isServed' | 'unserved'>) {
+  constructor(windowMax: number, slots: Pick<SlotTable, 'isServed' | 'unserved'>, hasher: KeyHasher) {
+    this.#hasher = hasher
+    this.#active = new DeadlineChanges(hasher)
     this.#windowMax = windowMax
     this.#slots = slots
   }
@@ -108,14 +86,32 @@ export class DeadlineIndex {
   }
 
   get frozenCount(): number {
-    return this.#frozen === null ? 0 : this.#frozen.members.size + this.#frozen.swept.size
+    return this.#frozen?.count ?? 0
   }
 
-  /** Records that the deadline of the key `name` changed from `before` to `after`. 0 means no deadline or no entry. */
-  replace(name: string, before: number, after: number, isServed = true): void {
+  /**
+   * Records that the deadline of the key bytes[at..at + length) changed from `before` to `after`. 0 means no deadline or no entry. `hash`
+   * must come from this index's hasher.
+   */
+  replace(
+    bytes: Uint8Array,
+    at: number,
+    length: number,
+    hash: number,
+    before: number,
+    after: number,
+    isServed = true,
+  ): void {
     if (before === after) return
-    if (before !== 0) this.#remove(deadlineSortKey(before, name), isServed)
-    if (after !== 0) this.#add(deadlineSortKey(after, name), isServed)
+    changed.setKey(bytes, at, length, hash)
+    if (before !== 0) this.#remove(changed.setDeadline(before), isServed)
+    if (after !== 0) this.#add(changed.setDeadline(after), isServed)
+  }
+
+  /** Removes the first member, whose sort key `expired` has returned. */
+  removeFirst(text: string): void {
+    this.#active.removeFirst(text)
+    this.#removeFromWindow(text)
   }
 
   /** Suspends the deadlines of slots that are no longer served. */
@@ -147,15 +143,14 @@ export class DeadlineIndex {
       this.#window = new DeadlineWindow([...this.#window.toArray(), ...back].toSorted(compareStrings))
     // The window may have been trimmed since these members were suspended, so some may now lie beyond the horizon.
     for (const text of members)
-      if (!this.#isInWindow(text) && this.#isChanged(text) === true) this.#active.later.push(text)
+      if (!this.#isInWindow(text) && this.#isChanged(text) === true) this.#active.enqueue(text)
   }
 
   /** Empties the window, so that it is refilled from the store and from the changes that have not been checkpointed yet. */
   #resetWindow(): void {
-    for (const text of this.#window.toArray())
-      if (this.#isChanged(text) === true) this.#active.later.push(text)
+    for (const text of this.#window.toArray()) if (this.#isChanged(text) === true) this.#active.enqueue(text)
     for (const changes of [this.#active, this.#frozen]) {
-      for (const text of changes?.suspended ?? []) this.#active.later.push(text)
+      for (const text of changes?.suspended ?? []) this.#active.enqueue(text)
       if (changes !== null) changes.suspended = []
     }
     this.#window = new DeadlineWindow()
@@ -181,23 +176,17 @@ export class DeadlineIndex {
   }
 
   /**
-   * Returns the names and deadlines of the keys that a sweep of `count` entries at time `clock` may remove. Keys in `touched`
+   * Returns the sort keys that a sweep of `count` entries at time `clock` may remove. Keys in `touched`
    * are included but do not count towards `count`. Returns null if more of the index must be loaded first.
    */
-  expired(
-    clock: number,
-    count: number,
-    touched: ReadonlySet<string> = noNames,
-  ): { readonly name: string; readonly deadline: number }[] | null {
-    const found: { name: string; deadline: number }[] = []
+  expired(clock: number, count: number, touched: ReadonlySet<string> = noNames): string[] | null {
+    const found: string[] = []
     let left = count
     for (let index = 0; index < this.#window.length; index++) {
       const text = this.#window.at(index) ?? ''
-      const deadline = deadlineOf(text)
-      if (deadline > clock || left === 0) return found
-      const name = nameOf(text)
-      found.push({ name, deadline })
-      if (touched.size === 0 || !touched.has(name)) left -= 1
+      if (deadlineOf(text) > clock || left === 0) return found
+      found.push(text)
+      if (touched.size === 0 || !touched.has(nameOf(text))) left -= 1
     }
     const isComplete = left === 0 || this.#horizon === null || deadlineOf(this.#horizon) > clock
     return isComplete ? found : null
@@ -237,7 +226,7 @@ export class DeadlineIndex {
     const dropped = this.#window.truncate(this.#windowMax)
     this.#expectRowsLike(dropped)
     this.#horizon = dropped[0] ?? this.#horizon
-    for (const text of dropped) if (this.#isChanged(text) === true) this.#active.later.push(text)
+    for (const text of dropped) if (this.#isChanged(text) === true) this.#active.enqueue(text)
   }
 
   /** Initializes a new index from a checkpoint, with all members in the store and an empty window. */
@@ -248,15 +237,12 @@ export class DeadlineIndex {
   freeze(): void {
     assert(this.#frozen === null, 'deadlines: frozen twice')
     this.#frozen = this.#active
-    this.#active = noChanges()
+    this.#active = new DeadlineChanges(this.#hasher)
   }
 
-  *frozenRows(): Generator<RowChange> {
+  frozenRows(): Generator<RowChange> {
     assert(this.#frozen !== null, 'deadlines: nothing is frozen')
-    // The order matters, because a swept member may have been added again.
-    for (const key of this.#frozen.swept.bytes()) yield { kind: rowKind.deadline, slot: 0, key, value: null }
-    for (const [text, isMember] of this.#frozen.members)
-      yield { kind: rowKind.deadline, slot: 0, key: deadlineRowKey(text), value: isMember ? rowValue : null }
+    return this.#frozen.rows()
   }
 
   release(): void {
@@ -265,37 +251,31 @@ export class DeadlineIndex {
     this.#releases += 1
   }
 
-  #add(text: string, isServed: boolean): void {
-    this.#mark(text, true)
-    if (!this.#isInWindow(text)) this.#active.later.push(text)
-    else if (isServed) this.#window.insert(text)
+  #add(key: SortKeyBuffer, isServed: boolean): void {
+    const text = this.#textIfInWindow(key)
+    this.#active.add(key, text === null)
+    if (text === null) return
+    if (isServed) this.#window.insert(text)
     else this.#suspend(text, slotOfDeadline(text))
   }
 
-  #remove(text: string, isServed: boolean): void {
-    this.#mark(text, false)
-    if (!isServed) {
-      if (this.#suspended.get(slotOfDeadline(text))?.delete(text) === true)
-        this.#suspendedWeight -= weightOf(text)
-      return
-    }
-    if (!this.#isInWindow(text)) return
+  #remove(key: SortKeyBuffer, isServed: boolean): void {
+    this.#active.remove(key)
+    const text = isServed ? this.#textIfInWindow(key) : key.toText()
+    if (text === null) return
+    if (isServed) this.#removeFromWindow(text)
+    else if (this.#suspended.get(slotOfDeadline(text))?.delete(text) === true)
+      this.#suspendedWeight -= weightOf(text)
+  }
+
+  #removeFromWindow(text: string): void {
     if (!this.#window.remove(text)) failInvariant(`deadline ${deadlineOf(text)} of a key is not in the index`)
   }
 
-  #mark(text: string, isMember: boolean): void {
-    const active = this.#active
-    // Additions and removals of a member alternate, so a second change undoes the first, and the store needs neither. The bytes stay
-    // counted, because `later` may still hold the string.
-    if (active.members.size > 0 && active.members.delete(text)) return
-    if (!isMember && text === this.#window.at(0) && active.swept.append(text)) {
-      // The buffer of `swept` may be half empty.
-      active.bytes += 2 * text.length
-    } else {
-      if (text.length >= UNHASHED_LENGTH) active.members = asKeyMap(active.members)
-      active.members.set(text, isMember)
-      active.bytes += text.length + ENTRY_OVERHEAD_BYTES
-    }
+  #textIfInWindow(key: SortKeyBuffer): string | null {
+    if (this.#horizon !== null && key.deadline > deadlineOf(this.#horizon)) return null
+    const text = key.toText()
+    return this.#isInWindow(text) ? text : null
   }
 
   /**
@@ -303,7 +283,7 @@ export class DeadlineIndex {
    * key.
    */
   #isChanged(text: string): boolean | undefined {
-    return changeIn(this.#active, text) ?? (this.#frozen === null ? undefined : changeIn(this.#frozen, text))
+    return this.#active.changeOf(text) ?? this.#frozen?.changeOf(text)
   }
 
   #isInWindow(text: string): boolean {
@@ -318,21 +298,25 @@ export class DeadlineIndex {
     const last = rows.at(-1)
     const scannedTo = rows.length < limit || last === undefined ? null : above(last)
     let at = 0
+    let previous = ''
+    let later = this.#peekBeyondHorizon()
     for (let taken = 0; taken < this.#windowMax;) {
       const row = rows[at]
-      const later = this.#peekBeyondHorizon()
       const isRow = row !== undefined && (later === undefined || row <= later.text)
       const text = isRow ? row : later?.text
-      if (text === undefined || (scannedTo !== null && text >= scannedTo)) {
+      if (text === undefined || (!isRow && scannedTo !== null && text >= scannedTo)) {
         this.#horizon = scannedTo
         return
       }
       if (isRow) at += 1
-      else later?.heap.pop()
+      else {
+        later?.changes.dequeue()
+        later = this.#peekBeyondHorizon()
+      }
       const change = this.#isChanged(text)
-      // Skip duplicates and stale members. A sort key may appear both as a row and in a heap, and several times in a heap.
-      if (this.#isInWindow(text) || change === false || (!isRow && change === undefined)) continue
-      this.#horizon = above(text)
+      // Skip duplicates and stale members. A sort key may appear both as a row and in a queue, and several times in a queue.
+      if (text === previous || this.#isInWindow(text) || !(change ?? isRow)) continue
+      previous = text
       const slot = this.#slots.unserved.count === 0 ? null : slotOfDeadline(text)
       if (slot === null || this.#slots.isServed(slot)) {
         this.#window.insert(text)
@@ -341,19 +325,20 @@ export class DeadlineIndex {
         this.#suspend(text, slot)
       }
     }
+    this.#horizon = above(previous)
   }
 
   #expectRowsLike(texts: readonly string[]): void {
     if (texts.length > 0) this.#rowWeight = totalWeight(texts) / texts.length
   }
 
-  #peekBeyondHorizon(): { readonly heap: StringHeap; readonly text: string } | undefined {
-    const { later: active } = this.#active
-    const frozen = this.#frozen?.later
+  #peekBeyondHorizon(): { readonly changes: DeadlineChanges; readonly text: string } | undefined {
+    const active = this.#active
+    const frozen = this.#frozen
     const [first, second] = [active.peek(), frozen?.peek()]
-    if (second !== undefined && frozen !== undefined && (first === undefined || second < first))
-      return { heap: frozen, text: second }
-    return first === undefined ? undefined : { heap: active, text: first }
+    if (second !== undefined && frozen !== null && (first === undefined || second < first))
+      return { changes: frozen, text: second }
+    return first === undefined ? undefined : { changes: active, text: first }
   }
 }
 
@@ -371,12 +356,3 @@ const compareStrings = (left: string, right: string): number => (left < right ? 
 
 /** Returns the smallest string that sorts after `text`. */
 const above = (text: string): string => `${text}\0`
-
-function changeIn({ members, swept }: Changes, text: string): boolean | undefined {
-  // Even an empty map would compute the string's hash.
-  return (members.size === 0 ? undefined : members.get(text)) ?? (swept.has(text) ? false : undefined)
-}
-
-function noChanges(): Changes {
-  return { members: new Map(), swept: new SortedStrings(), later: new StringHeap(), suspended: [], bytes: 0 }
-}

@@ -6,8 +6,8 @@ import { limits, slotAt } from '@quorate/protocol'
 import { BadStateError } from '../rows/bad-state-error.ts'
 import { keyName, keyFromName } from '../entries/key-name.ts'
 
-const DEADLINE_BYTES = 8
-const TWO_TO_32 = 0x1_0000_0000
+export const DEADLINE_BYTES = 8
+export const TWO_TO_32 = 0x1_0000_0000
 
 export function deadlineSortKey(deadline: number, name: string): string {
   const high = Math.floor(deadline / TWO_TO_32)
@@ -34,6 +34,10 @@ export function deadlineOf(text: string): number {
 
 export function nameOf(text: string): string {
   return text.slice(DEADLINE_BYTES)
+}
+
+export function keyOf(text: string): Uint8Array {
+  return keyFromName(text, DEADLINE_BYTES)
 }
 
 /** A reusable buffer in which `slotOfDeadline` converts its argument to bytes. */

@@ -16,9 +16,10 @@ export function keyName(key: Uint8Array): string {
 /** Up to this length, a loop copies a key faster than a view and `set` do. */
 export const LOOPED_BYTES_MAX = 128
 
-export function keyFromName(name: string): Uint8Array {
-  const key = new Uint8Array(name.length)
-  if (name.length > LOOPED_BYTES_MAX) Buffer.from(key.buffer).write(name, 'latin1')
-  else for (let at = 0; at < name.length; at++) key[at] = name.charCodeAt(at)
+/** The name begins at `start` in the text. */
+export function keyFromName(text: string, start = 0): Uint8Array {
+  const key = new Uint8Array(text.length - start)
+  if (key.length > LOOPED_BYTES_MAX) Buffer.from(key.buffer).write(text.slice(start), 'latin1')
+  else for (let at = 0; at < key.length; at++) key[at] = text.charCodeAt(start + at)
   return key
 }

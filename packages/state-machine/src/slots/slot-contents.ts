@@ -1,11 +1,19 @@
 /**
  * The per-slot totals of a shard, kept in typed arrays instead of objects, so that a write only updates a few numbers. A freeze copies
- * about 28 bytes for each slot that has changed since the previous freeze.
+ * 42 bytes for each slot that has changed since the previous freeze.
  */
 import { limits, nextSlotIn } from '@quorate/protocol'
 import { assert, failInvariant } from '../assert.ts'
-import { addHash, emptySum, type Hash, type HashSum, subtractHash } from '../hash.ts'
-import { hashContent, noContent, type SlotContent } from './slot-content.ts'
+import {
+  emptySum,
+  finishHash,
+  type Hash,
+  hashNumberInto,
+  type HashSum,
+  type Lanes,
+  laneSeeds,
+} from '../hash.ts'
+import { noContent, type SlotContent } from './slot-content.ts'
 
 const INITIAL_CAPACITY = 16
 
@@ -28,11 +36,11 @@ const UNSUMMED = 2
 /** The totals of the changed slots at a freeze. Typed arrays avoid keeping thousands of objects alive for the duration of a checkpoint. */
 interface FrozenContents {
   readonly slots: Uint16Array
-  /** Count, bytes, low, high and pinned bytes of each slot. */
+  /** A copy of the first `FROZEN_FIELDS` fields of each slot. */
   readonly numbers: Float64Array
 }
 
-const FROZEN_NUMBERS = 5
+const FROZEN_FIELDS = HIGH + 1
 
 export class SlotContents {
   /** Maps each slot to 1 + its index in `#slots`, or 0 if it has no index. Allocated lazily, so an empty shard does not pay for it. */
@@ -54,7 +62,7 @@ export class SlotContents {
   /** Returns the totals of a slot's entries. */
   of(slot: number): SlotContent {
     const index = (this.#indexBySlot[slot] ?? 0) - 1
-    return index < 0 ? noContent(slot) : this.#content(index)
+    return index < 0 ? noContent(slot) : contentAt(slot, this.#fields, FIELDS * index)
   }
 
   /** Loads the first and the last field that `change` uses into the CPU's cache. */
@@ -125,18 +133,21 @@ export class SlotContents {
   /** Returns the sum of the hashes of all non-empty slots. Only the slots that changed since the last call are rehashed. */
   hash(): Hash {
     const fields = this.#fields
-    const summed = { low: 0, high: 0 }
-    for (const index of this.#unsummed) {
+    let low = this.#sum.low | 0
+    let high = this.#sum.high | 0
+    // The first checkpoints run this loop unoptimized, for thousands of slots in one turn, so it allocates nothing.
+    for (let next = 0; next < this.#unsummed.length; next++) {
+      const index = this.#unsummed[next] ?? 0
       const at = FIELDS * index
-      summed.low = fields[at + SUMMED_LOW] ?? 0
-      summed.high = fields[at + SUMMED_HIGH] ?? 0
-      subtractHash(this.#sum, summed)
-      const hash = this.#field(index, COUNT) > 0 ? hashContent(this.#content(index)) : noHash
-      addHash(this.#sum, hash)
-      fields[at + SUMMED_LOW] = hash.low
-      fields[at + SUMMED_HIGH] = hash.high
+      hashSlot(this.#slots[index] ?? 0, fields, at)
+      low = (low + lanes.low - (fields[at + SUMMED_LOW] ?? 0)) | 0
+      high = (high + lanes.high - (fields[at + SUMMED_HIGH] ?? 0)) | 0
+      fields[at + SUMMED_LOW] = lanes.low
+      fields[at + SUMMED_HIGH] = lanes.high
       fields[at + FLAGS] = (fields[at + FLAGS] ?? 0) & ~UNSUMMED
     }
+    this.#sum.low = low >>> 0
+    this.#sum.high = high >>> 0
     this.#unsummed.length = 0
     return { low: this.#sum.low, high: this.#sum.high }
   }
@@ -144,12 +155,15 @@ export class SlotContents {
   freeze(): void {
     assert(this.#frozen === null, 'slot contents: frozen twice')
     const slots = new Uint16Array(this.#dirty.length)
-    const numbers = new Float64Array(FROZEN_NUMBERS * slots.length)
-    for (const [at, index] of this.#dirty.entries()) {
-      slots[at] = this.#slots[index] ?? 0
-      const { count, bytes, low, high, pinnedBytes } = this.#content(index)
-      numbers.set([count, bytes, low, high, pinnedBytes], FROZEN_NUMBERS * at)
-      this.#fields[FIELDS * index + FLAGS] = this.#field(index, FLAGS) & ~DIRTY
+    const numbers = new Float64Array(FROZEN_FIELDS * slots.length)
+    const fields = this.#fields
+    for (let next = 0; next < slots.length; next++) {
+      const index = this.#dirty[next] ?? 0
+      const at = FIELDS * index
+      slots[next] = this.#slots[index] ?? 0
+      for (let field = 0; field < FROZEN_FIELDS; field++)
+        numbers[FROZEN_FIELDS * next + field] = fields[at + field] ?? 0
+      fields[at + FLAGS] = (fields[at + FLAGS] ?? 0) & ~DIRTY
     }
     this.#dirty.length = 0
     this.#frozen = { slots, numbers }
@@ -163,10 +177,8 @@ export class SlotContents {
   *frozen(): Generator<SlotContent> {
     assert(this.#frozen !== null, 'slot contents: nothing is frozen')
     const { slots, numbers } = this.#frozen
-    for (const [at, slot] of slots.entries()) {
-      const [count = 0, bytes = 0, low = 0, high = 0, pinnedBytes = 0] = numbers.subarray(FROZEN_NUMBERS * at)
-      yield { slot, count, bytes, pinnedBytes, low, high }
-    }
+    for (let next = 0; next < slots.length; next++)
+      yield contentAt(slots[next] ?? 0, numbers, FROZEN_FIELDS * next)
   }
 
   release(): void {
@@ -176,17 +188,6 @@ export class SlotContents {
 
   #field(index: number, field: number): number {
     return this.#fields[FIELDS * index + field] ?? 0
-  }
-
-  #content(index: number): SlotContent {
-    return {
-      slot: this.#slots[index] ?? 0,
-      count: this.#field(index, COUNT),
-      bytes: this.#field(index, BYTES),
-      pinnedBytes: this.#field(index, PINNED),
-      low: this.#field(index, LOW),
-      high: this.#field(index, HIGH),
-    }
   }
 
   #isEmpty(index: number): boolean {
@@ -223,4 +224,28 @@ export class SlotContents {
   }
 }
 
-const noHash: Hash = { low: 0, high: 0 }
+function contentAt(slot: number, fields: Float64Array, at: number): SlotContent {
+  return {
+    slot,
+    count: fields[at + COUNT] ?? 0,
+    bytes: fields[at + BYTES] ?? 0,
+    pinnedBytes: fields[at + PINNED] ?? 0,
+    low: fields[at + LOW] ?? 0,
+    high: fields[at + HIGH] ?? 0,
+  }
+}
+
+const lanes: Lanes = { low: 0, high: 0 }
+
+/** Sets `lanes` to the hash of a slot's totals, which is 0 for an empty slot. */
+function hashSlot(slot: number, fields: Float64Array, at: number): void {
+  lanes.low = laneSeeds.low | 0
+  lanes.high = laneSeeds.high | 0
+  hashNumberInto(lanes, slot)
+  for (let field = COUNT; field <= HIGH; field++)
+    if (field !== PINNED) hashNumberInto(lanes, fields[at + field] ?? 0)
+  if (fields[at + PINNED] !== 0) hashNumberInto(lanes, fields[at + PINNED] ?? 0)
+  const isEmpty = fields[at + COUNT] === 0
+  lanes.low = isEmpty ? 0 : finishHash(lanes.low) | 0
+  lanes.high = isEmpty ? 0 : finishHash(lanes.high) | 0
+}

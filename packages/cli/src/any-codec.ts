@@ -1,6 +1,11 @@
 // Decodes stored values without knowing which codec the application used.
 import { type Codec, resolveCodec } from '@quorate/client'
-import { createValuePacker, decodeCollectionHeader, describeInstance } from '@quorate/protocol'
+import {
+  createValuePacker,
+  decodeCollectionHeader,
+  decompressValue,
+  describeInstance,
+} from '@quorate/protocol'
 
 const msgpack = resolveCodec('msgpack')
 /** `stringify` also reads the values of the codec `json`. */
@@ -26,6 +31,21 @@ export const anyCodec: Codec = {
     }
     return bytes
   },
+}
+
+/** Like `anyCodec`, but also decompresses. A node does not use it, because a page of small entries could then hold up its shards. */
+export const commandLineCodec: Codec = {
+  encode: (value) => anyCodec.encode(value),
+  decode: (bytes) => anyCodec.decode(tryDecompress(bytes) ?? bytes),
+}
+
+/** Like `decompressValue`, but returns null for a value that is damaged or too large. */
+export function tryDecompress(stored: Uint8Array, bytesMax?: number): Uint8Array | null {
+  try {
+    return decompressValue(stored, bytesMax)
+  } catch {
+    return null
+  }
 }
 
 /**

@@ -4,7 +4,7 @@ import process from 'node:process'
 import { createInterface } from 'node:readline/promises'
 import { addAbortSignal } from 'node:stream'
 import { isatty } from 'node:tty'
-import { anyCodec } from './any-codec.ts'
+import { commandLineCodec } from './any-codec.ts'
 import { connectFromHere } from './container-client.ts'
 import type { CliContext } from './context.ts'
 import { type ExitCode, exitCodes } from './exit-code.ts'
@@ -54,7 +54,8 @@ export async function main(args: readonly string[], launch: Launch = { threadsBe
       },
     },
     // No abort signal is added at this level: each operation passes its own, and connecting is bounded only by its timeout.
-    connect: (endpoints, options) => connectFromHere(process.env, endpoints, { codec: anyCodec, ...options }),
+    connect: (endpoints, options) =>
+      connectFromHere(process.env, endpoints, { codec: commandLineCodec, ...options }),
   })
   process.exitCode = code
   // Flush standard output before exiting. Sockets that are still open after that are no longer needed.

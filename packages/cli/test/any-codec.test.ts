@@ -1,8 +1,9 @@
-import { type CodecName, resolveCodec } from '@quorate/client'
+import { type CodecName, compressed, resolveCodec } from '@quorate/client'
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { anyCodec } from '../src/any-codec.ts'
+import { anyCodec, commandLineCodec } from '../src/any-codec.ts'
 import { formatValue } from '../src/output.ts'
+import { entryRow, shownValue } from '../src/page/describe-entry.ts'
 
 /** Values that reach a codec, which safe integers never do. */
 const values = fc
@@ -60,4 +61,20 @@ test('an instance of a registered class is shown with its name, and the BigInts 
     value: 7,
   })
   expect(anyCodec.decode(Buffer.from('/*bigint*/["1n"]'))).toEqual([1n])
+})
+
+test('the command line shows a compressed value, or its bytes if it is damaged', () => {
+  const value = ['a'.repeat(2_000)]
+  const bytes = compressed('json').encode(value)
+  expect(commandLineCodec.decode(bytes)).toEqual(value)
+  expect(commandLineCodec.decode(bytes.subarray(0, 20))).toEqual(bytes.subarray(0, 20))
+})
+
+test.each([
+  [2_000, { format: 'text', text: 'a'.repeat(2_000), isCut: false }],
+  [2 ** 20, null],
+])('the dashboard decompresses only an opened value of up to 1 MiB: %i characters', (length, shown) => {
+  const value = { type: 'bytes', bytes: compressed().encode('a'.repeat(length)) } as const
+  expect(entryRow({ key: Buffer.from('key'), value, version: 1, expiresAt: 0 }, 0).type).toBe('compressed')
+  expect(shownValue(value)).toEqual(shown)
 })

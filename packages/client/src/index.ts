@@ -49,6 +49,7 @@ export type { PemSource, TlsOptions } from '@quorate/runtime'
 export type { ClientRuntime } from './runtime.ts'
 export type { StoredClass, StoredClasses, TypedArrayClass } from './values/classes.ts'
 export type { Codec } from './values/codec.ts'
+export { compressed } from './values/compressed.ts'
 export type { BytesAs } from './values/buffers.ts'
 export { type CodecName, resolveCodec } from './values/value.ts'
 export {

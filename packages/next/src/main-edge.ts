@@ -1,6 +1,6 @@
 // Replaces `quorate` and `quorate/next` under the export condition `edge-light`. Next.js bundles the handler's file into middleware and
 // edge routes, which have no sockets. That file must load there, and any real use must say why it fails (docs/guide/next.md).
-import { type Cache, QuorateError } from '@quorate/client'
+import { type Cache, type Codec, QuorateError } from '@quorate/client'
 import type { IncrementalCacheHandler, NextCacheHandler, UseCacheHandler } from './next-types.ts'
 
 export { durationMs, isWriteRefused, QuorateError } from '@quorate/client'
@@ -32,6 +32,12 @@ export function connect(): Promise<Cache> {
 }
 
 export const resolveCodec = (): never => refuse("Quorate's resolveCodec()")
+
+/** Returns a codec whose methods throw. The handler's file may still pass it to `connect`. */
+export const compressed = (): Codec => ({
+  encode: () => refuse("Quorate's compressed()"),
+  decode: () => refuse("Quorate's compressed()"),
+})
 
 /** Returns handlers that cache nothing. They reject an invalidation, because other processes would go on serving the old entries. */
 export function createCacheHandler(): NextCacheHandler {

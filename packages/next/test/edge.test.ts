@@ -11,6 +11,8 @@ test('the edge module has every export of quorate and quorate/next, because a mi
 test('in the edge runtime a client can be made and listened to, but its operations throw', async () => {
   const cache = await edge.connect()
   cache.on('error', () => undefined)
+  const codec = edge.compressed()
+  expect(() => codec.encode('value')).toThrow('needs Node.js')
   expect(() => cache.get('key')).toThrow("Quorate's get() needs Node.js")
 })
 

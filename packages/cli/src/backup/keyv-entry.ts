@@ -1,6 +1,7 @@
 // Parses and rewrites entries stored by the Keyv adapter (docs/internals/adapters.md, "Stored format").
 import { resolveCodec } from '@quorate/client'
-import type { KeyvCompanion } from '@quorate/protocol'
+import { compressValue, decompressValue, type KeyvCompanion } from '@quorate/protocol'
+import { tryDecompress } from '../any-codec.ts'
 
 export const DEFAULT_KEYV_PREFIX = 'keyv'
 
@@ -35,14 +36,15 @@ const JSON_ARRAY = 0x5b
 /** The MessagePack type bytes for arrays of two and three items. */
 const MSGPACK_ARRAYS = new Set([0x92, 0x93])
 
-/** Returns null if the value does not have the shape of a `KeyvValue`, or uses a codec other than `msgpack` or `json`. */
+/** Returns null if the value does not have the shape of a `KeyvValue`, or uses a codec other than `msgpack` or `json`, compressed or not. */
 export function parseKeyvValue(stored: unknown): KeyvValue | null {
-  if (!(stored instanceof Uint8Array)) return null
-  const [first = 0] = stored
+  const bytes = stored instanceof Uint8Array ? tryDecompress(stored) : null
+  if (bytes === null) return null
+  const [first = 0] = bytes
   if (first !== JSON_ARRAY && !MSGPACK_ARRAYS.has(first)) return null
   let items: unknown[]
   try {
-    items = codecs[first === JSON_ARRAY ? 'json' : 'msgpack'].decode(stored) as unknown[]
+    items = codecs[first === JSON_ARRAY ? 'json' : 'msgpack'].decode(bytes) as unknown[]
   } catch {
     return null
   }
@@ -51,14 +53,17 @@ export function parseKeyvValue(stored: unknown): KeyvValue | null {
   if (length !== undefined && !isNatural(length)) return null
   // Require the adapter's exact encoding, because `withGeneration` relies on its length. Other programs may encode the same number
   // differently.
-  const head = headOf(stored, generation)
-  if (Buffer.compare(stored.subarray(0, head.length), head) !== 0) return null
+  const head = headOf(bytes, generation)
+  if (Buffer.compare(bytes.subarray(0, head.length), head) !== 0) return null
   return { generation, length, isSerialized: typeof data === 'string' && data.startsWith('{"value":') }
 }
 
-/** Returns the stored value with its generation replaced by `next`. All other bytes are unchanged. */
-export const withGeneration = (stored: Uint8Array, { generation }: KeyvValue, next: number): Uint8Array =>
-  Buffer.concat([headOf(stored, next), stored.subarray(headOf(stored, generation).length)])
+/** Returns the stored value with its generation replaced by `next`. All other bytes of the encoded value are unchanged. */
+export function withGeneration(stored: Uint8Array, { generation }: KeyvValue, next: number): Uint8Array {
+  const bytes = decompressValue(stored)
+  const rewritten = Buffer.concat([headOf(bytes, next), bytes.subarray(headOf(bytes, generation).length)])
+  return bytes === stored ? rewritten : compressValue(rewritten)
+}
 
 /** Encodes the start of a value, up to and including `generation`, in the same format as `stored`. */
 function headOf(stored: Uint8Array, generation: number): Uint8Array {

@@ -10,12 +10,14 @@ import {
   decodeLimitValue,
   decodeLockValue,
   decodeTaggedValue,
+  isCompressedValue,
   isLargeValueHead,
   isPlaceholder,
+  limits,
   type ScannedEntry,
   type Value,
 } from '@quorate/protocol'
-import { anyCodec } from '../any-codec.ts'
+import { anyCodec, tryDecompress } from '../any-codec.ts'
 import { formatValue } from '../output.ts'
 import { databaseOf, databasePrefixes } from './databases.ts'
 
@@ -41,9 +43,11 @@ export function entryRow({ key, value, expiresAt }: ScannedEntry, t: number): En
 const sizeOf = (bytes: Uint8Array): number =>
   decodeLargeValueHead(bytes)?.length ?? bytes.length + (decodeCollectionHeader(bytes)?.pageBytes ?? 0)
 
-/** Returns null for a collection, a large value, and a value that is still being loaded. */
+/** Returns null for a collection, a value that is large as stored or when decompressed, and a value that is still being loaded. */
 export function shownValue(stored: Value): ShownValue | null {
-  const { value } = decode(stored)
+  const { value: plain, compressed } = decode(stored)
+  const original = compressed && tryDecompress(compressed, limits.valueBytes)
+  const value = original ? decode({ type: 'bytes', bytes: original }).value : plain
   if (value === undefined) return null
   if (value instanceof Uint8Array)
     return cut('hex', Buffer.from(value.subarray(0, VALUE_MAX)).toString('hex'))
@@ -66,12 +70,18 @@ const cut = (format: ShownValue['format'], text: string): ShownValue => ({
   isCut: text.length > VALUE_MAX,
 })
 
-function decode(outer: Value): { readonly type: string; readonly value?: unknown } {
+function decode(outer: Value): {
+  readonly type: string
+  readonly value?: unknown
+  readonly compressed?: Uint8Array
+} {
   const stored = (outer.type === 'bytes' ? decodeTaggedValue(outer.bytes)?.value : undefined) ?? outer
   if (stored.type === 'integer') return { type: 'number', value: stored.integer }
   const { bytes } = stored
   if (isPlaceholder(bytes)) return { type: 'loading' }
   if (isLargeValueHead(bytes)) return { type: 'large value' }
+  // A node lists many entries in one turn, so only `shownValue` decompresses.
+  if (isCompressedValue(bytes)) return { type: 'compressed', compressed: bytes }
   const header = decodeCollectionHeader(bytes)
   if (header !== null) return { type: header.type }
   const lock = decodeLockValue(bytes)

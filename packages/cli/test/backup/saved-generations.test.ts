@@ -1,5 +1,5 @@
 // Which entries of a file are Keyv's. A program's own entry that is taken for one would be changed or lost.
-import { resolveCodec } from '@quorate/client'
+import { compressed, resolveCodec } from '@quorate/client'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { parseKeyvValue, withGeneration } from '../../src/backup/keyv-entry.ts'
@@ -43,13 +43,13 @@ test('a file is refused if the names of its Keyv generations exceed 32 MiB', () 
 
 test('rewriting the generation of an entry gives the bytes that the Keyv adapter would write', () => {
   const version = fc.oneof(fc.nat(300), fc.maxSafeNat())
-  const codec = fc.constantFrom(msgpack, resolveCodec('json'))
+  const codec = fc.constantFrom(msgpack, resolveCodec('json'), compressed(), compressed('json'))
   fc.assert(
     fc.property(
       codec,
       version,
       version,
-      fc.string(),
+      fc.oneof(fc.string(), fc.constant('long'.repeat(300))),
       fc.array(fc.nat(9), { maxLength: 1 }),
       (one, old, next, ...rest) => {
         const encode = (generation: number) => Buffer.from(one.encode([generation, ...rest.flat()]))

@@ -9,6 +9,18 @@ export interface Codec {
   decode(bytes: Uint8Array): unknown
 }
 
+/**
+ * The key under which a result of `compressed` keeps its argument. The symbol is shared, because a program may load the package both as
+ * CommonJS and as an ES module. The property is not enumerable, so a codec that is derived from that result counts as the user's own.
+ */
+export const INNER_CODEC: unique symbol = Symbol.for('quorate.innerCodec')
+
+/** Returns the codec or name that was passed to `compressed`, and any other option unchanged. */
+export const innerCodecOf = <Option>(option: Option): Option =>
+  typeof option === 'object' && option !== null && Object.hasOwn(option, INNER_CODEC)
+    ? (Reflect.get(option, INNER_CODEC) as Option)
+    : option
+
 const PLAIN_DATA_HINT =
   "store plain data, register a class with the option classes, or use codec: 'stringify' to store what JSON.stringify would send"
 

@@ -2,7 +2,8 @@
 import { QuorateError } from '@quorate/protocol'
 import { type BytesAs, checkedBytes } from './buffers.ts'
 import { ClassRegistry, type StoredClasses } from './classes.ts'
-import type { Codec } from './codec.ts'
+import { type Codec, innerCodecOf } from './codec.ts'
+import { compressed } from './compressed.ts'
 import { createMsgpackCodec } from './msgpack.ts'
 import { asBuiltIn, type CodecName, resolveCodec } from './value.ts'
 
@@ -35,13 +36,16 @@ export function valueSettings(
   const known = inherited?.classes ?? new ClassRegistry()
   const classes = options.classes === undefined ? known : known.with(options.classes)
   const settings = { bytes, classes, codecOption }
-  if (codecOption !== 'msgpack') {
-    const codec = resolveCodec(codecOption)
+  // The other options apply to the codec within `compressed`, so that codec is made first and then wrapped again.
+  const innerOption = innerCodecOf(codecOption)
+  const wrap = (codec: Codec): Codec => (innerOption === codecOption ? codec : compressed(codec))
+  if (innerOption !== 'msgpack') {
+    const codec = wrap(resolveCodec(innerOption))
     if (options.classes === undefined) return { ...settings, codec }
     throw new QuorateError('ARGUMENT_INVALID', 'not-done', 'the option classes needs the codec "msgpack"')
   }
-  if (inherited?.codecOption === 'msgpack' && bytes === inherited.bytes && classes === known)
+  if (inherited?.codecOption === codecOption && bytes === inherited.bytes && classes === known)
     return { ...settings, codec: inherited.codec }
   const onBuffer = bytes === undefined ? warnOfBuffer : undefined
-  return { ...settings, codec: asBuiltIn(createMsgpackCodec({ classes, bytes, onBuffer })) }
+  return { ...settings, codec: wrap(asBuiltIn(createMsgpackCodec({ classes, bytes, onBuffer }))) }
 }

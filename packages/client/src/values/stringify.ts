@@ -4,7 +4,7 @@
 // a cycle. A `Buffer` becomes `{ type: 'Buffer', data: [1, 2] }`.
 import { types } from 'node:util'
 import { QuorateError } from '@quorate/protocol'
-import type { Codec } from './codec.ts'
+import { type Codec, innerCodecOf } from './codec.ts'
 
 /**
  * Begins a text that has BigInts. In such a text, `"12n"` is a BigInt, and a string of that form has one more `n`. The mark is not JSON, so
@@ -63,15 +63,15 @@ function parseMarked(text: string): unknown {
 }
 
 /**
- * Wraps a loader or an updater if `codec` is `stringify`, so that its result is converted before anything else sees it. The caller then
- * gets the same form as a read with `reader`, whether or not the value is stored.
+ * Wraps a loader or an updater if `codec` is `stringify`, compressed or not, so that its result is converted before anything else sees it.
+ * The caller then gets the same form as a read with `reader`, whether or not the value is stored.
  */
 export function withStoredForm<Argument, V>(
   produce: (argument: Argument) => V | PromiseLike<V>,
   codec: Codec,
   reader: Codec,
 ): (argument: Argument) => V | PromiseLike<V> {
-  if (codec !== stringifyCodec) return produce
+  if (innerCodecOf(codec) !== stringifyCodec) return produce
   return async (argument) => storedFormOf(await produce(argument), reader) as V
 }
 

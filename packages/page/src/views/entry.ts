@@ -80,9 +80,12 @@ export function Entry({ query }: { readonly query: Query }): Markup {
     ${mark && html`<footer class="note">${mark.note}</footer>`}
     ${data?.members && memberTable(data.members, query)}
     ${data?.type === 'loading' && emptyState('No value yet', 'A client is loading it with getOrSet.')}
-    ${data?.type === 'large value' && emptyState('Too large to show', 'Read it with quorate get.')}
+    ${data && isTooLarge(data) && emptyState('Too large to show', 'Read it with quorate get.')}
   </section>`
 }
+
+const isTooLarge = ({ type, value }: EntryDetails): boolean =>
+  type === 'large value' || (type === 'compressed' && value === null)
 
 function facts(entry: EntryDetails): Markup {
   const { leftMs, version, shard, slot, isPinned, tags } = entry

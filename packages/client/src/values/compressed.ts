@@ -1,0 +1,20 @@
+// The codec that compresses the bytes of another codec (docs/guide/values.md, "Compression").
+import { compressValue, decompressValue } from '@quorate/protocol'
+import { type Codec, INNER_CODEC, innerCodecOf } from './codec.ts'
+import { asBuiltIn, type CodecName, encodedBy, isBuiltIn, resolveCodec } from './value.ts'
+
+/**
+ * Returns a codec that compresses the bytes of `codec` with Brotli. Default `msgpack`. Values under 1 KiB and values that hardly shrink keep
+ * their bytes. It also reads the values that `codec` alone has written, but `codec` alone cannot read a compressed value.
+ * @throws QuorateError `ARGUMENT_INVALID`, `not-done`.
+ */
+export function compressed(codec: CodecName | Codec = 'msgpack'): Codec {
+  const option = innerCodecOf(codec)
+  const inner = resolveCodec(option)
+  const outer: Codec = {
+    encode: (value) => compressValue(encodedBy(inner, value)),
+    decode: (bytes) => inner.decode(decompressValue(bytes)),
+  }
+  Object.defineProperty(outer, INNER_CODEC, { value: option })
+  return isBuiltIn(inner) ? asBuiltIn(outer) : outer
+}

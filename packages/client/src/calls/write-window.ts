@@ -71,7 +71,7 @@ export class WriteWindow<Write extends WindowedWrite<Write>> {
       this.#bytesMax = Math.max(WRITE_WINDOW_BYTES_MIN, Math.min(this.#bytesMax, this.#bytes) - (bytes >> 1))
   }
 
-  /** Removes a write that has ended, and starts the waiting writes that now fit. */
+  /** Removes a write that has ended or will enter again, and starts the waiting writes that now fit. */
   release(ended: Write, clock: Pick<Clock, 'monotonicMs'>, start: (write: Write) => void): void {
     if (ended.queueEntry === null) this.#bytes -= ended.length
     else ended.queueEntry.remove()

@@ -121,7 +121,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
 
   // Starting an attempt.
 
-  /** Starts the next attempt, unless the call first has to wait for a shard map or a session. */
+  /** Starts the next attempt, unless the call first has to wait for a shard map, earlier writes or a session. */
   #attempt(call: Call, now: number = this.now): void {
     if (call.done) return
     this.elections.check(call)
@@ -134,6 +134,10 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     const group = this.#targetGroup(call, wanted)
     const address = group === 0 ? null : this.#addressFor(call, group, now)
     if (address === null) return this.#waitForMap(call)
+    if (call.kind === 'write' && call.usesWindow && !this.#sessions.of(group).window.admits(call)) {
+      call.phase = 'backoff'
+      return this.deadlines.pause(call, call.deadlineAt)
+    }
     if (call.kind === 'write' && call.session === null && !this.#assignSequence(call, group)) return
     call.phase = 'attempt'
     const settles = call.openAttempts > 0 && (group !== wanted || call.lastFailure?.code === 'MOVED')
@@ -174,14 +178,9 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
 
   // Assigning sequence numbers to writes (docs/internals/sessions.md, "Sessions").
 
-  /** Assigns the call a session and sequence number. Returns false if the call has to wait for a session or for earlier writes. */
+  /** Assigns the call a session and sequence number. Returns false if the call has to wait for a session. */
   #assignSequence(call: Call, group: GroupId): boolean {
     const pool = this.#sessions.of(group)
-    if (call.usesWindow && !pool.window.admits(call)) {
-      call.phase = 'backoff'
-      this.deadlines.pause(call, call.deadlineAt)
-      return false
-    }
     // The call's slot may have moved while it waited for a session of another shard.
     if (call.phase === 'session' && !pool.waiting.has(call)) this.#sessions.leave(call)
     if (pool.assignSequence(call)) return true
@@ -327,7 +326,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
       return this.deadlines.awaitAttempt(call, request, Math.min(now + call.attemptMs, call.deadlineAt))
     if (this.now >= call.deadlineAt && !call.extendDeadline(this.now)) {
       if (call.phase === 'session') call.lastFailure = this.#sessions.failureFor(call) ?? call.lastFailure
-      if (call.queueEntry !== null) call.lastFailure = windowFull
+      if (call.queueEntry !== null && call.session === null) call.lastFailure = windowFull
       return this.#timeOut(call, this.now)
     }
     if (call.phase === 'attempt' && call.request !== null) this.#timeOutAttempt(call, call.request)
@@ -387,6 +386,9 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
       call.isUnbatched = true
     if (call.openAttempts === 0 && endsCall(call, failure) && reaction !== 'again')
       return this.fail(call, failure)
+    // Only a later write, such as a delete, can make room for this one, which therefore queues again behind the waiting writes.
+    if (failure.reason === 'protected_entries' && call.openAttempts === 0 && call.request === request)
+      call.window?.release(call, this.#runtime.clock, this.#resume)
     const isArriving = (code === 'OVERLOADED' || code === 'MOVED') && this.#isArriving(call, group)
     call.overloadCount = code === 'OVERLOADED' && !isArriving ? call.overloadCount + 1 : 0
     // The slot is still arriving at the hinted shard and will be served shortly, so shorten the backoff for a call that was just

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { type WindowedWrite, WriteWindow } from '../../src/calls/write-window.ts'
 import { connect } from '../../src/index.ts'
 import { createFakeCluster } from '../support/fake-cluster.ts'
-import { createScripted, ending } from '../support/scripted.ts'
+import { createScripted, ending, refused } from '../support/scripted.ts'
 
 const VALUE = new Uint8Array(50_000)
 const WRITES_PER_SECOND = 40
@@ -110,4 +110,23 @@ test('a large value waits for its turn behind earlier writes', async () => {
   const large = ending(cache.set('key', new Uint8Array(2 ** 21), { timeout: 150 }))
   await cluster.time.until(Promise.all(earlier))
   expect(await large).toEqual({ code: 'TIMEOUT', outcome: 'not-done' })
+})
+
+test('a delete passes the writes that a full shard refuses, which still end with their reason', async () => {
+  const { cluster, cache } = await createScripted({ latencyMs: 50 })
+  cluster.script = (request) =>
+    request.type === 'write' &&
+    request.section.kind === 'commands' &&
+    request.section.commands.some(({ op }) => op === 'set')
+      ? { ...refused('OVERLOADED'), reason: 'protected_entries' }
+      : 'serve'
+  const pin = () =>
+    Array.from({ length: 90 }, () => ending(cache.set('key', VALUE, { evict: false, timeout: 700 })))
+  const [before, deleted, after] = [pin(), ending(cache.del('warm up', { timeout: 600 })), pin()]
+  expect(await cluster.time.until(deleted)).toHaveProperty('ok')
+  for (const end of await cluster.time.until(Promise.all([...before, ...after])))
+    expect([
+      { code: 'OVERLOADED', outcome: 'not-done' },
+      { code: 'TIMEOUT', outcome: 'unknown' },
+    ]).toContainEqual(end)
 })

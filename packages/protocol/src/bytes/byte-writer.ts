@@ -178,7 +178,8 @@ export class ByteWriter {
     // A buffer that is too large for the pool and nearly full would be copied only to be dropped.
     if (length > SCRATCH_BYTES_KEPT_MAX && this.#bytes.length - length <= SPARE_BYTES)
       return this.#bytes.subarray(0, length)
-    const own = allocTransient(length)
+    // A short transient array is on V8's heap, and cutting it into parts would move it into an allocation of its own.
+    const own = this.#shared === null ? allocTransient(length) : Buffer.allocUnsafe(length)
     own.set(this.#bytes.subarray(0, length))
     releasedMemory.poison?.(this.#bytes, 0, length)
     releaseScratch(this.#scratch)

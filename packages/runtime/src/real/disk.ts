@@ -129,9 +129,13 @@ function writeAll(descriptor: number, buffers: readonly Uint8Array[], position: 
   }
 }
 
+/** Never written to. A buffer for each call would be as much garbage as the file is long, and start several full garbage collections. */
+let zeros = new Uint8Array(0)
+
 async function writeZeros(descriptor: number, file: string, position: number, length: number): Promise<void> {
-  const zeros = Buffer.alloc(length)
-  for (let at = 0; at < length;) at += await writeSome(descriptor, file, zeros.subarray(at), position + at)
+  if (zeros.length < length) zeros = new Uint8Array(length)
+  for (let at = 0; at < length;)
+    at += await writeSome(descriptor, file, zeros.subarray(at, length), position + at)
 }
 
 /** Writes in libuv's thread pool. Resolves with the number of bytes written, which is at least 1. */

@@ -325,13 +325,17 @@ export class SegmentedLog implements WriteAheadLog {
   /**
    * Returns true if the log is too long, and starting a new segment would allow the oldest segments to be deleted. An idle log must not
    * wait for its current segment to fill up: on a nearly full disk, writes may be refused until the old segments are deleted.
+   *
+   * A single unneeded segment of the full size does not count, because it would be recycled and free no space. Closing segments early for it
+   * makes their number vary so much that the log keeps deleting files and filling new ones with zeros.
    */
   #canReclaimSegments(): boolean {
     const { files, preallocator, table } = this.#deps
-    const [oldest] = files.all
-    if (oldest === undefined || oldest.number < this.#neededFrom) return false
+    const [oldest, second] = files.all
+    if (oldest === undefined || second === undefined || oldest.number < this.#neededFrom) return false
     if (excessUpTo(files.all, this.#retainBytes) === 0 || this.compactionWanted().length > 0) return false
-    if (oldestNeeded(table.values(), this.#current.number) <= oldest.number) return false
+    const firstDeleted = Math.max(oldest.bytes, oldest.end) === this.#options.segmentBytes ? second : oldest
+    if (oldestNeeded(table.values(), this.#current.number) <= firstDeleted.number) return false
     if (!preallocator.isReady) preallocator.demand()
     return preallocator.isReady
   }

@@ -207,6 +207,24 @@ test('a log with pauses between its writes keeps most of a segment for followers
   expect(Math.min(...retainedBytes)).toBeGreaterThan(0.9 * segmentBytes)
 })
 
+test.each([
+  { does: 'starts no new segment if that would only recycle', payloadBytes: 60_000, removed: 0 },
+  { does: 'starts a new segment if that deletes', payloadBytes: 200_000, removed: 1 },
+])('an idle log $does an old one', async ({ payloadBytes, removed }) => {
+  const rig = new Rig({ segmentBytes: 128 * 1024, retainBytes: 0 })
+  const storage = await rig.open()
+  await rig.put(storage, created(2))
+  await rig.put(storage, entries(2, 1, 1, 1, payloadBytes))
+  await rig.idle()
+  await rig.put(storage, entries(2, 2, 2, 1, 80_000))
+  await rig.idle()
+  expect(storage.log.stats.segments).toBe(2)
+  const before = rig.segments()
+  await rig.put(storage, compacted(2, 1, 1, 1))
+  await rig.idle()
+  expect(before.filter((name) => !rig.segments().includes(name))).toHaveLength(removed)
+})
+
 test('a log with an extended retention neither asks for compaction nor copies records, until the extension ends', async () => {
   const rig = new Rig({ retainBytes: 128 * 1024 })
   const storage = await rig.open()

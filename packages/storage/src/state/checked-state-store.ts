@@ -27,11 +27,12 @@ import { type HeadChanges, StoredGroups } from './stored-groups.ts'
 import { putCheckpointRow, putWriteRow } from './write-chain.ts'
 
 /**
- * The number of bytes added to a write batch per event loop turn. At a measured 2-3 us per small row, this keeps each turn well under 1 ms.
+ * The number of bytes added to a write batch per event loop turn. That is about 240 small rows, and takes about half a millisecond. With
+ * much less, a busy node would apply large values faster than it checkpoints them, and then refuse writes.
  */
-const SLICE_BYTES = 64 * 1024
+const SLICE_BYTES = 512 * 1024
 /** The fixed processing cost of a row, expressed as an equivalent number of bytes. */
-const ROW_COST_BYTES = 192
+const ROW_COST_BYTES = 2_048
 const DROP_ROWS = 1_000
 /** Row kinds up to this value belong to the state machine. Higher kinds are reserved for the store. */
 const KIND_MAX = 250

@@ -210,31 +210,37 @@ describe('large checkpoints', () => {
     expect(await contents(store, 2, second)).toHaveLength(rows.length)
   })
 
-  it('a checkpoint adds fewer than 250 rows to its batch in each turn of the event loop', async () => {
-    const timers = new VirtualTime().autoAdvance().timers
-    const store = await createMemoryStateWorld({ timers, random: createSeededRandom(1) }).open('node', 'd')
-    const generation = await store.nextGeneration()
-    // The turn that brought the generation ends before any turn is counted.
-    await new Promise((resolve) => setImmediate(resolve))
-    let turn = 0
-    let done = false
-    const count = (): void => {
-      turn += 1
-      if (!done) setImmediate(count)
-    }
-    setImmediate(count)
-    const perTurn = new Map<number, number>()
-    const bytesEach = 100
-    function* changes() {
-      for (let at = 0; at < 5_000; at += 1) {
-        perTurn.set(turn, (perTurn.get(turn) ?? 0) + 1)
-        yield row(`k${at}`, 'v'.repeat(bytesEach))
+  it.each([
+    { bytesEach: 100, rowCount: 5_000, min: 200, max: 250 },
+    { bytesEach: 20_000, rowCount: 100, min: 20, max: 25 },
+  ])(
+    'a checkpoint adds $min to $max rows of $bytesEach bytes in each turn of the event loop',
+    async ({ bytesEach, rowCount, min, max }) => {
+      const timers = new VirtualTime().autoAdvance().timers
+      const store = await createMemoryStateWorld({ timers, random: createSeededRandom(1) }).open('node', 'd')
+      const generation = await store.nextGeneration()
+      // The turn that brought the generation ends before any turn is counted.
+      await new Promise((resolve) => setImmediate(resolve))
+      let turn = 0
+      let done = false
+      const count = (): void => {
+        turn += 1
+        if (!done) setImmediate(count)
       }
-    }
-    await store.checkpoint([{ head: head(1, generation, 1), changes: changes() }], 1)
-    done = true
-    // A slice has 64 KiB, and a row counts about 320 bytes with its fixed cost.
-    expect(Math.max(...perTurn.values())).toBeLessThan(250)
-    expect([...perTurn.values()].reduce((sum, rows) => sum + rows, 0)).toBe(5_000)
-  })
+      setImmediate(count)
+      const perTurn = new Map<number, number>()
+      function* changes() {
+        for (let at = 0; at < rowCount; at += 1) {
+          perTurn.set(turn, (perTurn.get(turn) ?? 0) + 1)
+          yield row(`k${at}`, 'v'.repeat(bytesEach))
+        }
+      }
+      await store.checkpoint([{ head: head(1, generation, 1), changes: changes() }], 1)
+      done = true
+      // A slice has 512 KiB, and a row counts 2 KiB more for its fixed cost.
+      expect(Math.max(...perTurn.values())).toBeLessThan(max)
+      expect(Math.max(...perTurn.values())).toBeGreaterThan(min)
+      expect([...perTurn.values()].reduce((sum, rows) => sum + rows, 0)).toBe(rowCount)
+    },
+  )
 })

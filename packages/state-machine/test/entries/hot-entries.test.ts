@@ -276,6 +276,7 @@ test('the chunks of an overlay are reused once it is merged, and given up if no 
   pool.forOverlays.trim()
   expect(fill(other, 3) === first).toBe(true)
   expect([one, other].map((memory) => memory.find('k11')?.value.at(-1))).toEqual([1, 3])
+  expect(fill(one, 1) === first).toBe(false)
   other.settle()
   pool.forOverlays.trim()
   pool.forOverlays.trim()

@@ -1,9 +1,9 @@
 // The LevelDB engine of the state store. LevelDB does its own I/O, so its directory is synced through node:fs rather than the `Disk`
 // interface.
 //
-// LevelDB runs without compression, and its directory is synced after every batch. Batches are filled 64 KiB at a time. The memory
+// LevelDB runs without compression, and its directory is synced after every batch. Batches are filled over many turns. The memory
 // engine for tests passes the same conformance suite.
-import { createRealDisk } from '@quorate/runtime'
+import { asError, createRealDisk } from '@quorate/runtime'
 import { mkdir } from 'node:fs/promises'
 import { diskLimitsFor } from '../disk-limits.ts'
 import { type BatchDatabase, LevelBatches } from './level-batches.ts'
@@ -16,6 +16,7 @@ import {
   syncDirectory,
   verifyTables,
 } from './level-files.ts'
+import { flushWithSyncs } from './level-flush-syncs.ts'
 import { HeldFiles } from './level-held-files.ts'
 import { HISTORY_CHECK_BATCHES, historyBytes, shouldReopen } from './level-history.ts'
 import {
@@ -158,6 +159,8 @@ class LevelEngine implements RowEngine {
   readonly #lock: SharedLock = new SharedLock()
   #openedHistoryBytes: number
   #batchesWritten = 0
+  /** Fails all later writes, as a failed sync of LevelDB's own does (rule 11). */
+  #failedSync: Error | null = null
 
   constructor(
     directory: string,
@@ -187,7 +190,10 @@ class LevelEngine implements RowEngine {
   async #flush(): Promise<void> {
     await this.#heldFiles.update()
     // This rejects only if the database is closing. If LevelDB cannot write the table, the next write fails.
-    await this.#database.compactRange(LAST_KEY, LAST_KEY).catch(() => {})
+    const flush = (): Promise<void> => this.#database.compactRange(LAST_KEY, LAST_KEY).catch(() => {})
+    await flushWithSyncs(this.#directory, flush).catch((error: unknown) => {
+      this.#failedSync ??= asError(error)
+    })
     await this.#heldFiles.update()
   }
 
@@ -218,6 +224,7 @@ class LevelEngine implements RowEngine {
         // Wait for older snapshots to close. This write may trigger a compaction, which would otherwise keep old row versions for those
         // snapshots.
         await this.#outdated
+        if (this.#failedSync !== null) throw this.#failedSync
         try {
           await batch.write()
         } finally {

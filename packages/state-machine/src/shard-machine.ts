@@ -11,6 +11,7 @@ import { BadStateError } from './rows/bad-state-error.ts'
 import { countDatabases } from './databases/count-databases.ts'
 import { DatabaseCounts } from './databases/database-counts.ts'
 import { DEADLINE_WINDOW, DeadlineIndex } from './deadlines/deadline-index.ts'
+import { ENTRY_OVERHEAD_BYTES } from './entries/entry.ts'
 import { frozenEntryRows } from './entries/entry-rows.ts'
 import { S3Fifo } from './eviction/s3-fifo.ts'
 import { VictimSearch } from './eviction/victim-search.ts'
@@ -308,7 +309,7 @@ export class ShardMachine implements ShardState {
     if (!this.isPartlyApplied) this.#finishEntry(entry, context)
     this.#deadlines.trim()
     this.#cacheUnchanged(prepared)
-    this.#known.hot.unpin(entry.payload.length)
+    this.#known.hot.unpin(entry.payload.length + context.removals.length * ENTRY_OVERHEAD_BYTES)
     // Drop the references to the payload and to old tables, so that they can be garbage collected.
     this.#cursor.attach()
     this.#keys.clear()

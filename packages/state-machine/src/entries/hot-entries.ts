@@ -23,6 +23,11 @@ const LIVE_FRACTION = 7 / 8
 const DEAD_FRACTION = 1 / 8
 /** 64 KiB of dead records are not worth a compaction, unless the limit is very low. */
 const DEAD_BYTES_MIN = 65_536
+/**
+ * A merge may leave this much more dead (2 MiB), if there is room. Expired entries die in the order of their records, so compaction would
+ * otherwise move the rest of a chunk just before the merge removes it.
+ */
+const MERGE_DEAD_BYTES = 2_097_152
 /** The index of cold keys is given up if it would use more than this fraction of the limit. */
 const COLD_INDEX_FRACTION = 1 / 2
 const SPARE_FRACTION = 1 / 16
@@ -102,12 +107,12 @@ export class HotEntries {
     this.#pinned = true
   }
 
-  /** `addedBytes` is about how much the overlay has grown meanwhile. */
+  /** `addedBytes` is about how much the overlay has grown meanwhile. A fixed amount of work would add up over the log entries of a turn. */
   unpin(addedBytes = 0): void {
     this.#pinned = false
     const owedWork = this.#owedWork
     this.#owedWork = 0
-    this.trim(TRIM_WORK + owedWork + workFor(addedBytes))
+    this.trim(owedWork + workFor(addedBytes))
   }
 
   /** Caches a row of the store. The key must have no record in memory. The caller updates the index of cold keys, and then calls `trim`. */
@@ -163,7 +168,8 @@ export class HotEntries {
     const { liveBytes, deadBytes } = this.#table
     if (deadBytes === 0) return 0
     const least = Math.min(DEAD_BYTES_MIN, (this.#limit() - this.cold.bytes) * DEAD_FRACTION)
-    return Math.max(liveBytes * DEAD_FRACTION, least)
+    const extra = this.#tables.length > 1 && this.#room > MERGE_DEAD_BYTES ? MERGE_DEAD_BYTES : 0
+    return Math.max(liveBytes * DEAD_FRACTION, least) + extra
   }
 
   #merge(work: number): void {

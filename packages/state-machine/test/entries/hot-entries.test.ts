@@ -1,9 +1,10 @@
 // The cache of clean entries: it may forget, but must never tell anything wrong.
 import fc from 'fast-check'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { runsOf } from '../../../../scripts/property-runs.ts'
 import { ChunkPool } from '../../src/entries/chunk-pool.ts'
 import { type Entry, entryBytes, type MaybeEntry, makeEntry } from '../../src/entries/entry.ts'
+import { EntryTable } from '../../src/entries/entry-table.ts'
 import { InMemoryEntries } from '../../src/entries/in-memory-entries.ts'
 import { Overlay } from '../../src/entries/overlay.ts'
 
@@ -202,6 +203,28 @@ test('nothing is dropped while the hot entries are pinned for a log entry, even 
   memory.hot.unpin()
   memory.settle()
   expect(memory.hot.bytes).toBeLessThanOrEqual(1_000)
+})
+
+test('a turn of small log entries merges only a part of a checkpoint, but more records than they write', () => {
+  const memory = new Memory(64 * MIB)
+  memory.fill('key', 5_000, 100)
+  const before = memory.hot.tables[0]?.count ?? 0
+  for (let entries = 0; entries < 64; entries++) memory.hot.unpin(150)
+  expect((memory.hot.tables[0]?.count ?? 0) - before).toSatisfy(
+    (merged: number) => merged > 128 && merged < 1_500,
+  )
+})
+
+test('a merge that removes entries in their order moves none of them first', () => {
+  const memory = new Memory(64 * MIB)
+  memory.fill('key', 6_000, 100)
+  memory.settle()
+  const move = vi.spyOn(EntryTable.prototype, 'move')
+  memory.fill('key', 6_000, null)
+  memory.settle()
+  const moves = move.mock.calls.length
+  move.mockRestore()
+  expect([moves, memory.hot.bytes <= 65_536]).toEqual([0, true])
 })
 
 test('rows that are cached while the hot entries are pinned are paid for when they are unpinned', () => {

@@ -55,6 +55,8 @@ const BATCHES_PER_CHECKPOINT = 8
 
 /** Delay before the next checkpoint when a caller is waiting for it. */
 const RESCHEDULE_MS = 2
+/** Optimized code hashes all slots in about this time, so mostly a process's first checkpoints need several turns. */
+const HASH_SLICE_MS = 4
 
 /** Runs at most one checkpoint, snapshot install or replica removal at a time (see `exclusively`). */
 export class Checkpointer {
@@ -225,6 +227,14 @@ export class Checkpointer {
 
   async #checkpoint(): Promise<void> {
     const { storage, journal, replicas, settings, memorySizes } = this.#deps
+    // Most of a freeze is the hashing of changed slots. All replicas are frozen in one turn, so that part is done beforehand, in slices.
+    let sliceAt = this.#deps.now()
+    for (const { replica } of replicas.all()) {
+      if (replica.condition === 'live' && replica.state.overlayBytes > 0) replica.state.stateHash()
+      if (this.#deps.now() - sliceAt < HASH_SLICE_MS) continue
+      await new Promise<void>((resolve) => this.#deps.timers.endOfTurn(resolve))
+      sliceAt = this.#deps.now()
+    }
     // A replica between two parts of a log entry is left to the next checkpoint, and so are the requests for it.
     const mustWait = ({ group }: CheckpointRequest): boolean =>
       replicas.get(group)?.replica.state.isPartlyApplied === true &&

@@ -31,8 +31,9 @@ interface Fake {
 
 const MIB = 1_048_576
 
-/** `overlayBytes` has an element for each replica. The replicas share their log and their applied index. */
-function fake(overlayBytes: readonly number[] = [0]): Fake {
+/** `overlayBytes` has an element for each replica. The replicas share their log and their applied index. `hash` returns its duration. */
+function fake(overlayBytes: readonly number[] = [0], hash: () => number = () => 0): Fake {
+  let hashedMs = 0
   const time = new VirtualTime()
   const { timers, clock } = new VirtualProcess(time)
   const written: number[][] = []
@@ -61,6 +62,7 @@ function fake(overlayBytes: readonly number[] = [0]): Fake {
   }
   const state = (bytes: number) => ({
     overlayBytes: bytes,
+    stateHash: () => void (hashedMs += hash()),
     get appliedIndex() {
       return replica.appliedIndex
     },
@@ -125,7 +127,7 @@ function fake(overlayBytes: readonly number[] = [0]): Fake {
     },
     timers,
     settings: { checkpointMsMin: 100, checkpointMsMax: 10_000, checkpointLogBytes: 1_000 },
-    now: () => clock.monotonicMs(),
+    now: () => clock.monotonicMs() + hashedMs,
     replicas: {
       get: (group: number) => hosted[group - 1],
       all: () => hosted,
@@ -172,6 +174,22 @@ it('an idle node gives up the memory that it kept for overlays', async () => {
   await time.run(10_100)
   expect([sizes.spare, written]).toEqual([0, []])
 })
+
+it.each([
+  [1, 3],
+  [10, 1],
+])(
+  'if a replica takes %i ms to hash, a checkpoint hashes %i of three in its first turn',
+  async (ms, expected) => {
+    let hashed = 0
+    const { time, checkpointer, written } = fake([1, 1, 1], () => ((hashed += 1), ms))
+    void checkpointer.now(1)
+    await new Promise(setImmediate)
+    expect(hashed).toBe(expected)
+    await time.run(10)
+    expect([hashed, written]).toEqual([3, [[5, 5, 5]]])
+  },
+)
 
 describe('requested checkpoints', () => {
   it('a checkpoint waits until the log is synced up to its index, without blocking the event loop (rule 13)', async () => {

@@ -174,7 +174,10 @@ ssize_t writev(int file, const struct iovec *parts, int count) {
 
 int fdatasync(int file) {
   struct period period = current_period();
-  if (period.is_throttled) sleep_ns(period.sync_ns * period.factor);
+  if (!period.is_throttled) return 0;
+  sleep_ns(period.sync_ns * period.factor);
+  // Redis syncs in its main thread, whose emulated core must do no work meanwhile.
+  if (has_core) account.finished_at_ns += period.sync_ns * period.factor;
   return 0;
 }
 

@@ -55,7 +55,7 @@ type result struct {
 
 func main() {
 	endpoints := flag.String("endpoints", "", "host:port,...")
-	kind := flag.String("kind", "write", "write, read (linearizable), mix (nine reads for each write, on skewed keys) or fill (every key once)")
+	kind := flag.String("kind", "write", "write, read (linearizable), mix (nine reads for each write, on skewed keys), fill (every key once) or replay (see replay.go)")
 	outstanding := flag.Int("outstanding", 1, "operations in flight")
 	clientCount := flag.Int("clients", 1, "clients with one connection each; a single client has eight")
 	rate := flag.Int("rate", 0, "operations a second that start whether or not earlier ones have ended; 0 keeps a fixed number in flight")
@@ -77,7 +77,11 @@ func main() {
 	}
 	clients := connect(addresses, *clientCount)
 	if *kind == "fill" {
-		fill(clients, *keys, string(value))
+		fill(clients, *keys, keyName, string(value))
+		return
+	}
+	if *kind == "replay" {
+		serveReplay(clients, string(value))
 		return
 	}
 	lightReads := make(chan int, 1)
@@ -117,14 +121,14 @@ func keyName(number int) string {
 	return fmt.Sprintf("key-%08d", number)
 }
 
-func fill(clients []*clientv3.Client, keys int, value string) {
+func fill(clients []*clientv3.Client, keys int, nameOf func(int) string, value string, options ...clientv3.OpOption) {
 	var workers sync.WaitGroup
 	for worker := 0; worker < fillOutstanding; worker++ {
 		workers.Add(1)
 		go func(worker int) {
 			defer workers.Done()
 			for key := worker; key < keys; key += fillOutstanding {
-				if _, err := clients[worker%len(clients)].Put(context.Background(), keyName(key), value); err != nil {
+				if _, err := clients[worker%len(clients)].Put(context.Background(), nameOf(key), value, options...); err != nil {
 					fail(err)
 				}
 			}

@@ -1,4 +1,4 @@
-// Preloaded into each node of `run more-machines`. It hides the load of the real machine, because a node accepts leaders only while its
+// Preloaded into each node on an emulated core. It hides the load of the real machine, because a node accepts leaders only while its
 // machine has free CPUs (runtime/src/real/cpu-load.ts).
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'

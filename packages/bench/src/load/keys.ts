@@ -57,14 +57,19 @@ export function randomKeys(count: number, seed: number): () => string {
   }
 }
 
-/** Draws keys by Zipf's law, with a binary search in the cumulative weights. */
 export function skewedKeys(count: number, seed: number): () => string {
   const names = firstNames(Math.min(count, NAMES_MAX))
+  const draw = skewedNumbers(count, ZIPF_EXPONENT, seed)
+  return () => {
+    const number = draw()
+    return names[number] ?? keyName(number)
+  }
+}
+
+/** Draws numbers below `count` by Zipf's law, with a binary search in the cumulative weights. */
+export function skewedNumbers(count: number, exponent: number, seed: number): () => number {
   let total = 0
-  const cumulative = Float64Array.from(
-    { length: count },
-    (_, number) => (total += (number + 1) ** -ZIPF_EXPONENT),
-  )
+  const cumulative = Float64Array.from({ length: count }, (_, number) => (total += (number + 1) ** -exponent))
   const draw = xorshift32(seed)
   return () => {
     const point = (draw() / 2 ** 32) * total
@@ -75,7 +80,7 @@ export function skewedKeys(count: number, seed: number): () => string {
       if ((cumulative[middle] ?? total) < point) low = middle + 1
       else high = middle
     }
-    return names[low] ?? keyName(low)
+    return low
   }
 }
 

@@ -15,6 +15,7 @@ import { moreMachines } from './machines/more-machines.ts'
 import { near } from './near/near.ts'
 import { inProcessClients } from './own-clients.ts'
 import { pageCost } from './page-cost.ts'
+import { production } from './production/production.ts'
 import { programBenchmark } from './programs.ts'
 import { watchBenchmark } from './watch/watch.ts'
 
@@ -33,6 +34,7 @@ export const namedRuns: readonly NamedRun[] = [
   near,
   inProcessClients,
   pageCost,
+  production,
   programBenchmark,
   fairnessBenchmark,
   watchBenchmark,

@@ -9,7 +9,7 @@ import type { System } from '../system.ts'
 
 /** The directory where Debian's packages put Go libraries. */
 const GOPATH = '/usr/share/gocode'
-const source = fileURLToPath(new URL('../../etcd-load/main.go', import.meta.url))
+const source = fileURLToPath(new URL('../../etcd-load', import.meta.url))
 /** The timeout for the members to elect a leader. It is extended by 1 ms for each key to write. */
 const START_TIMEOUT_MS = 60_000
 
@@ -20,23 +20,26 @@ export const etcdPackages: Readonly<Record<string, string>> = {
 }
 
 /** Log only errors, because under load etcd would log a warning for each slow request. */
-const quietEtcd: Server = {
+export const quietEtcd = (environment: Readonly<Record<string, string>> = {}): Server => ({
   ports: etcd.ports,
-  command: (...place) => ({ ...etcd.command(...place), environment: { ETCD_LOG_LEVEL: 'error' } }),
-}
+  command: (...place) => ({
+    ...etcd.command(...place),
+    environment: { ETCD_LOG_LEVEL: 'error', ...environment },
+  }),
+})
 
 export async function startEtcd(
   directory: string,
   { keys, valueBytes, delays }: BenchOptions,
 ): Promise<System> {
-  const servers = await startServers(quietEtcd, 3, directory, delays)
+  const servers = await startServers(quietEtcd(), 3, directory, delays)
   const program = await buildLoader(directory)
   const common = { endpoints: servers.endpoints.join(), keys, value: valueBytes }
   // The fill writes through every member, so it also waits until each one is serving.
   await outputOf(program, flagsOf({ ...common, kind: 'fill' }), { timeout: START_TIMEOUT_MS + keys })
   return {
     name: 'etcd',
-    version: /etcd Version: (\S+)/.exec(await outputOf('etcd', ['--version']))?.[1] ?? 'of unknown version',
+    version: await etcdVersion(),
     machines: servers.machines,
     load: async ({ kind, outstanding, clients = 1, rate = 0, seed, warmMs, measuredMs, lightClient }) => {
       const times = { warm: `${warmMs}ms`, measured: `${measuredMs}ms` }
@@ -67,11 +70,14 @@ export async function startEtcd(
   }
 }
 
+export const etcdVersion = async (): Promise<string> =>
+  /etcd Version: (\S+)/.exec(await outputOf('etcd', ['--version']))?.[1] ?? 'of unknown version'
+
 /** Builds the Go program in `directory`; returns its path. */
-async function buildLoader(directory: string): Promise<string> {
-  const program = path.join(directory, 'etcd-load')
+export async function buildLoader(directory: string): Promise<string> {
+  const program = path.resolve(directory, 'etcd-load')
   // Debian's Go libraries have no module files, so only GOPATH mode finds them. Clear GOFLAGS, because that mode rejects module flags.
   const mode = { GO111MODULE: 'off', GOPATH, GOFLAGS: '', GOCACHE: cachePathOf('go') }
-  await outputOf('go', ['build', '-o', program, source], { env: { ...process.env, ...mode } })
+  await outputOf('go', ['build', '-o', program, '.'], { cwd: source, env: { ...process.env, ...mode } })
   return program
 }

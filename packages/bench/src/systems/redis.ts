@@ -55,9 +55,11 @@ export async function startRedis(
   const program = name === 'valkey' ? 'valkey-server' : 'redis-server'
   const server = name === 'valkey' ? asValkey(syncedRedis) : syncedRedis
   const servers = await startServers(server, 1, directory, options.delays)
-  const version = /v=(\S+)/.exec(await outputOf(program, ['--version']))?.[1] ?? 'of unknown version'
-  return connectTo(servers, name, version, options)
+  return connectTo(servers, name, await redisVersion(program), options)
 }
+
+export const redisVersion = async (program: string): Promise<string> =>
+  /v=(\S+)/.exec(await outputOf(program, ['--version']))?.[1] ?? 'of unknown version'
 
 /** Connects to the server of `--external`, and overwrites the benchmark's keys there. Its owner starts, delays and stops it. */
 export function startExternal(options: BenchOptions): Promise<System> {

@@ -19,6 +19,7 @@ export const benchmarkFlags: Readonly<Record<string, string>> = {
   near: '--rounds 1 --keys 200 --write-seconds 2',
   'own-clients': '--rounds 1',
   'page-cost': '--runs 1 --keys 20000 --seconds 1',
+  production: '--rows 50,37 --rounds 1 --settle 1 --warm 1 --short-ttl 1 --seconds 1',
   programs: '--requests 500 --rounds 1',
   shares: '--loads writes,redis --seconds 1 --rounds 1',
   watch: '--rates 10 --rounds 1 --pairs 2 --seconds 1',

@@ -6,18 +6,12 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { amount, checkRun, count, type NamedRun, percentile, waitFor } from '@quorate/harness'
 import { Redis } from 'ioredis'
-import {
-  type CacheClient,
-  type CacheServers,
-  diskBytes,
-  memoryBytes,
-  MIB,
-  settle,
-  withClient,
-} from './cache-servers.ts'
-import { fill, type Operation, writerOf } from './loads.ts'
+import { type CacheClient, writerOf } from '../../load/cache-client.ts'
+import { evenPace, PacedLoad } from '../../load/paced-load.ts'
+import type { Operation } from '../../load/tally.ts'
+import { type CacheServers, diskBytes, memoryBytes, MIB, settle, withClient } from './cache-servers.ts'
+import { fill } from './loads.ts'
 import { MemoryPeak } from './memory-peak.ts'
-import { PacedLoad } from './paced-load.ts'
 import { QuorateNodes } from './quorate-nodes.ts'
 import { ResultTable } from '../result-table.ts'
 import { selectSubjects, subjectFlags } from './subjects.ts'
@@ -172,7 +166,7 @@ class Steps {
     const { servers, other } = this.#to
     const [memoryBefore, diskBefore] = [memoryBytes(servers), diskBytes(servers)]
     const peak = new MemoryPeak(servers.machines)
-    const load = new PacedLoad(readsAndWrites(other), OTHER.perSecond)
+    const load = new PacedLoad(readsAndWrites(other), evenPace(OTHER.perSecond))
     const elapsedMs = await step().catch((error: Error) => {
       this.#failures.push(`${this.#name}, ${title}: ${error.message}`)
       return NaN

@@ -1,17 +1,11 @@
 // The interface through which the runs of a large cache load and observe Quorate and Valkey alike.
 import { anonymousBytes, type Machine, progress } from '@quorate/harness'
 import { allocatedBytes, becomeIdle } from '../../host.ts'
+import type { CacheClient } from '../../load/cache-client.ts'
 
 export const MIB: number = 2 ** 20
 /** After this time a measurement begins although the servers are still busy, for example with compactions. */
 const IDLE_TIMEOUT_MS = 120_000
-
-export interface CacheClient {
-  /** Reads the value, and resolves with true on a hit. */
-  read(key: string): Promise<boolean>
-  write(key: string, value: Buffer, ttlMs?: number): Promise<unknown>
-  close(): Promise<void>
-}
 
 export interface CacheCounters {
   /** The entries that the cache holds now. The other fields are totals since the servers started. */

@@ -6,10 +6,12 @@
 import { randomInt } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { checkRun, count, type NamedRun, optional } from '@quorate/harness'
+import { writerOf } from '../../load/cache-client.ts'
+import { evenPace, PacedLoad } from '../../load/paced-load.ts'
+import type { Operation } from '../../load/tally.ts'
 import { diskBytes, MIB, settle, withClient } from './cache-servers.ts'
-import { entryBytes, fill, type Operation, skewedMix, writerOf } from './loads.ts'
+import { entryBytes, fill, skewedMix } from './loads.ts'
 import { MemoryPeak } from './memory-peak.ts'
-import { PacedLoad } from './paced-load.ts'
 import { containerOptions, fillingOptions, QuorateNodes, SHARD_BYTES_MIN } from './quorate-nodes.ts'
 import { ResultTable } from '../result-table.ts'
 import { type NamedBuild, selectSubjects, subjectFlags } from './subjects.ts'
@@ -103,7 +105,7 @@ async function observe(
   await settle(nodes)
   let before = await nodes.counters()
   let highestBytes = 0
-  const load = new PacedLoad(operation, plan.rate)
+  const load = new PacedLoad(operation, evenPace(plan.rate))
   try {
     for (let minute = 1, startedAtMs = performance.now(); minute <= plan.minutes; minute += 1) {
       // The minute of the restart lasts until the last node is ready, so that no other minute has terms that the restart caused.

@@ -8,6 +8,7 @@
 // `disk B/op` is all that the disk wrote, divided by the nodes and the operations. `new terms` includes planned transfers of leadership,
 // and `elections` does not; nodes up to 0.4.0 count no elections.
 import { amount, checkRun, count, type Flags, type NamedRun, printLine, text } from '@quorate/harness'
+import { writerOf } from '../../load/cache-client.ts'
 import { newKeys } from '../../load/keys.ts'
 import { syncFlags } from '../../systems/redis.ts'
 import { type CacheServers, MIB, settle, withClient } from './cache-servers.ts'
@@ -18,7 +19,6 @@ import {
   type LoadTimes,
   measureLoad,
   skewedMix,
-  writerOf,
   writesOf,
 } from './loads.ts'
 import { fillingOptions, QuorateNodes, SHARD_BYTES_MIN } from './quorate-nodes.ts'

@@ -2,18 +2,11 @@
 //
 // The run fills the node with 128-byte values, reads evenly drawn keys, and then writes new keys, each of which evicts one.
 import { amount, checkRun, count, HarnessUsageError, type NamedRun, text } from '@quorate/harness'
+import { writerOf } from '../../load/cache-client.ts'
+import type { Operation } from '../../load/tally.ts'
 import { newKeys, randomKeys } from '../../load/keys.ts'
 import { type CacheServers, memoryBytes, MIB, settle, withClient } from './cache-servers.ts'
-import {
-  entryBytes,
-  fill,
-  type LoadTimes,
-  measureLoad,
-  type Operation,
-  runLoad,
-  writerOf,
-  writesOf,
-} from './loads.ts'
+import { entryBytes, fill, type LoadTimes, measureLoad, runLoad, writesOf } from './loads.ts'
 import { QuorateNodes, SHARD_BYTES_MIN } from './quorate-nodes.ts'
 import { ResultTable } from '../result-table.ts'
 import { type NamedBuild, selectSubjects, subjectFlags } from './subjects.ts'

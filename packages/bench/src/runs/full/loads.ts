@@ -1,38 +1,21 @@
 // The loads on a large cache, and the measurement of one load.
-import { randomBytes } from 'node:crypto'
-import { createHistogram, performance } from 'node:perf_hooks'
+import { performance } from 'node:perf_hooks'
 import { cpuMsOf, progress } from '@quorate/harness'
 import { writtenToDisk } from '../../host.ts'
+import { type CacheClient, inParallel, type Write, writeAll, writerOf } from '../../load/cache-client.ts'
 import { everyKeyScattered, KEY_BYTES, skewedKeys } from '../../load/keys.ts'
+import { type Operation, Tally } from '../../load/tally.ts'
 import { ENTRY_BYTES } from '../../sizing/metrics.ts'
-import { type CacheClient, type CacheServers, memoryBytes, MIB, pidsOf, withClient } from './cache-servers.ts'
+import { type CacheServers, memoryBytes, pidsOf, withClient } from './cache-servers.ts'
 
 /** The mix draws from this many times the keys that fit. With a million entries, about one read in seven then misses. */
 export const KEYS_PER_ENTRY = 8
 /** One operation of the mix in this many overwrites its key without reading it. */
 const WRITE_PERIOD = 10
-/** More writes in flight would only queue at the servers. */
-const FILL_IN_FLIGHT = { writes: 4_096, bytes: 2 * MIB }
-/** An overloaded machine causes timeouts, so a write of the fill is retried. */
-const FILL_ATTEMPTS_MAX = 10
 const US_PER_MS = 1_000
-
-/** Resolves with the outcome of its read, or with `write` if it only wrote. */
-export type Operation = () => Promise<'hit' | 'miss' | 'write'>
-export type Write = (key: string) => Promise<unknown>
 
 /** Returns the bytes that an entry counts towards `--max-bytes`. The codec adds one byte to the value. */
 export const entryBytes = (valueBytes: number): number => KEY_BYTES + valueBytes + 1 + ENTRY_BYTES
-
-/** Returns a function that writes random bytes, which no layer can compress. `ttlMs` is called for each write. */
-export function writerOf(client: CacheClient, valueBytes: number, ttlMs?: () => number): Write {
-  const pool = randomBytes(MIB + valueBytes)
-  let start = 0
-  return (key) => {
-    start = (start + valueBytes + 1) % MIB
-    return client.write(key, pool.subarray(start, start + valueBytes), ttlMs?.())
-  }
-}
 
 /** Writes the first `keys` keys as fast as the servers accept them, and resolves with the time that this took. */
 export function fill(
@@ -43,27 +26,12 @@ export function fill(
 ): Promise<number> {
   return withClient(servers, async (client) => {
     const write = writerOf(client, valueBytes, ttlMs)
-    const nextKey = everyKeyScattered(keys)
     const startedAtMs = performance.now()
-    await inParallel(
-      Math.min(FILL_IN_FLIGHT.writes, Math.ceil(FILL_IN_FLIGHT.bytes / valueBytes)),
-      async () => {
-        for (let key = nextKey(); key !== null; key = nextKey()) await writeWithRetries(write, key)
-      },
-    )
+    await writeAll(write, everyKeyScattered(keys), valueBytes)
     const elapsedMs = performance.now() - startedAtMs
     progress(`wrote ${keys} keys in ${(elapsedMs / 1_000).toFixed(1)} s`)
     return elapsedMs
   })
-}
-
-async function writeWithRetries(write: Write, key: string): Promise<unknown> {
-  for (let attempt = 1; ; attempt += 1)
-    try {
-      return await write(key)
-    } catch (error) {
-      if (attempt === FILL_ATTEMPTS_MAX) throw error
-    }
 }
 
 /**
@@ -86,36 +54,6 @@ export function writesOf(write: Write, nextKey: () => string): Operation {
   return async () => {
     await write(nextKey())
     return 'write'
-  }
-}
-
-/** The outcomes and latencies of operations. */
-export class Tally {
-  readonly counts: Record<'hit' | 'miss' | 'write' | 'failed', number> = {
-    hit: 0,
-    miss: 0,
-    write: 0,
-    failed: 0,
-  }
-  /** In µs. Failed operations count too, because a timeout would otherwise lower the p99. */
-  readonly #latencies = createHistogram()
-
-  get succeeded(): number {
-    return this.counts.hit + this.counts.miss + this.counts.write
-  }
-
-  get hitPercent(): number {
-    return (100 * this.counts.hit) / (this.counts.hit + this.counts.miss)
-  }
-
-  /** Returns NaN if no operation has ended. */
-  latencyMs(percentile: number): number {
-    return this.#latencies.count === 0 ? Number.NaN : this.#latencies.percentile(percentile) / US_PER_MS
-  }
-
-  record(outcome: keyof Tally['counts'], latencyMs: number): void {
-    this.counts[outcome] += 1
-    this.#latencies.record(Math.max(1, Math.round(latencyMs * US_PER_MS)))
   }
 }
 
@@ -183,6 +121,3 @@ export async function measureLoad(
     elections: after.elections - before.elections,
   }
 }
-
-const inParallel = (length: number, task: () => Promise<void>): Promise<void[]> =>
-  Promise.all(Array.from({ length }, task))

@@ -7,9 +7,10 @@ import { pathToFileURL } from 'node:url'
 import type * as Client from '@quorate/client'
 import { dataDirectoryOf, type Machine, type QuorateCluster, waitFor } from '@quorate/harness'
 import type { NodeStatus } from '@quorate/node'
+import { type CacheClient, quorateClient } from '../../load/cache-client.ts'
 import type { Build } from '../../quorate/build.ts'
 import { openCluster, READY_TIMEOUT_MS, startNodes, type StartOptions } from '../../quorate/cluster.ts'
-import { type CacheClient, type CacheCounters, type CacheServers, MIB } from './cache-servers.ts'
+import { type CacheCounters, type CacheServers, MIB } from './cache-servers.ts'
 
 /** The smallest size limit that a node accepts for each shard. */
 export const SHARD_BYTES_MIN: number = 12 * MIB
@@ -103,15 +104,8 @@ export class QuorateNodes implements CacheServers {
   }
 
   /** Connects the client of the nodes' own build. */
-  async connect(): Promise<CacheClient> {
-    const { connect } = (await import(pathToFileURL(this.#plan.build.client).href)) as typeof Client
-    const cache = await connect(this.#cluster.endpoints, { codec: 'raw' })
-    return {
-      read: async (key) => (await cache.get(key)) !== undefined,
-      write: (key, value, ttl) =>
-        ttl === undefined ? cache.set(key, value) : cache.set(key, value, { ttl }),
-      close: () => cache.close(),
-    }
+  connect(): Promise<CacheClient> {
+    return quorateClient(this.#plan.build.client, this.#cluster.endpoints)
   }
 
   /** Returns a key that another shard serves than `key`. */

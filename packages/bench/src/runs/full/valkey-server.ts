@@ -3,8 +3,9 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import path from 'node:path'
 import { type Flags, type Machine, singleRedis, startServers } from '@quorate/harness'
 import { Redis } from 'ioredis'
+import { type CacheClient, redisClient } from '../../load/cache-client.ts'
 import { asValkey } from '../../systems/redis.ts'
-import type { CacheClient, CacheCounters, CacheServers } from './cache-servers.ts'
+import type { CacheCounters, CacheServers } from './cache-servers.ts'
 
 type Started = Awaited<ReturnType<typeof startServers>>
 
@@ -31,16 +32,8 @@ export class ValkeyServer implements CacheServers {
     return new ValkeyServer(await startServers(server, 1, mkdtempSync(path.join(directory, 'valkey-'))))
   }
 
-  async connect(): Promise<CacheClient> {
-    // Quorate's client also sends the operations of one turn of the event loop together.
-    const redis = new Redis(`redis://${this.redisAddress}`, { lazyConnect: true, enableAutoPipelining: true })
-    await redis.connect()
-    return {
-      read: async (key) => (await redis.getBuffer(key)) !== null,
-      write: (key, value, ttlMs) =>
-        ttlMs === undefined ? redis.set(key, value) : redis.set(key, value, 'PX', ttlMs),
-      close: async () => redis.disconnect(),
-    }
+  connect(): Promise<CacheClient> {
+    return redisClient(this.redisAddress)
   }
 
   entries(): Promise<number> {

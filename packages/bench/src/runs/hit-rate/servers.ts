@@ -1,9 +1,10 @@
 // Replays a trace against a real node or Valkey, each limited to a number of entries.
 import { waitFor } from '@quorate/harness'
+import { type CacheClient, writerOf } from '../../load/cache-client.ts'
 import { KEY_BYTES } from '../../load/keys.ts'
 import type { Build } from '../../quorate/build.ts'
-import { type CacheClient, withClient } from '../full/cache-servers.ts'
-import { entryBytes, writerOf } from '../full/loads.ts'
+import { withClient } from '../full/cache-servers.ts'
+import { entryBytes } from '../full/loads.ts'
 import { QuorateNodes, SHARD_BYTES_MIN } from '../full/quorate-nodes.ts'
 import { ValkeyServer } from '../full/valkey-server.ts'
 import { replay, type ReplayResult, type ReplayTarget } from './replay.ts'

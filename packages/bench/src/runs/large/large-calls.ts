@@ -15,9 +15,10 @@ import {
   toggle,
 } from '@quorate/harness'
 import { Redis } from 'ioredis'
+import type { CacheClient } from '../../load/cache-client.ts'
 import { thisBuild } from '../../quorate/build.ts'
 import { redisPackages, syncedRedis } from '../../systems/redis.ts'
-import { type CacheClient, MIB, withClient } from '../full/cache-servers.ts'
+import { MIB, withClient } from '../full/cache-servers.ts'
 import { MemoryPeak } from '../full/memory-peak.ts'
 import { QuorateNodes } from '../full/quorate-nodes.ts'
 import { ResultTable } from '../result-table.ts'

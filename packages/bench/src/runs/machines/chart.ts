@@ -7,7 +7,7 @@ import { flawsOf, generatorCostOf, type Load, LOADS, rateOf, type Row } from './
 const SPEED_RATIO_MAX = 1.25
 
 const PLOT = { left: 44, right: 430, top: 60, bottom: 240 }
-const GREY = '#768390'
+export const GREY = '#768390'
 const STYLES = {
   mix: { label: '90 % reads', colour: '#2f81f7', dashes: 'none' },
   writes: { label: 'writes', colour: '#d1600f', dashes: '6 4' },
@@ -88,5 +88,5 @@ export function drawChart(points: readonly Point[]): string {
   ].join('\n')
 }
 
-const text = (x: number, y: number, content: string, colour: string = GREY): string =>
+export const text = (x: number, y: number, content: string, colour: string = GREY): string =>
   `<text x="${x}" y="${y}" fill="${colour}">${content}</text>`

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Cache, connect } from '@quorate/client'
-import { cpuMsOf, type QuorateCluster, waitFor } from '@quorate/harness'
+import { cpuMsOf, type Flags, HarnessUsageError, type QuorateCluster, waitFor } from '@quorate/harness'
 import { type LeaderPolicy, META_GROUP } from '@quorate/protocol'
 import { BenchChild } from '../../bench-child.ts'
 import type { Build } from '../../quorate/build.ts'
@@ -27,6 +27,30 @@ export interface ClusterSpec {
   readonly clientsPerNode: number
   /** The CPU time that the average node spends on warming up. */
   readonly warmSeconds: number
+}
+
+/** Parses the value of `--nodes`. */
+export function parseSizes(given: string): number[] {
+  const sizes = given.split(',').map(Number)
+  if (!sizes.every((size) => Number.isInteger(size) && size >= COPIES))
+    throw new HarnessUsageError(`--nodes must be integers of at least ${COPIES}, such as 3,6`)
+  return sizes
+}
+
+/** Starts a cluster that was opened with the emulation's `serverEnvironment`. Each node sees an idle machine of its own. */
+export function startEmulatedNodes(
+  cluster: QuorateCluster,
+  emulation: Emulation,
+  flags: Flags = {},
+): Promise<void> {
+  for (const machine of cluster.machines)
+    cluster.install(machine, {
+      nodeArguments: ['--import', idleMachine.href],
+      flags: { ...flags, labels: `host=${machine.name}` },
+    })
+  // Nodes that compete for the real cores would miss heartbeats on a real clock. A slow clock does not slow their work.
+  emulation.unthrottle(cluster.machines.length / COPIES)
+  return cluster.start(READY_TIMEOUT_MS)
 }
 
 export class EmulatedCluster {
@@ -53,14 +77,7 @@ export class EmulatedCluster {
       launcher: build.launcher,
       environment: emulation.serverEnvironment,
     })
-    for (const machine of cluster.machines)
-      cluster.install(machine, {
-        nodeArguments: ['--import', idleMachine.href],
-        flags: { labels: `host=${machine.name}` },
-      })
-    // Nodes that compete for the real cores would miss heartbeats on a real clock. A slow clock does not slow their work.
-    emulation.unthrottle(nodes / COPIES)
-    await cluster.start(READY_TIMEOUT_MS)
+    await startEmulatedNodes(cluster, emulation)
     const { endpoints } = cluster
     const started = new EmulatedCluster(spec, cluster, await connect(endpoints, { timeout: TIMEOUT_MS }))
     const destination = { endpoints, module: build.client, access: {} }

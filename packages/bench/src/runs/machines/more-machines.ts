@@ -1,7 +1,7 @@
 // Measures the rate of 3, 6 and 12 machines on emulated cores (docs/contributing/performance.md, "More machines").
 //
 // The run fails if a row is invalid, for example because the real cores were the limit. A missed target is only printed.
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
+import { appendFileSync, writeFileSync } from 'node:fs'
 import {
   amount,
   checkRun,
@@ -13,9 +13,10 @@ import {
   text,
 } from '@quorate/harness'
 import { besideFlag, selectSubjects } from '../full/subjects.ts'
+import { choose, readJsonLines } from '../list-flags.ts'
 import { formatStats } from '../stat.ts'
 import { drawChart, pointsOf } from './chart.ts'
-import { COPIES } from './emulated-cluster.ts'
+import { COPIES, parseSizes } from './emulated-cluster.ts'
 import { Emulation } from './emulation.ts'
 import { comparePolicies, compareSeparateClusters, compareShards, type PartOptions } from './parts.ts'
 import { flawsOf, formatRow, LOADS, PARTS, type Row, titleOf } from './results.ts'
@@ -53,12 +54,10 @@ export const moreMachines: NamedRun = checkRun({
   check: async ({ json, chart, from, beside, ...values }, directory) => {
     if (from !== undefined) {
       if (chart === undefined) throw new HarnessUsageError('--from needs --chart')
-      writeFileSync(chart, drawChart(pointsOf(from.split(',').flatMap(readRows))))
+      writeFileSync(chart, drawChart(pointsOf(readJsonLines(from) as Row[])))
       return []
     }
-    const sizes = values.nodes.split(',').map(Number)
-    if (!sizes.every((size) => Number.isInteger(size) && size >= COPIES))
-      throw new HarnessUsageError(`--nodes must be integers of at least ${COPIES}, such as 3,6`)
+    const sizes = parseSizes(values.nodes)
     const parts = choose('--parts', values.parts, PARTS)
     const { builds } = selectSubjects({ beside, only: undefined }, false)
     const options: PartOptions = {
@@ -98,17 +97,4 @@ async function runSteps(steps: readonly (() => Promise<Row[]>)[], json: string |
     all.push(...rows)
   }
   return all
-}
-
-function readRows(file: string): Row[] {
-  const lines = readFileSync(file, 'utf8').split('\n')
-  return lines.filter((line) => line !== '').map((line) => JSON.parse(line) as Row)
-}
-
-function choose<Name extends string>(flag: string, given: string, known: readonly Name[]): Name[] {
-  return [...new Set(given.split(','))].map((word) => {
-    const name = known.find((candidate) => candidate === word)
-    if (name === undefined) throw new HarnessUsageError(`${flag}: "${word}" is none of ${known.join(', ')}`)
-    return name
-  })
 }

@@ -42,14 +42,17 @@ export interface Contender extends Pick<Row, 'settling' | 'trace'> {
 }
 
 /** Returns the smallest factor at which the real machine keeps up with a round's work. */
-export function factorFor({ coresUsed, realBusy, generatorBusy, factor }: Round): number {
+export function factorFor(
+  { coresUsed, realBusy, generatorBusy, factor }: Round,
+  factorMin: number = FACTOR_MIN,
+): number {
   const needed = Math.min(realBusy * factor, (SHARED_FACTOR_MAX * coresUsed) / availableParallelism())
-  return Math.max(FACTOR_MIN, needed / REAL_BUSY, (generatorBusy * factor) / GENERATOR_BUSY)
+  return Math.max(factorMin, needed / REAL_BUSY, (generatorBusy * factor) / GENERATOR_BUSY)
 }
 
 /** Returns a factor to begin with, as if each node and its clients used one core. */
-export const firstFactorFor = (nodes: number): number =>
-  Math.max(FACTOR_MIN, nodes / availableParallelism() / REAL_BUSY)
+export const firstFactorFor = (nodes: number, factorMin: number = FACTOR_MIN): number =>
+  Math.max(factorMin, nodes / availableParallelism() / REAL_BUSY)
 
 /**
  * The first turn is not counted. Each turn finds the factors for the next one. Contenders with the same load and size share a factor,
@@ -69,7 +72,8 @@ export async function measureInTurns(
       const previous = entries
         .filter((other) => other.nodes === nodes && other.contender.load === contender.load)
         .flatMap((other) => other.rounds[turn - 1] ?? [])
-      const needed = turn === 0 ? firstFactorFor(nodes) : Math.max(...previous.map(factorFor))
+      const needed =
+        turn === 0 ? firstFactorFor(nodes) : Math.max(...previous.map((round) => factorFor(round)))
       const factor = options.factor ?? needed + ROUND_FACTOR_MARGIN
       rounds.push(
         await runRound(
@@ -130,10 +134,12 @@ async function runRound(
   throw new Error(`the leaders did not stay in place with ${policy}`)
 }
 
+export type Observed = Pick<EmulatedCluster, 'nodePids' | 'clientsPid' | 'countOperations'>
+
 /** Measures the load that is running. */
 export async function observe(
-  emulation: Emulation,
-  clusters: readonly EmulatedCluster[],
+  emulation: Pick<Emulation, 'factor' | 'nowMs'>,
+  clusters: readonly Observed[],
   realMs: number,
 ): Promise<Round> {
   const nodes = clusters.flatMap(({ nodePids }) => nodePids)

@@ -1,7 +1,8 @@
 // The loads on a large cache, against a cache in a `Set`.
 import { expect, it } from 'vitest'
+import { Tally } from '../../../src/load/tally.ts'
 import { everyKeyOnce, everyKeyScattered, type NextKey } from '../../../src/load/keys.ts'
-import { skewedMix, Tally } from '../../../src/runs/full/loads.ts'
+import { skewedMix } from '../../../src/runs/full/loads.ts'
 
 function allOf(nextKey: NextKey): string[] {
   const keys: string[] = []

@@ -1,0 +1,80 @@
+// Reads and writes Quorate and Redis alike, with a time to live.
+import { randomBytes } from 'node:crypto'
+import { pathToFileURL } from 'node:url'
+import type * as Client from '@quorate/client'
+import { Redis } from 'ioredis'
+import type { NextKey } from './keys.ts'
+
+const POOL_BYTES = 2 ** 20
+/** More writes in flight would only queue at the servers. */
+const FILL_IN_FLIGHT = { writes: 4_096, bytes: 2 ** 21 }
+/** An overloaded machine causes timeouts, so a write of the fill is retried. */
+const FILL_ATTEMPTS_MAX = 10
+
+export interface CacheClient {
+  /** Reads the value, and resolves with true on a hit. */
+  read(key: string): Promise<boolean>
+  write(key: string, value: Buffer, ttlMs?: number): Promise<unknown>
+  close(): Promise<void>
+}
+
+export type Write = (key: string) => Promise<unknown>
+
+/** `module` is the path of a build's client. */
+export async function quorateClient(module: string, endpoints: readonly string[]): Promise<CacheClient> {
+  const { connect } = (await import(pathToFileURL(module).href)) as typeof Client
+  const cache = await connect(endpoints, { codec: 'raw' })
+  return {
+    read: async (key) => (await cache.get(key)) !== undefined,
+    write: (key, value, ttl) => (ttl === undefined ? cache.set(key, value) : cache.set(key, value, { ttl })),
+    close: () => cache.close(),
+  }
+}
+
+export async function redisClient(address: string): Promise<CacheClient> {
+  // Quorate's client also sends the operations of one turn of the event loop together.
+  const redis = new Redis(`redis://${address}`, { lazyConnect: true, enableAutoPipelining: true })
+  await redis.connect()
+  return {
+    read: async (key) => (await redis.getBuffer(key)) !== null,
+    write: (key, value, ttlMs) =>
+      ttlMs === undefined ? redis.set(key, value) : redis.set(key, value, 'PX', ttlMs),
+    close: async () => redis.disconnect(),
+  }
+}
+
+/** Returns a function that writes random bytes, which no layer can compress. `ttlMs` is called for each write. */
+export function writerOf(
+  client: Pick<CacheClient, 'write'>,
+  valueBytes: number,
+  ttlMs?: () => number,
+): Write {
+  const pool = randomBytes(POOL_BYTES + valueBytes)
+  let start = 0
+  return (key) => {
+    start = (start + valueBytes + 1) % POOL_BYTES
+    return client.write(key, pool.subarray(start, start + valueBytes), ttlMs?.())
+  }
+}
+
+/** Writes the keys as fast as the servers accept them. */
+export async function writeAll(write: Write, nextKey: NextKey, valueBytes: number): Promise<void> {
+  await inParallel(
+    Math.min(FILL_IN_FLIGHT.writes, Math.ceil(FILL_IN_FLIGHT.bytes / valueBytes)),
+    async () => {
+      for (let key = nextKey(); key !== null; key = nextKey()) await writeWithRetries(write, key)
+    },
+  )
+}
+
+async function writeWithRetries(write: Write, key: string): Promise<unknown> {
+  for (let attempt = 1; ; attempt += 1)
+    try {
+      return await write(key)
+    } catch (error) {
+      if (attempt === FILL_ATTEMPTS_MAX) throw error
+    }
+}
+
+export const inParallel = (length: number, task: () => Promise<void>): Promise<void[]> =>
+  Promise.all(Array.from({ length }, task))

@@ -335,7 +335,7 @@ export class SegmentedLog implements WriteAheadLog {
     if (oldest === undefined || second === undefined || oldest.number < this.#neededFrom) return false
     if (excessUpTo(files.all, this.#retainBytes) === 0 || this.compactionWanted().length > 0) return false
     const firstDeleted = Math.max(oldest.bytes, oldest.end) === this.#options.segmentBytes ? second : oldest
-    if (oldestNeeded(table.values(), this.#current.number) <= firstDeleted.number) return false
+    if (oldestNeeded(table.values(), this.#current.number + 1) <= firstDeleted.number) return false
     if (!preallocator.isReady) preallocator.demand()
     return preallocator.isReady
   }

@@ -1,0 +1,126 @@
+// How often real nodes copy a value of 20 kB, so that no copy is added unnoticed. A failure lists the functions that have copied.
+import { randomBytes } from 'node:crypto'
+import { readFileSync, rmSync } from 'node:fs'
+import path from 'node:path'
+import { type Cache, connect } from '@quorate/client'
+import { afterAll, beforeAll, expect, it, vi } from 'vitest'
+import type { Machine } from '../../src/lab/machine.ts'
+import { makeWorkDirectory, removeWorkDirectory } from '../../src/os/work-directory.ts'
+import type { QuorateCluster } from '../../src/store/quorate-cluster.ts'
+import { mainLeaderOf, startWithRedisPorts } from '../../src/store/redis-port-cluster.ts'
+import { RespClient } from '../../src/store/resp-client.ts'
+
+type Call = 'set' | 'get' | 'SET' | 'GET'
+
+/** Calls that begin together share a frame and a log entry. A write includes its checkpoint. If you remove a copy, lower its number. */
+const rows: readonly (readonly [call: Call, atOnce: number, leader: number, follower: number])[] = [
+  ['set', 1, 2, 2],
+  ['set', 2, 2, 2],
+  ['get', 1, 1, 0],
+  ['get', 2, 1, 0],
+  ['SET', 1, 6, 2],
+  ['SET', 2, 6, 2],
+  ['GET', 1, 3, 0],
+  ['GET', 2, 3, 0],
+]
+
+const VALUE_BYTES = 20_000
+const CALLS = 24
+const TIMEOUT_MS = 30_000
+const value = randomBytes(VALUE_BYTES / 2).toString('hex')
+const directory = makeWorkDirectory('copies')
+
+let cluster: QuorateCluster
+let leader: Machine
+let cache: Cache
+let port: RespClient
+let written = 0
+
+const newKey = (): string => `key-${(written += 1)}`
+const calls: Record<Call, (count: number) => Promise<unknown>> = {
+  set: (count) => Promise.all(Array.from({ length: count }, () => cache.set(newKey(), value))),
+  get: (count) =>
+    Promise.all(
+      Array.from({ length: count }, async (_, at) => expect(await cache.get(`key-${at + 1}`)).toBe(value)),
+    ),
+  SET: (count) =>
+    pipeline(
+      Array.from({ length: count }, () => ['SET', newKey(), value]),
+      '+OK',
+    ),
+  GET: (count) =>
+    pipeline(
+      Array.from({ length: count }, (_, at) => ['GET', `key-${at + 3}`]),
+      `"${value}"`,
+    ),
+}
+
+beforeAll(async () => {
+  const nodeArguments = ['--require', path.resolve(import.meta.dirname, '../support/copy-counter.cjs')]
+  cluster = await startWithRedisPorts(
+    { nodes: 3, shards: 1, directory, nodeArguments },
+    { 'checkpoint-ms-min': 50, 'checkpoint-ms-max': 100, 'balance-leaders-ms': 0 },
+  )
+  leader = await mainLeaderOf(cluster)
+  cache = await connect(cluster.endpoints, { timeout: TIMEOUT_MS })
+  port = await RespClient.open(Number(leader.address('redis').listen.split(':').at(-1)))
+  await calls.set(2)
+  await calls.SET(2)
+  await waitUntilStored()
+})
+
+afterAll(async () => {
+  port.close()
+  await cache.close()
+  await cluster.kill()
+  removeWorkDirectory(directory)
+})
+
+it.each(rows)(
+  '%s, %i at once, makes %i copies at the leader and %i at a follower',
+  async (call, atOnce, ...expected) => {
+    await Promise.all(cluster.machines.map(takeCopies))
+    for (let done = 0; done < CALLS; done += atOnce) await calls[call](atOnce)
+    await waitUntilStored()
+    const [atLeader, ...atFollowers] = await Promise.all(
+      [...new Set([leader, ...cluster.machines])].map(takeCopies),
+    )
+    // A follower that lags reads several frames at once, and must join those that span two reads.
+    const counted = [atLeader, atFollowers.toSorted((one, other) => one.total - other.total)[0]]
+    expect(
+      counted.map((one) => Math.round(one?.total ?? Number.NaN)),
+      JSON.stringify(counted, null, 2),
+    ).toEqual(expected)
+  },
+)
+
+async function pipeline(commands: readonly (readonly string[])[], reply: string): Promise<void> {
+  port.send(...commands.map((words) => words.map((word) => Buffer.from(word))))
+  for (const _ of commands) expect(await port.next()).toBe(reply)
+}
+
+/** Waits until each node has written all values to its store, and has merged them into its clean entries. */
+async function waitUntilStored(): Promise<void> {
+  await cluster.waitFor(
+    'all values are stored',
+    TIMEOUT_MS,
+    (statuses) =>
+      statuses.filter(({ memory }) => (memory?.entryBytes ?? 0) >= written * VALUE_BYTES).length ===
+      cluster.machines.length,
+  )
+}
+
+/** Returns the node's copies for each call since the last time, in total and by caller. */
+async function takeCopies(node: Machine): Promise<{ total: number; callers: string[] }> {
+  const file = path.join(node.disk.directory, 'copies.json')
+  for (const pid of node.pids) process.kill(pid, 'SIGWINCH')
+  const text = await vi.waitFor(() => readFileSync(file, 'utf8'), { timeout: TIMEOUT_MS, interval: 5 })
+  rmSync(file)
+  const copies = Object.entries(JSON.parse(text) as Record<string, number>).map(
+    ([caller, bytes]) => [caller, bytes / CALLS / VALUE_BYTES] as const,
+  )
+  return {
+    total: copies.reduce((sum, [, count]) => sum + count, 0),
+    callers: copies.map(([caller, count]) => `${count.toFixed(2)} ${caller}`),
+  }
+}

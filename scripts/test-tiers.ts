@@ -243,6 +243,7 @@ export const longSystemTests: readonly string[] = [
   'harness/test/runs/network.system.test.ts',
   'harness/test/sim-command/full-seeds.system.test.ts',
   'harness/test/sim-command/replay.system.test.ts',
+  'harness/test/workload/buffers.system.test.ts',
   'keyv/test/suite.system.test.ts',
   'scripts/test/release.system.test.ts',
   'storage/test/state/level-versions.system.test.ts',

@@ -9,6 +9,7 @@ import {
   type RawWrite,
   isLongKey,
   limits,
+  releasedMemory,
 } from '@quorate/protocol'
 import { DRAFT_CHUNK_BYTES_MAX, DRAFT_CHUNK_BYTES_MIN } from '../limits.ts'
 import type { OperationBody } from './operation-body.ts'
@@ -98,6 +99,7 @@ export class Drafts {
 
   /** Frees the draft. The owner must not be sent again afterwards. */
   release(owner: DraftOwner): void {
+    releasedMemory.poison?.(owner.chunk.writer.written(owner.offset, owner.offset + owner.length))
     owner.chunk.live -= 1
     owner.chunk = NO_DRAFT.chunk
     owner.offset = NO_DRAFT.offset

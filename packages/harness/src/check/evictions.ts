@@ -33,6 +33,11 @@ export class Evictions {
     return this.#operations
   }
 
+  /** The number of entries that sweeps have removed. */
+  get expiries(): number {
+    return this.#seen.size - this.#operations.length
+  }
+
   get violations(): readonly Violation[] {
     return this.#violations
   }

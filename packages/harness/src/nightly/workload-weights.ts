@@ -42,6 +42,7 @@ export const workloadWeights: Readonly<Record<string, WeightedWorkload>> = {
   'long-strings': { weight: 4, flagSets: [...programs, ...upgrades] },
   tracking: { weight: 10, flagSets: dense },
   resends: { weight: 4, flagSets: brief },
+  buffers: { weight: 10, flagSets: dense },
   locks: { weight: 4, flagSets: whole },
   watch: { weight: 2, flagSets: whole },
   large: { weight: 1, flagSets: brief },

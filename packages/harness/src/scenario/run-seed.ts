@@ -1,5 +1,6 @@
 // Runs one seed through its phases: plan, boot, load and faults, healing, final reads, and verdict. The same seed always gives the same
 // trace.
+import { releasedMemory } from '@quorate/protocol'
 import { Evictions } from '../check/evictions.ts'
 import { checkFloor, checkLargeProgramFloor, checkNearFloor, floorFor } from '../check/floor.ts'
 import { checkLogClock } from '../check/log-clock.ts'
@@ -21,14 +22,15 @@ import { ClientFleet } from './client-fleet.ts'
 import type { CrashPointCounts } from '../simulation/crash-points.ts'
 import { ageDirectories } from '../simulation/age-directories.ts'
 import { type AgedCounter, observeCrossings } from '../simulation/crossings.ts'
-import { installGuards } from '../simulation/guards.ts'
+import { installGuards, replace } from '../simulation/guards.ts'
+import { poison } from '../poison.ts'
 import { Growth } from './growth.ts'
 import { Nemesis } from './nemesis.ts'
 import type { ObservedMessage } from '../simulation/observed-message.ts'
 import { waitForPlan, waitForConvergence, heal, outliveStoredReplies, waitForSlotMoves } from './recovery.ts'
 import { SimulatedCluster } from '../simulation/simulated-cluster.ts'
 import { wallMsAt } from '../simulation/simulated-process.ts'
-import { drawWorkloads, EXTENDED_MS, planRun, type RunPlan, type RunOverrides } from './swarm.ts'
+import { drawWorkloads, EXTENDED_MS, hasOwnLoad, planRun, type RunPlan, type RunOverrides } from './swarm.ts'
 import { isDemandedBetweenRegions } from './geography.ts'
 import { withDelayedLongKeys } from './upgrade.ts'
 import { longKeys } from '../workload/long-keys.ts'
@@ -40,7 +42,7 @@ import { World } from '../simulation/world.ts'
 const BOOT_BUDGET_MS = 30_000
 /** How long the load continues after the cluster has been healed. */
 const HEALED_LOAD_MS = 3_000
-/** The time that clients get to create data before the first fault. Runs with programs need it because they are short. */
+/** The time that clients get to create data before the first fault. Runs without `combined` need it because they are short. */
 const WARM_UP_MS = 400
 const EXTENSION_STEP_MS = 500
 /** Every operation ends by its deadline, so a client that takes longer than this to stop is hung. */
@@ -60,6 +62,8 @@ export interface SeedResult {
   readonly counts: HistoryCounts
   /** How many entries the cluster evicted. */
   readonly evictions: number
+  /** How many expired entries the cluster removed. */
+  readonly expiries: number
   /** The number of key observations from scans, including keys that a scan showed to be absent. */
   readonly scanned: number
   /** How many operations of each workload were answered. */
@@ -106,6 +110,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
   const world = new World(seed, new Trace(options.sink), (host) => host.startsWith('n'))
   const cpuBefore = process.cpuUsage()
   const removeGuards = installGuards((error) => world.fail(error.stack ?? error.message))
+  const stopPoisoning = replace(releasedMemory, 'poison', poison)
   const onRejection = (error: unknown): void => world.failWith('unhandled rejection', error)
   process.on('unhandledRejection', onRejection)
   const workloads = [...(options.workloads ?? []), ...(options.upgrade === true ? [longKeys] : [])]
@@ -117,6 +122,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
   } finally {
     run.close()
     process.off('unhandledRejection', onRejection)
+    stopPoisoning()
     removeGuards()
   }
   const { user, system } = process.cpuUsage(cpuBefore)
@@ -209,7 +215,7 @@ class SeedRun {
       evictions,
       plan,
     )
-    if (plan.programSlots !== undefined) await world.pass(WARM_UP_MS)
+    if (hasOwnLoad(plan)) await world.pass(WARM_UP_MS)
     this.#loadFromMs = world.time.nowMs
     world.conditions.profile = plan.climate
     if (plan.age === undefined) await this.#injectFaults()
@@ -217,7 +223,10 @@ class SeedRun {
     await heal(cluster, plan)
     // Workloads with programs skip this extra load, because their final writes already show that the cluster has healed.
     // With `grow`, the load has already continued until the end of the drains.
-    if (plan.programSlots === undefined && this.#growth === null) await world.pass(HEALED_LOAD_MS)
+    // Large values are expensive, so their load continues only if faults have kept it from its minimum.
+    const hasEnoughLargeValues = plan.hasLargeValues === true && this.#hasDoneEnough()
+    if (plan.programSlots === undefined && this.#growth === null && !hasEnoughLargeValues)
+      await world.pass(HEALED_LOAD_MS)
     await this.#within(STOP_BUDGET_MS, 'the last operations of the clients', clients.stop())
 
     if (plan.operatorPauseMsMean !== undefined || this.#growth !== null) await waitForPlan(cluster, plan)
@@ -263,6 +272,7 @@ class SeedRun {
       simulatedMs: world.time.nowMs,
       counts: countHistory(called),
       evictions: this.#evictions.operations.length,
+      expiries: this.#evictions.expiries,
       scanned: seen.length - called.length,
       workloads: Object.fromEntries(histories.map(([name, history]) => [name, countAnswered(history)])),
       linearizable: this.#clients.linearizable(),

@@ -203,7 +203,8 @@ function createSocket(remotePort: number, closed: () => void, sent: (chunk: Buff
   const stream = new Duplex({
     read: () => {},
     write: (chunk: Buffer, _, done) => {
-      sent(Buffer.from(chunk))
+      // A real socket may read the chunk much later, so a copy would hide that the port reuses it.
+      sent(chunk)
       done()
     },
   })

@@ -46,6 +46,8 @@ export interface RunPlan {
   readonly memory?: number
   /** The slots in which programs run. Absent if there are none. */
   readonly programSlots?: readonly number[]
+  /** Set if a requested workload fills the cache with large values. */
+  readonly hasLargeValues?: true
   /** The token, database and mode of the Redis workloads. Absent if there are none. */
   readonly tenant?: Tenant
   /** The fraction of programs that are sent as large ones. Absent if there are none. */
@@ -166,6 +168,10 @@ const LITTLE_MEMORY_PROBABILITY = 1 / 3
 /** The range of a shard's memory in such a run: from nothing, over an index of cold keys alone, to more than all entries need. */
 const SHARD_MEMORY_BYTES = [100, 30_000] as const
 
+/** In a run with large values, a shard's size limit and a node's memory, as multiples of the largest value. */
+const LIMIT_IN_VALUES = [2, 4] as const
+const MEMORY_IN_VALUES = [0.1, 2, 4, 100]
+
 /** This part of the runs with distances keeps reliable streams between its nodes, as TCP gives them. */
 const RELIABLE_PROBABILITY = 0.5
 
@@ -183,7 +189,7 @@ export function planRun(seed: number, overrides: RunOverrides = {}): RunPlan {
     seed,
     overrides,
   )
-  const placed = withGeography(drawn, seed, overrides)
+  const placed = withGeography(withLargeValues(drawn, seed, overrides), seed, overrides)
   const sized = overrides.shards === undefined ? placed : withShards(placed, overrides.shards)
   const plan =
     overrides.slotMoves === true ? withSlotMoves(sized, new SeededRandom(seed, 'slot-moves')) : sized
@@ -210,8 +216,7 @@ export function drawWorkloads(seed: number, plan: RunPlan, overrides: RunOverrid
     )
     .filter((workload) => workload.whyNotSimulated === undefined)
     .filter((workload) => plan.maxBytes === 0 || judgesEvictions(workload))
-  // Workloads with programs make their own native calls.
-  const always = plan.programSlots === undefined ? [combined] : []
+  const always = hasOwnLoad(plan) ? [] : [combined]
   // Workloads are identified by name, so a requested module replaces a randomly picked workload of the same name.
   const byName = new Map([...always, ...drawn, ...requested].map((workload) => [workload.name, workload]))
   return [...byName.values()].map((workload) => ({
@@ -219,6 +224,10 @@ export function drawWorkloads(seed: number, plan: RunPlan, overrides: RunOverrid
     clients: workload === combined ? combinedClients : (workload.simulated?.clients ?? WORKLOAD_CLIENTS),
   }))
 }
+
+/** Returns true if the requested workloads make their own native calls, so that the run needs no `combined`. Such runs are short. */
+export const hasOwnLoad = (plan: RunPlan): boolean =>
+  plan.programSlots !== undefined || plan.hasLargeValues === true
 
 const judgesEvictions = ({ simulated }: Workload): boolean => simulated?.judgesEvictions === true
 
@@ -309,6 +318,33 @@ function withMemory(plan: RunPlan, seed: number, { cache = false }: RunOverrides
   if (!random.chance(LITTLE_MEMORY_PROBABILITY) && !cache) return plan
   const [least, most] = SHARD_MEMORY_BYTES
   return { ...plan, memory: Math.ceil(plan.shards * least * (most / least) ** random.next()) }
+}
+
+/** Returns the plan with a size limit, memory and a log that suit the values of a requested workload, if these are large. */
+function withLargeValues(plan: RunPlan, seed: number, { workloads: requested = [] }: RunOverrides): RunPlan {
+  const valueBytes = Math.max(0, ...requested.map(({ simulated }) => simulated?.valueBytesMax ?? 0))
+  if (valueBytes === 0) return plan
+  const random = new SeededRandom(seed, 'large-values')
+  const shards = Math.min(plan.shards, BOUNDED_SHARDS_MAX)
+  const shardBytes = Math.floor(valueBytes * random.between(...LIMIT_IN_VALUES))
+  return {
+    ...plan,
+    hasLargeValues: true,
+    // More nodes would only repeat the same copies.
+    nodes: 3,
+    spares: plan.nodes === 3 ? plan.spares : Math.max(1, plan.spares),
+    shards,
+    maxBytes: requested.every(judgesEvictions) ? shards * shardBytes : 0,
+    memory: valueBytes * random.pick(MEMORY_IN_VALUES),
+    settings: {
+      ...plan.settings,
+      // A follower that returns catches up from memory, from the log's files or from a snapshot.
+      segmentBytes: 524_288,
+      retainBytes: random.pick([524_288, 4_194_304]),
+      checkpointLogBytes: random.pick([65_536, 1_048_576]),
+      snapshotChunkBytes: 131_072,
+    },
+  }
 }
 
 /** Returns the plan with a tenant, tiny pages and little memory, if a requested workload runs programs. */

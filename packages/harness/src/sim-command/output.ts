@@ -67,6 +67,7 @@ export function describeTotals(results: readonly SeedResult[], realSeconds: numb
       `failed ${total(({ counts }) => counts.fail)}, ` +
       `unknown ${total(({ counts }) => counts.info)}; state hashes compared ${total((result) => result.hashesCompared)}, ` +
       `writes found on the disks ${total(({ durableJudged }) => durableJudged)}; ` +
+      `expiries ${total(({ expiries }) => expiries)}, ` +
       `evictions ${total(({ evictions }) => evictions)}, slots moved ${total(({ slotsMoved }) => slotsMoved)}`,
     `lease reads ${total(({ relaxed }) => relaxed.lease)}, stale reads ${total(({ relaxed }) => relaxed.stale)} ` +
       `(${total(({ relaxed }) => relaxed.dated)} with an age); keys seen by scans ${total(({ scanned }) => scanned)}`,

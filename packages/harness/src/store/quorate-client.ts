@@ -24,13 +24,25 @@ export async function connectQuorate(
   const { timers = createRealTimers(), clock = createRealClock() } = options.runtime ?? {}
   const pacing = { timers, idleMs: (): number => idleMsOf(clock) }
   const batcher = createBatcher(cache as unknown as RawClient, pacing, tally)
-  return { cache, batcher, execute: (operation) => execute(cache, operation), close: () => cache.close() }
+  return { cache, batcher, execute: (operation) => executeOn(cache, operation), close: () => cache.close() }
 }
 
-async function execute(cache: Cache, operation: PlannedOperation): Promise<Outcome> {
+/** Converts between the short values of the history and the values that the cache stores. */
+export interface ValueForm {
+  write<Sent>(argument: PlannedOperation['argument'], send: (value: unknown) => Sent): Sent
+  read(value: unknown): string | number
+}
+
+const plainForm: ValueForm = { write: (argument, send) => send(argument), read: plain }
+
+export async function executeOn(
+  cache: Cache,
+  operation: PlannedOperation,
+  form: ValueForm = plainForm,
+): Promise<Outcome> {
   const events: OperationEvent[] = []
   try {
-    const answer = await call(cache, operation, events)
+    const answer = await call(cache, operation, form, events)
     const { position = null, group: shard = null, age, attempts } = events[0] ?? {}
     const source = { ...(age === undefined ? {} : { age }), ...sourceOf(attempts) }
     return { type: 'ok', ...answer, position, shard, error: null, ...source }
@@ -49,6 +61,7 @@ export const sourceOf = (attempts: number | undefined): Pick<Outcome, 'isFromMem
 async function call(
   cache: Cache,
   { f, key, argument, expectedVersion, ttl, how, maxAge, timeout }: PlannedOperation,
+  form: ValueForm,
   events: OperationEvent[],
 ): Promise<Pick<Outcome, 'seen' | 'applied' | 'expiresAt'>> {
   const observer = (event: OperationEvent): void => void events.push(event)
@@ -59,24 +72,24 @@ async function call(
       if (entry === undefined) return { seen: noEntry, applied: false }
       const { value, version, expiresAt } = entry
       return {
-        seen: { value: plain(value), version },
+        seen: { value: form.read(value), version },
         applied: false,
         ...(expiresAt === undefined ? {} : { expiresAt }),
       }
     }
     case 'set': {
-      const { version } = await cache.set(key, argument, { ...common, ttl })
+      const { version } = await form.write(argument, (value) => cache.set(key, value, { ...common, ttl }))
       return { seen: { value: argument, version }, applied: true }
     }
     case 'cas': {
       const condition = expectedVersion === 0 ? { ifAbsent: true } : { ifVersion: expectedVersion ?? 0 }
-      const result = await cache.set<string | number | null>(key, argument, { ...common, ...condition })
+      const result = await form.write(argument, (value) => cache.set(key, value, { ...common, ...condition }))
       if (result.applied) return { seen: { value: argument, version: result.version }, applied: true }
       if (result.version === 0) return { seen: noEntry, applied: false }
       // The response to a retried write may omit the value. A version without its value is an incomplete observation, so it is not
       // recorded.
       if (result.valueOmitted === true) return { seen: null, applied: false }
-      return { seen: { value: plain(result.value), version: result.version }, applied: false }
+      return { seen: { value: form.read(result.value), version: result.version }, applied: false }
     }
     case 'del': {
       const existed = await cache.del(key, common)

@@ -20,6 +20,8 @@ const LATE_MS_MAX = 10_000
 export interface KeyedOptions extends Omit<ClientsOptions, 'thinkMs'> {
   /** Default: all values are short. */
   readonly values?: LongValues
+  /** The number of calls that each step begins together. Default 1. */
+  readonly callsAtOnce?: number
   /** True if the store is known to report a position with each answer. A history without positions is then an error. */
   readonly hasPositions?: boolean
   /** Returns additional operations on the same keys, which are checked as part of the history. */
@@ -57,6 +59,7 @@ export async function startKeyed(
     values = new LongValues(() => 0),
     alsoRead = () => [],
     hasPositions = false,
+    callsAtOnce = 1,
     ...options
   }: KeyedOptions = {},
 ): Promise<KeyedLoad> {
@@ -69,11 +72,13 @@ export async function startKeyed(
     groups.push(group)
     return group
   }
-  const step: Step = async (worker) => {
+  const call: Step = async (worker) => {
     const generator = sets.generatorOf(worker)
     const { key, seen } = await worker.run(generator.next())
     if (seen !== null) generator.saw(key, seen)
   }
+  const calls: Step = (worker) => Promise.all(Array.from({ length: callsAtOnce }, () => call(worker)))
+  const step = callsAtOnce === 1 ? call : calls
   const clients = await join(name, step, { ...options, thinkMs: shape.thinkMsMean })
   return {
     name,

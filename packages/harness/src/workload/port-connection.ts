@@ -47,7 +47,12 @@ export class PortConnection {
   #awaitsHandshake = false
   #isOpen = true
 
-  constructor(ports: RedisPorts, node: string, handshake: Handshake, listener?: ConnectionListener) {
+  constructor(
+    ports: Pick<RedisPorts, 'connect'>,
+    node: string,
+    handshake: Handshake,
+    listener?: ConnectionListener,
+  ) {
     this.node = node
     this.#listener = listener
     this.#socket = ports.connect(node, { data: (chunk) => this.#receive(chunk), closed: () => this.close() })

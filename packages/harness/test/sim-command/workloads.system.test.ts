@@ -81,6 +81,7 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
       cache: true,
       counts: ['evictions'],
     },
+    { seed: 6, workload: 'buffers', seconds: 2, counts: ['evictions', 'expiries', 'large values read'] },
   ],
   'scripts and streams': [
     {
@@ -166,8 +167,15 @@ const resultOf = simulateBeforeAll(Object.values(groups).flat())
 describe.each(Object.entries(groups))('%s', (_, seeds) => {
   it.each(seeds)('$workload: every guarantee holds under the faults of seed $seed', (job) => {
     const { workload, counts = [] } = job
-    const { workloads: operations, tally, faults, slotsMoved, evictions } = resultOf(job)
-    const counted: Record<string, number> = { ...operations, ...tally, ...faults, slotsMoved, evictions }
+    const { workloads: operations, tally, faults, slotsMoved, evictions, expiries } = resultOf(job)
+    const counted: Record<string, number> = {
+      ...operations,
+      ...tally,
+      ...faults,
+      slotsMoved,
+      evictions,
+      expiries,
+    }
     for (const name of [...workload.split(','), ...counts]) expect(counted[name], name).toBeGreaterThan(0)
   })
 })

@@ -176,6 +176,7 @@ const names = workloads
         'large-calls',
         'tracking',
         'resends',
+        'buffers',
       ].includes(name),
   )
 

@@ -8,6 +8,7 @@
  *
  * The key directly follows the header, so that comparing it touches no extra cache line.
  */
+import { releasedMemory } from '@quorate/protocol'
 import { assert } from '../assert.ts'
 import { ENTRY_OVERHEAD_BYTES } from './entry.ts'
 import { LOOPED_BYTES_MAX } from './key-name.ts'
@@ -261,14 +262,21 @@ export class RecordArena {
   }
 
   fillAbsent(ref: number): void {
+    this.#releaseValue(ref)
     this.fill(ref, 0, 0, 0, 0, 0, false)
     const { words } = this.chunk(ref)
     const index = (ref & UNIT_MASK) * 2 + KEY_AND_FLAGS
     words[index] = ((words[index] ?? 0) & ~VISITED) | ABSENT
   }
 
+  /** Declares that views of the record's value are no longer valid. It has an effect only in tests. */
+  #releaseValue(ref: number): void {
+    releasedMemory.poison?.(this.chunk(ref).bytes, this.valueAt(ref), this.valueAt(ref) + this.capacity(ref))
+  }
+
   /** Marks a record as dead. Returns whether its memory was freed. */
   supersede(ref: number): boolean {
+    this.#releaseValue(ref)
     const index = (ref & UNIT_MASK) * 2 + KEY_AND_FLAGS
     const { words } = this.chunk(ref)
     words[index] = (words[index] ?? 0) | SUPERSEDED
@@ -308,12 +316,17 @@ export class RecordArena {
     const chunk = this.chunk(ref)
     this.#sharedUnits -= chunk.floats.length
     this.#forget(ref >>> UNIT_BITS)
-    this.#pool?.release(chunk)
+    this.#release(chunk)
   }
 
   /** Frees all chunks. The arena must not be used afterwards. */
   freeAll(): void {
-    for (const chunk of this.#chunks.splice(1)) this.#pool?.release(chunk)
+    for (const chunk of this.#chunks.splice(1)) this.#release(chunk)
+  }
+
+  #release(chunk: RecordChunk): void {
+    releasedMemory.poison?.(chunk.bytes)
+    this.#pool?.release(chunk)
   }
 
   #forget(number: number): void {

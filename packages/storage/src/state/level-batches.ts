@@ -5,6 +5,12 @@
 // abstract-level specifies for implementations, which have no such limit. They check nothing, so the module must.
 /* oxlint-disable no-underscore-dangle -- abstract-level chose these names. */
 import assert from 'node:assert/strict'
+import { clearTimeout, setTimeout } from 'node:timers'
+
+/** Longer than the time between two checkpoints. */
+const SPARE_MS = 15_000
+/** Only a batch that fills this much of the memory is a reason to keep it. */
+const USED_FRACTION = 1 / 4
 
 interface NativeBatch {
   _put(key: Uint8Array, value: Uint8Array): void
@@ -27,17 +33,29 @@ export interface LevelBatch {
   discard(): void
 }
 
+interface ReusedBatch {
+  readonly native: NativeBatch
+  /** The most bytes that it has held. Its memory never shrinks. */
+  peakBytes: number
+}
+
 export class LevelBatches {
   readonly #database: BatchDatabase
-  /** An empty batch that nothing uses. The reference is weak, so that an idle node gives the memory back. */
-  #spare: WeakRef<NativeBatch> | null = null
+  readonly #spareMs: number
+  /** An empty batch that nothing uses. A weak reference would not last until a busy node's next checkpoint. */
+  #spare: ReusedBatch | null = null
+  /** Drops `#spare`, so that a node gives the memory back when its load ends. Null after that. */
+  #timer: NodeJS.Timeout | null = null
 
-  constructor(database: BatchDatabase) {
+  constructor(database: BatchDatabase, spareMs: number = SPARE_MS) {
+    this.#spareMs = spareMs
     this.#database = database
   }
 
   begin(): LevelBatch {
-    let native: NativeBatch | null = this.#spare?.deref() ?? this.#create()
+    const batch = this.#spare ?? { native: this.#create(), peakBytes: 0 }
+    let native: NativeBatch | null = batch.native
+    let bytes = 0
     this.#spare = null
     const inUse = (): NativeBatch => native ?? assert.fail('the batch has ended')
     const end = (): NativeBatch => {
@@ -46,10 +64,19 @@ export class LevelBatches {
       return ended
     }
     return {
-      put: (key, value) => inUse()._put(key, value),
-      del: (key) => inUse()._del(key),
-      write: () => this.#write(end()),
-      discard: () => this.#keep(end()),
+      put: (key, value) => {
+        inUse()._put(key, value)
+        bytes += key.length + value.length
+      },
+      del: (key) => {
+        inUse()._del(key)
+        bytes += key.length
+      },
+      write: () => this.#write(end()).then(() => this.#keep(batch, bytes)),
+      discard: () => {
+        end()
+        this.#keep(batch, bytes)
+      },
     }
   }
 
@@ -65,11 +92,18 @@ export class LevelBatches {
     // A write to a closed database would crash the process. Closing waits for a write that has begun.
     if (this.#database.status !== 'open') throw new Error('the database is not open')
     await native._write({ sync: true })
-    this.#keep(native)
   }
 
-  #keep(native: NativeBatch): void {
-    native._clear()
-    this.#spare = new WeakRef(native)
+  #keep(batch: ReusedBatch, bytes: number): void {
+    batch.native._clear()
+    batch.peakBytes = Math.max(batch.peakBytes, bytes)
+    if (bytes >= batch.peakBytes * USED_FRACTION) {
+      if (this.#timer !== null) clearTimeout(this.#timer)
+      this.#timer = setTimeout(() => {
+        this.#spare = null
+        this.#timer = null
+      }, this.#spareMs).unref()
+    }
+    if (this.#timer !== null) this.#spare = batch
   }
 }

@@ -58,3 +58,16 @@ it('a batch cannot be written after the database has closed', async () => {
   await database.close()
   await expect(batch.write()).rejects.toThrow('the database is not open')
 })
+
+it('the memory of a large batch is given up, even if small batches use it all the time', async () => {
+  const created = vi.spyOn(database, 'detachResource')
+  const batches = new LevelBatches(database, 200)
+  const createdAfter = (bytes: number): number => {
+    const batch = batches.begin()
+    batch.put(A, new Uint8Array(bytes))
+    batch.discard()
+    return created.mock.calls.length
+  }
+  expect([createdAfter(1_000), createdAfter(1)]).toEqual([1, 1])
+  await expect.poll(() => createdAfter(1), { interval: 1, timeout: 5_000 }).toBe(2)
+})

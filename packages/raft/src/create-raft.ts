@@ -26,7 +26,7 @@ export function raftFromImage(image: RaftImage): Raft {
 }
 
 function recoverReplica(options: RaftOptions): Replica {
-  const { self, recovered, startedAt, draw } = options
+  const { self, recovered, startedAt, firstElection, draw } = options
   const { hardState, compacted, lastIndex } = recovered
   const limits = resolveLimits(options.limits)
   const log = new LogIndex(recovered)
@@ -43,24 +43,27 @@ function recoverReplica(options: RaftOptions): Replica {
   }
   // A brand-new replica never answered a heartbeat, so no lease depends on it and it need not wait after startup.
   const isNew = hardState.currentTerm === 0 && lastIndex === 0
+  const isFirstCandidate = firstElection?.candidate === self
+  const now = firstElection?.at ?? startedAt
   const replica: Replica = {
     self,
     limits,
     log,
     durability: new Durability(lastIndex, currentTerm),
     silentUntil: isNew ? -Infinity : startedAt + limits.electionTimeoutMsMax,
+    retriesUntil: isFirstCandidate ? now + limits.electionTimeoutMsMax : -Infinity,
     currentTerm,
     votedFor,
     role: { name: 'follower', leader: null },
     commitIndex,
     appliedIndex: Math.max(recovered.appliedIndex, compacted.index),
-    electionDeadline: startedAt,
+    electionDeadline: now,
     leaderHeardAt: -Infinity,
-    now: startedAt,
+    now,
     draw,
     out: newOutbox(),
   }
   // A sole voter has no other leader to wait for, so it campaigns at its first tick.
-  if (!isSoleVoter(log.configuration, self)) resetElectionTimer(replica)
+  if (!isSoleVoter(log.configuration, self) && !isFirstCandidate) resetElectionTimer(replica)
   return replica
 }

@@ -13,7 +13,7 @@ import type { ReplicaId } from './configuration.ts'
 import { isSoleVoter, isVoter, votersOf } from './membership.ts'
 import type { VoteReply, VoteRequest } from './message.ts'
 import { appendAsLeader, trackMembers } from './leader-append.ts'
-import { NOOP_ENTRY_BYTES } from './limits.ts'
+import { FIRST_PRE_VOTE_RETRY_MS, NOOP_ENTRY_BYTES } from './limits.ts'
 import { voteOutcome } from './quorum.ts'
 import {
   adoptTerm,
@@ -86,6 +86,8 @@ function beginPreVote(replica: Replica): void {
   const preCandidate: PreCandidateState = { name: 'preCandidate', votes: new Map() }
   replica.role = preCandidate
   resetElectionTimer(replica)
+  if (replica.currentTerm === 0 && replica.now < replica.retriesUntil)
+    replica.electionDeadline = replica.now + FIRST_PRE_VOTE_RETRY_MS
   const request = voteRequest(replica, replica.currentTerm + 1, true, false)
   for (const voter of votersOf(replica.log.configuration)) {
     if (voter !== replica.self) send(replica, voter, request)

@@ -15,6 +15,7 @@ export interface RaftImage {
   readonly log: LogImage
   readonly durability: DurabilityImage
   readonly silentUntil: number
+  readonly retriesUntil: number
   readonly currentTerm: number
   readonly votedFor: ReplicaId | null
   readonly role: RoleImage
@@ -46,6 +47,7 @@ export function imageOf(replica: Replica): RaftImage {
     log: replica.log.image(),
     durability: replica.durability.image(),
     silentUntil: replica.silentUntil,
+    retriesUntil: replica.retriesUntil,
     currentTerm: replica.currentTerm,
     votedFor: replica.votedFor,
     role: imageOfRole(replica.role),

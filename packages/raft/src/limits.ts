@@ -36,6 +36,9 @@ export const defaultLimits: RaftLimits = {
 /** After elections that produced no leader, the election timeout grows to at most this multiple. */
 export const ELECTION_BACKOFF_MAX = 8
 
+/** Less than a heartbeat interval, so that the first candidate of a new group asks again at its host's next tick. */
+export const FIRST_PRE_VOTE_RETRY_MS = 25
+
 /** An append that is unanswered for two heartbeat intervals is probably lost, and retrying with an empty append is cheap. */
 export const PROBE_RETRY_MS = 100
 

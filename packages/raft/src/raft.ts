@@ -13,6 +13,11 @@ export interface RaftOptions {
    * time (docs/internals/time.md, "Leases"), unless it is the sole voter or the target of a transfer.
    */
   readonly startedAt: number
+  /**
+   * Names the voter that should win the first election of a new group, and the monotonic time at which this replica was created. That voter
+   * campaigns at once, and the others after an election timeout from that time. Only timing depends on it, so hosts may disagree.
+   */
+  readonly firstElection?: { readonly candidate: ReplicaId; readonly at: number } | undefined
   readonly draw: number
   readonly limits?: Partial<RaftLimits>
 }

@@ -26,6 +26,8 @@ export interface Replica {
    * a leader's lease may depend on those answers.
    */
   readonly silentUntil: number
+  /** Until this time, a pre-vote of term 0 is retried without an election timeout, because the other replicas are still being created. */
+  readonly retriesUntil: number
   currentTerm: number
   votedFor: ReplicaId | null
   role: RoleState

@@ -23,6 +23,7 @@ export interface Past {
   readonly configurations?: Recovered['configurations']
   readonly commitIndex?: number
   readonly limits?: RaftOptions['limits']
+  readonly firstElection?: RaftOptions['firstElection']
 }
 
 /** Later than the silence after the start, and than every election timeout. */
@@ -45,6 +46,7 @@ export class SingleReplica {
     this.raft = createRaft({
       self,
       startedAt: 0,
+      firstElection: past.firstElection,
       draw: 0,
       ...(past.limits === undefined ? {} : { limits: past.limits }),
       recovered: {

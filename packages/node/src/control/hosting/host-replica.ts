@@ -1,5 +1,5 @@
 // Starts a replica on this node by creating its Raft core, its state machine and the components around them.
-import { type GroupId, META_GROUP } from '@quorate/protocol'
+import { type GroupId, META_GROUP, type ShardMap } from '@quorate/protocol'
 import { type Configuration, createRaft, type Recovered } from '@quorate/raft'
 import { keySeedOf, type ShardState } from '@quorate/state-machine'
 import type { ReplicaHead, Storage } from '@quorate/storage'
@@ -64,7 +64,9 @@ export async function hostReplica(
     restoreState(storage.store, group, joining.clusterId ?? '', from, options)
   const state = await restore(head)
   const generation = head?.generation ?? (await storage.store.nextGeneration())
-  const raft = createRaft({ self: incarnation, recovered, startedAt, draw })
+  const candidate = recovered.hardState.currentTerm === 0 ? firstCandidateOf(host.map.map, group) : undefined
+  const firstElection = candidate === undefined ? undefined : { candidate, at: host.now() }
+  const raft = createRaft({ self: incarnation, recovered, startedAt, firstElection, draw })
   const firstIndex = recovered.compacted.index + 1
   const replica = new Replica(host, { ...start, raft, state, generation, firstIndex })
   const hashes = new StateHashes(host, replica)
@@ -86,4 +88,15 @@ export async function hostReplica(
     restore({ ...identity, appliedIndex: identity.index, appliedTerm: identity.term, generation: fresh }),
   )
   return { replica, shard, sender, receiver, hashes }
+}
+
+/**
+ * Returns the replica that should first lead one of a cluster's initial shards: the one on the first node of the map. Their leaders thus
+ * begin together, as the balancer would place them ten seconds later (decision 29).
+ */
+function firstCandidateOf(map: ShardMap | null, group: GroupId): number | undefined {
+  const shard = map?.groups.find((one) => one.group === group)
+  if (map === null || shard === undefined || shard.foundedAt === 0) return undefined
+  const founders = shard.replicas.filter(({ incarnation }) => shard.founders.includes(incarnation))
+  return map.nodes.flatMap(({ dirId }) => founders.filter(({ node }) => node === dirId))[0]?.incarnation
 }

@@ -93,6 +93,12 @@ describe('the leaders of a cluster', () => {
         machine.status()?.shards.filter((shard) => shard.group > 0 && shard.role === 'leader').length ?? 0,
     )
 
+  it.each([1, 2, 3])('the leaders of a new cluster begin on its first node (seed %i)', async (seed) => {
+    const cluster = new TestCluster({ shards: 8, seed })
+    await cluster.formed()
+    expect(leads(cluster)).toEqual([8, 0, 0])
+  })
+
   it('leaders are spread evenly, then stay in place, and return to a node that was down', async () => {
     const cluster = new TestCluster({ shards: 6, settings: { balanceLeadersMs: 200 } })
     cluster.start()

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"go.etcd.io/etcd/clientv3"
+	"go.uber.org/zap"
 )
 
 const (
@@ -106,8 +107,11 @@ func fail(err error) {
 // Spreads the connections over the members, as clients of a real cluster are spread.
 func connect(addresses []string, count int) []*clientv3.Client {
 	clients := make([]*clientv3.Client, count)
+	// The client would log a warning for each failed call, thousands a second under overload.
+	logging := zap.NewProductionConfig()
+	logging.Level.SetLevel(zap.ErrorLevel)
 	for i := range clients {
-		config := clientv3.Config{Endpoints: []string{addresses[i%len(addresses)]}, DialTimeout: dialTimeout}
+		config := clientv3.Config{Endpoints: []string{addresses[i%len(addresses)]}, DialTimeout: dialTimeout, LogConfig: &logging}
 		client, err := clientv3.New(config)
 		if err != nil {
 			fail(err)

@@ -145,4 +145,5 @@ it('expired pinned entries do not keep new ones out', async () => {
   await world.set([10], 1_200, { evict: false })
   await world.cluster.run(30)
   await world.set([10], 1_200, { evict: false })
+  expect(world.removed).toEqual({ expired: 1, evicted: 0 })
 })

@@ -1,6 +1,7 @@
 // The stored form of a compressed value: a mark, the original length as a little-endian u32, and a Brotli stream
 // (docs/guide/values.md, "Compression"). Only clients and tools know it; to a shard, it is a value like any other.
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib'
+import { ownedCopy } from './bytes/allocate.ts'
 import { STORED_VALUE_BYTES_MAX } from './large-value.ts'
 import { startsWith } from './scan-codec.ts'
 
@@ -47,13 +48,13 @@ export function decompressValue(stored: Uint8Array, bytesMax: number = STORED_VA
   if (!isCompressedValue(stored)) return stored
   const length = new DataView(stored.buffer, stored.byteOffset, stored.length).getUint32(MARK.length, true)
   checkLength(length, bytesMax)
-  // With one byte to spare, Node needs no second chunk, and does not copy the result.
+  // With one byte to spare, Node needs no second chunk.
   const chunkSize = Math.max(length + 1, constants.Z_MIN_CHUNK)
   const bytes = brotliDecompressSync(stored.subarray(HEADER_BYTES), { chunkSize, maxOutputLength: length })
   if (bytes.length !== length)
     throw new Error(`a compressed value has ${bytes.length} bytes instead of ${length}`)
-  // From a `Buffer`, a codec would decode binary data as `Buffer` too.
-  return new Uint8Array(bytes.buffer, bytes.byteOffset, length)
+  // Node's chunk is longer than the value and may be part of its pool, so a codec that uses `bytes.buffer` would read other data.
+  return ownedCopy(bytes)
 }
 
 function compress(bytes: Uint8Array): Uint8Array {

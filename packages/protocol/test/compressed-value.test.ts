@@ -74,3 +74,10 @@ test('a value that is cut or has a wrong length is refused, and decompression st
   expect(() => decompressValue(withLength(stored, 2_000))).toThrow('larger than 2000 bytes')
   expect(() => decompressValue(withLength(stored, 0))).toThrow('out of range')
 })
+
+test.each([1_536, 20_000])(
+  '%i bytes come back in a buffer of their own, as without compression',
+  (length) => {
+    expect(decompressValue(compressValue(text(length))).buffer.byteLength).toBe(length)
+  },
+)

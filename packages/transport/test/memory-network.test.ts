@@ -266,6 +266,28 @@ describe('faults of the memory network', () => {
     expect([...sent]).toEqual([1, 2])
   })
 
+  test.each([
+    [4_095, 0xdb],
+    [4_096, 0],
+  ])('only the accepting side may keep a frame, from 4 KiB on: %i bytes', async (length, byte) => {
+    const time = new VirtualTime()
+    const hub = createMemoryNetwork({ timers: time.timers, random: createSeededRandom(1) })
+    const kept: Uint8Array[] = []
+    await hub.networkFor('b').listen('b:1', (connection) => ({
+      frame: (bytes) => {
+        kept.push(bytes)
+        connection.send(new Uint8Array(length))
+      },
+      closed: () => undefined,
+    }))
+    hub
+      .networkFor('a')
+      .dial('b:1', { frame: (bytes) => kept.push(bytes), closed: () => undefined })
+      .send(new Uint8Array(length))
+    await time.run(Infinity)
+    expect(kept.map((bytes) => bytes[0])).toEqual([byte, 0xdb])
+  })
+
   test('two runs with the same seed and faults produce the same events', async () => {
     await fc.assert(
       fc.asyncProperty(

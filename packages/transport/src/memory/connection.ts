@@ -141,6 +141,7 @@ export class MemoryConnection implements Link {
       faults,
       timers,
       scribble,
+      isToAcceptor: to === this.#far,
       from: from.owner.host,
       to: to.owner.host,
       isBlackHoled: () => faults.isBlackHoled(info, from.owner.host, to.owner.host),

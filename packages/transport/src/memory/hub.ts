@@ -19,7 +19,7 @@ export interface MemoryNetworkOptions {
   readonly latencyMs?: number
   /** The timeout for dialling a host across a partition, in ms. Default: 5,000. */
   readonly dialTimeoutMs?: number
-  /** Overwrites each frame under 4 KiB after its handler returns, to expose receivers that wrongly keep the view. Default: true. */
+  /** Overwrites each frame that is valid only during its handler, to expose receivers that wrongly keep the view. Default: true. */
   readonly scribble?: boolean
 }
 

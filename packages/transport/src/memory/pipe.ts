@@ -31,12 +31,14 @@ export interface PipeOptions {
   readonly from: string
   readonly to: string
   readonly scribble: boolean
+  /** True if the receiver has accepted the connection, and so may keep large frames. */
+  readonly isToAcceptor: boolean
   /** Returns true while a black hole blocks this direction of this connection. */
   readonly isBlackHoled: () => boolean
   readonly receive: (frame: Uint8Array) => void
 }
 
-/** The byte with which a frame is overwritten after its handler returns, unless it is so large that the receiver may keep it. */
+/** The byte with which a frame is overwritten after its handler returns, unless the receiver may keep it. */
 const SCRIBBLE = 0xdb
 
 export function createPipe(options: PipeOptions): Pipe {
@@ -51,7 +53,8 @@ export function createPipe(options: PipeOptions): Pipe {
   const deliverFrame = (frame: Uint8Array): void => {
     const copy = ownedCopy(frame)
     options.receive(copy)
-    if (options.scribble && copy.length < SHARED_BYTES_MIN) copy.fill(SCRIBBLE)
+    const mayBeKept = options.isToAcceptor && copy.length >= SHARED_BYTES_MIN
+    if (options.scribble && !mayBeKept) copy.fill(SCRIBBLE)
   }
   const later = (delayMs: number, callback: () => void): void => {
     const timer = timers.after(delayMs, () => {

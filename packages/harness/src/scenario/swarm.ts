@@ -179,6 +179,9 @@ const GROWTH_FAULTS = /^(?:crash|power-loss|partition|pause|clock)/
 
 const OLD_PROBABILITY = 0.5
 
+/** A short run ends before the balancer moves a leader, so most runs must begin with leaders on different nodes. */
+const RANDOM_LEADERS_PROBABILITY = 0.75
+
 /** One run in ten has tiny limits, so that it hits boundary cases constantly. */
 const TINY_PROBABILITY = 0.1
 
@@ -199,7 +202,7 @@ export function planRun(seed: number, overrides: RunOverrides = {}): RunPlan {
     ? { ...plan, clientFaultPauseMsMean: near.between(...CLIENT_FAULT_PAUSE_MS_MEAN) }
     : plan
   const timed = overrides.seconds === undefined ? complete : withDuration(complete, overrides.seconds * 1_000)
-  const aged = withAge(withFaults(timed, overrides), seed, overrides)
+  const aged = withAge(withFaults(withFirstLeaders(timed, seed), overrides), seed, overrides)
   if (overrides.upgrade !== true) return aged
   const share = new SeededRandom(seed, 'upgrade').between(...RAISE_AT_SHARE)
   return { ...aged, raiseAtMs: Math.round(share * aged.durationMs) }
@@ -292,6 +295,11 @@ function withGeography(plan: RunPlan, seed: number, { isSlow }: RunOverrides): R
   const random = new SeededRandom(seed, 'geography')
   const climate = random.chance(RELIABLE_PROBABILITY) ? healthyProfile : plan.climate
   return { ...plan, climate, geography: drawGeography(random, NODE_NAMES) }
+}
+
+function withFirstLeaders(plan: RunPlan, seed: number): RunPlan {
+  const randomFirstLeaders = new SeededRandom(seed, 'first-leaders').chance(RANDOM_LEADERS_PROBABILITY)
+  return { ...plan, settings: { ...plan.settings, randomFirstLeaders } }
 }
 
 /** Returns the plan with an age, if the seed draws one or `isOld` is set. */

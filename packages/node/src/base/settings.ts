@@ -30,6 +30,8 @@ export interface NodeSettings {
   readonly scrubMs: number
   /** The interval in ms at which this node checks whether to rebalance its leaders. 0 disables balancing. */
   readonly balanceLeadersMs: number
+  /** If true, a new cluster's leaders do not begin on its first node. The simulator sets it to test leaders on different nodes. */
+  readonly randomFirstLeaders?: boolean
   /** A node unreachable for this long is replaced, and new nodes receive replicas. 0 disables both. */
   readonly replaceAfterMs: number
   /** Each shard's minimum quota of `maxBytes`. Below the default, large writes would not fit. */

@@ -1,5 +1,5 @@
 // Starts a replica on this node by creating its Raft core, its state machine and the components around them.
-import { type GroupId, META_GROUP, type ShardMap } from '@quorate/protocol'
+import { type GroupId, META_GROUP } from '@quorate/protocol'
 import { type Configuration, createRaft, type Recovered } from '@quorate/raft'
 import { keySeedOf, type ShardState } from '@quorate/state-machine'
 import type { ReplicaHead, Storage } from '@quorate/storage'
@@ -64,7 +64,7 @@ export async function hostReplica(
     restoreState(storage.store, group, joining.clusterId ?? '', from, options)
   const state = await restore(head)
   const generation = head?.generation ?? (await storage.store.nextGeneration())
-  const candidate = recovered.hardState.currentTerm === 0 ? firstCandidateOf(host.map.map, group) : undefined
+  const candidate = recovered.hardState.currentTerm === 0 ? firstCandidateOf(host, group) : undefined
   const firstElection = candidate === undefined ? undefined : { candidate, at: host.now() }
   const raft = createRaft({ self: incarnation, recovered, startedAt, firstElection, draw })
   const firstIndex = recovered.compacted.index + 1
@@ -94,7 +94,9 @@ export async function hostReplica(
  * Returns the replica that should first lead one of a cluster's initial shards: the one on the first node of the map. Their leaders thus
  * begin together, as the balancer would place them ten seconds later (decision 29).
  */
-function firstCandidateOf(map: ShardMap | null, group: GroupId): number | undefined {
+function firstCandidateOf({ map: { map }, settings }: ReplicaHost, group: GroupId): number | undefined {
+  // Without the balancer, the first node would keep all leaders however busy it became.
+  if (settings.balanceLeadersMs === 0 || settings.randomFirstLeaders === true) return undefined
   const shard = map?.groups.find((one) => one.group === group)
   if (map === null || shard === undefined || shard.foundedAt === 0) return undefined
   const founders = shard.replicas.filter(({ incarnation }) => shard.founders.includes(incarnation))

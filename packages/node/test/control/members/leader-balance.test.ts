@@ -94,10 +94,19 @@ describe('the leaders of a cluster', () => {
     )
 
   it.each([1, 2, 3])('the leaders of a new cluster begin on its first node (seed %i)', async (seed) => {
-    const cluster = new TestCluster({ shards: 8, seed })
+    const cluster = new TestCluster({ shards: 8, seed, settings: { balanceLeadersMs: 500 } })
     await cluster.formed()
     expect(leads(cluster)).toEqual([8, 0, 0])
   })
+
+  it.each([{ balanceLeadersMs: 0 }, { balanceLeadersMs: 500, randomFirstLeaders: true }])(
+    'the leaders of a new cluster begin on several nodes with %o',
+    async (settings) => {
+      const cluster = new TestCluster({ shards: 16, settings })
+      await cluster.formed()
+      expect(Math.max(...leads(cluster))).toBeLessThan(16)
+    },
+  )
 
   it('leaders are spread evenly, then stay in place, and return to a node that was down', async () => {
     const cluster = new TestCluster({ shards: 6, settings: { balanceLeadersMs: 200 } })

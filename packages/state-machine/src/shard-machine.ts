@@ -11,7 +11,6 @@ import { BadStateError } from './rows/bad-state-error.ts'
 import { countDatabases } from './databases/count-databases.ts'
 import { DatabaseCounts } from './databases/database-counts.ts'
 import { DEADLINE_WINDOW, DeadlineIndex } from './deadlines/deadline-index.ts'
-import { ENTRY_OVERHEAD_BYTES } from './entries/entry.ts'
 import { frozenEntryRows } from './entries/entry-rows.ts'
 import { S3Fifo } from './eviction/s3-fifo.ts'
 import { VictimSearch } from './eviction/victim-search.ts'
@@ -302,6 +301,7 @@ export class ShardMachine implements ShardState {
       needsAnswers,
       returnedValueBytes: 0,
     }
+    const bytesBefore = this.#known.overlay.bytes
     const answers = applySections(prepared, context)
     assert(parts === null || prepared.sections?.[0]?.kind === 'effects', 'a part of a log entry is malformed')
     this.#broken = false
@@ -309,7 +309,7 @@ export class ShardMachine implements ShardState {
     if (!this.isPartlyApplied) this.#finishEntry(entry, context)
     this.#deadlines.trim()
     this.#cacheUnchanged(prepared)
-    this.#known.hot.unpin(entry.payload.length + context.removals.length * ENTRY_OVERHEAD_BYTES)
+    this.#known.hot.unpin(Math.max(entry.payload.length, this.#known.overlay.bytes - bytesBefore))
     // Drop the references to the payload and to old tables, so that they can be garbage collected.
     this.#cursor.attach()
     this.#keys.clear()

@@ -1,5 +1,5 @@
 // Apply with log entries that no correct leader makes, and with a host that breaks the contract.
-import type { Section } from '@quorate/protocol'
+import type { KeyCommandBody, Section } from '@quorate/protocol'
 import { encodeSection } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
@@ -45,6 +45,23 @@ function fragileSeed() {
     },
   }
 }
+
+test('small commands that rewrite large values merge a checkpoint faster than they fill the overlay', () => {
+  const replica = new StateTestReplica(64_000_000)
+  replica.append(commandsEntry(1_000, foundAll(1), open))
+  let sequence = 0
+  const write = (at: number, body: KeyCommandBody): void => {
+    const commands = [{ ...body, sequence: (sequence += 1), notAfter: 9e9, key: Buffer.from(`k${at}`) }]
+    replica.append(commandsEntry(1_000, { kind: 'commands', group: GROUP, session, ackedUpTo: 0, commands }))
+  }
+  const condition = { type: 'always' } as const
+  const value = { type: 'bytes', bytes: new Uint8Array(20_000) } as const
+  for (let at = 0; at < 50; at++) write(at, { op: 'set', condition, value, ttl: 0 })
+  replica.checkpoint()
+  expect(replica.state.cache.needsTrim).toBe(true)
+  for (let at = 0; at < 10; at++) write(at, { op: 'touch', condition, ttl: 60_000 })
+  expect(replica.state.cache.needsTrim).toBe(false)
+})
 
 describe('apply', () => {
   test('E8: apply gives the same result for arbitrary bytes on every replica, never throws, and continues afterwards', () => {

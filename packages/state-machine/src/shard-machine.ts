@@ -218,6 +218,10 @@ export class ShardMachine implements ShardState {
     return this.#deadlines.earliest
   }
 
+  deadlineAfter(count: number): number {
+    return this.#deadlines.deadlineAfter(count)
+  }
+
   lookAhead(): RowScan | null {
     return this.#deadlines.lookAhead()
   }

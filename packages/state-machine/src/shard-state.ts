@@ -29,6 +29,8 @@ export interface ShardState extends ReplicatedState {
   readonly storedAnswerBytes: number
   /** When the next entry expires, in ms. Null if no entry has a deadline, or `unknown` until the scan from `lookAhead` has run. */
   readonly earliestDeadline: number | null | 'unknown'
+  /** Returns a time before which at most `count` of the present entries expire. `earliestDeadline` must be known. */
+  deadlineAfter(count: number): number
   /** Returns the store scan needed to determine `earliestDeadline`, or null if the deadline is already known. */
   lookAhead(): RowScan | null
   /** The entries that the latest `apply` expired or evicted, in order. */

@@ -124,7 +124,9 @@ export class ExpirySweeper {
   #wait(deadline: number, now: number): boolean {
     const { timers, groupCommit } = this.#host
     const intervalMs = this.#sweptAt + SWEEP_INTERVAL_MS - now
-    const waitMs = SWEEP_WAIT_MS - Math.max(now - deadline, groupCommit.msSinceLastEntry)
+    // The callers of `flush` wait for one sweep, so the wait must not collect more than that sweep removes.
+    const backlogMs = this.#state.deadlineAfter(removalBatchSize(this.#state.stats, SWEEP_ENTRIES)) - now
+    const waitMs = Math.min(backlogMs, SWEEP_WAIT_MS - Math.max(now - deadline, groupCommit.msSinceLastEntry))
     if (waitMs <= 0) return false
     if (intervalMs > 0) this.#timer = timers.after(Math.min(intervalMs, waitMs), this.#sweepOrWait)
     else {

@@ -103,6 +103,13 @@ it('a backlog does not wait', async () => {
   expect(world.removed.expired).toBe(600)
 })
 
+it('a sweep stops waiting once more has expired than it can remove', async () => {
+  const world = await new World().start()
+  await world.set([10, ...Array.from({ length: 300 }, () => 30)])
+  await world.cluster.run(65)
+  expect(world.removed.expired).toBe(301)
+})
+
 it('a shard with near caches does not wait', async () => {
   const world = await new World().start()
   const section = { group: 1, keys: [Buffer.from(world.key())] }

@@ -70,6 +70,12 @@ export class DeadlineIndex {
     return this.#horizon === null ? null : 'unknown'
   }
 
+  /** Returns the deadline that follows the first `count`, or a lower bound if it is not in the window. */
+  deadlineAfter(count: number): number {
+    const text = this.#window.at(count) ?? this.#horizon
+    return text === null ? Infinity : deadlineOf(text)
+  }
+
   /** Returns the names of the served keys whose deadline is at most `t`. Returns null if there are more than `limit`, or some may be on disk. */
   dueBy(t: number, limit: number): string[] | null {
     const names: string[] = []

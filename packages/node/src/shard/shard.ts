@@ -117,7 +117,7 @@ export class Shard implements ReplicaBehaviour {
     this.#notifier = new KeyspaceNotifier(host, this.#barriers)
     this.watch = new ShardWatch({ host, replica, barriers: this.#barriers, watches })
     this.#hashes = hashes
-    this.#sweeper = new ExpirySweeper(host, replica, () => this.#admission.isNearPinnedQuota)
+    this.#sweeper = new ExpirySweeper(host, replica, () => this.#admission.usesPinnedQuota)
     const parts = { host, replica, barriers: this.#barriers }
     const deps = {
       ...parts,

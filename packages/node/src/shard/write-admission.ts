@@ -11,12 +11,7 @@ import { ENTRY_OVERHEAD_BYTES, type ShardStats } from '@quorate/state-machine'
 import type { Rejection } from '../base/overloads.ts'
 import type { Requester } from '../base/requests.ts'
 import { byteLimitOf } from './byte-limit.ts'
-import {
-  DatabaseQuotas,
-  limitForDatabases,
-  pinnedGrowthBySlot,
-  statsWithoutDatabases,
-} from './database-quotas.ts'
+import { DatabaseQuotas, pinnedGrowthBySlot, statsWithoutDatabases } from './database-quotas.ts'
 import type { ShardEviction, ShardEvictionDeps } from './shard-eviction.ts'
 import { PINNED_FRACTION } from './shrink-throttle.ts'
 
@@ -94,15 +89,9 @@ export class WriteAdmission {
     return this.#pending
   }
 
-  /** True if pinned entries use over half of one of their quotas. A write that exceeds such a quota fails, and is not repeated. */
-  get isNearPinnedQuota(): boolean {
-    const { host, replica } = this.#deps
-    const limit = this.#limit
-    if (limit === 0 || replica.state.stats.pinnedBytes === 0) return false
-    return (
-      2 * this.#stats.pinnedBytes > limit * PINNED_FRACTION ||
-      2 * limitForDatabases(replica.state) > host.map.bytesMax
-    )
+  /** True if entries count against a quota for pinned entries. A write that exceeds such a quota fails, and is not repeated. */
+  get usesPinnedQuota(): boolean {
+    return this.#limit > 0 && this.#deps.replica.state.stats.pinnedBytes > 0
   }
 
   /**

@@ -149,8 +149,8 @@ it('a full shard sweeps before it evicts', async () => {
 
 it('expired pinned entries do not keep new ones out', async () => {
   const world = await new World().start(40_000)
-  await world.set([10], 1_200, { evict: false })
+  await world.set([10], 700, { evict: false })
   await world.cluster.run(30)
-  await world.set([10], 1_200, { evict: false })
+  await world.set([10], 1_400, { evict: false })
   expect(world.removed).toEqual({ expired: 1, evicted: 0 })
 })

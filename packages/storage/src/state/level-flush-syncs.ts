@@ -26,7 +26,11 @@ export async function flushWithSyncs(directory: string, flush: () => Promise<voi
       // One thread writes all tables, and it interrupts a compaction for a flush.
       const table = newest(names, '.ldb')
       const file = table === undefined ? null : await open(join(directory, table), 'r').catch(() => null)
-      if (file !== null) await syncWhileGrowing(file, endsSoon).finally(() => file.close())
+      try {
+        if (file !== null) await syncWhileGrowing(file, endsSoon)
+      } finally {
+        await file?.close()
+      }
     }
   } finally {
     await flushed

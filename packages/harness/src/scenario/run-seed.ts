@@ -221,12 +221,7 @@ class SeedRun {
     if (plan.age === undefined) await this.#injectFaults()
     else this.#crossed = await observeCrossings(cluster, plan.age, () => this.#injectFaults())
     await heal(cluster, plan)
-    // Workloads with programs skip this extra load, because their final writes already show that the cluster has healed.
-    // With `grow`, the load has already continued until the end of the drains.
-    // Large values are expensive, so their load continues only if faults have kept it from its minimum.
-    const hasEnoughLargeValues = plan.hasLargeValues === true && this.#hasDoneEnough()
-    if (plan.programSlots === undefined && this.#growth === null && !hasEnoughLargeValues)
-      await world.pass(HEALED_LOAD_MS)
+    if (this.#needsHealedLoad()) await world.pass(HEALED_LOAD_MS)
     await this.#within(STOP_BUDGET_MS, 'the last operations of the clients', clients.stop())
 
     if (plan.operatorPauseMsMean !== undefined || this.#growth !== null) await waitForPlan(cluster, plan)
@@ -313,6 +308,14 @@ class SeedRun {
    */
   #within(budgetMs: number, what: string, work: Promise<void>): Promise<void> {
     return this.#world.time.until(work, budgetMs).catch((error: unknown) => this.#world.failWith(what, error))
+  }
+
+  #needsHealedLoad(): boolean {
+    // Workloads with programs skip this extra load, because their final writes already show that the cluster has healed.
+    // With `grow`, the load has already continued until the end of the drains.
+    if (this.#plan.programSlots !== undefined || this.#growth !== null) return false
+    // Large values are expensive, so their load continues only if faults have kept it from its minimum.
+    return this.#plan.hasLargeValues !== true || !this.#hasDoneEnough()
   }
 
   /** A fault counts once it is healed. In a short run, all faults may miss, or one may keep the cluster down throughout. */

@@ -2,7 +2,7 @@
 // (docs/internals/storage.md).
 //
 // A checkpoint starts after 64 MiB of log or of changes in memory, or after 10 seconds. A smaller amount would shorten a restart, but
-// make filling a cluster much slower. Replicas share a batch up to 8 MiB.
+// make filling a cluster much slower. Unless a caller waits for it, it is spread over several steps (checkpoint-plan.ts).
 import { encodeConfiguration } from '@quorate/protocol'
 import type { ReplicaCheckpoint, ReplicaHead, Storage } from '@quorate/storage'
 import { asError, type Timer } from '@quorate/runtime'
@@ -11,6 +11,7 @@ import type { MemoryBudget } from '../group/memory-budget.ts'
 import type { MemorySizes } from '../group/memory-sizes.ts'
 import type { Journal } from '../../base/journal.ts'
 import type { Replica } from '../group/replica.ts'
+import { type CheckpointStep, inBatches, planSteps } from './checkpoint-plan.ts'
 import { extendedRetentionBytes, type NodeSizes, writeBufferBytes } from './disk-sizes.ts'
 import type { SpaceReclaimer } from './space-reclaimer.ts'
 
@@ -23,7 +24,7 @@ interface CheckpointedReplica {
 export interface CheckpointerDeps extends Pick<NodeContext, 'settings' | 'now' | 'timers' | 'halt'> {
   readonly storage: Pick<Storage, 'store' | 'log' | 'sizes' | 'hasHeadroomAfter'>
   readonly memorySizes: Pick<MemorySizes, 'changedBytesMax'>
-  readonly memory: Pick<MemoryBudget, 'bytes' | 'trimSpareChunks'>
+  readonly memory: Pick<MemoryBudget, 'bytes' | 'admission' | 'trimSpareChunks'>
   readonly journal: Pick<Journal, 'append' | 'whenSynced'>
   readonly replicas: {
     get(group: number): CheckpointedReplica | undefined
@@ -47,12 +48,6 @@ interface FrozenReplica {
   readonly bytes: number
 }
 
-/**
- * A checkpoint of the usual size is written in about this many batches. LevelDB doubles a batch's memory whenever the batch is full, and
- * copying a batch of 64 MiB or more would block the event loop for over 100 ms.
- */
-const BATCHES_PER_CHECKPOINT = 8
-
 /** Delay before the next checkpoint when a caller is waiting for it. */
 const RESCHEDULE_MS = 2
 /** Optimized code hashes all slots in about this time, so mostly a process's first checkpoints need several turns. */
@@ -67,6 +62,10 @@ export class Checkpointer {
   #busy = false
   #lastAt: number
   #lastBytes = 0
+  /** The remaining steps of a spread checkpoint, in order. Invariant: no replica is frozen between two steps. */
+  #steps: CheckpointStep[] = []
+  /** The rate of changes before the newest checkpoint. */
+  #changedBytesPerMs = 0
   #wanted: CheckpointRequest[] = []
   readonly #onRelease = new Set<() => void>()
   #timer: Timer | null = null
@@ -177,20 +176,19 @@ export class Checkpointer {
   }
 
   /**
-   * Schedules another checkpoint if a caller is waiting for it. A timer is needed because a checkpoint with nothing to write finishes
-   * immediately, and would otherwise restart in a busy loop.
+   * Schedules the next step, or another checkpoint if a caller is waiting for it. A timer is needed because a checkpoint with nothing to
+   * write finishes immediately, and would otherwise restart in a busy loop.
    */
   #scheduleNext(): void {
-    if (
-      this.#stopped ||
-      this.#rescheduleTimer !== null ||
-      (this.#wanted.length === 0 && this.#onRelease.size === 0)
-    )
-      return
-    this.#rescheduleTimer = this.#deps.timers.after(RESCHEDULE_MS, () => {
-      this.#rescheduleTimer = null
-      this.#start()
-    })
+    this.#rescheduleTimer?.cancel()
+    const afterMs = this.#isAwaited ? 0 : this.#steps[0]?.afterMs
+    if (this.#stopped || afterMs === undefined) return
+    const delayMs = Math.max(RESCHEDULE_MS, this.#lastAt + afterMs - this.#deps.now())
+    this.#rescheduleTimer = this.#deps.timers.after(delayMs, () => this.#start())
+  }
+
+  get #isAwaited(): boolean {
+    return this.#wanted.length > 0 || this.#onRelease.size > 0
   }
 
   #arm(): void {
@@ -225,11 +223,33 @@ export class Checkpointer {
     })
   }
 
+  /** Returns the groups to write now, or null for all. Continues a spread checkpoint if it can, and otherwise begins a new one. */
+  #nextGroups(): ReadonlySet<number> | null {
+    const { storage, replicas, settings, memory, now } = this.#deps
+    // A checkpoint that is due before the last one has ended shows that the load has risen.
+    const isUrgent = this.#isAwaited || memory.admission !== 'open' || (this.#steps.length > 0 && this.#due())
+    if (isUrgent || this.#steps.length === 0) {
+      const elapsedMs = Math.max(1, now() - this.#lastAt)
+      this.#lastAt = now()
+      this.#lastBytes = storage.log.stats.bytesWritten
+      memory.trimSpareChunks()
+      const changed = Array.from(replicas.all(), ({ replica }) => replica)
+        .filter((replica) => this.#hasChanges(replica))
+        .map(({ group, state }) => ({ group, bytes: state.overlayBytes }))
+      this.#changedBytesPerMs = changed.reduce((sum, { bytes }) => sum + bytes, 0) / elapsedMs
+      this.#steps = isUrgent ? [] : planSteps(changed, elapsedMs, settings)
+    }
+    return this.#steps.shift()?.groups ?? null
+  }
+
   async #checkpoint(): Promise<void> {
     const { storage, journal, replicas, settings, memorySizes } = this.#deps
-    // Most of a freeze is the hashing of changed slots. All replicas are frozen in one turn, so that part is done beforehand, in slices.
+    const groups = this.#nextGroups()
+    const isIncluded = (group: number): boolean => groups?.has(group) ?? true
+    // Most of a freeze is the hashing of changed slots. The replicas are frozen in one turn, so that part is done beforehand, in slices.
     let sliceAt = this.#deps.now()
     for (const { replica } of replicas.all()) {
+      if (!isIncluded(replica.group)) continue
       if (replica.condition === 'live' && replica.state.overlayBytes > 0) replica.state.stateHash()
       if (this.#deps.now() - sliceAt < HASH_SLICE_MS) continue
       await new Promise<void>((resolve) => this.#deps.timers.endOfTurn(resolve))
@@ -237,32 +257,28 @@ export class Checkpointer {
     }
     // A replica between two parts of a log entry is left to the next checkpoint, and so are the requests for it.
     const mustWait = ({ group }: CheckpointRequest): boolean =>
-      replicas.get(group)?.replica.state.isPartlyApplied === true &&
-      replicas.get(group)?.replica.condition === 'live'
+      !isIncluded(group) ||
+      (replicas.get(group)?.replica.state.isPartlyApplied === true &&
+        replicas.get(group)?.replica.condition === 'live')
     const wanted = this.#wanted.filter((request) => !mustWait(request))
     this.#wanted = this.#wanted.filter(mustWait)
-    const { store, log } = storage
-    const elapsedMs = Math.max(1, this.#deps.now() - this.#lastAt)
-    this.#lastAt = this.#deps.now()
-    this.#lastBytes = log.stats.bytesWritten
-    this.#deps.memory.trimSpareChunks()
+    const { store } = storage
     const chosen: FrozenReplica[] = []
     for (const { replica } of replicas.all()) {
-      if (replica.condition !== 'live' || replica.installing) continue
+      if (!isIncluded(replica.group) || !this.#hasChanges(replica)) continue
       if (replica.state.isPartlyApplied === true) continue
-      if (replica.state.appliedIndex === this.durableIndex(replica.group)) continue
       chosen.push({ replica, bytes: replica.state.overlayBytes, checkpoint: freeze(replica) })
     }
     if (chosen.length > 0) {
       // A checkpoint must never be ahead of this node's own log (rule 13), so wait for the log sync. The state is frozen before this wait,
       // because a leader with a slower disk than its followers may never reach a moment when everything applied is also synced.
       await journal.whenSynced()
-      const batches = inBatches(chosen, settings.checkpointLogBytes / BATCHES_PER_CHECKPOINT)
-      const changedBytes = chosen.reduce((sum, { bytes }) => sum + bytes, 0)
-      const bufferBytes = writeBufferBytes(this.#sizes(), changedBytes / elapsedMs)
+      const batches = inBatches(chosen, settings)
+      const bufferBytes = writeBufferBytes(this.#sizes(), this.#changedBytesPerMs)
       for (const batch of batches) {
         // A flush after each batch would make several small tables, and LevelDB starts a compaction after every four.
-        store.resizeWriteBuffer(batch === batches.at(-1) ? bufferBytes : memorySizes.changedBytesMax)
+        const isLast = batch === batches.at(-1) && this.#steps.length === 0
+        store.resizeWriteBuffer(isLast ? bufferBytes : memorySizes.changedBytesMax)
         await this.#write(batch)
       }
     }
@@ -272,6 +288,10 @@ export class Checkpointer {
     const waiting = [...this.#onRelease]
     this.#onRelease.clear()
     for (const again of waiting) again()
+  }
+
+  #hasChanges({ group, condition, installing, state }: Replica): boolean {
+    return condition === 'live' && !installing && state.appliedIndex !== this.durableIndex(group)
   }
 
   async #write(batch: readonly FrozenReplica[]): Promise<void> {
@@ -303,22 +323,6 @@ export class Checkpointer {
     const { storage, replicas, memorySizes } = this.#deps
     return { storage, storedBytes: replicas.storedBytes, changedBytesMax: memorySizes.changedBytesMax }
   }
-}
-
-/** Groups replicas into batches of at most `bytesMax`. A replica is never divided, because its rows and its head must be written atomically. */
-function inBatches(replicas: readonly FrozenReplica[], bytesMax: number): FrozenReplica[][] {
-  const batches: FrozenReplica[][] = []
-  let bytes = 0
-  for (const replica of replicas) {
-    const last = batches.at(-1)
-    bytes += replica.bytes
-    if (last !== undefined && bytes <= bytesMax) last.push(replica)
-    else {
-      batches.push([replica])
-      bytes = replica.bytes
-    }
-  }
-  return batches
 }
 
 function freeze(replica: Replica): ReplicaCheckpoint {

@@ -145,6 +145,7 @@ function fake(overlayBytes: readonly number[] = [0], hash: () => number = () => 
       },
     },
     memory: {
+      admission: 'open',
       trimSpareChunks: () => void (sizes.spare = 0),
       get bytes() {
         return sizes.dirty
@@ -167,6 +168,53 @@ function fake(overlayBytes: readonly number[] = [0], hash: () => number = () => 
     sizes,
   }
 }
+
+describe('a checkpoint that nobody waits for', () => {
+  async function afterFirstStep(): Promise<Fake> {
+    const node = fake([100, 100, 100, 100])
+    node.sizes.stored = 4 * MIB
+    await node.time.run(10_100)
+    expect(node.written).toEqual([[5]])
+    node.replica.appliedIndex = 6
+    node.log.synced(6)
+    return node
+  }
+
+  it('takes half of its interval, freezes each replica in its own step, and flushes only after the last', async () => {
+    const { time, written, sizes } = await afterFirstStep()
+    await time.run(2_500)
+    expect([written.flat(), sizes.writeBuffer]).toEqual([[5, 6, 6], Infinity])
+    await time.run(1_250)
+    expect([written.flat(), sizes.writeBuffer]).toEqual([[5, 6, 6, 6], 2_400])
+  })
+
+  it.each<[string, (node: Fake) => unknown]>([
+    ['a caller asks for a group', ({ checkpointer }) => checkpointer.now(1)],
+    ['apply waits for memory', ({ checkpointer }) => checkpointer.onRelease(() => {})],
+    ['the next one is due', ({ sizes }) => (sizes.dirty = 1_000)],
+  ])('writes all replicas at once when %s', async (_, hurry) => {
+    const node = await afterFirstStep()
+    void hurry(node)
+    await node.time.run(55)
+    expect(node.written.flat()).toEqual([5, 6, 6, 6, 6])
+  })
+
+  it('does not answer a request that arrives while a step without its group hashes', async () => {
+    let durable: Promise<number> | undefined
+    const { time, checkpointer }: Fake = fake([100, 100], () => {
+      durable ??= checkpointer.now(2).then(() => checkpointer.durableIndex(2))
+      return 0
+    })
+    await time.run(10_100)
+    expect(await durable).toBe(5)
+  })
+
+  it('is a single batch if little has changed', async () => {
+    const { time, written } = fake([5, 5, 5])
+    await time.run(10_100)
+    expect(written).toEqual([[5, 5, 5]])
+  })
+})
 
 it('an idle node gives up the memory that it kept for overlays', async () => {
   const { time, sizes, written } = fake([])

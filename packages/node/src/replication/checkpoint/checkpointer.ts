@@ -123,7 +123,7 @@ export class Checkpointer {
     return result
   }
 
-  /** Requests a checkpoint, and calls `again` once when the next checkpoint completes. */
+  /** Requests a checkpoint, and calls `again` once when the next checkpoint, or the step in progress, completes. */
   onRelease(again: () => void): void {
     this.#onRelease.add(again)
     this.#start()
@@ -281,8 +281,12 @@ export class Checkpointer {
         store.resizeWriteBuffer(isLast ? bufferBytes : memorySizes.changedBytesMax)
         await this.#write(batch)
       }
+    } else if (groups !== null) {
+      // Otherwise the large buffer of an earlier step could remain, and a snapshot would fill it.
+      store.resizeWriteBuffer(writeBufferBytes(this.#sizes(), this.#changedBytesPerMs))
     }
-    this.#deps.reclaimer.maybeReclaim()
+    // Between two steps, a shard that is being emptied loses so little that it would seem to have stopped shrinking.
+    if (this.#steps.length === 0) this.#deps.reclaimer.maybeReclaim()
     for (const one of wanted) one.resolve(store.checkpointNumber)
     this.compact()
     const waiting = [...this.#onRelease]

@@ -1,10 +1,10 @@
 // The checkpointer alone: what it leaves out, and what waits for it.
 import { VirtualTime } from '@quorate/runtime'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { Checkpointer, type CheckpointerDeps } from '../../../src/replication/checkpoint/checkpointer.ts'
 import { Journal } from '../../../src/base/journal.ts'
 import type { Turn } from '../../../src/base/turn.ts'
-import type { WriteAheadLog } from '@quorate/storage'
+import type { ReplicaHead, WriteAheadLog } from '@quorate/storage'
 import { VirtualProcess } from '../../support/virtual-process.ts'
 
 const configuration = { voters: [1], outgoing: [], learners: [], learnersNext: [] }
@@ -13,6 +13,7 @@ interface Fake {
   readonly time: VirtualTime
   readonly checkpointer: Checkpointer
   readonly written: number[][]
+  readonly maybeReclaim: () => void
   /** The replica leads a follower whose log ends at `matchIndex`, or follows if that is null. */
   readonly replica: { appliedIndex: number; matchIndex: number | null }
   /** Tells which entries the log has synced. */
@@ -118,6 +119,7 @@ function fake(overlayBytes: readonly number[] = [0], hash: () => number = () => 
       sizes.retained = bytes
     },
   }
+  const maybeReclaim = vi.fn<() => void>()
   const deps: unknown = {
     storage: {
       store,
@@ -151,7 +153,7 @@ function fake(overlayBytes: readonly number[] = [0], hash: () => number = () => 
         return sizes.dirty
       },
     },
-    reclaimer: { maybeReclaim: () => {}, close: () => {} },
+    reclaimer: { maybeReclaim, close: () => {} },
     halt: (error: Error) => {
       throw error
     },
@@ -160,6 +162,7 @@ function fake(overlayBytes: readonly number[] = [0], hash: () => number = () => 
     time,
     checkpointer: new Checkpointer(deps as CheckpointerDeps),
     written,
+    maybeReclaim,
     replica,
     log: synced,
     wanted,
@@ -186,6 +189,20 @@ describe('a checkpoint that nobody waits for', () => {
     expect([written.flat(), sizes.writeBuffer]).toEqual([[5, 6, 6], Infinity])
     await time.run(1_250)
     expect([written.flat(), sizes.writeBuffer]).toEqual([[5, 6, 6, 6], 2_400])
+  })
+
+  it('reclaims space only after its last step', async () => {
+    const { time, maybeReclaim } = await afterFirstStep()
+    expect(maybeReclaim).not.toHaveBeenCalled()
+    await time.run(3_750)
+    expect(maybeReclaim).toHaveBeenCalledTimes(1)
+  })
+
+  it('restores the size of the write buffer if a snapshot leaves its last step nothing to write', async () => {
+    const { time, checkpointer, written, sizes } = await afterFirstStep()
+    checkpointer.adopt({ group: 4, appliedIndex: 6 } as ReplicaHead, 1)
+    await time.run(3_750)
+    expect([written.flat(), sizes.writeBuffer]).toEqual([[5, 6, 6], 2_400])
   })
 
   it.each<[string, (node: Fake) => unknown]>([

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { readFileSync, rmSync } from 'node:fs'
 import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { type Cache, connect } from '@quorate/client'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import type { Machine } from '../../src/lab/machine.ts'
@@ -11,6 +12,11 @@ import { mainLeaderOf, startWithRedisPorts } from '../../src/store/redis-port-cl
 import { RespClient } from '../../src/store/resp-client.ts'
 
 type Call = 'set' | 'get' | 'SET' | 'GET'
+
+interface Copies {
+  readonly total: number
+  readonly callers: readonly string[]
+}
 
 /** Calls that begin together share a frame and a log entry. A write includes its checkpoint. If you remove a copy, lower its number. */
 const rows: readonly (readonly [call: Call, atOnce: number, leader: number, follower: number])[] = [
@@ -26,6 +32,9 @@ const rows: readonly (readonly [call: Call, atOnce: number, leader: number, foll
 
 const VALUE_BYTES = 20_000
 const CALLS = 24
+const SHARD = 1
+const ATTEMPTS_MAX = 10
+const POLL_MS = 5
 const TIMEOUT_MS = 30_000
 const value = randomBytes(VALUE_BYTES / 2).toString('hex')
 const directory = makeWorkDirectory('copies')
@@ -79,13 +88,8 @@ afterAll(async () => {
 it.each(rows)(
   '%s, %i at once, makes %i copies at the leader and %i at a follower',
   async (call, atOnce, ...expected) => {
-    await Promise.all(cluster.machines.map(takeCopies))
-    for (let done = 0; done < CALLS; done += atOnce) await calls[call](atOnce)
-    await waitUntilStored()
-    const [atLeader, ...atFollowers] = await Promise.all(
-      [...new Set([leader, ...cluster.machines])].map(takeCopies),
-    )
-    // A follower that lags reads several frames at once, and must join those that span two reads.
+    const [atLeader, ...atFollowers] = await countCopies(call, atOnce)
+    // The kernel may still divide a frame between two reads, which only adds copies.
     const counted = [atLeader, atFollowers.toSorted((one, other) => one.total - other.total)[0]]
     expect(
       counted.map((one) => Math.round(one?.total ?? Number.NaN)),
@@ -93,6 +97,47 @@ it.each(rows)(
     ).toEqual(expected)
   },
 )
+
+/** Returns each node's copies, first those of the leader. Counts again only if the leader has changed, never because of the result. */
+async function countCopies(call: Call, atOnce: number): Promise<Copies[]> {
+  const nodes = [...new Set([leader, ...cluster.machines])]
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    const term = await termOfLeader()
+    if (term === undefined) {
+      // A transfer can fail on a busy machine. The next attempt repeats it.
+      await cache.admin.transferLeader(SHARD, leader.name).catch(() => sleep(1_000))
+      continue
+    }
+    await Promise.all(nodes.map(takeCopies))
+    for (let done = 0; done < CALLS; done += atOnce) {
+      await calls[call](atOnce)
+      if (call === 'set' || call === 'SET') await waitUntilReplicated()
+    }
+    await waitUntilStored()
+    const copies = await Promise.all(nodes.map(takeCopies))
+    if ((await termOfLeader()) === term) return copies
+  }
+  throw new Error(`${leader.name} did not lead throughout any of ${ATTEMPTS_MAX} attempts`)
+}
+
+/** Returns undefined if `leader` no longer leads. */
+async function termOfLeader(): Promise<number | undefined> {
+  const status = (await cluster.statuses()).find(({ id }) => id === leader.name)
+  return status?.shards.find(({ group, role }) => group === SHARD && role === 'leader')?.term
+}
+
+/** A follower that lagged would read several frames at once, and would have to join those that span two reads. */
+async function waitUntilReplicated(): Promise<void> {
+  await cluster.waitFor(
+    'all logs are equally long',
+    TIMEOUT_MS,
+    (statuses) => {
+      const ends = statuses.map(({ shards }) => shards.find(({ group }) => group === SHARD)?.lastIndex)
+      return ends.length === cluster.machines.length && new Set(ends).size === 1
+    },
+    POLL_MS,
+  )
+}
 
 async function pipeline(commands: readonly (readonly string[])[], reply: string): Promise<void> {
   port.send(...commands.map((words) => words.map((word) => Buffer.from(word))))
@@ -111,10 +156,10 @@ async function waitUntilStored(): Promise<void> {
 }
 
 /** Returns the node's copies for each call since the last time, in total and by caller. */
-async function takeCopies(node: Machine): Promise<{ total: number; callers: string[] }> {
+async function takeCopies(node: Machine): Promise<Copies> {
   const file = path.join(node.disk.directory, 'copies.json')
   for (const pid of node.pids) process.kill(pid, 'SIGWINCH')
-  const text = await vi.waitFor(() => readFileSync(file, 'utf8'), { timeout: TIMEOUT_MS, interval: 5 })
+  const text = await vi.waitFor(() => readFileSync(file, 'utf8'), { timeout: TIMEOUT_MS, interval: POLL_MS })
   rmSync(file)
   const copies = Object.entries(JSON.parse(text) as Record<string, number>).map(
     ([caller, bytes]) => [caller, bytes / CALLS / VALUE_BYTES] as const,

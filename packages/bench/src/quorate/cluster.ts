@@ -1,6 +1,7 @@
 // Starts and queries the clusters of all benchmarks. The nodes have default settings, unless a plan says otherwise.
-import { connect } from '@quorate/client'
+import { type Cache, connect } from '@quorate/client'
 import { type Flags, type Machine, QuorateCluster, type SteadyDelays } from '@quorate/harness'
+import { META_GROUP } from '@quorate/protocol'
 import type { ProbeAnswers } from './probe.ts'
 import type { BenchCredentials } from './credentials.ts'
 
@@ -102,6 +103,21 @@ export async function shardsLed(cluster: QuorateCluster): Promise<number[][]> {
     const replicas = statuses.find(({ id }) => id === name)?.shards ?? []
     return replicas.filter(({ group, role }) => group > 0 && role === 'leader').map(({ group }) => group)
   })
+}
+
+/** Gives each shard to the voter that leads the fewest so far. The policy corrects the rest, but alone it could outlast a short warm-up. */
+export async function spreadLeaders(cluster: QuorateCluster, { admin }: Cache): Promise<void> {
+  const chosen: (string | undefined)[] = []
+  const ledBy = (node: string): number => chosen.filter((other) => other === node).length
+  const transfers = (await cluster.statuses())
+    .flatMap(({ shards }) => shards)
+    .filter(({ group, role }) => group !== META_GROUP && role === 'leader')
+    .map(({ group, voters }) => {
+      const [node] = voters.toSorted((one, other) => ledBy(one) - ledBy(other))
+      chosen.push(node)
+      return admin.transferLeader(group, node)
+    })
+  await Promise.allSettled(transfers)
 }
 
 /** Makes the first node the leader of every shard without waiting for the cluster to balance itself, and resolves with that node. */

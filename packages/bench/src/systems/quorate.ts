@@ -11,7 +11,7 @@ import { RedisBenchmark } from '../load/redis-benchmark.ts'
 import type { LoadKind, LoadTask } from '../measurement.ts'
 import { PROFILE_EXTENSION } from '../profile/recorder.ts'
 import { thisBuild } from '../quorate/build.ts'
-import { queryProbe, sampleAll, shardsLed, startCluster } from '../quorate/cluster.ts'
+import { queryProbe, sampleAll, shardsLed, spreadLeaders, startCluster } from '../quorate/cluster.ts'
 import { BenchCredentials } from '../quorate/credentials.ts'
 import {
   utilizationBetween,
@@ -76,7 +76,7 @@ export class QuorateSystem implements System {
       probe: 'samples',
     })
     const { endpoints } = cluster
-    if (name === 'quorate-even') await spreadLeaders(endpoints)
+    if (name === 'quorate-even') await makeLeadersEven(cluster)
     if (options.standalone && options.loadSpecs.some(usesRedisProtocol))
       await runQuorate(['redis', '--standalone', 'on', '--yes'], endpoints, build.launcher)
     const access = (await credentials?.createClientAccess(endpoints)) ?? {}
@@ -159,8 +159,9 @@ async function redisAddressOf(cluster: QuorateCluster): Promise<string> {
   return cluster.machines[led.indexOf(Math.max(...led))]?.address('redis').listen ?? ''
 }
 
-async function spreadLeaders(endpoints: readonly string[]): Promise<void> {
-  const cache = await connect(endpoints, { timeout: REQUEST_TIMEOUT_MS })
+async function makeLeadersEven(cluster: QuorateCluster): Promise<void> {
+  const cache = await connect(cluster.endpoints, { timeout: REQUEST_TIMEOUT_MS })
   await cache.admin.apply({ leaders: 'even' })
+  await spreadLeaders(cluster, cache)
   await cache.close()
 }

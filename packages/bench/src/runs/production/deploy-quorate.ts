@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { type Cache, connect } from '@quorate/client'
 import { progress, type QuorateCluster } from '@quorate/harness'
-import { type LeaderPolicy, META_GROUP } from '@quorate/protocol'
+import type { LeaderPolicy } from '@quorate/protocol'
 import { BenchChild } from '../../bench-child.ts'
 import { becomeIdle } from '../../host.ts'
 import type { Build } from '../../quorate/build.ts'
-import { openCluster, shardsLed, startNodes } from '../../quorate/cluster.ts'
+import { openCluster, shardsLed, spreadLeaders, startNodes } from '../../quorate/cluster.ts'
 import { REQUEST_TIMEOUT_MS } from '../../systems/quorate.ts'
 import { startEmulatedNodes } from '../machines/emulated-cluster.ts'
 import type { ClientsCommand, Report } from './clients.ts'
@@ -62,21 +62,6 @@ export async function deployQuorate(
         progress(`a node is still busy after ${IDLE_TIMEOUT_MS / 1_000} s without load`)
     },
   }
-}
-
-/** Gives each shard to the voter that leads the fewest so far. The policy corrects the rest, but alone it could outlast a short warm-up. */
-async function spreadLeaders(cluster: QuorateCluster, { admin }: Cache): Promise<void> {
-  const chosen: (string | undefined)[] = []
-  const ledBy = (node: string): number => chosen.filter((other) => other === node).length
-  const transfers = (await cluster.statuses())
-    .flatMap(({ shards }) => shards)
-    .filter(({ group, role }) => group !== META_GROUP && role === 'leader')
-    .map(({ group, voters }) => {
-      const [node] = voters.toSorted((one, other) => ledBy(one) - ledBy(other))
-      chosen.push(node)
-      return admin.transferLeader(group, node)
-    })
-  await Promise.allSettled(transfers)
 }
 
 async function asOperator(

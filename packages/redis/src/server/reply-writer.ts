@@ -3,6 +3,8 @@ import type { Socket } from 'node:net'
 import { LONG_BULK_BYTES } from '../protocol/reply.ts'
 import type { Backpressure } from './backpressure.ts'
 
+/** Buffers are joined if they are shorter than this on average. A long string comes as three buffers, which are not joined on their own. */
+const JOINED_BYTES_MAX = LONG_BULK_BYTES / 3
 /** Once a connection has produced this many bytes of replies in one event loop turn, it starts no more commands until the next turn. */
 const TURN_BYTES = 65_536
 
@@ -21,7 +23,6 @@ export class ReplyWriter {
   readonly #onDrain: () => void
   #replies: Buffer[] = []
   #bytes = 0
-  #hasLongReply = false
   #isScheduled = false
   /** While this is above 0, the turn does not end: only `flush` writes, and `isFull` bounds the replies that wait. */
   #holds = 0
@@ -63,7 +64,6 @@ export class ReplyWriter {
     if (reply.length === 0) return
     this.#replies.push(reply)
     this.#bytes += reply.length
-    if (reply.length >= LONG_BULK_BYTES) this.#hasLongReply = true
     if (this.#isScheduled) return
     this.#isScheduled = true
     if (pending.push(this.#endTurn) === 1) setImmediate(endTurn)
@@ -79,13 +79,13 @@ export class ReplyWriter {
     this.#replies = []
     let hasRoom = false
     if (replies.length === 1) hasRoom = socket.write(first)
-    else if (this.#bytes < TURN_BYTES && !this.#hasLongReply) hasRoom = socket.write(Buffer.concat(replies))
+    else if (this.#bytes < Math.min(TURN_BYTES, replies.length * JOINED_BYTES_MAX))
+      hasRoom = socket.write(Buffer.concat(replies))
     else {
       socket.cork()
       for (const reply of replies) socket.write(reply)
       socket.uncork()
     }
-    this.#hasLongReply = false
     if (!hasRoom) this.#backpressure.watch()
   }
 

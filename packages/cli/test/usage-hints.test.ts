@@ -61,7 +61,7 @@ function textsOf(source: string): string[] {
 }
 
 /** Texts that begin like a command line, but are none: magic bytes, a sentence, and texts whose command is a variable. */
-const NO_COMMAND = /^quorate (?:tags|fill|coll|flight recording 1|import reads .*|VALUE(?: -)?)$/
+const NO_COMMAND = /^quorate (?:tags|fill|coll|brot|flight recording 1|import reads .*|VALUE(?: -)?)$/
 
 test('every command line in a message, a hint or a help text parses', async () => {
   const packages = path.join(import.meta.dirname, '../..')

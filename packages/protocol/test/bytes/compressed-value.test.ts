@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto'
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { compressValue, decompressValue, isCompressedValue } from '../src/compressed-value.ts'
-import { STORED_VALUE_BYTES_MAX } from '../src/large-value.ts'
+import { compressValue, decompressValue, isCompressedValue } from '../../src/compressed-value.ts'
+import { STORED_VALUE_BYTES_MAX } from '../../src/large-value.ts'
 
 const MARK = Buffer.from('\u00c1quorate brot', 'latin1')
 const text = (length: number): Buffer => Buffer.alloc(length, 'a row, ')

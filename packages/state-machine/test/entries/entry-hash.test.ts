@@ -1,10 +1,10 @@
 // An entry's hash is part of the state that replicas of different releases compare, so every fast path must equal this plain MurmurHash3.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { makeEntry } from '../src/entries/entry.ts'
-import { byteSource, EntryTable } from '../src/entries/entry-table.ts'
-import { InMemoryEntries } from '../src/entries/in-memory-entries.ts'
-import { keySeedOf } from '../src/entries/key-hash.ts'
+import { makeEntry } from '../../src/entries/entry.ts'
+import { byteSource, EntryTable } from '../../src/entries/entry-table.ts'
+import { InMemoryEntries } from '../../src/entries/in-memory-entries.ts'
+import { keySeedOf } from '../../src/entries/key-hash.ts'
 
 const rotate = (word: number, bits: number): number => (word << bits) | (word >>> (32 - bits))
 

@@ -112,9 +112,13 @@ export function copyAndHashInto(
   for (let at = fromAt | 0; at < end; at = (at + 4) | 0) {
     const bytes = from.getInt32(at, true)
     to.setInt32((at + distance) | 0, bytes, true)
-    const word = scramble(bytes)
-    low = mix(low, word)
-    high = mix(high, word)
+    // `scramble` and `mix` are written out, because V8 calls them for every word once a caller has used up its budget for inlining.
+    const product = Math.imul(bytes, 0xcc9e2d51)
+    const word = Math.imul((product << 15) | (product >>> 17), 0x1b873593)
+    low ^= word
+    high ^= word
+    low = (Math.imul((low << 13) | (low >>> 19), 5) + 0xe6546b64) | 0
+    high = (Math.imul((high << 13) | (high >>> 19), 5) + 0xe6546b64) | 0
   }
   let tail = 0
   for (let at = length - 1; at >= aligned; at--) {

@@ -62,6 +62,8 @@ export class SegmentedLog implements WriteAheadLog {
    * segments never gain runs, so the list stays valid until runs are dropped or relocated.
    */
   #compactionCandidates: { readonly upTo: number; readonly of: readonly PinningGroup[] } | null = null
+  /** A segment that is known to hold a needed entry, or Infinity. It is cached like the candidates, because each idle marker asks for it. */
+  #knownNeeded: number = Number.POSITIVE_INFINITY
   /** True while a batch is waiting for the next segment to be prepared. */
   #waiting = false
   /** A busy log keeps one timer, and moves only `#markerDueAt`, because replacing the timer after each sync is costly. */
@@ -162,8 +164,13 @@ export class SegmentedLog implements WriteAheadLog {
 
   /** Called by the replica table when a run is dropped from a replica's log. */
   runDropped({ location }: EntryRun): void {
-    this.#compactionCandidates = null
+    this.#runsChanged()
     if (location !== null && location.segment < this.#droppedFrom) this.#droppedFrom = location.segment
+  }
+
+  #runsChanged(): void {
+    this.#compactionCandidates = null
+    this.#knownNeeded = Number.POSITIVE_INFINITY
   }
 
   segmentReady(): void {
@@ -234,7 +241,7 @@ export class SegmentedLog implements WriteAheadLog {
       if (run.location === null && run.entries === null)
         this.#droppedFrom = Math.min(this.#droppedFrom, number)
       run.location = { segment: number, offset: offsets[index] ?? end, bytes }
-      if (run.moving) this.#compactionCandidates = null
+      if (run.moving) this.#runsChanged()
       run.moving = false
     })
     this.#queue.remove(queued.length)
@@ -301,6 +308,7 @@ export class SegmentedLog implements WriteAheadLog {
         // Skip the unreadable run. The host gets the error when it reads these entries. A quarantined replica never votes, so its run can
         // be discarded.
         if (state === 'condemned') replica.runs = replica.runs.filter((other) => other !== run)
+        this.#runsChanged()
         continue
       }
       run.moving = true
@@ -335,7 +343,8 @@ export class SegmentedLog implements WriteAheadLog {
     if (oldest === undefined || second === undefined || oldest.number < this.#neededFrom) return false
     if (excessUpTo(files.all, this.#retainBytes) === 0 || this.compactionWanted().length > 0) return false
     const firstDeleted = Math.max(oldest.bytes, oldest.end) === this.#options.segmentBytes ? second : oldest
-    if (oldestNeeded(table.values(), this.#current.number + 1) <= firstDeleted.number) return false
+    if (this.#knownNeeded > firstDeleted.number) this.#knownNeeded = oldestNeeded(table.values(), Infinity)
+    if (this.#knownNeeded <= firstDeleted.number) return false
     if (!preallocator.isReady) preallocator.demand()
     return preallocator.isReady
   }

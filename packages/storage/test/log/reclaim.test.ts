@@ -1,5 +1,6 @@
 // The log never deletes an entry that is still needed (A4), and no group can keep all of the log for ever.
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { ReplicaTable } from '../../src/log/replica-table.ts'
 import { KEPT_BUFFER_BYTES_MAX, REWRITE_RUNS_MAX } from '../../src/log/limits.ts'
 import { selectRunsToRelocate } from '../../src/log/reclaim.ts'
 import { ReplicaLog } from '../../src/log/replica-log.ts'
@@ -223,6 +224,23 @@ test.each([
   await rig.put(storage, compacted(2, 1, 1, 1))
   await rig.idle()
   expect(before.filter((name) => !rig.segments().includes(name))).toHaveLength(removed)
+})
+
+test('the markers of an idle log search its entries again only after a compaction', async () => {
+  const rig = new Rig({ segmentBytes: 128 * 1024, retainBytes: 0 })
+  const storage = await rig.open()
+  const putAndIdle = (record: Parameters<Rig['put']>[1]) => rig.put(storage, record).then(() => rig.idle())
+  await putAndIdle(created(2))
+  await putAndIdle(entries(2, 1, 1, 1, 60_000))
+  await putAndIdle(entries(2, 2, 2, 1, 80_000))
+  await putAndIdle(compacted(2, 1, 1, 1))
+  const [oldest] = rig.segments()
+  const searches = vi.spyOn(ReplicaTable.prototype, 'values')
+  onTestFinished(() => searches.mockRestore())
+  await putAndIdle(entries(2, 3, 3, 1, 10))
+  expect(searches).not.toHaveBeenCalled()
+  await putAndIdle(compacted(2, 3, 1, 1))
+  expect(rig.segments()).not.toContain(oldest)
 })
 
 test('a log with an extended retention neither asks for compaction nor copies records, until the extension ends', async () => {

@@ -49,13 +49,6 @@ export function createPipe(options: PipeOptions): Pipe {
   let stopped = false
 
   const isPartitioned = (): boolean => faults.isPartitioned(from, to) || options.isBlackHoled()
-  // A real socket may read a frame long after `send`. An earlier copy would hide a sender that reuses the frame's memory.
-  const deliverFrame = (frame: Uint8Array): void => {
-    const copy = ownedCopy(frame)
-    options.receive(copy)
-    const mayBeKept = options.isToAcceptor && copy.length >= SHARED_BYTES_MIN
-    if (options.scribble && !mayBeKept) copy.fill(SCRIBBLE)
-  }
   const later = (delayMs: number, callback: () => void): void => {
     const timer = timers.after(delayMs, () => {
       armed.delete(timer)
@@ -85,13 +78,13 @@ export function createPipe(options: PipeOptions): Pipe {
       if (faults.isLossy(from, to)) {
         for (const delay of delays) {
           later(delay, () => {
-            if (!isPartitioned()) deliverFrame(frame)
+            if (!isPartitioned()) deliverFrame(options, frame)
           })
         }
         return true
       }
       if (delays.length === 0) return false
-      enqueue(frame.byteLength, Math.max(...delays), () => deliverFrame(frame))
+      enqueue(frame.byteLength, Math.max(...delays), () => deliverFrame(options, frame))
       return true
     },
     finish: (arrived) => {
@@ -116,3 +109,11 @@ export function createPipe(options: PipeOptions): Pipe {
 /** The frames of a lossy link bypass the queue. Without the distance, a close would overtake every last frame, such as a refusal. */
 const closeDelayMs = ({ faults, from, to }: PipeOptions): number =>
   faults.latencyMs + (faults.isLossy(from, to) ? faults.distanceMs(from, to) : 0)
+
+/** A real socket may read a frame long after `send`. An earlier copy would hide a sender that reuses the frame's memory. */
+function deliverFrame(options: PipeOptions, frame: Uint8Array): void {
+  const copy = ownedCopy(frame)
+  options.receive(copy)
+  const mayBeKept = options.isToAcceptor && copy.length >= SHARED_BYTES_MIN
+  if (options.scribble && !mayBeKept) copy.fill(SCRIBBLE)
+}

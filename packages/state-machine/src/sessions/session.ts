@@ -25,8 +25,9 @@ export function sessionName(id: SessionId): string {
   return `${id.group}.${id.version}`
 }
 
-export function cloneSession(session: Session): Session {
-  return { ...session, answers: session.answers.clone() }
+/** With a spread, V8 would give the clones of each checkpoint a new hidden class, and discard the optimized code that applies commands. */
+export function cloneSession({ id, ackedUpTo, lastUse, answers }: Session): Session {
+  return { id, ackedUpTo, lastUse, answers: answers.clone() }
 }
 
 /** Stores an answer for a new sequence. */

@@ -30,7 +30,7 @@ export async function startLog(recovered: RecoveredLog, options: LogOptions): Pr
   const prepared = await makeFirstSegment(options, recovered.nextSegment, bytes)
   const builder = new BatchBuilder(identity)
   const end = await writeOpening(recovered, prepared, builder)
-  const current = { ...prepared, end }
+  const current = { number: prepared.number, file: prepared.file, bytes: prepared.bytes, end }
   files.add(current)
   tailCache.trim()
   for (const { number, file } of recovered.discarded) {

@@ -276,7 +276,8 @@ export class SegmentedLog implements WriteAheadLog {
       this.#waiting = true
       return false
     }
-    this.#current = { ...prepared, end: 0 }
+    // With a spread, V8 would give each segment a new hidden class, and discard the optimized code of the whole write path.
+    this.#current = { number: prepared.number, file: prepared.file, bytes: prepared.bytes, end: 0 }
     files.add(this.#current)
     this.#preambleFrom = Math.min(oldestNeeded(table.values(), prepared.number), this.#droppedFrom)
     this.#writeBatch(rows.records(), this.#preambleFrom)

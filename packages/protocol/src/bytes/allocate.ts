@@ -5,11 +5,11 @@
  * allocate separately, but only 0.2 us to slice from a pool.
  */
 const POOLED_BYTES_MIN = 65
-/** Largest allocation served from Node's buffer pool, whose slabs are 8 KiB. */
+/** Largest allocation served from Node's buffer pool, whose slabs are 8 KiB, or 64 KiB in later versions of Node 24. */
 const POOLED_BYTES_MAX = 1_024
 /**
  * Largest allocation served from this module's slabs. A slice keeps its whole slab alive, which is at most 120 times the slice's length, as
- * in Node's pool.
+ * in Node 20's pool.
  */
 const TRANSIENT_BYTES_MAX = 16_384
 /** Kept below 128 KiB, the threshold at which glibc uses a fresh mmap for each allocation. */
@@ -21,7 +21,7 @@ export const SHARED_BYTES_MIN = 4_096
 let slab: ArrayBufferLike = new ArrayBuffer(0)
 let used = 0
 
-/** Returns uninitialized memory, which the caller must fill completely. A small array pins at most one 8 KiB slab of Node's pool. */
+/** Returns uninitialized memory, which the caller must fill completely. A small array pins at most one slab of Node's pool. */
 export function allocOwned(length: number): Uint8Array {
   if (length < POOLED_BYTES_MIN) return new Uint8Array(length)
   const bytes = length > POOLED_BYTES_MAX ? Buffer.allocUnsafeSlow(length) : Buffer.allocUnsafe(length)

@@ -50,7 +50,8 @@ const argument = fc.oneof(
 const cuts = fc.array(fc.nat(), { maxLength: 6 })
 
 describe('long strings', () => {
-  const text = Buffer.from(Array.from({ length: 20_000 }, (_, at) => at % 251))
+  // The string has a buffer of its own. Node 24 would take one of this length from its pool.
+  const text = Buffer.from(Uint8Array.from({ length: 20_000 }, (_, at) => at % 251).buffer)
   const bulk = encodeReply(text, 2)
   const command = Buffer.concat([Buffer.from('*1\r\n'), bulk])
 

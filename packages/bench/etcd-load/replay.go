@@ -19,6 +19,8 @@ const (
 	// The keys of this period share a lease. A lease for each key would add two log entries to each write. With a long
 	// period, the revocation of one lease would stall a member.
 	leasePeriod = 100 * time.Millisecond
+	// In etcd 3.4, a put gets slower with each key that its lease already has.
+	preloadedPerLease = 256
 	// The default of Quorate's client.
 	callTimeout = 5 * time.Second
 )
@@ -82,8 +84,14 @@ func (load *replay) start(file string) {
 	text, err := os.ReadFile(file)
 	must(err)
 	must(json.Unmarshal(text, &load.script))
-	must(load.grant(load.PreloadedTtlSeconds))
-	fill(load.clients, len(load.Preloaded), func(at int) string { return load.Preloaded[at] }, load.value, load.withLease())
+	for first := 0; first < len(load.Preloaded); first += preloadedPerLease {
+		keys := load.Preloaded[first:]
+		if len(keys) > preloadedPerLease {
+			keys = keys[:preloadedPerLease]
+		}
+		must(load.grant(load.PreloadedTtlSeconds))
+		fill(load.clients, len(keys), func(at int) string { return keys[at] }, load.value, load.withLease())
+	}
 	must(load.grant(load.TtlSeconds))
 	go func() {
 		for range time.Tick(leasePeriod) {

@@ -20,7 +20,7 @@ const (
 	// period, the revocation of one lease would stall a member.
 	leasePeriod = 100 * time.Millisecond
 	// In etcd 3.4, a put gets slower with each key that its lease already has.
-	preloadedPerLease = 256
+	keysPerLease = 256
 	// The default of Quorate's client.
 	callTimeout = 5 * time.Second
 )
@@ -84,10 +84,10 @@ func (load *replay) start(file string) {
 	text, err := os.ReadFile(file)
 	must(err)
 	must(json.Unmarshal(text, &load.script))
-	for first := 0; first < len(load.Preloaded); first += preloadedPerLease {
+	for first := 0; first < len(load.Preloaded); first += keysPerLease {
 		keys := load.Preloaded[first:]
-		if len(keys) > preloadedPerLease {
-			keys = keys[:preloadedPerLease]
+		if len(keys) > keysPerLease {
+			keys = keys[:keysPerLease]
 		}
 		must(load.grant(load.PreloadedTtlSeconds))
 		fill(load.clients, len(keys), func(at int) string { return keys[at] }, load.value, load.withLease())
@@ -124,6 +124,7 @@ func (load *replay) nowMs() float64 {
 
 func (load *replay) sendAll() {
 	defer load.running.Done()
+	writes := 0
 	for at, next := range load.Requests {
 		time.Sleep(time.Duration((next.DueMs - load.nowMs()) * float64(time.Millisecond)))
 		if load.isStopping.Load() {
@@ -134,6 +135,13 @@ func (load *replay) sendAll() {
 			load.inFlight++
 			load.running.Add(1)
 			go load.send(load.clients[at%len(load.clients)], next)
+			if next.IsWrite {
+				writes++
+				if writes%keysPerLease == 0 {
+					// The timer waits for each grant, so under overload one of its leases would get thousands of keys.
+					go load.grant(load.TtlSeconds)
+				}
+			}
 		} else {
 			load.counts.Dropped++
 		}

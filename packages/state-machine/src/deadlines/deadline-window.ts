@@ -35,6 +35,11 @@ export class DeadlineWindow {
     return undefined
   }
 
+  /** For tests of the invariant, on which only speed depends. */
+  blockLengths(): number[] {
+    return this.#blocks.map((block) => block.length)
+  }
+
   toArray(): string[] {
     return this.#blocks.flat()
   }

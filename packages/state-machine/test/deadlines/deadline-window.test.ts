@@ -39,6 +39,11 @@ test('a window equals a sorted array after any insertions, removals and truncati
         assert.deepEqual(indexed, [...sorted, undefined])
         assert.deepEqual(window.toArray(), sorted)
         assert.equal(window.weight, totalWeight(sorted))
+        const lengths = window.blockLengths()
+        for (const [at, length] of lengths.entries()) {
+          assert.ok(length > 0 && length <= BLOCK_LENGTH_MAX)
+          if (at > 0) assert.ok(lengths[at - 1] + length > BLOCK_LENGTH_MAX / 2)
+        }
       }
     }),
     { numRuns: runsOf(100) },

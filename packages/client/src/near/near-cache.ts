@@ -101,7 +101,7 @@ export class NearCacheEntry extends CachedValue {
   ) {
     super()
     this.#cache = cache
-    // Allocate outside Node's Buffer pool, because a pooled slice would keep its whole 8 KiB slab alive.
+    // Allocate outside Node's Buffer pool, because a pooled slice would keep its whole slab alive.
     this.answer = copyOf(answer, (value) => new Uint8Array(value))
     this.tagged = taggedIn(this.answer)
     this.group = group

@@ -112,7 +112,7 @@ export class ByteReader {
     return this.#bytes.subarray(at, at + length)
   }
 
-  /** Returns a copy, safe to keep: it never refers to the frame, and pins at most one slab of Node's 8 KiB pool. */
+  /** Returns a copy, safe to keep: it never refers to the frame, and pins at most one slab of Node's buffer pool. */
   copy(length: number): Uint8Array {
     return ownedCopy(this.view(length))
   }

@@ -255,8 +255,8 @@ catalogs:
       specifier: 11.6.0
       version: 11.6.0
     msgpackr:
-      specifier: 2.1.3
-      version: 2.1.3
+      specifier: 2.1.6
+      version: 2.1.6
     oxfmt:
       specifier: 0.79.0
       version: 0.79.0
@@ -325,7 +325,7 @@ overrides:
   rate-limit-redis>express-rate-limit: '-'
   wasmoon-lua5.1>@types/emscripten: '-'
   wasmoon-lua5.1>lodash: '-'
-  bullmq>msgpackr: 2.1.3
+  bullmq>msgpackr: 2.1.6
   '@opentelemetry/api': 1.9.1
   cache-manager>@cacheable/utils: 2.5.0
 
@@ -346,8 +346,8 @@ importers:
         specifier: '*'
         version: 5.6.0
       msgpackr:
-        specifier: 2.1.3
-        version: 2.1.3
+        specifier: 2.1.6
+        version: 2.1.6
       pino:
         specifier: 10.4.0
         version: 10.4.0
@@ -427,7 +427,7 @@ importers:
         version: 11.6.0
       msgpackr:
         specifier: 'catalog:'
-        version: 2.1.3
+        version: 2.1.6
       ws:
         specifier: 'catalog:'
         version: 8.23.4
@@ -536,7 +536,7 @@ importers:
         version: 4.10.2
       msgpackr:
         specifier: 'catalog:'
-        version: 2.1.3
+        version: 2.1.6
       vitest:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(happy-dom@21.0.4)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
@@ -554,7 +554,7 @@ importers:
         version: link:../state-machine
       msgpackr:
         specifier: 'catalog:'
-        version: 2.1.3
+        version: 2.1.6
     devDependencies:
       fast-check:
         specifier: 'catalog:'
@@ -792,7 +792,7 @@ importers:
         version: link:../transport
       msgpackr:
         specifier: 'catalog:'
-        version: 2.1.3
+        version: 2.1.6
     devDependencies:
       fast-check:
         specifier: 'catalog:'
@@ -827,7 +827,7 @@ importers:
         version: link:../raft
       msgpackr:
         specifier: 'catalog:'
-        version: 2.1.3
+        version: 2.1.6
     devDependencies:
       fast-check:
         specifier: 'catalog:'
@@ -3107,8 +3107,8 @@ packages:
     resolution: {integrity: sha512-/dOQboWnkR1cjm88XyH/cGSivECGgyQu3814+bNUAq5wACQC8Ya/CViB9WApvWJ5Hya/JJQQmUeBFOZj8MLjGA==}
     hasBin: true
 
-  msgpackr@2.1.3:
-    resolution: {integrity: sha512-C8pQ8SJjwH9C9JiCe5asXWvJC3melOxMuBj7vpTY95096ay6r1wPXG0XN56wMaRpzRPE3hdf4ufukia/j+beKQ==}
+  msgpackr@2.1.6:
+    resolution: {integrity: sha512-2hvi26eiyGGxkn3vghdeGJ2q84YE3/8M7hBLh0ZTBDblR4Mls7FRRCNi+ywAy5IhaOL0rSZCulW7cokXu2YX0g==}
 
   nanoid@3.3.20:
     resolution: {integrity: sha512-uKdg2G3GNCKQn9byYOpxbGqrT2fGO5KRt5J/8b3pok8rT6qxGWF6hxMyJiEYtAf+FVyYuD9hRaDqX5uPFYJ4ZQ==}
@@ -4930,7 +4930,7 @@ snapshots:
   bullmq@6.9.0(ioredis@6.2.0(supports-color@7.2.0))(redis@6.4.0(@opentelemetry/api@1.9.1)):
     dependencies:
       cron-parser: 5.10.7
-      msgpackr: 2.1.3
+      msgpackr: 2.1.6
       node-abort-controller: 3.1.1
       semver: 7.8.6
       tslib: 2.9.1
@@ -5552,7 +5552,7 @@ snapshots:
       '@msgpackr-extract/msgpackr-extract-win32-x64': 3.0.7
     optional: true
 
-  msgpackr@2.1.3:
+  msgpackr@2.1.6:
     optionalDependencies:
       msgpackr-extract: 3.0.7
 

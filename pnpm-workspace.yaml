@@ -30,7 +30,7 @@ overrides:
   'wasmoon-lua5.1>@types/emscripten': '-'
   'wasmoon-lua5.1>lodash': '-'
   # The workspace has only the version that users get.
-  'bullmq>msgpackr': 2.1.3
+  'bullmq>msgpackr': 2.1.6
   # The SDK accepts no newer version. Vitest has the API as a peer, so a second version would install Vitest twice.
   '@opentelemetry/api': 1.9.1
   # Later versions depend on packages that need Node 22.
@@ -65,7 +65,7 @@ catalog:
   keyv: 5.6.0
   knip: 6.44.2
   lru-cache: 11.6.0
-  msgpackr: 2.1.3
+  msgpackr: 2.1.6
   oxfmt: 0.79.0
   oxlint: 1.94.0
   oxlint-tsgolint: 7.0.2007

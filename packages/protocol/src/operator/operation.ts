@@ -235,6 +235,10 @@ export interface SlotMoveView {
   readonly left: number
   /** True if the move is being undone, so the remaining slots stay in the source. */
   readonly back: boolean
+  /** Size of the entries in all slots of this move, including the slots that have moved. Present together with `copiedBytes`. */
+  readonly bytes?: number
+  /** The part of `bytes` that the target has received. Absent if a shard's leader did not answer in time, or is of 0.9.0 or older. */
+  readonly copiedBytes?: number
 }
 
 /** One node in a `ClusterView`. */
@@ -288,6 +292,13 @@ export interface MoveView {
   readonly change?: number
   /** True if a running move is being undone. */
   readonly cancelled?: boolean
+  /** The bytes that a running move copies: the shard's current size for each node in `coming`. Present together with `copiedBytes`. */
+  readonly bytes?: number
+  /**
+   * Estimate of the part of `bytes` that the new replicas have received. It falls if a copy starts again. Absent if the shard's leader did
+   * not answer in time, or is of 0.9.0 or older.
+   */
+  readonly copiedBytes?: number
 }
 
 /**

@@ -147,10 +147,7 @@ describe.each(directions)('$name', ({ frames, encode, decode, kinds }) => {
   /** Returns whether both decoders refused the bytes. */
   function assertDecodedAlike(bytes: Uint8Array): boolean {
     const before = unlessRefused<object>(released[decode], bytes)
-    const now = unlessRefused<{ requests?: { remainingMs?: number }[] }>(current[decode], bytes)
-    // The decoder gives all reads one shape, so a read without a remaining time has the field too.
-    for (const request of now?.requests ?? [])
-      if (request.remainingMs === undefined) delete request.remainingMs
+    const now = unlessRefused<object>(current[decode], bytes)
     // `assert.deepEqual` would take minutes to print the difference between two long frames.
     if (!isDeepStrictEqual(now, before))
       assert.fail(`the release read ${inspect(before, SHORT)}, and this build reads ${inspect(now, SHORT)}`)

@@ -7,7 +7,7 @@ import { checkout as root } from '../install/package.ts'
 import { UnsupportedEnvironmentError } from '../os/errors.ts'
 import { progress } from './report.ts'
 
-/** The commits of the releases that have archived builds: 0.1.0 to 0.8.0. */
+/** The commits of the releases that have archived builds: 0.1.0 to 0.9.0. */
 export const packedReleases = [
   '507e88b',
   '02fa112',
@@ -17,9 +17,10 @@ export const packedReleases = [
   'c4ab187b',
   '81f21308',
   '0030a26e',
+  'cbdb6d64',
 ] as const
 export type PackedRelease = (typeof packedReleases)[number]
-export const lastRelease: PackedRelease = '0030a26e'
+export const lastRelease: PackedRelease = 'cbdb6d64'
 
 export interface ReleasedBuild {
   readonly name: string

@@ -6,3 +6,4 @@ import { testUpgrade } from '../support/rolling-upgrade.ts'
 testUpgrade({ version: '0.5.0', commit: 'b404f5d9', level: LEVEL_MIN, steps: 'n1,n2,n1,n1,n3' })
 testUpgrade({ version: '0.6.0', commit: 'c4ab187b', level: LONG_KEYS_LEVEL, steps: 'n1,n2,n3,n1,n1' })
 testUpgrade({ version: '0.7.0', commit: '81f21308', level: SPLICE_RANGES_LEVEL, steps: 'n1,n2,n3,n1,n1' })
+testUpgrade({ version: '0.8.0', commit: '0030a26e', level: SPLICE_RANGES_LEVEL, steps: 'n1,n2,n3,n1,n1' })

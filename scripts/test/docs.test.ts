@@ -91,7 +91,7 @@ test.each([
   ['// (time.md)', ['time.md']],
   ['// (decision 12)', []],
   ['// (decision 9)', ['decision 9']],
-  ['// (decision 120)', ['decision 120']],
+  ['// (decision 1200)', ['decision 1200']],
 ])('in the comment %j, the broken document references are %j', (text, lost) => {
   expect(lostPointers(text)).toEqual(lost)
 })

@@ -33,7 +33,7 @@ export const levelsOfFormat = (format: (typeof formatsByLevel)[number]): readonl
 
 /** The bits of `features` that earlier releases look for in a peer. Without them, they would refuse this node or send it no `readRound`. */
 const RELEASED_BITS = 4 | 8 | 16 | 32 | 64 | 128 | 512 | 1_024 | 2_048 | (2 ** 19)
-/** Set from release 0.8.0 on. The features of one release share a bit, because only the values 1 and 2 are still free. */
+/** Set from release 0.8.0 on, for all its features. Later additions raise `PROTOCOL_VERSION` instead of taking a bit. */
 const SINCE_0_8_BIT = 256
 /** The node decodes log positions above the safe integers. Releases up to 0.7.0 refuse a frame with such a position. */
 export const PEER_LONG_LOGS: number = SINCE_0_8_BIT

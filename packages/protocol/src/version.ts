@@ -4,12 +4,16 @@ import { isNatural } from './bytes/numbers.ts'
 import { unpackFrame } from './bytes/msgpack-frame.ts'
 import { clientFrameTypes, peerFrameTypes } from './frame-types.ts'
 
-/** The newest version that this code speaks. */
+/**
+ * The newest version that this code speaks. A release that adds to the wire format raises it by one, and uses the addition only on a
+ * connection that has negotiated that version (decision 118).
+ */
 export const PROTOCOL_VERSION = 1
 export const PROTOCOL_VERSION_MIN = 1
 export const PROTOCOL_VERSION_MAX: number = PROTOCOL_VERSION
 
-// The bits of `features` between a client and a node. `npm run fix` copies their comments to packages/protocol/README.md.
+// The bits of `features` between a client and a node, which describe the variants of version 1. No bit is added to them.
+// `npm run fix` copies their comments to packages/protocol/README.md.
 
 /**
  * The node serves lease reads and stale reads. Without the bit, send a plain read.
@@ -122,7 +126,7 @@ export const FEATURE_LONG_KEYS = 268_435_456
  */
 export const FEATURE_CLIENT_TRACKING = 536_870_912
 
-// All features that came after 0.8.0 share bit 30, which is the last that bitwise operators keep positive.
+// The features of 0.9.0 share bit 30, which is the last that bitwise operators keep positive.
 
 /**
  * The node accepts `remainingMs` in reads, scans and read-only programs.

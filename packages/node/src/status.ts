@@ -66,6 +66,15 @@ export interface NodeStatus {
   readonly busyMs?: number
   /** The last time in ten minutes that clients kept a thread 80 % busy for three seconds. Absent if they have not. */
   readonly saturation?: Saturation
+  /** The last time in ten minutes that this node, or most nodes, kept stalling. Absent if there was none, and from older nodes. */
+  readonly starvation?: {
+    /** The longest stall. */
+    readonly stallMs: number
+    /** How long it has lasted. */
+    readonly forMs: number
+    /** Time since it ended; about 0 while it lasts. */
+    readonly lastMsAgo: number
+  }
   /** The clients of both ports with the most recent work. At most 16, the busiest first. Absent from older nodes. */
   readonly busiestClients?: readonly ClientGroup[]
   /** Absent from nodes of older versions. */

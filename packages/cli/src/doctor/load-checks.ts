@@ -5,7 +5,7 @@ import { describeClient } from '../operator/client-ranking.ts'
 import { humanDuration } from '../operator/sizes.ts'
 import type { Check, ClusterInfo, Finding } from './finding.ts'
 
-/** A saturation counts for this long after its last sample, because samples can be late, and elections follow their cause. */
+/** A saturation or starvation counts for this long after its last sample, because samples can be late, and elections follow their cause. */
 const AFTERMATH_MS = 5_000
 
 const MANUAL = 'see docs/operations/troubleshooting.md, "One client slows the others"'
@@ -37,14 +37,48 @@ export const fullThreads: Check = (info) =>
   })
 
 /**
- * Returns the explanation of a fault between `fromMsAgo` and `toMsAgo`, if clients filled the main thread of one of the nodes then. Such a
- * node is late to send heartbeats and to notice finished writes, which looks like lost packets and a slow disk.
+ * Returns the explanation of a fault between `fromMsAgo` and `toMsAgo`, if one of the nodes was starved of CPU then, or clients filled
+ * its main thread. Such a node is late to send heartbeats and to notice finished writes, which looks like lost packets and a slow disk.
  */
 export function overloadBehind(
   nodes: readonly NodeStatus[],
   fromMsAgo: number,
   toMsAgo: number = fromMsAgo,
-): Pick<Finding, 'means' | 'do'> | null {
+): Explanation | null {
+  const starved = starvationBehind(nodes, fromMsAgo, toMsAgo)
+  const full = saturationBehind(nodes, fromMsAgo, toMsAgo)
+  if (starved === null || full === null) return starved ?? full
+  // Either can cause the other: a heavy client stalls a node, and a CPU quota lets little work fill its thread.
+  return {
+    means: `${starved.means}; ${full.means}`,
+    do: `${starved.do}; if the nodes have enough CPU, ${full.do}`,
+  }
+}
+
+type Explanation = Pick<Finding, 'means' | 'do'>
+
+function starvationBehind(
+  nodes: readonly NodeStatus[],
+  fromMsAgo: number,
+  toMsAgo: number,
+): Explanation | null {
+  for (const { id, starvation } of nodes) {
+    if (starvation === undefined) continue
+    const { stallMs, forMs, lastMsAgo } = starvation
+    if (lastMsAgo - AFTERMATH_MS > fromMsAgo || toMsAgo > lastMsAgo + forMs) continue
+    return {
+      means: `${id} or most nodes were starved of CPU at that time, and kept stalling for up to ${stallMs} ms`,
+      do: `look for a CPU quota, busy processes and swapping on the machine of ${id}, and give each node its own core; see docs/operations/troubleshooting.md, "Nodes are starved of CPU"`,
+    }
+  }
+  return null
+}
+
+function saturationBehind(
+  nodes: readonly NodeStatus[],
+  fromMsAgo: number,
+  toMsAgo: number,
+): Explanation | null {
   const full = nodes.find(
     ({ saturation }) =>
       saturation?.thread === 'main' &&

@@ -1,4 +1,5 @@
 // `quorate doctor` names the client that fills a leader's thread, and then suspects neither disks nor packets.
+import type { NodeStatus } from '@quorate/node'
 import { FEATURE_CLUSTER_PLAN } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { runChecks } from '../../src/doctor/examine.ts'
@@ -99,3 +100,29 @@ test.each([
     expect(findings.filter((one) => /disk|packet/.test(one.what + one.means + one.do))).toHaveLength(blamed)
   },
 )
+
+test.each([
+  { when: 'lasts', starvation: { forMs: 20_000, lastMsAgo: 0 }, named: 3 },
+  { when: 'began after the elections', starvation: { forMs: 1_000, lastMsAgo: 0 }, named: 1 },
+  { when: 'ended long ago', starvation: { forMs: 20_000, lastMsAgo: 120_000 }, named: 0 },
+])('doctor names a starvation that $when as the cause of $named of three faults', ({ starvation, named }) => {
+  const { shards, log } = infoWith().nodes[0] as NodeStatus
+  const repeats = { count: 5, lastMsAgo: 10_000 }
+  const faults = [
+    { nodes: [{ name: 'n3', interruptions: repeats }] },
+    { shards: shards.map((shard) => Object.assign({}, shard, { electionsWon: repeats })) },
+    { log: { ...log, meanWriteMs: 200 } },
+  ]
+  const texts = faults
+    .flatMap((fault) => findingsOf({ ...fault, starvation: { ...starvation, stallMs: 900 } }))
+    .map((one) => `${one.what} ${one.means} ${one.do}`)
+  expect(texts.filter((text) => /starved of CPU.* 900 ms/.test(text))).toHaveLength(named)
+  expect(texts.filter((text) => /disk|IOPS|packet/.test(text))).toHaveLength(3 - named)
+})
+
+test('doctor names both a starvation and a full thread, because either may be the cause', () => {
+  const { log } = infoWith().nodes[0] as NodeStatus
+  const starvation = { stallMs: 900, forMs: 20_000, lastMsAgo: 0 }
+  const [finding] = findingsOf({ log: { ...log, meanWriteMs: 200 }, starvation, saturation })
+  expect(finding?.means).toMatch(/starved of CPU.*clients filled/)
+})

@@ -149,11 +149,12 @@ function drainStatus({ plan, map }: NodeDeps): Pick<NodeStatus, 'drainedNodes'> 
 }
 
 function loadStatus(
-  { saturation, fairQueuing }: NodeDeps,
+  { saturation, starvation, fairQueuing }: NodeDeps,
   now: number,
-): Pick<NodeStatus, 'saturation' | 'busiestClients' | 'heldClients'> {
+): Pick<NodeStatus, 'saturation' | 'starvation' | 'busiestClients' | 'heldClients'> {
   return {
     ...saturation.statusAt(now),
+    ...starvation.statusAt(now),
     busiestClients: fairQueuing.meters.busiest,
     heldClients: fairQueuing.throttled,
   }

@@ -7,6 +7,7 @@
 import { type DirId, limits } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import type { PeerHealth } from '../../replication/heartbeat/peer-health.ts'
+import type { NodeStatus } from '../../status.ts'
 
 /** A tick or a heartbeat that is this late shows a stall. Stalls thus count before they are long enough to cause an election. */
 const STALL_MS_MIN = limits.electionTimeoutMsMin / 2
@@ -17,6 +18,8 @@ const WINDOW_MS = 15_000
 const GRACE_FACTOR = 3
 /** The longest grace. A peer that is silent for longer counts as down. */
 const GRACE_MS_MAX = 5_000
+/** The status shows a starvation for ten minutes, like the elections and interruptions that it may explain. */
+const REPORTED_MS = 600_000
 
 export interface StarvationDetectorDeps extends Pick<NodeContext, 'event'> {
   readonly peerHealth: Pick<PeerHealth, 'members' | 'takeStallMs' | 'lastContactAt'>
@@ -29,6 +32,8 @@ export class StarvationDetector {
   #tickedAt = Infinity
   #isStarved = false
   #graceMs = 0
+  /** The last period in which this node or a majority was starved, with its longest stall. */
+  #period: { readonly from: number; to: number; stallMs: number } | null = null
 
   constructor(deps: StarvationDetectorDeps) {
     this.#deps = deps
@@ -42,6 +47,19 @@ export class StarvationDetector {
     return this.#graceMs
   }
 
+  statusAt(now: number): Pick<NodeStatus, 'starvation'> {
+    const period = this.#period
+    if (period === null || now - period.to > REPORTED_MS) return {}
+    const { from, to, stallMs } = period
+    return {
+      starvation: {
+        stallMs: Math.round(stallMs),
+        forMs: Math.round(to - from),
+        lastMsAgo: Math.round(now - to),
+      },
+    }
+  }
+
   /** Called on each tick, before any timeout is evaluated. `now` is monotonic time in ms. */
   tick(now: number): void {
     this.#own.record(now - this.#tickedAt - limits.heartbeatMs, now)
@@ -50,6 +68,7 @@ export class StarvationDetector {
     // The peers may have stalled together with this node, as on one host, so they get some time to be heard after each of its stalls.
     const ownStallMs = this.#own.totalSince(now - limits.electionTimeoutMsMin)
     this.#graceMs = Math.min(GRACE_MS_MAX, Math.max(GRACE_FACTOR * stallMs, ownStallMs))
+    this.#extendPeriod(Math.max(stallMs, this.#own.longestIfStarved(now)), now)
     if (this.#isStarved === stallMs > 0) return
     this.#isStarved = stallMs > 0
     this.#deps.event(
@@ -57,6 +76,15 @@ export class StarvationDetector {
         ? { code: 'starvation_began', stallMs: Math.round(stallMs) }
         : { code: 'starvation_ended' },
     )
+  }
+
+  /** A period begins `WINDOW_MS` before it is noticed, because its first stalls may be that old. */
+  #extendPeriod(stallMs: number, now: number): void {
+    if (stallMs === 0) return
+    const from = now - WINDOW_MS
+    if (this.#period === null || this.#period.to < from) this.#period = { from, to: now, stallMs }
+    this.#period.to = now
+    this.#period.stallMs = Math.max(this.#period.stallMs, stallMs)
   }
 
   /**

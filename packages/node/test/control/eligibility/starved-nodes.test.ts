@@ -152,3 +152,18 @@ it('nodes elect a leader although two syncs take longer than the longest electio
   for (const { disk } of cluster.machines) disk.syncLatencyMs = [450, 450]
   expect(await failoverMs(cluster, (leader) => leader.crash({ powerLoss: false }))).toBeLessThan(10_000)
 })
+
+it('a node that keeps stalling says so in its status, also if it is the only one', async () => {
+  const cluster = new TestCluster()
+  await cluster.formed()
+  const [slow, prompt] = cluster.followers()
+  if (slow === undefined) throw new Error('there is no follower')
+  const end = starve(cluster, [[slow]], 800)
+  await cluster.run(5_000)
+  await end()
+  expect(prompt?.status()).not.toHaveProperty('starvation')
+  expect(slow.status()?.starvation?.stallMs).toBeGreaterThan(150)
+  expect(slow.status()?.starvation?.forMs).toBeGreaterThan(5_000)
+  await cluster.run(20_000)
+  expect(slow.status()?.starvation?.lastMsAgo).toBeGreaterThan(4_000)
+})

@@ -1,6 +1,6 @@
 // `quorate rebalance plan|apply|status|pause|resume|cancel|set`
 import { readFileSync } from 'node:fs'
-import type { MoveView, PlanChange } from '@quorate/client'
+import type { ClusterView, MoveView, PlanChange } from '@quorate/client'
 import { leaderPolicies } from '@quorate/protocol'
 import { decodeText, messageOf } from '@quorate/runtime'
 import { type Command, Option } from 'commander'
@@ -97,12 +97,23 @@ const addPlan: AddCommand = (group, context, finish) => {
         await withCache(context, options, async (cache, call) => {
           const before = await fetchOverview(cache, call)
           const { change, explain } = await buildMoveRequest(context, before, options, cache, call)
-          const after = { ...before, view: await cache.admin.plan(change, call) }
+          const planned = await cache.admin.plan(change, call)
+          const after = {
+            ...before,
+            view: options.move.length > 0 ? planned : withReasonsOf(before.view, planned),
+          }
           await printPlan(context, options, after, change, explain(after))
           return hasPendingMoves(after.view) ? exitCodes.changes : exitCodes.done
         }),
       )
     })
+}
+
+/** The preview calls every move `ordered`, because a plan lists the moves as orders. The cluster has proposed them for its own reasons. */
+function withReasonsOf({ next, possible }: ClusterView, planned: ClusterView): ClusterView {
+  const reasons = new Map([...next, ...possible].map(({ group, why }) => [group, why]))
+  const explained = (move: MoveView): MoveView => ({ ...move, why: reasons.get(move.group) ?? move.why })
+  return { ...planned, next: planned.next.map((move) => (move.why === 'ordered' ? explained(move) : move)) }
 }
 
 interface ProposedChange {

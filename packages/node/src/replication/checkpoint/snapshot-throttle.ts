@@ -18,6 +18,10 @@ export class SnapshotThrottle {
     this.#bytesPerSecond = bytesPerSecond
   }
 
+  get hasOperatorLimit(): boolean {
+    return this.#bytesPerSecond() > 0
+  }
+
   /**
    * Calls `start` as soon as a permit is free, possibly synchronously. The returned function releases the permit, or cancels the wait if
    * `start` has not run yet.

@@ -112,6 +112,8 @@ export interface ReplicaHost {
   }
   readonly checkpoints: Checkpoints
   readonly snapshotThrottle: {
+    /** True if an operator has set a rate limit. */
+    readonly hasOperatorLimit: boolean
     /** Calls `start` once a permit for another snapshot is free. The returned function releases the permit, or cancels the wait. */
     acquire(start: () => void): () => void
     /** Returns the delay in ms before `bytes` may be sent, and records them as sent. */

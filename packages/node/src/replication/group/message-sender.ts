@@ -1,6 +1,6 @@
 // Sends the messages of a replica's Raft core to its peers, and attaches the entry payloads to append requests.
-import { type EntryPayload, limits } from '@quorate/protocol'
-import type { EntryMeta, Envelope } from '@quorate/raft'
+import { type EntryPayload, limits, META_GROUP } from '@quorate/protocol'
+import type { EntryMeta, Envelope, Raft } from '@quorate/raft'
 import { DamageError, type LogEntry } from '@quorate/storage'
 import { fixed } from '../../base/settings.ts'
 import type { NodeReplica, ReplicaHost } from './host.ts'
@@ -8,18 +8,21 @@ import type { NodeReplica, ReplicaHost } from './host.ts'
 /** Maximum payload of one append: the frame size minus the frame's headers and the headers of 1,024 entries. */
 const PAYLOAD_BYTES = limits.frameBytes - 65_536
 
+type SenderHost = Pick<ReplicaHost, 'journal' | 'map' | 'peers' | 'now' | 'snapshotThrottle'>
+
 /** The replica whose messages are sent. */
 interface SendingReplica extends Pick<NodeReplica, 'group' | 'incarnation' | 'condition' | 'step'> {
+  readonly raft: Pick<Raft, 'configuration'>
   quarantine(reason: string): void
 }
 
 export class RaftMessageSender {
-  readonly #host: Pick<ReplicaHost, 'journal' | 'map' | 'peers' | 'now'>
+  readonly #host: SenderHost
   readonly #replica: SendingReplica
   /** How long the last entry that exceeded a frame may take to arrive, and when that time is over, in monotonic ms. */
   #largeAppend: { readonly ms: number; readonly dueAt: number } | null = null
 
-  constructor(host: Pick<ReplicaHost, 'journal' | 'map' | 'peers' | 'now'>, replica: SendingReplica) {
+  constructor(host: SenderHost, replica: SendingReplica) {
     this.#host = host
     this.#replica = replica
   }
@@ -37,6 +40,10 @@ export class RaftMessageSender {
     for (const envelope of envelopes) {
       const { to } = envelope
       let { message } = envelope
+      if (message.type === 'appendRequest' && message.previousIndex === 0 && this.#startsFromSnapshot(to)) {
+        this.#replica.step({ type: 'unavailable', peer: to })
+        continue
+      }
       let payloads: readonly EntryPayload[] = []
       if (message.type === 'appendRequest' && message.entries.length > 0) {
         const found = isSameSingleEntry(written, message.entries) ? written : this.#payloads(message.entries)
@@ -61,6 +68,19 @@ export class RaftMessageSender {
         messages: [groupMessage],
       })
     }
+  }
+
+  /**
+   * Returns true if a peer with an empty log must get a snapshot, as if the log were compacted. Appends are never throttled, so a copy from
+   * the log would ignore the operator's rate limit. Voters and the meta group do not wait for that limit.
+   */
+  #startsFromSnapshot(peer: number): boolean {
+    const { group, raft } = this.#replica
+    return (
+      group !== META_GROUP &&
+      raft.configuration.learners.includes(peer) &&
+      this.#host.snapshotThrottle.hasOperatorLimit
+    )
   }
 
   /**

@@ -65,6 +65,35 @@ test('an append of any other entries reads them from the log', () => {
   expect(send(both.slice(1), [entry(3), entry(4)])).toEqual([['entry 4 of term 2'], 1])
 })
 
+test.each([
+  { to: 'an empty learner', gets: 'a snapshot' },
+  { to: 'a learner that has the earlier entries', previousIndex: 3, gets: 'appends' },
+  { to: 'an empty voter', learners: [], gets: 'appends' },
+  { to: 'a learner of the meta group', group: 0, gets: 'appends' },
+])('under a rate limit, $to gets $gets', ({ previousIndex = 0, learners = [8], group = 1, gets }) => {
+  const seen: string[] = []
+  const host = {
+    snapshotThrottle: { hasOperatorLimit: true },
+    map: { nodeOf: () => 'peer' },
+    peers: { send: () => seen.push('appends') },
+  }
+  const replica = { group, raft: { configuration: { learners } }, step: () => seen.push('a snapshot') }
+  const sender = new RaftMessageSender(
+    host as unknown as ConstructorParameters<typeof RaftMessageSender>[0],
+    replica as unknown as ConstructorParameters<typeof RaftMessageSender>[1],
+  )
+  const message = {
+    type: 'appendRequest',
+    term: 2,
+    previousIndex,
+    previousTerm: 0,
+    entries: [],
+    commitIndex: 0,
+  } as const
+  sender.send([{ to: 8, message }])
+  expect(seen).toEqual([gets])
+})
+
 test('the newest entry is cached until it is applied or covered by a snapshot', () => {
   const source = new EntrySource({
     group: 1,

@@ -78,6 +78,7 @@ export const slowUnitTests: readonly string[] = [
   'node/test/control/members/cluster-level.test.ts',
   'node/test/control/members/leaders-under-load.test.ts',
   'node/test/control/members/level-raiser.test.ts',
+  'node/test/control/members/move-progress.test.ts',
   'node/test/control/members/node-healing.test.ts',
   'node/test/control/members/node-machines.test.ts',
   'node/test/control/members/node-membership.test.ts',

@@ -5,15 +5,15 @@ import {
   type ClusterView,
   type DirId,
   isDefaultRedisSettings,
-  type MapGroup,
   META_GROUP,
-  type MoveReason,
   type MoveView,
   type NodeView,
   type ShardMap,
 } from '@quorate/protocol'
 import { machinesOf } from './machines.ts'
-import type { PlacementPlan, PlannedMove } from './placement-plan.ts'
+import { PlacementDraft } from './placement-draft.ts'
+import type { PlacementPlan, PlacementViews, PlannedMove } from './placement-plan.ts'
+import { type ChangeReport, reasonOf, runningMove } from './running-move.ts'
 
 export interface ViewInputs {
   readonly decidedBy: DirId
@@ -22,13 +22,11 @@ export interface ViewInputs {
   readonly placement: PlacementPlan
   /** Moves that would start automatically if `replaceAfterMs` were not 0. */
   readonly possible: readonly PlannedMove[]
-  /** Returns why a running membership change was started; null if another leader started it. */
-  readonly startedMoveOf: (change: number) => StartedMove | null
-}
-
-export interface StartedMove {
-  readonly why: MoveReason
-  readonly coming: readonly DirId[]
+  readonly views: PlacementViews
+  /** The plan in force. It explains the running moves, also in the preview of another plan. */
+  readonly currentPlan: ClusterPlan
+  /** The reports of the groups' leaders, by the id of the membership change. */
+  readonly reports: ReadonlyMap<number, ChangeReport>
 }
 
 type NameOf = (dirId: DirId) => string
@@ -55,7 +53,7 @@ export function clusterView(
     ...(isDefaultRedisSettings(plan.redis) ? {} : { redis: plan.redis }),
     replaceAfterMs: inputs.replaceAfterMs,
     nodes: nodeViews(map, plan, inputs.stateOf),
-    underWay: map.groups.flatMap((group) => openMove(group, nameOf, inputs.startedMoveOf)),
+    underWay: runningMoves(map, inputs, nameOf),
     next: inputs.placement.moves.map((move) => plannedMove(map, move, nameOf)),
     possible: inputs.possible.map((move) => plannedMove(map, move, nameOf)),
     ...(plan.tokens.length === 0
@@ -100,25 +98,26 @@ function nodeViews(map: ShardMap, plan: ClusterPlan, stateOf: ViewInputs['stateO
   }))
 }
 
-function openMove(
-  { group, replicas, change }: MapGroup,
-  nameOf: NameOf,
-  startedMoveOf: ViewInputs['startedMoveOf'],
-): MoveView[] {
-  if (change === null) return []
-  const target = new Set(change.target)
-  const started = startedMoveOf(change.id)
-  return [
-    {
-      group,
-      nodes: replicas.filter(({ incarnation }) => target.has(incarnation)).map(({ node }) => nameOf(node)),
-      coming: (started?.coming ?? []).map(nameOf),
-      going: replicas.filter(({ incarnation }) => !target.has(incarnation)).map(({ node }) => nameOf(node)),
-      why: started?.why ?? 'unknown',
+function runningMoves(map: ShardMap, inputs: ViewInputs, nameOf: NameOf): MoveView[] {
+  const { views, currentPlan: plan, reports, replaceAfterMs } = inputs
+  if (map.groups.every(({ change }) => change === null)) return []
+  const shards = map.groups.filter(({ group }) => group !== META_GROUP)
+  const draft = new PlacementDraft(map, shards, plan, views)
+  return map.groups.flatMap((group) => {
+    const { change } = group
+    if (change === null) return []
+    const move = runningMove(group, change, reports.get(change.id) ?? null)
+    return {
+      group: group.group,
+      nodes: move.nodes.map(nameOf),
+      coming: move.coming.map(nameOf),
+      going: move.going.map(nameOf),
+      why: reasonOf(group, move, { draft, plan, views, isAutomatic: replaceAfterMs > 0 }),
       change: change.id,
       cancelled: change.cancelled,
-    },
-  ]
+      ...move.progress,
+    }
+  })
 }
 
 function plannedMove(map: ShardMap, { group, nodes, why }: PlannedMove, nameOf: NameOf): MoveView {

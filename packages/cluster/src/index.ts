@@ -6,7 +6,8 @@ export { CATCH_UP_ROUND_MS, CatchUpTracker } from './catch-up.ts'
 export { changePlan, type PlanResult, pendingMoves } from './change-plan.ts'
 export { sameMembers } from './members.ts'
 export type { Refusal } from './refusal.ts'
-export { planFingerprint, type StartedMove, clusterView } from './cluster-view.ts'
+export { planFingerprint, clusterView } from './cluster-view.ts'
+export type { ChangeReport } from './running-move.ts'
 export {
   decodeMetaCommand,
   decodeMetaReport,
@@ -75,5 +76,5 @@ export { noSlotRecord, type SlotRecord } from './slots/slot-record.ts'
 export { placeShard } from './slots/place-shard.ts'
 export { plannedOwners } from './slots/change-slot-plan.ts'
 export { forecastSlotMoves, type ShardExcess, type SlotForecastInput } from './slots/slot-forecast.ts'
-export { slotsView } from './slots/slots-view.ts'
+export { type SlotMoveReport, slotsView } from './slots/slots-view.ts'
 export { planRemoval } from './superseded.ts'

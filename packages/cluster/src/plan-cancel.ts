@@ -1,7 +1,7 @@
 // Decides which open membership change has to be cancelled.
 //
 // A change that is open for longer than `--replace-after` stops blocking other changes, even if it is not cancelled (moves-to-start.ts).
-import { type ClusterPlan, type DirId, type GroupId, replicaState, type ShardMap } from '@quorate/protocol'
+import { type ClusterPlan, type GroupId, replicaState, type ShardMap } from '@quorate/protocol'
 import { joiningNodes } from './joining-nodes.ts'
 import type { PlacementViews } from './placement-plan.ts'
 
@@ -13,16 +13,15 @@ import type { PlacementViews } from './placement-plan.ts'
  * Losing an existing member does not cancel a change while the others form a quorum, because copying may take hours and would restart
  * endlessly.
  *
- * `isJoining` returns whether the change copies data to a node. No change is cancelled before `isPastGracePeriod` returns true.
+ * No change is cancelled before `isPastGracePeriod` returns true.
  */
 export function planCancel(
   { groups }: ShardMap,
   { drained }: Pick<ClusterPlan, 'drained'>,
   { isLost, isQuarantined, hasDeclinedTooLong }: PlacementViews,
-  isJoining: (node: DirId, change: number) => boolean,
   isPastGracePeriod: (change: number) => boolean,
 ): { readonly group: GroupId; readonly change: number } | null {
-  for (const { group, replicas, change } of groups) {
+  for (const { group, replicas, founders, change } of groups) {
     if (change === null || change.cancelled) continue
     const target = replicas.filter(({ incarnation }) => change.target.includes(incarnation))
     const failed = target.filter(
@@ -33,13 +32,11 @@ export function planCancel(
           isDeclining: hasDeclinedTooLong(group, node),
         }) !== 'current',
     )
-    // `isJoining` may be true of every member, and a drained member that stays is no reason to throw a copy away.
-    const fillsDrained = joiningNodes({ replicas }, change).some(
-      (node) => drained.includes(node) && isJoining(node, change.id),
-    )
+    const joining = joiningNodes({ replicas, founders }, change)
+    const fillsDrained = joining.some((node) => drained.includes(node))
     if ((failed.length === 0 && !fillsDrained) || !isPastGracePeriod(change.id)) continue
     if (fillsDrained) return { group, change: change.id }
-    if (failed.length * 2 >= target.length || failed.some(({ node }) => isJoining(node, change.id)))
+    if (failed.length * 2 >= target.length || failed.some(({ node }) => joining.includes(node)))
       return { group, change: change.id }
   }
   return null

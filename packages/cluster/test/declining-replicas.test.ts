@@ -103,13 +103,5 @@ it('a shard does not shrink to a declining replica, even if an operator asks for
 it('a change that needs a declining replica is cancelled', () => {
   const world = withFullNode()
   world.open({ group: 1, nodes: [dirId(3)], why: 'copies' })
-  expect(
-    planCancel(
-      world.map,
-      world.plan,
-      world.views,
-      () => false,
-      () => true,
-    ),
-  ).toMatchObject({ group: 1 })
+  expect(planCancel(world.map, world.plan, world.views, () => true)).toMatchObject({ group: 1 })
 })

@@ -10,9 +10,7 @@ it('a membership change towards a lost node is cancelled once it is overdue, and
   if (move === undefined) throw new Error('nothing is planned')
   const chosen = move.nodes.find((node) => [4, 5].map(dirId).includes(node)) ?? ''
   world.open(move)
-  const isComing = (node: string): boolean => node === chosen
-  const cancelled = (hadTime = true): unknown =>
-    planCancel(world.map, world.plan, world.views, isComing, () => hadTime)
+  const cancelled = (hadTime = true): unknown => planCancel(world.map, world.plan, world.views, () => hadTime)
   expect(cancelled()).toBe(null)
   world.lost.add(chosen)
   expect(cancelled(false)).toBe(null)
@@ -37,8 +35,7 @@ it('a membership change that can finish without the lost nodes is not cancelled,
   // Nobody else could take the place of the second one.
   expect(move.nodes.filter(world.views.isLost)).toHaveLength(1)
   world.open(move)
-  const isComing = (node: string): boolean => node === dirId(6)
-  const cancelled = (): unknown => planCancel(world.map, world.plan, world.views, isComing, () => true)
+  const cancelled = (): unknown => planCancel(world.map, world.plan, world.views, () => true)
   expect(cancelled()).toBe(null)
   for (const at of [1, 2]) world.lost.add(dirId(at))
   expect(cancelled()).toMatchObject({ group: 1 })
@@ -50,8 +47,7 @@ it('a membership change whose new copy arrives damaged is cancelled, and the cop
   const [move] = world.next().moves
   if (move === undefined) throw new Error('nothing is planned')
   world.open(move)
-  const isComing = (node: string): boolean => node === dirId(4)
-  const cancelled = (): unknown => planCancel(world.map, world.plan, world.views, isComing, () => true)
+  const cancelled = (): unknown => planCancel(world.map, world.plan, world.views, () => true)
   expect(cancelled()).toBe(null)
   const copy = world.map.groups[1]?.replicas.find(({ node }) => node === dirId(4))
   world.quarantined.add(copy?.incarnation ?? 0)
@@ -73,13 +69,7 @@ it.each(['silent', 'reachable'])(
     if (state === 'silent') world.silent.add(dirId(4))
     const cancelledByDrainOf = (at: number): unknown => {
       world.plan = { ...world.plan, drained: [dirId(at)] }
-      return planCancel(
-        world.map,
-        world.plan,
-        world.views,
-        () => true,
-        () => true,
-      )
+      return planCancel(world.map, world.plan, world.views, () => true)
     }
     expect([2, 3, 4].map(cancelledByDrainOf)).toMatchObject([null, null, { group: 1 }])
     world.finish(1, true)

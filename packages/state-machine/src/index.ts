@@ -1,6 +1,6 @@
 export { BadStateError } from './rows/bad-state-error.ts'
 export { BrokenInvariantError } from './assert.ts'
-export { ENTRY_OVERHEAD_BYTES, isExpired } from './entries/entry.ts'
+export { ENTRY_OVERHEAD_BYTES, entryBytesOfRow, isExpired } from './entries/entry.ts'
 export { type KeySeed, keySeedOf } from './entries/key-hash.ts'
 export type {
   AppliedEntry,

@@ -5,17 +5,22 @@ import {
   META_GROUP,
   type ShardMap,
   type ShardAllocation,
+  type SlotMoveView,
   type SlotPlan,
   type SlotsView,
 } from '@quorate/protocol'
 import { plannedOwners } from './change-slot-plan.ts'
 import type { SlotRecord } from './slot-record.ts'
 
+export type SlotMoveReport = Required<Pick<SlotMoveView, 'bytes' | 'copiedBytes'>>
+
+/** `reports` has the progress of the open moves, by id. */
 export function slotsView(
   map: ShardMap,
   { moves }: SlotRecord,
   plan: SlotPlan,
   waits: string | null,
+  reports: ReadonlyMap<number, SlotMoveReport> = new Map(),
 ): SlotsView {
   const owners = plannedOwners(map, plan)
   const now = countsOf(map.slots)
@@ -32,6 +37,7 @@ export function slotsView(
       to,
       left: slots.length,
       back,
+      ...reports.get(id),
     })),
     left,
     done: ordered - left,

@@ -11,7 +11,7 @@ export interface FrameSender {
   send(node: DirId, frame: PeerFrame): void
 }
 
-interface Reply<Answer> {
+export interface Reply<Answer> {
   readonly from: DirId
   readonly answer: Answer
 }

@@ -282,7 +282,7 @@ export interface MoveView {
   readonly group: GroupId
   /** The nodes that will host the shard. */
   readonly nodes: readonly string[]
-  /** Nodes that gain a replica; empty if the move predates the current meta leader. */
+  /** The nodes that gain a replica. */
   readonly coming: readonly string[]
   /** The nodes that lose their replica. */
   readonly going: readonly string[]
@@ -311,7 +311,7 @@ export interface MoveView {
  * - `labels`: copies needlessly share a zone or host.
  * - `balance`: a node hosts too many replicas.
  * - `ordered`: an operator requested the move.
- * - `unknown`: the answering node does not know the reason.
+ * - `unknown`: the reason of a running move is gone, because its order was withdrawn or the fault is over.
  */
 export type MoveReason =
   | 'lost'

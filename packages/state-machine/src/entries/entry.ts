@@ -3,6 +3,7 @@ import type { CollectionHeader, Value } from '@quorate/protocol'
 import { decodeCollectionHeader, decodeValue, isCollectionHead } from '@quorate/protocol'
 import { BadStateError } from '../rows/bad-state-error.ts'
 import { finishHash, hashBytesInto, hashNumberInto, type Lanes, laneSeeds } from '../hash.ts'
+import { rowKind } from '../rows/row-kind.ts'
 import { rowReader } from '../rows/row-reader.ts'
 
 /** An entry as a standalone immutable object, used by slow-path commands. */
@@ -63,6 +64,16 @@ const lanes: Lanes = { low: 0, high: 0 }
 
 export function entryBytes(key: Uint8Array, entry: EntryFields): number {
   return key.length + entry.value.length + ENTRY_OVERHEAD_BYTES
+}
+
+/** Returns the size of the entry in a row, without decoding it. Returns 0 for other kinds of rows. */
+export function entryBytesOfRow(row: {
+  readonly kind: number
+  readonly key: Uint8Array
+  readonly value: Uint8Array
+}): number {
+  const { kind, key, value } = row
+  return kind === rowKind.entry ? key.length + value.length - ROW_HEAD_BYTES + ENTRY_OVERHEAD_BYTES : 0
 }
 
 /** Returns the entry's size if it is pinned, and 0 otherwise. */

@@ -1,6 +1,13 @@
 // Executes admin operations on the leader of the group that they concern: the meta group, or the shard named in a leadership transfer or
 // forecast.
-import { planFingerprint, changePlan, type MetaState, plannedOwners, type PlanResult } from '@quorate/cluster'
+import {
+  planFingerprint,
+  changePlan,
+  type MetaState,
+  plannedOwners,
+  type PlanRecord,
+  type PlanResult,
+} from '@quorate/cluster'
 import {
   type ClusterPlan,
   type LimitForecast,
@@ -29,6 +36,7 @@ import type { LevelRaiser } from './level-raiser.ts'
 import type { MapHolder } from './map-holder.ts'
 import { type MembershipRefusal, MembershipRefusedError } from './membership-request.ts'
 import type { MetaGroup } from './meta-group.ts'
+import { fetchMoveReports, type MoveQuerySender } from './move-reports.ts'
 import type { NodeViews } from './node-views.ts'
 import type { Placement } from './placement.ts'
 import type { Successors } from './successors.ts'
@@ -40,7 +48,8 @@ export interface OperationExecutorDeps extends ForecastDeps, Pick<NodeContext, '
   readonly levelRaiser: Pick<LevelRaiser, 'blocker'>
   readonly replicas: Pick<Replicas, 'get'>
   readonly meta: Pick<MetaGroup, 'state' | 'request'>
-  readonly placement: Pick<Placement, 'view' | 'mayBeManual'>
+  readonly placement: Pick<Placement, 'view'>
+  readonly router: ForecastDeps['router'] & MoveQuerySender
 }
 
 const SECRET_BYTES = 32
@@ -66,7 +75,7 @@ export class OperationExecutor {
     try {
       if (operation.do === 'view')
         return operation.change === undefined
-          ? this.#view(state)
+          ? await this.#view(state)
           : await this.#preview(state, operation.change)
       if (operation.do === 'remove') return await this.#remove(state, operation)
       return await this.#change(state, operation)
@@ -91,19 +100,21 @@ export class OperationExecutor {
     }
   }
 
-  #view(state: MetaState): OperationAnswer {
-    return { ok: true, view: this.#deps.placement.view(state) }
+  async #view(state: MetaState): Promise<OperationAnswer> {
+    const reports = await fetchMoveReports(this.#deps.router, state)
+    return { ok: true, view: this.#deps.placement.view(state, state.plan, reports) }
   }
 
   /** Returns the view after a change, with a forecast if the change sets the size limit or lets slots move under one. */
   async #preview(state: MetaState, change: PlanChange): Promise<OperationAnswer> {
-    const { placement, settings } = this.#deps
+    const { placement, settings, router } = this.#deps
+    const reports = await fetchMoveReports(router, state)
     const { map, plan } = state
     const result = changePlan(map, plan.plan, change, state.slots, settings.shardBytesMin)
     if ('code' in result) return { ok: false, ...result }
     const blocker = this.#levelBlocker(state, result.plan, change)
     if (blocker !== null) return blocker
-    const view = placement.view(state, { ...plan, plan: result.plan })
+    const view = placement.view(state, { ...plan, plan: result.plan }, reports)
     const currentLimit = plan.plan.maxBytes ?? map.bytesMax
     const { maxBytes = currentLimit } = change
     const isNew = change.maxBytes !== undefined
@@ -127,9 +138,11 @@ export class OperationExecutor {
     const preview = maxBytes === undefined ? null : await this.#preview(state, operation.change)
     if (preview?.ok === false) return preview
     const refused: OperationAnswer[] = []
+    let replaced = state.plan
     await this.#deps.meta.request({
       type: 'plan',
       textFor: (newest) => {
+        replaced = newest.plan
         const text = this.#textFor(newest, operation)
         if (typeof text === 'string') return text
         refused.push(text)
@@ -139,10 +152,10 @@ export class OperationExecutor {
     const [refusedAs] = refused
     if (refusedAs !== undefined) return refusedAs
     if (operation.change.moves?.length === 0) {
-      const open = await this.#undoOpenChanges()
+      const open = await this.#undoOpenChanges(this.#deps.meta.state ?? state, replaced)
       if (open !== null) return open
     }
-    const now = this.#view(this.#deps.meta.state ?? state)
+    const now = await this.#view(this.#deps.meta.state ?? state)
     const evicts = preview?.view?.forecast
     return evicts === undefined || !now.ok || now.view === null
       ? now
@@ -180,19 +193,25 @@ export class OperationExecutor {
   }
 
   /**
-   * Requests cancellation of every pending shard membership change that an operator may have ordered. Each shard's log decides whether it
-   * is too late to cancel.
+   * Requests cancellation of every pending shard membership change that an operator may have ordered, according to the `replaced` plan.
+   * The planner would start any other change again. Each shard's log decides whether it is too late to cancel.
    *
    * If a request fails, returns an `UNKNOWN` refusal. The plan has already changed by then, so the operation must not be retried as if it
    * had no effect.
    */
-  async #undoOpenChanges(): Promise<OperationAnswer | null> {
-    const groups = this.#deps.meta.state?.map.groups ?? []
-    for (const { group, change } of groups) {
-      if (group === META_GROUP || change === null || change.cancelled) continue
-      if (!this.#deps.placement.mayBeManual(change.id)) continue
+  async #undoOpenChanges(state: MetaState, replaced: PlanRecord): Promise<OperationAnswer | null> {
+    const { placement, router } = this.#deps
+    const reports = await fetchMoveReports(router, state)
+    const { underWay } = placement.view(
+      { map: state.map, slots: state.slots, plan: replaced },
+      replaced,
+      reports,
+    )
+    for (const { group, change, cancelled, why } of underWay) {
+      if (group === META_GROUP || change === undefined || cancelled === true) continue
+      if (why !== 'ordered' && why !== 'unknown') continue
       try {
-        await this.#deps.meta.request({ type: 'cancel', group, change: change.id })
+        await this.#deps.meta.request({ type: 'cancel', group, change })
       } catch (error) {
         if (!(error instanceof MembershipRefusedError)) throw error
         // The change has ended in the meantime.

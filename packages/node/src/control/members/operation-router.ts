@@ -13,17 +13,23 @@ import {
   type PeerFrame,
 } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
-import { RpcClient } from '../../base/rpc-client.ts'
+import { type Reply, RpcClient } from '../../base/rpc-client.ts'
 import type { NodeContext } from '../../base/context.ts'
 import type { Replicas } from '../hosting/replicas.ts'
 import type { PeerTransport } from '../../replication/links/peer-transport.ts'
 import { CancellableTimeouts } from '../../base/timeouts.ts'
 import type { MapHolder } from './map-holder.ts'
+import { answerMoveQuery, type MoveQuery } from './move-reports.ts'
 import { type OperationExecutor, refusal } from './operation-executor.ts'
 import type { OverloadCounts } from '../../base/overloads.ts'
 
 /** A request between nodes. `who` is for leader discovery: only the group's leader responds to it. */
-type RouterRequest = Operation | { readonly do: 'who'; readonly group: GroupId }
+type RouterRequest =
+  | Operation
+  /** A node of 0.9.0 or older ignores `query`, and answers at once. It would not answer a new kind of request at all. */
+  | { readonly do: 'who'; readonly group: GroupId; readonly query?: unknown }
+
+type RouterAnswer = OperationAnswer & { readonly report?: unknown }
 
 type OperationFrame = Extract<PeerFrame, { type: 'operate' | 'operated' }>
 
@@ -70,6 +76,13 @@ export class OperationRouter {
     return this.#operate(operation)
   }
 
+  /** Asks the group's leader about a move. It makes one attempt, because a group without a leader must not hold up the cluster view. */
+  async queryMove(group: GroupId, query: MoveQuery): Promise<unknown> {
+    if (this.#leads(group)) return this.#answerMoveQuery(group, query)
+    const reply = await this.#askLeader(group, query)
+    return reply === null ? undefined : parseAnswer(reply.answer)?.report
+  }
+
   /** Stops waiting for the operations in flight. Called at shutdown. */
   close(): void {
     this.#waits.close()
@@ -80,10 +93,11 @@ export class OperationRouter {
     const request = tryParseJson(json)
     if (!isRouterRequest(request)) return
     const { pairs, executor, halt } = this.#deps
-    const answer = (given: OperationAnswer): void =>
+    const answer = (given: RouterAnswer): void =>
       pairs.send(from, { type: 'operated', requestId, json: JSON.stringify(given) })
     if (request.do === 'who') {
-      if (this.#leads(request.group)) answer({ ok: true, view: null })
+      const { group, query } = request
+      if (this.#leads(group)) answer({ ok: true, view: null, report: this.#answerMoveQuery(group, query) })
       return
     }
     if (!this.#leads(groupOf(request))) return answer(refusal('NO_LEADER', 'another node is the leader now'))
@@ -118,7 +132,7 @@ export class OperationRouter {
     if (!this.#mayExist(group)) return refusal('UNKNOWN_SHARD', `there is no shard ${group}`)
     const attempts = operation.do === 'forecast' ? FORECAST_ATTEMPTS_MAX : ATTEMPTS_MAX
     for (let attempt = 0; attempt < attempts && !this.#waits.isClosed; attempt += 1) {
-      const leader = this.#leads(group) ? null : await this.#findLeader(group)
+      const leader = this.#leads(group) ? null : (await this.#askLeader(group))?.from
       if (leader === undefined) continue
       const answer =
         leader === null ? await executor.execute(operation) : await this.#forwardToLeader(leader, operation)
@@ -142,13 +156,17 @@ export class OperationRouter {
     return replica?.isLeader === true && replica.raft.servesReads
   }
 
-  /** Resolves with the node that leads the group, or with undefined if no leader responds in time. */
-  async #findLeader(group: GroupId): Promise<DirId | undefined> {
+  /** Resolves with the reply of the node that leads the group, or with null if no leader responds in time. */
+  #askLeader(group: GroupId, query?: MoveQuery): Promise<Reply<string> | null> {
     const { self, map } = this.#deps
     // This list may be empty for a moment after startup.
     const others = map.hostsOf(group).filter((node) => node !== self)
-    const reply = await this.#rpc.request(others, RETRY_MS, frameOf({ do: 'who', group }))
-    return reply?.from
+    return this.#rpc.request(others, RETRY_MS, frameOf({ do: 'who', group, query }))
+  }
+
+  #answerMoveQuery(group: GroupId, query: unknown): unknown {
+    const hosted = this.#deps.replicas.get(group)
+    return hosted && answerMoveQuery(hosted, query)
   }
 
   async #forwardToLeader(leader: DirId, operation: Operation): Promise<OperationAnswer> {
@@ -181,7 +199,7 @@ function tryParseJson(json: string): unknown {
 }
 
 /** Returns null for a malformed answer, because a peer's bug must not crash this node. */
-function parseAnswer(json: string): OperationAnswer | null {
+function parseAnswer(json: string): RouterAnswer | null {
   const value = tryParseJson(json)
   const isAnswer = typeof value === 'object' && value !== null && 'ok' in value
   return isAnswer ? (value as OperationAnswer) : null

@@ -2,7 +2,6 @@
 // a move is always a replica move. Slot moves are in slot-placement.ts.
 import assert from 'node:assert/strict'
 import {
-  type StartedMove,
   clusterView,
   type MetaCommand,
   type MetaReport,
@@ -35,6 +34,7 @@ import type { NodeContext } from '../../base/context.ts'
 import type { NodeSettings } from '../../base/settings.ts'
 import { FailureDetector } from './failure-detector.ts'
 import { FailureReportTable } from './failure-report-table.ts'
+import { type MoveReports, noMoveReports } from './move-reports.ts'
 import type { NodeViews } from './node-views.ts'
 import { SlotPlacement } from './slot-placement.ts'
 import { SpaceReportTable } from './space-report-table.ts'
@@ -53,13 +53,10 @@ export class Placement {
   #ticks = 0
   /** The tick at which each pending membership change was first seen. */
   readonly #seenAt = new Map<number, number>()
-  /** The pending membership changes that this node started, each with its reason, by change id. */
-  readonly #started = new Map<number, StartedMove>()
   /** New nodes that get no replicas yet, each with its deadline (in ticks) for publishing its labels. */
   readonly #labelsDue = new Map<DirId, number>()
   /** The nodes of the map that cannot take a replica, each with the tick at which that began. */
   #ineligibleSince: ReadonlyMap<DirId, number> = new Map()
-  #proposed: (StartedMove & { readonly group: GroupId }) | null = null
   /** The moves to start now, in order. Invariant: at most one for each group, because a group has one open change at a time (rule 8). */
   #toStart: PlannedMove[] = []
   /**
@@ -144,8 +141,6 @@ export class Placement {
     this.#slots.clear()
     this.#ineligibleSince = new Map()
     this.#seenAt.clear()
-    this.#started.clear()
-    this.#proposed = null
     this.#toStart = []
     this.#queued = []
   }
@@ -171,14 +166,7 @@ export class Placement {
     if (this.#ticks < this.#pausedUntil) return null
     const { map, plan } = state
     const views = this.#views()
-    const stopped = planCancel(
-      map,
-      plan.plan,
-      views,
-      // For a change that another leader started, it is unknown which nodes are joining, so assume that any may be.
-      (node, change) => this.#started.get(change)?.coming.includes(node) ?? true,
-      (change) => this.#isOpenFor(change, CANCEL_MS),
-    )
+    const stopped = planCancel(map, plan.plan, views, (change) => this.#isOpenFor(change, CANCEL_MS))
     if (stopped !== null) return { type: 'cancel', ...stopped }
     const meta = planMetaMembers(map, plan.plan, views)
     // The size of the meta group depends on the number of machines, which is uncertain until all new nodes have published their labels.
@@ -189,7 +177,7 @@ export class Placement {
     if (this.#toStart.length + this.#queued.length > 0 && !this.#activeNodes.every(views.isReachable))
       this.replanSoon()
     const next = this.#toStart.shift()
-    if (next !== undefined) return this.#assign(map, next)
+    if (next !== undefined) return assignment(next)
     if (!this.#isDue && !this.#hasCapacity) return null
     const isNew = this.#isDue
     this.#isDue = false
@@ -208,30 +196,21 @@ export class Placement {
     assert(new Set(groups).size === groups.length, `two moves of one group start together: ${groups.join()}`)
     const [first, ...others] = started
     this.#toStart = others
-    if (first !== undefined) return this.#assign(map, first)
+    if (first !== undefined) return assignment(first)
     return isNew ? this.#cleanUp(state, views) : null
   }
 
   /** Called when the last command returned by `next` has been applied. */
-  applied({ map, refused }: MetaState): void {
+  applied({ refused }: MetaState): void {
     if (refused !== null) this.#pausedUntil = this.#ticks + PLAN_TICKS
-    const proposed = this.#proposed
-    this.#proposed = null
-    const change = map.groups.find(({ group }) => group === proposed?.group)?.change
-    if (proposed !== null && change != null) this.#started.set(change.id, proposed)
-  }
-
-  /**
-   * Returns false if this node's planner started the change automatically. Cancelling such a change is pointless, because it would be
-   * started again.
-   */
-  mayBeManual(change: number): boolean {
-    const started = this.#started.get(change)
-    return started === undefined || started.why === 'ordered'
   }
 
   /** Returns the cluster view for operators. Pass a different `record` to preview a change of the plan. */
-  view({ map, plan, slots }: MetaState, record: PlanRecord = plan): ClusterView {
+  view(
+    { map, plan, slots }: Pick<MetaState, 'map' | 'plan' | 'slots'>,
+    record: PlanRecord = plan,
+    reports: MoveReports = noMoveReports,
+  ): ClusterView {
     const { self, settings } = this.#deps
     const { replaceAfterMs } = settings
     const views = this.#views()
@@ -249,7 +228,9 @@ export class Placement {
           ? { ...placement, waits: `waiting for ${awaitedNodes.join(', ')} to become ready` }
           : placement,
       possible: replaceAfterMs > 0 ? [] : automatic.moves,
-      startedMoveOf: (change) => this.#started.get(change) ?? null,
+      views,
+      currentPlan: plan.plan,
+      reports: reports.changes,
     })
     const waits = this.#slots.waitReason({ map, slots, plan: record }, views)
     return {
@@ -259,7 +240,7 @@ export class Placement {
         return skipped === undefined || awaitedNodes.includes(node.name) ? node : { ...node, skipped }
       }),
       ...(isBrief && { awaitedNodes }),
-      slots: slotsView(map, slots, record.plan.slots, waits),
+      slots: slotsView(map, slots, record.plan.slots, waits, reports.slotMoves),
     }
   }
 
@@ -293,12 +274,6 @@ export class Placement {
     return later.moves.length > moves.length ? late.map(({ name }) => name) : []
   }
 
-  #assign({ groups }: ShardMap, { group, nodes, why }: PlannedMove): MetaCommand {
-    const hosts = groups.find((one) => one.group === group)?.replicas.map(({ node }) => node) ?? []
-    this.#proposed = { group, why, coming: nodes.filter((node) => !hosts.includes(node)) }
-    return { type: 'assign', group, nodes }
-  }
-
   #views(): PlacementViews {
     const { nodes } = this.#deps
     const { replaceAfterMs } = this.#deps.settings
@@ -327,8 +302,7 @@ export class Placement {
 
   #forgetEnded({ map }: MetaState): void {
     const open = new Set(map.groups.flatMap(({ change }) => (change === null ? [] : [change.id])))
-    for (const kept of [this.#seenAt, this.#started])
-      for (const change of kept.keys()) if (!open.has(change)) kept.delete(change)
+    for (const change of this.#seenAt.keys()) if (!open.has(change)) this.#seenAt.delete(change)
   }
 
   #isOpenFor(change: number, ms: number): boolean {
@@ -337,6 +311,8 @@ export class Placement {
     return (this.#ticks - since) * limits.heartbeatMs >= ms
   }
 }
+
+const assignment = ({ group, nodes }: PlannedMove): MetaCommand => ({ type: 'assign', group, nodes })
 
 /** A membership change that waits for a lost, quarantined or declining replica, or copies to a drained node, is cancelled after this long. */
 const CANCEL_MS = 10_000

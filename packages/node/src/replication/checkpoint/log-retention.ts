@@ -60,6 +60,10 @@ export class LogRetention {
     this.#followers.set(peer, { start, matchIndex: index, advancedAt: this.#host.now() })
   }
 
+  has(peer: number): boolean {
+    return this.#followers.has(peer)
+  }
+
   forget(peer: number): void {
     this.#followers.delete(peer)
   }

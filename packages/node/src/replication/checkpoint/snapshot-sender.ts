@@ -10,6 +10,7 @@ import {
   type SnapshotRow,
   snapshotRowBytesMax,
 } from '@quorate/protocol'
+import { entryBytesOfRow } from '@quorate/state-machine'
 import { DamagedRowError, type StateSnapshot, type Storage, StoreFailedError } from '@quorate/storage'
 import type { Timer } from '@quorate/runtime'
 import { fixed } from '../../base/settings.ts'
@@ -31,6 +32,8 @@ interface Chunk {
   readonly number: number
   readonly frame: SnapshotFrame
   readonly bytes: number
+  /** The size of the chunk's entries, as a shard counts it. */
+  readonly entryBytes: number
 }
 
 interface OutgoingSnapshot {
@@ -50,6 +53,8 @@ interface OutgoingSnapshot {
   complete: boolean
   isReading: boolean
   rows: number
+  /** The sum of `entryBytes` of the chunks that the receiver has stored. */
+  storedBytes: number
   lastAckAt: number
   /** When the receiver last stored a chunk. Initially the start of the transfer. */
   storedAt: number
@@ -108,6 +113,14 @@ export class SnapshotSender {
     return outgoing.identity === null || this.#host.now() - outgoing.storedAt < timeoutMs
   }
 
+  /**
+   * Returns the size of the entries that the peer has stored from its snapshot. It is Infinity while the peer catches up after the install,
+   * and null if the peer gets no snapshot.
+   */
+  storedBytesOf(peer: number): number | null {
+    return this.#outgoing.get(peer)?.storedBytes ?? (this.#retention.has(peer) ? Infinity : null)
+  }
+
   answered(answer: SnapshotAnswer): void {
     const outgoing = this.#outgoing.get(answer.from)
     if (outgoing === undefined || outgoing.identity?.id !== answer.snapshot) return
@@ -121,7 +134,10 @@ export class SnapshotSender {
       return this.#end(outgoing, false)
     let stored = 0
     while ((window[stored]?.number ?? answer.nextChunk) < answer.nextChunk) stored += 1
-    for (const { bytes } of window.splice(0, stored)) outgoing.windowBytes -= bytes
+    for (const { bytes, entryBytes } of window.splice(0, stored)) {
+      outgoing.windowBytes -= bytes
+      outgoing.storedBytes += entryBytes
+    }
     if (stored > 0) outgoing.storedAt = outgoing.lastAckAt
     const [next] = window
     if (stored > 0 && next !== undefined && next.number < outgoing.resendBelow) this.#send(outgoing, next)
@@ -158,6 +174,7 @@ export class SnapshotSender {
       complete: false,
       isReading: false,
       rows: 0,
+      storedBytes: 0,
       lastAckAt: 0,
       storedAt: 0,
       timer: null,
@@ -246,7 +263,8 @@ export class SnapshotSender {
       last: outgoing.complete,
       rows,
     }
-    return { number, frame, bytes: rows.reduce((bytes, row) => bytes + snapshotRowBytesMax(row), 0) }
+    const bytes = rows.reduce((sum, row) => sum + snapshotRowBytesMax(row), 0)
+    return { number, frame, bytes, entryBytes: rows.reduce((sum, row) => sum + entryBytesOfRow(row), 0) }
   }
 
   #enqueueChunk(outgoing: OutgoingSnapshot, chunk: Chunk): void {

@@ -69,7 +69,10 @@ async function changed(
         return text === null ? 0 : proposed.push(text)
       },
     },
-    router: { operate: async () => shardAnswer ?? { ok: true, view: null, forecast } },
+    router: {
+      operate: async () => shardAnswer ?? { ok: true, view: null, forecast },
+      queryMove: () => expect.fail('nothing moves'),
+    },
   })
   const answer = await executor.execute({ do: 'change', change })
   const seen = await executor.execute({ do: 'view', change })

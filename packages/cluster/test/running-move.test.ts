@@ -1,0 +1,118 @@
+// A running move is described from the map, the plan and the report of the shard's leader, whoever has started it.
+import type { MoveView } from '@quorate/protocol'
+import fc from 'fast-check'
+import { expect, it } from 'vitest'
+import { type ChangeReport, clusterView, planCancel } from '../src/index.ts'
+import { anyWorld } from './any-world.ts'
+import { dirId, mapOf, PlacementWorld, shardsOf, upTo } from './placement-world.ts'
+
+/** Returns what the leader of a shard reports while its learners are empty. */
+function reportsOf(world: PlacementWorld, report: Partial<ChangeReport> = {}): Map<number, ChangeReport> {
+  return new Map(
+    shardsOf(world.map).map(({ group, replicas, change }) => {
+      const old = replicas.filter(({ node }) => world.underWay.get(group)?.hosts.includes(node))
+      const voters = old.map(({ incarnation }) => incarnation)
+      return [change?.id ?? 0, { voters, bytes: 100, copiedBytes: 0, ...report }]
+    }),
+  )
+}
+
+function underWay(
+  world: PlacementWorld,
+  reports = reportsOf(world),
+  replaceAfterMs = 1,
+): readonly MoveView[] {
+  const { map, plan, views } = world
+  const inputs = {
+    decidedBy: dirId(1),
+    replaceAfterMs,
+    views,
+    reports,
+    placement: world.next(),
+    possible: [],
+  }
+  return clusterView(map, { plan, epoch: 1 }, { ...inputs, currentPlan: plan, stateOf: () => 'up' }).underWay
+}
+
+const twoShards = (nodes: number): PlacementWorld =>
+  new PlacementWorld(
+    mapOf(
+      nodes,
+      upTo(2).map(() => [1, 2, 3]),
+    ),
+  )
+
+it.each<[string, (world: PlacementWorld) => unknown]>([
+  ['balance', () => {}],
+  ['lost', (world) => world.lost.add(dirId(3))],
+  ['condemned', (world) => world.quarantined.add(2)],
+  ['full', (world) => world.reportSizes([1, 1]).fill(3)],
+  ['copies', (world) => (world.plan = { ...world.plan, copies: 5 })],
+  ['drain', (world) => (world.plan = { ...world.plan, drained: [dirId(3)] })],
+  ['labels', (world) => world.standOn([1, 2, 2, 4, 5])],
+  [
+    'ordered',
+    (world) => (world.plan = { ...world.plan, moves: [{ group: 1, nodes: [1, 2, 4].map(dirId) }] }),
+  ],
+])('a move that was planned for the reason %s runs for that reason', (why, arrange) => {
+  const world = twoShards(5)
+  arrange(world)
+  const [move] = world.next().moves
+  if (move?.why !== why) throw new Error(`the first move is ${JSON.stringify(move)}`)
+  world.open(move)
+  expect(underWay(world)).toMatchObject([{ why }])
+  expect(underWay(world, new Map())).toMatchObject([{ why }])
+})
+
+it('every move of the planner has a reason while it runs, and an ordered move stays ordered', () => {
+  fc.assert(
+    fc.property(anyWorld, (world) => {
+      for (const move of world.next().moves) {
+        world.open(move)
+        const [{ why, coming } = { why: 'unknown', coming: [] }] = underWay(world)
+        expect(why).toMatch(move.why === 'ordered' ? /^ordered$/ : /^(?!unknown)/)
+        expect(coming).toHaveLength(world.underWay.get(move.group)?.coming.length ?? 0)
+        world.finish(move.group)
+      }
+    }),
+    { numRuns: 60 },
+  )
+})
+
+it('a move that the planner would not make has no reason once its order is withdrawn', () => {
+  const world = twoShards(4)
+  world.open({ group: 1, nodes: [1, 2, 4].map(dirId), why: 'ordered' })
+  expect(underWay(world, reportsOf(world), 0)).toMatchObject([{ why: 'unknown' }])
+  world.finish(1)
+  world.open({ group: 1, nodes: [1, 2, 3].map(dirId), why: 'ordered' })
+  expect(underWay(world)).toMatchObject([{ why: 'unknown' }])
+})
+
+it('a replica that the previous change has added does not count as coming again', () => {
+  const world = twoShards(6)
+  world.take({ group: 2, nodes: [1, 2, 4].map(dirId), why: 'ordered' })
+  world.open({ group: 2, nodes: [1, 4, 5].map(dirId), why: 'ordered' })
+  const expected = { coming: ['n5'], going: ['n2'] }
+  expect(underWay(world)).toMatchObject([{ ...expected, bytes: 100 }])
+  expect(underWay(world, new Map())).toMatchObject([expected])
+  expect(underWay(world, new Map())[0]).not.toHaveProperty('copiedBytes')
+  world.finish(2)
+  world.open({ group: 2, nodes: [1, 4, 5, 2, 6].map(dirId), why: 'ordered' })
+  expect(underWay(world)).toMatchObject([{ coming: ['n2', 'n6'], bytes: 200 }])
+})
+
+it('the copied bytes never exceed the size, and reach it with the last configuration', () => {
+  const world = twoShards(4)
+  world.open({ group: 1, nodes: [1, 2, 4].map(dirId), why: 'balance' })
+  const voters = world.map.groups[1]?.change?.target ?? []
+  const copied = (report: Partial<ChangeReport>): unknown =>
+    underWay(world, reportsOf(world, report))[0]?.copiedBytes
+  expect([{ copiedBytes: 40 }, { copiedBytes: 140 }, { voters }].map(copied)).toEqual([40, 100, 100])
+})
+
+it('the loss of a founder cancels no copy, although its id precedes that of the new replica', () => {
+  const world = twoShards(4)
+  world.open({ group: 2, nodes: [2, 3, 4].map(dirId), why: 'balance' })
+  world.lost.add(dirId(3))
+  expect(planCancel(world.map, world.plan, world.views, () => true)).toBe(null)
+})

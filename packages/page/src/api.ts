@@ -20,7 +20,7 @@ export const saveToken = (token: string): void => sessionStorage.setItem(TOKEN, 
 
 export async function fetchOverview(): Promise<Answer> {
   try {
-    const response = await send('GET', '/page/picture')
+    const response = await send('GET', 'picture')
     if (response.ok) return { kind: 'picture', picture: (await response.json()) as ClusterOverview }
     if (response.status === 401) return { kind: 'token', isWrong: sessionStorage.getItem(TOKEN) !== null }
     return { kind: 'fault', reason: await response.text() }
@@ -33,14 +33,14 @@ let lastSearch: Promise<unknown> = Promise.resolve()
 
 /** Waits for this tab's previous search, because the server runs only one at a time. Rejects with the server's error message. */
 export function fetchEntries(search: Query): Promise<EntryPage> {
-  const page = lastSearch.then(() => fetchWithKey<EntryPage>('/page/entries', search))
+  const page = lastSearch.then(() => fetchWithKey<EntryPage>('entries', search))
   lastSearch = page.catch(() => undefined)
   return page
 }
 
 /** Resolves with null if there is no such key. `from` is the cursor in a collection. */
 export const fetchEntry = (id: string, from: string): Promise<EntryDetails | null> =>
-  fetchWithKey('/page/entry', { id, from })
+  fetchWithKey('entry', { id, from })
 
 /** Sends the parameters in the body if a long key makes them too long for a URL. */
 function fetchWithKey<T>(path: string, parameters: Query): Promise<T> {
@@ -48,15 +48,15 @@ function fetchWithKey<T>(path: string, parameters: Query): Promise<T> {
   return query.length <= QUERY_LENGTH_MAX ? fetchJson(`${path}?${query}`) : fetchJson(path, query)
 }
 
-export const fetchClients = (): Promise<readonly ClientsReport[]> => fetchJson('/page/clients')
+export const fetchClients = (): Promise<readonly ClientsReport[]> => fetchJson('clients')
 
 /** `since` is an ISO timestamp, or empty to fetch all events that the nodes have retained. */
 export const fetchEvents = (since: string): Promise<readonly EventsReport[]> =>
-  fetchJson(`/page/events?${new URLSearchParams({ since, level: 'info' }).toString()}`)
+  fetchJson(`events?${new URLSearchParams({ since, level: 'info' }).toString()}`)
 
 /** Requests the hot key reports, for which the nodes sample key accesses for the given number of seconds. */
 export const fetchHot = (seconds: number): Promise<readonly HotReport[]> =>
-  fetchJson(`/page/hot?seconds=${seconds}`)
+  fetchJson(`hot?seconds=${seconds}`)
 
 async function fetchJson<T>(path: string, body: string | null = null): Promise<T> {
   const response = await send(body === null ? 'GET' : 'POST', path, body).catch((cause: unknown) => {
@@ -69,7 +69,7 @@ async function fetchJson<T>(path: string, body: string | null = null): Promise<T
 /** Sends an action to `quorate dev`. Resolves with null on success, or with the reason for the failure. */
 export async function postAction(path: string): Promise<string | null> {
   try {
-    const response = await send('POST', `/page/${path}`)
+    const response = await send('POST', path)
     return response.ok ? null : await response.text()
   } catch {
     return notResponding()
@@ -79,7 +79,8 @@ export async function postAction(path: string): Promise<string | null> {
 function send(method: string, path: string, body: string | null = null): Promise<Response> {
   const token = sessionStorage.getItem(TOKEN)
   const secret = document.querySelector<HTMLMetaElement>('meta[name=quorate-orders]')?.content
-  return fetch(path, {
+  // The URL is relative, because a proxy may serve the page under a path of its own.
+  return fetch(`page/${path}`, {
     method,
     body,
     cache: 'no-store',

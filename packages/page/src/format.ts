@@ -21,6 +21,9 @@ export const timeOfDay = (seconds: number): string => new Date(seconds * 1000).t
 /** Formats a count with its noun: `1 node`, `3 nodes`. */
 export const pluralize = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
 
+export const groupName = (group: unknown): string =>
+  group === 0 ? 'the meta group' : `shard ${String(group)}`
+
 export const milliseconds = (value: number | null): string =>
   value === null ? '–' : `${formatCount(value)} ms`
 

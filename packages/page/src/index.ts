@@ -14,7 +14,9 @@ export type {
   FoundKeys,
   KeyPreview,
   LoadOverview,
+  MoveOverview,
   NodeOverview,
+  ReplicaMovesOverview,
   ClusterOverview,
   ProcessOverview,
 } from './overview.ts'

@@ -18,6 +18,8 @@ export interface ClusterOverview {
   readonly activity: CacheActivity | null
   /** The shards in the order of their numbers, without the meta group. */
   readonly placement: readonly ShardOverview[]
+  /** Null unless replicas are left to move, or if the viewer may not read the plan. */
+  readonly replicaMoves: ReplicaMovesOverview | null
   /** Null unless slots are left to move. */
   readonly slotMoves: SlotMovesOverview | null
   /** Present in standalone mode. Documents and URLs still have the stored numbers of databases, which only the views translate. */
@@ -89,11 +91,37 @@ export interface CopyOverview {
   readonly lag: number | null
 }
 
+export interface MoveOverview {
+  readonly isRollingBack: boolean
+  /** Null if the plan cannot be read, or a shard's leader has not reported the progress. */
+  readonly copy: { readonly bytes: number; readonly copiedBytes: number } | null
+}
+
+export interface ReplicaMoveOverview extends MoveOverview {
+  /** 0 is the meta group. */
+  readonly shard: number
+  /** The nodes that gain a replica, and those that lose one. */
+  readonly coming: readonly string[]
+  readonly going: readonly string[]
+  /** The reason, as `quorate rebalance status` gives it. */
+  readonly why: string
+}
+
+export interface ReplicaMovesOverview {
+  readonly running: readonly ReplicaMoveOverview[]
+  /** The number of moves that have not started. */
+  readonly planned: number
+  /** Why no planned move can start, or null. */
+  readonly waits: string | null
+}
+
 export interface SlotMovesOverview {
   readonly left: number
   /** Null if the viewer may not read the plan. `left` then covers only the running moves. */
   readonly done: number | null
-  readonly moves: readonly { readonly from: number; readonly to: number }[]
+  readonly moves: readonly (MoveOverview & { readonly from: number; readonly to: number })[]
+  /** Why no slot can move, or null. */
+  readonly waits: string | null
 }
 
 export interface FindingOverview {

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest'
-import { nextQuerySince, filterEvents, EVENTS_MAX, mergeEvents, describeEvent } from '../src/events.ts'
+import { eventCodes } from '../../cli/src/serve/event-codes.ts'
+import { describeEvent } from '../src/describe-event.ts'
+import { nextQuerySince, filterEvents, EVENTS_MAX, mergeEvents } from '../src/events.ts'
 import type { LoggedEvent } from '../src/reports.ts'
 
 const event = (second: number, node: string, code: string, fields: object = {}): LoggedEvent => ({
@@ -36,11 +38,37 @@ test('events are described in plain words, and can be filtered by words', () => 
   expect(events.map(describeEvent)).toEqual([
     'leads shard 3 now',
     'leads the meta group now',
-    'disk watch verdict=handOver tried=["a"]',
+    'reports disk watch (verdict: handOver, tried: a)',
   ])
   expect(filterEvents(events, ' N2 lead', false)).toEqual([events[1]])
   expect(filterEvents(events, '', true)).toEqual([events[2]])
   expect(filterEvents(events, 'constructor', false)).toEqual([])
-  expect(describeEvent(event(1, 'n1', 'constructor'))).toBe('constructor')
+  expect(describeEvent(event(1, 'n1', 'constructor'))).toBe('reports constructor')
   expect(describeEvent(event(1, 'n1', 'rare', { text: 'x'.repeat(999) }))).toHaveLength(161)
+})
+
+test('every event of a healthy cluster has a sentence of its own', () => {
+  const codes = Object.keys(eventCodes).filter((code) => eventCodes[code]?.level === 'info')
+  expect(codes.length).toBeGreaterThan(20)
+  expect(codes.filter((code) => describeEvent(event(1, 'n1', code)).startsWith('reports '))).toEqual([])
+})
+
+test.each([
+  [{ do: 'change', change: { drain: ['n3', 'n4'] }, basis: 'f00' }, 'drain n3, n4'],
+  [{ do: 'change', change: { moves: [] } }, 'cancel the moves'],
+  [{ do: 'change', change: { moves: [{ group: 2, nodes: ['n1'] }] } }, 'move replicas (group: 2, nodes: n1)'],
+  [{ do: 'change', change: { shards: { do: 'split', shard: 2 } } }, 'split shard 2'],
+  [{ do: 'change', change: { shards: { do: 'add', count: 3 } } }, 'add shards (count: 3)'],
+  [{ do: 'change', change: { paused: true, maxBytes: 2 ** 30 } }, 'pause the moves, set maxBytes to 1.0 GiB'],
+  [{ do: 'change', change: { preferLeaders: null } }, 'set preferLeaders to none'],
+  [{ do: 'change', change: { labels: { n1: { zone: 'a' } } } }, 'change labels (n1 (zone: a))'],
+  [{ do: 'remove', node: 'n4' }, 'remove n4'],
+  [{ do: 'transfer', group: 0, to: 'n2' }, 'transfer the leadership of the meta group to n2'],
+  [{ do: 'copy', group: 3 }, 'copy shard 3'],
+  ['{"do":"change","change":{"moves":[…', 'change the cluster'],
+])('the operation %j reads "%s"', (operation, text) => {
+  const asked = (by: string | null): string =>
+    describeEvent(event(1, 'n1', 'operation', { by, from: '10.0.0.7:5001', operation }))
+  expect(asked(null)).toBe(`was asked by 10.0.0.7:5001 to ${text}`)
+  expect(asked('ops')).toBe(`was asked by the token ops to ${text}`)
 })

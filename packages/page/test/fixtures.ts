@@ -28,6 +28,7 @@ export const overview = (
   totals: null,
   activity: null,
   placement: [],
+  replicaMoves: null,
   slotMoves: null,
   showsKeys: true,
   ...fields,

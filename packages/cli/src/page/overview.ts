@@ -8,7 +8,8 @@ import type { ClusterInfo } from '../doctor/finding.ts'
 import { isStandaloneMode } from '../pinned-databases.ts'
 import { type NodeRates, ratesBetween, type Sample } from '../top/sample.ts'
 import { activityBetween } from './activity.ts'
-import { placementOf, slotMovesOf } from './placement.ts'
+import { replicaMovesOf, slotMovesOf } from './moves.ts'
+import { placementOf } from './placement.ts'
 
 const POLL_INTERVAL_MS = 1000
 /** Each poll queries every node, so the interval grows with the size of the cluster. */
@@ -43,6 +44,7 @@ export function buildOverview(
     totals: cacheTotals(info.nodes, info.map),
     activity: before === null ? null : activityBetween(before, now),
     placement: placementOf(info),
+    replicaMoves: replicaMovesOf(info),
     slotMoves: slotMovesOf(info),
     ...(isStandaloneMode(info.nodes) && { isStandalone: true }),
     nodes: info.nodes.map((node) => {
@@ -118,6 +120,7 @@ export function unreachableOverview(names: readonly string[], reason: string): S
     totals: null,
     activity: null,
     placement: [],
+    replicaMoves: null,
     slotMoves: null,
   }
 }

@@ -1,11 +1,9 @@
-// Describes where each shard's copies are, and which slots are moving.
+// Describes where each shard's copies are, and where the nodes stand.
 import type { ShardStatus } from '@quorate/node'
-import type { CopyOverview, NodeOverview, ShardOverview, SlotMovesOverview } from '@quorate/page'
+import type { CopyOverview, NodeOverview, ShardOverview } from '@quorate/page'
 import { hasLabels, META_GROUP } from '@quorate/protocol'
-import { sum } from '../cache-totals.ts'
 import type { ShardSummary } from '../cluster-status.ts'
 import type { ClusterInfo } from '../doctor/finding.ts'
-import { movesOf } from '../moving-slots.ts'
 
 const byName = new Intl.Collator('en', { numeric: true })
 
@@ -53,16 +51,6 @@ function copyOf(
   if (replica?.state !== 'live') return { node, role: 'down', lag: null }
   const role = node === leader ? 'leader' : replica.learners.includes(node) ? 'learner' : 'follower'
   return { node, role, lag: Math.max(0, commitIndex - replica.appliedIndex) }
-}
-
-/** Returns null if no slots are left to move. */
-export function slotMovesOf({ nodes, view }: ClusterInfo): SlotMovesOverview | null {
-  const moves = movesOf(nodes).filter(({ left }) => left > 0)
-  const plan = typeof view === 'string' ? undefined : view.slots
-  const left = plan?.left ?? sum(moves.map((move) => move.left))
-  return left === 0
-    ? null
-    : { left, done: plan?.done ?? null, moves: moves.map(({ from, to }) => ({ from, to })) }
 }
 
 /** Returns each node's zone and machine, and whether it is preferred. Without the plan, only the host of a node's peer address is known. */

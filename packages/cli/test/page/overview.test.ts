@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { buildOverview } from '../../src/page/overview.ts'
-import { infoWith, withNode } from '../support/cluster-info.ts'
+import { type Change, infoWith, withNode } from '../support/cluster-info.ts'
 
 test.each([
   [true, true],
@@ -10,4 +10,43 @@ test.each([
   const info = infoWith({ nodes })
   const sample = { atMs: 0, nodes }
   expect(buildOverview(info, null, sample, false).isStandalone).toBe(expected)
+})
+
+const overviewOf = (view: Change['view']) => {
+  const info = infoWith({ view })
+  return buildOverview(info, null, { atMs: 0, nodes: info.nodes }, false)
+}
+
+test('the overview has the moves of the view, with their reasons and progress', () => {
+  const move = { group: 2, nodes: ['n1', 'n2', 'n4'], coming: ['n4'], going: ['n3'], why: 'drain' } as const
+  const copy = { bytes: 800, copiedBytes: 200 }
+  const slotMove = { move: 1, from: 1, to: 2, left: 5, back: false, ...copy }
+  const slots = { shards: [], underWay: [slotMove], left: 9, done: 3, least: 0, maxPauseMs: 50, waits: null }
+  const underWay = [{ ...move, ...copy }, move, { ...move, ...copy, cancelled: true }]
+  const shown = { shard: 2, coming: ['n4'], going: ['n3'], why: 'drain' }
+  const { replicaMoves, slotMoves } = overviewOf({
+    underWay,
+    next: [move],
+    slots: { ...slots, spread: [1, 1] },
+  })
+  expect(replicaMoves).toEqual({
+    running: [
+      { ...shown, isRollingBack: false, copy },
+      { ...shown, isRollingBack: false, copy: null },
+      { ...shown, isRollingBack: true, copy: null },
+    ],
+    planned: 1,
+    waits: null,
+  })
+  expect(slotMoves).toEqual({
+    left: 9,
+    done: 3,
+    moves: [{ from: 1, to: 2, isRollingBack: false, copy }],
+    waits: null,
+  })
+})
+
+test('the overview has no moves if the cluster is settled, or its plan cannot be read', () => {
+  for (const view of [{}, 'no leader'])
+    expect(overviewOf(view)).toMatchObject({ replicaMoves: null, slotMoves: null })
 })

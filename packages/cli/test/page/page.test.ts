@@ -55,8 +55,10 @@ describe('the dashboard of a node', () => {
     // A port for operators has few connections, and a browser keeps those that it may.
     expect(page.headers.get('connection')).toBe('close')
     const text = await page.text()
-    expect(text).not.toMatch(/<script(?! type="module" src="\/page\/page\.js"><)|\son\w+=|https?:/)
+    expect(text).not.toMatch(/<script(?! type="module" src="page\/page\.js"><)|\son\w+=|https?:/)
     expect(text).not.toContain('quorate-orders')
+    // A proxy may serve the page under a path of its own.
+    expect(text.match(/(?<=(?:href|src)=")[^/]*/g)).toEqual(['page', 'page', 'page'])
     expect(await (await fetchPath('/')).text()).toMatch(/^\/healthz\n\/readyz\n/)
   })
 

@@ -5,7 +5,7 @@ import type { ClusterOverview } from '@quorate/page'
 export const mockScript = (pictures: readonly ClusterOverview[]): string => `{
   const pictures = ${JSON.stringify(pictures)}
   window.polls = 0
-  window.fetch = async (path) => Response.json(path.startsWith('/page/picture') ? pictures[polls++ % pictures.length] : [])
+  window.fetch = async (path) => Response.json(path.startsWith('page/picture') ? pictures[polls++ % pictures.length] : [])
 }`
 
 export const withFullDisk = (real: ClusterOverview): ClusterOverview => ({

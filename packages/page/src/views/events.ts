@@ -1,6 +1,7 @@
 // The events view: the events of all nodes in one list, newest first.
 import { useState } from 'preact/hooks'
-import { describeEvent, filterEvents } from '../events.ts'
+import { describeEvent } from '../describe-event.ts'
+import { filterEvents } from '../events.ts'
 import { pluralize, timeOfDay } from '../format.ts'
 import { html, type Markup } from '../html.ts'
 import type { LoggedEvent } from '../reports.ts'

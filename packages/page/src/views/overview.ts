@@ -1,5 +1,5 @@
 // The overview: the cache's numbers, the cluster with its findings, and the charts.
-import { describeEvent } from '../events.ts'
+import { describeEvent } from '../describe-event.ts'
 import { html, type Markup } from '../html.ts'
 import { linkTo } from '../route.ts'
 import { cacheCharts } from './charts.ts'

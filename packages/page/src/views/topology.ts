@@ -1,5 +1,5 @@
 // The picture of the cluster: nodes by zone or machine, each with its copies of shards.
-import { bytes, formatCount, formatInteger, pluralize } from '../format.ts'
+import { bytes, formatCount, pluralize } from '../format.ts'
 import { html, type Markup } from '../html.ts'
 import {
   type CopyState,
@@ -10,9 +10,10 @@ import {
   operationsOf,
   stateOf,
 } from '../nodes.ts'
-import type { CopyOverview, NodeOverview, SlotMovesOverview } from '../overview.ts'
+import type { CopyOverview, NodeOverview } from '../overview.ts'
 import { linkTo } from '../route.ts'
-import { bar, literal, Panel, type ViewProps } from './parts.ts'
+import { replicaProgress, slotProgress } from './moves.ts'
+import { literal, Panel, type ViewProps } from './parts.ts'
 
 const COPIES_SHOWN = 32
 const copyLabels: Readonly<Record<CopyState, string>> = {
@@ -23,7 +24,7 @@ const copyLabels: Readonly<Record<CopyState, string>> = {
 }
 
 export function Topology(props: ViewProps): Markup {
-  const { nodes, shards, slotMoves, demo } = props.picture
+  const { nodes, shards, replicaMoves, slotMoves, demo } = props.picture
   const isLarge = nodes.length > NODES_MAX
   const busiest = Math.max(1, ...nodes.map((node) => operationsOf(node) ?? 0))
   const labels = isLarge ? { follower: 'idle', leader: 'busy', trouble: 'in trouble' } : copyLabels
@@ -46,7 +47,7 @@ export function Topology(props: ViewProps): Markup {
           </div>`,
       )}
     </div>
-    ${slotMoves !== null && slotProgress(slotMoves)}
+    ${replicaMoves !== null && replicaProgress(replicaMoves)} ${slotMoves !== null && slotProgress(slotMoves)}
   <//>`
 }
 
@@ -60,7 +61,7 @@ export function nodeCard(node: NodeOverview, { picture, onAction }: ViewProps): 
   const act = (): void => onAction(`${order}?node=${encodeURIComponent(name)}`)
   const facts = isTroubled(node)
     ? [stateOf(node)]
-    : [`${formatCount(operationsOf(node))} ops/s`, bytes(memoryBytes)]
+    : [`${formatCount(operationsOf(node))} ops/s`, `memory ${bytes(memoryBytes)}`]
   return html`<li key=${name} class=${`node ${isTroubled(node) ? 'bad' : 'good'}`}>
     <header>
       <i class="dot"></i><b>${literal(name)}</b>
@@ -78,7 +79,7 @@ export function nodeCard(node: NodeOverview, { picture, onAction }: ViewProps): 
 
 export function copyChip(shard: number, copy: CopyOverview, text: string): Markup {
   const state = copyStateOf(copy)
-  const label = `shard ${shard} on ${copy.node}: ${copyLabels[state]}${copy.lag === null ? '' : `, lag ${copy.lag}`}`
+  const label = `shard ${shard} on ${copy.node}: ${copyLabels[state]}${copy.lag === null ? '' : `, ${copy.lag} log entries behind`}`
   return html`<span key=${text} class=${`copy ${state}`} role="img" aria-label=${label} title=${label}>
     ${literal(text)}${state === 'behind' && html`<small>${`lag ${formatCount(copy.lag)}`}</small>`}
   </span>`
@@ -100,15 +101,4 @@ function nodeSquare(node: NodeOverview, busiest: number): Markup {
       title=${label}
     ></a>
   </li>`
-}
-
-function slotProgress({ left, done, moves }: SlotMovesOverview): Markup {
-  const progress =
-    done === null
-      ? `${formatInteger(left)} slots are moving`
-      : `${formatInteger(done)} of ${formatInteger(done + left)} slots moved`
-  return html`<footer class="moving">
-    <b>${progress}</b>${done !== null && bar(done / (done + left))}
-    <span class="note">${moves.map(({ from, to }) => `shard ${from} → ${to}`).join(', ')}</span>
-  </footer>`
 }

@@ -27,7 +27,7 @@ export function serve(answers: Readonly<Record<string, unknown>>): string[] {
   const requests: string[] = []
   vi.stubGlobal('fetch', async (url: string) => {
     requests.push(url)
-    const answer = answers[url.replace(/^\/page\/|\?.*/g, '')]
+    const answer = answers[url.replace(/^page\/|\?.*/g, '')]
     if (answer === undefined) return new Response(`the test serves no ${url}`, { status: 404 })
     return answer instanceof Response ? answer.clone() : new Response(JSON.stringify(answer))
   })

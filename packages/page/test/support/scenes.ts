@@ -135,7 +135,28 @@ const troubled: ClusterOverview = {
       copies: [copy('n1', 'follower'), copy('n2', 'down', null)],
     }),
   ],
-  slotMoves: { left: 808, done: 192, moves: [{ from: 2, to: 1 }] },
+  replicaMoves: {
+    running: [
+      {
+        shard: 1,
+        coming: ['n3'],
+        going: ['n2'],
+        why: 'drain',
+        isRollingBack: false,
+        copy: { bytes: 2 ** 25, copiedBytes: 2 ** 23 },
+      },
+      { shard: 2, coming: ['n3'], going: [], why: 'copies', isRollingBack: false, copy: null },
+      { shard: 0, coming: [], going: ['n2'], why: 'drain', isRollingBack: true, copy: null },
+    ],
+    planned: 2,
+    waits: 'the moves are paused',
+  },
+  slotMoves: {
+    left: 808,
+    done: 192,
+    moves: [{ from: 2, to: 1, isRollingBack: false, copy: { bytes: 2 ** 22, copiedBytes: 2 ** 20 } }],
+    waits: null,
+  },
   activity: idle,
 }
 

@@ -35,7 +35,7 @@ const contents: Readonly<Record<ViewName, Readonly<Record<SceneName, Content>>>>
         'Database 17 9.0 MiB of 10 MiB, allkeys-lru',
       ],
       [TITLES]: ['2 nodes, 2 shards', 'Recent events'],
-      '.node': ['n1 1 2 750 ops/s · 90 MiB', 'n2 1 2 0 ops/s · 80 MiB'],
+      '.node': ['n1 1 2 750 ops/s · memory 90 MiB', 'n2 1 2 0 ops/s · memory 80 MiB'],
       '.health header > a': ['All events'],
       '.event > bdi': ['leads shard 2 now', 'has formed the cluster'],
       [CHARTS]: [
@@ -49,8 +49,17 @@ const contents: Readonly<Record<ViewName, Readonly<Record<SceneName, Content>>>>
     },
     degraded: {
       '.groups h3': ['zone a', 'zone b'],
-      '.node': ['n1 1 2 disk full', 'n2 2 unreachable', 'n3 1 lag 450 0 ops/s · 1 B · m3'],
-      'footer.moving': ['192 of 1,000 slots moved shard 2 → 1'],
+      '.node': ['n1 1 2 disk full', 'n2 2 unreachable', 'n3 1 lag 450 0 ops/s · memory 1 B · m3'],
+      'footer.moving': [
+        '3 replica moves running, 2 planned blocked: the moves are paused',
+        '192 of 1,000 slots moved',
+      ],
+      '.moves li': [
+        'shard 1: n2 → n3 drain 8.0 MiB of 32 MiB copied',
+        'shard 2: add n3 copies',
+        'the meta group: remove n2 drain rolling back',
+        'shard 2 → 1 1.0 MiB of 4.0 MiB copied',
+      ],
       '.finding': [
         'Problem n2 is unreachable Shard 2 has no majority. Fix: start it, or: quorate node remove n2 Copy',
         'Advice n3 lags It is catching up. Fix: wait',
@@ -62,7 +71,7 @@ const contents: Readonly<Record<ViewName, Readonly<Record<SceneName, Content>>>>
       '.load': ['1,200 succeeded 3 failed waiting 2 s Demo load'],
       '.node': ['n1 Start unreachable'],
     },
-    empty: { '.tile .value': ['0', '0 B', '–', '0', '–', '0'], '.node': ['n1 1 0 ops/s · 1 B'] },
+    empty: { '.tile .value': ['0', '0 B', '–', '0', '–', '0'], '.node': ['n1 1 0 ops/s · memory 1 B'] },
   },
   cluster: {
     healthy: {
@@ -143,7 +152,7 @@ const contents: Readonly<Record<ViewName, Readonly<Record<SceneName, Content>>>>
     },
     degraded: {
       'td .badge': ['warn', 'error', 'info'],
-      'td.wide': ['has lost a connection to n2', 'disk full free={"bytes":0}', 'is stopping'],
+      'td.wide': ['has lost a connection to n2', 'reports disk full (free (bytes: 0))', 'is stopping'],
       'td code': ['peer_lost', 'disk_full', 'stopping'],
     },
     unreachable: { [TITLES]: ['0 events on all nodes'] },
@@ -191,7 +200,7 @@ test('the hot keys view says 100 % if a node has seen more entries than it has l
 
 test('the key browser shows the facts and the value of the chosen key', async () => {
   const { id } = row('user:1')
-  expect(await show(`#/keys?key=${id}`, scenes.healthy)).toContain(`/page/entry?id=${id}&from=`)
+  expect(await show(`#/keys?key=${id}`, scenes.healthy)).toContain(`page/entry?id=${id}&from=`)
   expectContent({
     '[aria-current=true]': ['user:1'],
     '.entry h2': ['object user:1'],
@@ -203,7 +212,7 @@ test('the key browser shows the facts and the value of the chosen key', async ()
 test('the key browser keeps a long key out of the URLs of its requests', async () => {
   const { id } = row('k'.repeat(16_384))
   const requests = await show(`#/keys?key=${id}&cursor=1-${id}`, scenes.healthy)
-  expect(requests).toEqual(expect.arrayContaining(['/page/entry', '/page/entries']))
+  expect(requests).toEqual(expect.arrayContaining(['page/entry', 'page/entries']))
 })
 
 test('the key browser marks entries that are invalidated, stale or unchecked, but not valid ones', async () => {
@@ -280,7 +289,7 @@ describe('in standalone mode', () => {
 
   test("the key browser opens the clients' database 0, and offers their numbers", async () => {
     const requests = await show('#/keys', standalone())
-    expect(requests).toContainEqual(expect.stringContaining('/page/entries?db=16&'))
+    expect(requests).toContainEqual(expect.stringContaining('page/entries?db=16&'))
     const numbers = Array.from({ length: 16 }, (_, number) => `db ${number}`)
     expectContent({ option: [...numbers, 'Quorate clients', 'All keys'], 'option[value="16"]': ['db 0'] })
   })

@@ -1,11 +1,13 @@
 import dns from 'node:dns'
-import { createServer, type LookupFunction } from 'node:net'
-import { type Connection, NetworkError, openFilesMax } from '@quorate/runtime'
+import { once } from 'node:events'
+import http from 'node:http'
+import { type AddressInfo, createServer, type LookupFunction } from 'node:net'
+import { gzipSync } from 'node:zlib'
+import { type Connection, NetworkError, openFilesMax, openSockets } from '@quorate/runtime'
 import { expect, test, vi } from 'vitest'
 import { WebSocket } from 'ws'
 import { networkConformance } from '../src/conformance.ts'
 import { createWebSocketNetwork, type RefusedPage } from '../src/index.ts'
-import { webSocketSettings } from '../src/websocket/options.ts'
 
 networkConformance('the WebSocket network', async () => ({
   dialler: createWebSocketNetwork(),
@@ -250,7 +252,7 @@ test('a web page is refused with 403 and reported once, unless its origin is all
 
 test('a connection beyond connectionsMax is closed at once and reported, and the other connections keep working', async () => {
   // Descriptors must remain: a log that finds none for its next segment halts its node.
-  expect(webSocketSettings({}).connectionsMax).toBeLessThanOrEqual(0.8 * openFilesMax())
+  expect(openSockets.max).toBeLessThanOrEqual(0.8 * openFilesMax())
   const dropped: unknown[] = []
   const recorded: number[] = []
   const network = createWebSocketNetwork({
@@ -283,4 +285,24 @@ test('a connection beyond connectionsMax is closed at once and reported, and the
     await new Promise((resolve) => setTimeout(resolve, 1))
   expect(recorded).toEqual([2])
   await listener.close()
+})
+
+test.each([
+  [{ 'content-type': 'text/plain' }, 'not here\n', ': not here'],
+  [{}, 'not here', ': not here'],
+  [{ 'content-type': 'application/json' }, '{"error":1}', ': {"error":1}'],
+  [
+    { 'content-type': 'text/html', 'content-encoding': 'gzip' },
+    gzipSync('<p>'),
+    ': this port serves a web page',
+  ],
+  [{ 'content-type': 'text/plain', 'content-encoding': 'gzip' }, gzipSync('not here'), ''],
+  [{ 'content-type': 'image/png' }, Buffer.of(137, 80, 78, 71), ''],
+])('the reason for a refused upgrade quotes only plain text: %j', async (headers, body, explanation) => {
+  const server = http.createServer((_, response) => response.writeHead(200, headers).end(body))
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const address = `127.0.0.1:${(server.address() as AddressInfo).port}`
+  const reason = await new Promise((resolve) => createWebSocketNetwork().dial(address, record(resolve)))
+  server.close()
+  expect(reason).toBe(`Unexpected server response: 200${explanation}`)
 })

@@ -89,7 +89,8 @@ async function listen(server: Server, address: string): Promise<string> {
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject)
     // Without a host Node listens on all addresses of both families, or of IPv4 if the machine has no IPv6.
-    server.listen(host === '::' ? { port } : { host, port }, () => {
+    // Without `exclusive`, the nodes in the workers of `node:cluster` would share one port.
+    server.listen({ port, exclusive: true, ...(host !== '::' && { host }) }, () => {
       server.removeListener('error', reject)
       resolve()
     })

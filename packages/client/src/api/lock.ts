@@ -78,8 +78,8 @@ export interface LockSettings {
 }
 
 /** @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
-export function lockSettings(options: LockOptions<Duration>, defaultHolder: string): LockSettings {
-  const { ttl = LOCK_TTL_MS, timeout = Infinity, holder = defaultHolder, signal } = options
+export function lockSettings(options: LockOptions<Duration>, defaultHolder: () => string): LockSettings {
+  const { ttl = LOCK_TTL_MS, timeout = Infinity, holder = defaultHolder(), signal } = options
   const ttlMs = checkedDuration(ttl, 'the ttl of a lock', limits.lockTtlMsMin, limits.lockTtlMsMax)
   const timeoutMs = durationMs(timeout, 'the timeout of a lock')
   if (timeoutMs !== Infinity && !(timeoutMs >= 0 && timeoutMs <= LOCK_TIMEOUT_MS_MAX))

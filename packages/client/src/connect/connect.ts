@@ -109,7 +109,7 @@ async function connectTo(
     observer: options.observer,
   })
   // A custom runtime may represent another machine, as in a simulation, so do not use this process's name for it.
-  const holder = options.runtime === undefined ? processName() : ''
+  const holder = options.runtime === undefined ? processName : (): string => ''
   const scopes = new DeadlineScopes(runtime)
   const waiters = new Waiters(runtime)
   const retries = new InvalidationRetries({ runtime, scopes, events, timeoutMs })

@@ -47,7 +47,7 @@ export function createDefaultRuntime(
   })
 }
 
-/** Returns `host:pid`, short enough to name the holder of a lock. */
+/** Returns `host:pid`, short enough to name the holder of a lock. Only a lock calls it, because Deno needs a permission for the host. */
 export const processName = (): string => `${hostname().slice(0, 64)}:${process.pid}`
 
 function credentialsOf(tls: TlsOptions): Credentials {

@@ -34,8 +34,8 @@ export interface LocksDeps extends Pick<
   LockAcquisitionDeps,
   'runtime' | 'topology' | 'links' | 'events' | 'timeoutMs'
 > {
-  /** The default holder name, which identifies this process. */
-  readonly holder: string
+  /** Returns the default holder name, which identifies this process. */
+  readonly holder: () => string
 }
 
 export class Locks implements LockAcquisitionDeps {
@@ -47,7 +47,7 @@ export class Locks implements LockAcquisitionDeps {
   readonly renewals: RenewalScheduler
   readonly acquisitions: Set<LockAcquisition> = new Set()
   isClosed = false
-  readonly #holder: string
+  readonly #holder: () => string
   readonly #closing = new AbortController()
   #lastNumber = 0
 

@@ -48,8 +48,8 @@ test.each<[string, (cache: Cache) => Promise<unknown>]>([
 })
 
 test('locks and stale reads accept duration strings', () => {
-  expect(lockSettings({ ttl: '30s', timeout: '0s' }, '')).toMatchObject({ ttl: 30_000, timeout: 0 })
-  expect(lockSettings({ ttl: 1_000.5 }, '')).toMatchObject({ ttl: 1_001, timeout: Infinity })
+  expect(lockSettings({ ttl: '30s', timeout: '0s' }, () => '')).toMatchObject({ ttl: 30_000, timeout: 0 })
+  expect(lockSettings({ ttl: 1_000.5 }, () => '')).toMatchObject({ ttl: 1_001, timeout: Infinity })
   expect(relaxedReadOf({ maxAge: '2s' }, 'stale')).toEqual({ consistency: 'stale', maxAge: 2_000 })
 })
 

@@ -313,7 +313,8 @@ function followPlan(
 /** Resolves with the bound address. */
 async function listen(server: Server, { host, port, failed }: RedisServerOptions): Promise<string> {
   await new Promise<void>((resolve, reject) => {
-    server.once('error', reject).listen(port, host, LISTEN_BACKLOG, resolve)
+    // Without `exclusive`, the nodes in the workers of `node:cluster` would share one port.
+    server.once('error', reject).listen({ port, host, backlog: LISTEN_BACKLOG, exclusive: true }, resolve)
   })
   // Without this listener, a failure to accept a connection would crash the process.
   server.on('error', failed)

@@ -8,23 +8,29 @@ const SAMPLE_MS = 1_000
 /** The unit of the times in /proc/stat (`USER_HZ`). */
 const TICK_MS = 10
 
+/** Asks the operating system only from the first `freeCpus` on. Clients never call it, and on Deno they would need further permissions. */
 export function createRealCpuLoad(): CpuLoad {
+  let freeCpus: (() => number) | undefined
+  return {
+    busyMs: () => performance.eventLoopUtilization().active,
+    freeCpus: () => (freeCpus ??= sampleFreeCpus())(),
+  }
+}
+
+function sampleFreeCpus(): () => number {
   // Count the CPUs only once, because the call is slow on machines with many CPUs.
   const count = cpus().length
   let last = { at: performance.now(), stat: readStat() }
   let idleCpus = count
-  return {
-    busyMs: () => performance.eventLoopUtilization().active,
-    freeCpus: () => {
-      const at = performance.now()
-      if (at - last.at >= SAMPLE_MS) {
-        const stat = readStat()
-        idleCpus = idleCpusBetween(last.stat, stat, at - last.at) ?? count
-        last = { at, stat }
-      }
-      // The load average alone would show free CPUs for half a minute after the machine has become saturated.
-      return Math.min(idleCpus, count - (loadavg()[0] ?? 0))
-    },
+  return () => {
+    const at = performance.now()
+    if (at - last.at >= SAMPLE_MS) {
+      const stat = readStat()
+      idleCpus = idleCpusBetween(last.stat, stat, at - last.at) ?? count
+      last = { at, stat }
+    }
+    // The load average alone would show free CPUs for half a minute after the machine has become saturated.
+    return Math.min(idleCpus, count - (loadavg()[0] ?? 0))
   }
 }
 

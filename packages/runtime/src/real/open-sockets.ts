@@ -60,18 +60,26 @@ interface Port {
  * lock out real clients. If all other connections have sent data, the new connection is closed.
  */
 export class OpenSockets {
-  /** The maximum number of connections across all ports. */
-  readonly max: number
-  readonly #reserved: number
+  readonly #readMax: () => number
+  #max: number | undefined
   readonly #ports = new Set<Port>()
   /** Connections that had sent no data when last checked, oldest first, each with its port and close handler. */
   readonly #silent = new Map<Socket, { readonly port: Port; readonly ended: () => void }>()
   /** The connections that `refuse` has taken and not yet closed, oldest first. */
   readonly #refused = new Set<Socket>()
 
-  constructor(max: number) {
-    this.max = max
-    this.#reserved = Math.min(RESERVED, Math.floor(max * RESERVED_FRACTION))
+  /** Calls `readMax` only when a port needs the limit. A client opens no port, and on Deno it would need a permission to read the limit. */
+  constructor(readMax: () => number) {
+    this.#readMax = readMax
+  }
+
+  /** The maximum number of connections across all ports. */
+  get max(): number {
+    return (this.#max ??= this.#readMax())
+  }
+
+  get #reserved(): number {
+    return Math.min(RESERVED, Math.floor(this.max * RESERVED_FRACTION))
   }
 
   /** Applies the limits to all connections that `server` accepts from now on. Returns a function that reports the port's usage. */
@@ -174,4 +182,6 @@ function largestOf(hosts: ReadonlyMap<string, number>): PortUsage['hosts'] {
 }
 
 /** The open-file limit is per process, so all ports of all nodes in the process use this single instance. */
-export const openSockets: OpenSockets = new OpenSockets(Math.floor(openFilesMax() * SOCKETS_OF_OPEN_FILES))
+export const openSockets: OpenSockets = new OpenSockets(() =>
+  Math.floor(openFilesMax() * SOCKETS_OF_OPEN_FILES),
+)

@@ -35,7 +35,7 @@ const isAnswered = (socket: Socket): Promise<boolean> => {
 const isOpen = (socket: Socket): boolean => !socket.destroyed && socket.readyState === 'open'
 
 test('at the socket limit, the oldest silent connection is closed to make room for a new connection', async () => {
-  const open = new OpenSockets(30)
+  const open = new OpenSockets(() => 30)
   const ports = [await portOf(open), await portOf(open)]
   const [first = 0, second = 0] = ports
   const kept = await dial(first)
@@ -52,7 +52,7 @@ test('at the socket limit, the oldest silent connection is closed to make room f
 
 test('if all connections have sent data, a connection beyond the limit is closed, and this is reported once', async () => {
   let reported = 0
-  const port = await portOf(new OpenSockets(100), { connectionsMax: 2, full: () => (reported += 1) })
+  const port = await portOf(new OpenSockets(() => 100), { connectionsMax: 2, full: () => (reported += 1) })
   const kept = [await dial(port), await dial(port)]
   for (const socket of kept) expect(await isAnswered(socket)).toBe(true)
   for (let at = 0; at < 3; at += 1) expect(await isAnswered(await dial(port))).toBe(false)
@@ -80,7 +80,7 @@ function fakePort(open: OpenSockets, limits: Parameters<OpenSockets['limit']>[1]
 }
 
 test('a port reports the limit at which it really drops connections, and the hosts that hold the most', () => {
-  const open = new OpenSockets(20)
+  const open = new OpenSockets(() => 20)
   const [port, other] = [fakePort(open), fakePort(open, { connectionsMax: 8 })]
   Array.from('xxxxx', other.accept)
   const accepted = Array.from('abbcccccccdddeezz', port.accept)
@@ -98,7 +98,7 @@ test('a port reports the limit at which it really drops connections, and the hos
 })
 
 test('only the newest few refused connections stay open for their error', () => {
-  const { accept } = fakePort(new OpenSockets(100), { connectionsMax: 1, refuse: () => undefined })
+  const { accept } = fakePort(new OpenSockets(() => 100), { connectionsMax: 1, refuse: () => undefined })
   const stillOpen = Array.from('abcdef', accept).filter(({ destroyed }) => !destroyed)
   expect(stillOpen.map(({ remoteAddress }) => remoteAddress)).toEqual(['a', 'e', 'f'])
 })

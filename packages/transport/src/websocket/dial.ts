@@ -163,6 +163,11 @@ export function nodeNamesOf(socket: unknown): string[] {
 
 /** Reads the body of a rejected WebSocket upgrade, and aborts the connection with the server's explanation as the reason. */
 async function readRefusal(response: IncomingMessage, abort: (reason: string) => void): Promise<void> {
+  const unexpected = `Unexpected server response: ${response.statusCode}`
+  const { 'content-type': type = 'text/plain', 'content-encoding': encoding = 'identity' } = response.headers
+  // Markup and compressed or binary bodies explain nothing in an error message.
+  if (/html/i.test(type)) return abort(`${unexpected}: this port serves a web page`)
+  if (encoding !== 'identity' || !/^text\/|json/i.test(type)) return abort(unexpected)
   let text = ''
   try {
     for await (const chunk of response.setEncoding('utf8')) {
@@ -173,7 +178,7 @@ async function readRefusal(response: IncomingMessage, abort: (reason: string) =>
     // A partial body is good enough for the error message.
   }
   const description = sanitizeText(text.trim())
-  abort(`Unexpected server response: ${response.statusCode}${description === '' ? '' : `: ${description}`}`)
+  abort(description === '' ? unexpected : `${unexpected}: ${description}`)
 }
 
 export function deadConnection(remote: string, handlers: ConnectionHandlers, reason: string): Connection {

@@ -88,7 +88,8 @@ async function listen(
       })
     },
   } satisfies HttpHandlers
-  const { connectionsMax, tls } = settings
+  const { tls } = settings
+  const connectionsMax = Math.min(settings.connectionsMax, openSockets.max)
   const httpListener =
     tls === null ? createHttpListener(options, handlers) : createHttpsListener(options, handlers, tls)
   const { tcpServer } = httpListener
@@ -140,7 +141,8 @@ function bind(server: Server, host: string, port: number): Promise<void> {
       reject(new NetworkError(error.code ?? 'EUNKNOWN', error.message, { cause: error }))
     })
     // For `::`, omit the host. Node then listens on all IPv4 and IPv6 addresses, and falls back to IPv4 if the machine has no IPv6.
-    server.listen({ port, backlog: LISTEN_BACKLOG, ...(host !== '::' && { host }) }, resolve)
+    // Without `exclusive`, the workers of `node:cluster` would share one port, and a client would reach any of their nodes.
+    server.listen({ port, backlog: LISTEN_BACKLOG, exclusive: true, ...(host !== '::' && { host }) }, resolve)
   })
 }
 

@@ -1,5 +1,5 @@
 import { limits } from '@quorate/protocol'
-import { openSockets, type TlsContextSource } from '@quorate/runtime'
+import type { TlsContextSource } from '@quorate/runtime'
 import { parseOrigin } from '../origin-guard.ts'
 import type { PeerSockets } from '../tls/peer-sockets.ts'
 
@@ -72,7 +72,7 @@ const defaults: WebSocketSettings = {
   maxFrameBytes: limits.frameBytes,
   handshakeTimeoutMs: 5_000,
   closeTimeoutMs: 2_000,
-  connectionsMax: openSockets.max,
+  connectionsMax: Infinity,
   connectionDropped: () => undefined,
   allowOrigins: [],
   pageRefused: () => undefined,

@@ -1,6 +1,7 @@
 // Decodes stored values without knowing which codec the application used.
 import { type Codec, resolveCodec } from '@quorate/client'
 import {
+  createBoundedUnpacker,
   createValuePacker,
   decodeCollectionHeader,
   decompressValue,
@@ -9,34 +10,41 @@ import {
 
 const msgpack = resolveCodec('msgpack')
 /** `stringify` also reads the values of the codec `json`. */
-const decoders = [{ decode: createValuePacker(describeInstance).unpack }, resolveCodec('stringify')]
+const stringify = resolveCodec('stringify')
+const nodeDecoders = [{ decode: createBoundedUnpacker(describeInstance) }, stringify]
+const clientDecoders = [{ decode: createValuePacker(describeInstance).unpack }, stringify]
 
-/**
- * Encodes as MessagePack, the client's default. Decoding tries MessagePack first, then JSON. JSON text longer than one character is never
- * valid MessagePack, because it would parse as a small integer followed by trailing bytes. A value that is in neither format, or that
- * cannot be printed, is returned as raw bytes.
- */
+/** The codec of a node's own clients. It encodes as MessagePack, the client's default, and decodes with `decodeAny`. */
 export const anyCodec: Codec = {
   encode: (value) => msgpack.encode(value),
-  decode: (bytes) => {
-    // The client then fails a `get` with WRONG_TYPE, and describes the collection in a scan or a watch.
-    if (decodeCollectionHeader(bytes) !== null) throw new TypeError('a Redis collection has no single value')
-    for (const codec of decoders) {
-      try {
-        const value = codec.decode(bytes)
-        if (isPrintable(value, bytes.length)) return value
-      } catch {
-        // Try the next codec.
-      }
-    }
-    return bytes
-  },
+  decode: (bytes) => decodeAny(bytes, nodeDecoders),
 }
 
-/** Like `anyCodec`, but also decompresses. A node does not use it, because a page of small entries could then hold up its shards. */
+/**
+ * Like `anyCodec`, but also decompresses, and follows msgpackr's references. A node does not use it, because a page of small entries could
+ * then hold up its shards.
+ */
 export const commandLineCodec: Codec = {
-  encode: (value) => anyCodec.encode(value),
-  decode: (bytes) => anyCodec.decode(tryDecompress(bytes) ?? bytes),
+  encode: (value) => msgpack.encode(value),
+  decode: (bytes) => decodeAny(tryDecompress(bytes) ?? bytes, clientDecoders),
+}
+
+/**
+ * Tries MessagePack first, then JSON. JSON text longer than one character is never valid MessagePack, because it would parse as a small
+ * integer followed by trailing bytes. A value that is in neither format, or that cannot be printed, is returned as raw bytes.
+ */
+function decodeAny(bytes: Uint8Array, decoders: readonly Pick<Codec, 'decode'>[]): unknown {
+  // The client then fails a `get` with WRONG_TYPE, and describes the collection in a scan or a watch.
+  if (decodeCollectionHeader(bytes) !== null) throw new TypeError('a Redis collection has no single value')
+  for (const codec of decoders) {
+    try {
+      const value = codec.decode(bytes)
+      if (isPrintable(value, bytes.length)) return value
+    } catch {
+      // Try the next codec.
+    }
+  }
+  return bytes
 }
 
 /** Like `decompressValue`, but returns null for a value that is damaged or too large. */

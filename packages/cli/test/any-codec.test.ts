@@ -36,6 +36,13 @@ test.each([
   ['an array that contains itself', Buffer.from('d6690000000191d67000000001', 'hex')],
 ])('%s cannot be printed, so the command line shows its bytes', (_, bytes) => {
   expect(anyCodec.decode(bytes)).toBe(bytes)
+  expect(commandLineCodec.decode(bytes)).toBe(bytes)
+})
+
+test("the command line follows msgpackr's references, and a node does not", () => {
+  const bytes = Buffer.from('92d669000000019107d67000000001', 'hex')
+  expect(commandLineCodec.decode(bytes)).toEqual([[7], [7]])
+  expect(anyCodec.decode(bytes)).toBe(bytes)
 })
 
 test('the command line prints dates, maps and sets with their contents', () => {

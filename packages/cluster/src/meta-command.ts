@@ -10,7 +10,7 @@ import {
   type SlotReport,
 } from './slots/slot-command.ts'
 
-const packr = new Packr({ useRecords: false })
+const packr = new Packr({ useRecords: false, structuredClone: false })
 
 export type MetaCommand =
   /** The first command of a cluster. Lists the initial nodes, and assigns incarnations to the meta group's replicas. Legal only once. */

@@ -1,6 +1,6 @@
 // Converts between Redis's binary-safe strings and the typed values (numbers, strings) of native Quorate clients.
 import { isUtf8 } from 'node:buffer'
-import { createValuePacker, describeInstance, limits, type Value } from '@quorate/protocol'
+import { createBoundedUnpacker, describeInstance, limits, type Value } from '@quorate/protocol'
 
 /** The longest Redis string that is sure to fit one entry. Its stored form adds a MessagePack header of up to 5 bytes. */
 export const STRING_BYTES_MAX: number = limits.valueBytes - 5
@@ -59,14 +59,14 @@ export function plainStringOf(value: Value): Buffer | null {
 export const redisStringOf = (value: Value): Buffer =>
   plainStringOf(value) ?? toRedisString(decodeStored(value))
 
-const packer = createValuePacker(describeInstance)
+const unpack = createBoundedUnpacker(describeInstance)
 
 /** Decodes MessagePack, and passes through the bytes of any other codec. */
 export function decodeStored(value: Value): unknown {
   if (value.type === 'integer') return value.integer
   try {
     // msgpackr adds a property to its input, so it gets a view of its own.
-    return packer.unpack(bufferOf(value.bytes)) ?? null
+    return unpack(bufferOf(value.bytes)) ?? null
   } catch {
     return value.bytes
   }

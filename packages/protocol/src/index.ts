@@ -320,7 +320,7 @@ export type {
 export { EFFECTS_HEADER_BYTES, loggedProgramBytes } from './section/effects-section.ts'
 export { MAP_16_FIELDS_MAX, packableInstance, toPackable } from './bytes/msgpack-extension.ts'
 export { describeInstance } from './bytes/msgpack-instance.ts'
-export { createValuePacker } from './bytes/msgpack-value.ts'
+export { createBoundedUnpacker, createValuePacker } from './bytes/msgpack-value.ts'
 export { ByteReader } from './bytes/byte-reader.ts'
 export { ByteWriter } from './bytes/byte-writer.ts'
 export { closestMatch } from './closest-match.ts'

@@ -71,7 +71,7 @@ export class BadRecordingError extends Error {
   override readonly name = 'BadRecordingError'
 }
 
-const packr = new Packr({ useRecords: false, int64AsType: 'number' })
+const packr = new Packr({ useRecords: false, structuredClone: false, int64AsType: 'number' })
 
 export function encodeRecording(recording: Recording): Uint8Array {
   const body = packr.pack(recording)

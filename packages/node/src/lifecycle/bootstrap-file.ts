@@ -8,7 +8,7 @@ import { encodeNodeFields, parseNodeFields } from '@quorate/cluster'
 
 /** Name of the file in the data directory. */
 const BOOTSTRAP_FILE = 'founding'
-const packr = new Packr({ useRecords: false })
+const packr = new Packr({ useRecords: false, structuredClone: false })
 
 export async function writeBootstrapRecord(storage: Storage, record: BootstrapRecord): Promise<void> {
   const { clusterId, nodes, shards, replicas, bytesMax, level } = record

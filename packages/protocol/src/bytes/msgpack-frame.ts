@@ -15,7 +15,7 @@ export type PackableValue = null | boolean | number | string | Uint8Array | read
 /** Maximum array nesting. The deepest MessagePack frame, a snapshot chunk, needs 3 levels. */
 const DEPTH_MAX = 4
 
-const packr: Packr = new Packr({ useRecords: false })
+const packr: Packr = new Packr({ useRecords: false, structuredClone: false })
 
 /** Packs `type u8 | MessagePack` into a new buffer, because msgpackr's results share a pool. */
 export function packFrame(type: number, fields: readonly PackableValue[]): Uint8Array {

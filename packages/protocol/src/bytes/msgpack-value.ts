@@ -1,11 +1,15 @@
 // The MessagePack form of users' values. Clients write it, and a leader reads it when a Redis command meets such a value.
-import { Packr, isNativeAccelerationEnabled } from 'msgpackr'
+import { type Options, Packr, isNativeAccelerationEnabled } from 'msgpackr'
 import { registerExtension } from './msgpack-extension.ts'
 import { type Reviver, unpacking } from './msgpack-instance.ts'
 
 const BYTE_ORDER_MARK = Buffer.of(0xef, 0xbb, 0xbf)
 /** MessagePack never uses this type byte. msgpackr would decode it as an object that all its callers share. */
 const NEVER_USED = 0xc1
+/** Each definition of one of msgpackr's records begins with one of these. */
+const RECORD_HEADERS = [Buffer.of(0xd4, 0x72), Buffer.of(0xd5, 0x72)]
+/** Each field takes at least one byte, so records pass unless their field names are longer than this on average. */
+const NAME_LENGTH_PER_BYTE_MAX = 64
 
 export interface ValuePacker {
   /** A value with a `Date`, `Map`, `Set`, `-0` or an object of more than 65,535 fields must have passed through `toPackable`. */
@@ -13,12 +17,50 @@ export interface ValuePacker {
   readonly unpack: (bytes: Uint8Array) => unknown
 }
 
-/** `revive` decides what `unpack` returns for an instance of a registered class. */
+/** Returns a client's packer. `revive` decides what `unpack` returns for an instance of a registered class. */
 export function createValuePacker(revive: Reviver): ValuePacker {
+  return packerWith(revive, {})
+}
+
+/**
+ * Returns the `unpack` of a node, which prints the result while its shards wait. It refuses two of msgpackr's own extensions, which
+ * Quorate never writes, where they make a value far larger than its bytes. References can double the size with every few bytes, and
+ * records can repeat a long field name for every two bytes.
+ */
+export function createBoundedUnpacker(revive: Reviver): ValuePacker['unpack'] {
+  const { unpack } = packerWith(revive, { structuredClone: false })
+  return (bytes) => {
+    const value = unpack(bytes)
+    if (mayHaveRecords(value, bytes) && lengthOfNames(value) > NAME_LENGTH_PER_BYTE_MAX * bytes.length)
+      throw new RangeError('the records of the value repeat too many long field names')
+    return value
+  }
+}
+
+function mayHaveRecords(value: unknown, bytes: Uint8Array): boolean {
+  if (!hasParts(value)) return false
+  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+  return RECORD_HEADERS.some((header) => buffer.includes(header))
+}
+
+const hasParts = (value: unknown): value is object =>
+  typeof value === 'object' && value !== null && !ArrayBuffer.isView(value)
+
+/** Returns the total length of the field names at every depth. */
+function lengthOfNames(value: unknown): number {
+  if (!hasParts(value)) return 0
+  let length = 0
+  if (Array.isArray(value) || value instanceof Map || value instanceof Set)
+    for (const part of value) length += lengthOfNames(part)
+  else for (const [name, part] of Object.entries(value)) length += name.length + lengthOfNames(part)
+  return length
+}
+
+function packerWith(revive: Reviver, options: Pick<Options, 'structuredClone'>): ValuePacker {
   registerExtension()
   // `copyBuffers` gives each decoded byte array its own memory. A view would keep the whole encoded value alive.
   // Without `useToJSON: false`, msgpackr would call the field `toJSON` of an object that also has a field `constructor`.
-  const packr = new Packr({ useRecords: false, copyBuffers: true, useToJSON: false })
+  const packr = new Packr({ useRecords: false, copyBuffers: true, useToJSON: false, ...options })
   return {
     pack: (value) => packr.pack(value),
     unpack: (bytes) => {

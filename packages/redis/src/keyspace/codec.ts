@@ -2,6 +2,7 @@
 import { type Codec, resolveCodec } from '@quorate/client'
 import { redisStringOf, toRedisString } from '@quorate/commands'
 import {
+  createBoundedUnpacker,
   isCollectionHead,
   isLargeValueHead,
   KEEPS_LARGE_HEAD,
@@ -11,6 +12,9 @@ import {
 } from '@quorate/protocol'
 
 const msgpack = resolveCodec('msgpack')
+const unpack = createBoundedUnpacker(() => {
+  throw new Error('the Redis port knows no classes')
+})
 
 /** Bytes that a client wrote with another codec, such as JSON, or with instances of its classes. They are written back unchanged. */
 class OpaqueBytes extends Uint8Array {}
@@ -27,7 +31,7 @@ export const redisCodec: Codec & { readonly [KEEPS_TAG_HEADER]: true; readonly [
     // The decoder would throw, which takes longer than the whole read.
     if (isCollectionHead(bytes)) return new OpaqueBytes(bytes)
     try {
-      return msgpack.decode(bytes)
+      return unpack(bytes)
     } catch {
       return new OpaqueBytes(bytes)
     }

@@ -1,6 +1,7 @@
 // Values that texts are kept as, and the keys that a pattern means.
 import fc from 'fast-check'
-import { decodeStored, storedValueOf, toRedisString } from '@quorate/commands'
+import { resolveCodec } from '@quorate/client'
+import { decodeStored, redisStringOf, storedValueOf, toRedisString } from '@quorate/commands'
 import { expect, it } from 'vitest'
 import { redisCodec, stringOfDecoded } from '../../src/keyspace/codec.ts'
 import { matcherOf } from '../../src/keyspace/glob.ts'
@@ -81,6 +82,35 @@ it('binary strings stay bytes, and other Quorate values are shown to Redis clien
     '{"a":[1]}',
   ])
 })
+
+/** Returns what `GET` and `MGET` show for the stored bytes. */
+const shownFor = (bytes: Buffer): Buffer[] => [
+  redisStringOf({ type: 'bytes', bytes }),
+  stringOfDecoded(redisCodec.decode(bytes)),
+]
+
+it("a value with msgpackr's references is shown as its bytes, and Quorate clients still decode it", () => {
+  const bytes = Buffer.from('92d669000000019107d67000000001', 'hex')
+  expect(shownFor(bytes).map((shown) => shown.equals(bytes))).toEqual([true, true])
+  expect(resolveCodec('msgpack').decode(bytes)).toEqual([[7], [7]])
+})
+
+it.each(['d47240', 'd5724000'])(
+  "msgpackr's records (%s) are shown as JSON, unless their field names are over 64 times as long as the value",
+  (header) => {
+    const name = 'n'.repeat(255)
+    const next = header.length === 6 ? '4001' : '400001'
+    const recordsOf = (count: number): Buffer =>
+      Buffer.concat([
+        Buffer.of(0xdc, count >> 8, count),
+        Buffer.from(`${header}91d9ff${'6e'.repeat(255)}01${next.repeat(count - 1)}`, 'hex'),
+      ])
+    const json = JSON.stringify(Array.from({ length: 100 }, () => ({ [name]: 1 })))
+    expect(shownFor(recordsOf(100)).map(String)).toEqual([json, json])
+    const many = recordsOf(400)
+    expect(shownFor(many).map((shown) => shown.equals(many))).toEqual([true, true])
+  },
+)
 
 it.each([
   ['*', ['', 'a', 'a\nb'], []],

@@ -12,7 +12,7 @@ import type { NodeContext } from '../../base/context.ts'
 /** Name of the file in the data directory. */
 const PEER_RUN_IDS_FILE = 'met'
 const FORMAT = 1
-const packr = new Packr({ useRecords: false })
+const packr = new Packr({ useRecords: false, structuredClone: false })
 
 export type PeerRunId = readonly [dirId: DirId, boot: number, life: number]
 

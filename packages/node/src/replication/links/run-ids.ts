@@ -10,7 +10,7 @@ import { Packr } from 'msgpackr'
 /** Name of the file in the data directory. */
 const RUN_IDS_FILE = 'lives'
 const FORMAT = 1
-const packr = new Packr({ useRecords: false })
+const packr = new Packr({ useRecords: false, structuredClone: false })
 
 /**
  * Returns the recorded runs, newest first. Throws `DamageError` or `BadFrameError` for an unreadable file, because without its run ids

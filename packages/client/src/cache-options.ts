@@ -16,7 +16,7 @@ import type { TagScope } from './tags/tag-scope.ts'
 import { withBuffers } from './values/buffers.ts'
 import { type DecodePolicy, withFrozen } from './values/cached-value.ts'
 import type { ValueSettings } from './values/settings.ts'
-import { isBuiltIn } from './values/value.ts'
+import { isBuiltIn, withOwnBytes } from './values/value.ts'
 import type { WatchRegistry } from './watch/watch-registry.ts'
 
 export interface QuorateCacheOptions extends ValueSettings {
@@ -47,6 +47,7 @@ export interface QuorateCacheOptions extends ValueSettings {
 
 export function decodePolicyOf({ codec, bytes, isFrozen }: QuorateCacheOptions): DecodePolicy {
   const canClone = isBuiltIn(codec)
-  const decoding = bytes === 'buffer' ? withBuffers(codec, canClone) : codec
+  const plain = withOwnBytes(codec)
+  const decoding = bytes === 'buffer' ? withBuffers(plain, canClone) : plain
   return { codec: isFrozen ? withFrozen(decoding, canClone) : decoding, isFrozen, canClone }
 }

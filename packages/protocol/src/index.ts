@@ -30,7 +30,15 @@ export * from './tags.ts'
 export { valueHeaderOf } from './value-header.ts'
 export { compressValue, decompressValue, isCompressedValue } from './compressed-value.ts'
 export { isPlaceholder, PLACEHOLDER_BYTES, PLACEHOLDER_MARK, withoutPlaceholderFlag } from './placeholder.ts'
-export { decodeValue, encodeValue, TAG_BYTES, type Value, valueLength, writeValue } from './value.ts'
+export {
+  decodeValue,
+  encodeValue,
+  READS_SLICES,
+  TAG_BYTES,
+  type Value,
+  valueLength,
+  writeValue,
+} from './value.ts'
 export { VACANT } from './vacant.ts'
 export { Glob } from './glob.ts'
 

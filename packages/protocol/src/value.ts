@@ -20,6 +20,9 @@ export const INTEGER_LENGTH = 9
 /** The encoded size of the largest value, including its tag byte. */
 export const VALUE_LENGTH_MAX: number = limits.valueBytes + 1
 
+/** A codec with this property may get a slice of a shared buffer, as the built-in codecs do. Others get a copy of their own. */
+export const READS_SLICES: unique symbol = Symbol.for('quorate.readsSlices')
+
 /** Returns the length of a value's tagged form. */
 export function valueLength(value: Value): number {
   return value.type === 'bytes' ? value.bytes.length + 1 : INTEGER_LENGTH

@@ -5,7 +5,7 @@ import { QuorateError } from '@quorate/protocol'
 export interface Codec {
   /** Returns the value's bytes. Throw for a value that `decode` would not restore exactly; the write then fails with `VALUE_INVALID`. */
   encode(value: unknown): Uint8Array
-  /** Returns the value. `bytes` is a private copy, so the result may refer to it. */
+  /** Returns the value. `bytes` is a private copy that fills its `buffer`, so the result may refer to either. */
   decode(bytes: Uint8Array): unknown
 }
 

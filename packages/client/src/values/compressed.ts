@@ -1,7 +1,7 @@
 // The codec that compresses the bytes of another codec (docs/guide/values.md, "Compression").
 import { compressValue, decompressValue } from '@quorate/protocol'
 import { type Codec, INNER_CODEC, innerCodecOf } from './codec.ts'
-import { asBuiltIn, type CodecName, encodedBy, isBuiltIn, resolveCodec } from './value.ts'
+import { asBuiltIn, type CodecName, encodedBy, isBuiltIn, resolveCodec, withOwnBytes } from './value.ts'
 
 /**
  * Returns a codec that compresses the bytes of `codec` with Brotli. Default `msgpack`. Values under 1 KiB and values that hardly shrink keep
@@ -10,7 +10,7 @@ import { asBuiltIn, type CodecName, encodedBy, isBuiltIn, resolveCodec } from '.
  */
 export function compressed(codec: CodecName | Codec = 'msgpack'): Codec {
   const option = innerCodecOf(codec)
-  const inner = resolveCodec(option)
+  const inner = withOwnBytes(resolveCodec(option))
   const outer: Codec = {
     encode: (value) => compressValue(encodedBy(inner, value)),
     decode: (bytes) => inner.decode(decompressValue(bytes)),

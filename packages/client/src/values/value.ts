@@ -7,6 +7,7 @@ import {
   decodeLimitValue,
   decodeLockValue,
   QuorateError,
+  READS_SLICES,
   VACANT,
   type Value,
 } from '@quorate/protocol'
@@ -40,8 +41,22 @@ const rawCodec: Codec = {
     if (!isBytes(value)) throw valueInvalid('a value other than bytes or a safe integer with the raw codec')
     return value
   },
-  decode: (bytes) => bytes,
+  decode: ownBytes,
 }
+
+/**
+ * Returns bytes that fill their `buffer`. Small values are read as slices of a shared buffer, at any offset. A typed array over such a
+ * slice may be misaligned, its `buffer` shows other values, and a program that keeps the slice keeps all of them alive.
+ */
+function ownBytes(bytes: Uint8Array): Uint8Array {
+  return bytes.length === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes)
+}
+
+/** Wraps a codec of the user, so that its `decode` gets the bytes that `Codec` promises. Other codecs decode without that copy. */
+export const withOwnBytes = (codec: Codec): Codec =>
+  isBuiltIn(codec) || READS_SLICES in codec
+    ? codec
+    : { encode: (value) => codec.encode(value), decode: (bytes) => codec.decode(ownBytes(bytes)) }
 
 /**
  * Returns a codec by its name, so that a codec of your own can build on it. Default `msgpack`.

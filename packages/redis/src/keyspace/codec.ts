@@ -7,6 +7,7 @@ import {
   isLargeValueHead,
   KEEPS_LARGE_HEAD,
   KEEPS_TAG_HEADER,
+  READS_SLICES,
   redisTypeOf,
   type Value,
 } from '@quorate/protocol'
@@ -23,7 +24,9 @@ class OpaqueBytes extends Uint8Array {}
  * Encodes values as MessagePack, like native clients by default. Bytes that are not valid MessagePack are passed through. JSON text is not
  * mistaken for MessagePack, because it would parse as a small integer with trailing bytes.
  */
-export const redisCodec: Codec & { readonly [KEEPS_TAG_HEADER]: true; readonly [KEEPS_LARGE_HEAD]: true } = {
+export const redisCodec: Codec &
+  Readonly<Record<typeof KEEPS_TAG_HEADER | typeof KEEPS_LARGE_HEAD | typeof READS_SLICES, true>> = {
+  [READS_SLICES]: true,
   [KEEPS_LARGE_HEAD]: true,
   [KEEPS_TAG_HEADER]: true,
   encode: (value) => (value instanceof OpaqueBytes ? value : msgpack.encode(value)),

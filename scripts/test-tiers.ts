@@ -260,6 +260,7 @@ export const recommendedNodeTests: readonly string[] = [
   'cli/test/serve/memory.system.test.ts',
   'client/test/near/near-memory.system.test.ts',
   'lua/test/limits.test.ts',
+  'node/test/replication/group/entry-source.test.ts',
   // Workers.
   'cli/test/serve/large-calls.system.test.ts',
   'node/test/shard/programs/',

@@ -274,7 +274,9 @@ export {
   lengthOfParts,
   ownedCopy,
   retained,
+  retainedPayload,
   SHARED_BYTES_MIN,
+  unpooled,
 } from './bytes/allocate.ts'
 export {
   isPinnedDatabaseSlot,

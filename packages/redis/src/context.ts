@@ -96,6 +96,8 @@ export interface MultiQueue {
   readonly commands: Request[]
   /** The total size of all queued arguments. */
   bytes: number
+  /** The number of leading `commands` that keep no slab of Node's pool alive. */
+  unpooled: number
   /** True if a command was rejected while queuing, so EXEC will discard the whole transaction. */
   isDirty: boolean
   /** If set, EXEC discards the transaction with this error. */

@@ -21,6 +21,21 @@ test('a socket gets long parts uncopied, but its backlog keeps no larger buffer 
   expect(parts.map(({ buffer }) => written.filter((one) => one === buffer).length)).toEqual([2, 1])
 })
 
+test("short frames that join a socket's backlog keep no slab of Node's pool alive", () => {
+  const written: Buffer[] = []
+  let resume: (() => void) | undefined
+  const socket = new Duplex({
+    writev: (chunks, done) => {
+      for (const { chunk } of chunks) written.push(chunk as Buffer)
+      resume = done
+    },
+  })
+  const wire = new Wire(socket)
+  for (let frames = 0; frames < 2; frames += 1) wire.send(new Uint8Array(100))
+  resume?.()
+  expect(written.map(({ buffer }) => buffer.byteLength >= Buffer.poolSize)).toEqual([true, false])
+})
+
 test('in one thread, a node gets the large frame of a client, and a client gets a copy', async () => {
   const ends = DirectEnd.pair()
   const frame = new Uint8Array(20_000)

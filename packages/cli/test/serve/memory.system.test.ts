@@ -1,5 +1,5 @@
-// A node in a container with little memory, under a load of large values.
-import { connect } from '@quorate/client'
+// Nodes in containers with little memory, under a load of large values and under a load of mostly reads.
+import { type Cache, connect } from '@quorate/client'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -15,17 +15,22 @@ const VALUE_BYTES = 1_000_000
 const VALUES = 400
 /** The node needs about 30 ms for one value, so its memory grows little between two samples. */
 const SAMPLE_MS = 2
+/** Each write runs beside 32 reads. */
+const SMALL_WRITES = 2_000
+/** The log's tail may hold 4 MiB, and overlays and the history for watches hold the same writes. With shared slabs, a node grows by over 40 MiB. */
+const GROWTH_MIB_MAX = 16
 
 let directory: string
-let running: Running | null = null
+const running: Running[] = []
 
 beforeEach(() => {
   directory = mkdtempSync(path.join(tmpdir(), 'quorate-memory-'))
 })
 afterEach(async () => {
-  running?.child.kill('SIGKILL')
-  await running?.exit
-  running = null
+  for (const { child, exit } of running.splice(0)) {
+    child.kill('SIGKILL')
+    await exit
+  }
   rmSync(directory, { recursive: true })
 })
 
@@ -53,18 +58,55 @@ async function peakBytesDuring(pid: number | undefined, load: () => Promise<unkn
   return programBytes + anonymousBytes
 }
 
+const freeAddress = async (): Promise<string> => `127.0.0.1:${await freePort()}`
+
+/**
+ * A container needs rights that a test may lack. So the node is told of one, and its peak is held against that. On SIGWINCH, the node
+ * prints the size of the buffers that survive a garbage collection. A collection frees the buffers that the previous one has found.
+ */
+const PRELOAD = `
+  process.constrainedMemory = () => ${LIMIT_MIB * MIB}
+  process.on('SIGWINCH', () => {
+    gc()
+    gc()
+    console.log('buffers', process.memoryUsage().arrayBuffers)
+  })`
+
+function serve(id: string, listen: string, peerListen: string, bootstrap: string, shards: number): Running {
+  const preload = path.join(directory, `${id}.cjs`)
+  writeFileSync(preload, PRELOAD)
+  const place = [
+    '--id',
+    id,
+    '--data',
+    path.join(directory, id),
+    '--listen',
+    listen,
+    '--shards',
+    String(shards),
+  ]
+  const cluster = ['--peer-listen', peerListen, '--bootstrap', bootstrap]
+  const command = [process.execPath, '--expose-gc', '--require', preload, binPath, 'serve']
+  const node = start(['env', 'MALLOC_ARENA_MAX=2', ...command, ...place, ...cluster])
+  running.push(node)
+  return node
+}
+
+async function liveBufferBytes(node: Running): Promise<number> {
+  const { length } = node.out()
+  node.child.kill('SIGWINCH')
+  const printed = await until(
+    () => /^buffers (\d+)\n/m.exec(node.out().slice(length))?.[1],
+    () => node.err(),
+  )
+  return Number(printed)
+}
+
 test.skipIf(process.platform !== 'linux')(
   'a node with many shards and large values stays within the memory limit of its container (Linux only)',
   async () => {
-    // A container needs rights that a test may lack. So the node is told of one, and its peak is held against that.
-    const container = path.join(directory, 'container.cjs')
-    writeFileSync(container, `process.constrainedMemory = () => ${LIMIT_MIB * MIB}`)
-    const [listen, peerListen] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`]
-    const place = ['--id', 'n1', '--data', path.join(directory, 'data'), '--listen', listen, '--shards', '32']
-    const cluster = ['--peer-listen', peerListen, '--bootstrap', `n1=${peerListen}`]
-    const command = [process.execPath, '--require', container, binPath, 'serve']
-    const node = start(['env', 'MALLOC_ARENA_MAX=2', ...command, ...place, ...cluster])
-    running = node
+    const [listen, peerListen] = [await freeAddress(), await freeAddress()]
+    const node = serve('n1', listen, peerListen, `n1=${peerListen}`, 32)
     await until(
       () => (node.err().includes('"code":"leads","group":32') ? true : undefined),
       () => node.err(),
@@ -84,5 +126,41 @@ test.skipIf(process.platform !== 'linux')(
     await cache.close()
     expect(node.child.exitCode).toBeNull()
     expect(peakBytes).toBeLessThan(LIMIT_MIB * MIB)
+  },
+)
+
+test.skipIf(process.platform !== 'linux')(
+  'under a load of mostly reads, leaders and followers keep few buffers alive and stay within their memory limit (Linux only)',
+  async () => {
+    const places: { id: string; listen: string; peerListen: string }[] = []
+    for (const id of ['n1', 'n2', 'n3'])
+      places.push({ id, listen: await freeAddress(), peerListen: await freeAddress() })
+    const bootstrap = places.map(({ id, peerListen }) => `${id}=${peerListen}`).join(',')
+    const nodes = places.map(({ id, listen, peerListen }) => serve(id, listen, peerListen, bootstrap, 6))
+    const open = (): Promise<Cache> =>
+      connect(
+        places.map(({ listen }) => listen),
+        { timeout: 60_000 },
+      )
+    const cache = await open()
+    const readers = await Promise.all(Array.from({ length: 8 }, open))
+    const pages = Array.from({ length: 4 * readers.length }, (_, at) => `page ${at}`)
+    await cache.setMany(pages.map((key) => [key, 'p'.repeat(3_800)]))
+    const before = await Promise.all(nodes.map(liveBufferBytes))
+    // Small and medium values come from different pools.
+    const load = (async (): Promise<void> => {
+      for (let write = 0; write < SMALL_WRITES; write += 1)
+        await Promise.all([
+          cache.set(`user ${write % 100}`, 'u'.repeat(write % 2 === 0 ? 200 : 1_100)),
+          ...readers.map((reader, at) => reader.getMany(pages.slice(4 * at, 4 * at + 4))),
+        ])
+    })()
+    const peaks = await Promise.all(nodes.map(({ child }) => peakBytesDuring(child.pid, () => load)))
+    const after = await Promise.all(nodes.map(liveBufferBytes))
+    await Promise.all([cache, ...readers].map((client) => client.close()))
+    expect(Math.max(...after.map((bytes, at) => bytes - (before[at] ?? 0))) / MIB).toBeLessThan(
+      GROWTH_MIB_MAX,
+    )
+    expect(Math.max(...peaks)).toBeLessThan(LIMIT_MIB * MIB)
   },
 )

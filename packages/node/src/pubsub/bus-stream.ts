@@ -1,6 +1,6 @@
 // The sending side of a stream of bus messages to one peer. Numbers the frames, keeps a window of them in flight, and retransmits
 // unconfirmed frames, because a link drops frames when it breaks or while a snapshot saturates the connection.
-import { limits, type BusMessage, type BusFrame } from '@quorate/protocol'
+import { limits, type BusMessage, type BusFrame, unpooled } from '@quorate/protocol'
 
 /** At most 1 MiB is in flight. This keeps capacity free for snapshots on the same connection, and bounds the peer's backlog. */
 const WINDOW_BYTES = 1_048_576
@@ -29,6 +29,18 @@ export function busMessageBytes(message: BusMessage): number {
   if (message.type !== 'message') return MESSAGE_OVERHEAD_BYTES
   const { channel, payload, key } = message.message
   return MESSAGE_OVERHEAD_BYTES + channel.length + payload.length + (key?.length ?? 0)
+}
+
+/** Copies the message's bytes out of shared slabs, which `busMessageBytes` does not count (rule 55). */
+function withOwnBytes(message: BusMessage): BusMessage {
+  if (message.type === 'topic') return { ...message, name: unpooled(message.name) }
+  if ('payload' in message) return { ...message, payload: unpooled(message.payload) }
+  if (message.type !== 'message') return message
+  const { kind, channel, payload, key } = message.message
+  return {
+    type: 'message',
+    message: { kind, channel: unpooled(channel), payload: unpooled(payload), key: key && unpooled(key) },
+  }
 }
 
 export class BusStream {
@@ -67,7 +79,8 @@ export class BusStream {
       this.#batches.push(batch)
     }
     const bytes = busMessageBytes(message)
-    batch.messages.push(message)
+    // The messages for a peer that has stalled may wait for seconds.
+    batch.messages.push(this.#stuckTicks < RETRANSMIT_TICKS ? message : withOwnBytes(message))
     batch.bytes += bytes
     this.#bytes += bytes
   }

@@ -14,6 +14,7 @@ import { anonymousAdmin } from '../../src/access/access.ts'
 import { Broker, type BrokerDeps } from '../../src/pubsub/broker.ts'
 import { BrokerClient } from '../../src/pubsub/broker-client.ts'
 import { mayList, mayReceive, maySubscribe } from '../../src/access/channel-rights.ts'
+import { keptBytes } from '../../../protocol/test/support/kept-bytes.ts'
 import { BusStream } from '../../src/pubsub/bus-stream.ts'
 import { notificationsOf } from '../../src/shard/notifications.ts'
 import { OverloadCounts } from '../../src/base/overloads.ts'
@@ -172,6 +173,21 @@ test('a bus stream keeps about 1 MiB in flight, resends it unchanged, and gives 
   expect([sequences(), stream.isSilent]).toEqual([[2, 3], false])
   for (let ticks = 0; ticks < 100; ticks += 1) stream.tick()
   expect([stream.isSilent, stream.end()]).toEqual([true, 3])
+})
+
+test('the messages for a peer that has stalled keep only their own bytes alive', () => {
+  const stream = new BusStream(1)
+  const message = { ...messageOf(0), payload: Buffer.from('payload'), key: Buffer.from('key') }
+  stream.enqueue({ type: 'message', message })
+  while (!stream.tick());
+  stream.enqueue({ type: 'message', message })
+  const [early, late] = stream
+    .take()
+    .flatMap((frame) => (frame.type === 'bus' ? frame.busMessages : []))
+    .flatMap((one) => (one.type === 'message' ? [one.message] : []))
+  expect(early).toBe(message)
+  const parts = [late?.channel, late?.payload, late?.key].map((part) => part ?? new Uint8Array(0))
+  expect([String(Buffer.concat(parts)), keptBytes(parts)]).toEqual(['cpayloadkey', 11])
 })
 
 test.each([

@@ -1,4 +1,5 @@
-// Allocates memory for bytes that outlive their frame.
+// Allocates memory for bytes that outlive their frame. A slice keeps its whole slab alive, so only bytes of similar lifetimes may share a
+// slab (docs/correctness.md, rule 55).
 
 /**
  * The smallest allocation that comes from a pool. V8 keeps arrays of up to 64 bytes on its own heap. A larger array takes 1 us or more to
@@ -7,21 +8,41 @@
 const POOLED_BYTES_MIN = 65
 /** Largest allocation served from Node's buffer pool, whose slabs are 8 KiB, or 64 KiB in later versions of Node 24. */
 const POOLED_BYTES_MAX = 1_024
-/**
- * Largest allocation served from this module's slabs. A slice keeps its whole slab alive, which is at most 120 times the slice's length, as
- * in Node 20's pool.
- */
-const TRANSIENT_BYTES_MAX = 16_384
+/** Largest allocation served from this module's slabs. The unused end of a slab is shorter than this. */
+const SLICE_BYTES_MAX = 16_384
 /** Kept below 128 KiB, the threshold at which glibc uses a fresh mmap for each allocation. */
 const SLAB_BYTES = 122_880
 const ALIGNMENT = 8
 /** From this length on, bytes are shared instead of copied where their owner allows it. A shorter copy costs less than the bookkeeping. */
 export const SHARED_BYTES_MIN = 4_096
 
-let slab: ArrayBufferLike = new ArrayBuffer(0)
-let used = 0
+/** Cuts consecutive slices from one slab after the other. The garbage collector frees a slab after its last slice. */
+class Slabs {
+  #slab: ArrayBufferLike = new ArrayBuffer(0)
+  #used = 0
 
-/** Returns uninitialized memory, which the caller must fill completely. A small array pins at most one slab of Node's pool. */
+  slice(length: number): Uint8Array {
+    if (this.#used + length > this.#slab.byteLength) {
+      this.#slab = Buffer.allocUnsafeSlow(SLAB_BYTES).buffer
+      this.#used = 0
+    }
+    const bytes = new Uint8Array(this.#slab, this.#used, length)
+    this.#used += Math.ceil(length / ALIGNMENT) * ALIGNMENT
+    return bytes
+  }
+}
+
+const transientSlabs = new Slabs()
+/**
+ * Holds nothing but the payloads of log entries. The log's tail keeps the newest payloads and drops the oldest, so it keeps hardly more
+ * memory alive than the lengths that it counts.
+ */
+const payloadSlabs = new Slabs()
+
+/**
+ * Returns uninitialized memory, which the caller must fill completely. A small array pins one slab of Node's pool, so a holder that may
+ * keep it for long needs `unpooled`.
+ */
 export function allocOwned(length: number): Uint8Array {
   if (length < POOLED_BYTES_MIN) return new Uint8Array(length)
   const bytes = length > POOLED_BYTES_MAX ? Buffer.allocUnsafeSlow(length) : Buffer.allocUnsafe(length)
@@ -34,19 +55,11 @@ export function ownedCopy(bytes: Uint8Array): Uint8Array {
   return copy
 }
 
-/**
- * Like `allocOwned`, for short-lived bytes such as frames in transit and entries in the log's tail. These bytes are never passed to user
- * code.
- */
+/** Like `allocOwned`, for short-lived bytes such as frames in transit. These bytes are never passed to user code. */
 export function allocTransient(length: number): Uint8Array {
-  if (length <= POOLED_BYTES_MAX || length > TRANSIENT_BYTES_MAX) return allocOwned(length)
-  if (used + length > slab.byteLength) {
-    slab = Buffer.allocUnsafeSlow(SLAB_BYTES).buffer
-    used = 0
-  }
-  const bytes = new Uint8Array(slab, used, length)
-  used += Math.ceil(length / ALIGNMENT) * ALIGNMENT
-  return bytes
+  return length <= POOLED_BYTES_MAX || length > SLICE_BYTES_MAX
+    ? allocOwned(length)
+    : transientSlabs.slice(length)
 }
 
 export function transientCopy(bytes: Uint8Array): Uint8Array {
@@ -60,9 +73,29 @@ export function fillsItsBuffer({ length, buffer }: Uint8Array): boolean {
   return buffer.byteLength - length <= length >> 4
 }
 
-/** Takes a view of a frame that a node has received, and returns bytes that may outlive the frame: the view itself, or else a copy. */
+/** Returns bytes that keep no slab alive: the same array, or else a copy. */
+export function unpooled(bytes: Uint8Array): Uint8Array {
+  // Asking for the `buffer` of a short array would move it off V8's heap, which costs more than the copy.
+  return bytes.length < POOLED_BYTES_MIN || !fillsItsBuffer(bytes) ? new Uint8Array(bytes) : bytes
+}
+
+const mayKeep = (view: Uint8Array): boolean => view.length >= SHARED_BYTES_MIN && fillsItsBuffer(view)
+
+/**
+ * Takes a view of a frame that a node has received, and returns bytes that may outlive the frame until their request ends: the view
+ * itself, or else a copy.
+ */
 export function retained(view: Uint8Array): Uint8Array {
-  return view.length >= SHARED_BYTES_MIN && fillsItsBuffer(view) ? view : transientCopy(view)
+  return mayKeep(view) ? view : transientCopy(view)
+}
+
+/** Like `retained`, for the payload of a log entry, which may stay in the log's tail for any time. Joins the parts. */
+export function retainedPayload(parts: readonly Uint8Array[]): Uint8Array {
+  const [first] = parts
+  if (parts.length === 1 && first !== undefined && mayKeep(first)) return first
+  const length = lengthOfParts(parts)
+  const isSliced = length >= POOLED_BYTES_MIN && length <= SLICE_BYTES_MAX
+  return concatParts(parts, isSliced ? payloadSlabs.slice(length) : allocOwned(length))
 }
 
 export function lengthOfParts(parts: readonly Uint8Array[]): number {

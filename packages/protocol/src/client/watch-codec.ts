@@ -233,5 +233,6 @@ export function writeKey(writer: ByteWriter, key: Uint8Array): void {
 function readKey(reader: ByteReader, lengthMin: number): Uint8Array {
   const length = reader.u16()
   if (length < lengthMin || length > limits.storedKeyBytes) reader.fail('key length out of range')
-  return reader.copy(length)
+  // A change waits in the client until the program reads it, so its key must not keep a slab of Node's pool alive.
+  return new Uint8Array(reader.view(length))
 }

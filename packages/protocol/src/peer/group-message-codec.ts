@@ -1,7 +1,7 @@
 // Encodes and decodes one Raft message within a `messages` frame, including the payloads of its entries.
 import assert from 'node:assert/strict'
 import type { AppendRequest, EntryMeta, Message } from '@quorate/raft'
-import { retained } from '../bytes/allocate.ts'
+import { retainedPayload } from '../bytes/allocate.ts'
 import type { ByteReader } from '../bytes/byte-reader.ts'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
 import { decodeConfiguration, encodeConfiguration } from '../configuration.ts'
@@ -194,7 +194,7 @@ function readEntry(reader: ByteReader, index: number, payloads: EntryPayload[]):
   if (type === undefined) reader.fail('unknown entry type')
   const bytes = reader.u32()
   const stamp = reader.natural()
-  const payload = retained(reader.view(reader.u32()))
+  const payload = retainedPayload([reader.view(reader.u32())])
   if (type === 'noop' && payload.length > 0) reader.fail('a no-op entry must not have a payload')
   payloads.push({ type, stamp, payload })
   if (type !== 'configuration') return { index, term, bytes }

@@ -4,6 +4,12 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ByteWriter } from '../../src/bytes/byte-writer.ts'
 import {
+  decodeWatchNotice,
+  encodeWatchBatch,
+  encodeWatchRecord,
+  watchBatchFrame,
+} from '../../src/client/watch-codec.ts'
+import {
   type ClientReply,
   decodePeerFrame,
   decodeServerFrame,
@@ -82,4 +88,15 @@ test('a large value that a client reads shares no memory with its frame', () => 
   const frame = decodeServerFrame(bytes)
   bytes.fill(0)
   expect(Buffer.from(encodeServerFrame(frame)).includes(LARGE)).toBe(true)
+})
+
+test('the key of a watched change keeps only its own bytes alive', () => {
+  const key = new Uint8Array(100).fill(7)
+  const record = encodeWatchRecord({ type: 'gone', version: 1, index: 1, key, why: 'deleted' })
+  const notice = decodeWatchNotice(
+    watchBatchFrame(1, encodeWatchBatch({ version: 1, index: 1, move: 0 }, 1, [record])),
+  )
+  const [change] = notice.type === 'changes' ? notice.records : []
+  assert.ok(change?.type === 'gone')
+  expect(new Uint8Array(change.key.buffer)).toEqual(key)
 })

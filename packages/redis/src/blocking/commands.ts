@@ -22,11 +22,18 @@ import type { CommandReply } from '../protocol/reply.ts'
 import { BlockedClient, isNothing } from './blocked-client.ts'
 import { isTransient, longPoll } from './long-poll.ts'
 import { joinQueue } from './wait-queues.ts'
+import { unpooledBuffer, unpooledWords } from '../protocol/unpooled.ts'
 
 /** The maximum number of keys in a blocking pop. It is limited because each key is polled separately. */
 const KEYS_MAX = 1_000
 
-const word = (text: string): Buffer => Buffer.from(text)
+/** A blocked client keeps its commands for any time, so none of their bytes may lie in Node's pool. */
+function word(text: string): Buffer {
+  const bytes = Buffer.allocUnsafeSlow(text.length)
+  bytes.write(text, 'latin1')
+  return bytes
+}
+
 const NEW_ENTRIES = word('>')
 
 /** Where the arguments of a pop are: `key... timeout`, `timeout numkeys key... options`, or `source destination... timeout`. */
@@ -38,7 +45,7 @@ function commandOf(
   names: readonly Buffer[],
   isReadOnly: boolean,
 ): PreparedCommand {
-  const keys = names.map((name) => storedKey(database, name))
+  const keys = database === 0 ? names : unpooledWords(names.map((name) => storedKey(database, name)))
   checkSlots(keys)
   return { database, argv, keys, script: null, isReadOnly, isPop: !isReadOnly }
 }
@@ -112,7 +119,7 @@ async function resolveId(context: Context, key: Buffer, id: Buffer): Promise<Buf
   const argv = [word('xrevrange'), key, ...['+', '-', 'COUNT', '1'].map(word)]
   const entries = await runCommand(context, { ...commandOf(context, argv, [key], true), needsDecoding: true })
   if (entries instanceof ErrorReply) throw new CommandError(entries)
-  return Buffer.from((entries as [id: Buffer][])[0]?.[0] ?? word('0'))
+  return unpooledBuffer((entries as [id: Buffer][])[0]?.[0] ?? word('0'))
 }
 
 export const xread: CommandHandler = async (args, context, request) => {

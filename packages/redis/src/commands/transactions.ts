@@ -76,7 +76,7 @@ export const transactionCommands = (executor: CommandExecutor): Commands => ({
     inMulti: 'runs',
     run: (_, { client }) => {
       if (client.queue !== null) throw new CommandError('ERR MULTI calls can not be nested')
-      client.queue = { commands: [], bytes: 0, isDirty: false }
+      client.queue = { commands: [], bytes: 0, unpooled: 0, isDirty: false }
       return OK
     },
   },

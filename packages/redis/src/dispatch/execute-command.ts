@@ -33,6 +33,7 @@ import { tooManyArgumentBytes } from '../programs/leader.ts'
 import { ARGUMENTS_MAX, type SkippedCommand } from '../protocol/command-reader.ts'
 import type { PortReply } from '../protocol/reply.ts'
 import { errorReplyOf } from '../protocol/failure-of.ts'
+import { unpooledWords } from '../protocol/unpooled.ts'
 
 const executor: CommandExecutor = async (request, context) => {
   await context.client.slice.yieldIfOver()
@@ -59,6 +60,9 @@ export const commands: Commands = {
 const SHOWN_BYTES = 128
 
 const definitions = new Map(Object.entries(commands))
+
+/** Returns an equal request that may wait for long. */
+export const unpooledRequest = ({ argv }: Request): Request => requestOf(unpooledWords(argv))
 
 export function requestOf(argv: readonly Buffer[]): Request {
   const name = lowerCaseOf(argv[0] ?? EMPTY_BUFFER)

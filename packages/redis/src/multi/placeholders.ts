@@ -6,6 +6,7 @@ import { type KeyRead, nameOf, readKey } from '../keyspace/key-read.ts'
 import type { CommandReply } from '../protocol/reply.ts'
 import type { Store, Watched, WatchedKey } from '../state/store.ts'
 import type { Part } from './plan.ts'
+import { unpooledBuffer } from '../protocol/unpooled.ts'
 
 /** How long a missing key can be watched. After this time its placeholder expires and the transaction aborts. */
 const PLACEHOLDER_TTL_MS = 60_000
@@ -19,7 +20,8 @@ const CREATIONS = new Set(
 )
 
 /** Returns the key with its current version, and writes a placeholder if the key is missing. */
-export async function watchKey(store: Store, key: Buffer): Promise<WatchedKey> {
+export async function watchKey(store: Store, name: Buffer): Promise<WatchedKey> {
+  const key = unpooledBuffer(name)
   const read = await readKey(store, key)
   const { version } = read
   if (isVacant(read) && ttlMsOf(read) < SHARED_TTL_MS_MIN) await store.del(key, { ifVersion: version })

@@ -3,6 +3,7 @@ import type { Socket } from 'node:net'
 import { bufferOf } from '@quorate/commands'
 import type { ChannelMessage } from '@quorate/protocol'
 import { encodeReply, PushReply, type RespVersion } from '../protocol/reply.ts'
+import { unpooledBuffer } from '../protocol/unpooled.ts'
 
 /** A subscriber is disconnected once it has more than 32 MiB unread, as with Redis's `client-output-buffer-limit pubsub`. */
 const UNREAD_BYTES_MAX = 33_554_432
@@ -58,7 +59,7 @@ export class PushWriter {
     if (this.#last?.message !== message || this.#last.pattern !== pattern)
       this.#last = { message, pattern, pushes: {} }
     const push = (this.#last.pushes[version] ??= {
-      bytes: unpooled(encodeReply(pushOf(message, pattern), version)),
+      bytes: unpooledBuffer(encodeReply(pushOf(message, pattern), version)),
       refCount: 0,
     })
     return this.charge(push)
@@ -114,14 +115,6 @@ export class PushWriter {
 const costOf = ({ bytes, refCount }: Push): number =>
   HOLDER_BYTES + (refCount === 0 ? PUSH_BYTES + bytes.length : 0)
 
-/** Copies a buffer out of Node's pool for small buffers. Otherwise one unread 50-byte message would keep a whole pool block in memory. */
-function unpooled(bytes: Buffer): Buffer {
-  if (bytes.length === bytes.buffer.byteLength) return bytes
-  const own = Buffer.allocUnsafeSlow(bytes.length)
-  bytes.copy(own)
-  return own
-}
-
 function pushOf({ kind, channel, payload }: ChannelMessage, pattern: Uint8Array | null): PushReply {
   const head =
     pattern === null ? [kind === 'sharded' ? 'smessage' : 'message'] : ['pmessage', bufferOf(pattern)]
@@ -174,7 +167,9 @@ export class PushQueue {
 
   /** Like `add`, for an encoded message that no other connection gets. */
   addEncoded(bytes: Buffer): boolean {
-    return !this.#hasEnded && this.#enqueue(this.#writer.charge({ bytes: unpooled(bytes), refCount: 0 }))
+    return (
+      !this.#hasEnded && this.#enqueue(this.#writer.charge({ bytes: unpooledBuffer(bytes), refCount: 0 }))
+    )
   }
 
   #enqueue(push: Push): boolean {

@@ -208,7 +208,11 @@ export class Connection
     if (!this.#source.needsInput) {
       if (this.#source.reader.unreadBytes > UNPARSED_BYTES_MAX) this.#backpressure.limitInput()
     } else if (this.#closer.hasInputEnded) this.#closer.close()
-    else this.#backpressure.resume()
+    else {
+      // Commands in flight may include the EXEC.
+      if (this.#pipeline.inFlight === 0) this.#source.unpoolQueued()
+      this.#backpressure.resume()
+    }
   }
 
   /** A blocked client does no work, so it returns its share of the fair queue and of the memory for large commands. */

@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net'
 import { LONG_BULK_BYTES } from '../protocol/reply.ts'
 import type { Backpressure } from './backpressure.ts'
+import { unpooledBuffer } from '../protocol/unpooled.ts'
 
 /** Buffers are joined if they are shorter than this on average. A long string comes as three buffers, which are not joined on their own. */
 const JOINED_BYTES_MAX = LONG_BULK_BYTES / 3
@@ -77,11 +78,13 @@ export class ReplyWriter {
     const socket = this.#socket
     if (!socket.writable) return void (this.#replies = [])
     this.#replies = []
+    // The limits on a backlog count its length, so the bytes that join it must not keep slabs of Node's pool alive.
+    const hasBacklog = socket.writableLength > 0
     let hasRoom = false
-    if (replies.length === 1) hasRoom = socket.write(first)
-    else if (this.#bytes < Math.min(TURN_BYTES, replies.length * JOINED_BYTES_MAX))
-      hasRoom = socket.write(Buffer.concat(replies))
-    else {
+    if (replies.length === 1 || this.#bytes < Math.min(TURN_BYTES, replies.length * JOINED_BYTES_MAX)) {
+      const bytes = replies.length === 1 ? first : Buffer.concat(replies)
+      hasRoom = socket.write(hasBacklog && bytes.length < Buffer.poolSize ? unpooledBuffer(bytes) : bytes)
+    } else {
       socket.cork()
       for (const reply of replies) socket.write(reply)
       socket.uncork()

@@ -1,6 +1,11 @@
 // Turns the input of one connection into requests, and reserves memory for large ones (docs/internals/redis-port.md, "Large calls").
 import type { ClientState, Request } from '../context.ts'
-import { QUEUED_BYTES_MAX, requestOf, requestOfSkipped } from '../dispatch/execute-command.ts'
+import {
+  QUEUED_BYTES_MAX,
+  requestOf,
+  requestOfSkipped,
+  unpooledRequest,
+} from '../dispatch/execute-command.ts'
 import type { Pipeline } from '../dispatch/pipeline.ts'
 import {
   CommandReader,
@@ -81,13 +86,27 @@ export class RequestSource {
     const isCovered = this.#large.hasRoom && (queue !== null || this.#large.lastJob === 0)
     reader.room = isCovered ? Infinity : LARGE_COMMAND_BYTES - (queue?.bytes ?? 0)
     const command = reader.next(isUnauthenticated ? unauthenticatedLimits : defaultLimits)
-    if (Array.isArray(command)) return requestOf(command)
+    if (Array.isArray(command)) {
+      const request = requestOf(command)
+      return request.definition?.mayBlock?.(request.args) === true ? unpooledRequest(request) : request
+    }
     if (command !== null) return requestOfSkipped(command, this.#commandBytesMax)
     this.needsInput = !reader.needsRoom
     // Earlier commands may take long, and the memory would lie idle meanwhile.
     if (reader.needsRoom && this.#pipeline.inFlight === 0)
       this.#large.reserveInput(queue === null ? this.#commandBytesMax : QUEUED_BYTES_MAX)
     return null
+  }
+
+  /**
+   * Called while the connection waits for input, because the rest of an open transaction may take any time to arrive. A transaction that
+   * arrives in one piece is not copied.
+   */
+  unpoolQueued(): void {
+    const { queue } = this.#client
+    if (queue === null) return
+    for (const request of queue.commands.splice(queue.unpooled)) queue.commands.push(unpooledRequest(request))
+    queue.unpooled = queue.commands.length
   }
 
   /** Releases the memory of a large command or transaction, unless it is still running, or still arriving at a connection that goes on. */

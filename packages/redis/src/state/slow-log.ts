@@ -3,6 +3,7 @@
 // The time is the command's own work (command-work.ts), up to the moment at which it blocks. A transaction appears as its EXEC. A
 // plain GET, SET or other native operation on a small value is not timed.
 import { tokenHash } from '@quorate/protocol'
+import { unpooledWords } from '../protocol/unpooled.ts'
 
 /** Redis's default is 10 ms, but commands on collections take about ten times as long here. */
 export const SLOW_MS = 100
@@ -83,5 +84,5 @@ function shortened({ name, argv, definition }: TimedCommand): Buffer[] {
     return Buffer.concat([word.subarray(0, ARGUMENT_BYTES_MAX), suffix])
   })
   if (kept.length < argv.length) shown.push(Buffer.from(`... (${argv.length - kept.length} more arguments)`))
-  return shown
+  return unpooledWords(shown)
 }

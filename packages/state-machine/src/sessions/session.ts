@@ -6,7 +6,7 @@ import { AnswerWindow } from './answer-window.ts'
 import { type Hash, hashOf } from '../hash.ts'
 import { rowReader } from '../rows/row-reader.ts'
 import { rowWriter } from '../rows/row-writer.ts'
-import { decodeStoredAnswer, encodeStoredAnswer, type StoredAnswer } from './stored-answer.ts'
+import { decodeStoredAnswer, encodeStoredAnswer, type StoredAnswer, withOwnBytes } from './stored-answer.ts'
 
 export interface Session {
   readonly id: SessionId
@@ -36,7 +36,7 @@ export function storeAnswer({ answers }: Session, sequence: number, stored: Stor
   const { epoch, version, t } = answer.position
   if (answer.type === 'applied' && answer.result.type === 'written' && answer.result.version === version)
     answers.setWritten(sequence, epoch, version, t)
-  else answers.setOther(sequence, stored)
+  else answers.setOther(sequence, withOwnBytes(stored))
 }
 
 export function hashSession({ id, ackedUpTo, lastUse, answers }: Session): Hash {

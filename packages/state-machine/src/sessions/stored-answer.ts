@@ -1,7 +1,7 @@
 // The stored answer to an executed command, or to a refused command that has the `settles` flag. The session keeps the answer until the
 // client acknowledges it (docs/internals/sessions.md, "Sessions").
 import type { Answer, Result, Value } from '@quorate/protocol'
-import { decodeValue, encodeValue, limits, programStatuses } from '@quorate/protocol'
+import { decodeValue, encodeValue, limits, programStatuses, unpooled } from '@quorate/protocol'
 import { assert, unreachable } from '../assert.ts'
 import { BadStateError } from '../rows/bad-state-error.ts'
 import { type Hash, hashOf } from '../hash.ts'
@@ -65,6 +65,23 @@ export function storedAnswer(answer: AppliedAnswer | MovedAnswer): StoredAnswer 
   assert(result.type === 'lost', `result of type ${result.type} is too large to store: ${bytes} bytes`)
   const short: AppliedAnswer = { ...answer, result: { ...result, value: null, valueOmitted: true } }
   return { answer: short, bytes: answerBytes(short.result), hash: null }
+}
+
+/** An idle session keeps its last answers until it expires, so their bytes must not keep a slab or a row alive (rule 55). */
+export function withOwnBytes(stored: StoredAnswer): StoredAnswer {
+  const { answer, bytes, hash } = stored
+  if (answer.type === 'refused') return stored
+  const result = resultWithOwnBytes(answer.result)
+  return result === answer.result
+    ? stored
+    : { answer: { type: 'applied', position: answer.position, result }, bytes, hash }
+}
+
+function resultWithOwnBytes(result: StoredResult): StoredResult {
+  if (result.type === 'program')
+    return { type: 'program', status: result.status, reply: unpooled(result.reply) }
+  if (result.type !== 'lost' || result.value?.type !== 'bytes') return result
+  return { ...result, value: { type: 'bytes', bytes: unpooled(result.value.bytes) } }
 }
 
 export function storedAnswerHash(sequence: number, stored: StoredAnswer): Hash {

@@ -2,6 +2,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { AnswerWindow } from '../../src/sessions/answer-window.ts'
+import { storeAnswer } from '../../src/sessions/session.ts'
 import { addHash, emptySum } from '../../src/hash.ts'
 import { type AppliedAnswer, storedAnswer, storedAnswerHash } from '../../src/sessions/stored-answer.ts'
 
@@ -109,4 +110,22 @@ test('E1: storing a second answer for the same sequence number throws', () => {
   expect(() => window.setWritten(7, 1, 2, 3)).toThrow('executed twice')
   window.setOther(8, storedAnswer(answerOf(8, false)))
   expect(() => window.setOther(8, storedAnswer(answerOf(8, false)))).toThrow('executed twice')
+})
+
+test('a stored answer keeps only its own bytes alive', () => {
+  const bytes = new Uint8Array(8_192).fill(7).subarray(100, 200)
+  const results = [
+    { type: 'program', status: 'replied', reply: bytes },
+    { type: 'lost', version: 1, value: { type: 'bytes', bytes }, valueOmitted: false },
+  ] as const
+  const kept = results.map((result) => {
+    const answers = new AnswerWindow()
+    const answer = { type: 'applied', position: { epoch: 1, version: 1, t: 1 }, result } as const
+    storeAnswer({ id: { group: 1, version: 1 }, ackedUpTo: 0, lastUse: 0, answers }, 1, storedAnswer(answer))
+    return answers.get(1)
+  })
+  const own = expect.toSatisfy(
+    (one: Uint8Array) => one.buffer.byteLength === 100 && Buffer.compare(one, bytes) === 0,
+  ) as unknown
+  expect(kept).toMatchObject([{ result: { reply: own } }, { result: { value: { bytes: own } } }])
 })

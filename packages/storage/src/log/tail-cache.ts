@@ -61,6 +61,7 @@ export class TailCache {
   }
 }
 
+/** The lengths suffice, because a node allocates payloads with `retainedPayload`, apart from other bytes (rule 55). */
 function memoryBytes(run: EntryRun): number {
   let bytes = 0
   for (const entry of run.entries ?? []) bytes += ENTRY_COST_BYTES + entry.payload.byteLength

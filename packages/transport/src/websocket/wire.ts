@@ -2,7 +2,7 @@
 // header nor takes a long one in parts.
 import assert from 'node:assert/strict'
 import type { Duplex } from 'node:stream'
-import { fillsItsBuffer, concatParts } from '@quorate/protocol'
+import { concatParts, unpooled } from '@quorate/protocol'
 import type { DirectEnd } from '../direct/channel.ts'
 
 /**
@@ -50,12 +50,17 @@ export class Wire {
       const bytes = this.#header(length, length)
       return void socket.write(concatParts(parts, bytes, bytes.length - length))
     }
-    // The limits on a backlog count its length, so its parts must not keep larger buffers alive.
-    const hasBacklog = socket.writableLength > 0
+    const hasBacklog = this.#hasBacklog
+    const header = this.#header(length, 0)
     socket.cork()
-    socket.write(this.#header(length, 0))
-    for (const part of parts) socket.write(hasBacklog && !fillsItsBuffer(part) ? Buffer.from(part) : part)
+    socket.write(header)
+    for (const part of parts) socket.write(hasBacklog ? unpooled(part) : part)
     socket.uncork()
+  }
+
+  /** The limits on a backlog count its length, so the bytes that join it must not keep larger buffers alive. */
+  get #hasBacklog(): boolean {
+    return this.#openSocket.writableLength > 0
   }
 
   get #openSocket(): Duplex {
@@ -67,7 +72,7 @@ export class Wire {
     const code = length < LENGTH_16 ? length : length <= 0xff_ff ? LENGTH_16 : LENGTH_64
     const lengthEnd = code < LENGTH_16 ? 2 : code === LENGTH_16 ? 4 : 10
     const end = lengthEnd + (this.#isDialling ? MASK_BYTES : 0)
-    const bytes = Buffer.allocUnsafe(end + room)
+    const bytes = this.#hasBacklog ? Buffer.allocUnsafeSlow(end + room) : Buffer.allocUnsafe(end + room)
     bytes[0] = BINARY
     bytes[1] = (this.#isDialling ? MASKED : 0) | code
     for (let at = lengthEnd - 1, rest = length; at >= 2; at -= 1, rest >>>= 8) bytes[at] = rest & 0xff

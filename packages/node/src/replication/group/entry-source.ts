@@ -1,6 +1,6 @@
 // Builds the log entries that the Raft core wants to persist. A follower takes the payloads from the append request it is handling, and a
 // leader creates them.
-import { encodeConfiguration, type EntryPayload, type GroupMessage } from '@quorate/protocol'
+import { encodeConfiguration, type EntryPayload, type GroupMessage, retainedPayload } from '@quorate/protocol'
 import type { Effects, EntryMeta } from '@quorate/raft'
 import type { LogEntry } from '@quorate/storage'
 import type { LeaderClock } from './leader-clock.ts'
@@ -83,17 +83,15 @@ export class EntrySource {
    */
   #makeEntry({ index, term, bytes, configuration }: EntryMeta): LogEntry {
     const stamp = this.#deps.clock.stamp()
-    if (configuration !== undefined)
-      return { index, term, type: 'configuration', stamp, payload: encodeConfiguration(configuration) }
+    if (configuration !== undefined) {
+      const payload = retainedPayload([encodeConfiguration(configuration)])
+      return { index, term, type: 'configuration', stamp, payload }
+    }
     const batch = bytes === 0 ? null : this.takeProposed()
     if (batch === null) return { index, term, type: 'noop', stamp, payload: new Uint8Array(0) }
     this.#deps.proposals.appended(index, term, batch)
-    const [first] = batch
-    const payload =
-      batch.length === 1 && first !== undefined
-        ? first.bytes
-        : Buffer.concat(batch.map((section) => section.bytes))
-    return { index, term, type: 'commands', stamp: first?.stamp ?? stamp, payload }
+    const payload = retainedPayload(batch.map((section) => section.bytes))
+    return { index, term, type: 'commands', stamp: batch[0]?.stamp ?? stamp, payload }
   }
 
   #receivedEntry(meta: EntryMeta): LogEntry {

@@ -20,7 +20,7 @@ const DAY_MS = 86_400_000
 const ignore = (): void => undefined
 
 /**
- * A store for express-session. Each save or touch sets the session's time to live to the time left on its cookie, and the cluster's clock
+ * A store for express-session and `@fastify/session`. Each save or touch sets the session's time to live to the time left on its cookie, and the cluster's clock
  * then expires it. A session that has ended never comes back. The store neither opens nor closes the cache, and passes failures to Express
  * as `QuorateError`s.
  */
@@ -48,6 +48,22 @@ export class QuorateSessionStore extends session.Store {
   /** Saves the session. Does nothing if it has ended since it was read. */
   override set(id: string, data: session.SessionData, callback: Callback = ignore): void {
     callbackify(() => this.#sessions.write(id, data))(callback)
+  }
+
+  /**
+   * Called by `@fastify/session` to save or regenerate a session that it has read. Replaces the session atomically. If the session has
+   * ended or has another generation, the callback gets an error with the code `ENOENT`.
+   */
+  compareAndSet(
+    id: string,
+    expectedGeneration: string,
+    data: session.SessionData,
+    callback: Callback = ignore,
+  ): void {
+    callbackify(async () => {
+      if (await this.#sessions.replace(id, expectedGeneration, data)) return
+      throw Object.assign(new Error('the session has ended or was regenerated'), { code: 'ENOENT' })
+    })(callback)
   }
 
   /** Ends a session. A request that read it earlier cannot save it again. */

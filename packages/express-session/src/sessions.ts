@@ -13,6 +13,11 @@ interface LoadedSession {
   readonly end: number | undefined
 }
 
+/** A session as `@fastify/session` stores it. Before version 11.2, it has no metadata. */
+interface FastifySessionData extends session.SessionData {
+  readonly __fastifySessionMetadata?: { readonly generation?: string }
+}
+
 const DAY_MS = 86_400_000
 /** The longest time to live that the cluster accepts. */
 const TEN_YEARS_MS = 3_650 * DAY_MS
@@ -104,6 +109,23 @@ export class Sessions {
       const { version } = await this.#entries.set(id, data, { ttl })
       this.#track(id, data, version)
     } else await this.#writeUntracked(id, data, ttl)
+  }
+
+  /**
+   * Replaces a session of `@fastify/session`, if it exists and has this generation. Resolves with false otherwise. That plugin keeps the id
+   * when it regenerates a session, so only the generation tells the ended session from its successor.
+   */
+  async replace(id: string, generation: string, data: session.SessionData): Promise<boolean> {
+    const remainingMs = remainingMsOf(data.cookie) ?? this.#ttl
+    // By default the plugin saves after every request. With `update`, the saves of one process take turns instead of conflicting.
+    const { applied, version } = await this.#entries.update(
+      id,
+      (stored) => (stored !== undefined && generationOf(id, stored) === generation ? data : undefined),
+      // With `evict`, the value and the ttl are one conditional write. Otherwise `update` would undo a `destroy` between its two writes.
+      { ttl: clampTtl(remainingMs), evict: true, attempts: ATTEMPTS_MAX },
+    )
+    if (applied && remainingMs <= 0) await this.#entries.del(id, { ifVersion: version })
+    return applied
   }
 
   /**
@@ -247,5 +269,8 @@ export class Sessions {
  */
 const hasUnchangedExpiry = (cookie: SessionCookie, { end }: LoadedSession): boolean =>
   end !== undefined && expiresAtOf(cookie) === end
+
+const generationOf = (id: string, data: FastifySessionData): string =>
+  data['__fastifySessionMetadata']?.generation ?? id
 
 const clampTtl = (ms: number): number => Math.min(Math.max(1, Math.ceil(ms)), TEN_YEARS_MS)

@@ -37,6 +37,7 @@ const app = await Application.bootstrapWithPlugins(
     displayBasePath: path.join(root, 'packages'),
     // Hides what classes inherit from Node and express-session.
     excludeExternals: true,
+    externalPattern: ['**/node_modules/**', '**/keyv/*/event-emitter.*'],
     excludeInternal: true,
     sort: ['source-order'],
     validation: { notExported: false, invalidLink: true },

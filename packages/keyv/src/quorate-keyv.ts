@@ -3,8 +3,8 @@
 // Namespaces stay separate even with `useKeyPrefix: false`. If several Keyvs share one adapter, `clear()` is refused and iterators show
 // the newest namespace; Keyv 6 refuses the second namespace at once. In Keyv 5, namespaces such as `a` and `a:b` share some keys, so a
 // `set` in one can cause a miss in the other, but never a wrong value. A `ttl` of `NaN` or `Infinity` means no expiry.
-import { EventEmitter } from 'node:events'
 import { type Cache, isWriteRefused } from '@quorate/client'
+import { EventEmitter } from './event-emitter.ts'
 import { withLocalExpiry } from './envelope.ts'
 import { Generations } from './generations.ts'
 import { normalizeTtl } from './ttl.ts'

@@ -5,12 +5,14 @@ import path from 'node:path'
 /** A program that uses the client and a node. It compiles only if the types of both are found and precise. */
 const PROGRAM = `import { type Cache, connect, QuorateError } from 'quorate'
 import { checkHistory, readHistory, type Verdict } from 'quorate/checker'
+import { QuorateKeyv } from 'quorate/keyv'
 import { createCacheHandler } from 'quorate/next'
 import { createNode, type QuorateNode } from 'quorate/node'
 import { createTestCache } from 'quorate/testing'
 
 export const verdictOf = (file: string): Verdict => checkHistory(readHistory(file)).verdict
 export const inMemory = (): Promise<Cache> => createTestCache({ timeout: '1s' })
+export const storeOf = (cache: Cache): QuorateKeyv => new QuorateKeyv(cache).on('error', (error) => error.code)
 export const handlerOf = (cache: Cache) => createCacheHandler(cache, { ttl: '1d' })
 
 interface User {

@@ -15,7 +15,7 @@ import { printLine } from '../process/report.ts'
 const FROM_GIT = `git+file://${checkout.replace(/\/$/, '')}`
 const PNPM = 'pnpm@12.21.0'
 /** From version 6 on, TypeScript's node10 module resolution is either removed or requires `ignoreDeprecations`. */
-const COMPILERS = ['5.0', '5.2', '5.4', '5.9', '6.0', '7.0']
+const COMPILERS = ['5.0', '5.2', '5.4', '5.9', '6.0', '7.0', '7.1']
 
 const USE = `
   const node = createNode({ name: 'n1', dataDirectory: 'data' })

@@ -215,6 +215,18 @@ test.each([
   await runIn(project, process.execPath, path.join(checkout, compiler), '-b', ...known)
 })
 
+test('a declaration file imports no module but the library that its adapter is for', () => {
+  // TypeScript knows Node's modules only if the program lists @types/node in `types`.
+  const dist = path.join(installed, 'dist')
+  const declarations = filesOf(dist).filter((file) => file.endsWith('.d.ts'))
+  const imports = referencesOf(dist, declarations)
+    .filter(({ target }) => !target.startsWith('.'))
+    .map(({ file, target }) => `${path.basename(file)}: ${target}`)
+  expect(new Set(imports)).toEqual(
+    new Set(['express-session.d.ts: express-session', 'unstorage.d.ts: unstorage']),
+  )
+})
+
 test('the package contains no sources, tests or source maps, and no relative reference leaves it', () => {
   const files = filesOf(installed)
   expect(files.filter((file) => /(?<!\.d)\.ts$|\.map$|\b(?:src|test)\b.*(?<!\.md)$/.test(file))).toEqual([])

@@ -1,5 +1,6 @@
 // All checks of `quorate doctor`, keyed by the names used in machine-readable output.
 import { absentNodes } from './absent-nodes.ts'
+import { sharedAddresses } from './address-checks.ts'
 import { exceededLimits, slowNearCaches, throttledClients } from './client-checks.ts'
 import { sharedDatabases } from './database-checks.ts'
 import { endingLogs, fullDisks, slowDisks, unhealthyDisks } from './disk-checks.ts'
@@ -42,6 +43,8 @@ import { sharedFailureDomains } from './failure-domain-checks.ts'
  * docs/operations/commands.md.
  */
 export const checks: Readonly<Record<string, Check>> = {
+  /** Running nodes that advertise one client address, such as that of a load balancer. */
+  'addresses are distinct': sharedAddresses,
   /** A shard without a leader. */
   'shards are served': unservedShards,
   /** A cluster that is still forming. */

@@ -209,6 +209,11 @@ export const eventCodes: Readonly<Record<string, EventCode>> = {
       'after a move, the `nodes` of one `machine` each have a copy of shard `group`; run `quorate doctor`',
   },
   address_unknown: { level: 'warn', means: 'the node listens on all addresses, and has none to advertise' },
+  address_shared: {
+    level: 'warn',
+    means:
+      'the running node `name` advertises the same `clientAddress`, so clients cannot choose between the two',
+  },
   peers_not_found: {
     level: 'warn',
     means: 'members were not reached at the addresses in `tried`; logged once, the search continues',

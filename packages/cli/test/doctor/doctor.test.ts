@@ -363,6 +363,8 @@ test.each(Object.keys(checks))(
       ...databaseChecks,
       // Its cases are in load-checks.test.ts.
       'threads keep up',
+      // Its cases are in address-checks.test.ts.
+      'addresses are distinct',
     ]).toContain(check)
     expect(checks[check]?.(infoWith())).toEqual([])
   },
@@ -440,14 +442,14 @@ describe('the doctor command', () => {
   test('doctor exits 0 if nothing is wrong, and 5 otherwise', async () => {
     expect(await terminal.type('doctor')).toEqual({
       code: 0,
-      out: 'the cluster survives the failure of 1 node\nnothing is wrong: 37 checks\n',
+      out: 'the cluster survives the failure of 1 node\nnothing is wrong: 38 checks\n',
       err: '',
     })
     terminal.cache.admin.current = { ...soundView, replaceAfterMs: 0 }
     expect(await terminal.type('doctor')).toMatchObject({
       code: 0,
       out: expect.stringMatching(
-        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\nthe cluster survives .*\nnothing is wrong: 37 checks; 1 could be better\n$/,
+        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\nthe cluster survives .*\nnothing is wrong: 38 checks; 1 could be better\n$/,
       ) as string,
     })
     terminal.cache.admin.current = { ...soundView, paused: true }

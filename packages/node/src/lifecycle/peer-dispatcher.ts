@@ -1,7 +1,7 @@
 // Dispatches each peer frame to the component that handles it, and notifies components when a peer connects. Heartbeats are handled by the
 // links instead (replication/links/peer-transport.ts).
 import { planRecord } from '@quorate/cluster'
-import { type DirId, META_GROUP, type PeerFrame, type PeerRefusal } from '@quorate/protocol'
+import { type DirId, type MapNode, META_GROUP, type PeerFrame, type PeerRefusal } from '@quorate/protocol'
 import type { NodeContext } from '../base/context.ts'
 import { PeerFault } from '../replication/heartbeat/message-validation.ts'
 import type { Replicas } from '../control/hosting/replicas.ts'
@@ -36,10 +36,13 @@ export interface PeerDispatcherDeps extends Pick<NodeContext, 'event' | 'halt'> 
   readonly router: OperationRouter
   readonly slotMover: SlotMover
   readonly broker: Broker
+  ownNode(): MapNode
 }
 
 export class PeerDispatcher implements PeerTransportListener {
   readonly #deps: PeerDispatcherDeps
+  /** The peers for which `address_shared` was logged, so that a new link does not repeat it. */
+  readonly #sharingAddress = new Set<DirId>()
 
   constructor(deps: PeerDispatcherDeps) {
     this.#deps = deps
@@ -119,6 +122,7 @@ export class PeerDispatcher implements PeerTransportListener {
   arrived(caller: InboundPeer): void {
     const { joining, level, planBroadcast } = this.#deps
     if (this.#isMember(caller.hello.dirId)) level.helloReceived(caller.hello)
+    this.#warnOfSharedAddress(caller.hello)
     joining.arrived(caller)
     planBroadcast.peerConnected(caller.hello.dirId)
     this.#deps.broker.linksChanged()
@@ -134,6 +138,14 @@ export class PeerDispatcher implements PeerTransportListener {
 
   refused(code: PeerRefusal, message: string): void {
     haltIfPermanent(this.#deps.halt, code, message)
+  }
+
+  /** Compares with the peer's hello, because the map also lists nodes that are gone, and a successor may reuse their addresses. */
+  #warnOfSharedAddress({ dirId, name, clientAddress }: MapNode): void {
+    if (clientAddress !== this.#deps.ownNode().clientAddress || this.#sharingAddress.has(dirId)) return
+    this.#sharingAddress.add(dirId)
+    const hint = `${name} has the same client address as this node: give each node its own --advertise (docs/operations/start.md, "Behind a proxy")`
+    this.#deps.event({ code: 'address_shared', peer: dirId, name, clientAddress, hint })
   }
 
   #isMember(peer: DirId): boolean {

@@ -88,6 +88,31 @@ describe('nodes', () => {
     },
   )
 
+  it('two running nodes that advertise one client address each log the name of the other', async () => {
+    const cluster = new TestCluster()
+    for (const machine of cluster.machines)
+      machine.start(machine.name === 'n3' ? {} : { advertise: 'balancer:7400' })
+    await cluster.served()
+    expect(cluster.machines.map((machine) => machine.saw('address_shared'))).toMatchObject([
+      [{ name: 'n2', clientAddress: 'balancer:7400' }],
+      [{ name: 'n1', clientAddress: 'balancer:7400' }],
+      [],
+    ])
+  })
+
+  it('no node warns if a new node takes the client address of a lost member', async () => {
+    const cluster = new TestCluster()
+    await cluster.formed()
+    cluster.machine('n3').crash({ powerLoss: false })
+    const successor = cluster.extra('n4')
+    successor.start({ advertise: clientAddress('n3'), bootstrap: [], join: [peerAddress('n1')] })
+    const holders = () =>
+      successor.status()?.nodes.filter((node) => node.clientAddress === clientAddress('n3'))
+    await cluster.until('the map has both', () => holders()?.length === 2)
+    await cluster.run(1_000)
+    expect([...cluster.machines, successor].flatMap((machine) => machine.saw('address_shared'))).toEqual([])
+  })
+
   it('a malformed address loses its secret before any event can repeat it', () => {
     const { join } = resolveNodeOptions({ name: 'n1', dataDirectory: 'nowhere', join: ['a:1?token=SECRET'] })
     expect(join).toEqual(['a:1?***'])

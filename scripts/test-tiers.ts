@@ -228,6 +228,8 @@ export const longSystemTests: readonly string[] = [
   'cli/test/commands/connect-hints.system.test.ts',
   'cli/test/commands/replay.system.test.ts',
   'cli/test/commands/unreachable.system.test.ts',
+  'cli/test/docs/frameworks.system.test.ts',
+  'cli/test/docs/proxy.system.test.ts',
   'cli/test/page/page-data.system.test.ts',
   'cli/test/serve/hostile-sockets.system.test.ts',
   'cli/test/serve/memory.system.test.ts',

@@ -219,3 +219,36 @@ it('ioredis keeps its old sharded subscriptions until it has reloaded the map, a
   await expect.poll(() => ((nowMs += 1_000), receivers()), { timeout: 10_000 }).toEqual(channels.map(() => 2))
   expect(reloads).not.toHaveBeenCalled()
 })
+
+it.each([2, 3] as const)(
+  'an idle ioredis client beside a reloading one misses no message, and both end with one subscription: RESP%i',
+  async (protocol) => {
+    const options = { shardedSubscribers: true, redisOptions: { protocol } }
+    const [idle, busy] = [await openCluster(options), await openCluster(options)]
+    const plain = new Redis(ports.get('n1') ?? 0, '127.0.0.1')
+    onTestFinished(() => plain.disconnect())
+    // The slot of this channel moves to n4. It is the only channel, so neither client shows its old node that it has reloaded.
+    const channel = 'a'
+    const [published, received] = [new Set<string>(), new Set<string>()]
+    idle.on('smessage', (_: string, message: string) => received.add(message))
+    const receivers = (): Promise<number> => {
+      const message = String(published.size)
+      published.add(message)
+      nowMs += 1_000
+      return plain.spublish(channel, message)
+    }
+    for (const cluster of [idle, busy]) await cluster.ssubscribe(channel)
+    await join()
+    // The idle client is slow to reload, so messages are published between the request and its new subscription.
+    const reloads = vi.spyOn(idle, 'refreshSlotsCache').mockReturnValue()
+    busy.refreshSlotsCache()
+    await expect.poll(receivers, { timeout: 10_000 }).toBe(3)
+    await expect
+      .poll(() => receivers().then(() => reloads.mock.calls.length), { timeout: 10_000 })
+      .toBeGreaterThan(0)
+    expect(await receivers()).toBe(3)
+    reloads.mockRestore()
+    await expect.poll(receivers, { timeout: 10_000 }).toBe(2)
+    await expect.poll(() => received, { timeout: 10_000 }).toEqual(published)
+  },
+)

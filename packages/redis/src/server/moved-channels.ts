@@ -12,7 +12,7 @@ import type { Subscriber } from '../pubsub/subscriber.ts'
 
 /**
  * How long a slot map must be unchanged. ioredis reloads the map from any node, and subscribes again only if that map differs, so all nodes
- * need the time to hear of the change.
+ * need the time to hear of the change. A client that was asked to reload gets as long to subscribe again.
  */
 const SETTLE_MS = GRACE_MS + 500
 /** A request ends at this many subscriptions, so that it does not delay heartbeats, or at this many bytes, so that it fits a message. */
@@ -32,6 +32,8 @@ interface Moved {
   readonly names: Set<string>
   /** True if another channel stays at this node. After a reload, ioredis repeats SSUBSCRIBE for such a channel. */
   readonly hasStayingChannel: boolean
+  /** The time of the first check after the node last asked the client to reload its slots. It is `Infinity` until that check. */
+  reloadRequestedAt: number
 }
 
 export class MovedChannels {
@@ -70,15 +72,22 @@ export class MovedChannels {
     if (version !== this.#version) this.#findMoved()
     const byOrigin = new Map<string, SubscribedConnection[]>()
     let since = changedAt
-    for (const [connection, { names, hasStayingChannel }] of this.#moved) {
+    const reloading = new Set<string>()
+    for (const [connection, moved] of this.#moved) {
+      const { names, hasStayingChannel } = moved
       const { isGone, resubscribedAt } = connection.subscriber
       const mayHaveReloaded = resubscribedAt >= changedAt - SETTLE_MS || !hasStayingChannel
       if (isGone || names.size === 0) this.#moved.delete(connection)
       else if (mayHaveReloaded) {
         addTo(byOrigin, originOf(connection), connection)
         since = Math.max(since, resubscribedAt)
+        moved.reloadRequestedAt = Math.min(moved.reloadRequestedAt, now)
+        if (now - moved.reloadRequestedAt < SETTLE_MS) reloading.add(originOf(connection))
       }
     }
+    // A count includes the clients that started after the change, so it can be complete before the slowest client has subscribed again.
+    for (const origin of reloading) byOrigin.delete(origin)
+    if (byOrigin.size === 0) return
     if (now - this.#askedAt < Math.min(PAUSE_SHARE * (now - since), PAUSE_MS_MAX)) return
     this.#askedAt = now
     this.#isAsking = true
@@ -89,11 +98,15 @@ export class MovedChannels {
     }
   }
 
-  /** Nodes cannot tell the clients of one origin apart, so a channel ends only when its new node has a subscription for each of them. */
+  /**
+   * Nodes cannot tell the clients of one origin apart, so a channel ends only when its new node has a subscription for each of them. If only
+   * some have one, those get each message twice, and the others must reload.
+   */
   async #endReplaced(origin: string, connections: readonly SubscribedConnection[]): Promise<void> {
     const holders = new Map<string, SubscribedConnection[]>()
     for (const connection of connections)
       for (const name of this.#stillSubscribed(connection)) addTo(holders, name, connection)
+    const mayBeIdle = new Set<SubscribedConnection>()
     for (const names of batchesOf(holders)) {
       const counts = await this.#subscriptions.count(origin, names)
       // The slot may be back, and its client would then rely on this subscription.
@@ -102,10 +115,24 @@ export class MovedChannels {
       const isDrained = this.#history.current.length === 0
       for (const [at, name] of names.entries()) {
         const old = holders.get(name) ?? []
-        if (isDrained || (counts[at] ?? 0) >= old.length)
-          for (const connection of old) this.#end(connection, name)
+        const count = counts[at] ?? 0
+        if (isDrained || count >= old.length) for (const connection of old) this.#end(connection, name)
+        else if (count > 0) for (const connection of old) mayBeIdle.add(connection)
       }
     }
+    for (const connection of mayBeIdle) this.#requestReload(connection)
+  }
+
+  /**
+   * ioredis reloads its slots after any unrequested `sunsubscribe`. This one names no channel and ends nothing. Its count must be above 0,
+   * or ioredis would leave subscriber mode and drop the messages that follow.
+   */
+  #requestReload(connection: SubscribedConnection): void {
+    const moved = this.#moved.get(connection)
+    const count = connection.subscriber.count('sharded')
+    if (moved === undefined || count === 0) return
+    moved.reloadRequestedAt = Infinity
+    connection.subscriber.push(['sunsubscribe', null, count])
   }
 
   /** Forgets the channels that the client has left. It will not subscribe to them at the new node, and the others would wait for that. */
@@ -156,7 +183,8 @@ export class MovedChannels {
     for (const connection of this.#renewingConnections()) {
       const all = connection.subscriber.client.names('sharded')
       const names = new Set(all.filter((name) => hasMoved(slotOf(name))).map(textOf))
-      this.#moved.set(connection, { names, hasStayingChannel: all.some((name) => stays(slotOf(name))) })
+      const hasStayingChannel = all.some((name) => stays(slotOf(name)))
+      this.#moved.set(connection, { names, hasStayingChannel, reloadRequestedAt: -Infinity })
     }
   }
 

@@ -71,16 +71,48 @@ it.each([
   },
 )
 
-it('a moved subscription stays until its new node has one for each client of the same host and name', async () => {
+it('the clients of one host and name are asked to reload, and keep a subscription until its new node has one for each', async () => {
   const { old, next } = afterJoin()
   const clients = [old.subscribe(['b', 'c']), old.subscribe(['c'], { resubscribedAt: -Infinity })]
-  for (const client of [{ address: '10.0.0.2:4000' }, { name: `${IOREDIS.name}:other` }, {}])
+  const pushesAt = async (now: number) => {
+    await old.check(now)
+    return clients.flatMap(({ pushes }) => pushes.splice(0))
+  }
+  for (const client of [{ address: '10.0.0.2:4000' }, { name: `${IOREDIS.name}:other` }])
     next.subscribe(['c'], client)
-  await old.check(2_500)
-  expect(clients.flatMap(({ pushes }) => pushes)).toEqual([])
+  expect(await pushesAt(2_500)).toEqual([])
   next.subscribe(['c'])
-  await old.check(3_000)
-  expect(clients.flatMap(({ pushes }) => pushes)).toEqual(['sunsubscribe,c,1', 'sunsubscribe,c,0'])
+  // A client misses a request that arrives during a reload, so the node repeats it.
+  for (const now of [3_000, 6_000]) {
+    expect(await pushesAt(now)).toEqual(['sunsubscribe,,2', 'sunsubscribe,,1'])
+    expect(await pushesAt(now + 100)).toEqual([])
+  }
+  expect(clients.map(({ names }) => names.has('c'))).toEqual([true, true])
+  next.subscribe(['c'])
+  expect(await pushesAt(9_000)).toEqual(['sunsubscribe,c,1', 'sunsubscribe,c,0'])
+})
+
+it('clients that were asked to reload get time for it, because the count may include a client that has just started', async () => {
+  const { old, next } = afterJoin()
+  const clients = [old.subscribe(['c']), old.subscribe(['c'])]
+  next.subscribe(['c'])
+  await old.check(2_500)
+  next.subscribe(['c'])
+  for (const now of [3_000, 5_499]) await old.check(now)
+  expect(clients.map(({ names }) => names.size)).toEqual([1, 1])
+  await old.check(5_500)
+  expect(clients.map(({ names }) => names.size)).toEqual([0, 0])
+})
+
+it('a client that never subscribes again is asked ever more rarely, and delays only the channels that it holds', async () => {
+  const { old, next } = afterJoin()
+  const [other, deaf] = [old.subscribe(['c', '{c}2']), old.subscribe(['c'])]
+  const { names } = next.subscribe(['c'])
+  await old.check(2_500)
+  names.add('{c}2')
+  for (let now = 3_000; now < 3_600_000; now += 1_000) await old.check(now)
+  expect([[...other.names], [...deaf.names]]).toEqual([['c'], ['c']])
+  expect(deaf.pushes.length).toBeLessThan(100)
 })
 
 it('a moved subscription stays while its new node does not answer, and the questions become rare', async () => {

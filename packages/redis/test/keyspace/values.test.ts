@@ -121,6 +121,9 @@ it.each([
   ['a\\*\\[.$', ['a*[.$'], ['ab[.$', 'a*[x$']],
   ['[a\\]]', ['a', ']'], ['\\']],
   ['x[', [], ['x', 'x[']],
+  // Redis reads `_-]` as a range, so its set takes in the rest of the pattern (docs/guide/from-redis.md, "Differences").
+  ['[a-z_-]:1', ['a:1', '_:1', '-:1'], ['a', ']', '^:1']],
+  ['[-a-z_]:1', ['a:1', '_:1', '-:1'], ['a', ']', '^:1']],
 ])('the glob pattern %j matches exactly the expected keys', (pattern, matched, others) => {
   const matches = matcherOf(Buffer.from(pattern))
   expect([...matched, ...others].filter((key) => matches(Buffer.from(key)))).toEqual(matched)

@@ -1,30 +1,59 @@
 // CLIENT LIST, INFO, KILL and UNBLOCK. `ClientDirectory` decides which clients the caller's token reaches.
 import {
   CommandError,
-  integerOf,
   keywordOf,
+  notInteger,
   OK,
-  parseOptions,
+  parseLong,
   type Reply,
   syntaxError,
+  wrongArgumentCount,
 } from '@quorate/commands'
 import type { Context } from '../context.ts'
 import type { ClientQuery } from '../state/server-info.ts'
 
-/** No client is a master or a replica, but tools ask for those too. */
-const TYPES = new Set(['normal', 'pubsub', 'master', 'replica', 'slave'])
+/** No client is a master or a replica, but tools ask for those too. `primary` is Valkey's name. */
+const TYPES = new Set(['normal', 'pubsub', 'master', 'primary', 'replica', 'slave'])
+
+function typeOf(given: Buffer): string {
+  const type = given.toString('latin1')
+  if (!TYPES.has(type.toLowerCase())) throw new CommandError(`ERR Unknown client type '${type}'`)
+  return type.toLowerCase()
+}
 
 function listFilterOf([option, ...values]: readonly Buffer[]): Pick<ClientQuery, 'ids' | 'type'> {
   if (option === undefined) return {}
-  const texts = values.map((value) => value.toString('latin1'))
-  if (keywordOf(option) === 'ID' && texts.length > 0) {
-    if (!texts.every((text) => /^-?\d{1,19}$/.test(text))) throw new CommandError('ERR Invalid client ID')
-    return { ids: [...new Set(texts)] }
+  if (keywordOf(option) === 'ID' && values.length > 0) {
+    const ids = values.map(parseLong)
+    if (ids.includes(null)) throw new CommandError('ERR Invalid client ID')
+    return { ids: [...new Set(ids.map(String))] }
   }
-  const [type] = texts
-  if (keywordOf(option) !== 'TYPE' || type === undefined || texts.length > 1) return syntaxError()
-  if (!TYPES.has(type.toLowerCase())) throw new CommandError(`ERR Unknown client type '${type}'`)
-  return { type: type.toLowerCase() }
+  const [type] = values
+  if (keywordOf(option) !== 'TYPE' || type === undefined || values.length > 1) return syntaxError()
+  return { type: typeOf(type) }
+}
+
+function killFilterOf(name: string, value: Buffer, caller: number): Partial<ClientQuery> {
+  switch (name) {
+    case 'ID': {
+      const id = parseLong(value) ?? 0n
+      if (id < 1n) throw new CommandError('ERR client-id should be greater than 0')
+      return { ids: [String(id)] }
+    }
+    case 'ADDR':
+      return { address: value.toString() }
+    case 'LADDR':
+      return { localAddress: value.toString() }
+    case 'TYPE':
+      return { type: typeOf(value) }
+    case 'USER':
+      return { user: value.toString() }
+    case 'SKIPME':
+      if (keywordOf(value) === 'YES') return { except: caller }
+      return keywordOf(value) === 'NO' ? { except: undefined } : syntaxError()
+    default:
+      return syntaxError()
+  }
 }
 
 export const listClients = async (args: readonly Buffer[], { server }: Context): Promise<Reply> =>
@@ -40,36 +69,26 @@ export async function killClients(args: readonly Buffer[], { client, server }: C
     if (ended.length === 0) throw new CommandError('ERR No such client')
     return OK
   }
-  const kinds = {
-    ID: 'value',
-    ADDR: 'value',
-    LADDR: 'value',
-    SKIPME: 'value',
-    TYPE: 'value',
-    USER: 'value',
-  } as const
-  const options = parseOptions(args, kinds)
-  if (options.size === 0) return syntaxError()
-  const [id, address, localAddress, skipMe, type, user] = Object.keys(kinds).map((name) =>
-    options.get(name)?.toString(),
-  )
-  const ended = await server.clients({
-    action: 'kill',
-    ids: id === undefined ? undefined : [id],
-    address,
-    localAddress,
-    type: type?.toLowerCase(),
-    user,
-    except: skipMe?.toLowerCase() === 'no' ? undefined : client.id,
-    caller: client.id,
-  })
-  return ended.length
+  if (args.length === 0) return wrongArgumentCount('client|kill')
+  const query: ClientQuery = { action: 'kill', except: client.id, caller: client.id }
+  // As in Redis, the last filter of a name counts, but each must be valid.
+  for (let at = 0; at < args.length; at += 2)
+    Object.assign(query, killFilterOf(keywordOf(args[at]), args[at + 1] ?? syntaxError(), client.id))
+  return (await server.clients(query)).length
 }
 
-export async function unblockClient([id, mode]: readonly Buffer[], { server }: Context): Promise<Reply> {
+export async function unblockClient(
+  [id, mode, extra]: readonly Buffer[],
+  { server }: Context,
+): Promise<Reply> {
+  if (id === undefined) return wrongArgumentCount('client|unblock')
+  if (extra !== undefined)
+    throw new CommandError(
+      "ERR unknown subcommand or wrong number of arguments for 'UNBLOCK'. Try CLIENT HELP.",
+    )
   const wanted = mode === undefined ? 'TIMEOUT' : keywordOf(mode)
   if (wanted !== 'TIMEOUT' && wanted !== 'ERROR')
     throw new CommandError('ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR')
   const action = wanted === 'ERROR' ? 'unblockWithError' : 'unblock'
-  return (await server.clients({ action, ids: [String(integerOf(id))] })).length
+  return (await server.clients({ action, ids: [String(parseLong(id) ?? notInteger())] })).length
 }

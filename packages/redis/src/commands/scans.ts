@@ -4,7 +4,6 @@ import {
   DATABASES,
   EMPTY_BUFFER,
   integerOf,
-  keywordOf,
   parseOptions,
   prefixOf,
   type Reply,
@@ -14,7 +13,7 @@ import { databaseOfKey, limits, type ScanCursor, slotOf, isLongKey } from '@quor
 import { ALL_SLOTS, rangesWithin, type SlotRange } from '../cluster/topology.ts'
 import { type Command, type Commands, type Context, keyOf } from '../context.ts'
 import { countDatabase } from '../keyspace/count-keys.ts'
-import { flushKeys } from '../keyspace/flush.ts'
+import { areFlushOptions, flushKeys } from '../keyspace/flush.ts'
 import { matcherOf } from '../keyspace/glob.ts'
 import { type KeyFilter, listedSlots, listNames } from '../keyspace/list-names.ts'
 import { ListingLimit } from '../keyspace/listing-limit.ts'
@@ -187,18 +186,16 @@ async function randomKey(_: readonly Buffer[], context: Context): Promise<Reply>
   return noteListed(context, ALL_SLOTS, chosen)[0] ?? null
 }
 
-const isFlushMode = (option: Buffer): boolean => ['SYNC', 'ASYNC'].includes(keywordOf(option))
-
 const flushCommand = (isAll: boolean): Command => ({
-  arguments: [0, 1],
+  arguments: [0, Infinity],
   run: async (given, context) => {
-    const reply = given.every(isFlushMode) ? await flushKeys(context, isAll) : syntaxError()
+    const reply = areFlushOptions(given) ? await flushKeys(context, isAll) : syntaxError()
     context.tracking.node.flushed(context.tracking.token)
     return reply
   },
   databaseWide: (stored, given, database) => [
     FLUSH_KEYS,
-    ...stored.filter((key) => given.every(isFlushMode) && (isAll || databaseOfKey(key) === database)),
+    ...stored.filter((key) => areFlushOptions(given) && (isAll || databaseOfKey(key) === database)),
   ],
 })
 

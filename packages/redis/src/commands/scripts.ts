@@ -9,6 +9,7 @@ import {
   unsupported,
 } from '@quorate/commands'
 import type { Commands, Context } from '../context.ts'
+import { areFlushOptions } from '../keyspace/flush.ts'
 import { help } from './help.ts'
 
 async function exists(shas: readonly Buffer[], { scripts, client }: Context): Promise<Reply> {
@@ -34,6 +35,7 @@ async function script(
     return unsupported(
       `ERR Unknown subcommand or wrong number of arguments for '${subcommand.toString('latin1')}'. Try SCRIPT HELP.`,
     )
+  if (!areFlushOptions(args)) throw new CommandError('ERR SCRIPT FLUSH only support SYNC|ASYNC option')
   await context.scripts.flush()
   return OK
 }
@@ -44,6 +46,8 @@ export const scriptCommands: Commands = {
     arguments: [1, Infinity],
     run: ([subcommand = EMPTY_BUFFER, ...args]) => {
       const wanted = keywordOf(subcommand)
+      if (wanted === 'FLUSH' && !areFlushOptions(args))
+        throw new CommandError('ERR FUNCTION FLUSH only supports SYNC|ASYNC option')
       // Functions cannot be loaded, so there is never anything to flush or list.
       if (wanted === 'FLUSH') return OK
       if (wanted === 'LIST') return []

@@ -4,7 +4,7 @@
 // deadlines, watchers and locks. Ordinary deletes already happen exactly once, follow moving slots, check the token's rights, and work on
 // a full disk. A flush takes time for each key, and sends each key over the network twice.
 import { QuorateError } from '@quorate/client'
-import { bufferOf, OK, prefixOf, type Reply } from '@quorate/commands'
+import { bufferOf, keywordOf, OK, prefixOf, type Reply } from '@quorate/commands'
 import { databaseOfKey, type KeyRange, pinnedDatabases } from '@quorate/protocol'
 import { ALL_SLOTS } from '../cluster/topology.ts'
 import type { ClientState, Context } from '../context.ts'
@@ -46,6 +46,10 @@ export async function flushKeys(context: Context, isAll: boolean): Promise<Reply
   if (hasStarted && error instanceof QuorateError) return partialFailure(failureOf(error))
   throw error
 }
+
+/** Every kind of flush takes SYNC, ASYNC or nothing. */
+export const areFlushOptions = (options: readonly Buffer[]): boolean =>
+  options.length <= 1 && options.every((option) => ['SYNC', 'ASYNC'].includes(keywordOf(option)))
 
 /** In standalone mode, FLUSHALL spares the databases that the client cannot select, and so the keys of Quorate's client. */
 function rangesOf({ database, settings }: ClientState, isAll: boolean): KeyRange[] {

@@ -227,3 +227,29 @@ it('CONFIG RESETSTAT resets the connections, bytes and errors, unless the token 
     /received:0\r\n.*input_bytes:12\r\ntotal_net_output_bytes:5\r\n.*total_error_replies:0\r\n/s,
   )
 })
+
+const BAD_ID = 'ERR client-id should be greater than 0'
+
+// The errors are those of Redis 7.0.
+it.each([
+  ['KILL', "ERR wrong number of arguments for 'client|kill' command"],
+  ['KILL SKIPME maybe', 'ERR syntax error'],
+  ['KILL SKIPME maybe SKIPME yes', 'ERR syntax error'],
+  ['KILL TYPE normal ID', 'ERR syntax error'],
+  ['KILL TYPE normal MAXAGE 100', 'ERR syntax error'],
+  ['KILL TYPE bogus TYPE normal', "ERR Unknown client type 'bogus'"],
+  ['KILL ID 0', BAD_ID],
+  ['KILL ID 0#', BAD_ID],
+  ['KILL ID #.0', BAD_ID],
+  ['KILL ID abc ID #', BAD_ID],
+  ['LIST ID 0#', 'ERR Invalid client ID'],
+  ['UNBLOCK', "ERR wrong number of arguments for 'client|unblock' command"],
+  [
+    'UNBLOCK # ERROR now',
+    "ERR unknown subcommand or wrong number of arguments for 'UNBLOCK'. Try CLIENT HELP.",
+  ],
+])('CLIENT %s is refused, and closes no client', async (command, error) => {
+  const { web, worker } = await startClients()
+  expect(await web.ask(`CLIENT ${command.replace('#', worker.id)}`)).toBe(`-${error}\r\n`)
+  expect(await web.names()).toEqual(['web', 'worker'])
+})

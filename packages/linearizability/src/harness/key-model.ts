@@ -1,4 +1,5 @@
 // Chooses the model of a key from the operations that the harness recorded on it.
+import { ExactNumber } from '../history/json-value.ts'
 import { type Model, REFUSED, UNKNOWN } from '../history/model.ts'
 import { counter } from '../models/counter.ts'
 import { casRegister } from '../models/register.ts'
@@ -37,9 +38,11 @@ function choose(operations: readonly Operation[]): readonly [Model, typeof regis
     if (kinds.has('incr')) return [overwrittenCounter, valueRecords]
     return [casRegister, valuesIdentifyWrites(operations) ? registerRecords : valueRecords]
   }
-  const isCounter = kinds.has('incr') || operations.some(({ seen }) => typeof seen?.value === 'number')
+  const isCounter = kinds.has('incr') || operations.some(({ seen }) => isNumber(seen?.value))
   return isCounter ? [counter, counterRecords] : [casRegister, registerRecords]
 }
+
+const isNumber = (value: unknown): boolean => typeof value === 'number' || value instanceof ExactNumber
 
 /** `registerRecords` compares values as text, so it cannot tell objects apart, or 1 from '1'. */
 function valuesIdentifyWrites(operations: readonly Operation[]): boolean {

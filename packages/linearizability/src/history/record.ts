@@ -1,6 +1,7 @@
 // The format and validation of one line of a history.
+import { withExactNumbers } from './exact-numbers.ts'
 import { HistoryError } from './history-error.ts'
-import type { JsonValue } from './json-value.ts'
+import { type JsonValue, showJson } from './json-value.ts'
 
 /**
  * - `ok`: the operation happened between call and return.
@@ -78,7 +79,7 @@ export function parseObject(text: string, line: number): Fields {
   }
   if (parsed === null || typeof parsed !== 'object' || Array.isArray(parsed))
     throw new HistoryError(line, null, ONE_PER_LINE)
-  return parsed as Fields
+  return withExactNumbers(parsed as Fields, text)
 }
 
 export function outcome(fields: Fields, line: number): Outcome {
@@ -128,6 +129,6 @@ function optionalInteger(fields: Fields, field: string, line: number): number | 
 
 export function show(value: JsonValue | undefined): string {
   if (value === undefined) return 'nothing'
-  const text = JSON.stringify(value)
+  const text = showJson(value)
   return text.length > 60 ? `${text.slice(0, 60)}...` : text
 }

@@ -1,6 +1,6 @@
 // Interns the values of a history as small integer ids, so that they can be compared with `===`.
 import { IDS_MAX } from '../limits.ts'
-import { canonicalJson, type JsonValue } from './json-value.ts'
+import { canonicalJson, type JsonValue, showJson } from './json-value.ts'
 
 /** The id of `null`, which represents a missing value. */
 export const ABSENT = 0
@@ -22,7 +22,7 @@ export class Values {
   }
 
   show(id: number): string {
-    return JSON.stringify(this.value(id))
+    return showJson(this.value(id))
   }
 
   #idIn<K>(ids: Map<K, number>, key: K, value: JsonValue): number {

@@ -1,5 +1,5 @@
 // The model of a counter. An absent counter is treated as 0. The state is the id of the counter's value.
-import { HistoryFieldError } from '../history/history-error.ts'
+import { ExactNumber, type JsonValue, showJson } from '../history/json-value.ts'
 import type { HistoryRecord } from '../history/record.ts'
 import { ABSENT, type Values } from '../history/values.ts'
 import { optionalFlag, requiredResult, unknownFunction, requiredInteger } from './fields.ts'
@@ -62,10 +62,7 @@ function step(state: number, { kind, argument, result }: Coded, values: Values):
     case GET:
       return state === result || (state === ABSENT && values.value(result) === 0) ? state : REFUSED
     case INCR: {
-      const next = count(state, values) + count(argument, values)
-      if (!Number.isSafeInteger(next))
-        throw new HistoryFieldError('value', 'the counter exceeds the safe integer range')
-      const id = values.id(next)
+      const id = values.id(sum(values.value(state) ?? 0, Number(values.value(argument))))
       return result === UNKNOWN || result === id ? id : REFUSED
     }
     case DEL:
@@ -75,8 +72,11 @@ function step(state: number, { kind, argument, result }: Coded, values: Values):
   }
 }
 
-function count(id: number, values: Values): number {
-  return Number(values.value(id) ?? 0)
+/** Each step is below 2^53, but the sum of the steps may not be. */
+function sum(count: JsonValue, by: number): JsonValue {
+  if (typeof count === 'number' && Number.isSafeInteger(count + by)) return count + by
+  const exact = BigInt(showJson(count)) + BigInt(by)
+  return Number.isSafeInteger(Number(exact)) ? Number(exact) : new ExactNumber(String(exact))
 }
 
 function show({ kind, argument, result }: Coded, values: Values): string {

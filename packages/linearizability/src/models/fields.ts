@@ -35,7 +35,7 @@ export function requiredFlag(record: HistoryRecord): number {
 
 export function requiredInteger(value: JsonValue | undefined, field: string): number {
   if (typeof value === 'number' && Number.isSafeInteger(value)) return value
-  throw new HistoryFieldError(field, 'expected an integer')
+  throw new HistoryFieldError(field, 'expected an integer between -2^53 and 2^53')
 }
 
 /** Returns the value as a list, treating `null` as an empty list. */

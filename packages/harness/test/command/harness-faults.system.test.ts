@@ -1,6 +1,8 @@
 // Real processes, disks and networks under the faults that harness.system.test.ts leaves out.
 import path from 'node:path'
 import { beforeAll, describe, it, vi } from 'vitest'
+import { ensurePackages } from '../../src/os/debian-package.ts'
+import { etcd } from '../../src/store/etcd.ts'
 import {
   type Cell,
   installPrograms,
@@ -15,7 +17,10 @@ vi.setConfig({ maxConcurrency: RUNS_AT_ONCE })
 
 const examples = path.resolve(import.meta.dirname, '../../../../docs/examples/harness')
 
-beforeAll(installPrograms, INSTALL_MS_MAX)
+beforeAll(() => {
+  installPrograms()
+  if (process.env['CI'] === 'true') ensurePackages([etcd], true)
+}, INSTALL_MS_MAX)
 
 const cells: readonly Cell[] = [
   ['full, slow and failing disks', 'cas', 'full-disk,slow-sync,failing-sync'],
@@ -35,6 +40,23 @@ describe('real processes under rarer faults', () => {
     { timeout: TIMEOUT_MS },
     async (context) => {
       await run(context, 'ok', '--nodes', '1', '--workload', 'register', '--nemesis', 'power-loss')
+    },
+  )
+
+  it.concurrent(
+    "the manual's example of a store passes under crashes",
+    { timeout: TIMEOUT_MS },
+    async (context) => {
+      await run(
+        context,
+        'ok',
+        '--system',
+        `${examples}/etcd.mjs`,
+        '--workload',
+        'register,cas',
+        '--nemesis',
+        'crash',
+      )
     },
   )
 

@@ -241,6 +241,7 @@ export const longSystemTests: readonly string[] = [
   'harness/test/features/more-features.system.test.ts',
   'harness/test/fuzz/fuzz.system.test.ts',
   'harness/test/lab/steady-delays.system.test.ts',
+  'harness/test/nightly/seeds.system.test.ts',
   'harness/test/runs/first-start.system.test.ts',
   'harness/test/runs/machines.system.test.ts',
   'harness/test/runs/network.system.test.ts',

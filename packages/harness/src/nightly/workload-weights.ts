@@ -18,8 +18,11 @@ const dense = [[], ['--slot-moves']].map((flags) => ['--time', '4', '--shards', 
 const rounds = [[], ['--near', '--slot-moves']].map((flags) => ['--time', '8', '--shards', '2', ...flags])
 /** For workloads that write what only a newer level allows. */
 const upgrades = dense.map((flags) => [...flags, '--upgrade'])
-/** A third of the seeds of `dense` have large programs already. The last set adds near caches to them. */
-const programs = [...dense, ['--time', '4', '--shards', '2', '--slot-moves', '--near', '--large']]
+const largePrograms = ['--time', '4', '--shards', '2', '--slot-moves', '--large']
+/** A third of the seeds of `dense` have large programs. The last set gives them to every seed. */
+const programs = [...dense, largePrograms]
+/** For a workload that also reads with Quorate's client. `--near` fails a run that only sends programs, which no near cache can answer. */
+const programsAndReads = [...dense, [...largePrograms, '--near']]
 
 export const workloadWeights: Readonly<Record<string, WeightedWorkload>> = {
   register: { weight: 1, flagSets: brief },
@@ -35,7 +38,7 @@ export const workloadWeights: Readonly<Record<string, WeightedWorkload>> = {
   fills: { weight: 2, flagSets: whole },
   loads: { weight: 20, flagSets: rounds },
   tags: { weight: 30, flagSets: dense },
-  scripts: { weight: 30, flagSets: programs },
+  scripts: { weight: 30, flagSets: programsAndReads },
   queues: { weight: 30, flagSets: programs },
   'consumer-groups': { weight: 10, flagSets: programs },
   'evicting-database': { weight: 10, flagSets: programs },

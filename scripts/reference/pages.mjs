@@ -11,7 +11,7 @@ export const pages = [
     title: 'Client',
     guide: 'client',
     covers: '`connect`, the methods of `Cache`, codecs and errors',
-    first: ['connect', 'ConnectOptions', 'Cache', 'Key', 'Duration', 'durationMs', 'QuorateError'],
+    first: ['connect', 'ConnectOptions', 'Cache', 'Client', 'Key', 'Duration', 'durationMs', 'QuorateError'],
   },
   {
     name: 'keyspace',

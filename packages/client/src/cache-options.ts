@@ -1,6 +1,7 @@
 // The dependencies and settings of a `QuorateCache`. A keyspace may have its own settings, but uses the same dependencies.
 import type { Admin } from './api/admin.ts'
 import type { Consistency, RetryInvalidations } from './api/options.ts'
+import type { PendingWork } from './calls/pending-work.ts'
 import type { DeadlineScopes } from './compound/deadline-scope.ts'
 import type { UpdateQueue } from './compound/update-queue.ts'
 import type { CallDispatcher } from './dispatch/call-dispatcher.ts'
@@ -25,6 +26,7 @@ export interface QuorateCacheOptions extends ValueSettings {
   readonly topology: Topology
   readonly operations: UserOperations
   readonly events: Events
+  readonly work: PendingWork
   readonly scopes: DeadlineScopes
   readonly waiters: Waiters
   readonly locks: Locks

@@ -1,9 +1,9 @@
-// Implements the public `Cache` interface: traces each call of the application, and hands it to the part that runs it.
+// Implements the public `Client` interface: traces each call of the application, and hands it to the part that runs it.
 import assert from 'node:assert/strict'
 import { QuorateError, type ShardMap } from '@quorate/protocol'
 import { AnswerDecoder } from './answer-decoder.ts'
 import type { Admin } from './api/admin.ts'
-import type { Cache } from './api/cache.ts'
+import type { Cache, Client } from './api/cache.ts'
 import type { ClientEvents, Health, Listener, NodeReport, TopologyView } from './api/cluster.ts'
 import type { Duration } from './api/duration.ts'
 import {
@@ -74,7 +74,7 @@ import type { Codec } from './values/codec.ts'
 import { valueSettings } from './values/settings.ts'
 import { withStoredForm } from './values/stringify.ts'
 
-export class QuorateCache extends RawCache implements Cache {
+export class QuorateCache extends RawCache implements Client {
   readonly admin: Admin
   readonly #options: QuorateCacheOptions
   readonly #operations: UserOperations
@@ -360,7 +360,9 @@ export class QuorateCache extends RawCache implements Cache {
     const cache = { scanKeys: this.scanKeys.bind(this), delMany: this.#delMany }
     warnOfMisspelledOptions(options)
     return traceCompoundCall('clear', prefix, () =>
-      clearKeys(cache, keyBytes(prefix), options, checkedTimeout(options.timeout, this.#options.timeoutMs)),
+      this.#options.work.track(
+        clearKeys(cache, keyBytes(prefix), options, checkedTimeout(options.timeout, this.#options.timeoutMs)),
+      ),
     )
   }
 
@@ -407,14 +409,19 @@ export class QuorateCache extends RawCache implements Cache {
     return queryAllNodes({ runtime, topology, timeoutMs, requestStatus }, options)
   }
 
+  settled(): Promise<void> {
+    const { work, retries } = this.#options
+    return retries.settled(work.settled())
+  }
+
   async close(options: CloseOptions<Duration> = none): Promise<void> {
     warnOfMisspelledOptions(options)
     const { timeout } = options
     if (timeout !== undefined && this.#closing === null) {
-      const { scopes, retries, runtime, timeoutMs } = this.#options
+      const { work, retries, runtime, timeoutMs } = this.#options
       const maxMs = checkedTimeout(timeout, timeoutMs)
       retries.retryNow()
-      await waitUntilIdle([this.#operations, scopes, retries], runtime.timers, maxMs)
+      await waitUntilIdle([work, retries], runtime.timers, maxMs)
     }
     this.#closing ??= this.#close()
     return this.#closing

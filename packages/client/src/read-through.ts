@@ -15,6 +15,7 @@ import { checkedTimeout, type Key } from './api/options.ts'
 import { checkedConsistency, relaxedReadOf } from './api/read-options.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
 import type { ReadBody } from './calls/operation-body.ts'
+import type { Generation } from './calls/pending-work.ts'
 import type { KeyHandle } from './compound/key-handle.ts'
 import { countNever, countOnce } from './fill/count-once.ts'
 import { type FillResult, isStale } from './fill/fill.ts'
@@ -44,6 +45,7 @@ export class ReadThrough {
     options: GetOrSetOptions<Duration>,
     report?: (outcome: GetOrSetOutcome) => void,
   ): Promise<V> {
+    const generation = this.#options.work.begin()
     try {
       const { timeoutMs, operations } = this.#options
       const times = fillTimes(options, checkedTimeout(options.timeout, timeoutMs))
@@ -60,12 +62,14 @@ export class ReadThrough {
       // The near cache has counted a hit, but the read from the node decides.
       if (cached !== null) this.#options.calls.links.corrections.falseHit()
       const load = withStoredForm(loader, this.#options.codec, this.#codec)
-      const result = await this.#fill(keyBytes(copied), load, options, times, body, known)
+      const result = await this.#fill(keyBytes(copied), load, options, times, body, known, generation)
       if (result.outcome === 'failed') throw result.error
       report?.(result.outcome)
       return result.value
     } catch (error) {
       throw namedError(error, 'getOrSet', key)
+    } finally {
+      this.#options.work.end(generation)
     }
   }
 
@@ -76,6 +80,7 @@ export class ReadThrough {
     times: FillTimes,
     body: ReadBody,
     known: readonly string[],
+    cause: Generation,
   ): Promise<FillResult<V>> {
     const { scopes, waiters, events, tagScope } = this.#options
     // Without a lease key there is no background reload, so a softly invalidated value would never be replaced.
@@ -102,6 +107,7 @@ export class ReadThrough {
       key,
       waiters,
       scopes,
+      cause,
       events,
       access,
       leaseKey,

@@ -1,6 +1,6 @@
 // Replaces `quorate` and `quorate/next` under the export condition `edge-light`. Next.js bundles the handler's file into middleware and
 // edge routes, which have no sockets. That file must load there, and any real use must say why it fails (docs/guide/next.md).
-import { type Cache, type Codec, QuorateError } from '@quorate/client'
+import { type Client, type Codec, QuorateError } from '@quorate/client'
 import type { IncrementalCacheHandler, NextCacheHandler, UseCacheHandler } from './next-types.ts'
 
 export { durationMs, isWriteRefused, QuorateError } from '@quorate/client'
@@ -17,18 +17,20 @@ function refuse(use: string): never {
 }
 
 /** Resolves with a client whose operations throw. The handler's file may still listen to its events. */
-export function connect(): Promise<Cache> {
+export function connect(): Promise<Client> {
   const client: object = new Proxy(
     {},
     {
       get: (_, name) => {
         if (typeof name === 'symbol' || name === 'then') return undefined
         if (['on', 'once', 'off'].includes(name)) return () => client
-        return name === 'close' ? () => Promise.resolve() : () => refuse(`Quorate's ${name}()`)
+        return name === 'close' || name === 'settled'
+          ? () => Promise.resolve()
+          : () => refuse(`Quorate's ${name}()`)
       },
     },
   )
-  return Promise.resolve(client as Cache)
+  return Promise.resolve(client as Client)
 }
 
 export const resolveCodec = (): never => refuse("Quorate's resolveCodec()")

@@ -3,4 +3,5 @@ export {
   type InterruptibleTestCache,
   type TestCache,
   type TestCacheOptions,
+  type TestClient,
 } from './test-cache.ts'

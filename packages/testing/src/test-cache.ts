@@ -1,5 +1,12 @@
 // A client with its own node in memory, for the tests of applications (docs/guide/testing.md).
-import { type Cache, connect, type ConnectOptions, type Duration, durationMs } from '@quorate/client'
+import {
+  type Cache,
+  type Client,
+  connect,
+  type ConnectOptions,
+  type Duration,
+  durationMs,
+} from '@quorate/client'
 import { limits, type OutageSwitch, QuorateError } from '@quorate/protocol'
 import { startMemoryNode } from './memory-node.ts'
 import { TestTime } from './test-time.ts'
@@ -42,11 +49,20 @@ export interface InterruptibleTestCache extends TestCache {
   comeBack(): Promise<void>
 }
 
+/** The result of `createTestCache`. Its clients have `settled`, as those of `connect` do. */
+export interface TestClient extends InterruptibleTestCache, Pick<Client, 'settled'> {
+  /** Connects another client to the same node, as `TestCache.connect` describes. */
+  connect(options?: TestCacheOptions): Promise<Client>
+}
+
 /**
  * Starts an empty node that uses no file and no port, and resolves with its client. Each call has its own entries and its own time.
  * @throws QuorateError `ARGUMENT_INVALID`, `not-done`.
  */
-export async function createTestCache(options?: TestCacheOptions): Promise<InterruptibleTestCache> {
+export function createTestCache(options?: TestCacheOptions): Promise<TestClient>
+/** This overload comes last, so that a type derived with `ReturnType` needs no `settled`. @hidden */
+export function createTestCache(options?: TestCacheOptions): Promise<InterruptibleTestCache>
+export async function createTestCache(options?: TestCacheOptions): Promise<TestClient> {
   const time = new TestTime()
   const { node, clientRuntime, clientNetwork } = await startMemoryNode(time)
   const others: Promise<Cache>[] = []
@@ -56,13 +72,13 @@ export async function createTestCache(options?: TestCacheOptions): Promise<Inter
   const assertOpen = (): void => {
     if (isClosed) throw new QuorateError('CLOSED', 'not-done', 'the test cache is closed')
   }
-  const connectClient = async (given: TestCacheOptions = {}): Promise<Cache> => {
+  const connectClient = async (given: TestCacheOptions = {}): Promise<Client> => {
     const checked = checkedOptions(given)
     if (clientNetwork.isCut && checked.lazy !== true)
       throw new QuorateError('CANNOT_CONNECT', 'not-done', 'the test cache is away', {
         hint: 'pass lazy: true, or call comeBack first',
       })
-    const client = (await connect(node.endpoint, { ...checked, runtime: clientRuntime })) as Cache &
+    const client = (await connect(node.endpoint, { ...checked, runtime: clientRuntime })) as Client &
       OutageSwitch
     connected.push(client)
     // Wait for the end of the turn, so that the caller can listen for `away` first.
@@ -78,7 +94,7 @@ export async function createTestCache(options?: TestCacheOptions): Promise<Inter
   })
   const closeClient = cache.close.bind(cache)
   // Extend the client itself instead of wrapping it, so that the code under test gets the same class as in production.
-  return Object.assign<Cache, Omit<InterruptibleTestCache, Exclude<keyof Cache, 'close'>>>(cache, {
+  return Object.assign<Client, Omit<TestClient, Exclude<keyof Client, 'close'>>>(cache, {
     advanceTime: async (duration) => {
       assertOpen()
       await time.advance(checkedAdvanceMs(duration))

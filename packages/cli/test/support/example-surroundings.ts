@@ -1,9 +1,9 @@
 /** Declares what the examples of the guides take from the reader's program. Give each name its real type: `any` would hide mistakes. */
 export const surroundings = `
-import type { Cache } from 'quorate'
+import type { Cache, Client } from 'quorate'
 
 declare global {
-  const cache: Cache
+  const cache: Client
   var quorate: Promise<Cache> | undefined
 }
 `

@@ -196,9 +196,22 @@ export interface Cache extends AsyncDisposable, Counting, Locking, Tagging {
   status(options?: OperationOptions<Duration>): Promise<readonly NodeReport[]>
   /**
    * Ends the running operations, each with its outcome, and closes sessions and connections. With a `timeout`, it first waits for the
-   * operations. You can call it again, for example to cut that wait short.
+   * operations and for background reloads. You can call it again, for example to cut that wait short.
    */
   close(options?: CloseOptions<Duration>): Promise<void>
   /** Closes the client at the end of an `await using` block. */
   [Symbol.asyncDispose](): PromiseLike<void>
+}
+
+/** The result of `connect`. It is a type of its own, so that a wrapper or a mock of `Cache` needs no `settled`. */
+export interface Client extends Cache {
+  /**
+   * Resolves when the work that this client and its keyspaces began before the call has ended: operations, background reloads, the writes
+   * of loaded values, and releases of leases and locks. Pass it to the `waitUntil` of a platform that freezes the process after a response
+   * (docs/guide/production.md, "Serverless functions").
+   *
+   * Each piece of work ends by its own timeout. The retries of `retryInvalidations` then get one more `timeout` of the client. Watches,
+   * held locks and waits for a lock do not count. Never rejects, and several calls may wait at once.
+   */
+  settled(): Promise<void>
 }

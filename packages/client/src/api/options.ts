@@ -82,8 +82,8 @@ export interface ConnectOptions<Time extends Duration = number> {
 /** Options of {@link Cache.close}. */
 export interface CloseOptions<Time extends Duration = number> {
   /**
-   * How long to wait for running operations, in ms, up to 60,000. Operations that start meanwhile also run, and so do the retries of
-   * `retryInvalidations`. Default: all operations end at once, each with its outcome.
+   * How long to wait for running operations and background reloads, in ms, up to 60,000. Operations that start meanwhile also run, and so
+   * do the retries of `retryInvalidations`. Default: all operations end at once, each with its outcome.
    */
   readonly timeout?: Time | undefined
 }

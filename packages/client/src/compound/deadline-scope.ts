@@ -1,5 +1,6 @@
 // Applies one deadline and one abort signal to a series of operations and user callbacks.
 import { type ErrorCode, QuorateError } from '@quorate/protocol'
+import type { Generation, PendingWork } from '../calls/pending-work.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import { onAbort } from '../time/abort-listeners.ts'
 import { STALL_THRESHOLD_MS } from '../time/stall-tolerant-timers.ts'
@@ -8,8 +9,8 @@ export interface DeadlineScopeOptions {
   readonly runtime: Pick<ClientRuntime, 'clock' | 'timers' | 'random'>
   readonly timeoutMs: number
   readonly signal: AbortSignal | undefined
-  /** True if no caller is waiting for the scope's work. */
-  readonly isBackground?: boolean
+  /** The work from which this scope follows, if it may outlast that work. */
+  readonly cause?: Generation
 }
 
 /** The options for an operation that runs inside the scope. */
@@ -21,15 +22,13 @@ export interface ScopedCallOptions {
 export class DeadlineScope {
   readonly #runtime: DeadlineScopeOptions['runtime']
   readonly #signal: AbortSignal | undefined
-  readonly isBackground: boolean
   #deadlineAt: number
   readonly #ends = new Set<(error: QuorateError) => void>()
   /** The error with which the scope was ended. Once it is set, no further operation starts. */
   #ended: QuorateError | null = null
 
-  constructor({ runtime, timeoutMs, signal, isBackground = false }: DeadlineScopeOptions) {
+  constructor({ runtime, timeoutMs, signal }: DeadlineScopeOptions) {
     this.#runtime = runtime
-    this.isBackground = isBackground
     this.#signal = signal
     const startedAt = this.now
     this.#deadlineAt = startedAt + timeoutMs
@@ -116,20 +115,16 @@ const CLOSED = 'the client was closed'
 
 const timedOut = (): QuorateError => new QuorateError('TIMEOUT', 'not-done', 'the deadline passed')
 
-/** The active deadline scopes of one client. */
+/** The active deadline scopes of one client. A scope is pending work even between two of its operations. */
 export class DeadlineScopes {
   readonly #runtime: DeadlineScopeOptions['runtime']
   readonly #scopes = new Set<DeadlineScope>()
+  readonly #work: PendingWork
   #isClosed = false
-  /** Called when the last non-background scope has ended. */
-  onIdle: (() => void) | null = null
 
-  constructor(runtime: DeadlineScopeOptions['runtime']) {
+  constructor(runtime: DeadlineScopeOptions['runtime'], work: PendingWork) {
     this.#runtime = runtime
-  }
-
-  get isIdle(): boolean {
-    return [...this.#scopes].every(({ isBackground }) => isBackground)
+    this.#work = work
   }
 
   async run<T>(
@@ -139,11 +134,12 @@ export class DeadlineScopes {
     const scope = new DeadlineScope({ ...options, runtime: this.#runtime })
     if (this.#isClosed) scope.end('CLOSED', CLOSED)
     this.#scopes.add(scope)
+    const generation = this.#work.begin(options.cause)
     try {
       return await work(scope)
     } finally {
       this.#scopes.delete(scope)
-      if (this.onIdle !== null && this.isIdle) this.onIdle()
+      this.#work.end(generation)
     }
   }
 

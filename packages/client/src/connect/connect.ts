@@ -2,12 +2,13 @@
 import { limits } from '@quorate/protocol'
 import { ClusterAdmin } from '../admin/cluster-admin.ts'
 import { argumentInvalid } from '../api/argument-invalid.ts'
-import type { Cache } from '../api/cache.ts'
+import type { Cache, Client } from '../api/cache.ts'
 import type { Duration } from '../api/duration.ts'
 import { warnOfUnknownOptions } from '../api/foreign-options.ts'
 import { type ConnectOptions, checkedTimeout } from '../api/options.ts'
 import { checkedConsistency } from '../api/read-options.ts'
 import { checkedRetryInvalidations, checkedTagScope } from '../api/tags.ts'
+import { PendingWork } from '../calls/pending-work.ts'
 import { DeadlineScopes } from '../compound/deadline-scope.ts'
 import { UpdateQueue } from '../compound/update-queue.ts'
 import { CallDispatcher } from '../dispatch/call-dispatcher.ts'
@@ -35,12 +36,12 @@ import { parseTarget, type ConnectTarget } from './target.ts'
  * Connects to the cluster at `QUORATE_ENDPOINTS`, by default to `quorate dev`. Token, TLS and timeout come from the same variables as for
  * the command line, unless `options` has them (docs/guide/client.md, "Environment").
  */
-export function connect(options?: ConnectOptions<Duration>): Promise<Cache>
+export function connect(options?: ConnectOptions<Duration>): Promise<Client>
 /** Connects to `target`, or as the environment says if `target` is undefined. */
 export function connect(
   target: string | readonly string[] | undefined,
   options?: ConnectOptions<Duration>,
-): Promise<Cache>
+): Promise<Client>
 /**
  * Connects to a cluster. `target` is `quorate://host:port,host:port`, or a list of `host:port`; use `quorates://` for TLS. One reachable
  * node is enough, as the client learns the others from it. Resolves when the client is ready, or at once with `lazy`. Call `close` when you
@@ -50,11 +51,16 @@ export function connect(
 export function connect(
   target: string | readonly string[],
   options?: ConnectOptions<Duration>,
+): Promise<Client>
+/** This overload comes last, so that a type derived with `ReturnType` is still `Cache`. @hidden */
+export function connect(
+  target: string | readonly string[],
+  options?: ConnectOptions<Duration>,
 ): Promise<Cache>
 export async function connect(
   first?: string | readonly string[] | ConnectOptions<Duration>,
   second: ConnectOptions<Duration> = {},
-): Promise<Cache> {
+): Promise<Client> {
   if (first === undefined) return connectTo(...fromEnvironment(process.env, second))
   if (!isOptions(first)) return connectTo(parseTarget(first), second)
   // Ignoring an address would connect the program to another cluster than it names.
@@ -76,7 +82,7 @@ const isOptions = (argument: unknown): argument is ConnectOptions<Duration> =>
 async function connectTo(
   { addresses, ...wanted }: ConnectTarget,
   options: ConnectOptions<Duration>,
-): Promise<Cache> {
+): Promise<Client> {
   warnOfUnknownOptions(options, 'connect')
   const topology = new Topology(addresses)
   const timeoutMs = checkedTimeout(options.timeout, limits.operationTimeoutMsDefault)
@@ -99,8 +105,10 @@ async function connectTo(
       throw error
     })
   const memory = near === null ? null : new NearCacheReader(near, runtime)
+  const work = new PendingWork()
   const operations = new UserOperations({
     calls,
+    work,
     large: new LargeValues(calls, runtime.timers),
     topology,
     events,
@@ -110,18 +118,19 @@ async function connectTo(
   })
   // A custom runtime may represent another machine, as in a simulation, so do not use this process's name for it.
   const holder = options.runtime === undefined ? processName : (): string => ''
-  const scopes = new DeadlineScopes(runtime)
-  const waiters = new Waiters(runtime)
-  const retries = new InvalidationRetries({ runtime, scopes, events, timeoutMs })
+  const scopes = new DeadlineScopes(runtime, work)
+  const waiters = new Waiters(runtime, work)
+  const retries = new InvalidationRetries({ runtime, scopes, work, events, timeoutMs })
   return new QuorateCache({
     runtime,
     calls,
     topology,
     operations,
     events,
+    work,
     scopes,
     waiters,
-    locks: new Locks({ runtime, topology, links: calls.links, events, timeoutMs, holder }),
+    locks: new Locks({ runtime, topology, links: calls.links, events, work, timeoutMs, holder }),
     queue: new UpdateQueue(),
     watches: new WatchRegistry({ runtime, topology, links: calls.links, operations, events }),
     admin: new ClusterAdmin({ runtime, links: calls.links, topology, scopes, timeoutMs }),

@@ -58,7 +58,7 @@ export function runMany<Item, Result>(
 
     if (items.length === 0) resolve(results)
     else operations.inBatch(batch, startMore)
-  }).finally(() => operations.closeBatch())
+  }).finally(() => operations.closeBatch(batch))
 }
 
 /** Writes each entry with backpressure, and resolves with a result or an error per key. */

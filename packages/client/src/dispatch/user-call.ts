@@ -8,6 +8,7 @@ import { Call } from '../calls/call.ts'
 import { errorOf } from '../calls/failures.ts'
 import type { Age, AppliedAnswer, Failure } from '../calls/outcome.ts'
 import { methodOf, type OperationBody, singleKeyOf } from '../calls/operation-body.ts'
+import type { Generation } from '../calls/pending-work.ts'
 import type { ProgramCall } from '../calls/program-call.ts'
 import type { Topology } from '../route/topology.ts'
 import type { CachedValue } from '../values/cached-value.ts'
@@ -40,6 +41,8 @@ export class UserCall extends Call {
   slot = 0
   /** Size of the key and value that are kept in memory for the call. */
   bytes = 0
+  /** Null until the call counts as pending work. */
+  generation: Generation | null = null
   /** The queue of a call in a batch; null for other calls. */
   queue: BatchQueue<UserCall> | null = null
   /** The program that is sent instead of a `set` of a large value, and that ends the call; null for other calls. */

@@ -17,6 +17,7 @@ import {
   type OperationBody,
   valueBytesOf,
 } from '../calls/operation-body.ts'
+import type { Generation, PendingWork } from '../calls/pending-work.ts'
 import { ProgramCall, type Sharing } from '../calls/program-call.ts'
 import { OUTSTANDING_BYTES_MAX, OUTSTANDING_OPERATIONS_MAX } from '../limits.ts'
 import { copyOf, nearName } from '../near/near-cache.ts'
@@ -40,6 +41,7 @@ import { type AnswerMapper, type CallOwner, UserCall } from './user-call.ts'
 
 export interface UserOperationsDeps {
   readonly calls: CallDispatcher
+  readonly work: PendingWork
   readonly large: LargeValues
   readonly topology: Topology
   readonly events: Events
@@ -57,10 +59,13 @@ export interface Batch {
   readonly queues: Map<GroupId, BatchQueue<UserCall>> | null
   /** True until the batch's first operation has started. */
   isNew: boolean
+  /** A batch is pending work even between two of its operations. */
+  readonly generation: Generation
 }
 
 export class UserOperations implements CallOwner {
   readonly #calls: CallDispatcher
+  readonly #work: PendingWork
   readonly #large: LargeValues
   readonly #drafts: Drafts
   readonly #topology: Topology
@@ -72,17 +77,14 @@ export class UserOperations implements CallOwner {
   #bytes = 0
   /** The number of operations in flight. */
   #count = 0
-  /** The number of unfinished batches. A batch keeps the client busy even between two of its operations. */
-  #openBatches = 0
   #closed = false
-  /** Called when the last operation in flight has ended. */
-  onIdle: (() => void) | null = null
   #batch: Batch | null = null
   /** The batches that started in this event loop turn. */
   #newBatches: Batch[] = []
 
   constructor(options: UserOperationsDeps) {
     this.#calls = options.calls
+    this.#work = options.work
     this.#large = options.large
     this.#drafts = options.calls.drafts
     this.#topology = options.topology
@@ -97,13 +99,15 @@ export class UserOperations implements CallOwner {
     this.#closed = true
   }
 
-  get isIdle(): boolean {
-    return this.#count === 0 && this.#openBatches === 0
+  #operationBegan(): Generation {
+    this.#count += 1
+    return this.#work.begin()
   }
 
-  #operationEnded(): void {
+  #operationEnded(generation: Generation | null): void {
+    assert(generation !== null, 'an operation has ended before it began')
     this.#count -= 1
-    if (this.#count === 0) this.onIdle?.()
+    this.#work.end(generation)
   }
 
   /** True if the operations or bytes in flight have reached half of the client's limit. */
@@ -116,13 +120,12 @@ export class UserOperations implements CallOwner {
    * shards answer.
    */
   openBatch(isQueued: boolean): Batch {
-    this.#openBatches += 1
-    return { startedAt: this.#calls.now, queues: isQueued ? new Map() : null, isNew: true }
+    const generation = this.#work.begin()
+    return { startedAt: this.#calls.now, queues: isQueued ? new Map() : null, isNew: true, generation }
   }
 
-  closeBatch(): void {
-    this.#openBatches -= 1
-    if (this.isIdle) this.onIdle?.()
+  closeBatch({ generation }: Batch): void {
+    this.#work.end(generation)
   }
 
   /** Runs `start`, and adds every operation that it starts synchronously to the batch. */
@@ -267,7 +270,7 @@ export class UserOperations implements CallOwner {
     const isLargeSet = body.op === 'set' && isLarge(body.value)
     // A large value travels in a program, so its draft only keeps the key for observers.
     this.#drafts.write(call, group, key, isLargeSet ? { op: 'del', condition: body.condition } : body)
-    this.#count += 1
+    call.generation = this.#operationBegan()
     this.#bytes += bytes
     if (isLargeSet) {
       this.#drafts.isolate(call)
@@ -332,7 +335,7 @@ export class UserOperations implements CallOwner {
   }
 
   applied(call: UserCall, answer: AppliedAnswer, group: GroupId, age: Age): void {
-    this.#operationEnded()
+    this.#operationEnded(call.generation)
     this.#bytes -= call.bytes
     const { op, options, attempts } = call
     if (this.#hasObserver(options)) {
@@ -351,7 +354,7 @@ export class UserOperations implements CallOwner {
   }
 
   failed(call: UserCall, { code }: Failure, outcome: Outcome): void {
-    this.#operationEnded()
+    this.#operationEnded(call.generation)
     this.#bytes -= call.bytes
     const { op, options, attempts } = call
     if (this.#hasObserver(options)) {
@@ -421,13 +424,13 @@ export class UserOperations implements CallOwner {
   }
 
   async #endOf(call: PageCall, signal: AbortSignal | undefined): Promise<CallResult> {
-    this.#count += 1
+    const generation = this.#operationBegan()
     const stop =
       signal === undefined ? undefined : onAbort(signal, () => this.#calls.fail(call, aborted(signal)))
     this.#calls.start(call, this.#calls.now)
     const end = await call.end
     stop?.()
-    this.#operationEnded()
+    this.#operationEnded(generation)
     return end
   }
 
@@ -447,13 +450,13 @@ export class UserOperations implements CallOwner {
   ): Promise<Result | Extract<CallResult, { failure: Failure }>> {
     const refusal = this.#refusal(bytes, false)
     if (refusal !== null) return Promise.resolve({ failure: refusal, outcome: 'not-done' })
-    this.#count += 1
+    const generation = this.#operationBegan()
     this.#bytes += bytes
     return new Promise((resolve) => {
       const { now } = this.#calls
       const ended = (result: Result): void => {
         this.#bytes -= bytes
-        this.#operationEnded()
+        this.#operationEnded(generation)
         resolve(result)
       }
       this.#calls.start(create(now, ended, this.#timeoutMs), now)

@@ -7,10 +7,7 @@ export interface IdleSource {
   onIdle: (() => void) | null
 }
 
-/**
- * Resolves when all components are idle at the same time, or after `maxMs`. An `update` keeps the client busy even between two of its
- * operations.
- */
+/** Resolves when all components are idle at the same time, or after `maxMs`. */
 export function waitUntilIdle(
   components: readonly IdleSource[],
   timers: ClientRuntime['timers'],

@@ -1,5 +1,6 @@
 // What one `getOrSet` call works with, and how it ends.
 import type { FillTimes, GetOrSetOutcome, LoadContext, Loader } from '../api/get-or-set-options.ts'
+import type { Generation } from '../calls/pending-work.ts'
 import type { DeadlineScopes } from '../compound/deadline-scope.ts'
 import type { KeyState, KeyHandle } from '../compound/key-handle.ts'
 import type { Events } from '../observe/events.ts'
@@ -12,6 +13,8 @@ export interface Fill<V> {
   readonly key: Uint8Array
   readonly waiters: Waiters
   readonly scopes: DeadlineScopes
+  /** The call as pending work. Its reloads, writes and releases belong to it, although they may begin later. */
+  readonly cause: Generation
   readonly events: Events
   readonly access: KeyHandle<V>
   /** The key that has the lease while a stale value stays, and its handle; null if there is no such key. */

@@ -11,7 +11,7 @@ import { loaderTimeout } from './timeout-errors.ts'
 
 /** Resolves with the key's value, loading it on a miss. */
 export async function getOrSet<V>(fill: Fill<V>, scope: DeadlineScope): Promise<FillResult<V>> {
-  const { key, waiters, access, times, scopes, signal } = fill
+  const { key, waiters, access, times, scopes, signal, cause } = fill
   const knownLoads = waiters.loads
   const readAt = scope.now
   const budget = new Budget(scope, times, waiters.runtime.timers, outerBudget())
@@ -22,7 +22,7 @@ export async function getOrSet<V>(fill: Fill<V>, scope: DeadlineScope): Promise<
     new Miss(fill, own, knownLoads).run(entry, readAt)
   if (entry?.value === undefined) return miss(scope)
   // The miss has a scope of its own, so that a slow loader can still replace the stale value after the call has returned it.
-  const reload = scopes.run({ timeoutMs: scope.remainingMs, signal, isBackground: true }, miss)
+  const reload = scopes.run({ timeoutMs: scope.remainingMs, signal, cause }, miss)
   return orStaleValue(fill, scope, reload)
 }
 

@@ -96,7 +96,7 @@ export class Load<V> implements RunningLoad {
     }
     waiter.loads.add(this)
     work.then(end, end)
-    return waiters.held(work)
+    return waiters.held(work, this.#deps.cause)
   }
 
   async #withLease(seen: Observation<V>, timeoutMs: number): Promise<FillResult<V> | NoLease> {
@@ -184,7 +184,7 @@ export class Load<V> implements RunningLoad {
       const maxMs = Math.min(times.requestTimeoutMs, times.awayAfterMs)
       this.#limit = waiters.runtime.timers.after(maxMs, () => resolve('unfinished'))
     })
-    const writing = waiters.held(this.#write(fence, value))
+    const writing = waiters.held(this.#write(fence, value), this.#deps.cause)
     this.#writing = writing
     const write = Promise.race([writing, writeTimeout])
     // No caller gets the loaded object itself until the write has ended, because the write would store that caller's changes.
@@ -255,7 +255,7 @@ export class Load<V> implements RunningLoad {
   /** Lets the other callers read again once the lease is gone. */
   #wakeAfter(released: Promise<void> | undefined): void {
     const { waiters, waiter } = this.#deps
-    if (released !== undefined) void waiters.held(released).then(() => waiter.wakeAll())
+    if (released !== undefined) void waiters.held(released, this.#deps.cause).then(() => waiter.wakeAll())
   }
 }
 

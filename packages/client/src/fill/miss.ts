@@ -211,10 +211,10 @@ export class Miss<V> {
 
   /** Waits for the load as one more caller, so that it is not aborted when the real callers give up. */
   #keep(loading: Promise<unknown>): void {
-    const { key, waiters, scopes, times } = this.#fill
+    const { key, waiters, scopes, times, cause } = this.#fill
     const keeper = waiters.join(key, times.keepMs, this.#waiter.knownLoads)
     scopes
-      .run({ timeoutMs: times.keepMs, signal: undefined, isBackground: true }, (scope) => {
+      .run({ timeoutMs: times.keepMs, signal: undefined, cause }, (scope) => {
         scope.check()
         return scope.race(loading, () => loaderTimeout(times.keepMs))
       })

@@ -20,18 +20,18 @@ export function serve<V>(fill: Fill<V>, seen: KeyState<V>, outcome: 'hit' | 'wai
 }
 
 function revalidate<V>(fill: Fill<V>, seen: KeyState<V>, leaseKey: Uint8Array): void {
-  const { waiters, scopes, times } = fill
+  const { waiters, scopes, times, cause } = fill
   const timeoutMs = Math.max(times.timeoutMs, times.keepMs)
   // The load runs under the name of the lease key. No call shares or aborts it there, and its loader may request the key itself.
   const waiter = waiters.join(leaseKey, timeoutMs, waiters.loads)
-  void scopes
-    .run({ timeoutMs, signal: undefined, isBackground: true }, async (scope) => {
-      // Without a pause, every read would try again at once.
-      if (!(await reload(fill, seen, waiter, scope)))
-        await scope.pause(REVALIDATE_PAUSE_MS, REVALIDATE_PAUSE_MS)
-    })
-    .catch(() => undefined)
-    .finally(() => waiter.leave(undefined))
+  const leave = (): void => waiter.leave(undefined)
+  void scopes.run({ timeoutMs, signal: undefined, cause }, async (scope) => {
+    const isDone = await reload(fill, seen, waiter, scope).catch(() => true)
+    const pauseMs = isDone ? 0 : Math.min(REVALIDATE_PAUSE_MS, scope.remainingMs)
+    if (pauseMs <= 0) return leave()
+    // Without a pause, every read would try again at once. The pause is no work, so neither `settled` nor the process waits for it.
+    waiters.runtime.timers.after(pauseMs, leave).keepAlive?.(false)
+  })
 }
 
 /** Resolves with false if another client is loading, or if the load failed. */

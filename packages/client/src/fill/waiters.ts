@@ -1,6 +1,7 @@
 // Tracks the keys that the `getOrSet` callers of a client wait for, and the work that may hold a fill lease.
 import { KeyMap } from '@quorate/protocol'
 import { keyName } from '../api/key.ts'
+import type { Generation, PendingWork } from '../calls/pending-work.ts'
 import { FILL_SEEN_LOADS_MAX } from '../limits.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import { type SeenLoad, type WaitedKey, type WaitedKeys, Waiter } from './waiter.ts'
@@ -9,6 +10,7 @@ export class Waiters implements WaitedKeys {
   readonly runtime: Pick<ClientRuntime, 'clock' | 'timers' | 'random'>
   /** Whether a loader has added a tag when none was expected. From then on, every load of this client takes a moment first. */
   hasUnexpectedTags = false
+  readonly #work: PendingWork
   /** Invariant: each of these keys has a caller. */
   readonly #keys = new KeyMap<string, WaitedKey>()
   /** The loads that still ran when their key's last caller left, oldest first. The next caller need not wait out a hung load again. */
@@ -20,8 +22,9 @@ export class Waiters implements WaitedKeys {
   /** Called when `#held` drops to 0. */
   #freed: () => void = () => undefined
 
-  constructor(runtime: Pick<ClientRuntime, 'clock' | 'timers' | 'random'>) {
+  constructor(runtime: Pick<ClientRuntime, 'clock' | 'timers' | 'random'>, work: PendingWork) {
     this.runtime = runtime
+    this.#work = work
   }
 
   get loads(): number {
@@ -35,10 +38,10 @@ export class Waiters implements WaitedKeys {
   }
 
   /** Tracks work that may hold a fill lease, so that closing the client can wait for it. */
-  async held<T>(work: Promise<T>): Promise<T> {
+  async held<T>(work: Promise<T>, cause: Generation): Promise<T> {
     this.#held += 1
     try {
-      return await work
+      return await this.#work.track(work, cause)
     } finally {
       this.#held -= 1
       if (this.#held === 0) this.#freed()

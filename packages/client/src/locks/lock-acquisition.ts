@@ -4,6 +4,7 @@ import type { Timer } from '@quorate/runtime'
 import type { LockSettings } from '../api/lock.ts'
 import { clientClosed, explain, REPLACED_HINT, timedOut } from '../calls/failures.ts'
 import type { Failure } from '../calls/outcome.ts'
+import type { PendingWork } from '../calls/pending-work.ts'
 import { ATTEMPTS_PER_DEADLINE, LOCK_SILENCE_MS } from '../limits.ts'
 import type { SendTime } from '../near/near-lease.ts'
 import { onAbort } from '../time/abort-listeners.ts'
@@ -22,6 +23,7 @@ const heldByAnother: Failure = { code: 'LOCK_HELD', message: 'the lock is held b
 export const waitAborted: Failure = { code: 'ABORTED', message: 'the wait for the lock was aborted' }
 
 export interface LockAcquisitionDeps extends HeldLockDeps {
+  readonly work: PendingWork
   /** The client's `timeout`. It bounds a release, and an acquisition with `timeout: 0`. */
   readonly timeoutMs: number
   /** The active acquisitions, which `close` has to end or wait for. */
@@ -105,7 +107,11 @@ export class LockAcquisition implements LockRequestOwner {
   release(): Promise<void> {
     this.#heldLock?.release()
     if (this.#deps.isClosed) return this.#released ?? Promise.resolve()
-    this.#released ??= new Promise((resolve) => {
+    return (this.#released ??= this.#deps.work.track(this.#sendRelease()))
+  }
+
+  #sendRelease(): Promise<void> {
+    return new Promise((resolve) => {
       const { runtime, acquisitions, timeoutMs } = this.#deps
       const end = (): void => {
         timer.cancel()
@@ -125,7 +131,6 @@ export class LockAcquisition implements LockRequestOwner {
       acquisitions.add(this)
       requester.send()
     })
-    return this.#released
   }
 
   /** Ends the acquisition because the client is closing. Resolves as `release` does. */

@@ -15,6 +15,7 @@ import { callbackError } from '../api/named-error.ts'
 import type { Key } from '../api/options.ts'
 import { clientClosed } from '../calls/failures.ts'
 import { CLOSE_LEASES_MS } from '../limits.ts'
+import type { PendingWork } from '../calls/pending-work.ts'
 import type { Links } from '../link/links.ts'
 import type { Events } from '../observe/events.ts'
 import type { CallTrace } from '../observe/traces.ts'
@@ -32,7 +33,7 @@ const TEMPORARY_CODES: ReadonlySet<ErrorCode> = new Set(['TIMEOUT', 'DISK_FULL',
 
 export interface LocksDeps extends Pick<
   LockAcquisitionDeps,
-  'runtime' | 'topology' | 'links' | 'events' | 'timeoutMs'
+  'runtime' | 'topology' | 'links' | 'events' | 'work' | 'timeoutMs'
 > {
   /** Returns the default holder name, which identifies this process. */
   readonly holder: () => string
@@ -43,6 +44,7 @@ export class Locks implements LockAcquisitionDeps {
   readonly topology: Topology
   readonly links: Links
   readonly events: Events
+  readonly work: PendingWork
   readonly timeoutMs: number
   readonly renewals: RenewalScheduler
   readonly acquisitions: Set<LockAcquisition> = new Set()
@@ -51,11 +53,12 @@ export class Locks implements LockAcquisitionDeps {
   readonly #closing = new AbortController()
   #lastNumber = 0
 
-  constructor({ runtime, topology, links, events, timeoutMs, holder }: LocksDeps) {
+  constructor({ runtime, topology, links, events, work, timeoutMs, holder }: LocksDeps) {
     this.runtime = runtime
     this.topology = topology
     this.links = links
     this.events = events
+    this.work = work
     this.timeoutMs = timeoutMs
     this.renewals = new RenewalScheduler(runtime.timers)
     this.#holder = holder

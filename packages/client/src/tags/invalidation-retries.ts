@@ -11,6 +11,7 @@ import { QuorateError } from '@quorate/protocol'
 import { messageOf, type Timer } from '@quorate/runtime'
 import type { Duration } from '../api/duration.ts'
 import type { OperationOptions, RetryInvalidations } from '../api/options.ts'
+import type { PendingWork } from '../calls/pending-work.ts'
 import type { DeadlineScope, DeadlineScopes } from '../compound/deadline-scope.ts'
 import { INVALIDATION_RETRY_MS, LOST_TAGS_SHOWN, PENDING_TAGS_MAX } from '../limits.ts'
 import { withoutContext } from '../observe/async-context.ts'
@@ -26,6 +27,7 @@ import {
 export interface InvalidationRetriesDeps {
   readonly runtime: Pick<ClientRuntime, 'timers' | 'random'>
   readonly scopes: DeadlineScopes
+  readonly work: PendingWork
   readonly events: Events
   /** The timeout of each retry, in ms. */
   readonly timeoutMs: number
@@ -52,6 +54,8 @@ interface Queue {
   timer: Timer | null
   isRetrying: boolean
   hasReportedRefusal: boolean
+  /** Each is called, and removes itself, when no failed invalidation is left. */
+  readonly onRetried: Set<() => void>
 }
 
 export class InvalidationRetries {
@@ -95,10 +99,34 @@ export class InvalidationRetries {
     invalidation: Invalidation,
     send: () => Promise<void>,
   ): Promise<void> {
-    if (option === false || this.#isClosed || invalidation.tags.length === 0) return send()
+    const { work } = this.#deps
+    if (option === false || this.#isClosed || invalidation.tags.length === 0) return work.track(send())
     const queue = this.#queueOf(scope, option === true ? EVERY_TAG : option.overflowTag)
-    return this.#attempt(queue, invalidation, send, isRetriable).catch((error: unknown) => {
+    return work.track(this.#attempt(queue, invalidation, send, isRetriable)).catch((error: unknown) => {
       throw isRetriable(error) && !this.#isClosed ? keptError(error) : error
+    })
+  }
+
+  /**
+   * Resolves when the invalidations so far have arrived. `attempted` resolves when their first attempts have ended. Retries never give up,
+   * so the wait for them ends after one `timeoutMs`.
+   */
+  async settled(attempted: Promise<void>): Promise<void> {
+    const queues = [...this.#queues.values()].flat()
+    await attempted
+    await Promise.all(queues.map((queue) => this.#retried(queue)))
+  }
+
+  #retried({ timer, isRetrying, onRetried }: Queue): Promise<void> {
+    if (this.#isClosed || (timer === null && !isRetrying)) return Promise.resolve()
+    return new Promise((resolve) => {
+      const end = (): void => {
+        limit.cancel()
+        onRetried.delete(end)
+        resolve()
+      }
+      const limit = this.#deps.runtime.timers.after(this.#deps.timeoutMs, end)
+      onRetried.add(end)
     })
   }
 
@@ -112,8 +140,9 @@ export class InvalidationRetries {
     this.#isClosed = true
     const queues = [...this.#queues.values()].flat()
     this.#queues.clear()
-    for (const { scope, pending, timer } of queues) {
+    for (const { scope, pending, timer, onRetried } of queues) {
       timer?.cancel()
+      for (const end of onRetried) end()
       this.#deps.events.emitOrWarn(lostError(scope.name, pending.tags), 'QUORATE_INVALIDATION_LOST')
     }
     // An earlier `close` with a timeout may still be waiting for these queues.
@@ -125,7 +154,15 @@ export class InvalidationRetries {
     const known = queues.find((queue) => queue.overflowTag === overflowTag)
     if (known !== undefined) return known
     const pending = new PendingInvalidations(overflowTag)
-    const queue = { scope, overflowTag, pending, timer: null, isRetrying: false, hasReportedRefusal: false }
+    const queue: Queue = {
+      scope,
+      overflowTag,
+      pending,
+      timer: null,
+      isRetrying: false,
+      hasReportedRefusal: false,
+      onRetried: new Set(),
+    }
     this.#queues.set(scope.name, [...queues, queue])
     return queue
   }
@@ -192,6 +229,7 @@ export class InvalidationRetries {
         )
       }
       queue.isRetrying = false
+      for (const end of queue.onRetried) end()
     } catch (error) {
       queue.isRetrying = false
       this.#schedule(queue)
@@ -204,7 +242,7 @@ export class InvalidationRetries {
   #send(scope: InvalidationTarget, { tags, kind }: Invalidation): Promise<void> {
     if (tags[0] === EVERY_TAG) return scope.invalidateAll({})
     const { scopes, timeoutMs } = this.#deps
-    return scopes.run({ timeoutMs, signal: undefined, isBackground: true }, (deadline) =>
+    return scopes.run({ timeoutMs, signal: undefined }, (deadline) =>
       scope.invalidate(tags, kind === 'soft', {}, deadline),
     )
   }

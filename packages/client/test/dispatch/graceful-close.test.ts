@@ -23,7 +23,7 @@ test('close with a timeout lets pending writes, updates and loads finish, and re
   expect(await ending(cache.get('page'))).toEqual(closed)
 })
 
-test('close waits no longer than its timeout, and does not wait for background reloads', async () => {
+test('close waits no longer than its timeout, also for a background reload', async () => {
   const { cluster, cache, other, run } = await open()
   const hanging = ending(cache.update('key', () => new Promise<number>(() => undefined)))
   const begun = cluster.time.nowMs
@@ -35,8 +35,8 @@ test('close waits no longer than its timeout, and does not wait for background r
   await cluster.time.run(1_500)
   expect(await run(other.getOrSet('stale', () => new Promise<string>(() => undefined), times))).toBe('old')
   const idleAt = cluster.time.nowMs
-  await run(other.close({ timeout: 5_000 }))
-  expect(cluster.time.nowMs - idleAt).toBeLessThan(50)
+  await run(other.close({ timeout: 1_000 }))
+  expect(cluster.time.nowMs - idleAt).toBeLessThan(1_050)
 })
 
 test('close without a timeout ends all operations at once, even while an earlier close is waiting for them', async () => {

@@ -1,5 +1,5 @@
 // Two clients of one cluster, and loaders that take some time.
-import { type Cache, type Loader, connect } from '../../src/index.ts'
+import { type Client, type Loader, connect } from '../../src/index.ts'
 import type { FakeCluster } from './fake-cluster.ts'
 import { createScripted } from './scripted.ts'
 
@@ -18,7 +18,7 @@ export async function inVirtualTime(
   await clients.run(body(clients))
 }
 
-function another(cluster: FakeCluster): Promise<Cache> {
+function another(cluster: FakeCluster): Promise<Client> {
   return cluster.time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
 }
 

@@ -2,7 +2,7 @@
 import type { ClientReply } from '@quorate/protocol'
 import { CONNECT_OPTIONS } from '../../src/api/known-names.ts'
 import {
-  type Cache,
+  type Client,
   type ConnectOptions,
   type OperationEvent,
   QuorateError,
@@ -19,7 +19,7 @@ import {
 
 export interface Scripted {
   readonly cluster: FakeCluster
-  readonly cache: Cache
+  readonly cache: Client
   readonly events: OperationEvent[]
   /** Sets what the nodes do with the next attempts of commands, in order. Later attempts are served. */
   readonly say: (

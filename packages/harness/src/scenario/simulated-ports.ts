@@ -162,7 +162,7 @@ export class SimulatedPorts implements RedisPorts {
       )
       const network = this.#observe === null ? plain : withWriteObserver(plain, this.#observe)
       const runtime = { clock: process.clock, timers: process.timers, random, network }
-      const cache = await connect([ownAddress], { codec: redisCodec, nearCacheBytes: 0, runtime })
+      const cache: Cache = await connect([ownAddress], { codec: redisCodec, nearCacheBytes: 0, runtime })
       node.watchRedisSettings((_, isConfirmed) => {
         if (isConfirmed) this.#clients.set(process, cache as Cache & RawClient)
       })

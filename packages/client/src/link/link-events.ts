@@ -10,8 +10,8 @@ export interface LinkEvents<Link> {
   mapEpoch(epoch: number): void
   /** The node sent a session grant. Returns false if the session is not known yet, because the answer that opens it has not arrived. */
   granted(grant: SessionGrant): boolean
-  /** The handshake has completed, and the node accepts requests. */
-  welcomed(link: Link): void
+  /** The handshake has completed, and the node with this name accepts requests. */
+  welcomed(link: Link, node: string): void
   /** The handshake is overdue but may still complete. Called before the queued calls are reported as unsent. */
   handshakeDelayed(link: Link, failure: Failure): void
   /** A frame from the node is overdue. Called repeatedly, until the node speaks or this returns false because nothing waits for it. */

@@ -16,6 +16,7 @@ import type { Events } from '../observe/events.ts'
 import { ReadCorrections } from '../observe/read-corrections.ts'
 import { LeaderSearch } from './leader-search.ts'
 import { MapRefresh } from '../route/map-refresh.ts'
+import { NodeDialler } from '../route/node-dialler.ts'
 import { ReplacementDetector } from './replacement-detector.ts'
 import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
@@ -46,7 +47,7 @@ export class Links implements LinkEvents<NodeLink> {
   readonly corrections: ReadCorrections
   /** The most recent connection failure. */
   lastFailure: Failure | null = null
-  readonly #deps: LinksDeps
+  readonly #deps: LinksDeps & { readonly dialler: NodeDialler }
   readonly #replacement: ReplacementDetector
   readonly #search: LeaderSearch
   readonly #links = new Map<string, NodeLink>()
@@ -61,7 +62,7 @@ export class Links implements LinkEvents<NodeLink> {
   #failures = 0
 
   constructor(deps: LinksDeps) {
-    this.#deps = deps
+    this.#deps = { ...deps, dialler: new NodeDialler(deps.runtime, deps.topology) }
     this.#replacement = new ReplacementDetector(deps.topology)
     this.#search = new LeaderSearch(deps, this)
     this.refresh = new MapRefresh(deps.runtime, deps.topology, this)
@@ -205,6 +206,10 @@ export class Links implements LinkEvents<NodeLink> {
     return this.#replacement.isSuspected
   }
 
+  identified(address: string, node: string): void {
+    this.#deps.dialler.answered(address, node)
+  }
+
   // Callbacks from individual links (`LinkEvents`).
 
   map(map: ShardMap): void {
@@ -225,7 +230,8 @@ export class Links implements LinkEvents<NodeLink> {
     return true
   }
 
-  welcomed(link: NodeLink): void {
+  welcomed(link: NodeLink, node: string): void {
+    this.identified(link.address, node)
     link.claim(this.#deps.sessions.grants)
     link.release(this.#formerHolders.get(link.address) ?? [])
     this.#formerHolders.delete(link.address)

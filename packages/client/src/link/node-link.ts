@@ -26,7 +26,7 @@ import { ProgramCall } from '../calls/program-call.ts'
 import { HANDSHAKE_TIMEOUT_MS, SILENCE_MS_MIN, UNREAD_MS_MAX, WELCOME_TIMEOUT_MS } from '../limits.ts'
 import type { NearCache } from '../near/near-cache.ts'
 import { NearLink } from '../near/near-link.ts'
-import { encodeHello } from '../route/hello.ts'
+import type { NodeDialler } from '../route/node-dialler.ts'
 import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import type { LogTime } from '../time/not-after.ts'
@@ -48,6 +48,7 @@ import { WatchLink } from './watch-link.ts'
 export interface NodeLinkDeps {
   readonly runtime: ClientRuntime
   readonly topology: Topology
+  readonly dialler: NodeDialler
   readonly deadlines: Deadlines
   readonly calls: AttemptEvents
   /** Null for a client without a near cache. */
@@ -110,7 +111,7 @@ export class NodeLink implements Destination {
 
   constructor(
     address: string,
-    { runtime, topology, deadlines, calls, near }: NodeLinkDeps,
+    { runtime, topology, dialler, deadlines, calls, near }: NodeLinkDeps,
     links: LinkEvents<NodeLink>,
     roundTripMs: number,
   ) {
@@ -132,8 +133,7 @@ export class NodeLink implements Destination {
       silent: () => this.#giveUp('TIMEOUT', 'the node stopped responding'),
     })
     this.#welcomeTimer = startHandshakeTimer(runtime.timers, WELCOME_TIMEOUT_MS, this.#handshakeDelayed)
-    this.#connection = runtime.network.dial(address, {
-      opened: () => this.#connection.send(encodeHello(topology.clusterId)),
+    this.#connection = dialler.dial(address, {
       frame: (bytes) => this.#receive(bytes),
       closed: (reason) => this.#closed(reason),
     })
@@ -330,7 +330,7 @@ export class NodeLink implements Destination {
     this.#adminRequests.welcomed(features, `${this.address}: ${nodeName}`)
     this.locks.welcomed(features)
     this.watches.welcomed(features)
-    this.#links.welcomed(this)
+    this.#links.welcomed(this, nodeName)
     this.direct.welcomed()
     this.#deadlines.failAborted(this.#batcher.requests)
     this.#armFlush(this.#runtime.clock.monotonicMs())

@@ -10,9 +10,28 @@ import {
   encodeClientFrame,
   FEATURE_LONG_KEYS,
 } from '@quorate/protocol'
+import type { Connection, ConnectionHandlers, Network } from '@quorate/runtime'
+import type { Topology } from './topology.ts'
+
+/** Connects to a node, and sends the hello once the connection is open. */
+export function dialWithHello(
+  network: Network,
+  address: string,
+  topology: Topology,
+  handlers: ConnectionHandlers,
+): Connection {
+  const connection = network.dial(address, {
+    ...handlers,
+    opened: () => {
+      handlers.opened?.()
+      connection.send(encodeHello(topology.clusterId))
+    },
+  })
+  return connection
+}
 
 /** Encodes the first frame on every connection to a node. `clusterId` is null while the client knows no cluster. */
-export function encodeHello(clusterId: ClusterId | null): Uint8Array {
+function encodeHello(clusterId: ClusterId | null): Uint8Array {
   return encodeClientFrame({
     type: 'hello',
     protocolMin: PROTOCOL_VERSION_MIN,

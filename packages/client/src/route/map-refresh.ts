@@ -3,12 +3,14 @@ import { decodeServerFrame, type ShardMap } from '@quorate/protocol'
 import type { Connection, Timer } from '@quorate/runtime'
 import { CONNECT_STAGGER_MS, MAP_REFRESH_MS_MAX, MAP_REFRESH_MS_MIN, WELCOME_TIMEOUT_MS } from '../limits.ts'
 import type { ClientRuntime } from '../runtime.ts'
-import { encodeHello } from './hello.ts'
+import { dialWithHello } from './hello.ts'
 import type { Topology } from './topology.ts'
 
 export interface MapRefreshOwner {
   /** Receives the map that a node sent. Throws if the map belongs to another cluster. */
   map(map: ShardMap): void
+  /** The node with this name has sent that map from the address. */
+  identified(address: string, node: string): void
   /** No node has sent a map; nodes of another cluster have answered at the `foreign` addresses. Returns true if another refresh is needed. */
   refreshFailed(foreign: ReadonlySet<string>): boolean
 }
@@ -79,8 +81,7 @@ export class MapRefresh {
     this.#next += 1
     this.#remainingNodes -= 1
     if (address === undefined) return this.#finish()
-    const connection = this.#runtime.network.dial(address, {
-      opened: () => connection.send(encodeHello(this.#topology.clusterId)),
+    const connection = dialWithHello(this.#runtime.network, address, this.#topology, {
       frame: (bytes) => {
         if (this.#connections.has(connection)) this.#receive(address, connection, bytes)
       },
@@ -104,6 +105,7 @@ export class MapRefresh {
         this.#pauseMs = MAP_REFRESH_MS_MIN
         this.answered()
         this.#owner.map(frame.map)
+        this.#owner.identified(address, frame.node)
         return this.#finish()
       }
       if (frame.type === 'unwelcome' && frame.code === 'WRONG_CLUSTER') this.#foreign.add(address)

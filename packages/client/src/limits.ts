@@ -146,6 +146,10 @@ export const FILL_LEASE_FRACTION = 0.4
 export const FILL_LEASE_MS = 2_000
 /** How many times a default fill lease is renewed per lease duration. */
 export const FILL_RENEWALS = 4
+/** A renewal moves a fill lease's expiry time by a multiple of this many ms, so that the remainder identifies the load. */
+export const FILL_ID_PERIOD_MS = 64
+/** A lease of fewer periods is not rounded, because it would lose over a quarter of its time. */
+export const FILL_ID_PERIODS_MIN = 4
 /**
  * A load is aborted after this many ms, unless one of its callers has a longer `timeout`. Otherwise a steady stream of callers would keep a
  * hung loader alive, and it would block them all forever.

@@ -23,8 +23,8 @@ export interface KeyState<V = unknown> {
 export interface LeaseTimes {
   readonly leaseMs: number
   /**
-   * When the lease expires, in ms on the log clock, as stored in its placeholder. The fractional part is a random id for the loader run
-   * that holds the lease, and is preserved across renewals.
+   * When the lease expires, in ms on the log clock, as stored in its placeholder. Its lowest bits identify the load that
+   * holds the lease, and renewals keep them.
    */
   readonly leaseUntil: number
 }

@@ -14,6 +14,7 @@ import type { KeyState, KeyHandle } from '../compound/key-handle.ts'
 import { FILL_RENEWALS } from '../limits.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import { leaseUntilIn, UNCACHEABLE } from '../values/placeholder.ts'
+import { renewedUntil } from './load-id.ts'
 
 /**
  * The entry that occupies a key until its loaded value is written. If the entry still exists, the key has not been deleted or
@@ -78,7 +79,8 @@ export class ExistingEntry implements Fence {
 
 export class FillLease implements Fence {
   readonly isValue = false
-  readonly loadId: number
+  /** The expiry time with which the lease was acquired. It holds the load's id. */
+  readonly firstUntil: number
   readonly #access: KeyHandle
   readonly #times: FillTimes
   readonly #timers: ClientRuntime['timers']
@@ -101,7 +103,7 @@ export class FillLease implements Fence {
     timers: ClientRuntime['timers'],
   ) {
     this.#access = access
-    this.loadId = loadIdOf(leaseUntil)
+    this.firstUntil = leaseUntil
     this.#version = version
     this.#expiryTimes = [leaseUntil]
     this.#times = times
@@ -171,7 +173,7 @@ export class FillLease implements Fence {
       // Stop renewing if the key was deleted or overwritten, or another client now holds the lease.
       if (!this.#isOwn(seen)) return
       const known = leaseUntilOf(seen)
-      const leaseUntil = seen.t + leaseMs + loadIdOf(known)
+      const leaseUntil = renewedUntil(known, seen.t, leaseMs)
       this.#expiryTimes = [known, leaseUntil]
       const held = await this.#access.writeLease(seen, { leaseMs, leaseUntil }, { timeout: leaseMs })
       if (!held.applied) return
@@ -217,9 +219,6 @@ export function leaseKeyOf(key: Uint8Array): Uint8Array | null {
   leaseKey.set(key, FILL_LEASE_PREFIX.byteLength)
   return leaseKey
 }
-
-/** Returns the id of the load that holds the lease. Renewals keep it. */
-export const loadIdOf = (leaseUntil: number): number => leaseUntil % 1
 
 /** Whether the key holds the marker for a loaded value that could not be stored. */
 export const isMarkedUncacheable = (seen: KeyState): boolean => leaseUntilOf(seen) === UNCACHEABLE

@@ -115,9 +115,9 @@ export class Load<V> implements RunningLoad {
       return 'away'
     }
     this.#become({ name: 'leased', number: waiters.nextLoadNumber(), heldAt: this.#deps.scope.now })
-    waiter.sawLease(lease.loadId)
+    waiter.sawLease(lease.firstUntil)
     const fence = seen.leaseAccess === access ? lease : new ExistingEntry(access, seen.entry, lease)
-    return this.#load(fence, moment).finally(() => waiter.leaseEnded(lease.loadId))
+    return this.#load(fence, moment).finally(() => waiter.leaseEnded(lease.firstUntil))
   }
 
   /** Waits for the moment of a call with tags. Resolves with true if their shard is away. `#load` reports any other error. */

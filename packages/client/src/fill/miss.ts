@@ -10,7 +10,7 @@ import type { KeyState } from '../compound/key-handle.ts'
 import type { Prefetched } from '../tags/tag-scope.ts'
 import { Budget } from './budget.ts'
 import { type Fill, type FillResult, isServable, type Observation, observationOf } from './fill.ts'
-import { isMarkedUncacheable, leaseUntilOf, loadIdOf } from './lease.ts'
+import { isMarkedUncacheable, leaseUntilOf } from './lease.ts'
 import { Load } from './load.ts'
 import { afterRead, nextStep, NO_LEASES, type SeenLeases, type Situation } from './next-step.ts'
 import { outerBudget } from './recursion-guard.ts'
@@ -182,7 +182,7 @@ export class Miss<V> {
     const until = found === 'lease' ? storedUntil : 0
     // The lease may belong to a load of this client that has ended during the read, and must not be remembered as running.
     if (storedUntil > 0 && this.#waiter.sharedResult(false) !== null) return seen
-    const loadMs = this.#waiter.sawLease(storedUntil > 0 ? loadIdOf(storedUntil) : null) ?? 0
+    const loadMs = this.#waiter.sawLease(storedUntil > 0 ? storedUntil : null) ?? 0
     const ageMs = until > 0 ? loadMs : 0
     this.#leases = afterRead(this.#leases, { until, ageMs, t: seen.lease.t }, this.#fill.times)
     // A call that has waited in vain has no time to spare for the lease, unless its wait was short.

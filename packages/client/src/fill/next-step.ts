@@ -1,7 +1,7 @@
 // Decides whether a `getOrSet` that missed serves, waits, loads or gives up on the cluster (docs/internals/loads.md). All of it is pure.
 import type { FillTimes } from '../api/get-or-set-options.ts'
 import { FILL_LEASES_MAX, FILL_LOADS_MAX, FILL_SLOWDOWN } from '../limits.ts'
-import { loadIdOf } from './lease.ts'
+import { shortIdOf } from './load-id.ts'
 import { type LoadState, startedAfter } from './load-state.ts'
 
 /** The leases that the reads of one call have found. */
@@ -79,7 +79,7 @@ export function afterRead(
 ): SeenLeases {
   // With `lease` or `keepLoading`, the caller has said how long a load may take.
   const isHung = ageMs >= timeoutMs && isRenewed && keepMs === 0
-  const isGone = before.until > 0 && (until === 0 || loadIdOf(until) !== loadIdOf(before.until))
+  const isGone = before.until > 0 && (until === 0 || shortIdOf(until) !== shortIdOf(before.until))
   // A lease that is gone before its expiry has produced no value, and the next one is likely to end the same way. A lease that has expired
   // probably had a holder that died, so the next holder is worth waiting for.
   const isReleased = isGone && t < Math.floor(before.until)

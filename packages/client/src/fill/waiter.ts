@@ -4,6 +4,7 @@ import { QuorateError } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { FILL_PAUSE_MS_MAX, FILL_PAUSE_MS_MIN } from '../limits.ts'
 import type { ClientRuntime } from '../runtime.ts'
+import { afterLease, type SeenLoad, shortIdOf } from './load-id.ts'
 import { type LoadState, startedAfter } from './load-state.ts'
 import type { LocalLoads } from './next-step.ts'
 import type { Replay } from './shared-result.ts'
@@ -12,12 +13,6 @@ import type { Replay } from './shared-result.ts'
 export interface RunningLoad {
   readonly state: LoadState
   abort(reason: unknown): void
-}
-
-/** The load whose lease a caller saw last, and since when this client sees it, in monotonic ms. */
-export interface SeenLoad {
-  readonly id: number
-  readonly since: number
 }
 
 export interface LoadResult {
@@ -130,17 +125,18 @@ export class Waiter {
     for (const resolve of waited.paused.splice(0)) resolve()
   }
 
-  /** Notes the load that holds the key's lease, or null for none. Returns for how long this client has seen that load run, in ms. */
-  sawLease(id: number | null): number | null {
+  /** Notes the expiry time of the key's lease, or null for none. Returns for how long this client has seen its load run, in ms. */
+  sawLease(until: number | null): number | null {
     const waited = this.#waited
     const now = this.#keys.runtime.clock.monotonicMs()
-    if (id !== waited.seenLoad?.id) waited.seenLoad = id === null ? null : { id, since: now }
+    waited.seenLoad = until === null ? null : afterLease(waited.seenLoad, until, now)
     return waited.seenLoad && now - waited.seenLoad.since
   }
 
   /** Notes the end of a load of this client, so that it is not remembered as running. */
-  leaseEnded(id: number): void {
-    if (this.#waited.seenLoad?.id === id) this.#waited.seenLoad = null
+  leaseEnded(until: number): void {
+    const { seenLoad } = this.#waited
+    if (seenLoad !== null && shortIdOf(seenLoad.until) === shortIdOf(until)) this.#waited.seenLoad = null
   }
 
   loaderTook(ms: number): void {

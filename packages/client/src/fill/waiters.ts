@@ -4,7 +4,8 @@ import { keyName } from '../api/key.ts'
 import type { Generation, PendingWork } from '../calls/pending-work.ts'
 import { FILL_SEEN_LOADS_MAX } from '../limits.ts'
 import type { ClientRuntime } from '../runtime.ts'
-import { type SeenLoad, type WaitedKey, type WaitedKeys, Waiter } from './waiter.ts'
+import { type SeenLoad, whileUnwatched } from './load-id.ts'
+import { type WaitedKey, type WaitedKeys, Waiter } from './waiter.ts'
 
 export class Waiters implements WaitedKeys {
   readonly runtime: Pick<ClientRuntime, 'clock' | 'timers' | 'random'>
@@ -96,6 +97,6 @@ export class Waiters implements WaitedKeys {
     if (seenLoad === null) return
     const [oldest] = this.#seenLoads.keys()
     if (oldest !== undefined && this.#seenLoads.size >= FILL_SEEN_LOADS_MAX) this.#seenLoads.delete(oldest)
-    this.#seenLoads.set(name, seenLoad)
+    this.#seenLoads.set(name, whileUnwatched(seenLoad))
   }
 }

@@ -136,6 +136,52 @@ test('a client that remembers a hung load waits for the next load of that key', 
     ])
   }))
 
+test.each([
+  ['has seen renewals', undefined],
+  ['has seen no renewal', 50],
+])('a client that %s of a hung load waits for a new load with the same random fraction', (_, abortMs) =>
+  inVirtualTime(async ({ cluster, cache }) => {
+    const { addresses, runtime } = cluster
+    const holder = await connect(addresses, {
+      runtime: { ...runtime, random: { ...runtime.random, next: () => 0.5 } },
+    })
+    const options = { timeout: 1_000 }
+    const hung = timed(cluster, () => holder.getOrSet('key', hangsOnce(), { timeout: 1_500 }))
+    await sleep(cluster, 10)
+    const controller = new AbortController()
+    if (abortMs !== undefined) runtime.timers.after(abortMs, () => controller.abort())
+    await timed(cluster, () =>
+      cache.getOrSet('key', () => 'unused', { ...options, signal: controller.signal }),
+    )
+    await hung
+    await sleep(cluster, 1_000)
+    const next = holder.getOrSet('key', slow(cluster, 'row', 300).loader, options)
+    await sleep(cluster, 10)
+    expect(await Promise.all([next, cache.getOrSet('key', () => 'needless', options)])).toEqual([
+      'row',
+      'row',
+    ])
+  }),
+)
+
+test('a client remembers the hung load of an old release, whose renewals keep only the fraction', () =>
+  inVirtualTime(async ({ cluster, cache }) => {
+    let version = 100
+    const renew = (): void => {
+      const value = placeholder(cluster.logTime() + 400.5)
+      cluster.group(1).entries.set('key', { version: (version += 1), value })
+      cluster.time.timers.after(101, renew)
+    }
+    renew()
+    const ends = await callSteadily(
+      cluster,
+      [cache],
+      { stepMs: 1_500, steps: 2, timeout: 1_000 },
+      () => 'row',
+    )
+    expect(ends).toMatchObject([{ end: 'TIMEOUT' }, { end: 'row', ms: 2 }])
+  }))
+
 test('a hung load keeps its age if its lease is renewed just after its expiry', () =>
   inVirtualTime(async ({ cluster, cache }) => {
     await cache.set('key', 1)

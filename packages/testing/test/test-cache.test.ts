@@ -81,6 +81,53 @@ test('an operation in flight times out when advanceTime passes its deadline', as
   expect(failed).toHaveBeenCalledWith(expect.objectContaining({ code: 'TIMEOUT' }))
 })
 
+/** Blocks the event loop for longer than the timeouts below. */
+function stall(): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 450)
+}
+
+describe('a stall of the process', () => {
+  test.each(['during the request', 'in the loader'])('%s causes no second load', async (when) => {
+    const cache = await open()
+    let loads = 0
+    const loader = (): number => {
+      if (when === 'in the loader') stall()
+      return (loads += 1)
+    }
+    const first = cache.getOrSet('row', loader, { timeout: 400 })
+    if (when === 'during the request') setImmediate(() => setImmediate(stall))
+    expect(await first).toBe(1)
+    expect(await cache.getOrSet('row', loader)).toBe(1)
+  })
+
+  test('lets no update time out', async () => {
+    const cache = await open({ timeout: 400 })
+    await cache.update('count', async () => {
+      await cache.advanceTime(0)
+      stall()
+      return 1
+    })
+    expect(await cache.get('count')).toBe(1)
+  })
+
+  test('counts as real time while no client waits for anything', async () => {
+    const cache = await open()
+    await cache.set('key', 1, { ttl: 400 })
+    await cache.advanceTime(0)
+    stall()
+    expect(await cache.get('key')).toBeUndefined()
+  })
+})
+
+test('settled waits for the release of a lock, which nobody awaits', async () => {
+  const cache = await createTestCache()
+  onTestFinished(() => cache.close())
+  const released = vi.fn<() => void>()
+  void (await cache.lock('job')).release().then(released)
+  await cache.settled()
+  expect(released).toHaveBeenCalled()
+})
+
 test('a watch stays open when time advances by days, and reports an expiry', async () => {
   const cache = await open()
   await cache.set('user:1', 1, { ttl: '6d' })

@@ -8,6 +8,14 @@ import type { Timer, Timers } from '../timers.ts'
 /** A request and its answer take about ten turns. Without a limit, a program that sends requests in a loop would block `settle` forever. */
 const SETTLE_TURNS_MAX = 100
 
+/**
+ * While the foreground waits for something, the clock passes a due timer by at most this many ms. A stall of the process then causes no
+ * timeout. Ordinary lateness of timers still counts, or the clock would fall behind a test that sleeps.
+ */
+const LATE_MS_MAX = 20
+/** The same limit while a callback waits for the end of the turn. It is lower, because one request takes many turns. */
+const TURN_MS_MAX = 2
+
 interface ArmedTimer {
   /** Monotonic ms, including the skipped time. */
   readonly dueAt: number
@@ -19,7 +27,7 @@ interface ArmedTimer {
 export class SkippableTime {
   /** The wall clock does not use `Date`, which a test runner may have replaced before this module was loaded. */
   readonly clock: Clock = {
-    monotonicMs: () => now() + this.#skippedMs,
+    monotonicMs: () => this.#read(),
     wallMs: () => Math.floor(performance.timeOrigin + this.clock.monotonicMs()),
   }
   /** Timers that keep the process alive. */
@@ -27,9 +35,13 @@ export class SkippableTime {
   /** Timers that let the process exit. */
   readonly background: Timers = this.#timers(false)
   readonly #armed = new Set<ArmedTimer>()
-  #skippedMs = 0
+  /** The skipped time, minus the stalls that were left out. */
+  #offsetMs = 0
+  /** The clock's last reading. Invariant: the clock is read before the timers or immediates change, so a stall is judged by its own state. */
+  #readMs = now()
   /** The number of callbacks that wait for the end of a turn. */
   #immediates = 0
+  #foregroundImmediates = 0
 
   /** Returns the ms until the next foreground timer is due, or Infinity if none is armed. */
   untilForegroundMs(): number {
@@ -40,7 +52,8 @@ export class SkippableTime {
 
   /** Moves the clock in one jump, fires the overdue timers in order, and settles. A timer that re-arms itself fires only once. */
   async skip(ms: number): Promise<void> {
-    this.#skippedMs += ms
+    this.#readMs = this.#read() + ms
+    this.#offsetMs += ms
     for (const timer of [...this.#armed].toSorted((one, other) => one.dueAt - other.dueAt))
       this.#endOfTurn(() => this.#fireIfDue(timer))
     await this.settle()
@@ -54,10 +67,30 @@ export class SkippableTime {
     }
   }
 
+  #read(): number {
+    const realMs = now()
+    const ms = realMs + this.#offsetMs
+    const limitMs = ms - this.#readMs > TURN_MS_MAX ? this.#limitMs() : Infinity
+    if (ms > limitMs) this.#offsetMs = limitMs - realMs
+    return (this.#readMs = Math.max(this.#readMs, Math.min(ms, limitMs)))
+  }
+
+  /** Returns how far the clock may have moved since its last reading. */
+  #limitMs(): number {
+    let isWaiting = this.#foregroundImmediates > 0
+    let dueAt = Infinity
+    for (const timer of this.#armed) {
+      isWaiting ||= timer.isForeground
+      dueAt = Math.min(dueAt, timer.dueAt)
+    }
+    if (!isWaiting) return Infinity
+    return this.#immediates > 0 ? this.#readMs + TURN_MS_MAX : Math.max(dueAt, this.#readMs) + LATE_MS_MAX
+  }
+
   #timers(isForeground: boolean): Timers {
     return {
       after: (delayMs, callback) => this.#after(delayMs, callback, isForeground),
-      endOfTurn: (callback) => this.#endOfTurn(callback),
+      endOfTurn: (callback) => this.#endOfTurn(callback, isForeground),
     }
   }
 
@@ -70,6 +103,7 @@ export class SkippableTime {
     return {
       cancel: () => this.#disarm(timer),
       keepAlive: (keepsAlive) => {
+        this.#read()
         timer.isForeground = isForeground && keepsAlive
         if (timer.isForeground) timer.handle?.ref()
         else timer.handle?.unref()
@@ -77,10 +111,15 @@ export class SkippableTime {
     }
   }
 
-  #endOfTurn(callback: () => void): void {
-    this.#immediates += 1
+  #endOfTurn(callback: () => void, isForeground: boolean = false): void {
+    const count = (change: number): void => {
+      this.#read()
+      this.#immediates += change
+      if (isForeground) this.#foregroundImmediates += change
+    }
+    count(1)
     setImmediate(() => {
-      this.#immediates -= 1
+      count(-1)
       callback()
     })
   }
@@ -100,6 +139,7 @@ export class SkippableTime {
   }
 
   #disarm(timer: ArmedTimer): void {
+    this.#read()
     clearTimeout(timer.handle)
     this.#armed.delete(timer)
   }

@@ -22,6 +22,10 @@ declare module 'pg' {
     end(): Promise<void>
   }
 }
+declare module 'pino' {
+  const pino: { (options: object): object; stdSerializers: { err(error: Error): object } }
+  export default pino
+}
 declare module 'postgres-interval' {
   export default function Interval(text: string): { toPostgres(): string }
 }

@@ -1,4 +1,4 @@
-// Installs, compiles and starts the recipes of docs/guide/frameworks.md, each in a project of its own.
+// Installs, compiles and starts the recipes of docs/guide/frameworks.md. Each recipe gets a project of its own.
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'

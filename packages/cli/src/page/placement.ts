@@ -28,6 +28,8 @@ export function placementOf({ map, nodes, shards, view }: ClusterInfo): ShardOve
     .filter(({ group }) => group !== META_GROUP)
     .map((summary) => {
       const { group, leader, term, slots, keys, bytes } = summary
+      // A new replica does not know that it is a learner until it has its snapshot, so the leader's list counts.
+      const learners = (leader === null ? null : copies.get(group)?.get(leader))?.learners ?? []
       return {
         shard: group,
         leader,
@@ -37,7 +39,7 @@ export function placementOf({ map, nodes, shards, view }: ClusterInfo): ShardOve
         keys,
         bytes,
         copies: [...(copies.get(group) ?? [])]
-          .map(([node, replica]) => copyOf(node, replica, summary))
+          .map(([node, replica]) => copyOf(node, replica, summary, learners))
           .toSorted((one, other) => byName.compare(one.node, other.node)),
       }
     })
@@ -47,9 +49,11 @@ function copyOf(
   node: string,
   replica: ShardStatus | null,
   { leader, commitIndex }: ShardSummary,
+  learners: readonly string[],
 ): CopyOverview {
   if (replica?.state !== 'live') return { node, role: 'down', lag: null }
-  const role = node === leader ? 'leader' : replica.learners.includes(node) ? 'learner' : 'follower'
+  const isLearner = learners.includes(node) || replica.learners.includes(node)
+  const role = node === leader ? 'leader' : isLearner ? 'learner' : 'follower'
   return { node, role, lag: Math.max(0, commitIndex - replica.appliedIndex) }
 }
 

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { buildOverview } from '../../src/page/overview.ts'
 import { type Change, infoWith, withNode } from '../support/cluster-info.ts'
+import { shardStatus } from '../support/fake-cache.ts'
 
 test.each([
   [true, true],
@@ -10,6 +11,14 @@ test.each([
   const info = infoWith({ nodes })
   const sample = { atMs: 0, nodes }
   expect(buildOverview(info, null, sample, false).isStandalone).toBe(expected)
+})
+
+test('a replica that waits for its snapshot is a learner, although only its leader knows that', () => {
+  const nodes = withNode(0, {
+    shards: [shardStatus(1, 'leader', { voters: ['n1', 'n2'], learners: ['n3'] })],
+  })
+  const [shard] = buildOverview(infoWith({ nodes }), null, { atMs: 0, nodes }, false).placement
+  expect(shard?.copies.map(({ role }) => role)).toEqual(['leader', 'follower', 'learner'])
 })
 
 const overviewOf = (view: Change['view']) => {

@@ -38,7 +38,7 @@ export function Frame({ view, showsView, fault, refusal, ...props }: FrameProps)
   const link = (name: ViewName): Markup =>
     html`<a href=${linkTo(name)} aria-current=${name === view && 'page'}>${icon(name)}${viewTitles[name]}</a>`
   return html`<nav aria-label="Views">
-      <p class="brand"><img src="/page/icon.svg" alt="" />Quorate</p>
+      <p class="brand"><img src="page/icon.svg" alt="" />Quorate</p>
       ${(Object.keys(views) as ViewName[]).map(link)}
       <p class="source">
         <b>${literal(servedBy === undefined ? 'quorate dev' : `Served by ${servedBy}`)}</b>

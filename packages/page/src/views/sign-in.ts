@@ -17,7 +17,7 @@ export function SignIn({ isWrong, onToken }: SignInProps): Markup {
     setToken(currentTarget.value)
   return html`<main class="sign-in">
     <form class="panel" onSubmit=${submit}>
-      <h1 class="brand"><img src="/page/icon.svg" alt="" />Quorate</h1>
+      <h1 class="brand"><img src="page/icon.svg" alt="" />Quorate</h1>
       <p role="status" class=${isWrong ? 'banner' : ''}>
         ${isWrong ? 'This token is invalid or has been revoked.' : 'This cluster requires a token.'}
       </p>

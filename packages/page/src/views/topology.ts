@@ -61,7 +61,7 @@ export function nodeCard(node: NodeOverview, { picture, onAction }: ViewProps): 
   const act = (): void => onAction(`${order}?node=${encodeURIComponent(name)}`)
   const facts = isTroubled(node)
     ? [stateOf(node)]
-    : [`${formatCount(operationsOf(node))} ops/s`, `memory ${bytes(memoryBytes)}`]
+    : [`${formatCount(operationsOf(node))} ops/s`, `memory ${bytes(memoryBytes)}`.replaceAll(' ', '\u00A0')]
   return html`<li key=${name} class=${`node ${isTroubled(node) ? 'bad' : 'good'}`}>
     <header>
       <i class="dot"></i><b>${literal(name)}</b>

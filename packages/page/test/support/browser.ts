@@ -71,7 +71,7 @@ export function element(selector: string): HTMLElement {
 /** What JavaScript prints for a missing or mistyped value. */
 const MISPRINT = /\b(?:undefined|null|NaN|Infinity|Invalid Date)\b|\[object |=>/
 
-/** Returns the traces of wrong props: misprints in text or attributes, headings without text, and elements that are no elements. */
+/** Returns the traces of wrong props: misprints in text or attributes, absolute paths, headings without text, and invalid elements. */
 export function flaws(): string[] {
   return [...document.body.querySelectorAll('*')].flatMap((one) => {
     const own = [...one.childNodes].filter(({ nodeType }) => nodeType === Node.TEXT_NODE).map(textOf)
@@ -79,6 +79,10 @@ export function flaws(): string[] {
     const misprints = [one.localName, ...own, ...attributes].filter((text) => MISPRINT.test(text))
     const isNameless =
       one.matches('h1, h2, h3, th, dt, button, a') && textOf(one) === '' && !one.hasAttribute('aria-label')
-    return [...misprints, ...(isNameless ? ['no text'] : [])].map((flaw) => `<${one.localName}>: ${flaw}`)
+    // A proxy may serve the page under a path of its own.
+    const absolute = attributes.filter((text) => /^(?:src|href|action)=\//.test(text))
+    return [...misprints, ...absolute, ...(isNameless ? ['no text'] : [])].map(
+      (flaw) => `<${one.localName}>: ${flaw}`,
+    )
   })
 }

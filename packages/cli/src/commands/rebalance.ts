@@ -19,7 +19,7 @@ import {
   type ClusterChangeRequest,
 } from '../operator/change.ts'
 import { explainCancel } from '../operator/cancel.ts'
-import { waitForMoves } from '../operator/follow.ts'
+import { printFinalState, waitForMoves } from '../operator/follow.ts'
 import { hasPendingMoves, type OperatorOverview, fetchOverview } from '../operator/overview.ts'
 import { resolveNode, parseMove } from '../operator/names.ts'
 import { parsePreference } from '../operator/preferred-leaders.ts'
@@ -259,14 +259,13 @@ function showStatus(
 ): Promise<ExitCode> {
   return withCache(context, options, async (cache, call) => {
     const before = await fetchOverview(cache, call)
-    const end = options.watch ? await waitForMoves(context, options, cache, before.sizes) : null
+    const end = options.watch ? await waitForMoves(context, options, cache, call, before) : null
     if (end?.view === null || (end !== null && options.output === 'jsonl')) return end.code
     const overview = end === null ? before : await fetchOverview(cache, call)
-    await printOne(context, options, {
-      record: { ...overview.view },
-      table: statusTable(overview, useStdoutColor(context, options)),
-      name: null,
-    })
+    const record = { ...overview.view }
+    const table = statusTable(overview, useStdoutColor(context, options))
+    if (end === null) await printOne(context, options, { record, table, name: null })
+    else await printFinalState(context, options, end, { record, table, name: null })
     return end?.code ?? exitCodes.done
   })
 }

@@ -9,8 +9,9 @@ export function explainCancel(before: ClusterView, after: ClusterView): string[]
   const undone = `, and ${pluralize(ordered, 'move')} in progress will be rolled back if possible`
   const sentences = [`manually requested moves will be cancelled${ordered === 0 ? '' : undone}`]
   if (automatic.length > 0) {
+    const stall = explainStall({ ...before, underWay: automatic })
     const advice =
-      explainStall({ ...before, underWay: automatic }) ?? 'to start no further moves: quorate rebalance pause'
+      stall === null ? 'to start no further moves: quorate rebalance pause' : `${stall}; see "quorate doctor"`
     sentences.push(`${pluralize(automatic.length, 'automatic move')} will not be cancelled; ${advice}`)
   }
   const slotsLeft = before.slots?.left ?? 0

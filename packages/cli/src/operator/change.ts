@@ -11,7 +11,8 @@ import { escapeLine } from '../escape-controls.ts'
 import { addYes, type ConfirmOptions, confirmOrExitCode, requireAdmin } from './confirm.ts'
 import { diskWarnings } from './capacity.ts'
 import { explainEvictions } from './evictions.ts'
-import { waitForMoves } from './follow.ts'
+import { printFinalState, waitForMoves } from './follow.ts'
+import { reportedHosts } from './hosts.ts'
 import {
   labelText,
   hasPendingMoves,
@@ -48,7 +49,10 @@ export interface ClusterChangeRequest {
 export function addChangeOptions(command: Command): Command {
   return addYes(addClientOptions(command))
     .option('--dry-run', 'only show what would change; exits 10 if anything would')
-    .option('--wait', 'wait until all moves are done; Ctrl-C only stops the waiting')
+    .option(
+      '--wait',
+      'wait for the moves; exits 1 unless the change is complete; Ctrl-C only stops the waiting',
+    )
 }
 
 /** @json rebalance, node, shard */
@@ -95,18 +99,22 @@ export function changeCluster(
     if (refused !== null) return refused
     // If the change is already in effect, do not apply it again, but still honour `--wait`.
     const changed = isNew ? await cache.admin.apply(change, { ...call, ...condition }) : before.view
-    const { view, code } = options.wait
-      ? await waitForMoves(context, options, cache, before.sizes).catch((error: unknown) => {
-          throw isNew ? new PartlyDoneError(error) : error
-        })
-      : { view: changed, code: exitCodes.done }
+    const order = { change, view: changed, hosts: reportedHosts(before.nodes, cache.shardMap()) }
+    const end = options.wait
+      ? await waitForMoves(context, options, cache, call, { sizes: before.sizes, order }).catch(
+          (error: unknown) => {
+            throw isNew ? new PartlyDoneError(error) : error
+          },
+        )
+      : null
+    const { view, code } = end ?? { view: changed, code: exitCodes.done }
     const { forecast } = after.view
-    if (view !== null && !(options.wait && options.output === 'jsonl'))
-      await printOne(context, options, {
-        record: { ...(forecast !== undefined && { forecast }), ...view },
-        table: formatResult(view, isNew, code),
-        name,
-      })
+    if (view === null) return code
+    const record = { ...(forecast !== undefined && { forecast }), ...view }
+    const table = formatResult(view, isNew, code)
+    await (end === null
+      ? printOne(context, options, { record, table, name })
+      : printFinalState(context, options, end, { record, table, name }))
     return code
   })
 }

@@ -1,81 +1,145 @@
-// Waits for a cluster's moves to finish, and shows their progress.
+// Waits for a cluster's moves to finish, shows their progress, and reports what is left.
 import type { ClusterView } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
 import type { ClientOptions } from '../client-options.ts'
-import type { Cache, CliContext } from '../context.ts'
-import { type ExitCode, exitCodes } from '../exit-code.ts'
-import { toJson } from '../output.ts'
-import { showProgress } from '../progress.ts'
+import { listNodes } from '../cluster-status.ts'
+import type { Cache, CallOptions, CliContext } from '../context.ts'
 import { escapeLine } from '../escape-controls.ts'
-import { formatProgressBar, type MoveProgress, ProgressMeter, formatProgress } from './progress.ts'
+import { type ExitCode, exitCodes } from '../exit-code.ts'
+import { printOne, toJson } from '../output.ts'
+import { type Progress, showProgress } from '../progress.ts'
+import { type Hosts, hostsInMap, reportedHosts } from './hosts.ts'
+import { blockedMoves, dependsOnHosts, type Order, type Unfinished, unfinishedParts } from './order.ts'
+import { type MoveProgress, ProgressMeter } from './progress.ts'
+import { formatProgress, formatProgressBar, stepOf } from './progress-text.ts'
 import type { Sizes } from './sizes.ts'
-import { pluralize } from './sizes.ts'
+
+export interface WaitResult {
+  /** The final view, or null after Ctrl-C. */
+  readonly view: ClusterView | null
+  readonly unfinished: readonly Unfinished[]
+  readonly code: ExitCode
+}
 
 /**
- * Shows a progress bar on a terminal, or else one line per step (one object with `-o jsonl`). Ctrl-C stops the wait but not the moves.
- * Returns the final view, or null after Ctrl-C.
+ * Waits until nothing moves, and then checks the order. Without an order, as for `--watch`, only blocked moves are a failure. Ctrl-C stops
+ * the wait but not the moves.
  */
-export async function followMoves(
+export async function waitForMoves(
   context: CliContext,
   { output }: Pick<ClientOptions, 'output'>,
-  { admin }: Pick<Cache, 'admin'>,
-  sizes: Sizes,
-): Promise<ClusterView | null> {
-  const { signal, screen } = context
-  const meter = new ProgressMeter(sizes, performance.now())
-  const hasBar = output === 'table' && screen.errIsTerminal
-  let now: MoveProgress | null = null
-  let lastLine = ''
-  const emitIfChanged = (line: string, text: string): void => {
-    if (line === lastLine) return
-    lastLine = line
-    context.out(`${text}\n`)
+  cache: Cache,
+  call: CallOptions,
+  { sizes, order }: { readonly sizes: Sizes; readonly order?: Order },
+): Promise<WaitResult> {
+  const { signal } = context
+  const meter = new ProgressMeter(sizes)
+  const printer = new ProgressPrinter(context, output)
+  const measure = (view: ClusterView, hosts: Hosts): void => {
+    const nowMs = performance.now()
+    printer.show(meter.measure(view, hosts, nowMs), nowMs)
   }
-  const onProgress = (view: ClusterView): void => {
-    const progress = meter.measure(view, performance.now())
-    now = progress
-    const line = formatProgress(progress)
-    /** @json --wait, --watch */
-    if (output === 'jsonl') emitIfChanged(`${line} ${progress.underWay.join()}`, toJson(progress))
-    else if (output === 'table' && !hasBar && progress.moves + (progress.slots ?? 0) > 0)
-      emitIfChanged(line, escapeLine(line))
-  }
-  const bar = hasBar
-    ? showProgress(context, () => (now === null ? 'checking moves' : formatProgressBar(now)))
-    : null
   try {
-    return await admin.settled({ signal, onProgress })
+    const view = await cache.admin.settled({
+      signal,
+      onProgress: (seen) => measure(seen, hostsInMap(cache.shardMap())),
+    })
+    // The client's map may still lack the last move. The nodes are asked only if that matters, because a dead one costs a timeout.
+    const asksNodes = printer.hasOpenMoves || (order !== undefined && dependsOnHosts(order))
+    const hosts = reportedHosts(asksNodes ? listNodes(await cache.status(call)) : [], cache.shardMap())
+    if (!signal.aborted) {
+      measure(view, hosts)
+      const unfinished = order === undefined ? blockedMoves(view) : unfinishedParts(order, view, hosts)
+      printer.end(unfinished)
+      return { view, unfinished, code: unfinished.length === 0 ? exitCodes.done : exitCodes.failed }
+    }
   } catch (error) {
     if (!(signal.aborted && error instanceof QuorateError)) throw error
   } finally {
-    bar?.end()
+    printer.eraseBar()
   }
   context.err('the moves continue in the background; follow them with: quorate rebalance status --watch\n')
-  return null
+  return { view: null, unfinished: [], code: exitCodes.interrupted }
 }
 
-/** Called once all movement has stopped. Returns why some moves did not complete, or null if all did. */
-export function unfinishedReason({ nodes, next, paused, waits, slots }: ClusterView): string | null {
-  if (paused && next.length > 0) return `moves are paused with ${next.length} left: quorate rebalance resume`
-  const slotsLeft = slots?.left ?? 0
-  if (slotsLeft > 0)
-    return `${pluralize(slotsLeft, 'slot')} did not move: ${slots?.waits ?? 'see "quorate rebalance status"'}`
-  if (waits !== null && !paused) return waits
-  const full = nodes.find(({ drained, replicas }) => drained && replicas > 0)
-  return full === undefined ? null : `${full.name} still hosts ${pluralize(full.replicas, 'replica')}`
-}
-
-/** Waits for the moves, reports any that did not finish, and returns the exit code. */
-export async function waitForMoves(
+/**
+ * Prints the cluster's state after a wait, for `--watch` too. With `-o jsonl`, the last line of progress is the result.
+ * @json --wait with -o json
+ */
+export async function printFinalState(
   context: CliContext,
   options: Pick<ClientOptions, 'output'>,
-  cache: Pick<Cache, 'admin'>,
-  sizes: Sizes,
-): Promise<{ readonly view: ClusterView | null; readonly code: ExitCode }> {
-  const view = await followMoves(context, options, cache, sizes)
-  if (view === null) return { view, code: exitCodes.interrupted }
-  const left = unfinishedReason(view)
-  if (left === null) return { view, code: exitCodes.done }
-  context.err(`not all moves finished: ${escapeLine(left)}\n`)
-  return { view, code: exitCodes.failed }
+  { unfinished }: WaitResult,
+  answer: { readonly record: ClusterView; readonly table: string; readonly name: string | null },
+): Promise<void> {
+  if (options.output === 'jsonl') return
+  await printOne(context, options, {
+    record: {
+      ...answer.record,
+      /** What is left to do; empty if the command exits 0. `--watch` prints the same fields. */
+      unfinished,
+    },
+    table: answer.table,
+    name: answer.name,
+  })
+}
+
+/** A running copy gets a line this often. More would flood the log of a script. */
+const COPY_LINE_MS = 5_000
+
+/** Shows a progress bar on a terminal. Otherwise it prints a line, or an object with `-o jsonl`, for each step. */
+class ProgressPrinter {
+  readonly #context: CliContext
+  readonly #output: ClientOptions['output']
+  #bar: Progress | null = null
+  #latest: MoveProgress | null = null
+  #printed = { step: '', atMs: 0 }
+
+  constructor(context: CliContext, output: ClientOptions['output']) {
+    this.#context = context
+    this.#output = output
+    if (output === 'table' && context.screen.errIsTerminal)
+      this.#bar = showProgress(context, () =>
+        this.#latest === null ? 'checking moves' : formatProgressBar(this.#latest),
+      )
+  }
+
+  get hasOpenMoves(): boolean {
+    return this.#latest !== null && this.#latest.movesDone < this.#latest.moves
+  }
+
+  show(progress: MoveProgress, nowMs: number): void {
+    this.#latest = progress
+    const isJson = this.#output === 'jsonl'
+    const step = `${stepOf(progress)} ${isJson ? progress.underWay.join() : ''}`
+    const isCopyDue = progress.copies.length > 0 && nowMs - this.#printed.atMs >= COPY_LINE_MS
+    if (step === this.#printed.step && !isCopyDue) return
+    this.#printed = { step, atMs: nowMs }
+    if (isJson) this.#printJson(progress)
+    else if (this.#output === 'table' && this.#bar === null && progress.moves + (progress.slots ?? 0) > 0)
+      this.#context.out(`${escapeLine(formatProgress(progress))}\n`)
+  }
+
+  end(unfinished: readonly Unfinished[]): void {
+    this.eraseBar()
+    if (this.#output === 'jsonl' && this.#latest !== null && unfinished.length > 0)
+      this.#printJson(this.#latest, unfinished)
+    for (const { message } of unfinished)
+      this.#context.err(`not all moves finished: ${escapeLine(message)}\n`)
+  }
+
+  eraseBar(): void {
+    this.#bar?.end()
+    this.#bar = null
+  }
+
+  /** @json --wait, --watch */
+  #printJson(progress: MoveProgress, unfinished?: readonly Unfinished[]): void {
+    const line = {
+      ...progress,
+      /** Only in the last line, if the command exits 1: what is left to do. */
+      ...(unfinished !== undefined && { unfinished }),
+    }
+    this.#context.out(`${toJson(line)}\n`)
+  }
 }

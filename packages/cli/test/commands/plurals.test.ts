@@ -4,7 +4,7 @@ import { emptyRestoreCounts } from '../../src/backup/restore-entries.ts'
 import { listNodes } from '../../src/cluster-status.ts'
 import { summaryOf } from '../../src/commands/restore.ts'
 import { healthOf } from '../../src/health.ts'
-import { unfinishedReason } from '../../src/operator/follow.ts'
+import { blockedMoves } from '../../src/operator/order.ts'
 import { pluralize } from '../../src/operator/sizes.ts'
 import { FakeAdmin, nodeView } from '../support/fake-admin.ts'
 import { answered, nodeStatus, shardMap, shardStatus } from '../support/fake-cache.ts'
@@ -30,7 +30,7 @@ test('health writes "1 replica" in the singular', () => {
 
 test('an unfinished drain writes "1 replica" in the singular', () => {
   const nodes = [nodeView('n1', { drained: true, replicas: 1 })]
-  expect(unfinishedReason({ ...new FakeAdmin().current, nodes })).toBe('n1 still hosts 1 replica')
+  expect(blockedMoves({ ...new FakeAdmin().current, nodes })[0]?.message).toBe('n1 still hosts 1 replica')
 })
 
 test('the restore summary uses the singular or plural for skipped sessions and locks', () => {

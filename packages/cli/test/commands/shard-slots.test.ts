@@ -225,8 +225,17 @@ shard 4 to 1: cleaning up
     const { current } = admin
     admin.way = [
       { ...current, slots: { ...half, waits: null } },
-      { ...current, slots: { ...half, waits: null, left: 400, done: 1_100 } },
-      { ...current, slots: slotsView() },
+      {
+        ...current,
+        slots: {
+          ...half,
+          waits: null,
+          left: 400,
+          done: 1_100,
+          shards: [allocation(1, 7_400, 7_000), allocation(2, 8_984, 9_384)],
+        },
+      },
+      { ...current, slots: slotsView({ shards: [allocation(1, 7_000), allocation(2, 9_384)] }) },
     ]
     expect(await terminal.type('rebalance', 'status', '--watch')).toMatchObject({
       code: 0,

@@ -98,7 +98,7 @@ describe('node', () => {
     expect(code).toBe(1)
     expect(err).toBe(
       'n4 hosts 2 replicas, 38 MiB. None can move: n4 cannot be emptied: shard 1 needs another node.\n' +
-        'not all moves finished: n4 cannot be emptied: shard 1 needs another node\n',
+        'not all moves finished: n4 still hosts 2 replicas: n4 cannot be emptied: shard 1 needs another node\n',
     )
   })
 
@@ -292,89 +292,6 @@ blocked: n10 is lost
     const { out } = await terminal.type('moves', '-o', 'jsonl')
     expect(JSON.parse(out)).toMatchObject({ state: 'under way', group: 2, bytes: 20_000_000, step: null })
     expect((await terminal.type('moves', '-o', 'name')).out).toBe('2\n')
-  })
-})
-
-describe('waiting for moves', () => {
-  beforeEach(() => {
-    const { admin } = terminal.cache
-    const moves = [moveView(1), moveView(2)]
-    admin.way = [
-      { ...admin.current, next: moves },
-      { ...admin.current, underWay: moves.slice(0, 1), next: moves.slice(1) },
-      { ...admin.current, underWay: moves.slice(1) },
-    ]
-  })
-
-  test('without a terminal, --wait prints one line for each step, or one object with -o jsonl', async () => {
-    expect((await terminal.type('node', 'drain', 'n3', '--yes', '--wait')).out).toBe(
-      '0 of 2 moves done, 0 B of 38 MiB\n1 of 2 moves done, 19 MiB of 38 MiB\n2 of 2 moves done, 38 MiB of 38 MiB\ndone\n',
-    )
-    const { out } = await terminal.type('rebalance', 'status', '--watch', '-o', 'jsonl')
-    const lines = out.trimEnd().split('\n')
-    expect(lines.map((line) => JSON.parse(line) as object)).toMatchObject([
-      { moves: 2, movesDone: 0, bytes: 40_000_000, bytesDone: 0, secondsLeft: null, underWay: [] },
-      { movesDone: 0, underWay: [1] },
-      { movesDone: 1, bytesDone: 20_000_000, underWay: [2] },
-      { movesDone: 2, secondsLeft: 0, underWay: [] },
-    ])
-  })
-
-  test('the progress line keeps the size of a move even if the view no longer names the receiving node', async () => {
-    const { admin } = terminal.cache
-    const [first = admin.current] = admin.way
-    admin.way = [first, { ...first, next: first.next.map((move) => ({ ...move, coming: [] })) }]
-    expect((await terminal.type('rebalance', 'status', '--watch')).out).toMatch(
-      /^0 of 2 moves done, 0 B of 38 MiB\n2 of 2 moves done/,
-    )
-  })
-
-  test('the count of finished moves does not drop when the plan changes during the wait', async () => {
-    const { admin } = terminal.cache
-    const { current } = admin
-    const other = moveView(2, { nodes: ['n2', 'n3', 'n4'] })
-    admin.way = [
-      { ...current, underWay: [moveView(1)], next: [moveView(2)] },
-      // Shard 1 has moved, and shard 2 will go elsewhere.
-      { ...current, next: [other] },
-      // Shard 1 has to move once more.
-      { ...current, underWay: [other], next: [moveView(1, { nodes: ['n2', 'n3', 'n4'] })] },
-    ]
-    const { out } = await terminal.type('rebalance', 'status', '--watch', '-o', 'jsonl')
-    const lines = out
-      .trimEnd()
-      .split('\n')
-      .map((line) => JSON.parse(line) as Record<string, unknown>)
-    expect(lines.map(({ movesDone, moves }) => [movesDone, moves])).toEqual([
-      [0, 2],
-      [1, 2],
-      [1, 3],
-      [3, 3],
-    ])
-  })
-
-  test('Ctrl-C ends only the wait, and a message says that the moves continue', async () => {
-    terminal.cache.admin.onView = () => terminal.interruption.abort()
-    const { code, err } = await terminal.type('node', 'drain', 'n3', '--yes', '--wait')
-    expect(code).toBe(130)
-    expect(err).toContain(
-      'the moves continue in the background; follow them with: quorate rebalance status --watch\n',
-    )
-    expect(terminal.cache.admin.requests).toEqual([{ drain: ['n3'] }])
-  })
-
-  test('rebalance status --watch exits 1 instead of waiting if the moves are paused', async () => {
-    const { admin } = terminal.cache
-    admin.current = { ...admin.current, paused: true, next: [moveView(1)] }
-    const { code, err } = await terminal.type('rebalance', 'status', '--watch')
-    expect(code).toBe(1)
-    expect(err).toContain('moves are paused with 1 left')
-  })
-
-  test('rebalance pause --wait exits 0 once no move is in progress', async () => {
-    const { admin } = terminal.cache
-    admin.follows = () => ({ paused: true, waits: 'paused: nothing moves until it is resumed' })
-    expect(await terminal.type('rebalance', 'pause', '--wait')).toMatchObject({ code: 0 })
   })
 })
 

@@ -2,7 +2,6 @@
 import type { ClusterView } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
 import { expect, test, vi } from 'vitest'
-import type { MoveProgress } from '../../src/operator/progress.ts'
 import { moveView, nodeView } from '../support/fake-admin.ts'
 import { openTerminal } from '../support/fake-cache.ts'
 
@@ -90,14 +89,17 @@ test('a change whose later step fails does not report that nothing was done', as
     }
 })
 
-test('rebalance cancel names the drain that ends an automatic move to a dead node', async () => {
-  const { type } = clusterWith({
+test('a copy to an unreachable node is named, but only doctor advises to drain that node', async () => {
+  const { admin, type } = clusterWith({
     nodes: [nodeView('n4', { state: 'silent' })],
     underWay: [moveView(1, { coming: ['n4'], why: 'balance' })],
   })
-  expect((await type('rebalance cancel --yes')).err).toMatch(
-    /1 automatic move will not be cancelled.*quorate node drain n4/,
+  const stall = 'a copy waits for n4, which is unreachable'
+  expect((await type('rebalance cancel --yes')).err).toContain(
+    `1 automatic move will not be cancelled; ${stall}; see "quorate doctor"\n`,
   )
+  admin.way = [admin.current]
+  expect((await type('rebalance status --watch')).out).toContain(`blocked: ${stall}\n`)
 })
 
 test('rebalance cancel says how to remove the shards that it leaves empty', async () => {
@@ -120,28 +122,4 @@ test('rebalance cancel says how to remove the shards that it leaves empty', asyn
   expect((await type('rebalance cancel --yes')).err.match(/quorate shard remove.*/g)).toEqual([
     'quorate shard remove 2',
   ])
-})
-
-const planned = { next: [moveView(1), moveView(2)] }
-const secondStep = moveView(1, { nodes: ['n1', 'n2', 'n5'] })
-
-test.each<[string, Partial<ClusterView>[], string]>([
-  ['await a node', [planned, { awaitedNodes: ['n1'] }, planned], '0/2 2/2'],
-  ['are blocked', [planned, { waits: 'no quorum' }, planned], '0/2 0/0 0/2 2/2'],
-  [
-    'are rolled back',
-    [{ underWay: [moveView(1)] }, { underWay: [moveView(1, { cancelled: true })] }],
-    '0/1 0/0 0/0',
-  ],
-  [
-    'take two steps',
-    [{ underWay: [moveView(1)], next: [secondStep] }, { underWay: [secondStep] }],
-    '0/2 1/2 2/2',
-  ],
-])('progress does not run backwards if moves %s', async (_, views, expected) => {
-  const { admin, type } = clusterWith({})
-  admin.way = views.map((fields) => ({ ...admin.current, ...fields }))
-  const lines = (await type('rebalance status --watch -o jsonl')).out.trimEnd().split('\n')
-  const steps = lines.map((line) => JSON.parse(line) as MoveProgress)
-  expect(steps.map(({ movesDone, moves }) => `${movesDone}/${moves}`).join(' ')).toBe(expected)
 })

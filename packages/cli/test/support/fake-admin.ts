@@ -137,3 +137,18 @@ function relabelled(
   const all = Object.entries({ ...labels, ...change })
   return Object.fromEntries(all.flatMap(([name, value]) => (value === null ? [] : [[name, value]])))
 }
+
+/** Each pair is the present and the planned number of slots of a shard, from shard 1 on. A shard that is to have none is leaving. */
+export function slotsView(
+  ...pairs: readonly (readonly [number, number])[]
+): NonNullable<ClusterView['slots']> {
+  const left = pairs.reduce((sum, [slots, planned]) => sum + Math.max(0, planned - slots), 0)
+  const shards = pairs.map(([slots, slotsPlanned], at) => ({
+    shard: at + 1,
+    state: slotsPlanned === 0 ? ('leaving' as const) : ('open' as const),
+    weight: 1,
+    slots,
+    slotsPlanned,
+  }))
+  return { shards, underWay: [], left, done: 0, least: left, spread: [1, 1], maxPauseMs: 1_000, waits: null }
+}

@@ -108,27 +108,28 @@ export class OperationExecutor {
   /** Returns the view after a change, with a forecast if the change sets the size limit or lets slots move under one. */
   async #preview(state: MetaState, change: PlanChange): Promise<OperationAnswer> {
     const { placement, settings, router } = this.#deps
-    const reports = await fetchMoveReports(router, state)
-    const { map, plan } = state
-    const result = changePlan(map, plan.plan, change, state.slots, settings.shardBytesMin)
+    const { map, plan, slots } = state
+    const result = changePlan(map, plan.plan, change, slots, settings.shardBytesMin)
     if ('code' in result) return { ok: false, ...result }
     const blocker = this.#levelBlocker(state, result.plan, change)
     if (blocker !== null) return blocker
-    const view = placement.view(state, { ...plan, plan: result.plan }, reports)
     const currentLimit = plan.plan.maxBytes ?? map.bytesMax
     const { maxBytes = currentLimit } = change
     const isNew = change.maxBytes !== undefined
     const isLess = maxBytes > 0 && (currentLimit === 0 || maxBytes < currentLimit)
-    const hasSlotMoves = maxBytes > 0 && (view.slots?.left ?? 0) > 0
-    const [ofLimit, ofSlots] = await Promise.all([
+    const owners = plannedOwners(map, result.plan.slots)
+    const hasSlotMoves = maxBytes > 0 && owners.some((owner, slot) => owner !== map.slots[slot])
+    const [reports, ofLimit, ofSlots] = await Promise.all([
+      fetchMoveReports(router, state),
       isNew ? forecastLimit(this.#deps, map, maxBytes, isLess ? 'required' : 'optional') : null,
       hasSlotMoves && (isNew || change.shards !== undefined || change.paused === false)
-        ? forecastSlots(this.#deps, map, plannedOwners(map, result.plan.slots), { maxBytes, isNew })
+        ? forecastSlots(this.#deps, map, owners, { maxBytes, isNew })
         : null,
     ])
     const objection = isLess && ofLimit !== null ? objectionToLowering(maxBytes, ofLimit) : null
     // Do not pass on a shard's NO_LEADER. It would make the router retry the whole operation, although the meta group has a leader.
     if (objection !== null) return refusal('UNSAFE', objection)
+    const view = placement.view({ map, plan, slots }, { ...plan, plan: result.plan }, reports)
     const forecast = combineForecasts(ofLimit, ofSlots)
     return { ok: true, view: forecast === null ? view : { ...view, forecast } }
   }

@@ -52,6 +52,8 @@ const FORECAST_ATTEMPTS_MAX = 3
 const ANSWER_TIMEOUT_MS = 5_000
 /** View requests are retried after this shorter timeout, because repeating them is harmless. */
 const VIEW_TIMEOUT_MS = 1_000
+/** A view waits this long for the progress of moves, and is then answered without it. */
+const MOVE_QUERY_TIMEOUT_MS = VIEW_TIMEOUT_MS / 2
 
 export class OperationRouter {
   readonly #deps: OperationRouterDeps
@@ -79,7 +81,7 @@ export class OperationRouter {
   /** Asks the group's leader about a move. It makes one attempt, because a group without a leader must not hold up the cluster view. */
   async queryMove(group: GroupId, query: MoveQuery): Promise<unknown> {
     if (this.#leads(group)) return this.#answerMoveQuery(group, query)
-    const reply = await this.#askLeader(group, query)
+    const reply = await this.#askLeader(group, MOVE_QUERY_TIMEOUT_MS, query)
     return reply === null ? undefined : parseAnswer(reply.answer)?.report
   }
 
@@ -132,7 +134,7 @@ export class OperationRouter {
     if (!this.#mayExist(group)) return refusal('UNKNOWN_SHARD', `there is no shard ${group}`)
     const attempts = operation.do === 'forecast' ? FORECAST_ATTEMPTS_MAX : ATTEMPTS_MAX
     for (let attempt = 0; attempt < attempts && !this.#waits.isClosed; attempt += 1) {
-      const leader = this.#leads(group) ? null : (await this.#askLeader(group))?.from
+      const leader = this.#leads(group) ? null : (await this.#askLeader(group, RETRY_MS))?.from
       if (leader === undefined) continue
       const answer =
         leader === null ? await executor.execute(operation) : await this.#forwardToLeader(leader, operation)
@@ -157,11 +159,11 @@ export class OperationRouter {
   }
 
   /** Resolves with the reply of the node that leads the group, or with null if no leader responds in time. */
-  #askLeader(group: GroupId, query?: MoveQuery): Promise<Reply<string> | null> {
+  #askLeader(group: GroupId, timeoutMs: number, query?: MoveQuery): Promise<Reply<string> | null> {
     const { self, map } = this.#deps
     // This list may be empty for a moment after startup.
     const others = map.hostsOf(group).filter((node) => node !== self)
-    return this.#rpc.request(others, RETRY_MS, frameOf({ do: 'who', group, query }))
+    return this.#rpc.request(others, timeoutMs, frameOf({ do: 'who', group, query }))
   }
 
   #answerMoveQuery(group: GroupId, query: unknown): unknown {

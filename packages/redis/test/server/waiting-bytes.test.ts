@@ -42,7 +42,7 @@ it('the slow log keeps only the bytes that it shows', () => {
   const log = new SlowLog()
   const request = requestOf([Buffer.from('get'), Buffer.from('key')])
   log.add(request, { address: '', name: '' }, { token: null, at: 0, durationMs: 0 })
-  const [{ argv = [] } = {}] = log.viewFor(null, Boolean, Boolean).entries()
+  const argv = log.viewFor(null, Boolean, Boolean).entries()[0]?.argv ?? []
   expect([argv.join(' '), keptBytes(argv)]).toEqual(['get key', 6])
 })
 

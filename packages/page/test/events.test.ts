@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest'
-import { eventCodes } from '../../cli/src/serve/event-codes.ts'
 import { describeEvent } from '../src/describe-event.ts'
 import { nextQuerySince, filterEvents, EVENTS_MAX, mergeEvents } from '../src/events.ts'
 import type { LoggedEvent } from '../src/reports.ts'
@@ -45,12 +44,6 @@ test('events are described in plain words, and can be filtered by words', () => 
   expect(filterEvents(events, 'constructor', false)).toEqual([])
   expect(describeEvent(event(1, 'n1', 'constructor'))).toBe('reports constructor')
   expect(describeEvent(event(1, 'n1', 'rare', { text: 'x'.repeat(999) }))).toHaveLength(161)
-})
-
-test('every event of a healthy cluster has a sentence of its own', () => {
-  const codes = Object.keys(eventCodes).filter((code) => eventCodes[code]?.level === 'info')
-  expect(codes.length).toBeGreaterThan(20)
-  expect(codes.filter((code) => describeEvent(event(1, 'n1', code)).startsWith('reports '))).toEqual([])
 })
 
 test.each([

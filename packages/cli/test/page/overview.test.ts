@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest'
+import { describeEvent } from '../../../page/src/describe-event.ts'
 import { buildOverview } from '../../src/page/overview.ts'
+import { eventCodes } from '../../src/serve/event-codes.ts'
 import { type Change, infoWith, withNode } from '../support/cluster-info.ts'
 import { shardStatus } from '../support/fake-cache.ts'
 
@@ -58,4 +60,11 @@ test('the overview has the moves of the view, with their reasons and progress', 
 test('the overview has no moves if the cluster is settled, or its plan cannot be read', () => {
   for (const view of [{}, 'no leader'])
     expect(overviewOf(view)).toMatchObject({ replicaMoves: null, slotMoves: null })
+})
+
+test('the page has a sentence for every event of a healthy cluster', () => {
+  const codes = Object.keys(eventCodes).filter((code) => eventCodes[code]?.level === 'info')
+  const textOf = (code: string): string => describeEvent({ level: 'info', time: '', node: 'n1', code })
+  expect(codes.length).toBeGreaterThan(20)
+  expect(codes.filter((code) => textOf(code).startsWith('reports '))).toEqual([])
 })

@@ -121,7 +121,7 @@ export class Sessions {
     const { applied, version } = await this.#entries.update(
       id,
       (stored) => (stored !== undefined && generationOf(id, stored) === generation ? data : undefined),
-      // With `evict`, the value and the ttl are one conditional write. Otherwise `update` would undo a `destroy` between its two writes.
+      // With `evict`, the value and the ttl are one conditional write. Otherwise `update` could undo a `destroy` between its two writes.
       { ttl: clampTtl(remainingMs), evict: true, attempts: ATTEMPTS_MAX },
     )
     if (applied && remainingMs <= 0) await this.#entries.del(id, { ifVersion: version })

@@ -72,22 +72,25 @@ async function write(
       evict,
     })
   const written = await access.replaceValue(seen, value, scope.callOptions())
-  return written.applied && ttl !== undefined ? applyTtl(access, written, value, ttl, scope) : written
+  return written.applied && ttl !== undefined
+    ? applyTtl(access, { version: written.version, expiresAt: seen.expiresAt }, value, ttl, scope)
+    : written
 }
 
 /** Sets the new time to live on the entry that was just written. */
 async function applyTtl(
   access: KeyHandle,
-  written: Pick<KeyState, 'version'>,
+  written: Pick<KeyState, 'version' | 'expiresAt'>,
   value: unknown,
   ttl: number,
   scope: DeadlineScope,
 ): Promise<Pick<ConditionalResult, 'applied' | 'version'>> {
   try {
     const touched = await access.touch(written, ttl, scope.callOptions())
-    // If the entry is missing, its old ttl expired between the write and the touch, so write it again. Any other conflict is a later write,
+    // If the old ttl has expired between the write and the touch, write the entry again. Any other conflict is a later write or deletion,
     // which supersedes this update.
-    if (!touched.applied && touched.version === 0)
+    const mayHaveExpired = !touched.applied && touched.version === 0 && written.expiresAt !== 0
+    if (mayHaveExpired && (await access.read(scope.callOptions())).t >= written.expiresAt)
       return await access.replace({ version: 0 }, value, { ...scope.callOptions(), ttl })
     return { applied: true, version: touched.applied ? touched.version : written.version }
   } catch (error) {

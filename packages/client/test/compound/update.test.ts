@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { connect, type UpdateOptions } from '../../src/index.ts'
 import { must } from '../support/fake-cluster.ts'
-import { createScripted, ending, open, type Scripted } from '../support/scripted.ts'
+import { createScripted, ending, open, refused, type Scripted } from '../support/scripted.ts'
 
 test('update writes the result of its function, also for a missing key, and writes nothing for undefined', async () => {
   const { cluster, cache } = await createScripted()
@@ -59,8 +59,9 @@ test('update with a ttl stores an entry that expires between its two writes, and
   const scripted = await createScripted()
   const { cluster, cache, say } = scripted
   const run = <T>(promise: Promise<T>) => cluster.time.until(promise)
-  await run(cache.set('cart', ['tea'], { ttl: 500 }))
-  say('serve', () => {
+  await run(cache.set('cart', ['tea'], { ttl: 100 }))
+  // The client's pauses after these refusals outlast the old ttl.
+  say('serve', ...Array.from({ length: 8 }, () => refused('OVERLOADED')), () => {
     cluster.group(1).entries.delete('cart')
     return 'serve'
   })
@@ -74,6 +75,24 @@ test('update with a ttl stores an entry that expires between its two writes, and
   await run(cache.close())
   expect(await loading).toBe('given up')
 })
+
+test.each([undefined, 60_000])(
+  'update with a ttl does not undo a deletion between its two writes (old ttl %s)',
+  async (ttl) => {
+    const { cluster, cache, say } = await createScripted()
+    const run = <T>(promise: Promise<T>) => cluster.time.until(promise)
+    await run(cache.set('cart', ['tea'], { ttl }))
+    say('serve', () => {
+      cluster.group(1).entries.delete('cart')
+      return 'serve'
+    })
+    const updated = await run(
+      cache.update<string[]>('cart', (cart = []) => [...cart, 'milk'], { ttl: 5_000 }),
+    )
+    expect([updated.applied, await run(cache.get('cart'))]).toEqual([true, undefined])
+    await run(cache.close())
+  },
+)
 
 test('a hundred concurrent updates of one client all apply in order, and a slow update blocks no other update', async () => {
   const { cluster, cache } = await createScripted()

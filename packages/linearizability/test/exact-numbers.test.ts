@@ -48,7 +48,13 @@ test.each([
   expect([areEqual(one, other), areEqual(one, one), areEqual(other, other)]).toEqual([false, true, true])
 })
 
-test('two numbers are equal exactly if their decimal values are, however they are spelled', () => {
+test('a fraction equals the same double as C prints it', () => {
+  expect(areEqual('0.1', '0.10000000000000001')).toBe(true)
+  const fraction = fc.double({ noNaN: true, noDefaultInfinity: true }).filter((one) => !Number.isInteger(one))
+  fc.assert(fc.property(fraction, (one) => areEqual(String(one), one.toPrecision(17))))
+})
+
+test('two integers or long decimals are equal exactly if their values are, however they are spelled', () => {
   const spell = (digits: bigint, exponent: number, zeros: number): string =>
     zeros === 0 ? `${digits}e${exponent}` : `${digits * 10n ** BigInt(zeros)}.0E${exponent - zeros}`
   fc.assert(
@@ -57,8 +63,10 @@ test('two numbers are equal exactly if their decimal values are, however they ar
       fc.constantFrom(0n, 1n),
       fc.oneof(fc.integer({ min: -60, max: 30 }), fc.integer({ min: -400, max: 400 })),
       fc.nat(5),
-      (digits, step, exponent, zeros) =>
-        areEqual(spell(digits, exponent, 0), spell(digits + step, exponent, zeros)) === (step === 0n),
+      (digits, step, exponent, zeros) => {
+        fc.pre(exponent >= 0 || step === 0n || !/^-?\d{16,18}$/.test(String(digits)))
+        return areEqual(spell(digits, exponent, 0), spell(digits + step, exponent, zeros)) === (step === 0n)
+      },
     ),
   )
 })

@@ -37,12 +37,17 @@ function quoteRounded(text: string): string {
   })
 }
 
-/** A JavaScript number stands for the decimal that it prints as. */
+/** A JavaScript number stands for the decimal that it prints as, and a fraction also for the longer forms that other languages print. */
 function isRounded(literal: string): boolean {
   const number = Number(literal)
   if (!Number.isFinite(number)) return true
+  if (!Number.isInteger(number) && isPrintedDouble(literal, number)) return false
   return String(number) !== literal && canonicalNumber(String(number)) !== canonicalNumber(literal)
 }
+
+/** Whether C's `%.16g` or `%.17g` prints the number so. For example, 0.1 becomes `0.10000000000000001`. */
+const isPrintedDouble = (literal: string, number: number): boolean =>
+  [16, 17].some((digits) => canonicalNumber(number.toPrecision(digits)) === canonicalNumber(literal))
 
 function restore(value: JsonValue, quoted: JsonValue | undefined): JsonValue {
   if (typeof value === 'number' && typeof quoted === 'string') return new ExactNumber(quoted)

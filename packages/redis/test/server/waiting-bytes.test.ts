@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { expect, it } from 'vitest'
-import { keptBytes } from '../../../protocol/test/support/kept-bytes.ts'
+import { keptBytes } from '../../../node/test/support/kept-bytes.ts'
 import { requestOf } from '../../src/dispatch/execute-command.ts'
 import type { Pipeline } from '../../src/dispatch/pipeline.ts'
 import { watchKey } from '../../src/multi/placeholders.ts'

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { decodePeerFrame, encodePeerFrame, retained } from '@quorate/protocol'
 import type { LogEntry } from '@quorate/storage'
 import { expect, test } from 'vitest'
-import { keptBytes, passFrames } from '../../../../protocol/test/support/kept-bytes.ts'
+import { keptBytes, passFrames } from '../../support/kept-bytes.ts'
 import { EntrySource } from '../../../src/replication/group/entry-source.ts'
 import type { QueuedSection } from '../../../src/replication/group/proposals.ts'
 

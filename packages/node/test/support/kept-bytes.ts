@@ -1,5 +1,5 @@
 // Measures the memory that arrays keep alive (rule 55).
-import { allocTransient } from '../../src/bytes/allocate.ts'
+import { retained } from '@quorate/protocol'
 
 /** Returns the total size of the buffers behind the arrays. */
 export function keptBytes(arrays: Iterable<Uint8Array>): number {
@@ -10,7 +10,6 @@ export function keptBytes(arrays: Iterable<Uint8Array>): number {
 /** Uses up a slab of each kind that short-lived frames share, as the replies to a few reads do. */
 export function passFrames(): void {
   for (let frames = 0; frames < 64; frames += 1) {
-    allocTransient(2_000)
-    Buffer.allocUnsafe(2_000)
+    retained(Buffer.allocUnsafe(2_000))
   }
 }

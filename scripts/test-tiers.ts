@@ -200,6 +200,7 @@ export const longUnitTests: readonly string[] = [
   'bench/test/runs.test.ts',
   'cli/test/doctor/followed-advice-faults.test.ts',
   'cli/test/files/files-limits.test.ts',
+  'cli/test/operator/waiting.test.ts',
   'cluster/test/large-clusters.test.ts',
   'commands/test/large-work.test.ts',
   'harness/test/end-to-end/clients-of-moving-slots.test.ts',

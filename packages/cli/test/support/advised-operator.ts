@@ -73,8 +73,11 @@ export class AdvisedOperator {
     return this.cluster.machines.map(({ place }) => clientAddress(place))
   }
 
-  /** Types a command line at a terminal, and confirms if the command asks. */
-  async type(line: string): Promise<{ readonly code: number; readonly out: string }> {
+  /** Types a command line at a terminal, and confirms if the command asks. Calls `meanwhile` with the output so far, while the command runs. */
+  async type(
+    line: string,
+    meanwhile?: (out: string) => Promise<void>,
+  ): Promise<{ readonly code: number; readonly out: string }> {
     let [out, err] = ['', '']
     const context: CliContext = {
       out: (text) => (out += text),
@@ -94,6 +97,7 @@ export class AdvisedOperator {
     let code: number | null = null
     for (let ms = 0; code === null && ms < COMMAND_MS_MAX; ms += 10) {
       await this.cluster.run(10)
+      await meanwhile?.(out)
       code = await Promise.race([running, nextTurn(null)])
     }
     this.#transcript.push(`$ ${line}`, ...(code === 0 || err === '' ? [] : [err]))

@@ -21,6 +21,7 @@ import { countNever, countOnce } from './fill/count-once.ts'
 import { type FillResult, isStale } from './fill/fill.ts'
 import { getOrSet } from './fill/get-or-set.ts'
 import { leaseKeyOf } from './fill/lease.ts'
+import { outerWork } from './fill/recursion-guard.ts'
 import type { KeyAccess } from './key-access.ts'
 import { mayServeStale, type TaggedReads, type TagQuery } from './tagged-reads.ts'
 import type { Codec } from './values/codec.ts'
@@ -45,7 +46,7 @@ export class ReadThrough {
     options: GetOrSetOptions<Duration>,
     report?: (outcome: GetOrSetOutcome) => void,
   ): Promise<V> {
-    const generation = this.#options.work.begin()
+    const generation = this.#options.work.begin(outerWork(this.#options.waiters))
     try {
       const { timeoutMs, operations } = this.#options
       const times = fillTimes(options, checkedTimeout(options.timeout, timeoutMs))

@@ -223,7 +223,7 @@ export class Load<V> implements RunningLoad {
    * the key from being cached.
    */
   async #runLoader(): Promise<V> {
-    const { waiters, waiter, budget, loader } = this.#deps
+    const { waiters, waiter, budget, loader, cause } = this.#deps
     const { clock, timers } = waiters.runtime
     const startedAt = clock.monotonicMs()
     const checkDeadline = (): void => {
@@ -234,8 +234,9 @@ export class Load<V> implements RunningLoad {
     }
     checkDeadline()
     try {
-      return await whileLoading(waiters, waiter.name, budget.forLoader(), () =>
-        callLoader(loader, this.#metadata.startLoader(this.#controller.signal)),
+      return await whileLoading(
+        { client: waiters, name: waiter.name, budget: budget.forLoader(), cause },
+        () => callLoader(loader, this.#metadata.startLoader(this.#controller.signal)),
       )
     } finally {
       this.#limit?.cancel()

@@ -2,6 +2,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import { keyName } from '../api/key.ts'
+import type { Generation } from '../calls/pending-work.ts'
 import type { NestedBudget } from './nested-budget.ts'
 
 /** A running loader. */
@@ -9,6 +10,8 @@ interface Loading {
   readonly client: object
   readonly name: string
   readonly budget: NestedBudget
+  /** The client's pending work to which the loader belongs. */
+  readonly cause: Generation
   /** The enclosing loader that requested this key, if any. */
   outer: Loading | undefined
   isOver: boolean
@@ -19,12 +22,10 @@ let running = 0
 
 /** Runs a key's loader in an async context, so that `checkNotRecursive` can recognize calls made from inside it. */
 export async function whileLoading<T>(
-  client: object,
-  name: string,
-  budget: NestedBudget,
+  { client, name, budget, cause }: Pick<Loading, 'client' | 'name' | 'budget' | 'cause'>,
   load: () => Promise<T>,
 ): Promise<T> {
-  const loading = { client, name, budget, outer: storage.getStore(), isOver: false }
+  const loading = { client, name, budget, cause, outer: storage.getStore(), isOver: false }
   running += 1
   try {
     return await storage.run(loading, load)
@@ -56,6 +57,14 @@ export function checkNotRecursive(client: object, key: Uint8Array): void {
 export function outerBudget(): NestedBudget | null {
   const loading = running === 0 ? undefined : storage.getStore()
   return loading === undefined || loading.isOver ? null : loading.budget
+}
+
+/** Returns the pending work of the client's nearest enclosing loader, so that `settled` also waits for the reloads of inner calls. */
+export function outerWork(client: object): Generation | undefined {
+  if (running === 0) return undefined
+  for (let loading = storage.getStore(); loading !== undefined; loading = loading.outer)
+    if (!loading.isOver && loading.client === client) return loading.cause
+  return undefined
 }
 
 /** Whether the caller runs inside a loader of any client. */

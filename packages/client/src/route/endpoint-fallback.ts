@@ -12,6 +12,12 @@ export interface EndpointFallbackDeps {
   isWanted(endpoint: string, node: string | null): boolean
 }
 
+export interface Endpoints {
+  readonly likely: readonly string[]
+  /** These are dialled only while the address is silent, so that a silent endpoint never delays the news of a refused connection. */
+  readonly unknown: readonly string[]
+}
+
 /** Dials the endpoints once the address has failed, or seems to drop packets. The handlers hear only of the chosen connection. */
 export class EndpointFallback implements Connection {
   readonly remote: string
@@ -29,18 +35,20 @@ export class EndpointFallback implements Connection {
 
   constructor(
     address: string,
-    endpoints: readonly string[],
+    { likely, unknown }: Endpoints,
     deps: EndpointFallbackDeps,
     handlers: ConnectionHandlers,
   ) {
     this.remote = address
     this.#deps = deps
     this.#handlers = handlers
-    this.#untried = endpoints
+    this.#untried = likely
     this.#reasons.set(address, '')
     this.#advertised = this.#dial(address)
     this.#timer = deps.timers.after(CONNECT_STAGGER_MS, () => {
-      if (this.#advertised.isReached !== true) this.#dialEndpoints()
+      if (this.#advertised.isReached === true) return
+      this.#untried = [...likely, ...unknown]
+      this.#dialEndpoints()
     })
   }
 

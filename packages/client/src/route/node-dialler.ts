@@ -29,16 +29,18 @@ export class NodeDialler {
           own.opened?.()
         },
       })
-    const endpoints =
-      nodes.length === 0 ? [] : this.#topology.seeds.filter((seed) => this.#mayLeadTo(nodes, seed))
-    if (endpoints.length === 0) return dial(address, handlers)
+    const seeds =
+      nodes.length === 0 ? [] : this.#topology.seeds.filter((seed) => this.#namesAt(seed).length === 0)
+    const likely = seeds.filter((seed) => this.#mayLeadTo(nodes, seed))
+    const unknown = seeds.filter((seed) => !likely.includes(seed) && !this.#nodeAt.has(seed))
+    if (likely.length + unknown.length === 0) return dial(address, handlers)
     const isWanted = (endpoint: string, node: string | null): boolean => {
       if (node !== null) this.answered(endpoint, node)
       return this.#hasAnsweredAs(nodes, endpoint)
     }
     return new EndpointFallback(
       address,
-      endpoints,
+      { likely, unknown },
       { timers: this.#runtime.timers, dial, isWanted },
       handlers,
     )
@@ -56,7 +58,6 @@ export class NodeDialler {
    * balancer for it would only delay the search for its successor.
    */
   #mayLeadTo(nodes: readonly string[], seed: string): boolean {
-    if (this.#namesAt(seed).length > 0) return false
     return !this.#hasReachedAdvertised || this.#hasAnsweredAs(nodes, seed)
   }
 

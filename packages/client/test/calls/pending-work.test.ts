@@ -33,6 +33,14 @@ describe.each<[string, (cache: Client) => Promise<void>]>([
     }),
   )
 
+  test('waits for a reload that the loader of another reload has started', () =>
+    inVirtualTime(async ({ cluster, cache, other }) => {
+      for (const key of ['row', 'page']) await storeStale(cluster, cache, key)
+      await cache.getOrSet('page', () => cache.getOrSet('row', slow(cluster, 'new').loader, times), times)
+      await finish(cache)
+      expect(await other.get('row')).toBe('new')
+    }))
+
   test('does not wait for the pause after a failed reload', () =>
     inVirtualTime(async ({ cluster, cache }) => {
       await storeStale(cluster, cache)

@@ -60,6 +60,18 @@ test('with one endpoint for each node, the client follows the leader', async () 
   }
 })
 
+test.each(['refused:1', 'dropped'])(
+  'a client beside one node reaches the leader at its endpoint, while that address is %s',
+  async (route) => {
+    const forwards = { 'local:2': 'n2:7400', 'local:3': 'n3:7400' }
+    const routes = { 'n2:7400': route, 'n3:7400': route, ...forwards }
+    const { cluster, cache, run } = await open(['n1:7400', ...Object.keys(forwards)], routes)
+    cluster.group(1).leader = 'n3:7400'
+    await run(cache.set('key', 1))
+    expect(cluster.received.at(-1)?.node).toBe('n3')
+  },
+)
+
 test('an endpoint that now leads to another node gets no request for the former node', async () => {
   const routes = { ...advertised('refused:1'), 'balancer:1': 'n1:7400' }
   const { cluster, cache, cut, run } = await open(['balancer:1'], routes)

@@ -79,8 +79,9 @@ export class BusStream {
       this.#batches.push(batch)
     }
     const bytes = busMessageBytes(message)
-    // The messages for a peer that has stalled may wait for seconds.
-    batch.messages.push(this.#stuckTicks < RETRANSMIT_TICKS ? message : withOwnBytes(message))
+    // The messages for a peer that is slow or has stalled may wait for seconds.
+    const leavesSoon = this.#stuckTicks < RETRANSMIT_TICKS && this.#bytes <= WINDOW_BYTES
+    batch.messages.push(leavesSoon ? message : withOwnBytes(message))
     batch.bytes += bytes
     this.#bytes += bytes
   }

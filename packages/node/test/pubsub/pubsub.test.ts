@@ -175,6 +175,19 @@ test('a bus stream keeps about 1 MiB in flight, resends it unchanged, and gives 
   expect([stream.isSilent, stream.end()]).toEqual([true, 3])
 })
 
+test('the messages behind a full window keep only their own bytes alive', () => {
+  const stream = new BusStream(1)
+  stream.enqueue({ type: 'message', message: messageOf(2 ** 20) })
+  stream.enqueue({ type: 'message', message: { ...messageOf(0), payload: Buffer.from('payload') } })
+  stream.take()
+  stream.confirmed(1)
+  const payloads = stream
+    .take()
+    .flatMap((frame) => (frame.type === 'bus' ? frame.busMessages : []))
+    .flatMap((one) => (one.type === 'message' ? [one.message.payload] : []))
+  expect(keptBytes(payloads)).toBe(7)
+})
+
 test('the messages for a peer that has stalled keep only their own bytes alive', () => {
   const stream = new BusStream(1)
   const message = { ...messageOf(0), payload: Buffer.from('payload'), key: Buffer.from('key') }

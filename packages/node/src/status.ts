@@ -70,6 +70,8 @@ export interface NodeStatus {
   readonly starvation?: {
     /** The longest stall. */
     readonly stallMs: number
+    /** The longest stall of this node; 0 if only other nodes kept stalling. */
+    readonly ownStallMs: number
     /** How long it has lasted. */
     readonly forMs: number
     /** Time since it ended; about 0 while it lasts. */

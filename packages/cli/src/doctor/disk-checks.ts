@@ -130,7 +130,13 @@ export const slowDisks: Check = ({ nodes }) =>
     if (node.state === 'unreachable') return []
     const { meanWriteMs } = node.log
     if (meanWriteMs == null || meanWriteMs < SLOW_WRITE_MS) return []
-    const overload = overloadBehind([node], MEAN_WRITE_SPAN_MS, 0)
+    // Stalls explain slow writes only if they are this node's own, and at least as long.
+    const { starvation, ...unstarved } = node
+    const overload = overloadBehind(
+      [(starvation?.ownStallMs ?? 0) >= meanWriteMs ? node : unstarved],
+      MEAN_WRITE_SPAN_MS,
+      0,
+    )
     const what = `${node.id} took ${Math.round(meanWriteMs)} ms to finish a write in the last minute`
     if (overload !== null) return [{ level: 'wrong', node: node.id, what, ...overload }]
     return [

@@ -64,11 +64,15 @@ function starvationBehind(
 ): Explanation | null {
   for (const { id, starvation } of nodes) {
     if (starvation === undefined) continue
-    const { stallMs, forMs, lastMsAgo } = starvation
+    const { stallMs, ownStallMs, forMs, lastMsAgo } = starvation
     if (lastMsAgo - AFTERMATH_MS > fromMsAgo || toMsAgo > lastMsAgo + forMs) continue
+    const [who, where] =
+      ownStallMs > 0
+        ? [`${id} was`, `the machine of ${id}`]
+        : ['most nodes were', `the machines of the nodes other than ${id}`]
     return {
-      means: `${id} or most nodes were starved of CPU at that time, and kept stalling for up to ${stallMs} ms`,
-      do: `look for a CPU quota, busy processes and swapping on the machine of ${id}, and give each node its own core; see docs/operations/troubleshooting.md, "Nodes are starved of CPU"`,
+      means: `${who} starved of CPU at that time, and kept stalling for up to ${stallMs} ms`,
+      do: `look for a CPU quota, busy processes and swapping on ${where}, and give each node its own core; see docs/operations/troubleshooting.md, "Nodes are starved of CPU"`,
     }
   }
   return null

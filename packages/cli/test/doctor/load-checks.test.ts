@@ -114,7 +114,9 @@ test.each([
     { log: { ...log, meanWriteMs: 200 } },
   ]
   const texts = faults
-    .flatMap((fault) => findingsOf({ ...fault, starvation: { ...starvation, stallMs: 900 } }))
+    .flatMap((fault) =>
+      findingsOf({ ...fault, starvation: { ...starvation, stallMs: 900, ownStallMs: 900 } }),
+    )
     .map((one) => `${one.what} ${one.means} ${one.do}`)
   expect(texts.filter((text) => /starved of CPU.* 900 ms/.test(text))).toHaveLength(named)
   expect(texts.filter((text) => /disk|IOPS|packet/.test(text))).toHaveLength(3 - named)
@@ -122,7 +124,17 @@ test.each([
 
 test('doctor names both a starvation and a full thread, because either may be the cause', () => {
   const { log } = infoWith().nodes[0] as NodeStatus
-  const starvation = { stallMs: 900, forMs: 20_000, lastMsAgo: 0 }
+  const starvation = { stallMs: 900, ownStallMs: 900, forMs: 20_000, lastMsAgo: 0 }
   const [finding] = findingsOf({ log: { ...log, meanWriteMs: 200 }, starvation, saturation })
   expect(finding?.means).toMatch(/starved of CPU.*clients filled/)
 })
+
+test.each([0, 150])(
+  'doctor names a slow disk if the own stalls of its node last only %i ms',
+  (ownStallMs) => {
+    const { log } = infoWith().nodes[0] as NodeStatus
+    const starvation = { stallMs: 900, ownStallMs, forMs: 20_000, lastMsAgo: 0 }
+    const [finding] = findingsOf({ log: { ...log, meanWriteMs: 200 }, starvation })
+    expect(finding?.what).toBe('the disk of n1 takes 200 ms for a write')
+  },
+)

@@ -32,8 +32,8 @@ export class StarvationDetector {
   #tickedAt = Infinity
   #isStarved = false
   #graceMs = 0
-  /** The last period in which this node or a majority was starved, with its longest stall. */
-  #period: { readonly from: number; to: number; stallMs: number } | null = null
+  /** The last period in which this node or a majority was starved, with the longest stalls. */
+  #period: { readonly from: number; to: number; stallMs: number; ownStallMs: number } | null = null
 
   constructor(deps: StarvationDetectorDeps) {
     this.#deps = deps
@@ -50,10 +50,11 @@ export class StarvationDetector {
   statusAt(now: number): Pick<NodeStatus, 'starvation'> {
     const period = this.#period
     if (period === null || now - period.to > REPORTED_MS) return {}
-    const { from, to, stallMs } = period
+    const { from, to, stallMs, ownStallMs } = period
     return {
       starvation: {
         stallMs: Math.round(stallMs),
+        ownStallMs: Math.round(ownStallMs),
         forMs: Math.round(to - from),
         lastMsAgo: Math.round(now - to),
       },
@@ -68,7 +69,7 @@ export class StarvationDetector {
     // The peers may have stalled together with this node, as on one host, so they get some time to be heard after each of its stalls.
     const ownStallMs = this.#own.totalSince(now - limits.electionTimeoutMsMin)
     this.#graceMs = Math.min(GRACE_MS_MAX, Math.max(GRACE_FACTOR * stallMs, ownStallMs))
-    this.#extendPeriod(Math.max(stallMs, this.#own.longestIfStarved(now)), now)
+    this.#extendPeriod(stallMs, this.#own.longestIfStarved(now), now)
     if (this.#isStarved === stallMs > 0) return
     this.#isStarved = stallMs > 0
     this.#deps.event(
@@ -79,12 +80,14 @@ export class StarvationDetector {
   }
 
   /** A period begins `WINDOW_MS` before it is noticed, because its first stalls may be that old. */
-  #extendPeriod(stallMs: number, now: number): void {
+  #extendPeriod(majorityStallMs: number, ownStallMs: number, now: number): void {
+    const stallMs = Math.max(majorityStallMs, ownStallMs)
     if (stallMs === 0) return
     const from = now - WINDOW_MS
-    if (this.#period === null || this.#period.to < from) this.#period = { from, to: now, stallMs }
+    if (this.#period === null || this.#period.to < from) this.#period = { from, to: now, stallMs, ownStallMs }
     this.#period.to = now
     this.#period.stallMs = Math.max(this.#period.stallMs, stallMs)
+    this.#period.ownStallMs = Math.max(this.#period.ownStallMs, ownStallMs)
   }
 
   /**

@@ -13,6 +13,7 @@ import {
 import { machinesOf } from './machines.ts'
 import { PlacementDraft } from './placement-draft.ts'
 import type { PlacementPlan, PlacementViews, PlannedMove } from './placement-plan.ts'
+import { stuckMetaMember } from './plan-meta.ts'
 import { type ChangeReport, reasonOf, runningMove } from './running-move.ts'
 
 export interface ViewInputs {
@@ -59,8 +60,22 @@ export function clusterView(
     ...(plan.tokens.length === 0
       ? {}
       : { tokens: plan.tokens.map(({ name, rights, prefixes }) => ({ name, rights, prefixes })) }),
-    waits: paused ? 'paused: nothing moves until rebalancing is resumed' : inputs.placement.waits,
+    waits: paused
+      ? 'paused: nothing moves until rebalancing is resumed'
+      : (inputs.placement.waits ?? metaWait(map, plan, inputs, nameOf)),
   }
+}
+
+/** The planned moves leave out the meta group, so a drain that only this group holds up would look complete. */
+function metaWait(
+  map: ShardMap,
+  plan: ClusterPlan,
+  { placement, views }: ViewInputs,
+  nameOf: NameOf,
+): string | null {
+  if (placement.moves.length > 0 || map.groups.some(({ change }) => change !== null)) return null
+  const node = stuckMetaMember(map, plan, views)
+  return node === null ? null : `no node can replace ${nameOf(node)} in the meta group`
 }
 
 /** Hashes the planner's inputs (replica placement, nodes and operator settings), so the result changes whenever the planned moves could. */

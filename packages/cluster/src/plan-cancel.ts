@@ -1,7 +1,7 @@
 // Decides which open membership change has to be cancelled.
 //
 // A change that is open for longer than `--replace-after` stops blocking other changes, even if it is not cancelled (moves-to-start.ts).
-import { type ClusterPlan, type GroupId, replicaState, type ShardMap } from '@quorate/protocol'
+import { type ClusterPlan, type DirId, type GroupId, replicaState, type ShardMap } from '@quorate/protocol'
 import { joiningNodes } from './joining-nodes.ts'
 import type { PlacementViews } from './placement-plan.ts'
 
@@ -13,13 +13,15 @@ import type { PlacementViews } from './placement-plan.ts'
  * Losing an existing member does not cancel a change while the others form a quorum, because copying may take hours and would restart
  * endlessly.
  *
- * No change is cancelled before `isPastGracePeriod` returns true.
+ * `hostsBefore` returns a group's hosts before its open change, if the caller has seen them. The map alone can mistake the newcomer of the
+ * previous change for a joining node. No change is cancelled before `isPastGracePeriod` returns true.
  */
 export function planCancel(
   { groups }: ShardMap,
   { drained }: Pick<ClusterPlan, 'drained'>,
   { isLost, isQuarantined, hasDeclinedTooLong }: PlacementViews,
   isPastGracePeriod: (change: number) => boolean,
+  hostsBefore: (group: GroupId) => readonly DirId[] = () => [],
 ): { readonly group: GroupId; readonly change: number } | null {
   for (const { group, replicas, founders, change } of groups) {
     if (change === null || change.cancelled) continue
@@ -32,7 +34,9 @@ export function planCancel(
           isDeclining: hasDeclinedTooLong(group, node),
         }) !== 'current',
     )
-    const joining = joiningNodes({ replicas, founders }, change)
+    const joining = joiningNodes({ replicas, founders }, change).filter(
+      (node) => !hostsBefore(group).includes(node),
+    )
     const fillsDrained = joining.some((node) => drained.includes(node))
     if ((failed.length === 0 && !fillsDrained) || !isPastGracePeriod(change.id)) continue
     if (fillsDrained) return { group, change: change.id }

@@ -33,6 +33,14 @@ export function planMetaMembers(map: ShardMap, plan: ClusterPlan, views: Placeme
   return first === undefined ? null : [...first.nodes]
 }
 
+/** Returns a drained member of the meta group that cannot leave it now, or null. */
+export function stuckMetaMember(map: ShardMap, plan: ClusterPlan, views: PlacementViews): DirId | null {
+  const group = map.groups.find((one) => one.group === META_GROUP)
+  const drained = group?.replicas.find(({ node }) => plan.drained.includes(node))
+  if (drained === undefined || group?.change !== null || plan.paused) return null
+  return planMetaMembers(map, plan, views) === null ? drained.node : null
+}
+
 /**
  * Removes members that are leaving the cluster, even without a replacement, so that they can be dropped from the map. Returns false if such
  * a member has to stay for now. No other change is possible then, because the meta group refuses any assignment that includes a leaving

@@ -1,5 +1,5 @@
 // A running move is described, and cancelled, from the map, the plan and the report of the shard's leader, whoever has started it.
-import type { MoveView } from '@quorate/protocol'
+import type { ClusterView, MoveView } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { type ChangeReport, clusterView, planCancel } from '../src/index.ts'
@@ -17,11 +17,7 @@ function reportsOf(world: PlacementWorld, report: Partial<ChangeReport> = {}): M
   )
 }
 
-function underWay(
-  world: PlacementWorld,
-  reports = reportsOf(world),
-  replaceAfterMs = 1,
-): readonly MoveView[] {
+function viewOf(world: PlacementWorld, reports = reportsOf(world), replaceAfterMs = 1): ClusterView {
   const { map, plan, views } = world
   const inputs = {
     decidedBy: dirId(1),
@@ -31,8 +27,10 @@ function underWay(
     placement: world.next(),
     possible: [],
   }
-  return clusterView(map, { plan, epoch: 1 }, { ...inputs, currentPlan: plan, stateOf: () => 'up' }).underWay
+  return clusterView(map, { plan, epoch: 1 }, { ...inputs, currentPlan: plan, stateOf: () => 'up' })
 }
+
+const underWay = (...given: Parameters<typeof viewOf>): readonly MoveView[] => viewOf(...given).underWay
 
 const twoShards = (nodes: number): PlacementWorld =>
   new PlacementWorld(
@@ -190,3 +188,31 @@ it.each(['silent', 'reachable'])(
     expect(world.next()).toEqual({ moves: [], waits: null })
   },
 )
+
+it.each(['lost', 'drained'])('a copy goes on if the newcomer of the previous change is %s', (state) => {
+  const world = new PlacementWorld(mapOf(5, [[1, 2, 3]]))
+  const before = [1, 2, 4].map(dirId)
+  world.take({ group: 1, nodes: before, why: 'balance' })
+  world.open({ group: 1, nodes: [1, 4, 5].map(dirId), why: 'balance' })
+  const cancelledBy = (at: number): unknown => {
+    if (state === 'lost') world.lost.add(dirId(at))
+    else world.plan = { ...world.plan, drained: [dirId(at)] }
+    return planCancel(
+      world.map,
+      world.plan,
+      world.views,
+      () => true,
+      () => before,
+    )
+  }
+  expect([4, 5].map(cancelledBy)).toMatchObject([null, { group: 1 }])
+})
+
+it('the view says that a drained node stays in the meta group if no node can replace it', () => {
+  const world = new PlacementWorld(mapOf(4, [[1]]), { copies: 1 })
+  world.take({ group: 0, nodes: [1, 2, 3].map(dirId), why: 'copies' })
+  world.plan = { ...world.plan, drained: [dirId(3)] }
+  expect(viewOf(world).waits).toBe(null)
+  world.full.add(dirId(4))
+  expect(viewOf(world).waits).toBe('no node can replace n3 in the meta group')
+})

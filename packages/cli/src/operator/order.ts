@@ -133,10 +133,19 @@ function unmovedShard(
 }
 
 /** Follows the node by its directory, because a node that was wiped has the same name as its successor. A removed node hosts nothing. */
-function undrainedNode(node: string, accepted: ClusterView, { nodes, waits }: ClusterView): Unfinished[] {
+function undrainedNode(
+  node: string,
+  accepted: ClusterView,
+  { nodes, waits, paused }: ClusterView,
+): Unfinished[] {
   const dirId = accepted.nodes.find(({ name, drained }) => name === node && drained)?.dirId
-  const { drained = true, replicas = 0 } = nodes.find((one) => one.dirId === dirId) ?? {}
-  if (drained && replicas === 0) return []
+  const { drained = true, replicas = 0, hostsMeta = false } = nodes.find((one) => one.dirId === dirId) ?? {}
+  if (drained && replicas === 0) {
+    // Unless something blocks it, the meta group's move starts at its leader's next tick.
+    const reason = paused ? 'moves are paused' : waits
+    if (!hostsMeta || reason === null) return []
+    return [{ kind: 'drain', node, left: 1, message: because(`${node} still hosts the meta group`, reason) }]
+  }
   const fact = `${node} ${drained ? 'still ' : ''}hosts ${pluralize(replicas, 'replica')}`
   return [
     { kind: 'drain', node, left: replicas, message: because(fact, drained ? waits : 'it was undrained') },

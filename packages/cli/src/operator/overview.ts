@@ -74,12 +74,14 @@ export function moveTable(overview: OperatorOverview, color: boolean): string {
     records.filter(({ state }) => (state === 'under way') === isStarted),
   )
   const rows = [...(started ?? []), ...merged(next ?? [], overview.sizes)].map((move): Cell[] => {
-    const { state, step, cancelled } = move
+    const { state, step, cancelled, bytes, copiedBytes } = move
     const isStarted = state === 'under way'
     return [
       shardName(move.group),
       [...signed(move.coming, '+'), ...signed(move.going, '-')].join(' ') || move.nodes.join(','),
-      humanBytes(move.bytes),
+      copiedBytes === undefined || cancelled === true || bytes === 0
+        ? humanBytes(bytes)
+        : `${humanBytes(Math.min(copiedBytes, bytes))} of ${humanBytes(bytes)}`,
       move.why,
       cancelled === true
         ? { text: 'rolling back', style: 'yellow' }

@@ -28,7 +28,9 @@ const splitting = { slots: slotsView([100, 50], [100, 100], [0, 50]) }
 const remove: PlanChange = { shards: { do: 'remove', shard: 2 } }
 const removing = { slots: slotsView([100, 200], [100, 0], [100, 100]) }
 const drain = { drain: ['n4'] }
-const n4 = (drained: boolean, replicas: number): State => ({ nodes: [nodeView('n4', { drained, replicas })] })
+const n4 = (drained: boolean, replicas: number, hostsMeta = false): State => ({
+  nodes: [nodeView('n4', { drained, replicas, hostsMeta })],
+})
 const move = (...nodes: readonly string[]): PlanChange => ({ moves: [{ group: 1, nodes }] })
 const trouble = { waits: 'shard 7 has no quorum' }
 
@@ -58,6 +60,13 @@ test.each<[string, PlanChange, State, State]>([
   ['50 slots did not move: paused', split, splitting, { slots: { ...splitting.slots, waits: 'paused' } }],
   ['30 slots did not move', remove, removing, settledAt(200, 30, 70)],
   ['40 slots did not move', { paused: false }, splitting, settledAt(90, 100, 10)],
+  ['n4 still hosts the meta group: shard 7', drain, n4(true, 2), { ...n4(true, 0, true), ...trouble }],
+  [
+    'n4 still hosts the meta group: moves are paused',
+    drain,
+    n4(true, 0),
+    { ...n4(true, 0, true), paused: true },
+  ],
   ['n4 hosts 0 replicas: it was undrained', drain, n4(true, 2), n4(false, 0)],
   ['shard 1 is on n1, n2, n3, not on n1, n2: the move was cancelled', move('n1', 'n2'), {}, {}],
   ['not on n1, n2', move('n1', 'n2'), {}, { hosts: { n1: 1, n2: 2, n3: null } }],

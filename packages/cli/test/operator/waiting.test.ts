@@ -86,7 +86,7 @@ const rows: readonly Row[] = [
     isDone: (cluster) => !isMoving(cluster) && !hostsOf(cluster).includes('n4'),
     failsAfter: [],
   },
-  { line: 'shard add --weight 0.25', ...untilSlots(3, () => Math.round((16_384 * 0.25) / 2.25)) },
+  { line: 'shard add', ...untilSlots(3, () => Math.round(16_384 / 3)) },
   {
     line: 'shard split 2',
     moves: 'slots',

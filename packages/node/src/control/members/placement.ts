@@ -24,6 +24,7 @@ import {
   type DirId,
   type GroupId,
   limits,
+  type MapGroup,
   META_GROUP,
   type NodeView,
   type PeerFrame,
@@ -53,6 +54,9 @@ export class Placement {
   #ticks = 0
   /** The tick at which each pending membership change was first seen. */
   readonly #seenAt = new Map<number, number>()
+  /** Each group as this leader last saw it without an open change. */
+  readonly #settledGroups = new Map<GroupId, MapGroup>()
+  #seenMap: ShardMap | null = null
   /** New nodes that get no replicas yet, each with its deadline (in ticks) for publishing its labels. */
   readonly #labelsDue = new Map<DirId, number>()
   /** The nodes of the map that cannot take a replica, each with the tick at which that began. */
@@ -141,6 +145,8 @@ export class Placement {
     this.#slots.clear()
     this.#ineligibleSince = new Map()
     this.#seenAt.clear()
+    this.#settledGroups.clear()
+    this.#seenMap = null
     this.#toStart = []
     this.#queued = []
   }
@@ -163,10 +169,17 @@ export class Placement {
 
   /** Returns the next command about members of groups; null if there is nothing to do now. */
   next(state: MetaState): MetaCommand | null {
-    if (this.#ticks < this.#pausedUntil) return null
     const { map, plan } = state
+    this.#noteSettledGroups(map)
+    if (this.#ticks < this.#pausedUntil) return null
     const views = this.#views()
-    const stopped = planCancel(map, plan.plan, views, (change) => this.#isOpenFor(change, CANCEL_MS))
+    const stopped = planCancel(
+      map,
+      plan.plan,
+      views,
+      (change) => this.#isOpenFor(change, CANCEL_MS),
+      (group) => this.#settledGroups.get(group)?.replicas.map(({ node }) => node) ?? [],
+    )
     if (stopped !== null) return { type: 'cancel', ...stopped }
     const meta = planMetaMembers(map, plan.plan, views)
     // The size of the meta group depends on the number of machines, which is uncertain until all new nodes have published their labels.
@@ -298,6 +311,17 @@ export class Placement {
     return moves.length === plan.plan.moves.length
       ? null
       : { type: 'plan', text: serializePlan({ ...plan.plan, moves }) }
+  }
+
+  #noteSettledGroups(map: ShardMap): void {
+    if (map === this.#seenMap) return
+    this.#seenMap = map
+    const known = new Map(this.#settledGroups)
+    this.#settledGroups.clear()
+    for (const group of map.groups) {
+      const settled = group.change === null ? group : known.get(group.group)
+      if (settled !== undefined) this.#settledGroups.set(group.group, settled)
+    }
   }
 
   #forgetEnded({ map }: MetaState): void {

@@ -1,4 +1,5 @@
 // Nodes and clients in processes that differ from a plain Node process: workers of `node:cluster`, and runtimes with permissions.
+import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import cluster from 'node:cluster'
 import { once } from 'node:events'
@@ -34,7 +35,7 @@ async function forkNode(): Promise<string[]> {
   })
   const addresses = new Map<string, string>()
   const codes = ['listening', 'http_listening', 'redis_listening']
-  const log = child.stderr ?? expect.unreachable()
+  const log = child.stderr ?? assert.fail('the worker has no log')
   for await (const line of createInterface({ input: log })) {
     const { code, address, clientAddress } = JSON.parse(line)
     if (codes.includes(code)) addresses.set(code, clientAddress ?? address)

@@ -3,15 +3,17 @@ import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import cluster from 'node:cluster'
 import { once } from 'node:events'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { createInterface } from 'node:readline'
+import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
 import { freePort } from '../support/shell.ts'
 
-const root = path.resolve(import.meta.dirname, '../../../..')
+/** The processes run this package's compiled modules, because mutants do not reach the bundle. */
+const home = path.resolve(import.meta.dirname, '../..')
 const ANY_PORT = '127.0.0.1:0'
 
 /** Starts a cluster of one node in a worker of `node:cluster`, and returns the addresses of its client, operator and Redis ports. */
@@ -19,9 +21,25 @@ async function forkNode(): Promise<string[]> {
   const data = mkdtempSync(path.join(tmpdir(), 'quorate-worker-'))
   const peer = `127.0.0.1:${await freePort()}`
   const ports = ['--listen', '--http', '--redis'].flatMap((flag) => [flag, ANY_PORT])
-  const args = ['serve', '--id', 'n1', '--data', data, '--peer-listen', peer, '--bootstrap', `n1=${peer}`]
+  const args = [
+    'serve',
+    '--id',
+    'n1',
+    '--data',
+    path.join(data, 'n1'),
+    '--peer-listen',
+    peer,
+    '--bootstrap',
+    `n1=${peer}`,
+  ]
+  const exec = path.join(data, 'worker.mjs')
+  const index = JSON.stringify(pathToFileURL(path.join(home, 'dist/index.js')))
+  writeFileSync(
+    exec,
+    `(await import(${index})).main(process.argv.slice(2), { threadsBefore: null, environment: process.env })`,
+  )
   cluster.setupPrimary({
-    exec: path.join(root, 'packages/cli/bin/quorate.js'),
+    exec,
     args: [...args, '--shards', '1', '--log-format', 'json', ...ports],
     execArgv: [],
     stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
@@ -63,12 +81,12 @@ test('a client asks the system nothing that Deno guards with --allow-sys or --al
       note(os, name, () => true)
     note(fs, 'readFileSync', (file) => /^.(?:proc|sys)/.test(file))
     require('node:module').syncBuiltinESMExports()
-    import('quorate').then(async ({ connect }) => {
+    import('@quorate/client').then(async ({ connect }) => {
       const cache = await connect(process.argv[1], { timeout: '1m' })
       await cache.getOrSet('key', () => 'value', { ttl: '1m', tags: ['tag'] })
       console.log(JSON.stringify([await cache.get('key'), asked]))
       await cache.close()
     })`
-  const { stdout } = await promisify(execFile)(process.execPath, ['-e', program, endpoint], { cwd: root })
+  const { stdout } = await promisify(execFile)(process.execPath, ['-e', program, endpoint], { cwd: home })
   expect(JSON.parse(stdout)).toEqual(['value', []])
 })

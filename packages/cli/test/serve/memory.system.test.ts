@@ -17,7 +17,7 @@ const VALUES = 400
 const SAMPLE_MS = 2
 /** Each write runs beside 32 reads. */
 const SMALL_WRITES = 2_000
-/** The log's tail may hold 4 MiB, and overlays and the history for watches hold the same writes. With shared slabs, a node grows by over 40 MiB. */
+/** The log's tail may hold 4 MiB, and overlays and the history for watches hold the same writes. Shared slabs would take over 100 MiB. */
 const GROWTH_MIB_MAX = 16
 
 let directory: string

@@ -28,7 +28,7 @@ export { copiesToAwait, type ReplicationView, type MissingCopy, missingCopies } 
 export { nextMembershipStep, type MembershipStep } from './next-step.ts'
 export { movesToStart } from './moves-to-start.ts'
 export { placeReplicas, placeSlots } from './placement.ts'
-export { planMetaMembers } from './plan-meta.ts'
+export { planMetaMembers, stuckMetaMember } from './plan-meta.ts'
 export { planPlacement } from './plan-placement.ts'
 export { skippedNodes } from './skipped-nodes.ts'
 export type { NodeSpace, PlacementPlan, PlacementViews, PlannedMove } from './placement-plan.ts'

@@ -19,7 +19,8 @@ export function nodesWithCopy(
 /**
  * Returns the nodes to which an open membership change copies data, the highest id first. The map does not mark new replicas, so they are
  * inferred: they are no founders, and their ids (incarnations) are consecutive and the highest in the group. A replica that an earlier
- * change added with the preceding id is mistaken for a new one. Its node then waits a little longer, and a new meta leader may cancel the change once if that node is lost or drained.
+ * change added with the preceding id is mistaken for a new one. Its node then waits a little longer, and a new meta leader may cancel the
+ * change once if that node is lost or drained.
  */
 export function joiningNodes(
   { replicas, founders }: Pick<MapGroup, 'replicas' | 'founders'>,

@@ -33,11 +33,16 @@ export function planMetaMembers(map: ShardMap, plan: ClusterPlan, views: Placeme
   return first === undefined ? null : [...first.nodes]
 }
 
-/** Returns a drained member of the meta group that cannot leave it now, or null. */
+/**
+ * Returns a drained member of the meta group whose place no other node can take now, or null. If the cluster has no further node, the
+ * member is not stuck: it stays until `node remove`, which needs no replacement.
+ */
 export function stuckMetaMember(map: ShardMap, plan: ClusterPlan, views: PlacementViews): DirId | null {
   const group = map.groups.find((one) => one.group === META_GROUP)
   const drained = group?.replicas.find(({ node }) => plan.drained.includes(node))
   if (drained === undefined || group?.change !== null || plan.paused) return null
+  const taken = [...plan.drained, ...map.leaving, ...group.replicas.map(({ node }) => node)]
+  if (map.nodes.every(({ dirId }) => taken.includes(dirId))) return null
   return planMetaMembers(map, plan, views) === null ? drained.node : null
 }
 

@@ -216,3 +216,8 @@ it('the view says that a drained node stays in the meta group if no node can rep
   world.full.add(dirId(4))
   expect(viewOf(world).waits).toBe('no node can replace n3 in the meta group')
 })
+
+it('the meta group blocks no drain if the cluster has no further node', () => {
+  const world = new PlacementWorld(mapOf(3, [[1]], [1, 2, 3]), { copies: 1, drained: [dirId(3)] })
+  expect(viewOf(world).waits).toBe(null)
+})

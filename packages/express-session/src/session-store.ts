@@ -20,9 +20,9 @@ const DAY_MS = 86_400_000
 const ignore = (): void => undefined
 
 /**
- * A store for express-session and `@fastify/session`. Each save or touch sets the session's time to live to the time left on its cookie, and the cluster's clock
- * then expires it. A session that has ended never comes back. The store neither opens nor closes the cache, and passes failures to Express
- * as `QuorateError`s.
+ * A store for express-session and `@fastify/session`. Each save or touch sets the session's time to live to the time left on its cookie,
+ * and the cluster's clock then expires it. A session that has ended never comes back. The store neither opens nor closes the cache, and
+ * passes failures to Express as `QuorateError`s.
  */
 export class QuorateSessionStore extends session.Store {
   readonly #sessions: Sessions

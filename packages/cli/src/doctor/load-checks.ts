@@ -71,7 +71,7 @@ function starvationBehind(
         ? [`${id} was`, `the machine of ${id}`]
         : ['most nodes were', `the machines of the nodes other than ${id}`]
     return {
-      means: `${who} starved of CPU at that time, and kept stalling for up to ${stallMs} ms`,
+      means: `${who} starved of CPU at that time, and kept stalling for up to ${ownStallMs || stallMs} ms`,
       do: `look for a CPU quota, busy processes and swapping on ${where}, and give each node its own core; see docs/operations/troubleshooting.md, "Nodes are starved of CPU"`,
     }
   }

@@ -26,7 +26,9 @@ export interface Unfinished {
   readonly left?: number
 }
 
-/** Returns what is missing from the order in the final state. Trouble with other moves does not count against an order with its own goal. */
+/**
+ * Returns what is missing from the order in the final state. Trouble with other moves does not count against an order with its own goal.
+ */
 export function unfinishedParts(order: Order, view: ClusterView, hosts: Hosts): Unfinished[] {
   const { change } = order
   const missed = [

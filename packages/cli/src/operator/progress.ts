@@ -91,8 +91,9 @@ export class ProgressMeter {
   }
 
   /**
-   * A move leaves the view when it is done, but also when it is rolled back, cancelled or replaced, so only the shard's hosts can tell. While
-   * a node is late or moves are blocked, the plan omits moves that will come back. They stay in the total, which would otherwise jump.
+   * A move leaves the view when it is done, but also when it is rolled back, cancelled or replaced, so only the shard's hosts can tell.
+   * While a node is late or moves are blocked, the plan omits moves that will come back. They stay in the total, which would otherwise
+   * jump.
    */
   #countMoves(view: ClusterView, hosts: Hosts, copies: readonly CopyProgress[]): void {
     const open = this.#listedMoves(view, copies)
@@ -189,7 +190,10 @@ function secondsLeft(
 /** Identifies a move by its shard and target nodes. */
 const keyOf = ({ group, nodes }: MoveView): string => `${group} ${nodes.toSorted(byName).join()}`
 
-/** Names an unreachable node to which a running move copies, or returns null. Only `doctor` says what to do, as the node may be back at once. */
+/**
+ * Names an unreachable node to which a running move copies, or returns null. Only `doctor` says what to do, as the node may be back at
+ * once.
+ */
 export function explainStall({ nodes, underWay }: ClusterView): string | null {
   const absent = nodes.find(
     ({ name, state, drained }) =>

@@ -99,8 +99,8 @@ export class MovedChannels {
   }
 
   /**
-   * Nodes cannot tell the clients of one origin apart, so a channel ends only when its new node has a subscription for each of them. If only
-   * some have one, those get each message twice, and the others must reload.
+   * Nodes cannot tell the clients of one origin apart, so a channel ends only when its new node has a subscription for each of them. If
+   * only some have one, those get each message twice, and the others must reload.
    */
   async #endReplaced(origin: string, connections: readonly SubscribedConnection[]): Promise<void> {
     const holders = new Map<string, SubscribedConnection[]>()

@@ -37,7 +37,9 @@ export class SkippableTime {
   readonly #armed = new Set<ArmedTimer>()
   /** The skipped time, minus the stalls that were left out. */
   #offsetMs = 0
-  /** The clock's last reading. Invariant: the clock is read before the timers or immediates change, so a stall is judged by its own state. */
+  /**
+   * The clock's last reading. Invariant: the clock is read before the timers or immediates change, so a stall is judged by its own state.
+   */
   #readMs = now()
   /** The number of callbacks that wait for the end of a turn. */
   #immediates = 0

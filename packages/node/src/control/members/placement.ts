@@ -15,6 +15,7 @@ import {
   planRemoval,
   skippedNodes,
   slotsView,
+  stuckMetaMember,
   type PlannedMove,
   pendingMoves,
 } from '@quorate/cluster'
@@ -266,8 +267,9 @@ export class Placement {
   }
 
   /**
-   * Returns the names of the nodes that will probably be ready soon, if the planner would then find more than `moves`. On a busy machine,
-   * a single late heartbeat briefly excludes a node from placement. The view must not report that as a lack of nodes.
+   * Returns the names of the nodes that will probably be ready soon, if the planner would then find more than `moves`, or could drain the
+   * meta group. On a busy machine, a single late heartbeat briefly excludes a node from placement. The view must not report that as a lack
+   * of nodes.
    */
   #awaitedNodes(map: ShardMap, plan: ClusterPlan, moves: readonly PlannedMove[]): string[] {
     const views = this.#views()
@@ -284,7 +286,8 @@ export class Placement {
       mayJoin: (node) => views.mayJoin(node) || isLate(node),
     }
     const later = planPlacement(map, plan, onceReady, this.#deps.settings.replaceAfterMs > 0)
-    return later.moves.length > moves.length ? late.map(({ name }) => name) : []
+    const freesMeta = stuckMetaMember(map, plan, views) !== stuckMetaMember(map, plan, onceReady)
+    return later.moves.length > moves.length || freesMeta ? late.map(({ name }) => name) : []
   }
 
   #views(): PlacementViews {

@@ -124,6 +124,31 @@ it('a drain awaits a node that is late or new, and needs another node only after
   expect(leader.view.awaitedNodes).toBeUndefined()
 })
 
+it('a drain of a member of the meta group awaits a late node, and is blocked only after ten seconds', () => {
+  const leader = new Leader(mapOf(4, [[1]], [1, 2, 3]), { copies: 1, drained: [dirId(3)] }, 300_000)
+  leader.missing.set(1, [4])
+  leader.pass(9_000)
+  expect(leader.view.awaitedNodes).toEqual(['n4'])
+  leader.pass(2_000)
+  expect([leader.view.awaitedNodes, leader.view.waits]).toEqual([
+    undefined,
+    'no node can replace n3 in the meta group',
+  ])
+})
+
+it('a leader that has seen two changes in a row cancels the second only for its own new node', () => {
+  const leader = new Leader(onThree())
+  const { world } = leader
+  world.take({ group: 1, nodes: [1, 2, 4].map(dirId), why: 'balance' })
+  leader.pass(limits.heartbeatMs)
+  world.open({ group: 1, nodes: [1, 4, 5].map(dirId), why: 'balance' })
+  const isCancelledByDrainOf = (at: number): boolean => {
+    world.plan = { ...world.plan, drained: [dirId(at)] }
+    return leader.pass(15_000).some(({ type }) => type === 'cancel')
+  }
+  expect([4, 5].map(isCancelledByDrainOf)).toEqual([false, true])
+})
+
 it('a silent new node is awaited for ten seconds, and then named as skipped until it is back', () => {
   const hosts = [1, 2, 3]
   const leader = new Leader(mapOf(4, [hosts, hosts], hosts), {}, 300_000)

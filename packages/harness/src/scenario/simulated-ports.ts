@@ -189,7 +189,7 @@ export class SimulatedPorts implements RedisPorts {
       bound: (server) =>
         void servers.push(
           Object.assign(server, {
-            listen: (_port: number, _host: string, _backlog: number, listening: () => void) => listening(),
+            listen: (_options: object, listening: () => void) => listening(),
             address: () => ({ address: host, family: 'IPv4', port: REDIS_PORT }),
           }),
         ),

@@ -65,8 +65,16 @@ describe.each([
     await relocated.wait(cache?.set('kept', 'yes') ?? Promise.reject(new Error('no client')))
     await relocated.relocate(isSilent)
     expect(await relocated.wait(cache?.get('kept') ?? Promise.resolve(null))).toBe('yes')
-    const known = cache?.topology().nodes.map(({ clientAddress }) => clientAddress)
-    expect(known?.toSorted()).toEqual(['pn1', 'pn2', 'pn3'].map(clientAddressOf))
+    // The operation may succeed at an endpoint before the map has the new addresses.
+    const known = () =>
+      cache
+        ?.topology()
+        .nodes.map(({ clientAddress }) => clientAddress)
+        .toSorted()
+        .join()
+    const moved = ['pn1', 'pn2', 'pn3'].map(clientAddressOf).join()
+    await relocated.world.until(() => known() === moved, BUDGET_MS)
+    expect(known()).toBe(moved)
   })
 
   it('a new client connects after the nodes have moved to new addresses', async () => {

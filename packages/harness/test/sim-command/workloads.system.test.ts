@@ -58,7 +58,7 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
       counts: ['tagged entries restored', 'tag state deletions', 'frames lost or duplicated'],
     },
     {
-      seed: 2,
+      seed: 3,
       workload: 'loads',
       seconds: 3,
       shards: 2,

@@ -9,12 +9,14 @@ import { defaultEnvironment, runSeeds, type SeedReport } from '../../src/sim-com
 
 /** A short run goes on until it has done its minimum. A run between regions has no such minimum, so the nodes stand side by side. */
 const SHORT = ['--time', '1', '--shards', '2', '--slow', 'off', '--old', 'off']
+/** In one second, this workload's near caches serve about a third of its reads, which is just the share that a run must reach. */
+const LONGER: Readonly<Record<string, readonly string[]>> = { windows: ['--time', '20'] }
 
 const cases = Object.entries(workloadWeights).flatMap(([workload, { flagSets }]) =>
   flagSets.flatMap((flags, round) => {
     const night = seedJobs(1, round, '.').find(({ seeds }) => seeds?.workload === workload)
     if (night?.script !== 'sim') return []
-    const { common, seeds } = parseSimArguments([...night.args, ...SHORT])
+    const { common, seeds } = parseSimArguments([...night.args, ...SHORT, ...(LONGER[workload] ?? [])])
     return [{ workload, flags: flags.join(' '), job: { ...common, seed: seeds[0] ?? 0 } }]
   }),
 )

@@ -9,7 +9,7 @@ import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { printOne, toJson } from '../output.ts'
 import { type Progress, showProgress } from '../progress.ts'
 import { type Hosts, hostsInMap, reportedHosts } from './hosts.ts'
-import { blockedMoves, dependsOnHosts, type Order, type Unfinished, unfinishedParts } from './order.ts'
+import { blockedMoves, dependsOnHosts, type Order, type Unfinished, checkOrder } from './order.ts'
 import { type MoveProgress, ProgressMeter } from './progress.ts'
 import { formatProgress, formatProgressBar, stepOf } from './progress-text.ts'
 import type { Sizes } from './sizes.ts'
@@ -49,7 +49,7 @@ export async function waitForMoves(
     const hosts = reportedHosts(asksNodes ? listNodes(await cache.status(call)) : [], cache.shardMap())
     if (!signal.aborted) {
       measure(view, hosts)
-      const unfinished = order === undefined ? blockedMoves(view) : unfinishedParts(order, view, hosts)
+      const unfinished = order === undefined ? blockedMoves(view) : checkOrder(order, view, hosts)
       printer.end(unfinished)
       return { view, unfinished, code: unfinished.length === 0 ? exitCodes.done : exitCodes.failed }
     }

@@ -29,7 +29,7 @@ export interface Unfinished {
 /**
  * Returns what is missing from the order in the final state. Trouble with other moves does not count against an order with its own goal.
  */
-export function unfinishedParts(order: Order, view: ClusterView, hosts: Hosts): Unfinished[] {
+export function checkOrder(order: Order, view: ClusterView, hosts: Hosts): Unfinished[] {
   const { change } = order
   const missed = [
     ...(change.shards !== undefined || ordersAllPending(change) ? unmovedSlots(order.view, view) : []),
@@ -43,7 +43,7 @@ export function unfinishedParts(order: Order, view: ClusterView, hosts: Hosts): 
   return hasOwnGoal ? [] : [...blockedMoves(view), ...skippedTargets(order, view)]
 }
 
-/** Whether `unfinishedParts` looks at the hosts of shards. */
+/** Whether `checkOrder` looks at the hosts of shards. */
 export const dependsOnHosts = (order: Order): boolean =>
   orderedMoves(order).length > 0 || order.change.copies !== undefined
 
@@ -187,7 +187,7 @@ function replacedSettings(change: PlanChange, view: ClusterView): Unfinished[] {
 const differs = (wanted: Readonly<Record<string, string | null>>, found: Labels = {}): boolean =>
   Object.entries(wanted).some(([name, value]) => (found[name] ?? null) !== value)
 
-/** Of two nodes with one name, a change applies to the first. */
+/** Keeps the first node of each name, because a change applies to the first of two nodes with one name. */
 const byFirstName = ({ nodes }: ClusterView): ClusterView['nodes'] =>
   nodes.filter((node) => nodes.find(({ name }) => name === node.name) === node)
 

@@ -2,7 +2,7 @@
 import type { ClusterView, PlanChange } from '@quorate/client'
 import { expect, test } from 'vitest'
 import type { Hosts } from '../../src/operator/hosts.ts'
-import { unfinishedParts } from '../../src/operator/order.ts'
+import { checkOrder } from '../../src/operator/order.ts'
 import { FakeAdmin, moveView, nodeView, slotsView } from '../support/fake-admin.ts'
 
 /** `hosts` has the id of the replica of shard 1 on each node; null if the node has not answered. */
@@ -15,7 +15,7 @@ const stateOf = ({ hosts = { n1: 1, n2: 2, n3: 3 }, ...fields }: State): [Cluste
 
 function left(change: PlanChange, accepted: State, final: State): string {
   const [view, hosts] = stateOf(accepted)
-  return unfinishedParts({ change, view, hosts }, ...stateOf(final))
+  return checkOrder({ change, view, hosts }, ...stateOf(final))
     .map(({ message }) => message)
     .join('\n')
 }

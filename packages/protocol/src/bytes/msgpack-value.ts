@@ -38,21 +38,21 @@ export function createBoundedUnpacker(revive: Reviver): ValuePacker['unpack'] {
 }
 
 function mayHaveRecords(value: unknown, bytes: Uint8Array): boolean {
-  if (!hasParts(value)) return false
+  if (!isContainer(value)) return false
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   return RECORD_HEADERS.some((header) => buffer.includes(header))
 }
 
-const hasParts = (value: unknown): value is object =>
+const isContainer = (value: unknown): value is object =>
   typeof value === 'object' && value !== null && !ArrayBuffer.isView(value)
 
 /** Returns the total length of the field names at every depth. */
 function lengthOfNames(value: unknown): number {
-  if (!hasParts(value)) return 0
+  if (!isContainer(value)) return 0
   let length = 0
   if (Array.isArray(value) || value instanceof Map || value instanceof Set)
-    for (const part of value) length += lengthOfNames(part)
-  else for (const [name, part] of Object.entries(value)) length += name.length + lengthOfNames(part)
+    for (const child of value) length += lengthOfNames(child)
+  else for (const [name, child] of Object.entries(value)) length += name.length + lengthOfNames(child)
   return length
 }
 
@@ -96,9 +96,9 @@ class BomPreservingBytes extends Uint8Array {
   }
 
   override subarray(begin?: number, end?: number): Uint8Array<ArrayBuffer> {
-    const part = this.slice(begin, end)
-    return BYTE_ORDER_MARK.every((byte, index) => part[index] === byte)
-      ? Buffer.concat([BYTE_ORDER_MARK, part])
-      : part
+    const child = this.slice(begin, end)
+    return BYTE_ORDER_MARK.every((byte, index) => child[index] === byte)
+      ? Buffer.concat([BYTE_ORDER_MARK, child])
+      : child
   }
 }

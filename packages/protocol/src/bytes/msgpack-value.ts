@@ -96,9 +96,9 @@ class BomPreservingBytes extends Uint8Array {
   }
 
   override subarray(begin?: number, end?: number): Uint8Array<ArrayBuffer> {
-    const child = this.slice(begin, end)
-    return BYTE_ORDER_MARK.every((byte, index) => child[index] === byte)
-      ? Buffer.concat([BYTE_ORDER_MARK, child])
-      : child
+    const part = this.slice(begin, end)
+    return BYTE_ORDER_MARK.every((byte, index) => part[index] === byte)
+      ? Buffer.concat([BYTE_ORDER_MARK, part])
+      : part
   }
 }

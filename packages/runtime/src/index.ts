@@ -20,6 +20,7 @@ export type { CpuLoad } from './cpu-load.ts'
 export { asError, connectCodeOf, isError, messageOf } from './errors.ts'
 export { decodeText } from './file-text.ts'
 export { startHandshakeTimer } from './handshake-timer.ts'
+export { type LatePolicy, LateRule } from './late-rule.ts'
 export type { HostAddress, NameService } from './name-service.ts'
 export {
   type Connection,

@@ -122,6 +122,14 @@ test('every source file that a document names exists', () => {
   expect(missing).toEqual([])
 })
 
+test('the rules of correctness have at most 2,500 words, and are numbered without a gap', () => {
+  const rules = read('correctness.md')
+  const numbers = (rules.match(/^\d+(?=\. )/gm) ?? []).map(Number)
+  expect(rules.trim().split(/\s+/).length).toBeLessThanOrEqual(2_500)
+  expect(numbers.length).toBeGreaterThanOrEqual(55)
+  expect(numbers).toEqual(numbers.map((_, at) => at + 1))
+})
+
 test('every npm script is mentioned in the documentation', () => {
   const { scripts } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8')) as { scripts: object }
   const pages = [...texts].filter(([file]) => file.endsWith('.md') && file !== 'CHANGELOG.md')

@@ -83,7 +83,7 @@ export function isReplaceable(name: string, view: ClusterView, info: ClusterInfo
 export const comingMoves = ({ underWay, next, paused }: ClusterView): ClusterView['next'] =>
   paused ? underWay : [...underWay, ...next]
 
-/** Returns false if the node is known to lack the space that the planner asks for (docs/correctness.md, rule 52). */
+/** Returns false if the node is known to lack the space that the planner asks for (docs/internals/shards.md, "Full followers"). */
 export function hasSpaceForShard(name: string, group: number, { nodes, shards }: ClusterInfo): boolean {
   const node = nodes.find(({ id }) => id === name)
   const disk = node?.state === 'unreachable' ? undefined : node?.disk

@@ -94,7 +94,7 @@ const nestedCalls = (history: LoadHistory, outer: LoadCall): { key: KeyHistory; 
     key.calls.flatMap((call) => (call.outer === outer ? [{ key, call }, ...nestedCalls(history, call)] : [])),
   )
 
-/** Whether the call got the value of another call's load within the limit of rule 47. */
+/** Whether the call got the value of another call's load in a quick hit (docs/internals/loads.md, "Nested calls"). */
 function isQuickHit({ timeoutMs }: LoadHistory, call: LoadCall): boolean {
   const { outcome, fromMs, toMs } = call
   return (

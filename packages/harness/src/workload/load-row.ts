@@ -16,7 +16,7 @@ const AWAY_AFTER_MS = 250
 const AWAY_AFTER_PROBABILITY = 0.2
 /** The probability that a client crashes during a load with a lease. */
 const CRASH_PROBABILITY = 0.03
-/** Rule 47 counts waits of up to a 200th of the timeout as the loader's own time. A nested call waits for up to four requests. */
+/** Quick waits count as the loader's own time (docs/internals/loads.md, "Nested calls"). A nested call waits for up to four requests. */
 const QUICK_WAITS_MS = (4 * TIMEOUT_MS) / 200
 
 class LoaderError extends Error {

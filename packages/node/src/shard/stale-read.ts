@@ -41,7 +41,8 @@ export function readStale(
   // Applying may have stopped the replica.
   if (replica.condition !== 'live') return read.refused('REPLICA_STOPPED')
   if (!host.quiet.hasCaughtUp(replica, replica.state.appliedIndex) || isTooOld(ageNow())) return tooOld()
-  // A declining replica would serve deleted keys while its disk is full. Without a leader, there may be no better answer (rule 52).
+  // A declining replica would serve deleted keys while its disk is full. Without a leader, there may be no better answer
+  // (docs/internals/shards.md, "Full followers").
   if (replica.raft.leader !== null && host.followerSpace.isDeclining(replica.group)) return tooOld()
   const t = replica.state.clock
   executeRead(

@@ -302,7 +302,7 @@ describe('a stale read', () => {
     expect(world.evaluated).toEqual([])
   })
 
-  it('a declining replica refuses a stale read only while it hears a leader (rule 52)', () => {
+  it('a declining replica refuses a stale read only while it hears a leader', () => {
     const world = follower()
     world.isDeclining = true
     expect(stale(world, null).heard).toEqual(['TOO_OLD'])

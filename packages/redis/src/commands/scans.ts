@@ -76,7 +76,7 @@ function cursorNumberOf(cursor: string): number {
   return number
 }
 
-/** Returns the names, for which the connection now gets no MOVED (rule 43). */
+/** Returns the names, for which the connection now gets no MOVED (docs/internals/redis-port.md, "Cluster clients"). */
 function noteListed(context: Context, slots: readonly SlotRange[], names: Buffer[]): Buffer[] {
   const { clusterClient } = context
   if (clusterClient === undefined) return names

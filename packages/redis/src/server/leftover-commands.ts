@@ -1,4 +1,4 @@
-// Decides which commands still run after their client's socket is gone (docs/correctness.md, rule 32).
+// Decides which commands still run after their client's socket is gone (docs/internals/redis-port.md, "The end of a connection").
 //
 // A short script may send INCR and EXPIRE, and exit without reading the replies. Its commands run in their order, up to the first that may
 // take an element, because nobody would receive that element. No later command runs either, because it may rely on the one that is missing.

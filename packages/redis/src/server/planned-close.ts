@@ -1,4 +1,4 @@
-// Tells a client that never meant to wait for its replies from one that has given up (docs/correctness.md, rule 53).
+// Tells a client that never meant to wait for its replies from one that has given up (docs/internals/redis-port.md, "After an election").
 //
 // A script sends its commands and QUIT, and closes its side, as `nc -N` does. A library may also send QUIT and close, but only after a
 // timeout. The bytes are the same, so only their times show the difference.

@@ -1,4 +1,5 @@
-// In the databases 16 to 31, the commands of a connection take effect in their order also across keys (docs/correctness.md, rule 33).
+// In the databases 16 to 31, the commands of a connection take effect in their order also across keys
+// (docs/internals/redis-port.md, "Order").
 import type { RawClient } from '@quorate/protocol'
 import { createSeededRandom } from '@quorate/runtime'
 import fc from 'fast-check'

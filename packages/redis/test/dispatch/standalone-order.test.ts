@@ -1,4 +1,4 @@
-// In standalone mode, a change of database keeps the order of a pipeline (docs/correctness.md, rule 33).
+// In standalone mode, a change of database keeps the order of a pipeline (docs/internals/redis-port.md, "Order").
 import { expect, it, vi } from 'vitest'
 import { delayCalls } from '../support/delayed-calls.ts'
 import { startNodes } from '../support/node-ports.ts'

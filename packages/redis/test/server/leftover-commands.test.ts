@@ -1,4 +1,4 @@
-// The commands of a client that has sent them and left without reading (rule 32).
+// The commands of a client that has sent them and left without reading (docs/internals/redis-port.md, "The end of a connection").
 import { once } from 'node:events'
 import { expect, it } from 'vitest'
 import { replied, scriptedPort } from '../support/scripted-port.ts'

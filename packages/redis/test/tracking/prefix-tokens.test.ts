@@ -1,4 +1,4 @@
-// Tracking covers every key that a token with prefixes may read (docs/correctness.md, rule 45).
+// Tracking covers every key that a token with prefixes may read (docs/internals/redis-port.md, "Client tracking").
 import { defaultSettings } from '@quorate/commands'
 import { describe, expect, it } from 'vitest'
 import { startTrackingNodes } from '../support/tracking-ports.ts'

@@ -19,14 +19,18 @@ export class LateRule<Policy extends LatePolicy> {
     this.#policy = policy
   }
 
-  /** Drops a late request only once a timeout of that length was missed, because until then the backlog may be a burst that just fits. */
+  /**
+   * Drops a late request only once a similar or longer timeout was missed, because until then the backlog may be a burst that just fits.
+   * If only equal timeouts counted, the requests with slightly longer ones would fill the queue, and start just before their deadlines.
+   */
   judge(waitedMs: number, timeoutMs: number): 'start' | 'expired' | Policy {
     if (waitedMs > timeoutMs) {
       this.missed(timeoutMs)
       return 'expired'
     }
-    if (waitedMs <= LATE_FRACTION * timeoutMs) return 'start'
-    return this.#policy === 'reorder' || timeoutMs <= this.#missedTimeoutMs ? this.#policy : 'start'
+    const lateAfterMs = LATE_FRACTION * timeoutMs
+    if (waitedMs <= lateAfterMs) return 'start'
+    return this.#policy === 'reorder' || this.#missedTimeoutMs > lateAfterMs ? this.#policy : 'start'
   }
 
   /** Notes a request that has timed out. `judge` notes those that it finds expired. */

@@ -72,12 +72,15 @@ it('requests that miss a short timeout do not cost a burst with a longer timeout
 })
 
 it('a lasting overload keeps the rate of the queue, and leaves each started request a fifth of its timeout', () => {
+  // Timeouts differ a little, because a request carries the time that remains when it is sent.
+  const extras = fc.array(fc.nat(5), { minLength: 2, maxLength: 5 })
   fc.assert(
-    fc.property(policies, timeouts, fc.integer({ min: 2, max: 5 }), (policy, timeout, factor) => {
-      const settled = serve(policy, repeat(10 * timeout, repeat(factor, timeout))).filter(
-        ({ arrivedAt, waited }) => arrivedAt + waited >= 5 * timeout && arrivedAt + waited < 10 * timeout,
+    fc.property(policies, timeouts, extras, (policy, shortest, extra) => {
+      const arriving = extra.map((more) => shortest + more)
+      const settled = serve(policy, repeat(10 * shortest, arriving)).filter(
+        ({ arrivedAt, waited }) => arrivedAt + waited >= 5 * shortest && arrivedAt + waited < 10 * shortest,
       )
-      expect(settled.filter(({ waited }) => waited <= 0.8 * timeout)).toHaveLength(5 * timeout)
+      expect(settled.filter(({ waited, timeout }) => waited <= 0.8 * timeout)).toHaveLength(5 * shortest)
     }),
   )
 })

@@ -1,4 +1,5 @@
 // Says whether anybody still waits for a read (docs/correctness.md, rule 54).
+import type { LatePolicy, LateRule } from '@quorate/runtime'
 
 /** The client behind a read. The node's own reads have none, and are always wanted. */
 export interface ReadWaiter {
@@ -10,24 +11,21 @@ export interface ReadWaiter {
   readonly remainingMs: number | undefined
 }
 
-/**
- * A read is late after this fraction of its time. In the order of arrival, an overloaded queue would start every read just before its
- * deadline, and no answer would arrive in time. The last quarter is left for the read itself and for the way back.
- */
-export const LATE_FRACTION = 0.75
-
 /** A caller that checks many reads can pass the time, to read the clock only once. */
 export function isAbandoned(waiter: ReadWaiter | undefined, now?: number): boolean {
-  return waiter !== undefined && (waiter.connection.isClosed || hasUsed(1, waiter, now))
+  if (waiter === undefined) return false
+  const { connection, arrivedAt, remainingMs } = waiter
+  return (
+    connection.isClosed || (remainingMs !== undefined && (now ?? connection.now()) - arrivedAt > remainingMs)
+  )
 }
 
-export const isLate = (waiter: ReadWaiter | undefined): boolean =>
-  waiter !== undefined && hasUsed(LATE_FRACTION, waiter)
-
-function hasUsed(
-  fraction: number,
-  { connection, arrivedAt, remainingMs }: ReadWaiter,
-  now?: number,
-): boolean {
-  return remainingMs !== undefined && (now ?? connection.now()) - arrivedAt > fraction * remainingMs
+/** Applies a queue's rule to a read whose turn has come. The result is `expired` exactly if the read is abandoned. */
+export function judgeRead<Policy extends LatePolicy>(
+  rule: LateRule<Policy>,
+  waiter: ReadWaiter | undefined,
+): 'start' | 'expired' | Policy {
+  if (waiter?.connection.isClosed === true) return 'expired'
+  if (waiter?.remainingMs === undefined) return 'start'
+  return rule.judge(waiter.connection.now() - waiter.arrivedAt, waiter.remainingMs)
 }

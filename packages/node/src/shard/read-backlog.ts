@@ -1,6 +1,7 @@
 // Decides which of the reads that wait for the thread or the disk starts next (docs/internals/backpressure.md, "Late requests").
+import { LateRule } from '@quorate/runtime'
 import type { Rejection } from '../base/overloads.ts'
-import { isAbandoned, isLate, type ReadWaiter } from '../base/read-waiter.ts'
+import { isAbandoned, judgeRead, type ReadWaiter } from '../base/read-waiter.ts'
 
 export interface WaitingRead {
   readonly waiter: ReadWaiter | undefined
@@ -13,6 +14,7 @@ export class ReadBacklog<Read extends WaitingRead> {
   readonly #flows = new Map<unknown, Read[]>()
   /** The reads that were late when their turn came. They start when no other read waits. */
   readonly #late: Read[] = []
+  readonly #rule = new LateRule('reorder')
   #lastFlow: unknown = null
   #count = 0
 
@@ -49,8 +51,9 @@ export class ReadBacklog<Read extends WaitingRead> {
     for (const [flow, reads] of this.#flows)
       for (let read = reads.shift(); read !== undefined; read = reads.shift()) {
         if (reads.length === 0) this.#flows.delete(flow)
-        if (isAbandoned(read.waiter)) this.#remove(read)?.refused('read_deadline')
-        else if (isLate(read.waiter)) this.#late.push(read)
+        const verdict = judgeRead(this.#rule, read.waiter)
+        if (verdict === 'expired') this.#remove(read)?.refused('read_deadline')
+        else if (verdict === 'reorder') this.#late.push(read)
         else {
           this.#lastFlow = flow
           return read

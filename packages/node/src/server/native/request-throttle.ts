@@ -10,7 +10,8 @@ import {
   retained,
   requestCost,
 } from '@quorate/protocol'
-import { isAbandoned, isLate, type ReadWaiter } from '../../base/read-waiter.ts'
+import { LateRule } from '@quorate/runtime'
+import { judgeRead, type ReadWaiter } from '../../base/read-waiter.ts'
 import type { RequestQueue } from '../../fairness/request-queue.ts'
 import type { Flow } from '../../fairness/flow.ts'
 import type { Service } from '../service.ts'
@@ -76,8 +77,8 @@ export class RequestThrottle {
    * unbounded in size, so sending them could exceed the send buffer limit and close the connection in the middle of a shard's work.
    */
   #maySendEarly = true
-  /** True if a read has missed its deadline in the queue since the queue was last empty. */
-  #hasMissedDeadline = false
+  /** The queue keeps the order of its connection (rule 31), so a late read can make way for others only by being refused. */
+  readonly #lateRule = new LateRule('drop')
 
   constructor(queue: RequestQueue, service: Pick<Service, 'shard'>, handler: RequestHandler) {
     this.flow = queue.flow
@@ -109,7 +110,7 @@ export class RequestThrottle {
     const keys = request.type === 'read' ? request.section.keys.length : 0
     const memory = bytes + WAITING_BYTES + keys * WAITING_KEY_BYTES
     if (!this.#queue.admits(memory)) return this.#handler.overloaded(arrival, 'fair_share')
-    if (this.#queue.isEmpty) this.#hasMissedDeadline = false
+    if (this.#queue.isEmpty) this.#lateRule.backlogEnded()
     const kept = { ...arrival, request: cloneRequest(request) }
     const begin = (): void => this.#beginQueued(kept, cost)
     const refuse = (): void => this.#handler.overloaded(kept, 'fair_share')
@@ -147,16 +148,9 @@ export class RequestThrottle {
     this.#queue.close()
   }
 
-  /**
-   * The queue keeps the order of its connection (rule 31), so a late read can make way for others only by being refused. That happens only
-   * after a missed deadline, because a burst that just fits into its timeout must be served.
-   */
   #beginQueued(arrival: Arrival, cost: number): void {
-    if (isLate(arrival)) {
-      this.#hasMissedDeadline ||= isAbandoned(arrival)
-      if (this.#hasMissedDeadline) return this.#handler.overloaded(arrival, 'read_deadline')
-    }
-    this.#begin(arrival, cost)
+    if (judgeRead(this.#lateRule, arrival) === 'start') this.#begin(arrival, cost)
+    else this.#handler.overloaded(arrival, 'read_deadline')
   }
 
   #begin(arrival: Arrival, cost: number): void {

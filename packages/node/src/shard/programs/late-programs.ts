@@ -1,16 +1,15 @@
 // Drops late writing programs from a backlog, so that an overloaded shard runs those that can still be answered in time
 // (docs/internals/backpressure.md, "Late requests").
 import type { ProgramAttempt } from '@quorate/protocol'
-import type { Timers } from '@quorate/runtime'
-import { LATE_FRACTION } from '../../base/read-waiter.ts'
+import { LateRule, type Timers } from '@quorate/runtime'
 import type { Requester } from '../../base/requests.ts'
 
 export interface BackloggedProgram {
   /** Null for the leader's own programs, which have no deadline. */
   readonly attempt: ProgramAttempt | null
   readonly requester: Requester
-  /** The log time after which the program is late. It is unset until the program is in a backlog. */
-  lateAfter?: number
+  /** The stamp of the first batch that found the program in a backlog. Its wait counts from then, so an arrival reads no clock. */
+  waitsSince?: number
 }
 
 const nameOf = ({ session, sequence }: ProgramAttempt): string => `${session.version}:${sequence}`
@@ -19,8 +18,7 @@ export class LatePrograms {
   readonly #timers: Timers
   /** True if the previous batch did not come to all programs that waited when it began. */
   #hasBacklog = false
-  /** Until a program of the backlog has missed its deadline, the backlog may be a burst that the shard can serve whole. */
-  #hasMissedDeadline = false
+  readonly #rule = new LateRule('drop')
   /** The names of dropped programs, until their deadlines. A copy that ran after newer programs could undo their writes. */
   readonly #dropped = new Set<string>()
 
@@ -30,12 +28,14 @@ export class LatePrograms {
 
   batchEnded(hasBacklog: boolean): void {
     this.#hasBacklog = hasBacklog
-    this.#hasMissedDeadline &&= hasBacklog
+    if (!hasBacklog) this.#rule.backlogEnded()
   }
 
   /** Removes programs until none of the first `count` is to be dropped, and returns them. The others keep their order. */
   drop<Program extends BackloggedProgram>(waiting: Program[], count: number, stamp: number): Program[] {
     if (!this.#hasBacklog && this.#dropped.size === 0) return []
+    const firstNew = waiting.findLastIndex(({ waitsSince }) => waitsSince !== undefined) + 1
+    for (const program of waiting.slice(firstNew)) program.waitsSince = stamp
     const kept: Program[] = []
     const dropped: Program[] = []
     for (const program of waiting) {
@@ -47,21 +47,16 @@ export class LatePrograms {
     return dropped
   }
 
-  #dropIfLate(program: BackloggedProgram, stamp: number): boolean {
-    const { attempt, requester } = program
-    if (attempt === null) return false
-    const remainingMs = attempt.notAfter - stamp
-    if (remainingMs < 0) {
-      this.#hasMissedDeadline ||= program.lateAfter !== undefined
-      return false
-    }
-    program.lateAfter ??= stamp + LATE_FRACTION * remainingMs
-    const isLate = this.#hasMissedDeadline && stamp > program.lateAfter
-    if (!isLate && (this.#dropped.size === 0 || !this.#dropped.has(nameOf(attempt)))) return false
+  #dropIfLate({ attempt, requester, waitsSince }: BackloggedProgram, stamp: number): boolean {
+    if (attempt === null || waitsSince === undefined) return false
+    const verdict = this.#rule.judge(stamp - waitsSince, attempt.notAfter - waitsSince)
+    // An expired program stays in the batch, which does not run it. Apply then gives it the stored answer of an earlier attempt, or LATE.
+    if (verdict === 'expired') return false
+    if (verdict === 'start' && (this.#dropped.size === 0 || !this.#dropped.has(nameOf(attempt)))) return false
     const name = nameOf(attempt)
     this.#dropped.add(name)
     // After an earlier refusal, the client would retry the program behind newer ones.
-    this.#timers.after(remainingMs + 1, () => {
+    this.#timers.after(attempt.notAfter - stamp + 1, () => {
       this.#dropped.delete(name)
       requester.refused('write_queue')
     })

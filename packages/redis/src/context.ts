@@ -12,7 +12,9 @@ import type { AbortCheck, CommandBody, ScanCursor } from '@quorate/protocol'
 import type { Batcher } from './batch/batcher.ts'
 import type { ClusterClient } from './cluster/cluster-client.ts'
 import type { Topology } from './cluster/topology.ts'
-import { TimeSlice } from './state/time-slice.ts'
+import type { PortRuntime } from './state/port-runtime.ts'
+import type { TurnLimit } from './state/turn-limit.ts'
+import type { TimeSlice } from './state/time-slice.ts'
 import type { Store, Watched } from './state/store.ts'
 import type { MapReaders } from './peers/map-readers.ts'
 import type { ScanCursors } from './peers/scan-cursors.ts'
@@ -65,6 +67,7 @@ export const newClient = (
   id: number,
   address: string,
   since: number,
+  slice: TimeSlice,
   end: () => void = () => undefined,
   settings: CommandSettings = defaultSettings,
 ): ClientState => ({
@@ -88,7 +91,7 @@ export const newClient = (
   hasJustPopped: false,
   hasSeenCluster: false,
   work: null,
-  slice: new TimeSlice(),
+  slice,
   heldBytes: { total: 0 },
 })
 
@@ -136,6 +139,8 @@ export interface Context {
   readonly cursors: ScanCursors
   readonly scripts: SharedScripts
   readonly largeMemory: LargeMemory
+  readonly listingStarts: TurnLimit
+  readonly runtime: PortRuntime
   /** Returns this node's view of the slot map for cluster-mode clients. */
   readonly topology: () => Topology
   /** Returns the addresses of this node and its peers for clients that are not in cluster mode. */

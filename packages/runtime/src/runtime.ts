@@ -25,4 +25,9 @@ export interface Runtime {
    * @internal
    */
   readonly counterStart?: number | undefined
+  /**
+   * Lets work for clients wait while the thread accepts new connections. If omitted, no work waits for them.
+   * @internal
+   */
+  readonly acceptPriority?: { readonly isDeferring: boolean; defer(resume: () => void): void } | undefined
 }

@@ -1,7 +1,7 @@
 // Timers that let the process read its sockets after a stall, before an overdue timeout blames a node for not responding.
 import { limits } from '@quorate/protocol'
+import { sharedEndOfTurn } from '@quorate/runtime'
 import type { ClientRuntime } from '../runtime.ts'
-import { sharedEndOfTurn } from './end-of-turn.ts'
 
 /**
  * A timer that fires this many ms late indicates a stall: the event loop was blocked, or the process was paused. Nodes use the same

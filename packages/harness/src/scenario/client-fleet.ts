@@ -46,7 +46,7 @@ const BURST_GAP_MS = 40
 export class ClientFleet {
   /** The client history of each workload, by workload name. */
   readonly histories: Map<string, Operation[]> = new Map()
-  readonly redisPorts: SimulatedPorts
+  readonly #redisPorts: SimulatedPorts
   readonly #world: World
   readonly #cluster: SimulatedCluster
   readonly #invariants: InvariantMonitor
@@ -75,7 +75,7 @@ export class ClientFleet {
     this.#world = world
     this.#cluster = cluster
     this.#invariants = invariants
-    this.redisPorts = new SimulatedPorts(world, cluster)
+    this.#redisPorts = new SimulatedPorts(world, cluster)
     this.#near = hasNearCaches ? new NearCacheHosts(BURST_GAP_MS) : undefined
   }
 
@@ -224,7 +224,7 @@ export class ClientFleet {
       random: new SeededRandom(world.seed, `workload/${workload.name}`),
       slowdown: SLOWDOWN,
       keepsTime: false,
-      redisPorts: this.redisPorts,
+      redisPorts: this.#redisPorts,
       tenant: this.#tenant,
       evictions: this.#evictions,
       hasLargePrograms: this.#largeProgramShare > 0,

@@ -120,7 +120,6 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
   } catch (error) {
     world.failWith('the run was aborted', error)
   } finally {
-    run.close()
     process.off('unhandledRejection', onRejection)
     stopPoisoning()
     removeGuards()
@@ -236,10 +235,6 @@ class SeedRun {
     this.#invariants.checkAtEnd()
     if (this.#options.schedule === undefined)
       this.#coverageViolations.push(...this.#checkFloor(), ...this.#checkWorkloadFloors())
-  }
-
-  close(): void {
-    this.#clients.redisPorts.close()
   }
 
   result(): Omit<SeedResult, 'cpuMs'> {

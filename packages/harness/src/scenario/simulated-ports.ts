@@ -5,6 +5,7 @@ import { type Cache, connect } from '@quorate/client'
 import type { QuorateNode } from '@quorate/node'
 import type { RawClient } from '@quorate/protocol'
 import { createSharedState, openRedisServer, redisCodec } from '@quorate/redis'
+import { idleMsOf } from '@quorate/runtime'
 import type { ClusterSample } from '../check/resends.ts'
 import type { Pause } from '../check/tracking.ts'
 import type { PortHandlers, PortSocket, RedisPorts } from '../workload/workload.ts'
@@ -14,7 +15,6 @@ import { SeededRandom } from '../seeded-random.ts'
 import type { SimulatedCluster } from '../simulation/simulated-cluster.ts'
 import { clientAddressOf, type SimulatedMachine } from '../simulation/simulated-machine.ts'
 import type { SimulatedProcess } from '../simulation/simulated-process.ts'
-import { installVirtualGlobals } from '../simulation/virtual-globals.ts'
 import type { World } from '../simulation/world.ts'
 import { withWriteObserver } from '../simulation/write-observer.ts'
 
@@ -37,7 +37,6 @@ export class SimulatedPorts implements RedisPorts {
   readonly #cluster: SimulatedCluster
   readonly #ports = new Map<string, Port>()
   readonly #latencyMs: () => number
-  #restoreGlobals: (() => void) | null = null
   /** The latest client of each process's port, once its commands no longer wait for the plan. */
   readonly #clients = new WeakMap<SimulatedProcess, RawClient>()
   #observe: ((bytes: Buffer) => void) | null = null
@@ -103,21 +102,11 @@ export class SimulatedPorts implements RedisPorts {
     return { atMs: this.#world.time.nowMs, nodes: new Map(nodes), leaders: new Map(leaders) }
   }
 
-  /** Must be called before the guards are removed. */
-  close(): void {
-    this.#restoreGlobals?.()
-  }
-
   #portOf(machine: SimulatedMachine): Port {
     const { name, process, responsiveNode: node } = machine
     const known = this.#ports.get(name)
     if (known?.process === process) return known
     if (node === null) throw new Error(`${name} accepts no connections`)
-    const world = this.#world
-    this.#restoreGlobals ??= installVirtualGlobals(
-      world,
-      () => this.#ports.get(world.trace.currentProcess)?.process ?? world.process,
-    )
     if (known !== undefined) this.#died(name, known)
     const server = new Promise<Server>((resolve, reject) =>
       process.receiveLater('port', 0, () => void this.#open(machine, node).then(resolve, reject)),
@@ -150,6 +139,8 @@ export class SimulatedPorts implements RedisPorts {
     const world = this.#world
     const ownAddress = clientAddressOf(host)
     const random = new SeededRandom(world.seed, `${name}/port/${this.#opened}`)
+    const { clock, timers } = process
+    const runtime = { clock, timers, random, idleMs: (): number => idleMsOf(clock) }
     const connectWith = async (token: string | null): Promise<Cache> => {
       const plain = createProcessNetwork(
         process,
@@ -161,8 +152,11 @@ export class SimulatedPorts implements RedisPorts {
         },
       )
       const network = this.#observe === null ? plain : withWriteObserver(plain, this.#observe)
-      const runtime = { clock: process.clock, timers: process.timers, random, network }
-      const cache: Cache = await connect([ownAddress], { codec: redisCodec, nearCacheBytes: 0, runtime })
+      const cache: Cache = await connect([ownAddress], {
+        codec: redisCodec,
+        nearCacheBytes: 0,
+        runtime: { clock, timers, random, network },
+      })
       node.watchRedisSettings((_, isConfirmed) => {
         if (isConfirmed) this.#clients.set(process, cache as Cache & RawClient)
       })
@@ -173,9 +167,8 @@ export class SimulatedPorts implements RedisPorts {
       host,
       port: REDIS_PORT,
       ownAddress,
-      timers: process.timers,
       endpointOf: (other) => ({ host: other.name, port: REDIS_PORT }),
-      shared: createSharedState(node.largeProgramBytes, { link: node.portLink(), runId: `${this.#opened}` }),
+      shared: createSharedState(node.largeProgramBytes, { link: node.portLink(), runtime }),
       contact: node.portLink(),
       access: node.portLink(),
       watchSettings: (listener) => node.watchRedisSettings(listener),

@@ -17,8 +17,6 @@ export interface TraceLine {
 }
 
 export class Trace {
-  /** The process of the latest event, and so of the code that is running. */
-  currentProcess = ''
   readonly #hash: Hash = createHash('sha256')
   readonly #sink: ((line: TraceLine) => void) | undefined
   readonly #block: Buffer = Buffer.alloc(BLOCK_BYTES)
@@ -39,7 +37,6 @@ export class Trace {
   /** Records that an event was delivered. `digest` distinguishes events of the same kind, for example by a checksum of the frame. */
   event(timeMs: number, process: string, kind: string, digest: number): void {
     this.#events += 1
-    this.currentProcess = process
     const processName = this.#nameOf(process)
     this.#put(timeMs, processName, this.#nameOf(kind), digest)
   }

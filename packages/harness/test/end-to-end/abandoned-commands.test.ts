@@ -1,5 +1,5 @@
 // Redis clients that give up during an election or a pause of their node (docs/correctness.md, rule 53).
-import { afterAll, afterEach, beforeAll, expect, it } from 'vitest'
+import { afterEach, beforeAll, expect, it } from 'vitest'
 import { propertySeed } from '../../../../scripts/property-runs.ts'
 import { SimulatedPorts } from '../../src/scenario/simulated-ports.ts'
 import { isError, PortConnection } from '../../src/workload/port-connection.ts'
@@ -33,7 +33,6 @@ afterEach(async () => {
   for (const { name, running } of near.cluster.machines) if (!running) near.cluster.startNode(name)
   await near.until(() => near.cluster.served() && near.cluster.converged())
 })
-afterAll(() => ports.close())
 
 const follower = () => near.cluster.machines.find((one) => one !== near.leader()) ?? expect.unreachable()
 

@@ -1,6 +1,6 @@
 // The round trips and syncs for which a pipeline waits at the Redis port of a leader, so that none grows unnoticed. A read takes two round
 // trips, one to the port and one from the leader to a follower. A write also takes one sync.
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { beforeAll, describe, expect, it } from 'vitest'
 import { propertySeed } from '../../../../scripts/property-runs.ts'
 import { SimulatedPorts } from '../../src/scenario/simulated-ports.ts'
 import { portHostOf } from '../../src/simulation/client-home.ts'
@@ -40,7 +40,6 @@ beforeAll(async () => {
   counter = new WaitCounter(near, portHostOf(leader))
   ports = new SimulatedPorts(near.world, near.cluster, () => counter.messageMs)
 })
-afterAll(() => ports.close())
 
 describe.each([0, 16])('in database %i', (database) => {
   let connection: PortConnection

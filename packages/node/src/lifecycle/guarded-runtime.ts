@@ -35,12 +35,13 @@ export function guardedNetwork(network: Network, guard: Guard): Network {
 }
 
 export function guardedRuntime(runtime: Runtime, guard: Guard): Runtime {
-  const { clock, random, disk, effort, memory, machineBoot, counterStart } = runtime
+  const { clock, random, disk, effort, memory, machineBoot, counterStart, acceptPriority } = runtime
   return {
     clock,
     random,
     disk,
     counterStart,
+    acceptPriority,
     timers: guardedTimers(runtime.timers, guard),
     network: guardedNetwork(runtime.network, guard),
     ...(effort === undefined ? {} : { effort }),

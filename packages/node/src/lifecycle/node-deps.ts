@@ -236,7 +236,7 @@ export class NodeDeps implements NodeContext {
     this.flight = new FlightRecorder(this)
     this.nearClients = new NearClients(this)
     this.watches = new Watches(this)
-    this.programs = new ProgramExecutor(this.turn, runnerWithin(this.processMemory))
+    this.programs = new ProgramExecutor(this.turn, runtime.acceptPriority, runnerWithin(this.processMemory))
     this.largePrograms = new LargeProgramExecutor(this)
     this.host = this.#replicaHost()
     this.replicas = new Replicas(this)

@@ -56,7 +56,7 @@ type Queue = (started: (waiter: ReadWaiter) => void) => { add(waiter: ReadWaiter
 
 function manualExecutor() {
   const due = { admit: new Set<() => void>(), clients: new Set<() => void>() }
-  const executor = new ProgramExecutor({ at: (phase, work) => void due[phase].add(work) })
+  const executor = new ProgramExecutor({ at: (phase, work) => void due[phase].add(work) }, acceptPriority)
   const step = (): void => {
     for (const phase of [due.admit, due.clients]) for (const work of phase) if (phase.delete(work)) work()
   }

@@ -5,12 +5,10 @@
 // groups with `XUNDELIVERED`, which only the port can call.
 import assert from 'node:assert/strict'
 import { NULL_ARRAY } from '@quorate/commands'
+import type { Timer } from '@quorate/runtime'
 import type { ClientState, Context } from '../context.ts'
 import { errorReplyOf } from '../protocol/failure-of.ts'
 import type { CommandReply, PortReply } from '../protocol/reply.ts'
-
-/** The longest delay that Node's timers support (24 days). A longer timer would fire at once, so a longer timeout is treated as none. */
-const TIMER_MS_MAX = 2 ** 31 - 1
 
 export const isNothing = (reply: PortReply): boolean => reply === null || reply === NULL_ARRAY
 
@@ -21,16 +19,15 @@ export class BlockedClient {
   #attempt: Promise<CommandReply> | null = null
   #isOver = false
   readonly #client: ClientState
-  readonly #timer: NodeJS.Timeout | undefined
+  readonly #timer: Timer | undefined
 
   /** A timeout of 0 means none. The connection may end the wait before the constructor returns. */
-  constructor({ client, blocked }: Context, timeoutMs: number) {
+  constructor({ client, blocked, runtime }: Context, timeoutMs: number) {
     this.#client = client
     this.reply = new Promise((resolve) => {
       this.#resolve = resolve
     })
-    if (timeoutMs > 0 && timeoutMs <= TIMER_MS_MAX)
-      this.#timer = setTimeout(() => this.end(NULL_ARRAY), timeoutMs)
+    if (timeoutMs > 0) this.#timer = runtime.timers.after(timeoutMs, () => this.end(NULL_ARRAY))
     client.unblock = (reply): void => this.end(reply)
     blocked()
   }
@@ -75,7 +72,7 @@ export class BlockedClient {
   #settle(reply: Promise<PortReply>): void {
     if (this.#isOver) return
     this.#isOver = true
-    clearTimeout(this.#timer)
+    this.#timer?.cancel()
     this.#client.unblock = null
     this.#resolve(reply)
   }

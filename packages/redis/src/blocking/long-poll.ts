@@ -1,5 +1,4 @@
 // Waits for data with a read-only program, which the leader holds for up to a second. Waiting therefore writes nothing to the log.
-import { setTimeout as pause } from 'node:timers/promises'
 import { QuorateError } from '@quorate/client'
 import { NULL_ARRAY } from '@quorate/commands'
 import type { Context } from '../context.ts'
@@ -7,6 +6,7 @@ import { type PreparedCommand, programOf } from '../programs/prepare.ts'
 import { runOne } from '../programs/run-program.ts'
 import { causeOf } from '../protocol/error-causes.ts'
 import type { CommandReply } from '../protocol/reply.ts'
+import { sleep } from '../state/port-runtime.ts'
 
 /** The minimum time between polls. A failing cluster may answer immediately. */
 export const INTERVAL_MS_MIN = 100
@@ -32,8 +32,9 @@ export async function longPoll(
   command: PreparedCommand,
   isWanted: () => boolean,
 ): Promise<CommandReply> {
+  const { clock, timers } = context.runtime
   while (isWanted()) {
-    const nextAt = performance.now() + INTERVAL_MS_MIN
+    const nextAt = clock.monotonicMs() + INTERVAL_MS_MIN
     try {
       const reply = await runOne(context, { ...programOf([command], context), blocksIfEmpty: true })
       // As in Redis, a key of another type does not end the wait.
@@ -41,7 +42,7 @@ export async function longPoll(
     } catch (error) {
       if (!isTransient(error)) throw error
     }
-    if (performance.now() < nextAt) await pause(nextAt - performance.now())
+    if (clock.monotonicMs() < nextAt) await sleep(timers, nextAt - clock.monotonicMs())
   }
   return null
 }

@@ -1,6 +1,5 @@
 // Queues the clients that wait for the same key with the same token. One poll serves the whole queue, and only as many clients pop as the
 // key has elements, so that one push does not cause a log entry for each idle worker.
-import { setTimeout as pause } from 'node:timers/promises'
 import { CommandError, ErrorReply } from '@quorate/commands'
 import { KeyMap } from '@quorate/protocol'
 import type { Context } from '../context.ts'
@@ -10,6 +9,7 @@ import type { PreparedCommand } from '../programs/prepare.ts'
 import type { CommandReply } from '../protocol/reply.ts'
 import { BlockedClient } from './blocked-client.ts'
 import { INTERVAL_MS_MIN, longPoll } from './long-poll.ts'
+import { sleep } from '../state/port-runtime.ts'
 
 export interface PopWaiter {
   readonly blocked: BlockedClient
@@ -45,7 +45,7 @@ async function serve(
     while (queue.size > 0) {
       const count = await longPoll(context, length, () => queue.size > 0)
       if (count instanceof ErrorReply) throw new CommandError(count)
-      await letPop(queue, Number(count))
+      await letPop(context, queue, Number(count))
     }
   } catch (error) {
     for (const { blocked } of queue) blocked.fail(error)
@@ -55,7 +55,7 @@ async function serve(
 }
 
 /** Lets enough clients pop for `count` elements. A client that is popping another key is passed over, because that key's shard may be down. */
-async function letPop(queue: ReadonlySet<PopWaiter>, count: number): Promise<void> {
+async function letPop({ runtime }: Context, queue: ReadonlySet<PopWaiter>, count: number): Promise<void> {
   const attempts: Promise<void>[] = []
   let otherPop: Promise<unknown> | null = null
   let taken = 0
@@ -68,5 +68,5 @@ async function letPop(queue: ReadonlySet<PopWaiter>, count: number): Promise<voi
   }
   if (attempts.length > 0 || otherPop === null) await Promise.all(attempts)
   // The key still has elements, so the next poll would return at once.
-  else await Promise.race([Promise.allSettled([otherPop]), pause(INTERVAL_MS_MIN)])
+  else await Promise.race([Promise.allSettled([otherPop]), sleep(runtime.timers, INTERVAL_MS_MIN)])
 }

@@ -173,7 +173,8 @@ export const connectionCommands: Commands = {
     run: (_, { client, subscriber, tracking }) => {
       subscriber.unsubscribeAll()
       tracking.stop()
-      Object.assign(client, newClient(client.id, client.address, client.since, client.end, client.settings))
+      const { id, address, since, slice, end, settings } = client
+      Object.assign(client, newClient(id, address, since, slice, end, settings))
       return new StatusReply('RESET')
     },
   },

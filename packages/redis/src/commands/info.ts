@@ -5,7 +5,6 @@
 // node's heap and buffers. `avg_ttl` and `usec` are always 0. The statistics of commands and errors cover one port, without the commands
 // that scripts call. With more than 256 clients, `blocked_clients`, `pubsub_clients` and the network bytes can be a second old.
 // In a plain INFO, so can all sections but `CURRENT_SECTIONS`.
-import { randomBytes } from 'node:crypto'
 import os from 'node:os'
 import process from 'node:process'
 import { CommandError, isPinnedDatabase, shownDatabase, storedDatabase } from '@quorate/commands'
@@ -18,7 +17,6 @@ import type { ServerInfo } from '../state/server-info.ts'
 /** The Redis version that this server reports. Clients use it to decide which commands are available. */
 export const REDIS_VERSION = '7.0.15'
 
-const RUN_ID = randomBytes(20).toString('hex')
 const ARCH_BITS = ['arm', 'ia32', 'mips', 'mipsel', 'ppc', 's390'].includes(process.arch) ? 32 : 64
 const OS = `${os.type()} ${os.release()} ${os.machine()}`
 const DAY_SECONDS = 86_400
@@ -45,7 +43,7 @@ function sizeLines(name: string, bytes: number): Lines {
 
 /** The INFO sections, with the same names and order as in Redis. */
 const sections: Readonly<Record<string, Section>> = {
-  Server: ({ server, now }) => ({
+  Server: ({ server, now, runtime }) => ({
     redis_version: REDIS_VERSION,
     redis_mode: modeOf(server),
     os: OS,
@@ -53,11 +51,11 @@ const sections: Readonly<Record<string, Section>> = {
     // Valkey has the same field. `quorate copy` reads it.
     server_name: 'quorate',
     process_id: process.pid,
-    run_id: RUN_ID,
+    run_id: server.runId,
     tcp_port: server.port,
     server_time_usec: now() * 1_000,
-    uptime_in_seconds: Math.floor(process.uptime()),
-    uptime_in_days: Math.floor(process.uptime() / DAY_SECONDS),
+    uptime_in_seconds: Math.floor(runtime.clock.monotonicMs() / 1_000),
+    uptime_in_days: Math.floor(runtime.clock.monotonicMs() / 1_000 / DAY_SECONDS),
   }),
   Clients: ({ server, tracking }) => {
     const { connected, blocked, subscribers } = server.activity()

@@ -17,7 +17,6 @@ import { areFlushOptions, flushKeys } from '../keyspace/flush.ts'
 import { matcherOf } from '../keyspace/glob.ts'
 import { type KeyFilter, listedSlots, listNames } from '../keyspace/list-names.ts'
 import { ListingLimit } from '../keyspace/listing-limit.ts'
-import { TurnLimit } from '../state/turn-limit.ts'
 
 const COUNT = 10
 /** The number of slots with which a SCAN begins. */
@@ -151,8 +150,6 @@ const namesBefore = ({ slot, after }: ScanCursor, names: readonly Buffer[], cont
 
 /** Connections with the same batcher also share their queues at the leaders. */
 const listingLimits = new WeakMap<Context['batcher'], ListingLimit>()
-/** A `KEYS` takes about a millisecond to divide all slots by their shards. */
-const listingStarts = new TurnLimit(16)
 
 function keys([pattern = EMPTY_BUFFER]: readonly Buffer[], context: Context): Promise<Reply> {
   const limit = listingLimits.get(context.batcher) ?? new ListingLimit()
@@ -161,7 +158,7 @@ function keys([pattern = EMPTY_BUFFER]: readonly Buffer[], context: Context): Pr
 }
 
 async function listMatches(pattern: Buffer, context: Context): Promise<Reply> {
-  await new Promise<void>(listingStarts.run)
+  await new Promise<void>(context.listingStarts.run)
   const matches = matcherOf(pattern)
   const found: Buffer[] = []
   const slots = listedSlots(context)
@@ -172,7 +169,7 @@ async function listMatches(pattern: Buffer, context: Context): Promise<Reply> {
 
 async function randomKey(_: readonly Buffer[], context: Context): Promise<Reply> {
   const sample: Buffer[] = []
-  const start = Math.floor(Math.random() * limits.slots)
+  const start = Math.floor(context.runtime.random.next() * limits.slots)
   const filter = { limit: RANDOMKEY_SAMPLE_SIZE }
   for (const range of [
     { first: start, last: limits.slots - 1 },
@@ -182,7 +179,7 @@ async function randomKey(_: readonly Buffer[], context: Context): Promise<Reply>
       if (sample.push(...names) >= RANDOMKEY_SAMPLE_SIZE) break
     if (sample.length >= RANDOMKEY_SAMPLE_SIZE) break
   }
-  const chosen = sample.splice(Math.floor(Math.random() * sample.length), 1)
+  const chosen = sample.splice(Math.floor(context.runtime.random.next() * sample.length), 1)
   return noteListed(context, ALL_SLOTS, chosen)[0] ?? null
 }
 

@@ -9,7 +9,6 @@ import {
   UnsupportedReply,
 } from '@quorate/commands'
 import { type OpenMeter, type PortAccess, type RawClient, slotOf } from '@quorate/protocol'
-import type { Timers } from '@quorate/runtime'
 import { Batcher } from '../batch/batcher.ts'
 import { ClusterClient } from '../cluster/cluster-client.ts'
 import type { SlotHistory } from '../cluster/slot-history.ts'
@@ -39,10 +38,8 @@ import { startCall } from './start-call.ts'
 
 export interface DispatcherDeps extends Pick<
   Context,
-  'cursors' | 'mapReaders' | 'scripts' | 'largeMemory' | 'now'
+  'cursors' | 'mapReaders' | 'scripts' | 'largeMemory' | 'listingStarts' | 'now' | 'runtime'
 > {
-  readonly timers: Timers
-  readonly idleMs: () => number
   readonly clientPool: ClientPool
   readonly access: PortAccess | undefined
   readonly openMeter: OpenMeter | undefined
@@ -246,7 +243,8 @@ export class Dispatcher implements JobOwner {
   #run(job: Job, context: Context): void {
     const { request, order } = job
     const { client } = context
-    const startedAt = order === 'atOnce' ? null : performance.now()
+    const { clock } = this.#deps.runtime
+    const startedAt = order === 'atOnce' ? null : clock.monotonicMs()
     if (startedAt !== null) job.work = new CommandWork(this.work, startedAt)
     // Only these handlers reach a leader. A barrier runs alone, and the other kind has its own copy of the client's state.
     if (order === 'barrier' || order === 'crossSlot') client.work = job.work
@@ -257,7 +255,7 @@ export class Dispatcher implements JobOwner {
       request,
       context,
     )
-    if (startedAt !== null) job.work?.add((performance.now() - startedAt) * 1_000)
+    if (startedAt !== null) job.work?.add((clock.monotonicMs() - startedAt) * 1_000)
     if (reply instanceof Promise)
       void reply.catch((error: unknown) => this.errorReply(error)).then((one) => (end(one), this.proceed()))
     else end(reply)
@@ -271,7 +269,7 @@ export class Dispatcher implements JobOwner {
   }
 
   startClock(jobs: readonly Job[]): void {
-    const now = performance.now()
+    const now = this.#deps.runtime.clock.monotonicMs()
     for (const job of jobs) {
       job.work ??= new CommandWork(this.work, now)
       for (const command of preparedOf(job)) if (!(command instanceof ErrorReply)) command.work = job.work
@@ -286,7 +284,7 @@ export class Dispatcher implements JobOwner {
     const leastUs = estimatedUs(request)
     // Each call that is counted adds its estimate.
     if (counter !== null) counter.workUs += Math.max(0, work.us - leastUs)
-    const durationMs = Math.max(work.durationMs, leastUs / 1_000)
+    const durationMs = Math.max(work.durationMs(this.#deps.runtime.clock), leastUs / 1_000)
     if (durationMs >= SLOW_MS)
       this.#deps.slowLog.add(job.request, this.#owner.client, {
         token: this.#token,
@@ -357,15 +355,16 @@ export class Dispatcher implements JobOwner {
 
   /** `token` is the new token if the job authenticates, and `before` is the connection's previous token. */
   async #acquire(job: Job, token: string | undefined, before: string | null): Promise<void> {
+    const { clock } = this.#deps.runtime
     this.#acquiring += 1
-    const startedAt = performance.now()
+    const startedAt = clock.monotonicMs()
     try {
       const connecting = this.#deps.clientPool.acquire(this.#token)
       // The connection holds only one reference to the pooled client, so drop the extra reference.
       if (this.#hasAcquired) this.#deps.clientPool.release(this.#token)
       this.#hasAcquired = true
       const cache = (await connecting) as PooledCache
-      this.#owner.abandoned.connectEnded(cache, performance.now() - startedAt)
+      this.#owner.abandoned.connectEnded(cache, clock.monotonicMs() - startedAt)
       if (token !== undefined) {
         this.access.accept(token)
         this.#tokenName = this.#deps.access?.nameOf(token) ?? null
@@ -376,7 +375,7 @@ export class Dispatcher implements JobOwner {
       this.#isCurrent = this.#hasAcquired
       this.#dispatch(job, this.#context)
     } catch (error) {
-      this.#owner.abandoned.connectEnded(null, performance.now() - startedAt)
+      this.#owner.abandoned.connectEnded(null, clock.monotonicMs() - startedAt)
       const refusal = this.#refusal(error, before)
       this.#hasTimedOut ||= isOutage(refusal)
       if (!this.#runsWithoutCluster(job)) this.finish(job, refusal)
@@ -403,7 +402,7 @@ export class Dispatcher implements JobOwner {
     const server = serverInfoFor(this.#token)
     const topology = (): Topology => topologyOf(cache)
     if (server.isCluster) subscriber.ownRanges = (): readonly SlotRange[] => topology().own?.ranges ?? []
-    const batcher = batchers.get(cache) ?? new Batcher(cache, this.#deps)
+    const batcher = batchers.get(cache) ?? new Batcher(cache, this.#deps.runtime)
     batchers.set(cache, batcher)
     return {
       batcher,
@@ -411,6 +410,8 @@ export class Dispatcher implements JobOwner {
       mapReaders,
       scripts: this.#deps.scripts,
       largeMemory,
+      listingStarts: this.#deps.listingStarts,
+      runtime: this.#deps.runtime,
       now,
       server,
       topology,

@@ -1,9 +1,10 @@
 // Reads keys together with the versions that conditional writes compare against. A key that `getOrSet` is loading is a miss for reads, but
 // still has a version.
-import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Entry } from '@quorate/client'
 import { CommandError, REPLY_BYTES_MAX, valuesTooLarge } from '@quorate/commands'
 import { limits, type Position, type Result, type Value, mapKeyOf } from '@quorate/protocol'
+import type { Context } from '../context.ts'
+import { nextTurn } from '../state/port-runtime.ts'
 import type { Store } from '../state/store.ts'
 import { startInSteps } from './batches.ts'
 
@@ -73,14 +74,14 @@ export const isPaced = (keys: readonly Buffer[], before: KeyReads | undefined): 
  * @throws CommandError
  */
 export async function readSnapshot(
-  store: Pick<Store, 'getEntry'>,
+  { cache, runtime }: Pick<Context, 'cache' | 'runtime'>,
   keys: readonly Buffer[],
   { earlier: before, withValues = true, isSufficient = isConsistentSnapshot }: KeyReadOptions = {},
 ): Promise<KeyReads> {
   const reads = new Map<string, KeyRead>()
   let bytes = 0
   const readOne = async (key: Buffer): Promise<void> => {
-    const seen = await readKey(store, key, withValues)
+    const seen = await readKey(cache, key, withValues)
     const name = nameOf(key)
     if (withValues) bytes += seen.bytes - (reads.get(name)?.bytes ?? 0)
     if (bytes > REPLY_BYTES_MAX) throw new CommandError(valuesTooLarge)
@@ -91,7 +92,12 @@ export async function readSnapshot(
     if (some.length <= perTurn) await Promise.all(some.map(readOne))
     else
       for (let at = 0; at < some.length; at += CONCURRENT_READS_MAX)
-        await startInSteps(some.slice(at, at + CONCURRENT_READS_MAX), perTurn, nextTurn, readOne)
+        await startInSteps(
+          some.slice(at, at + CONCURRENT_READS_MAX),
+          perTurn,
+          () => nextTurn(runtime.timers),
+          readOne,
+        )
   }
   await readAll(keys)
   if (isSufficient([...reads.values()])) return reads
@@ -105,7 +111,7 @@ export async function readSnapshot(
     else stable.push(key)
   }
   // Let the pending reads of other connections flush first, so that they do not take up space in this request.
-  await nextTurn()
+  await nextTurn(runtime.timers)
   await readAll([...changing, ...missing])
   await readAll(stable)
   return reads

@@ -20,7 +20,7 @@ import {
 } from './key-read.ts'
 import { CONFLICT, retryOnConflict } from './retry.ts'
 import { keysBySlot, type PlacedKey } from './split.ts'
-import { type Store, unless } from '../state/store.ts'
+import { unless } from '../state/store.ts'
 
 /** The number of keys to read or delete per batch. A batch can be larger if one slot has more keys. */
 const READ_BATCH_SIZE = 256
@@ -66,16 +66,12 @@ export async function readMany(
   await forEachGroup(slice, await keysBySlot(slice, names, database), READ_BATCH_SIZE, readSlot)
 }
 
-function readConsistently(
-  { cache, now }: Context,
-  keys: readonly Buffer[],
-  withValues: boolean,
-): Promise<KeyReads> {
+function readConsistently(context: Context, keys: readonly Buffer[], withValues: boolean): Promise<KeyReads> {
   let earlier: KeyReads | undefined
-  return retryOnConflict(now, async () => {
+  return retryOnConflict(context.now, async () => {
     // A paced attempt must account for its missing keys too, or it would often show half of an MSET that creates them.
     const isAccepted = isPaced(keys, earlier) ? isConsistentSnapshot : areConsistent
-    earlier = await readSnapshot(cache, keys, { earlier, withValues, isSufficient: areConsistent })
+    earlier = await readSnapshot(context, keys, { earlier, withValues, isSufficient: areConsistent })
     return isAccepted([...earlier.values()]) ? earlier : CONFLICT
   })
 }
@@ -142,7 +138,7 @@ async function deleteSlot(context: Context, keys: readonly Buffer[]): Promise<un
   const { cache, isAbandoned } = context
   try {
     for (let conflicts = 0; ; conflicts += 1) {
-      const found = await presenceOf(cache, keys)
+      const found = await presenceOf(context, keys)
       const changes = keys.map((key, at): Change => {
         if (conflicts === DELETE_CONFLICTS_MAX) return { op: 'del', key }
         const one = found[at]
@@ -160,9 +156,9 @@ async function deleteSlot(context: Context, keys: readonly Buffer[]): Promise<un
 }
 
 /** Resolves with whether each key exists, or with the version of its placeholder. */
-async function presenceOf(cache: Store, keys: readonly Buffer[]): Promise<(boolean | number)[]> {
+async function presenceOf(context: Context, keys: readonly Buffer[]): Promise<(boolean | number)[]> {
   try {
-    const reads = await readSnapshot(cache, keys, { withValues: false })
+    const reads = await readSnapshot(context, keys, { withValues: false })
     return keys.map((key) => {
       const { entry, version } = reads.get(nameOf(key)) ?? assert.fail('a key was not read')
       return version > 0 && (entry !== undefined || version)
@@ -170,7 +166,7 @@ async function presenceOf(cache: Store, keys: readonly Buffer[]): Promise<(boole
   } catch (error) {
     if (!(error instanceof QuorateError) || error.code !== 'NOT_ALLOWED') throw error
     // A write-only token cannot read, but it can test for existence with conditions.
-    const checks = keys.map((key) => cache.transact([{ op: 'check', key, ifPresent: true }]))
+    const checks = keys.map((key) => context.cache.transact([{ op: 'check', key, ifPresent: true }]))
     return (await Promise.all(checks)).map(({ applied }) => applied)
   }
 }

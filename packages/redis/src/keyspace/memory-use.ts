@@ -45,21 +45,21 @@ export async function usedMemoryOf(
   { bytes, largestDatabaseBytes }: KeyspaceStats,
   isPatient: boolean,
 ): Promise<number> {
-  const { cache } = context
+  const { cache, runtime } = context
   if (memoryMeasureOf(context) === 'cluster') return bytes
   if (largestDatabaseBytes !== null) return largestDatabaseBytes
-  const asked = askForLargestDatabase(cache)
+  const asked = askForLargestDatabase(context)
   const last = isPatient ? undefined : lastReports.get(cache)
-  return last !== undefined && performance.now() - last.at < REPORT_AGE_MS ? last.bytes : asked
+  return last !== undefined && runtime.clock.monotonicMs() - last.at < REPORT_AGE_MS ? last.bytes : asked
 }
 
-async function askForLargestDatabase(cache: Store): Promise<number> {
-  const shards = await shardStatuses(cache).catch(() => [])
+async function askForLargestDatabase({ cache, runtime }: Context): Promise<number> {
+  const shards = await shardStatuses(cache, runtime.timers).catch(() => [])
   const sizes = shards.flatMap(({ databases = [] }) => databases.map(({ bytes }) => bytes))
   const answered = new Set(shards.map(({ group }) => group))
   const isWhole = cache.shardMap?.().groups.every(({ group }) => group === META_GROUP || answered.has(group))
   // A silent shard may hold the largest database, and an alert must not end because of that silence.
   const bytes = Math.max(isWhole === true ? 0 : (lastReports.get(cache)?.bytes ?? 0), ...sizes)
-  lastReports.set(cache, { bytes, at: performance.now() })
+  lastReports.set(cache, { bytes, at: runtime.clock.monotonicMs() })
   return bytes
 }

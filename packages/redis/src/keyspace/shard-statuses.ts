@@ -1,5 +1,7 @@
 // Reads the sizes of all shards from the status documents of the nodes.
+import type { Timers } from '@quorate/runtime'
 import type { Store } from '../state/store.ts'
+import { backgroundTimer } from '../state/port-runtime.ts'
 
 export interface ShardStatus {
   readonly group: number
@@ -16,10 +18,12 @@ const STATUS_MS = 500
 const recent = new WeakMap<Store, Promise<readonly ShardStatus[]>>()
 
 /** Resolves with the replicas of the nodes that answer in time. */
-export function shardStatuses(store: Store): Promise<readonly ShardStatus[]> {
+export function shardStatuses(store: Store, timers: Timers): Promise<readonly ShardStatus[]> {
   let shards = recent.get(store)
   if (shards === undefined) {
-    shards = fetchStatuses(store).finally(() => setTimeout(() => recent.delete(store), STATUS_MS).unref())
+    shards = fetchStatuses(store).finally(() =>
+      backgroundTimer(timers, STATUS_MS, () => recent.delete(store)),
+    )
     recent.set(store, shards)
   }
   return shards

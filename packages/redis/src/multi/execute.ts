@@ -184,7 +184,7 @@ class Execution {
       key: watched[0]?.key ?? transaction.parts.find(({ keys }) => keys.length > 0)?.keys[0] ?? null,
       commands: sent.map(({ command }) => command),
       isTransaction: true,
-      seed: newSeed(),
+      seed: newSeed(this.#context.runtime.random),
       settings: this.#context.client.settings,
       watched,
       // A lone script can use any one slot, as it can outside MULTI.

@@ -4,6 +4,7 @@ import { type ClusterContact, limits, type PortAccess, tokenHash, topicKinds } f
 import { TimeSlice } from '../state/time-slice.ts'
 import type { ClientQuery, ListedClient } from '../state/server-info.ts'
 import { IDS_PER_NODE, type Peers } from './peers.ts'
+import type { PortRuntime } from '../state/port-runtime.ts'
 
 const CLIENTS_PER_CHECK = 128
 /** Each request makes a peer visit all its clients, and the peer has only a second to respond. */
@@ -33,7 +34,8 @@ export type DirectoryCluster = Pick<PortAccess, 'isAdmin' | 'tokens'> & Pick<Clu
 const withoutTokens: DirectoryCluster = { isAdmin: () => false, tokens: () => [], members: () => [] }
 
 interface DirectoryOptions {
-  readonly now?: (() => number) | undefined
+  readonly runtime: PortRuntime
+  readonly now: () => number
   readonly cluster?: DirectoryCluster | undefined
   readonly counterStart?: number
 }
@@ -48,7 +50,7 @@ export class ClientDirectory {
   /** The connections of each port of this node. */
   readonly #ports = new Set<ReadonlySet<DirectoryEntry>>()
   /** All queries share one slice, because a thousand clients may send CLIENT LIST at once. */
-  readonly #slice = new TimeSlice()
+  readonly #slice: TimeSlice
   /** The newest id, without the node's number. It wraps around after four months of 1,000 connections a second. */
   #counter: number
   /** The counters of the connections that were open at the last wraparound. They are skipped, so that no two clients share an id. */
@@ -56,10 +58,8 @@ export class ClientDirectory {
   /** True if a connection may have an id without the node's number. */
   #hasEarlyIds = false
 
-  constructor(
-    peers: Peers,
-    { now = Date.now, cluster = withoutTokens, counterStart = 0 }: DirectoryOptions = {},
-  ) {
+  constructor(peers: Peers, { runtime, now, cluster = withoutTokens, counterStart = 0 }: DirectoryOptions) {
+    this.#slice = new TimeSlice(runtime)
     this.#cluster = cluster
     this.#counter = counterStart
     this.#peers = peers

@@ -5,9 +5,11 @@
 // memory while its disk is full. A node also copies the loaded scripts of each peer that it meets, so that they outlast the first nodes.
 import { ErrorReply, type Script, shaOf } from '@quorate/commands'
 import type { ClusterMember } from '@quorate/protocol'
+import type { Timer } from '@quorate/runtime'
 import type { ScriptCache, ScriptRequest } from '../state/script-cache.ts'
 import type { Peers } from './peers.ts'
 import { isSha, type ScriptFiles } from './script-files.ts'
+import { backgroundTimer, type PortRuntime } from '../state/port-runtime.ts'
 
 /** A command goes on after this long if the disk hangs. */
 const DISK_MS = 1_000
@@ -26,7 +28,7 @@ export class SharedScripts {
   readonly #files: ScriptFiles | null
   /** A search that began before a flush must not bring its script back. */
   #flushes = 0
-  readonly #now: () => number
+  readonly #runtime: PortRuntime
   /** The SHA-1s of the scripts that this node has sent to its peers since `#sentSince`. */
   readonly #sent = new Set<string>()
   #sentSince = -Infinity
@@ -36,13 +38,8 @@ export class SharedScripts {
   /** Null while this node has the loaded scripts of all active peers. */
   #nextCopy: { readonly at: number; readonly retryMs: number } | null = null
 
-  constructor(
-    cache: ScriptCache,
-    peers: Peers,
-    files: ScriptFiles | null,
-    now: () => number = () => performance.now(),
-  ) {
-    this.#now = now
+  constructor(cache: ScriptCache, peers: Peers, files: ScriptFiles | null, runtime: PortRuntime) {
+    this.#runtime = runtime
     this.#cache = cache
     this.#peers = peers
     this.#files = files
@@ -74,7 +71,7 @@ export class SharedScripts {
 
   /** A file here does not prove that the peers have the script: they may have been down, or this node may have missed a flush. */
   #shouldSend(sha: string): boolean {
-    const now = this.#now()
+    const now = this.#runtime.clock.monotonicMs()
     if (now - this.#sentSince >= RESEND_MS) {
       this.#sent.clear()
       this.#sentSince = now
@@ -117,16 +114,16 @@ export class SharedScripts {
     if (this.#isCopying) return
     const active = members.filter(({ isOwn, isActive }) => isActive && !isOwn).map(({ name }) => name)
     if (active.some((name) => !this.#activePeers.includes(name)))
-      this.#nextCopy = { at: this.#now(), retryMs: RETRY_MS_MIN }
+      this.#nextCopy = { at: this.#runtime.clock.monotonicMs(), retryMs: RETRY_MS_MIN }
     this.#activePeers = active
-    if (this.#nextCopy === null || this.#now() < this.#nextCopy.at) return
+    if (this.#nextCopy === null || this.#runtime.clock.monotonicMs() < this.#nextCopy.at) return
     const { retryMs } = this.#nextCopy
     this.#isCopying = true
     const isComplete = await this.#copyFrom(active.length)
     this.#isCopying = false
     this.#nextCopy = isComplete
       ? null
-      : { at: this.#now() + retryMs, retryMs: Math.min(2 * retryMs, RETRY_MS_MAX) }
+      : { at: this.#runtime.clock.monotonicMs() + retryMs, retryMs: Math.min(2 * retryMs, RETRY_MS_MAX) }
   }
 
   /** Resolves with false if a peer did not answer, or a listed script did not arrive. */
@@ -151,38 +148,41 @@ export class SharedScripts {
   /** Waits for the file even if its write has begun, so that a long copy never fills the queue of the disk. */
   async #keep(source: Buffer): Promise<void> {
     const script = this.#cache.load(source)
-    await unlessDiskHangs(this.#files?.write(script))
+    await this.#unlessDiskHangs(this.#files?.write(script))
   }
 
   async #loadedShas(): Promise<Set<string>> {
-    return new Set([...((await unlessDiskHangs(this.#files?.shas())) ?? []), ...this.#cache.loadedShas()])
+    return new Set([
+      ...((await this.#unlessDiskHangs(this.#files?.shas())) ?? []),
+      ...this.#cache.loadedShas(),
+    ])
   }
 
   async #restore(sha: string): Promise<Script | null> {
     const flushes = this.#flushes
-    const source = await unlessDiskHangs(this.#files?.read(sha))
+    const source = await this.#unlessDiskHangs(this.#files?.read(sha))
     if (source === null || flushes !== this.#flushes) return null
     const script = this.#cache.loadIfValid(source)
     return script instanceof ErrorReply ? null : script
   }
 
   async #store(script: Script): Promise<void> {
-    if (this.#files?.has(script.sha) === false) await unlessDiskHangs(this.#files.write(script))
+    if (this.#files?.has(script.sha) === false) await this.#unlessDiskHangs(this.#files.write(script))
   }
 
   async #flushHere(): Promise<void> {
     this.#flushes += 1
     this.#cache.clear()
     this.#sent.clear()
-    await unlessDiskHangs(this.#files?.clear())
+    await this.#unlessDiskHangs(this.#files?.clear())
   }
-}
 
-async function unlessDiskHangs<Result>(operation: Promise<Result> | undefined): Promise<Result | null> {
-  if (operation === undefined) return null
-  let timer: NodeJS.Timeout | undefined
-  const timeout = new Promise<null>((resolve) => {
-    timer = setTimeout(resolve, DISK_MS, null).unref()
-  })
-  return Promise.race([operation, timeout]).finally(() => clearTimeout(timer))
+  async #unlessDiskHangs<Result>(operation: Promise<Result> | undefined): Promise<Result | null> {
+    if (operation === undefined) return null
+    let timer: Timer | undefined
+    const timeout = new Promise<null>((resolve) => {
+      timer = backgroundTimer(this.#runtime.timers, DISK_MS, () => resolve(null))
+    })
+    return Promise.race([operation, timeout]).finally(() => timer?.cancel())
+  }
 }

@@ -1,6 +1,8 @@
 // The host of one run at the port. It answers from the reads that the port has made so far, and guesses that any other key is missing.
 import { bufferOf, type ProgramHost } from '@quorate/commands'
 import { type ChannelMessage, type ProgramEntry, slotOf } from '@quorate/protocol'
+import type { Random } from '@quorate/runtime'
+import type { Context } from '../context.ts'
 import { type KeyRead, type KeyReads, nameOf } from '../keyspace/key-read.ts'
 
 /** No key has this slot, so a program without a slot stops at its first key. */
@@ -20,12 +22,19 @@ export class PortHost implements ProgramHost {
   readonly used: Map<string, Buffer> = new Map()
   readonly guessedKeys: Buffer[] = []
   readonly guessedChannels: Map<string, ChannelMessage> = new Map()
+  readonly #random: Random
   readonly #reads: KeyReads
   readonly #receivers: ReadonlyMap<string, number>
 
-  constructor(key: Buffer | null, now: number, reads: KeyReads, receivers: ReadonlyMap<string, number>) {
+  constructor(
+    { now, runtime }: Context,
+    key: Buffer | null,
+    reads: KeyReads,
+    receivers: ReadonlyMap<string, number>,
+  ) {
     this.slot = key === null ? NO_SLOT : slotOf(key)
-    this.now = Math.floor(now)
+    this.now = Math.floor(now())
+    this.#random = runtime.random
     this.#reads = reads
     this.#receivers = receivers
   }
@@ -53,7 +62,7 @@ export class PortHost implements ProgramHost {
   }
 
   random(): number {
-    return Math.random()
+    return this.#random.next()
   }
 
   /** Moves a deadline from the log clock to the port's clock. */

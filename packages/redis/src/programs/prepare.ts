@@ -14,6 +14,7 @@ import {
   wrongKeyLength,
 } from '@quorate/commands'
 import { exceedsKeyLimit } from '@quorate/protocol'
+import type { Random } from '@quorate/runtime'
 import type { Context, Request } from '../context.ts'
 import { errorReplyOf } from '../protocol/failure-of.ts'
 import { storedKeysOf } from '../keyspace/split.ts'
@@ -50,7 +51,7 @@ export interface PortProgram extends Omit<ProgramBody, 'scripts'> {
   readonly reportsVersions?: boolean
 }
 
-export const newSeed = (): number => Math.floor(Math.random() * 2 ** 30)
+export const newSeed = (random: Random): number => Math.floor(random.next() * 2 ** 30)
 
 const [EVALSHA, EVALSHA_RO] = [Buffer.from('evalsha'), Buffer.from('evalsha_ro')]
 
@@ -92,7 +93,7 @@ export function prepareCommand(
 /** Makes a program of at least one command on one slot. Unless they are a transaction, the commands succeed or fail one by one. */
 export function programOf(
   commands: readonly PreparedCommand[],
-  { client: { settings } }: Pick<Context, 'client'>,
+  { client: { settings }, runtime }: Pick<Context, 'client' | 'runtime'>,
   earlierAnswered?: () => Promise<void>,
   isTransaction = false,
 ): PortProgram {
@@ -104,7 +105,7 @@ export function programOf(
     isTransaction,
     // A lone script can use any one slot, also in a transaction.
     mayChangeSlot: !isTransaction || commands.length === 1,
-    seed: newSeed(),
+    seed: newSeed(runtime.random),
     settings,
     earlierAnswered,
   }

@@ -4,7 +4,6 @@
 // EXISTS of several slots (../keyspace/many-keys.ts).
 //
 // A run guesses that unread keys are missing, reads them, and is repeated. A script without keys leaves for a leader at its first key.
-import { setImmediate as nextTurn } from 'node:timers/promises'
 import { CommandError, type ProgramOutcome, type ProgramReply, ReplySize } from '@quorate/commands'
 import { isCollectionKey, slotOf } from '@quorate/protocol'
 import type { Context } from '../context.ts'
@@ -23,6 +22,7 @@ import { reportProgram } from '../state/command-work.ts'
 import { unwantedRead } from '../protocol/failure-of.ts'
 import { portRunner } from '../state/script-cache.ts'
 import { PortLimitError, TransactionMemory } from '../state/transaction-memory.ts'
+import { nextTurn } from '../state/port-runtime.ts'
 
 /** A reply larger than this (1 MiB) is built only after earlier replies are sent, because a pipeline runs up to 256 programs at once. */
 const PIPELINED_BYTES = 1_048_576
@@ -51,10 +51,10 @@ export async function readAtPort(context: Context, program: PortProgram): Promis
 }
 
 /** Returns the reply that a program without scripts would have if none of its keys existed. Its effects are dropped. */
-export function runOnMissingKeys({ now }: Context, program: PortProgram): ProgramReply {
+export function runOnMissingKeys(context: Context, program: PortProgram): ProgramReply {
   const run = portRunner.runAtPort(
     withScripts(program),
-    new PortHost(program.key, now(), new Map(), new Map()),
+    new PortHost(context, program.key, new Map(), new Map()),
   )
   let step = run.next()
   while (step.done !== true) step = run.next()
@@ -83,7 +83,6 @@ class PortRun {
   }
 
   async #attempt(): Promise<ProgramReply | Signal | typeof CONFLICT> {
-    const { cache } = this.#context
     const finished = await this.#runWithoutGuesses()
     if (finished === NEEDS_LEADER || finished === LONG_REPLY) return finished
     const { host, reply, effects } = finished
@@ -92,7 +91,7 @@ class PortRun {
     // Validate the reads even if the program failed, because inconsistent reads may have caused the error.
     if (await this.#sawOneMoment(host)) return reply
     // The next attempt reads from this snapshot, so the program finishes no matter how often other clients write.
-    const snapshot = await readSnapshot(cache, [...host.used.values()], { earlier: this.#reads })
+    const snapshot = await readSnapshot(this.#context, [...host.used.values()], { earlier: this.#reads })
     this.#reads.clear()
     this.#memory.release()
     await this.#remember(snapshot)
@@ -117,22 +116,23 @@ class PortRun {
   }
 
   async #runOnce(): Promise<FinishedRun | typeof LONG_REPLY> {
-    const { client, now } = this.#context
+    const { client } = this.#context
+    const { clock, timers } = this.#context.runtime
     // The check and the run are one synchronous step. Otherwise all programs of a pipeline would pass the check before the first one ran.
-    while (client.slice.isOver()) await nextTurn()
+    while (client.slice.isOver()) await nextTurn(timers)
     if (this.#context.isUnwanted?.() === true) throw new CommandError(unwantedRead)
-    const host = new PortHost(this.#program.key, now(), this.#reads, this.#receivers)
+    const host = new PortHost(this.#context, this.#program.key, this.#reads, this.#receivers)
     const run = portRunner.runAtPort(withScripts(this.#program), host)
     let workMs = 0
     const next = (): ReturnType<typeof run.next> => {
-      const startedAt = performance.now()
+      const startedAt = clock.monotonicMs()
       const taken = run.next()
-      workMs += performance.now() - startedAt
+      workMs += clock.monotonicMs() - startedAt
       return taken
     }
     let step = next()
     for (; step.done !== true; step = next()) {
-      do await nextTurn()
+      do await nextTurn(timers)
       while (client.slice.isOver())
     }
     const { reply } = step.value
@@ -151,8 +151,8 @@ class PortRun {
 
   /** Looks up all that the run had to guess. Resolves with true if every guess was right. */
   async #confirmGuesses({ guessedKeys, guessedChannels }: PortHost): Promise<boolean> {
-    const { cache, subscriber } = this.#context
-    const reads = await readSnapshot(cache, guessedKeys)
+    const { subscriber } = this.#context
+    const reads = await readSnapshot(this.#context, guessedKeys)
     await this.#remember(reads)
     if ([...reads.values()].some(({ version }) => version > 0)) return false
     let isRight = true
@@ -176,7 +176,7 @@ class PortRun {
         if (!this.#reads.has(name) && slotOf(key) === slot && !isCollectionKey(key)) unread.set(name, key)
       }
     })
-    await this.#remember(await readSnapshot(this.#context.cache, [...unread.values()]))
+    await this.#remember(await readSnapshot(this.#context, [...unread.values()]))
   }
 
   /** Resolves with true if all keys that the run has read had these values at a single point in time. */

@@ -4,6 +4,7 @@ import { bufferOf } from '@quorate/commands'
 import type { ChannelMessage } from '@quorate/protocol'
 import { encodeReply, PushReply, type RespVersion } from '../protocol/reply.ts'
 import { unpooledBuffer } from '../protocol/unpooled.ts'
+import type { PortRuntime } from '../state/port-runtime.ts'
 
 /** A subscriber is disconnected once it has more than 32 MiB unread, as with Redis's `client-output-buffer-limit pubsub`. */
 const UNREAD_BYTES_MAX = 33_554_432
@@ -32,6 +33,7 @@ interface Push {
  * loop turns.
  */
 export class PushWriter {
+  readonly #runtime: PortRuntime
   readonly #bytesMax: number
   /** The open queues that have received at least one message. */
   readonly #queues = new Set<PushQueue>()
@@ -45,7 +47,8 @@ export class PushWriter {
     readonly pushes: Partial<Record<RespVersion, Push>>
   } | null = null
 
-  constructor(bytesMax: number = PORT_BYTES_MAX) {
+  constructor(runtime: PortRuntime, bytesMax: number = PORT_BYTES_MAX) {
+    this.#runtime = runtime
     this.#bytesMax = bytesMax
   }
 
@@ -81,7 +84,7 @@ export class PushWriter {
   added(queue: PushQueue): void {
     this.#queues.add(queue)
     this.#due.add(queue)
-    if (!this.#isScheduled) setImmediate(this.#write)
+    if (!this.#isScheduled) this.#runtime.timers.endOfTurn(this.#write)
     this.#isScheduled = true
     if (this.#bytes > this.#bytesMax) this.#disconnectSlowest()
   }
@@ -100,11 +103,12 @@ export class PushWriter {
   }
 
   readonly #write = (): void => {
-    const endsAt = performance.now() + SLICE_MS
+    const { clock, timers } = this.#runtime
+    const endsAt = clock.monotonicMs() + SLICE_MS
     for (const queue of this.#due) {
       this.#due.delete(queue)
       queue.write()
-      if (this.#due.size > 0 && performance.now() >= endsAt) return void setImmediate(this.#write)
+      if (this.#due.size > 0 && clock.monotonicMs() >= endsAt) return timers.endOfTurn(this.#write)
     }
     this.#isScheduled = false
     this.#last = null

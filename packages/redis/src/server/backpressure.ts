@@ -9,7 +9,8 @@
 import type { Socket } from 'node:net'
 import type { CommandReader } from '../protocol/command-reader.ts'
 import type { ClientMemory, MemoryHolder } from '../state/client-memory.ts'
-import { TurnLimit } from '../state/turn-limit.ts'
+import type { PortRuntime } from '../state/port-runtime.ts'
+import type { TurnLimit } from '../state/turn-limit.ts'
 
 /** The socket is paused once more than this many bytes of commands are waiting to start. */
 export const UNPARSED_BYTES_MAX = 65_536
@@ -22,11 +23,11 @@ const ELECTION_BYTES_MAX = 16_777_216
 const ELECTION_CHECK_MS = 50
 /** This is the size of a full TLS record. Shorter chunks do not count, so that small commands never pause a socket. */
 const LONG_CHUNK_BYTES = 16_384
-/** Node reads up to 2 MiB from each socket in a turn. Beyond this sum (4 MiB), each long chunk pauses its socket. */
-const longInput = new TurnLimit(4_194_304)
 
 export interface BackpressureDeps {
   readonly clientMemory: ClientMemory
+  readonly longInput: TurnLimit
+  readonly runtime: PortRuntime
   readonly after: (ms: number, run: () => void) => void
 }
 
@@ -76,11 +77,11 @@ export class Backpressure {
 
   /** Called after a chunk of input has been handled. Pauses the socket for the rest of a turn that has read much. */
   received(bytes: number): void {
-    if (bytes < LONG_CHUNK_BYTES || longInput.take(bytes) || this.#isPaused) return
+    if (bytes < LONG_CHUNK_BYTES || this.#deps.longInput.take(bytes) || this.#isPaused) return
     // After a stall, a paused socket would release the replies before the old input has ended.
     if (this.#owner.abandoned.holdsReplies) return
     this.#socket.pause()
-    setImmediate(() => {
+    this.#deps.runtime.timers.endOfTurn(() => {
       if (!this.#isPaused) this.#socket.resume()
     })
   }
@@ -120,7 +121,7 @@ export class Backpressure {
     this.#isWatching = true
     this.#hasWritten()
     // After a long turn of the event loop, timers run before the socket has had a chance to write.
-    this.#deps.after(STALL_MS, () => setImmediate(() => this.#check()))
+    this.#deps.after(STALL_MS, () => this.#deps.runtime.timers.endOfTurn(() => this.#check()))
   }
 
   drained(): void {

@@ -1,12 +1,13 @@
 // The ways in which a connection ends (docs/internals/redis-port.md, "The end of a connection").
 import type { Socket } from 'node:net'
-import { destroySocket } from '@quorate/runtime'
+import { destroySocket, type Timers } from '@quorate/runtime'
 import type { ClientState } from '../context.ts'
 import type { Job } from '../dispatch/job.ts'
 import type { Pipeline } from '../dispatch/pipeline.ts'
 import { NO_REPLY } from '../protocol/reply.ts'
 import type { Subscriber } from '../pubsub/subscriber.ts'
-import { TurnLimit } from '../state/turn-limit.ts'
+import { backgroundTimer } from '../state/port-runtime.ts'
+import type { TurnLimit } from '../state/turn-limit.ts'
 import type { ClientTracking } from '../tracking/client-tracking.ts'
 import type { Backpressure } from './backpressure.ts'
 import { discardInput } from './discard-input.ts'
@@ -16,8 +17,6 @@ import type { RequestSource } from './request-source.ts'
 
 /** How long in-flight commands may take to finish when the server shuts down. */
 const STOP_MS = 1_000
-/** A client that exits closes all its connections at once. Closing this many takes about 15 ms. */
-const idleCloses = new TurnLimit(256)
 
 export interface CloserOwner {
   readonly client: ClientState
@@ -34,6 +33,8 @@ export interface CloserDeps {
   readonly pipeline: Pipeline
   readonly replies: ReplyWriter
   readonly backpressure: Backpressure
+  readonly idleCloses: TurnLimit
+  readonly timers: Timers
 }
 
 export class ConnectionCloser {
@@ -60,7 +61,7 @@ export class ConnectionCloser {
     deps.socket
       .on('end', () => {
         this.hasInputEnded = true
-        if (deps.pipeline.first === null && deps.source.needsInput) idleCloses.run(() => owner.proceed())
+        if (deps.pipeline.first === null && deps.source.needsInput) deps.idleCloses.run(() => owner.proceed())
         else owner.proceed()
       })
       .on('error', () => this.outlivesSocket())
@@ -81,7 +82,7 @@ export class ConnectionCloser {
 
   /** Closes the connection behind the replies that it already has. */
   closeAfterWrites(): void {
-    const { socket, replies } = this.#deps
+    const { socket, replies, timers } = this.#deps
     if (socket.destroyed) return this.abort()
     this.isClosing = true
     replies.flush()
@@ -89,12 +90,12 @@ export class ConnectionCloser {
     // A client may keep its side open after QUIT, but it is no longer a subscriber or a reader of tracked keys.
     queueMicrotask(() => this.#stopPushes())
     // A client that has closed its side sends nothing more, and may take its time to read.
-    if (!this.hasInputEnded) discardInput(socket, () => this.abort())
+    if (!this.hasInputEnded) discardInput(socket, timers, () => this.abort())
   }
 
   /** Like `close`, with a deadline. */
   async stop(): Promise<void> {
-    const limit = new Promise<void>((resolve) => void setTimeout(resolve, STOP_MS).unref())
+    const limit = new Promise<void>((resolve) => void backgroundTimer(this.#deps.timers, STOP_MS, resolve))
     this.close()
     await Promise.race([this.ended, limit])
     this.abort()

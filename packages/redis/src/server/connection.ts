@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net'
 import { type CommandSettings, ErrorReply, OK } from '@quorate/commands'
 import { limits, type OpenFlow, SENT_BYTES_PER_US } from '@quorate/protocol'
-import { acceptPriority } from '@quorate/runtime'
+import type { Timer, Timers } from '@quorate/runtime'
 import { type ClientState, newClient, type Request } from '../context.ts'
 import { Dispatcher, type DispatcherDeps, type DispatcherOwner } from '../dispatch/dispatcher.ts'
 import type { Job } from '../dispatch/job.ts'
@@ -20,7 +20,7 @@ import {
   UNPARSED_BYTES_MAX,
 } from './backpressure.ts'
 import { type ConnectionReport, listedClientOf } from './client-report.ts'
-import { type CloserOwner, ConnectionCloser } from './connection-closer.ts'
+import { type CloserDeps, type CloserOwner, ConnectionCloser } from './connection-closer.ts'
 import { FairShare } from './fair-share.ts'
 import { LargeHolder, type LargeHolderOwner, TRANSFER_MS } from './large-holder.ts'
 import { FIRST_COMMAND_MS } from './listener.ts'
@@ -29,6 +29,8 @@ import { RequestSource } from './request-source.ts'
 import { shownNameOf } from '../state/command-work.ts'
 import type { ListedClient } from '../state/server-info.ts'
 import type { StallDetector } from '../state/stall-detector.ts'
+import { backgroundTimer } from '../state/port-runtime.ts'
+import { TimeSlice } from '../state/time-slice.ts'
 
 export interface ConnectionDeps
   extends
@@ -38,6 +40,8 @@ export interface ConnectionDeps
     Pick<TrackingDeps, 'nodeTracking' | 'readablePrefixes'> {
   readonly openShare: OpenFlow
   readonly stalls: StallDetector
+  readonly idleCloses: CloserDeps['idleCloses']
+  readonly endOfTurn: Timers['endOfTurn']
   readonly exemptSockets: Set<Socket>
   readonly settings: () => CommandSettings
   /** Calls `run` after a delay of `ms`, without keeping the process alive. */
@@ -72,7 +76,7 @@ export class Connection
   readonly #dispatcher: Dispatcher
   readonly #replies: ReplyWriter
   readonly #share: FairShare
-  readonly #firstCommandTimer: NodeJS.Timeout
+  readonly #firstCommandTimer: Timer
   readonly #closer: ConnectionCloser
   /** The size of the last reply, used to estimate the size of the next replies. */
   #replyBytes = 0
@@ -97,7 +101,7 @@ export class Connection
     const address = `${socket.remoteAddress}:${socket.remotePort}`
     const end = (afterReply = false): void =>
       void (afterReply ? (this.#closer.hasQuit = true) : this.#closer.abort())
-    this.client = newClient(id, address, deps.now(), end, deps.settings())
+    this.client = newClient(id, address, deps.now(), new TimeSlice(deps.runtime), end, deps.settings())
     this.#activeAt = this.client.since
     this.#source = new RequestSource(
       deps.largeMemory.commandBytesMax,
@@ -107,20 +111,21 @@ export class Connection
     )
     this.#backpressure = new Backpressure(socket, this.#source.reader, deps, this)
     this.#share = new FairShare(deps.openShare, address, this.#resume)
-    this.#replies = new ReplyWriter(socket, this.#backpressure, () => this.proceed())
+    this.#replies = new ReplyWriter(socket, this.#backpressure, deps.endOfTurn, () => this.proceed())
     this.subscriber = new Subscriber(socket, this.client, deps, () => this.#replies.flush())
     this.tracking = new ClientTracking(deps, this)
     this.#dispatcher = new Dispatcher(deps, this, this.#pipeline)
-    const parts = { socket, source: this.#source, pipeline: this.#pipeline, replies: this.#replies }
-    this.#closer = new ConnectionCloser({ ...parts, backpressure: this.#backpressure }, this)
-    const { stalls, exemptSockets, after, now } = deps
+    const { stalls, exemptSockets, idleCloses, after, now } = deps
+    const { timers } = deps.runtime
+    const parts = { socket, source: this.#source, pipeline: this.#pipeline, replies: this.#replies, timers }
+    this.#closer = new ConnectionCloser({ ...parts, backpressure: this.#backpressure, idleCloses }, this)
     this.abandoned = new AbandonedCommands(
       { ...parts, closer: this.#closer, stalls, exemptSockets, after, now },
       this,
     )
-    this.#firstCommandTimer = setTimeout(() => {
+    this.#firstCommandTimer = backgroundTimer(timers, FIRST_COMMAND_MS, () => {
       if (!this.#dispatcher.hasAcquired) this.#closer.abort()
-    }, FIRST_COMMAND_MS).unref()
+    })
     socket.setNoDelay(true).on('data', (chunk: Buffer) => {
       this.#activeAt = now()
       this.abandoned.received(chunk, this.#activeAt)
@@ -294,8 +299,9 @@ export class Connection
   #mayTakeCommand(): boolean {
     if (this.#closer.isClosing || this.#isDraining || this.#isSuspended || !this.#pipeline.hasCapacity)
       return false
-    if (acceptPriority.isDeferring) acceptPriority.defer(this.#resume)
-    else if (this.#isSliceCheckDue && this.client.slice.isOver()) setImmediate(this.#resume)
+    const { acceptPriority, timers } = this.#deps.runtime
+    if (acceptPriority?.isDeferring === true) acceptPriority.defer(this.#resume)
+    else if (this.#isSliceCheckDue && this.client.slice.isOver()) timers.endOfTurn(this.#resume)
     else return true
     this.#isSuspended = true
     return false
@@ -413,7 +419,7 @@ export class Connection
   }
 
   release(): void {
-    clearTimeout(this.#firstCommandTimer)
+    this.#firstCommandTimer.cancel()
     this.#share.close()
     this.#dispatcher.work.close()
     this.#dispatcher.release()

@@ -1,5 +1,7 @@
 // Lets a closing connection deliver its last replies.
 import type { Socket } from 'node:net'
+import type { Timers } from '@quorate/runtime'
+import { backgroundTimer } from '../state/port-runtime.ts'
 
 /** How long a closing connection waits for the client to close its side. */
 const LINGER_MS = 5_000
@@ -7,14 +9,14 @@ const LINGER_MS = 5_000
 const IDLE_MS = 60_000
 
 /** Reads and discards any further input, because closing a socket with unread bytes also drops the replies that are still in transit. */
-export function discardInput(socket: Socket, end: () => void): void {
+export function discardInput(socket: Socket, timers: Timers, end: () => void): void {
   socket
     .removeAllListeners('data')
     .on('data', () => undefined)
     .resume()
   socket.setTimeout(IDLE_MS, end)
   socket.once('finish', () => {
-    const ended = setTimeout(end, LINGER_MS).unref()
-    socket.once('close', () => clearTimeout(ended))
+    const ended = backgroundTimer(timers, LINGER_MS, end)
+    socket.once('close', () => ended.cancel())
   })
 }

@@ -3,6 +3,7 @@
 // Input carries no time, and Node cannot ask how much of it the kernel holds. All input therefore counts as earlier than the mark until the
 // port has emptied the socket.
 import type { Socket } from 'node:net'
+import type { Timers } from '@quorate/runtime'
 import type { Pipeline } from '../dispatch/pipeline.ts'
 import type { RequestSource } from './request-source.ts'
 
@@ -14,13 +15,15 @@ const LOOK_MS = 50
 /** More than the kernels at both ends hold by default (40 MiB). It ends the wait for a client that always keeps its socket full. */
 const BUFFERED_BYTES_MAX = 41_943_040
 
-/** Calls `run` once the event loop has polled all sockets. One `setImmediate` would not do, if the caller runs in the middle of a poll. */
-export const afterPoll = (run: () => void): void => void setImmediate(() => setImmediate(run))
+/** Calls `run` once the event loop has polled all sockets. One `endOfTurn` would not do, if the caller runs in the middle of a poll. */
+export const afterPoll = (timers: Timers, run: () => void): void =>
+  timers.endOfTurn(() => timers.endOfTurn(run))
 
 export interface InputMarkDeps {
   readonly socket: Pick<Socket, 'destroyed' | 'isPaused'>
   readonly source: RequestSource
   readonly pipeline: Pick<Pipeline, 'added'>
+  readonly timers: Timers
   readonly after: (ms: number, run: () => void) => void
 }
 
@@ -85,7 +88,9 @@ export class InputMark {
   /** A socket can be full without being paused, because a poll reads only a part of it, and the port refuses commands as fast. */
   #poll(ended: (isFull: boolean) => void): void {
     const before = this.#newBytes
-    afterPoll(() => ended(this.#deps.socket.isPaused() || this.#newBytes - before >= WINDOW_BYTES_MIN))
+    afterPoll(this.#deps.timers, () =>
+      ended(this.#deps.socket.isPaused() || this.#newBytes - before >= WINDOW_BYTES_MIN),
+    )
   }
 
   #place(): void {

@@ -1,8 +1,9 @@
 // Accepts TLS connections, plaintext connections, or both while a cluster is switching over. The first byte shows which a client uses.
 import { createServer, type Server, type Socket } from 'node:net'
 import { createSecureContext, type SecureContext, type SecureContextOptions, TLSSocket } from 'node:tls'
-import { HandshakeQueue } from '@quorate/runtime'
+import { HandshakeQueue, type Timers } from '@quorate/runtime'
 import { discardInput } from './discard-input.ts'
+import { backgroundTimer, type PortRuntime } from '../state/port-runtime.ts'
 
 export interface ListenerTls {
   /** Returns the certificate and key. The result is a new object whenever they have changed. */
@@ -35,6 +36,7 @@ const TOO_MANY_CLIENTS = '-ERR max number of clients reached\r\n'
 const NO_TLS = '-ERR this port requires TLS\r\n'
 
 export function createListener(
+  { clock, timers }: PortRuntime,
   tls: ListenerTls | null,
   limit: LimitConnections | undefined,
   accept: (socket: Socket) => void,
@@ -42,7 +44,10 @@ export function createListener(
   const refused = new WeakSet<object>()
   /** Connections that are in their handshake, or are being refused. */
   const pending = new Set<Socket>()
-  const handshakes = new HandshakeQueue()
+  const handshakes = new HandshakeQueue({
+    now: () => clock.monotonicMs(),
+    endOfTurn: (run) => timers.endOfTurn(run),
+  })
   const options = { allowHalfOpen: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS }
   // `allowHalfOpen` is set because a client may close its sending side and keep reading, as `nc -N` does.
   const server = createServer(options)
@@ -50,15 +55,15 @@ export function createListener(
   server.on('connection', (socket) => {
     if (tls === null && !refused.has(socket)) return accept(socket)
     pending.add(socket)
-    const timer = setTimeout(() => socket.destroy(), FIRST_COMMAND_MS).unref()
+    const timer = backgroundTimer(timers, FIRST_COMMAND_MS, () => socket.destroy())
     const ended = (): void => {
-      clearTimeout(timer)
+      timer.cancel()
       pending.delete(socket)
     }
     socket.on('error', () => undefined).once('close', ended)
-    if (tls === null) return sendRefusal(socket)
+    if (tls === null) return sendRefusal(socket, timers)
     detectTls(socket, tls, handshakes, (client) => {
-      if (refused.has(socket)) return sendRefusal(client)
+      if (refused.has(socket)) return sendRefusal(client, timers)
       ended()
       accept(client)
     })
@@ -69,9 +74,9 @@ export function createListener(
   return { server, close }
 }
 
-function sendRefusal(client: Socket): void {
+function sendRefusal(client: Socket, timers: Timers): void {
   client.on('error', () => undefined).end(TOO_MANY_CLIENTS)
-  discardInput(client, () => void client.destroy())
+  discardInput(client, timers, () => void client.destroy())
 }
 
 function detectTls(

@@ -2,6 +2,7 @@
 //
 // A script sends its commands and QUIT, and closes its side, as `nc -N` does. A library may also send QUIT and close, but only after a
 // timeout. The bytes are the same, so only their times show the difference.
+import type { Timers } from '@quorate/runtime'
 import type { Pipeline } from '../dispatch/pipeline.ts'
 import { afterPoll } from './input-mark.ts'
 import type { RequestSource } from './request-source.ts'
@@ -17,6 +18,7 @@ const CR = 0x0d
 export interface PlannedCloseDeps {
   readonly source: RequestSource
   readonly pipeline: Pick<Pipeline, 'inFlight'>
+  readonly timers: Timers
   readonly now: () => number
 }
 
@@ -38,12 +40,12 @@ export class PlannedClose {
 
   /** Call this before the input is added. */
   received(chunk: Buffer, now: number): void {
-    const { source, pipeline } = this.#deps
+    const { source, pipeline, timers } = this.#deps
     if (pipeline.inFlight === 0 && source.isEmpty) this.#firstInputAt = now
     this.#lastInputAt = now
     if (!mayEndWithQuit(chunk)) return
     this.#awaitsPoll = true
-    afterPoll(() => (this.#awaitsPoll = false))
+    afterPoll(timers, () => (this.#awaitsPoll = false))
   }
 
   readonly left = (): void => {

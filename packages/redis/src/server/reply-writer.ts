@@ -1,5 +1,6 @@
 // Batches the replies of one event loop turn into a single socket write, because a system call takes longer than an entire command.
 import type { Socket } from 'node:net'
+import type { Timers } from '@quorate/runtime'
 import { LONG_BULK_BYTES } from '../protocol/reply.ts'
 import type { Backpressure } from './backpressure.ts'
 import { unpooledBuffer } from '../protocol/unpooled.ts'
@@ -9,18 +10,10 @@ const JOINED_BYTES_MAX = LONG_BULK_BYTES / 3
 /** Once a connection has produced this many bytes of replies in one event loop turn, it starts no more commands until the next turn. */
 const TURN_BYTES = 65_536
 
-/** The flush callbacks of all connections with replies in this turn. They share one `setImmediate`, which is cheaper than one each. */
-let pending: (() => void)[] = []
-
-function endTurn(): void {
-  const callbacks = pending
-  pending = []
-  for (const callback of callbacks) callback()
-}
-
 export class ReplyWriter {
   readonly #socket: Socket
   readonly #backpressure: Backpressure
+  readonly #endOfTurn: Timers['endOfTurn']
   readonly #onDrain: () => void
   #replies: Buffer[] = []
   #bytes = 0
@@ -29,9 +22,15 @@ export class ReplyWriter {
   #holds = 0
 
   /** `onDrain` is called when `isFull` may have become false. */
-  constructor(socket: Socket, backpressure: Backpressure, onDrain: () => void) {
+  constructor(
+    socket: Socket,
+    backpressure: Backpressure,
+    endOfTurn: Timers['endOfTurn'],
+    onDrain: () => void,
+  ) {
     this.#socket = socket
     this.#backpressure = backpressure
+    this.#endOfTurn = endOfTurn
     this.#onDrain = onDrain
     socket.on('drain', () => {
       backpressure.drained()
@@ -57,7 +56,7 @@ export class ReplyWriter {
     this.#holds += 1
     return () => {
       this.#holds -= 1
-      if (this.#isScheduled) setImmediate(this.#endTurn)
+      if (this.#isScheduled) this.#endOfTurn(this.#endTurn)
     }
   }
 
@@ -67,7 +66,7 @@ export class ReplyWriter {
     this.#bytes += reply.length
     if (this.#isScheduled) return
     this.#isScheduled = true
-    if (pending.push(this.#endTurn) === 1) setImmediate(endTurn)
+    this.#endOfTurn(this.#endTurn)
   }
 
   /** Writes the buffered replies now. Any other code that writes to the socket or ends it must call this method first. */

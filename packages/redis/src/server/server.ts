@@ -3,7 +3,7 @@ import type { AddressInfo, Server } from 'node:net'
 import type { Cache } from '@quorate/client'
 import type { CommandSettings } from '@quorate/commands'
 import type { ClusterContact, PortAccess } from '@quorate/protocol'
-import { createRealTimers, LISTEN_BACKLOG, type PacerDeps } from '@quorate/runtime'
+import { LISTEN_BACKLOG } from '@quorate/runtime'
 import { CHECK_MS } from '../cluster/failure-detector.ts'
 import { SlotHistory } from '../cluster/slot-history.ts'
 import { MovedChannels } from './moved-channels.ts'
@@ -21,6 +21,7 @@ import { PortCounters, SAMPLE_MS } from './port-counters.ts'
 import { createSharedState, type SharedState } from './shared-state.ts'
 import { PushWriter } from '../pubsub/pushes.ts'
 import type { SubscriberDeps } from '../pubsub/subscriber.ts'
+import { backgroundInterval, backgroundTimer } from '../state/port-runtime.ts'
 
 export interface RedisServer {
   /** The bound address. If port 0 was requested, it contains the actual port. */
@@ -70,14 +71,10 @@ export interface RedisServerOptions
   readonly hotKeyCounts?: ServerInfo['hotKeyCounts']
   /** Called when the node has reached no leader for five seconds, and when it reaches one again. */
   readonly isolationChanged?: (isIsolated: boolean) => void
-  /** Give the same state to all ports of a node. */
+  /** Give the same state to all ports of a node. It also holds their clock, timers and randomness. */
   readonly shared?: SharedState
-  /** The wall clock, which must be that of `shared`. Default: `Date.now`. */
+  /** The wall clock, which must agree with that of `shared`, the default. */
   readonly now?: () => number
-  /** The timers that end batches. Default: real timers. */
-  readonly timers?: ConnectionDeps['timers']
-  /** The total idle time of the event loop, which paces batches. Default: that of this process. */
-  readonly idleMs?: ConnectionDeps['idleMs']
   /** Enables TLS on this port. */
   readonly tls?: ListenerTls
   readonly bound?: LimitConnections
@@ -88,13 +85,6 @@ export interface RedisServerOptions
   /** Called with internal errors of the Redis server. */
   readonly failed: (error: unknown) => void
 }
-
-const after = (ms: number, run: () => void): void => void setTimeout(run, ms).unref()
-
-const pacingOf = ({ timers, idleMs }: RedisServerOptions): PacerDeps => ({
-  timers: timers ?? createRealTimers(),
-  idleMs: idleMs ?? (() => performance.nodeTiming.idleTime),
-})
 
 const reportersOf = (
   options: RedisServerOptions,
@@ -114,9 +104,10 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
   const connections = new Set<Connection>()
   const { failover, movedChannels, check, ...topologies } = followCluster(options, connections, shared)
   const counters = new PortCounters(numbers)
-  const { clientDirectory } = shared
+  const { clientDirectory, runtime, runId } = shared
+  const { clock, timers } = runtime
   clientDirectory.addPort(connections)
-  const { policyOf, ...followed } = followPlan(options, connections, () => clientDirectory.completeEarlyIds())
+  const { policyOf, ...followed } = followPlan(options, connections, shared)
   const deps = {
     ...followed,
     allowsAnonymous,
@@ -124,6 +115,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
     serverInfoFor: (token: string | null): ServerInfo => ({
       ...statisticsFor(token, counters, shared, options),
       isCluster,
+      runId,
       isIsolated: () => failover.isIsolated,
       masters,
       hotKeyCounts: options.hotKeyCounts,
@@ -137,19 +129,17 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
           : clientDirectory.queryCluster(query, token),
     }),
     commandStats: counters.commands,
-    ...pacingOf(options),
     ...shared,
-    now: options.now ?? (() => Date.now()),
-    after,
-    pushWriter: new PushWriter(),
+    now: options.now ?? shared.now,
+    pushWriter: new PushWriter(runtime),
     openMessages: options.openMessages,
     openShare: options.openShare,
     openMeter: options.openMeter,
     readablePrefixes: options.readablePrefixes,
     ...reportersOf(options),
   }
-  const backlog = new AcceptBacklog()
-  const { server, close } = createListener(tls, options.bound, (socket) => {
+  const backlog = new AcceptBacklog(timers)
+  const { server, close } = createListener(runtime, tls, options.bound, (socket) => {
     const connection = new Connection(socket, clientDirectory.nextId(), deps)
     if (backlog.mayHoldOldConnections) connection.processStalled()
     counters.add(connection, socket)
@@ -158,14 +148,14 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
   })
   const address = await listen(server.on('connection', backlog.accepted), options)
   const unwatchStalls = watchStalls(options, shared, connections, backlog)
-  const sampler = setInterval(() => counters.sample(performance.now()), SAMPLE_MS).unref()
-  const checker = setInterval(check, CHECK_MS).unref()
+  const sampler = backgroundInterval(timers, SAMPLE_MS, () => counters.sample(clock.monotonicMs()))
+  const checker = backgroundInterval(timers, CHECK_MS, check)
   return {
     address,
     clients: () => [...connections].map(({ report }) => report),
     close: async () => {
-      clearInterval(sampler)
-      clearInterval(checker)
+      sampler.cancel()
+      checker.cancel()
       movedChannels.close()
       const closed = new Promise<void>((resolve) => void server.close(() => resolve()))
       close()
@@ -187,7 +177,7 @@ const alone: ClusterContact = {
 /** Tells the connections of each stall of the process, until the returned function is called. */
 function watchStalls(
   { contact = alone }: RedisServerOptions,
-  { stalls }: SharedState,
+  { stalls, runtime }: SharedState,
   connections: ReadonlySet<Connection>,
   backlog: AcceptBacklog,
 ): () => void {
@@ -198,9 +188,9 @@ function watchStalls(
       for (const connection of connections) connection.processStalled()
     },
   )
-  const checker = setInterval(() => stalls.check(), CHECK_MS).unref()
+  const checker = backgroundInterval(runtime.timers, CHECK_MS, () => stalls.check())
   return () => {
-    clearInterval(checker)
+    checker.cancel()
     unwatch()
   }
 }
@@ -209,14 +199,14 @@ function watchStalls(
 function followCluster(
   options: RedisServerOptions,
   connections: ReadonlySet<Connection>,
-  { scripts, shardedSubscriptions }: SharedState,
+  { scripts, shardedSubscriptions, now: sharedNow }: SharedState,
 ): Pick<ConnectionDeps, 'topologyOf' | 'plainTopologyOf' | 'slotHistory'> & {
   readonly failover: Failover
   readonly movedChannels: MovedChannels
   readonly check: () => void
 } {
   const { ownAddress, endpointOf, plainEndpointOf = endpointOf, isAway = () => false } = options
-  const { contact = alone, masters = [], isolationChanged = () => undefined, now = Date.now } = options
+  const { contact = alone, masters = [], isolationChanged = () => undefined, now = sharedNow } = options
   const failover = new Failover({
     contact,
     connections,
@@ -281,8 +271,9 @@ function statisticsFor(
 function followPlan(
   { access, connect, watchSettings: watch, isCluster = false }: RedisServerOptions,
   connections: ReadonlySet<Connection>,
-  nodeStarted: () => void,
-): Pick<ConnectionDeps, 'access' | 'clientPool' | 'settings'> & Pick<ServerInfo, 'policyOf'> {
+  { clientDirectory, runtime: { timers } }: SharedState,
+): Pick<ConnectionDeps, 'access' | 'after' | 'clientPool' | 'settings'> & Pick<ServerInfo, 'policyOf'> {
+  const after = (ms: number, run: () => void): void => void backgroundTimer(timers, ms, run)
   const changed = (settings: CommandSettings): void => {
     for (const connection of connections) connection.settingsChanged(settings)
   }
@@ -295,15 +286,16 @@ function followPlan(
       clientPool.closeRevoked((token) => tokens.isRefused(token))
     },
   })
-  const clientPool = new ClientPool(async (token) => {
+  const clientPool = new ClientPool(timers, async (token) => {
     if (token !== null) await tokens.whenKnown(token)
     const cache = await connect(token)
     await settings.whenKnown()
-    nodeStarted()
+    clientDirectory.completeEarlyIds()
     return cache
   })
   return {
     access,
+    after,
     clientPool,
     settings: () => settings.current,
     policyOf: (database) => settings.policyOf(database),

@@ -1,7 +1,7 @@
 // The state that the Redis ports of one node share.
-import { randomUUID } from 'node:crypto'
 import type { Socket } from 'node:net'
 import type { PortLink } from '@quorate/protocol'
+import { sharedEndOfTurn, type Timers } from '@quorate/runtime'
 import { ClientDirectory, type DirectoryCluster } from '../peers/client-directory.ts'
 import { MapReaders } from '../peers/map-readers.ts'
 import { Peers } from '../peers/peers.ts'
@@ -15,8 +15,23 @@ import { LargeMemory } from '../state/large-memory.ts'
 import { SlowLog } from '../state/slow-log.ts'
 import { StallDetector } from '../state/stall-detector.ts'
 import { NodeTracking } from '../tracking/node-tracking.ts'
+import { TurnLimit } from '../state/turn-limit.ts'
+import { createRealPortRuntime, type PortRuntime } from '../state/port-runtime.ts'
 
 export interface SharedState {
+  readonly runtime: PortRuntime
+  /** The wall clock of the ports, in whole ms. */
+  readonly now: () => number
+  /** Differs at each start of the node. */
+  readonly runId: string
+  /** All connections with replies in a turn share one callback. */
+  readonly endOfTurn: Timers['endOfTurn']
+  /** A client that exits closes all its connections at once. Closing 256 takes about 15 ms. */
+  readonly idleCloses: TurnLimit
+  /** A `KEYS` takes about a millisecond to divide all slots by their shards. */
+  readonly listingStarts: TurnLimit
+  /** Node reads up to 2 MiB from each socket in a turn. Beyond 4 MiB in all, each long chunk pauses its socket. */
+  readonly longInput: TurnLimit
   readonly largeMemory: LargeMemory
   readonly clientMemory: ClientMemory
   readonly slowLog: SlowLog
@@ -38,31 +53,41 @@ export interface SharedStateOptions {
   readonly cluster?: DirectoryCluster
   /** Without it, loaded scripts are only in memory. */
   readonly scriptFiles?: ScriptFilesOptions | undefined
-  /** The wall clock of the ports. Default: `Date.now`. */
+  /** The wall clock of the ports. Default: that of `runtime`. */
   readonly now?: () => number
-  /** Differs at each start of the node. Default: a random one. */
-  readonly runId?: string
+  /** Default: the real one. */
+  readonly runtime?: PortRuntime
 }
 
 /** `commandBytesMax` is the largest body of a program that the node accepts. */
 export function createSharedState(
   commandBytesMax?: number,
-  { link, cluster, scriptFiles, now, runId = randomUUID() }: SharedStateOptions = {},
+  { link, cluster, scriptFiles, runtime = createRealPortRuntime(), ...options }: SharedStateOptions = {},
 ): SharedState {
+  const { clock, timers, random } = runtime
+  const { now = (): number => Math.floor(clock.wallMs()) } = options
+  const runId = Buffer.from(random.bytes(20)).toString('hex')
   const peers = new Peers(link)
   const files = scriptFiles === undefined ? null : new ScriptFiles(scriptFiles)
-  const largeMemory = new LargeMemory(commandBytesMax)
+  const largeMemory = new LargeMemory(timers, commandBytesMax)
   return {
+    runtime,
+    now,
+    runId,
+    endOfTurn: sharedEndOfTurn(timers),
+    idleCloses: new TurnLimit(timers, 256),
+    listingStarts: new TurnLimit(timers, 16),
+    longInput: new TurnLimit(timers, 4_194_304),
     largeMemory,
     clientMemory: new ClientMemory(CLIENT_MEMORY_UNITS * largeMemory.commandBytesMax),
     slowLog: new SlowLog(),
-    stalls: new StallDetector(),
+    stalls: new StallDetector(clock),
     exemptSockets: new Set(),
-    scripts: new SharedScripts(scriptCache, peers, files),
+    scripts: new SharedScripts(scriptCache, peers, files, runtime),
     cursors: new ScanCursors(peers),
     mapReaders: new MapReaders(peers),
     shardedSubscriptions: new ShardedSubscriptions(peers),
-    clientDirectory: new ClientDirectory(peers, { now, cluster }),
+    clientDirectory: new ClientDirectory(peers, { runtime, now, cluster }),
     nodeTracking: new NodeTracking(peers, runId),
   }
 }

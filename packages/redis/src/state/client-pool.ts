@@ -1,5 +1,7 @@
 // The pool of Quorate clients that the Redis server uses. There is one client per token, shared by all connections with that token.
 import { type Cache, QuorateError } from '@quorate/client'
+import type { Timer, Timers } from '@quorate/runtime'
+import { backgroundTimer } from './port-runtime.ts'
 
 /** Connects with this token, or without one. */
 export type Connect = (token: string | null) => Promise<Cache>
@@ -12,15 +14,17 @@ interface PooledClient {
   cache: Promise<Cache> | null
   isConnected: boolean
   refCount: number
-  idle: NodeJS.Timeout | null
+  idle: Timer | null
 }
 
 export class ClientPool {
+  readonly #timers: Timers
   readonly #connect: Connect
   readonly #shared = new Map<string | null, PooledClient>()
   #isClosed = false
 
-  constructor(connect: Connect) {
+  constructor(timers: Timers, connect: Connect) {
+    this.#timers = timers
     this.#connect = connect
   }
 
@@ -28,7 +32,7 @@ export class ClientPool {
   acquire(token: string | null): Promise<Cache> {
     if (this.#isClosed) return Promise.reject(new QuorateError('CLOSED', 'not-done', 'the node is stopping'))
     const shared = this.#shared.get(token) ?? { cache: null, isConnected: false, refCount: 0, idle: null }
-    if (shared.idle !== null) clearTimeout(shared.idle)
+    shared.idle?.cancel()
     shared.idle = null
     shared.refCount += 1
     this.#shared.set(token, shared)
@@ -41,7 +45,7 @@ export class ClientPool {
     shared.refCount -= 1
     if (shared.refCount > 0) return
     if (shared.cache === null) this.#shared.delete(token)
-    else shared.idle = setTimeout(() => void this.#end(token, shared), IDLE_TIMEOUT_MS).unref()
+    else shared.idle = backgroundTimer(this.#timers, IDLE_TIMEOUT_MS, () => void this.#end(token, shared))
   }
 
   /** Closes the clients of revoked tokens, which would go on dialling. A client that is still connecting may have a new token, and stays. */
@@ -66,7 +70,7 @@ export class ClientPool {
 
   /** The entry stays while it has references, or their `release` would count against a later client of the same token. */
   async #end(token: string | null, shared: PooledClient): Promise<void> {
-    if (shared.idle !== null) clearTimeout(shared.idle)
+    shared.idle?.cancel()
     if (shared.refCount === 0 && this.#shared.get(token) === shared) this.#shared.delete(token)
     const ending = shared.cache
     shared.cache = null

@@ -8,6 +8,7 @@ import {
   redisCommandCost,
   type WorkMeter,
 } from '@quorate/protocol'
+import type { Clock } from '@quorate/runtime'
 
 /** A program that is no transaction begins no further command after this much work. */
 const SHARED_US_MAX = 5_000
@@ -50,15 +51,15 @@ export class CommandWork {
   readonly #startedAt: number
   #isUnreported = false
 
-  /** `startedAt` comes from `performance.now`. */
+  /** `startedAt` is in monotonic ms. */
   constructor(connection: ConnectionWork, startedAt: number) {
     this.#connection = connection
     this.#startedAt = startedAt
   }
 
   /** The time for the slow log. If a leader has not reported its work, that is all the time since the start. */
-  get durationMs(): number {
-    return this.#isUnreported ? performance.now() - this.#startedAt : this.us / 1_000
+  durationMs(clock: Clock): number {
+    return this.#isUnreported ? clock.monotonicMs() - this.#startedAt : this.us / 1_000
   }
 
   /** Adds work of the port. The connection is charged at once, because a command can take many seconds. */

@@ -4,6 +4,7 @@
 // MULTI from its first 4 MiB until its reply. Output has 6 units, and holds 3 for each large program in flight, and each unread reply of
 // over 4 MiB. After five seconds without a leader, a large program fails, or gives up its budget if an attempt is open.
 import { largeProgramLimits } from '@quorate/protocol'
+import type { Timers } from '@quorate/runtime'
 import { MemoryBudget } from './memory-budget.ts'
 
 /** How many commands of the greatest size may be in memory at once. */
@@ -21,8 +22,10 @@ export class LargeMemory {
   /** Holds the largest possible reply for each large program in flight, and the large replies that clients have not read. */
   readonly output: MemoryBudget
   readonly #replyBytesMax: number
+  readonly #timers: Timers
 
-  constructor(commandBytesMax: number = largeProgramLimits.bodyBytes) {
+  constructor(timers: Timers, commandBytesMax: number = largeProgramLimits.bodyBytes) {
+    this.#timers = timers
     this.commandBytesMax = commandBytesMax
     this.#replyBytesMax = Math.ceil(REPLY_BYTES_PER_BODY_BYTE * commandBytesMax)
     this.input = new MemoryBudget(COMMANDS_MAX * commandBytesMax)
@@ -43,7 +46,7 @@ export class LargeMemory {
       return await call(() => release?.())
     } finally {
       // By the next turn, the connection has charged the reply itself. Until then, the next call would find too much room.
-      setImmediate(() => release?.())
+      this.#timers.endOfTurn(() => release?.())
     }
   }
 }

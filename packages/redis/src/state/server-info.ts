@@ -109,6 +109,8 @@ export interface ServerInfo {
   /** True if this port serves cluster-mode clients, which send each node only the commands for that node's slots. */
   readonly isCluster: boolean
   readonly port: number
+  /** Differs at each start of the node. */
+  readonly runId: string
   /** Returns true while the node has reached the leader of no shard for five seconds. */
   readonly isIsolated: () => boolean
   readonly numbers: () => KeyspaceStats

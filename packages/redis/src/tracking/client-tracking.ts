@@ -1,6 +1,5 @@
 // The tracking state of one connection, and the subcommands of CLIENT that read and change it (docs/guide/client-tracking.md).
 import { CommandError, keywordOf, MapReply, OK, type Reply, SetReply, syntaxError } from '@quorate/commands'
-import type { Timers } from '@quorate/runtime'
 import type { PortReply } from '../protocol/reply.ts'
 import type { Subscriber } from '../pubsub/subscriber.ts'
 import type { KnownClient, ListedTracking } from '../state/server-info.ts'
@@ -11,10 +10,11 @@ import { noSuchClient, parseTracking, type TrackingOptions } from './options.ts'
 import type { Invalidation, Recipient, Sender, Target } from './redirects.ts'
 import { KEY_COST_BYTES } from './slice-queue.ts'
 import { Tracker } from './tracker.ts'
+import type { PortRuntime } from '../state/port-runtime.ts'
 
 export interface TrackingDeps extends FeedDeps {
   readonly nodeTracking: NodeTracking
-  readonly timers: Pick<Timers, 'endOfTurn'>
+  readonly runtime: PortRuntime
 }
 
 export interface TrackingOwner {
@@ -105,7 +105,7 @@ export class ClientTracking implements Recipient, Sender {
       slices: this.node.slices,
       settings: client.settings,
       send: (names) => this.#send(names),
-      endOfTurn: (run) => this.#deps.timers.endOfTurn(run),
+      endOfTurn: (run) => this.#deps.runtime.timers.endOfTurn(run),
       close: () => client.end(),
     })
   }

@@ -3,6 +3,7 @@ import type { RawClient } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { ClientPool } from '../../src/state/client-pool.ts'
 import { startNodes } from '../support/node-ports.ts'
+import { testRuntime } from '../support/test-runtime.ts'
 
 const { cluster, open } = await startNodes(['n1'])
 
@@ -67,7 +68,7 @@ it('a blocked consumer writes only once an entry has arrived, and keeps its opti
 
 it('new entries wake only as many consumers as their counts need', async () => {
   const { cache, sent } = await openConsumer()
-  const clientPool = new ClientPool(async () => cache)
+  const clientPool = new ClientPool(testRuntime.timers, async () => cache)
   const consumers = [
     await open({ clientPool }),
     await open({ clientPool }),

@@ -8,6 +8,8 @@ import { createSharedState } from '../../src/server/shared-state.ts'
 import { PortCounters } from '../../src/server/port-counters.ts'
 import { emptyStats } from '../../src/state/server-info.ts'
 import { encodeReply } from '../../src/protocol/reply.ts'
+import { testRuntime } from '../support/test-runtime.ts'
+import { TimeSlice } from '../../src/state/time-slice.ts'
 
 const names = ['n1', 'n2']
 const map = {
@@ -28,11 +30,12 @@ const messages: Pick<PubSubClient, 'subscribers'> = {
 }
 
 function contextOf(server: Partial<Context['server']> = {}): Context {
-  const client = newClient(7, '10.0.0.9:1234', 0)
+  const client = newClient(7, '10.0.0.9:1234', 0, new TimeSlice(testRuntime))
   const counters = new PortCounters(() => emptyStats)
   const facts: Context['server'] = {
     isCluster: false,
     port: 7450,
+    runId: 'a'.repeat(40),
     isIsolated: () => false,
     numbers: () => ({ ...emptyStats, keys: 100 }),
     activity: () => ({ ...counters.activity, connected: 3 }),
@@ -59,6 +62,7 @@ function contextOf(server: Partial<Context['server']> = {}): Context {
     mapReaders: createSharedState().mapReaders,
     server: facts,
     ...layouts,
+    runtime: testRuntime,
     now: () => 5_000,
   } as unknown as Context
 }

@@ -3,6 +3,7 @@ import { QuorateError } from '@quorate/client'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { ClientPool } from '../../src/state/client-pool.ts'
 import { type NodePort, startNodes } from '../support/node-ports.ts'
+import { testRuntime } from '../support/test-runtime.ts'
 
 const { open } = await startNodes(['n1'])
 let other: NodePort
@@ -22,7 +23,7 @@ async function openFailing(fails: (attempt: number) => boolean, allowsAnonymous 
     if (fails(attempts)) throw away
     return other.cache
   }
-  const clientPool = Object.assign(new ClientPool(acquire), { acquire })
+  const clientPool = Object.assign(new ClientPool(testRuntime.timers, acquire), { acquire })
   return open({ clientPool, allowsAnonymous })
 }
 

@@ -12,6 +12,7 @@ import { startCall } from '../../src/dispatch/start-call.ts'
 import { modelClient } from '../support/model-client.ts'
 import { ModelStore, slotOfName } from '../support/model-store.ts'
 import { replied } from '../support/scripted-port.ts'
+import { testRuntime } from '../support/test-runtime.ts'
 
 /** The numbers of the commands that left in one call, and of those that had finished by then. Numbers begin at 0. */
 interface Call {
@@ -41,7 +42,7 @@ async function callsOf(lines: readonly string[], ends: (count: number) => number
     const [answer, answered] = [deferred<unknown>(), deferred<void>()]
     const batcher = { beforeNextWrites: queueMicrotask, run: () => answer.promise }
     const server = { commandStats: { countReads: () => undefined } }
-    const context = { client, batcher, server, tracking: { tracker: null } }
+    const context = { client, batcher, server, runtime: testRuntime, tracking: { tracker: null } }
     const owner = { pipeline, finish, startClock: () => undefined, proceed: answered.resolve }
     const isShared = first.request.definition?.native === undefined
     if (isShared) startCall(first, context as unknown as Context, owner as unknown as JobOwner)

@@ -9,6 +9,7 @@ import { requestOf } from '../../src/dispatch/execute-command.ts'
 import { ClientPool } from '../../src/state/client-pool.ts'
 import { delayCalls } from '../support/delayed-calls.ts'
 import { startNodes } from '../support/node-ports.ts'
+import { testRuntime } from '../support/test-runtime.ts'
 
 type Open = Awaited<ReturnType<typeof startNodes>>['open']
 
@@ -110,7 +111,10 @@ describe('with tokens', async () => {
       const token = await cluster.wait(admin.createToken(name, { rights: ['write'], prefixes: [name] }))
       caches.set(name, (await open({ token })).cache)
     }
-    const clientPool = new ClientPool(async (name) => caches.get(name) ?? assert.fail('no such token'))
+    const clientPool = new ClientPool(
+      testRuntime.timers,
+      async (name) => caches.get(name) ?? assert.fail('no such token'),
+    )
     const { ask } = await open({ clientPool, token: 'first-admin-token' })
     const replies = await ask(...['one', 'two'].flatMap((name) => [`AUTH ${name}`, 'SET one 1', 'SET two 1']))
     expect(replies.map((line) => line.split(' ')[0]).join(' ')).toBe('+OK +OK -NOPERM +OK -NOPERM +OK')

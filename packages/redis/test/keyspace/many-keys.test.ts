@@ -6,6 +6,7 @@ import { executeCommand, requestOf } from '../../src/dispatch/execute-command.ts
 import { startInSteps } from '../../src/keyspace/batches.ts'
 import { TimeSlice } from '../../src/state/time-slice.ts'
 import { ModelStore } from '../support/model-store.ts'
+import { testRuntime } from '../support/test-runtime.ts'
 
 const namesTo = (count: number, prefix: string): string[] =>
   Array.from({ length: count }, (_, at) => prefix + at)
@@ -20,11 +21,17 @@ async function run(store: ModelStore, words: readonly string[], betweenTurns = (
     immediate = setImmediate(nextTurn)
   }
   let immediate = setImmediate(nextTurn)
-  const slice = new TimeSlice()
+  const slice = new TimeSlice(testRuntime)
   vi.spyOn(slice, 'isOver').mockImplementation(() => operations >= 100)
   const client = { slice, database: 0, settings: defaultSettings, queue: null, watched: new Map() }
   let now = 0
-  const context = { cache: store, client, subscriber: {}, now: () => (now += 2_000) } as unknown as Context
+  const context = {
+    cache: store,
+    client,
+    subscriber: {},
+    runtime: testRuntime,
+    now: () => (now += 2_000),
+  } as unknown as Context
   try {
     return { reply: await executeCommand(requestOf(words.map((word) => Buffer.from(word))), context), most }
   } finally {

@@ -6,11 +6,14 @@ import { ClientDirectory, type DirectoryEntry } from '../../src/peers/client-dir
 import { IDS_PER_NODE, Peers } from '../../src/peers/peers.ts'
 import type { ListedClient } from '../../src/state/server-info.ts'
 import { PortMesh } from '../support/port-mesh.ts'
+import { testRuntime } from '../support/test-runtime.ts'
+
+const deps = { runtime: testRuntime, now: () => 0 }
 
 /** Returns a directory without clients. Its peer has `count` clients, and calls `visit` whenever it describes one of them. */
 function directoryBeside(count: number, visit: () => void = () => undefined): ClientDirectory {
   const mesh = new PortMesh()
-  const peer = new ClientDirectory(new Peers(mesh.link(65_535)))
+  const peer = new ClientDirectory(new Peers(mesh.link(65_535)), deps)
   const listed: ListedClient = {
     ...newClient(peer.nextId(), '192.168.100.100:54321', 0),
     name: 'w'.repeat(64),
@@ -29,7 +32,7 @@ function directoryBeside(count: number, visit: () => void = () => undefined): Cl
     },
   })
   peer.addPort(new Set(Array.from({ length: count }, entryOf)))
-  return new ClientDirectory(new Peers(mesh.link(1)))
+  return new ClientDirectory(new Peers(mesh.link(1)), deps)
 }
 
 it('CLIENT LIST shows all 10,000 clients of a peer, although their names have 64 bytes', async () => {
@@ -52,7 +55,10 @@ it('a node lets the event loop turn while it describes its clients', async () =>
 })
 
 it('client ids that wrap around skip those of open connections', () => {
-  const directory = new ClientDirectory(new Peers(new PortMesh().link(1)), { counterStart: IDS_PER_NODE - 2 })
+  const directory = new ClientDirectory(new Peers(new PortMesh().link(1)), {
+    ...deps,
+    counterStart: IDS_PER_NODE - 2,
+  })
   for (const counter of [1, 2, 4])
     directory.addPort(new Set([{ client: { id: IDS_PER_NODE + counter } } as DirectoryEntry]))
   const counters = Array.from({ length: 4 }, () => directory.nextId() - IDS_PER_NODE)

@@ -11,6 +11,7 @@ import { ScriptCache, scriptCache } from '../../src/state/script-cache.ts'
 import { createSharedState } from '../../src/server/shared-state.ts'
 import { startNodes } from '../support/node-ports.ts'
 import { PortMesh } from '../support/port-mesh.ts'
+import { testRuntime } from '../support/test-runtime.ts'
 
 const source = Buffer.from('return 1')
 const sha = Buffer.from(shaOf(source))
@@ -27,7 +28,10 @@ function createNodes() {
   const start = (number: number, options: Partial<ScriptFilesOptions> = {}, now = () => 0): SharedScripts => {
     const files = new ScriptFiles({ directory: directoryOf(number), hasSpace: () => true, ...options })
     started.push(files)
-    return new SharedScripts(new ScriptCache(), new Peers(mesh.link(number)), files, now)
+    return new SharedScripts(new ScriptCache(), new Peers(mesh.link(number)), files, {
+      ...testRuntime,
+      clock: { ...testRuntime.clock, monotonicMs: now },
+    })
   }
   return { mesh, start, directoryOf }
 }
@@ -115,7 +119,7 @@ it('the files stay within their bound, also across a restart', async () => {
 it('EVALSHA runs a script that only a peer has in the order of its pipeline, also inside MULTI', async () => {
   const mesh = new PortMesh()
   const cache = new ScriptCache()
-  await new SharedScripts(cache, new Peers(mesh.link(2)), null).flush()
+  await new SharedScripts(cache, new Peers(mesh.link(2)), null, testRuntime).flush()
   const [append, get] = [
     "return redis.call('APPEND', KEYS[1], 'b')",
     "return redis.call('GET', KEYS[1])",

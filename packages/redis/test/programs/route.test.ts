@@ -5,12 +5,13 @@ import { expect, it } from 'vitest'
 import { requestOf } from '../../src/dispatch/execute-command.ts'
 import { type PortProgram, prepareCommand, programOf } from '../../src/programs/prepare.ts'
 import { type Refusal, routeOf } from '../../src/programs/route.ts'
+import { testRuntime } from '../support/test-runtime.ts'
 
 function program(text: string, more: Partial<PortProgram> = {}): PortProgram {
   const commands = text
     .split('; ')
     .map((one) => prepareCommand(requestOf(one.split(' ').map((word) => Buffer.from(word))), 0))
-  return { ...programOf(commands, { client: { settings: defaultSettings } }), ...more }
+  return { ...programOf(commands, { client: { settings: defaultSettings }, runtime: testRuntime }), ...more }
 }
 
 const words = (count: number): string => Array.from({ length: count }, (_, at) => at).join(' ')

@@ -8,6 +8,8 @@ import { openRedisServer } from '../../src/server/server.ts'
 import { TransactionMemory } from '../../src/state/transaction-memory.ts'
 import { commandOf, scriptedPort, tooLarge } from '../support/scripted-port.ts'
 import { unthrottledFlow } from '../support/unthrottled-flow.ts'
+import { testRuntime } from '../support/test-runtime.ts'
+import { createSharedState } from '../../src/server/shared-state.ts'
 
 /** Sends the commands to a port without a cluster, in one pipeline. Resolves with all replies. */
 async function send(commands: readonly (readonly string[])[]): Promise<string> {
@@ -20,6 +22,7 @@ async function send(commands: readonly (readonly string[])[]): Promise<string> {
     ownAddress: '',
     endpointOf: () => ({ host: '127.0.0.1', port: 0 }),
     failed: () => undefined,
+    shared: createSharedState(undefined, { runtime: testRuntime }),
   })
   onTestFinished(() => server.close())
   const encoded = commands.map(

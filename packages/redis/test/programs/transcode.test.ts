@@ -19,6 +19,7 @@ import { TimeSlice } from '../../src/state/time-slice.ts'
 import { type ProgramReplies, transcodeProgramReply } from '../../src/programs/transcode.ts'
 import { encodeInParts, encodeReply, type RespVersion } from '../../src/protocol/reply.ts'
 import { commandOf, replied, scriptedPort } from '../support/scripted-port.ts'
+import { testRuntime } from '../support/test-runtime.ts'
 
 const scalar = fc.oneof(
   fc.constantFrom(0, 9, 60, 65_000, 70_000).map((size) => Buffer.alloc(size, `${size}-`)),
@@ -55,7 +56,11 @@ const { reply } = fc.letrec<{ reply: Reply }>((tie) => {
 const message = { kind: 'channel', channel: Buffer.from('c'), payload: Buffer.from('p'), key: null } as const
 const messages = [{ commandIndex: 0, message }]
 
-const transcoded = async (replies: readonly Reply[], version: RespVersion, slice = new TimeSlice()) =>
+const transcoded = async (
+  replies: readonly Reply[],
+  version: RespVersion,
+  slice = new TimeSlice(testRuntime),
+) =>
   (await transcodeProgramReply(encodeProgramReply({ type: 'ran', replies, messages }), [], {
     version,
     slice,
@@ -79,7 +84,7 @@ it('transcoding gives the bytes of decoding and encoding, for any replies in RES
 const members = Array.from({ length: 30_000 }, (_, at) => `member:${at}`)
 
 it('transcoding offers to yield every thousand members, and makes only a few Buffers', async () => {
-  const slice = new TimeSlice()
+  const slice = new TimeSlice(testRuntime)
   const yields = vi.spyOn(slice, 'yieldIfOver')
   const [set = null] = (await transcoded([new SetReply(members)], 3, slice)).replies
   expect(yields.mock.calls.length).toBeGreaterThanOrEqual(29)

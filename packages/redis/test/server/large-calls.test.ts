@@ -5,6 +5,7 @@ import { LargeMemory } from '../../src/state/large-memory.ts'
 import { TIMEOUT_MS } from '../support/fake-port.ts'
 import { startNodes } from '../support/node-ports.ts'
 import { commandOf } from '../support/scripted-port.ts'
+import { testRuntime } from '../support/test-runtime.ts'
 
 const LARGE_BYTES = 2_200_000
 const largeSet = (key: string): string => commandOf('set', key, 'x'.repeat(LARGE_BYTES)).slice(0, -2)
@@ -18,7 +19,7 @@ describe('a worker that leaves while its blocking pop waits', async () => {
   })
 
   /** Opens a worker's connection, and counts the programs that the port has handed to its client. */
-  async function openWorker(largeMemory = new LargeMemory()) {
+  async function openWorker(largeMemory = new LargeMemory(testRuntime.timers)) {
     const worker = await open({ largeMemory })
     await worker.ask('SELECT 16', 'DEL q', 'RPUSH q first', 'BRPOP q 0')
     const raw = worker.cache as unknown as RawClient
@@ -35,7 +36,7 @@ describe('a worker that leaves while its blocking pop waits', async () => {
     ['takes no job', true, ':1'],
     ['is told apart from one that stays', false, ':0'],
   ])('for room %s', async (_, leaves, length) => {
-    const largeMemory = new LargeMemory()
+    const largeMemory = new LargeMemory(testRuntime.timers)
     const worker = await openWorker(largeMemory)
     await producer.ask(commandOf('rpush', 'q', 'j'.repeat(LARGE_BYTES)).slice(0, -2))
     const others = largeMemory.output.reserve(Infinity, () => undefined)
@@ -79,7 +80,7 @@ describe('beside a shard that has lost its majority', async () => {
   async function prepare(writers: number) {
     cluster.heal()
     for (let group = 1; group <= 5; group += 1) await cluster.served(group)
-    const largeMemory = new LargeMemory()
+    const largeMemory = new LargeMemory(testRuntime.timers)
     const ports = []
     for (let at = 0; at <= writers; at += 1) ports.push(await open({ largeMemory }))
     for (const port of ports) await port.ask('SET dead small')

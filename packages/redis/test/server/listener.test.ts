@@ -5,6 +5,8 @@ import type { Cache } from '@quorate/client'
 import { afterEach, expect, it, vi } from 'vitest'
 import { openRedisServer, type RedisServer, type RedisServerOptions } from '../../src/server/server.ts'
 import { unthrottledFlow } from '../support/unthrottled-flow.ts'
+import { testRuntime } from '../support/test-runtime.ts'
+import { createSharedState } from '../../src/server/shared-state.ts'
 
 const ends: (() => unknown)[] = []
 afterEach(async () => {
@@ -27,6 +29,7 @@ async function talk(
     ownAddress: '',
     endpointOf: () => ({ host: '127.0.0.1', port: 0 }),
     failed: () => undefined,
+    shared: createSharedState(undefined, { runtime: testRuntime }),
     ...options,
   })
   const socket = connect(Number(server.address.split(':').at(-1)), '127.0.0.1')

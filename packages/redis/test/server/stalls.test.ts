@@ -9,6 +9,7 @@ import type { RedisServerOptions } from '../../src/server/server.ts'
 import { createSharedState } from '../../src/server/shared-state.ts'
 import { commandOf, settle } from '../support/scripted-port.ts'
 import { openSocketPort, until } from '../support/socket-port.ts'
+import { testRuntime } from '../support/test-runtime.ts'
 
 const credentials = await createAuthority({ name: 'port', days: 1 })
 
@@ -131,7 +132,7 @@ it('a pipeline of 50 MB gets all its replies, fails as far as kernels can have h
 
 it('at the bound of memory, the port answers before the old input has ended, and keeps the connection', async () => {
   // The bound is 6 MB.
-  const { connect, stall } = await openPort({ shared: createSharedState(375_000) })
+  const { connect, stall } = await openPort({ shared: createSharedState(375_000, { runtime: testRuntime }) })
   const { socket } = await connect()
   socket.write(writeOf(2_000).repeat(5_000))
   stall()

@@ -8,6 +8,7 @@ import { CommandStats } from '../../src/state/command-stats.ts'
 import { createSharedState } from '../../src/server/shared-state.ts'
 import { PushWriter } from '../../src/pubsub/pushes.ts'
 import { unthrottledFlow } from '../support/unthrottled-flow.ts'
+import { testRuntime } from '../support/test-runtime.ts'
 
 /** Makes a socket on which a client has sent `bytes`. */
 function socketWith(bytes: string): { readonly socket: Socket; readonly answered: Promise<string> } {
@@ -40,7 +41,7 @@ test('an unauthenticated command gets NOAUTH at once, without a request to the n
     },
     release: () => {},
   }
-  const pushWriter = new PushWriter()
+  const pushWriter = new PushWriter(testRuntime)
   const deps = {
     clientPool,
     pushWriter,

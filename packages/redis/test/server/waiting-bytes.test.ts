@@ -55,7 +55,7 @@ it("replies that join a socket's backlog keep only their own bytes", () => {
       resume = done
     },
   })
-  const writer = new ReplyWriter(socket as Socket, {} as Backpressure, () => {})
+  const writer = new ReplyWriter(socket as Socket, {} as Backpressure, setImmediate, () => {})
   for (const turn of [['a'], ['b'], ['c', 'd']]) {
     for (const reply of turn) writer.add(Buffer.from(reply))
     writer.flush()

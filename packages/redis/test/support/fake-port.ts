@@ -3,6 +3,7 @@ import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { type Cache, connect } from '@quorate/client'
 import { defaultSettings } from '@quorate/commands'
+import { createSeededRandom } from '@quorate/runtime'
 import { expect } from 'vitest'
 import type { FakeCluster } from '../../../client/test/support/fake-cluster.ts'
 import { ClientPool } from '../../src/state/client-pool.ts'
@@ -43,6 +44,12 @@ export async function connectFake(
     },
   })
   const { commandStats = new CommandStats() } = deps
+  const portRuntime = {
+    clock: time.clock,
+    timers: time.timers,
+    random: createSeededRandom(1),
+    idleMs: () => time.nowMs,
+  }
   const connection = new Connection(
     Object.assign(socket, {
       setNoDelay: () => socket,
@@ -51,7 +58,7 @@ export async function connectFake(
     }) as unknown as Socket,
     1,
     {
-      clientPool: new ClientPool(async () => cache),
+      clientPool: new ClientPool(time.timers, async () => cache),
       allowsAnonymous: () => true,
       serverInfoFor: () => ({
         isCluster: false,
@@ -67,19 +74,20 @@ export async function connectFake(
       }),
       slotHistory: new SlotHistory(),
       topologyOf: () => ({ bytesMax: 0 }),
-      timers: time.timers,
-      idleMs: () => time.nowMs,
       exceeded: () => undefined,
       missing: () => undefined,
-      ...createSharedState(),
+      ...createSharedState(undefined, { runtime: portRuntime }),
       commandStats,
       settings: () => defaultSettings,
-      now: () => time.nowMs,
       after: (ms: number, run: () => void) => void time.timers.after(ms, run),
-      pushWriter: new PushWriter(),
+      pushWriter: new PushWriter(portRuntime),
       openShare: unthrottledFlow,
       failed: (error: unknown) => expect.unreachable(String(error)),
       ...deps,
+      // A shared state of the test has real timers.
+      runtime: portRuntime,
+      endOfTurn: (run: () => void) => time.timers.endOfTurn(run),
+      now: 'runtime' in deps || deps.now === undefined ? () => time.nowMs : deps.now,
     } as unknown as ConnectionDeps,
   )
   let sent = 0
@@ -92,7 +100,7 @@ export async function connectFake(
     // In steps, because virtual time would leap to its end while the connection waits for the next turn of the event loop.
     const isDone = (): boolean => connection.report.done === sent
     for (let step = 0; step < 1_000 && !isDone(); step += 1) await time.run(100, isDone)
-    await new Promise((resolve) => void setImmediate(resolve))
+    await time.run(0)
     return replies.splice(0)
   }
   return { cache, connection, client: connection.client, socket, writes, send, answers }

@@ -7,6 +7,8 @@ import { executeCommand, requestOf } from '../../src/dispatch/execute-command.ts
 import type { PortReply } from '../../src/protocol/reply.ts'
 import { createSharedState } from '../../src/server/shared-state.ts'
 import type { ModelStore } from './model-store.ts'
+import { testRuntime } from './test-runtime.ts'
+import { TimeSlice } from '../../src/state/time-slice.ts'
 
 /** An error is a string that begins with a minus sign and its code. */
 function shown(reply: PortReply): unknown {
@@ -21,10 +23,10 @@ export function modelClient(store: ModelStore, deps: Partial<Context> = {}) {
   const publish = async ({ payload }: { payload: Buffer }) => messages.push(String(payload))
   const context = {
     cache: store,
-    client: newClient(1, 'test', 0),
+    client: newClient(1, 'test', 0, new TimeSlice(testRuntime)),
     subscriber: { isInSubscriberMode: false, client: { countReceivers: async () => 0, publish } },
     batcher: new Batcher(store as unknown as BatchClient, { timers: createRealTimers(), idleMs: () => 0 }),
-    ...createSharedState(),
+    ...createSharedState(undefined, { runtime: testRuntime }),
     server: { isCluster: false },
     tracking: { token: null, node: createSharedState().nodeTracking },
     now: () => 0,

@@ -15,6 +15,7 @@ import { CommandStats } from '../../src/state/command-stats.ts'
 import { createSharedState } from '../../src/server/shared-state.ts'
 import { mockLeader } from './mock-leader.ts'
 import { unthrottledFlow } from './unthrottled-flow.ts'
+import { testRuntime } from './test-runtime.ts'
 
 export const replied = (...replies: Reply[]): ProgramResult => ({
   type: 'program',
@@ -37,7 +38,8 @@ export async function settle(): Promise<void> {
 }
 
 /** A batch waits only one turn for the previous one. */
-function nextTurnTimer(run: () => void) {
+function after(ms: number, run: () => void) {
+  if (ms > 20) return testRuntime.timers.after(ms, run)
   const immediate = setImmediate(run)
   return { cancel: () => clearImmediate(immediate) }
 }
@@ -46,7 +48,8 @@ export function scriptedPort(
   cache: Partial<Store & RawClient>,
   { commandBytesMax = 6_000_000, allowsAnonymous = true } = {},
 ) {
-  const shared = createSharedState(commandBytesMax)
+  const runtime = { ...testRuntime, timers: { ...testRuntime.timers, after }, idleMs: () => 0 }
+  const shared = createSharedState(commandBytesMax, { runtime })
   const timers: (() => void)[] = []
   const exceeded: string[] = []
   /** The bytes that each evicted client held. */
@@ -57,7 +60,7 @@ export function scriptedPort(
   const deps = {
     ...shared,
     commandStats,
-    clientPool: new ClientPool(async () => client as unknown as Cache),
+    clientPool: new ClientPool(runtime.timers, async () => client as unknown as Cache),
     allowsAnonymous: () => allowsAnonymous,
     serverInfoFor: (token: string | null) => ({
       isCluster: false,
@@ -69,12 +72,10 @@ export function scriptedPort(
         () => token === 'writer' || token === 'root',
       ),
     }),
-    timers: { endOfTurn: setImmediate, after: (_: number, run: () => void) => nextTurnTimer(run) },
-    idleMs: () => 0,
     settings: () => defaultSettings,
     now: () => 7_000,
     after: (_: number, run: () => void) => void timers.push(run),
-    pushWriter: new PushWriter(),
+    pushWriter: new PushWriter(runtime),
     openShare: unthrottledFlow,
     missing: () => undefined,
     exceeded: ({ limit }: { limit: string }) => void exceeded.push(limit),

@@ -10,6 +10,8 @@ import { MemoryHost } from '../../../commands/test/memory-host.ts'
 import { openRedisServer, type RedisServerOptions } from '../../src/server/server.ts'
 import { mockLeader } from './mock-leader.ts'
 import { unthrottledFlow } from './unthrottled-flow.ts'
+import { testRuntime } from './test-runtime.ts'
+import { createSharedState } from '../../src/server/shared-state.ts'
 
 export const until = <Value>(read: () => Value) => expect.poll(read, { interval: 5, timeout: 20_000 })
 
@@ -48,6 +50,7 @@ export async function openSocketPort(options: Partial<RedisServerOptions> = {}) 
     endpointOf: () => ({ host: '127.0.0.1', port: 0 }),
     bound: (listener) => void listener.on('connection', (socket) => accepted.push(socket)),
     failed: (error) => expect.unreachable(String(error)),
+    shared: createSharedState(undefined, { runtime: testRuntime }),
     ...options,
   })
   onTestFinished(() => server.close())

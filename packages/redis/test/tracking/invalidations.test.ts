@@ -1,9 +1,11 @@
 // Which invalidations a tracking connection gets, and their order with its replies (docs/correctness.md, rule 45).
 import { defaultSettings } from '@quorate/commands'
 import { pinnedDatabases, type RawClient } from '@quorate/protocol'
-import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { createSharedState } from '../../src/server/shared-state.ts'
 import { startTrackingNodes } from '../support/tracking-ports.ts'
+import { testRuntime } from '../support/test-runtime.ts'
+import { PushWriter } from '../../src/pubsub/pushes.ts'
 
 const ADMIN = 'first-admin-token'
 
@@ -40,11 +42,11 @@ describe('at one node', async () => {
   )
 
   it('an invalidation is written although the process stalls in every turn', async () => {
-    const [reader, writer] = [await track(), await open()]
+    let nowMs = 0
+    const clock = { ...testRuntime.clock, monotonicMs: () => (nowMs += 5) }
+    const pushWriter = new PushWriter({ ...testRuntime, clock, timers: cluster.time.timers })
+    const [reader, writer] = [await track('', { pushWriter }), await open()]
     await reader.ask('GET stalled')
-    let nowMs = performance.now()
-    const clock = vi.spyOn(performance, 'now').mockImplementation(() => (nowMs += 5))
-    onTestFinished(() => clock.mockRestore())
     await writer.ask('SET stalled 1')
     expect(await reader.heard()).toBe('>stalled')
   })

@@ -120,8 +120,9 @@ it('a script is not spared if its leader is of an earlier release', async () => 
   await writer.ask('SET old me')
   await port.heard()
   await port.ask('GET old')
-  expect(await port.ask(`${RENEW} old`)).toBe(':1 >old')
-  await port.heard()
+  // The script also reads the key, so the watch reports the change once more.
+  expect(await port.ask(`${RENEW} old`)).toBe(':1 >old >old')
+  expect(await port.heard()).toBe('')
   await port.ask('GET old')
   await writer.ask('SET old thief')
   expect(await port.heard()).toBe('>old')

@@ -8,6 +8,9 @@ const SAMPLE_MS = 1_000
 /** The unit of the times in /proc/stat (`USER_HZ`). */
 const TICK_MS = 10
 
+/** The total time for which the event loop has been idle, in ms. Unlike `busyMs`, it allocates nothing. */
+export const realIdleMs = (): number => performance.nodeTiming.idleTime
+
 /** Asks the operating system only from the first `freeCpus` on. Clients never call it, and on Deno they would need further permissions. */
 export function createRealCpuLoad(): CpuLoad {
   let freeCpus: (() => number) | undefined

@@ -1,5 +1,6 @@
 import type { Network } from '../network.ts'
 import type { Runtime } from '../runtime.ts'
+import { acceptPriority } from './accept-priority.ts'
 import { createRealClock } from './clock.ts'
 import { createRealDisk } from './disk.ts'
 import { createRealCpuLoad } from './cpu-load.ts'
@@ -24,5 +25,6 @@ export function createRealRuntime(options: RealRuntimeOptions): Runtime {
     effort: createRealCpuLoad(),
     memory: createRealProcessMemory(),
     machineBoot,
+    acceptPriority,
   }
 }

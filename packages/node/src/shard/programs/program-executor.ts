@@ -3,7 +3,7 @@
 // Work is counted, not timed, so the simulator stays deterministic. A script yields about every 5 ms, and all shards of a node share 5 ms
 // of each turn of the event loop.
 import { ProgramRunner } from '@quorate/commands'
-import { acceptPriority } from '@quorate/runtime'
+import type { Runtime } from '@quorate/runtime'
 import { isAbandoned } from '../../base/read-waiter.ts'
 import type { Turn } from '../../base/turn.ts'
 import { ReadBacklog, type WaitingRead } from '../read-backlog.ts'
@@ -21,6 +21,7 @@ interface ReadTask extends WaitingRead {
 export class ProgramExecutor {
   readonly runner: Pick<ProgramRunner, 'run'>
   readonly #turn: Pick<Turn, 'at'>
+  readonly #acceptPriority: Runtime['acceptPriority']
   readonly #deferred = new Set<ProgramTask>()
   readonly #reads = new ReadBacklog<ReadTask>()
   /** Reads and the other tasks go first in alternate turns, so that a flood of one kind leaves half of the thread to the other. */
@@ -28,8 +29,13 @@ export class ProgramExecutor {
   /** The work done in this turn. */
   #work = 0
 
-  constructor(turn: Pick<Turn, 'at'>, runner: Pick<ProgramRunner, 'run'> = new ProgramRunner()) {
+  constructor(
+    turn: Pick<Turn, 'at'>,
+    acceptPriority?: Runtime['acceptPriority'],
+    runner: Pick<ProgramRunner, 'run'> = new ProgramRunner(),
+  ) {
     this.#turn = turn
+    this.#acceptPriority = acceptPriority
     this.runner = runner
   }
 
@@ -63,8 +69,8 @@ export class ProgramExecutor {
 
   readonly #runDeferred = (): void => {
     // A backlog makes every turn long, so new connections would wait in the kernel, where their requests have no deadline.
-    if (acceptPriority.isDeferring)
-      return acceptPriority.defer(() => this.#turn.at('admit', this.#runDeferred))
+    if (this.#acceptPriority?.isDeferring === true)
+      return this.#acceptPriority.defer(() => this.#turn.at('admit', this.#runDeferred))
     this.#readsGoFirst = !this.#readsGoFirst
     if (this.#readsGoFirst) this.#runReads()
     this.#runTasks()

@@ -1,5 +1,5 @@
-// Lets all parts of a client share one callback at the end of an event loop turn.
-import type { Timers } from '@quorate/runtime'
+// Lets many callers share one callback at the end of an event loop turn, which is cheaper than one each.
+import type { Timers } from './timers.ts'
 
 /**
  * Returns an `endOfTurn` that runs the callbacks of one turn together, in their order. A callback that is added while they run waits for the

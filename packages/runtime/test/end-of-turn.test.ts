@@ -1,6 +1,6 @@
 import { VirtualTime } from '@quorate/runtime'
 import { expect, test } from 'vitest'
-import { sharedEndOfTurn } from '../../src/time/end-of-turn.ts'
+import { sharedEndOfTurn } from '../src/end-of-turn.ts'
 
 function createTurns() {
   const scheduled: (() => void)[] = []

@@ -139,14 +139,13 @@ async function deleteSlot(context: Context, keys: readonly Buffer[]): Promise<un
   try {
     for (let conflicts = 0; ; conflicts += 1) {
       const found = await presenceOf(context, keys)
-      const changes = keys.map((key, at): Change => {
+      const changes = found.map(({ key, exists, placeholderVersion }): Change => {
         if (conflicts === DELETE_CONFLICTS_MAX) return { op: 'del', key }
-        const one = found[at]
-        if (typeof one === 'number') return { op: 'del', key, ifVersion: one }
-        return one === true ? { op: 'del', key, ifPresent: true } : { op: 'check', key, ifAbsent: true }
+        if (placeholderVersion !== null) return { op: 'del', key, ifVersion: placeholderVersion }
+        return exists ? { op: 'del', key, ifPresent: true } : { op: 'check', key, ifAbsent: true }
       })
       if ((await cache.transact(changes, unless(isAbandoned))).applied)
-        return found.map((one) => one === true)
+        return found.map(({ exists }) => exists)
     }
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error
@@ -155,18 +154,29 @@ async function deleteSlot(context: Context, keys: readonly Buffer[]): Promise<un
   }
 }
 
-/** Resolves with whether each key exists, or with the version of its placeholder. */
-async function presenceOf(context: Context, keys: readonly Buffer[]): Promise<(boolean | number)[]> {
+interface Presence {
+  readonly key: Buffer
+  /** False for a placeholder, which DEL removes but does not count. */
+  readonly exists: boolean
+  /** Null unless the key holds a placeholder. */
+  readonly placeholderVersion: number | null
+}
+
+async function presenceOf(context: Context, keys: readonly Buffer[]): Promise<Presence[]> {
   try {
     const reads = await readSnapshot(context, keys, { withValues: false })
     return keys.map((key) => {
       const { entry, version } = reads.get(nameOf(key)) ?? assert.fail('a key was not read')
-      return version > 0 && (entry !== undefined || version)
+      const exists = entry !== undefined
+      return { key, exists, placeholderVersion: !exists && version > 0 ? version : null }
     })
   } catch (error) {
     if (!(error instanceof QuorateError) || error.code !== 'NOT_ALLOWED') throw error
     // A write-only token cannot read, but it can test for existence with conditions.
-    const checks = keys.map((key) => context.cache.transact([{ op: 'check', key, ifPresent: true }]))
-    return (await Promise.all(checks)).map(({ applied }) => applied)
+    const checks = keys.map(async (key) => {
+      const { applied } = await context.cache.transact([{ op: 'check', key, ifPresent: true }])
+      return { key, exists: applied, placeholderVersion: null }
+    })
+    return Promise.all(checks)
   }
 }

@@ -52,7 +52,7 @@ export const areEqual = (one: readonly unknown[], other: readonly unknown[]): bo
   one.length === other.length && one.every((item, at) => item === other[at])
 
 /** Reads the pages of one key with fewer members while these are larger than the server's estimate has suggested. */
-export class PageReader {
+export class KeyPageReader {
   /** The number of members that the last read has asked for. Between 1 and the planned count. */
   count: number
   readonly #paged: PagedKey

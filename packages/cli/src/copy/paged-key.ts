@@ -1,7 +1,7 @@
 // Reads one key page by page, and compares it with the target's key.
 import type { Database } from './database.ts'
 import { checkMemberExpiry } from './member-expiry.ts'
-import { changedWhileRead, type Page, PageReader } from './page.ts'
+import { changedWhileRead, type Page, KeyPageReader } from './page.ts'
 import { ReplyTooLarge } from './resp.ts'
 import { headerCommands, headerOf, isSameDeadline, type SourceKey } from './source-key.ts'
 import { streamPages } from './stream-pages.ts'
@@ -23,7 +23,7 @@ export async function* pagesOf(described: SourceKey): AsyncGenerator<Page> {
 }
 
 async function* valuePages(described: SourceKey, format: PageFormat): AsyncGenerator<Page> {
-  const reader = new PageReader(described)
+  const reader = new KeyPageReader(described)
   let previous: ValuePage | null = null
   do {
     const position: string = previous?.next ?? FIRST_POSITION

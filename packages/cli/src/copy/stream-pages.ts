@@ -1,5 +1,5 @@
 // Reads a stream in pages: first its groups and consumers, then ranges of ids with their entries and pending entries, then its counters.
-import { areEqual, checkMemberSize, type Page, type PagedKey, PageReader } from './page.ts'
+import { areEqual, checkMemberSize, type Page, type PagedKey, KeyPageReader } from './page.ts'
 import type { RedisConnection } from './redis-connection.ts'
 import { type Command, KeyError, listOf, pairsOf, type Reply, sizeOf, textOf, textsOf } from './resp.ts'
 
@@ -51,7 +51,7 @@ const PLACEHOLDER_FIELDS = ['', '']
 
 export async function* streamPages(paged: PagedKey): AsyncGenerator<Page> {
   const { source, key, replyBytesMax } = paged
-  const reader = new PageReader(paged)
+  const reader = new KeyPageReader(paged)
   const header = await readHeader(source, key)
   const groups = header.groups.filter(({ hasPending }) => hasPending).map(({ name }) => name)
   yield groupsPage(key, header)

@@ -10,7 +10,7 @@ export interface BudgetOptions {
   readonly now?: () => number
 }
 
-export class Budget {
+export class CheckBudget {
   #stepsLeft: number
   readonly #now: () => number
   readonly #deadlineMs: number

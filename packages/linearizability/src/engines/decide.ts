@@ -3,7 +3,7 @@
 // 2. If all written values are unique, use the zone algorithm.
 // 3. Otherwise, fall back to a search.
 import type { KeyHistory } from '../history/key-history.ts'
-import type { Budget } from './budget.ts'
+import type { CheckBudget } from './budget.ts'
 import { placeRejecting } from './place-rejecting.ts'
 import { type Finding, problemOf } from './problem.ts'
 import { mergeUnobserved, reduce, withoutRejecting } from './reduce.ts'
@@ -27,13 +27,13 @@ export interface ConflictOperation {
   readonly loose: boolean
 }
 
-export function decide(keyHistory: KeyHistory, budget: Budget): Decision {
+export function decide(keyHistory: KeyHistory, budget: CheckBudget): Decision {
   const values = valueProblemOf(keyHistory)
   if (values === null) return { ...search(problemOf(keyHistory), budget), engine: 'search' }
   return decideValues(values, budget)
 }
 
-export function decideValues(problem: ValueProblem, budget: Budget): Decision {
+export function decideValues(problem: ValueProblem, budget: CheckBudget): Decision {
   const rest = reduce(withoutRejecting(problem))
   const unique = checkUniqueValues(rest)
   if (unique?.kind === 'conflict')
@@ -47,7 +47,7 @@ export function decideValues(problem: ValueProblem, budget: Budget): Decision {
   return searchValues(problem, budget)
 }
 
-function searchValues(problem: ValueProblem, budget: Budget): Decision {
+function searchValues(problem: ValueProblem, budget: CheckBudget): Decision {
   const reduced = reduce(problem)
   // An operation whose effect was observed before its call rules out any legal order. Check this first, because `EventList` cannot
   // represent it.

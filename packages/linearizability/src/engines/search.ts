@@ -6,14 +6,14 @@
 // of exceptions therefore identify the set, however long the history is. Open operations, whose outcome is unknown, are tracked in a
 // separate set.
 import { REFUSED } from '../history/model.ts'
-import type { Budget } from './budget.ts'
+import type { CheckBudget } from './budget.ts'
 import { EventList } from './event-list.ts'
 import { EMPTY_SET, IndexSets } from './index-sets.ts'
 import { Memo } from './memo.ts'
 import { type Finding, isOpen, type Problem } from './problem.ts'
 import { ValueCounts } from './value-counts.ts'
 
-export function search(problem: Problem, budget: Budget): Finding {
+export function search(problem: Problem, budget: CheckBudget): Finding {
   return new Search(problem).run(budget)
 }
 
@@ -73,7 +73,7 @@ class Search {
     this.#openSets = new Int32Array(operations.length)
   }
 
-  run(budget: Budget): Finding {
+  run(budget: CheckBudget): Finding {
     const events = this.#events
     const cursor: Cursor = { node: events.first(), open: 0 }
     while (events.first() !== events.end) {

@@ -1,6 +1,6 @@
 // Checks a history one key at a time, because a history is linearizable if and only if each key's history is (Herlihy and Wing 1990,
 // theorem 1).
-import { Budget, type BudgetOptions } from '../engines/budget.ts'
+import { CheckBudget, type BudgetOptions } from '../engines/budget.ts'
 import { type Decision, decide } from '../engines/decide.ts'
 import { followWitness } from '../engines/witness.ts'
 import type { History } from '../history/history.ts'
@@ -30,7 +30,9 @@ function checkKey(history: History, rows: Int32Array, options: CheckOptions): Ke
     return { ...about, engine: 'search', refutedWitness: null, verdict: 'unknown', reason }
   const witness = options.witness === false ? null : followWitness(history, keyHistory)
   const decision: Decision =
-    witness?.kind === 'order' ? { ...witness, engine: 'witness' } : decide(keyHistory, new Budget(options))
+    witness?.kind === 'order'
+      ? { ...witness, engine: 'witness' }
+      : decide(keyHistory, new CheckBudget(options))
   const rowOf = (index: number): number => keyHistory.operations[index]?.row ?? -1
   const key = {
     ...about,

@@ -1,5 +1,5 @@
 // Explains an "illegal" verdict by finding a small counterexample and the operation to blame.
-import type { Budget } from '../engines/budget.ts'
+import type { CheckBudget } from '../engines/budget.ts'
 import { decide, type Decision } from '../engines/decide.ts'
 import { isOpen } from '../engines/problem.ts'
 import { OPEN, type Operation, type KeyHistory } from '../history/key-history.ts'
@@ -53,7 +53,7 @@ function findSuspects(
   return []
 }
 
-function isLegalWithout(keyHistory: KeyHistory, index: number, budget: Budget): boolean {
+function isLegalWithout(keyHistory: KeyHistory, index: number, budget: CheckBudget): boolean {
   const operations = keyHistory.operations.flatMap((operation, at): Operation[] => {
     if (at !== index) return [operation]
     return operation.changes ? [{ ...operation, result: UNKNOWN, clock: UNKNOWN, return: OPEN }] : []

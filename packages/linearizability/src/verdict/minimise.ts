@@ -5,7 +5,7 @@
 // - Remove an operation that has no effect.
 // - For registers, remove a write if no remaining operation requires its value and none rejects a value.
 // - For registers, treat a compare-and-set or a removal as an unconditional write.
-import { Budget } from '../engines/budget.ts'
+import { CheckBudget } from '../engines/budget.ts'
 import { SHRINK_CHECKS, SHRINK_SECONDS } from '../limits.ts'
 import type { OperationRef, SubHistories } from './sub-histories.ts'
 
@@ -25,8 +25,8 @@ export class ShrinkBudget {
   }
 
   /** Returns the budget for the next search. */
-  budget(): Budget {
-    return new Budget({ seconds: this.seconds, now: this.#now })
+  budget(): CheckBudget {
+    return new CheckBudget({ seconds: this.seconds, now: this.#now })
   }
 
   /** Returns false if the sub-history is legal or the budget does not suffice to decide. */

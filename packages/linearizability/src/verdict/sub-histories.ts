@@ -1,5 +1,5 @@
 // Builds checkable histories from subsets of a key's operations, for minimising an illegal history.
-import type { Budget } from '../engines/budget.ts'
+import type { CheckBudget } from '../engines/budget.ts'
 import { type Decision, decide, decideValues } from '../engines/decide.ts'
 import { type Problem, problemOf } from '../engines/problem.ts'
 import { asProblem, type ValueProblem, valueProblemOf } from '../engines/value-problem.ts'
@@ -39,7 +39,7 @@ export class SubHistories {
     return ref.loose ? { ...nothing, leadsTo: effect.leadsTo } : effect
   }
 
-  decide(refs: readonly OperationRef[], budget: Budget): Decision {
+  decide(refs: readonly OperationRef[], budget: CheckBudget): Decision {
     const values = this.#valueProblem(refs)
     return values === null ? decide(this.#subHistory(refs), budget) : decideValues(values, budget)
   }

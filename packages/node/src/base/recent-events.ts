@@ -5,7 +5,7 @@ const WINDOW_MS = 600_000
 /** Bounds the memory. A higher count would not change the diagnosis. */
 const EVENTS_MAX = 100
 
-export class RecentEvents {
+export class RecentEventCounter {
   /** Monotonic times in ms, oldest first. */
   readonly #times: number[] = []
 

@@ -1,7 +1,7 @@
 // Client requests in the form in which a server passes them to a shard. Each is answered exactly once (rule 19).
 import type { Answer, BundledProgram, ChannelMessage, NearGrant, ScanSection } from '@quorate/protocol'
 import type { PlainErrorCode, Rejection } from './overloads.ts'
-import type { Stopwatch } from './stopwatch.ts'
+import type { WorkStopwatch } from './stopwatch.ts'
 import type { ReadWaiter } from './read-waiter.ts'
 
 /** Receives the outcome of a proposed write section. Exactly one of the methods is called, once. */
@@ -16,7 +16,7 @@ export interface ReadRequest {
   readonly waiter?: ReadWaiter | undefined
   readonly keys: readonly Uint8Array[]
   /** If set, the request reads one page of a scan instead of `keys`. */
-  readonly scan?: (ScanSection & { readonly stopwatch?: Stopwatch }) | undefined
+  readonly scan?: (ScanSection & { readonly stopwatch?: WorkStopwatch }) | undefined
   /** If set, the request runs this read-only program, and `keys` only selects the slot. */
   readonly program?: ProgramRequest | undefined
   /**
@@ -37,7 +37,7 @@ export interface ClientProgram {
   readonly slot: number
   readonly body: Uint8Array
   readonly caller: ProgramCaller
-  readonly stopwatch?: Stopwatch
+  readonly stopwatch?: WorkStopwatch
 }
 
 export type ProgramOfBundle = ClientProgram & Pick<Required<BundledProgram>, 'followsPrevious' | 'isSkipped'>

@@ -2,7 +2,7 @@
 import type { WorkMeter } from '@quorate/protocol'
 
 /** The time goes only to reports. It must never reach the log or a decision, which have to be the same in every run. */
-export class Stopwatch {
+export class WorkStopwatch {
   /** The sum of all intervals, including those of discarded runs. */
   us = 0
   readonly #clock: { now(): number }
@@ -32,7 +32,7 @@ export class Stopwatch {
 /** Takes the next step of a run. */
 export function timedStep<Result>(
   run: Iterator<void, Result>,
-  stopwatch: Stopwatch | undefined,
+  stopwatch: WorkStopwatch | undefined,
 ): IteratorResult<void, Result> {
   stopwatch?.start()
   const step = run.next()

@@ -14,7 +14,7 @@ import type { Rejection } from '../base/overloads.ts'
 import { isLargeRead, KEYS_PER_TURN } from '../base/read-budget.ts'
 import { isAbandoned } from '../base/read-waiter.ts'
 import { fetchWeightOf, type ReadLimiter } from './read-limiter.ts'
-import type { Stopwatch } from '../base/stopwatch.ts'
+import type { WorkStopwatch } from '../base/stopwatch.ts'
 
 /** The work of reading a row from the store. It is an estimate, because other requests run while the store reads. */
 const WALKED_ROW = { us: 4, bytesPerUs: 128 }
@@ -47,7 +47,7 @@ interface RunningRead extends Pick<ReadSpec, 'waiter' | 'fetches'> {
   readonly state: ShardState
   readonly callbacks: ReadCallbacks
   /** Only a scan is timed. */
-  readonly stopwatch: Stopwatch | undefined
+  readonly stopwatch: WorkStopwatch | undefined
 }
 
 /** Evaluates the keys, or the page of a scan, at log time `t`. Calls exactly one function of `callbacks`, now or later. */

@@ -11,7 +11,7 @@ const CALLS_ENOUGH = 128
 export type SendBatch<Call> = (calls: readonly Call[]) => Promise<unknown>
 
 /** The queue gives no order. A caller that needs one adds its next call only after the previous one has ended. */
-export class BatchQueue<Call> {
+export class PacedBatchQueue<Call> {
   readonly #timers: Timers
   readonly #send: SendBatch<Call>
   #waiting: Call[] = []

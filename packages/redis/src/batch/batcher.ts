@@ -12,7 +12,7 @@ import {
   slotOf,
 } from '@quorate/protocol'
 import type { PacerDeps, Timers } from '@quorate/runtime'
-import { BatchQueue } from './batch-queue.ts'
+import { PacedBatchQueue } from './batch-queue.ts'
 import { Bundles, type ProgramCall, type ProgramEnd } from './bundles.ts'
 import { type ReadCall, type ReadValues, SharedReads } from './shared-reads.ts'
 import { SharedWrites, type WriteCall } from './shared-writes.ts'
@@ -30,16 +30,16 @@ export class Batcher {
   readonly #bundles = new Map<GroupId, Bundles>()
   // Reads have a queue of their own, because they wait for neither a disk nor a script. Each queue serves all shards, because the shards of
   // a node share their read rounds, frames and syncs.
-  readonly #readQueue: BatchQueue<Call>
-  readonly #writeQueue: BatchQueue<Call>
+  readonly #readQueue: PacedBatchQueue<Call>
+  readonly #writeQueue: PacedBatchQueue<Call>
 
   constructor(client: BatchClient, deps: PacerDeps) {
     this.#client = client
     this.#timers = deps.timers
     this.#reads = new SharedReads(client)
     this.#writes = new SharedWrites(client)
-    this.#readQueue = new BatchQueue(deps, (calls) => this.#send(calls))
-    this.#writeQueue = new BatchQueue(deps, (calls) => this.#send(calls))
+    this.#readQueue = new PacedBatchQueue(deps, (calls) => this.#send(calls))
+    this.#writeQueue = new PacedBatchQueue(deps, (calls) => this.#send(calls))
   }
 
   /** A read of more keys would probably be refused for the size of its values. */

@@ -1,6 +1,6 @@
 // What one connection holds of its node's memory for large commands and replies (docs/internals/redis-port.md, "Large calls").
 import type { LargeMemory } from '../state/large-memory.ts'
-import type { Reservation } from '../state/memory-budget.ts'
+import type { Reservation } from '../state/byte-semaphore.ts'
 
 /** After this long, a client that still sends its large command or reads its large reply is disconnected as soon as another one waits. */
 export const TRANSFER_MS = 10_000

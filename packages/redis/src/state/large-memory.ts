@@ -5,7 +5,7 @@
 // over 4 MiB. After five seconds without a leader, a large program fails, or gives up its budget if an attempt is open.
 import { largeProgramLimits } from '@quorate/protocol'
 import type { Timers } from '@quorate/runtime'
-import { MemoryBudget } from './memory-budget.ts'
+import { ByteSemaphore } from './byte-semaphore.ts'
 
 /** How many commands of the greatest size may be in memory at once. */
 const COMMANDS_MAX = 4
@@ -18,9 +18,9 @@ export class LargeMemory {
   /** The size of the largest command that the node accepts. */
   readonly commandBytesMax: number
   /** Holds large commands and transactions, from their arrival until their reply. */
-  readonly input: MemoryBudget
+  readonly input: ByteSemaphore
   /** Holds the largest possible reply for each large program in flight, and the large replies that clients have not read. */
-  readonly output: MemoryBudget
+  readonly output: ByteSemaphore
   readonly #replyBytesMax: number
   readonly #timers: Timers
 
@@ -28,8 +28,8 @@ export class LargeMemory {
     this.#timers = timers
     this.commandBytesMax = commandBytesMax
     this.#replyBytesMax = Math.ceil(REPLY_BYTES_PER_BODY_BYTE * commandBytesMax)
-    this.input = new MemoryBudget(COMMANDS_MAX * commandBytesMax)
-    this.output = new MemoryBudget(CALLS_MAX * this.#replyBytesMax)
+    this.input = new ByteSemaphore(COMMANDS_MAX * commandBytesMax)
+    this.output = new ByteSemaphore(CALLS_MAX * this.#replyBytesMax)
   }
 
   /**

@@ -4,7 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import path from 'node:path'
 import {
-  Backlog,
+  JobBacklog,
   checkRun,
   count,
   HarnessUsageError,
@@ -113,7 +113,7 @@ async function inEmptyDatabase<Result>(
   const connect = (): Redis => new Redis({ ...options, maxRetriesPerRequest: null }).on('error', () => {})
   const redis = connect()
   await redis.flushdb()
-  const backlog = new Backlog(options)
+  const backlog = new JobBacklog(options)
   try {
     return await work({ redis, connect, backlog, ...sizes })
   } finally {

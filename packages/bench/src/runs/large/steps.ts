@@ -1,6 +1,6 @@
 // The calls that the run `large-calls` measures.
 import assert from 'node:assert/strict'
-import type { Backlog } from '@quorate/harness'
+import type { JobBacklog } from '@quorate/harness'
 import type { Redis } from 'ioredis'
 import { MIB } from '../full/cache-servers.ts'
 
@@ -8,7 +8,7 @@ export interface StepContext {
   readonly redis: Redis
   /** Opens a further connection to the same database. */
   readonly connect: () => Redis
-  readonly backlog: Backlog
+  readonly backlog: JobBacklog
   readonly jobs: number
   readonly jobBytes: number
 }
@@ -65,7 +65,7 @@ const atOnce = (
   },
 })
 
-const removal = (remove: (backlog: Backlog) => Promise<void>): Step => ({
+const removal = (remove: (backlog: JobBacklog) => Promise<void>): Step => ({
   prepare: ({ backlog, jobs, jobBytes }) => backlog.add(jobs, jobBytes),
   run: async ({ backlog }) => {
     await remove(backlog)

@@ -6,7 +6,7 @@ import { Redis } from 'ioredis'
 
 const PAUSE_MS = 50
 
-export class Application {
+export class WritingApplication {
   readonly cache: Cache
   readonly acknowledged: string[] = []
   /** One message for each write that failed. */
@@ -15,8 +15,8 @@ export class Application {
   readonly #writers: Promise<unknown>
   readonly #stopped = new AbortController()
 
-  static async start(quorateUrl: string, redisUrl: string): Promise<Application> {
-    return new Application(await connect(quorateUrl), new Redis(redisUrl))
+  static async start(quorateUrl: string, redisUrl: string): Promise<WritingApplication> {
+    return new WritingApplication(await connect(quorateUrl), new Redis(redisUrl))
   }
 
   private constructor(cache: Cache, redis: Redis) {

@@ -10,7 +10,7 @@ import { checkout } from '../../install/package.ts'
 import { NetworkNamespaces } from '../../lab/namespaces.ts'
 import { outputOf } from '../../os/restartable-process.ts'
 import { printLine } from '../../process/report.ts'
-import { Application } from './application.ts'
+import { WritingApplication } from './application.ts'
 import {
   addStorageClass,
   addWorker,
@@ -86,7 +86,7 @@ async function followPage(directory: string, services: Services): Promise<string
   for (const worker of MORE_WORKERS) await addWorker(directory, worker)
   await shell(directory, commandsOf('Install'))
   await until('the Service has three pods', () => services.endpoints('quorate-client').length === 3)
-  const application = await Application.start(urlOf('quorate'), urlOf('redis'))
+  const application = await WritingApplication.start(urlOf('quorate'), urlOf('redis'))
   const { acknowledged, failures } = application
   const violations: string[] = []
   let stepStartMs = performance.now()
@@ -156,7 +156,7 @@ async function checkTwoWorkers(directory: string): Promise<void> {
 }
 
 /** Waits until the cluster consists of these pods and each has replicas. Checks their workers and zones, and describes them. */
-async function checkPlacement({ cache }: Application, count: number): Promise<string> {
+async function checkPlacement({ cache }: WritingApplication, count: number): Promise<string> {
   const pods = await podsIn(NAMESPACE)
   const expected = pods.map((pod) => `${pod.metadata.name} up in ${zoneOf(pod)}`)
   await until(`the nodes are ${expected.join(', ')}, and all have their replicas`, async () => {
@@ -174,7 +174,7 @@ async function checkPlacement({ cache }: Application, count: number): Promise<st
 /** Takes two pods from a shard. /readyz must then fail at its third node, and the Service must keep that node. */
 async function scaleDownByMistake(
   directory: string,
-  application: Application,
+  application: WritingApplication,
   services: Services,
 ): Promise<void> {
   const pods = await podsIn(NAMESPACE)

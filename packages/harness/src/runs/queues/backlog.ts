@@ -27,7 +27,7 @@ interface BullMq {
   Worker: new (name: string, run: () => Promise<void>, options: object) => JobWorker
 }
 
-export class Backlog {
+export class JobBacklog {
   readonly #bullmq = require('bullmq') as BullMq
   readonly #connection: Redis
   readonly #queue: JobQueue

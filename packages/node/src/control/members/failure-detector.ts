@@ -13,7 +13,7 @@ const SUPERSEDED_MS = 10_000
 const REPORT_EXPIRY_TICKS = 30 * REPORT_INTERVAL_TICKS
 
 /** Measures silence in ticks instead of elapsed time, so that a stall of this process is not mistaken for another node's downtime. */
-export class FailureDetector {
+export class MemberFailureDetector {
   readonly #replaceAfterMs: number
   readonly #silentTicks = new Map<DirId, number>()
   readonly #lost = new Set<DirId>()

@@ -34,7 +34,7 @@ import {
 } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import type { NodeSettings } from '../../base/settings.ts'
-import { FailureDetector } from './failure-detector.ts'
+import { MemberFailureDetector } from './failure-detector.ts'
 import { FailureReportTable } from './failure-report-table.ts'
 import { type MoveReports, noMoveReports } from './move-reports.ts'
 import type { NodeViews } from './node-views.ts'
@@ -48,7 +48,7 @@ export interface PlacementDeps extends Pick<NodeContext, 'self'> {
 
 export class Placement {
   readonly #deps: PlacementDeps
-  readonly #failureDetector: FailureDetector
+  readonly #failureDetector: MemberFailureDetector
   readonly #failureReports = new FailureReportTable()
   readonly #spaceReports = new SpaceReportTable()
   readonly #slots: SlotPlacement
@@ -79,7 +79,7 @@ export class Placement {
 
   constructor(deps: PlacementDeps) {
     this.#deps = deps
-    this.#failureDetector = new FailureDetector(deps.settings.replaceAfterMs)
+    this.#failureDetector = new MemberFailureDetector(deps.settings.replaceAfterMs)
     this.#slots = new SlotPlacement(deps.settings.retireMs)
   }
 

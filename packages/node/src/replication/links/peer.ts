@@ -1,7 +1,7 @@
 // Another member of the cluster: its addresses, and the link to it.
 import type { MapNode, HeartbeatAnswer, PeerHello, PeerRefusal, ReadRoundAnswer } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
-import { RecentEvents } from '../../base/recent-events.ts'
+import { RecentEventCounter } from '../../base/recent-events.ts'
 import type { PeerHandshake } from './handshake.ts'
 import type { Welcome } from './outbound-channel.ts'
 import type { PeerAcceptor } from './peer-acceptor.ts'
@@ -31,7 +31,7 @@ export class Peer {
   readonly addressBook: PeerAddresses
   readonly link: PeerLink
   /** The ends of the link's silences and losses, except those that a restart of the peer explains. */
-  readonly interruptions: RecentEvents = new RecentEvents()
+  readonly interruptions: RecentEventCounter = new RecentEventCounter()
   /**
    * True if the link is ready, and the process at its end supports the cluster's level. Only then does the peer get heartbeats, because an
    * older release would skip the entries that a heartbeat commits. A welcome has no level, so the peer's own hello must show it.

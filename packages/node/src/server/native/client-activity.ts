@@ -8,7 +8,7 @@ import {
   type WorkMeter,
 } from '@quorate/protocol'
 import type { Connection } from '@quorate/runtime'
-import { Stopwatch } from '../../base/stopwatch.ts'
+import { WorkStopwatch } from '../../base/stopwatch.ts'
 import type { ClientMeters } from '../../fairness/client-meters.ts'
 import type { Flow } from '../../fairness/flow.ts'
 import type { ClientReport } from '../../status.ts'
@@ -83,12 +83,12 @@ export class ClientActivity {
     this.#meter.charge(COST_UNIT_US * requestCost(operations, 0))
   }
 
-  newStopwatch(): Stopwatch {
-    return new Stopwatch(this.#clock, this.#meter)
+  newStopwatch(): WorkStopwatch {
+    return new WorkStopwatch(this.#clock, this.#meter)
   }
 
   /** Adds the measured work to the answer of a program or a key scan. Only a node's link can decode it. */
-  withWork(answer: Answer, timed: readonly { readonly stopwatch?: Stopwatch | undefined }[]): Answer {
+  withWork(answer: Answer, timed: readonly { readonly stopwatch?: WorkStopwatch | undefined }[]): Answer {
     if (this.link === null || answer.type !== 'applied') return answer
     const { position, result } = answer
     if (result.type !== 'program' && result.type !== 'keys') return answer

@@ -21,7 +21,7 @@ import type { NearClient } from './near-client.ts'
 import type { NearClients } from './near-clients.ts'
 import { Invalidation, InvalidationTimer } from './invalidation.ts'
 import type { RecentChanges } from './recent-changes.ts'
-import { ALL_SLOTS, TrackingTable } from './tracking-table.ts'
+import { ALL_SLOTS, NearTrackingTable } from './tracking-table.ts'
 
 /**
  * Memory for the tracking tables of all shards together (128 MiB), since one node may lead them all. It is divided evenly, with at least 1
@@ -62,7 +62,7 @@ export class InvalidationBarrier {
   readonly #deps: BarrierDeps
   readonly #electedAt: number
   readonly #trackingFlag: TrackingFlag
-  readonly #keys = new TrackingTable()
+  readonly #keys = new NearTrackingTable()
   readonly #timer: InvalidationTimer
   readonly #held: HeldAnswers
   /** The holders of this term. Finished holders remain in the set until the next cleanup. */

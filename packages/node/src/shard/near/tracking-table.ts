@@ -33,7 +33,7 @@ export interface TrackedKey {
 const bytesOf = ({ name, holders }: TrackedKey): number =>
   holders.size === 0 ? 0 : KEY_OVERHEAD_BYTES + name.length + holders.size * HOLDER_BYTES
 
-export class TrackingTable {
+export class NearTrackingTable {
   /** Tracked keys by name, oldest first. */
   #keys = new Map<string, TrackedKey>()
   /** The keys that have open invalidations. */

@@ -1,14 +1,14 @@
 // For how long a node has been silent, whoever leads the meta group meanwhile.
 import { limits, type MapNode } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
-import { FailureDetector } from '../../../src/control/members/failure-detector.ts'
+import { MemberFailureDetector } from '../../../src/control/members/failure-detector.ts'
 
 const REPLACE_AFTER_MS = 60_000
 const node: MapNode = { dirId: 'a', name: 'n1', peerAddress: 'h:1', clientAddress: 'c:1' }
 
 /** One member of the meta group. */
 class Member {
-  readonly failureDetector = new FailureDetector(REPLACE_AFTER_MS)
+  readonly failureDetector = new MemberFailureDetector(REPLACE_AFTER_MS)
 
   /** Leads for a while, in which the others miss the node or hear it; at first they have not said that yet. */
   lead(ms: number, isSilent: boolean): void {

@@ -14,7 +14,7 @@ interface Claim {
 }
 
 /** A holder must not wait for a second reservation of the same budget, or two holders could wait for each other. */
-export class MemoryBudget {
+export class ByteSemaphore {
   readonly #bytesMax: number
   readonly #held = new Set<Claim>()
   /** In the order of arrival. Invariant: the first claim does not fit. */

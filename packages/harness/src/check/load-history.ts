@@ -9,7 +9,7 @@ export interface Interval {
 /** What a loader does unless it is aborted. */
 export interface LoaderPlan {
   readonly ends: 'value' | 'nothing' | 'error'
-  /** Infinity for a loader that hangs. With nested calls, this is an upper bound on the time that rule 47 counts as the loader's own. */
+  /** Infinity for a loader that hangs. With nested calls, it bounds the loader's own time (docs/internals/loads.md, "Nested calls"). */
   readonly afterMs: number
 }
 

@@ -10,6 +10,7 @@ import {
   type LargeProgramLimits,
   limits,
   pinnedDatabaseOf,
+  programLimits,
   quotedKey,
   slotOf,
   type Value,
@@ -22,7 +23,7 @@ import { CommandError, CrossSlotError, TooLarge, TransactionAbort, wrongKeyLengt
 import type { ProgramHost } from './host.ts'
 import type { KeyListing } from './key-listing.ts'
 import { limitError, programLimitError } from './limit-errors.ts'
-import { exceedsTurnBudget, turnBudget } from './work-limit.ts'
+import { exceedsTurnBudget } from './work-limit.ts'
 
 export { type DraftEntry, draftEntry } from './draft-entry.ts'
 
@@ -439,7 +440,8 @@ export class Draft {
     )
     const large = this.#host.large?.limits
     if (large !== undefined) this.#checkLargeWrites(large)
-    if (this.hasTurnBudget && this.#changed.length > turnBudget.rows) throw exceedsTurnBudget()
+    // The leader would refuse so many entries too, but only after the whole run.
+    if (this.hasTurnBudget && this.#writtenEntries > programLimits.keys) throw exceedsTurnBudget()
   }
 
   /** Records a row's state for rollback. The savepoint keeps only the oldest state. */

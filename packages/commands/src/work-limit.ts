@@ -13,10 +13,10 @@ import { limitError, programLimitError } from './limit-errors.ts'
 
 /** What a program may do on a leader's main thread without a pause for heartbeats (docs/correctness.md, rule 20). */
 export const turnBudget = {
-  /** The work of one command, or of a whole read-only program. Until V8 has optimised the code, it takes two to three times as long. */
-  work: 30_000,
-  /** The keys and pages that a program changes. The leader encodes them in one step, and each replica applies them in one. */
-  rows: 3_000,
+  /** The work of one command, or of a whole read-only program. Until V8 has optimised the code, it takes up to twice as long. */
+  work: 65_000,
+  /** A read-only program ends at its first yield after this much work. It is lower because Lua takes up to three times its estimate. */
+  readWork: 30_000,
 } as const
 
 export const exceedsTurnBudget = (): TooLarge =>
@@ -28,7 +28,7 @@ export const exceedsTurnBudget = (): TooLarge =>
 export const readExceedsTurnBudget = (earlierWork: number): TooLarge =>
   earlierWork < scriptLimits.sliceWork
     ? exceedsTurnBudget()
-    : new TooLarge(programLimitError('read_only_work', turnBudget.work / 1_000))
+    : new TooLarge(programLimitError('read_only_work', turnBudget.readWork / 1_000))
 
 /** About 30 s. The shard's writes wait meanwhile, and the program's deadline is 60 s. */
 export const LARGE_WORK_MAX = 30_000_000

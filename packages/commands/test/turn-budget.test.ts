@@ -1,23 +1,53 @@
 // The budget of a turn holds only for a sender that asks for it.
+import { programLimits } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { turnBudget } from '../src/index.ts'
 import { exceededLimit, MemoryHost } from './memory-host.ts'
 
-it('a write that cannot fit the budget ends before most of its work, and runs for a port of 0.8.0', () => {
-  const host = new MemoryHost()
-  const members = Array.from({ length: 8_000 }, (_, at) => ['1', `${at}`]).flat()
-  for (const command of [
-    ['zadd', '{a}z', ...members],
-    ['zunionstore', '{a}copy', '1', '{a}z'],
-  ]) {
+const numbers = (length: number): string[] => Array.from({ length }, (_, at) => `${at}`)
+const scored = (length: number, from = 0): string[] =>
+  numbers(length).flatMap((at) => [at, `${from + Number(at)}`])
+
+it.each(
+  [
+    [['zunionstore', '{a}copy', '1', '{a}z'], 20_000],
+    [['zremrangebyrank', '{a}z', '0', '16999'], 17_000],
+    [['zrem', '{a}z', ...numbers(17_000)], 17_000],
+  ].map(([command, reply]) => [command[0], command, reply]),
+)(
+  'a %s that cannot fit the budget ends before most of its work, and runs for a port of 0.8.0',
+  (name, command, reply) => {
+    const host = new MemoryHost().enlarge()
+    host.run([['zadd', '{a}z', ...scored(name === 'zunionstore' ? 20_000 : 40_000)]])
+    host.large = null
     const refused = host.run([command], { hasTurnBudget: true })
     expect(exceededLimit(refused)).toBe('command_work')
-    expect(refused.work).toBeLessThan(turnBudget.work / 2)
-    expect(host.send(...command)).toBe(8_000)
-  }
+    expect(refused.work).toBeLessThan(turnBudget.work / 4)
+    expect(host.send(...command)).toBe(reply)
+  },
+)
+
+it('two sorted sets of 10,000 members are written and merged within the budget', () => {
+  const host = new MemoryHost()
+  const commands = [
+    ['zadd', '{a}y', ...scored(10_000)],
+    ['zadd', '{a}z', ...scored(10_000, 5_000)],
+    ['zunionstore', '{a}both', '2', '{a}y', '{a}z'],
+  ]
+  expect(commands.flatMap((one) => host.run([one], { hasTurnBudget: true }).replies)).toEqual([
+    10_000, 10_000, 15_000,
+  ])
 })
 
-const numbers = (length: number): string[] => Array.from({ length }, (_, at) => `${at}`)
+it('a script ends as soon as it has written more keys than an ordinary program may', () => {
+  const run = (count: number) =>
+    new MemoryHost().run([['eval', `for i = 1, ${count} do redis.call('set', '{a}' .. i, 1) end`, '0']], {
+      hasTurnBudget: true,
+    })
+  const [fitting, refused] = [run(programLimits.keys), run(3 * programLimits.keys)]
+  expect([fitting.effects.length, exceededLimit(refused)]).toEqual([programLimits.keys, 'command_work'])
+  expect(refused.work).toBeLessThan(1.1 * fitting.work)
+})
 
 it('reads of sets that take well under an election timeout fit the budget', () => {
   const host = new MemoryHost().enlarge()
@@ -32,7 +62,7 @@ it('reads of sets that take well under an election timeout fit the budget', () =
 it('a long read of a stream leaves the main thread before it decodes an entry', () => {
   const host = new MemoryHost()
   host.run(
-    numbers(13_000).map(() => ['xadd', '{a}x', '*', 'a', 'b']),
+    numbers(22_000).map(() => ['xadd', '{a}x', '*', 'a', 'b']),
     { isTransaction: true },
   )
   for (const read of ['xrange {a}x - +', 'xread streams {a}x 0']) {
@@ -40,6 +70,6 @@ it('a long read of a stream leaves the main thread before it decodes an entry', 
     expect(exceededLimit(refused)).toBe('command_work')
     expect(refused.work).toBeLessThan(turnBudget.work / 10)
   }
-  const fitting = host.run([['xrange', '{a}x', '-', '+', 'count', '12000']], { hasTurnBudget: true })
+  const fitting = host.run([['xrange', '{a}x', '-', '+', 'count', '21000']], { hasTurnBudget: true })
   expect(exceededLimit(fitting)).toBeFalsy()
 })

@@ -10,6 +10,8 @@ import { type Item, itemBytes, type ItemCursor, NO_BYTES } from '../formats/page
 import { removalAt, type Tree } from './tree/tree.ts'
 
 const UPDATE_WORK = 0.4
+/** Removing one member from both trees. It exceeds the sum of the charges, because V8 takes long to optimise that code. */
+const REMOVED_MEMBER_WORK = 4
 
 export interface ScoredMember {
   readonly name: Buffer
@@ -217,6 +219,7 @@ export class SortedSet {
   delete(names: readonly Buffer[]): number {
     const items: PrefixedItem[] = []
     const indexRanks: number[] = []
+    this.collection.expectTurnWork(Math.min(names.length, this.length) * REMOVED_MEMBER_WORK)
     if (this.collection.isHashed)
       for (const { name, rank, stored } of this.#index.locate(names)) {
         if (stored === null) continue
@@ -248,6 +251,7 @@ export class SortedSet {
       this.set(kept)
     } else {
       if (collection.isHashed) {
+        collection.expectTurnWork((to - from) * REMOVED_MEMBER_WORK)
         this.#index.expectLookups(to - from)
         this.#index.delete(this.tree.slice(from, to, scoredNameOf))
       }

@@ -58,7 +58,7 @@ const NODE_BYTES = 4096
 const ENTRY_WORK = 1
 const FIELD_WORK = 0.5
 /** Decoding a short entry and encoding its reply. The charges leave out the reply, and they decide where a partial read ends. */
-const LISTED_ENTRY_WORK = 2.4
+const LISTED_ENTRY_WORK = 3
 
 export class Stream {
   readonly collection: Collection

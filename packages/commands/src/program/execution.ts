@@ -124,7 +124,7 @@ export class ProgramExecution {
       for (;;) {
         const step = run.next()
         if (step.done === true) return step.value
-        if (this.#budget.spent > turnBudget.work) yield
+        if (this.#budget.spent > turnBudget.readWork) yield
       }
     } finally {
       run.return?.()

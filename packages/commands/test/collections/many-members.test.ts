@@ -149,7 +149,8 @@ it('a range within a head stays decoded, because the Redis port may run its comm
 
 it('an intersection that must exceed the budget of a turn ends before it reads a page', () => {
   const host = hostWith(2_048)
-  host.run([['SADD', 's', ...Array.from({ length: turnBudget.work }, (_, at) => String(at))]])
+  host.enlarge().run([['SADD', 's', ...Array.from({ length: turnBudget.work }, (_, at) => String(at))]])
+  host.large = null
   const read = vi.spyOn(host, 'read')
   expect(exceededLimit(host.run([['SINTER', 's', 's']], { hasTurnBudget: true }))).toBe('command_work')
   expect(read.mock.calls.length).toBe(1)

@@ -98,7 +98,8 @@ it('a read-only token for a prefix can sort, and its patterns reach only its own
   await owner.mset('own:1', 'mine', 'other:1', 'secret')
   await owner.rpush('own:short', 1)
   // Sorting this list takes a large program, which checks rights in its own way.
-  await owner.rpush('own:long', ...Array.from({ length: 60_000 }, () => 1))
+  const elements = Array.from({ length: 60_000 }, () => 1)
+  for (let half = 0; half < 2; half += 1) await owner.rpush('own:long', ...elements)
   for (const [command, list] of [
     ['sort', 'own:short'],
     ['sort_ro', 'own:long'],

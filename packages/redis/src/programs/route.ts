@@ -1,5 +1,5 @@
 // Chooses where a program runs, and what it shares with others (docs/internals/redis-port.md, "Routes"). It does no I/O.
-import { isLiftedWhenLarge, type LimitName, turnBudget } from '@quorate/commands'
+import { isLiftedWhenLarge, type LimitName } from '@quorate/commands'
 import { limits, mapKeyOf, programLimits } from '@quorate/protocol'
 import { isDivisible, onlyReads, type PortProgram, type PreparedCommand } from './prepare.ts'
 
@@ -40,9 +40,7 @@ export function routeOf(program: PortProgram, refusals: readonly Refusal[] = [])
   const worker = at('worker')
   if (!worker && isLiftedWhenLarge(first.limit)) return to(program, 'worker', 'it exceeds the main thread')
   const mayFit =
-    first === worker
-      ? !storesMoreKeys(commands, programLimits.keys)
-      : isLongRead || first.limit === 'command_work'
+    first === worker ? !storesTooManyKeys(commands) : isLongRead || first.limit === 'command_work'
   // Only a writing program can pause, so this is the one case in which a read logs its reply.
   const isReadOnly = onlyReads(program) && !isLongRead
   if (mayFit && WORKER_LIMITS.has(worker?.limit ?? '') && at('fallback')?.isReadOnly !== isReadOnly)
@@ -55,8 +53,7 @@ export function routeOf(program: PortProgram, refusals: readonly Refusal[] = [])
 export const probeOf = (program: PortProgram): Route => to(program, 'probe', 'it often changes nothing', true)
 
 export const writesTooMuch = (commands: readonly PreparedCommand[]): boolean =>
-  commands.some((one) => one.argv.length > WORDS_MAX && isWrite(one)) ||
-  storesMoreKeys(commands, turnBudget.rows)
+  commands.some((one) => one.argv.length > WORDS_MAX && isWrite(one)) || storesTooManyKeys(commands)
 
 function to(
   program: PortProgram,
@@ -81,9 +78,9 @@ const isWrite = ({ isReadOnly, script, polls }: PreparedCommand): boolean =>
   !isReadOnly && script === null && !polls
 
 /** Counts only keys that come with a value, because a deletion may find nothing to change. */
-function storesMoreKeys(commands: readonly PreparedCommand[], keysMax: number): boolean {
-  if (commands.reduce((sum, { keys }) => sum + keys.length, 0) <= keysMax) return false
+function storesTooManyKeys(commands: readonly PreparedCommand[]): boolean {
+  if (commands.reduce((sum, { keys }) => sum + keys.length, 0) <= programLimits.keys) return false
   const names = new Set<string>()
   const storing = commands.filter((one) => isWrite(one) && one.argv.length > 2 * one.keys.length)
-  return storing.some(({ keys }) => keys.some((key) => names.add(mapKeyOf(key)).size > keysMax))
+  return storing.some(({ keys }) => keys.some((key) => names.add(mapKeyOf(key)).size > programLimits.keys))
 }

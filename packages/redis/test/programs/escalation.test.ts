@@ -1,6 +1,6 @@
 // When the port sends a program again as a large one, and when it must not.
 import { QuorateError } from '@quorate/client'
-import { decodeProgram, OK, programLimitError, turnBudget } from '@quorate/commands'
+import { decodeProgram, OK, programLimitError } from '@quorate/commands'
 import type { Program, ProgramResult } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import type { Store } from '../../src/state/store.ts'
@@ -41,15 +41,11 @@ it('a refused command runs as a large program, and does not count as an exceeded
 })
 
 it.each([
-  ['more keys than the main thread may write goes straight to', turnBudget.rows + 1, ['large write 1']],
-  [
-    'that many arguments but fewer keys is tried before',
-    turnBudget.rows,
-    ['ordinary write 1', 'large write 1'],
-  ],
-])('an MSET with %s the worker', async (_, distinct, expected) => {
+  [10_003, 'goes straight to', ['large write 1']],
+  [10_000, 'is tried before', ['ordinary write 1', 'large write 1']],
+])('an MSET of %i keys %s the worker', async (length, _, expected) => {
   const { send, calls } = open(() => replied(OK))
-  const pairs = Array.from({ length: turnBudget.rows + 1 }, (__, at) => [`k${at % distinct}`, 'x'])
+  const pairs = Array.from({ length }, (__, at) => [`k${at}`, 'x'])
   await send('select 16\r\n')
   expect(await send(commandOf('mset', ...pairs.flat()))).toBe('+OK\r\n')
   expect(calls()).toEqual(expected)

@@ -1,5 +1,5 @@
 // The table of routes (docs/internals/redis-port.md, "Routes").
-import { defaultSettings, limitNames, turnBudget } from '@quorate/commands'
+import { defaultSettings, limitNames } from '@quorate/commands'
 import { limits, programLimits } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { requestOf } from '../../src/dispatch/execute-command.ts'
@@ -15,6 +15,7 @@ function program(text: string, more: Partial<PortProgram> = {}): PortProgram {
 }
 
 const words = (count: number): string => Array.from({ length: count }, (_, at) => at).join(' ')
+const sets = (count: number): string => Array.from({ length: count }, (_, at) => `set ${at} x`).join('; ')
 const multi = { isTransaction: true }
 const programs = {
   read: program('hgetall h'),
@@ -32,8 +33,8 @@ const programs = {
   'read of a long key': program(`scard ${'k'.repeat(limits.shortKeyBytes + 1)}`),
   'write of many members': program(`srem s ${words(21_000)}`),
   'read of many members': program(`hmget h ${words(21_000)}`),
-  'write of as many keys as fit': program(`mset ${words(2 * turnBudget.rows)} 0 again`),
-  'write of one more key': program(`mset ${words(2 * turnBudget.rows + 2)}`),
+  'write of as many keys as fit': program(sets(programLimits.keys) + '; set 0 again', multi),
+  'write of one more key': program(sets(programLimits.keys + 1), multi),
   'write of too many keys for any main thread': program(`mset ${words(2 * programLimits.keys + 2)}`),
 }
 

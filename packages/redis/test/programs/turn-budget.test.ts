@@ -1,6 +1,6 @@
 // A call runs on the leader's main thread up to the budget, and otherwise in the worker, where it cannot delay the heartbeats.
 import { encodeProgramReply, type ErrorReply, limitError, turnBudget } from '@quorate/commands'
-import type { RawClient } from '@quorate/protocol'
+import { programLimits, type RawClient } from '@quorate/protocol'
 import { expect, it, vi } from 'vitest'
 import { startNodes } from '../support/node-ports.ts'
 
@@ -31,7 +31,7 @@ const setKeys = (count: number): string =>
 
 it.each([
   ['a read within the budget', `EVAL_RO "return ${draw(0.3)}+${draw(0.1)}" 1 s`, drawn(0.4), ['read']],
-  ['a read beyond it', `EVAL_RO "return ${draw(0.1)}+${draw(1)}" 1 s`, drawn(1.1), ['read', 'large read']],
+  ['a read beyond it', `EVAL_RO "return ${draw(0.05)}+${draw(1)}" 1 s`, drawn(1.05), ['read', 'large read']],
   [
     'a write that pauses between its commands',
     `EVAL "return ${draw(0.5)}+${draw(0.6)}" 1 s`,
@@ -44,8 +44,8 @@ it.each([
     drawn(1.1),
     ['write', 'large write'],
   ],
-  ['a write of as many keys as fit', setKeys(turnBudget.rows), ':1', ['write']],
-  ['a write of one more key', setKeys(turnBudget.rows + 1), ':1', ['write', 'large write']],
+  ['a write of as many keys as fit', setKeys(programLimits.keys), ':1', ['write']],
+  ['a write of one more key', setKeys(programLimits.keys + 1), ':1', ['write', 'large write']],
 ])('%s takes its route', async (_, command, reply, kinds) => {
   const { ask, sent } = await openRecording()
   expect([await ask(command), sent]).toEqual([[reply], kinds])

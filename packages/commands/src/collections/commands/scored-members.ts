@@ -8,8 +8,8 @@ import { NO_BYTES } from '../../formats/page.ts'
 
 const FORMAT_WORK = 1.5
 
-/** Adding one member to both trees of a sorted set. It exceeds the sum of the charges, because V8 takes long to optimise that code. */
-export const ADDED_MEMBER_WORK = 4
+/** The sum of the charges for adding one short member to both trees of a sorted set. */
+export const ADDED_MEMBER_WORK = 3
 
 export const openSortedSet = (host: CollectionHost, key: Buffer = NO_BYTES): SortedSet =>
   new SortedSet(Collection.open(host, key, 'zset'))

@@ -9,7 +9,7 @@ import { type ScoredMember, scoredMemberOf } from '../sorted-set.ts'
 import { NO_BYTES } from '../../formats/page.ts'
 import { countOf, parseMultiPop, parseTimeout, refuse, takeRanks } from './parsing.ts'
 import { parseSample, sample } from './sampling.ts'
-import { ADDED_MEMBER_WORK, membersReply, openSortedSet, pairOf, scoreReply } from './scored-members.ts'
+import { membersReply, openSortedSet, pairOf, scoreReply } from './scored-members.ts'
 
 const sides = ['MIN', 'MAX'] as const
 type Side = (typeof sides)[number]
@@ -50,7 +50,6 @@ function nextScore(flags: ReadonlySet<string>, current: number | null, given: nu
 const add =
   (...implied: string[]): Handler =>
   (args, host) => {
-    host.expectWork((args.length / 2) * ADDED_MEMBER_WORK)
     const { flags, members } = parseAdd(args, implied)
     const set = openSortedSet(host, args[0])
     const { added, changed, score } = set.set(members, (current, given) =>

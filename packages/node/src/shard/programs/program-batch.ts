@@ -40,8 +40,8 @@ import { type ClusterLevel, spliced } from './splice.ts'
 
 /** No further program begins once this many bytes of values are rewritten (4 MiB). Apply copies and hashes them all, even for a splice. */
 const REWRITTEN_BYTES = 4_194_304
-/** A script can use hundreds of thousands of missing keys. Going through this many takes a few milliseconds. */
-const GUESSES_PER_SLICE = 8_192
+/** A script can use hundreds of thousands of missing keys, and change thousands. Going through this many takes a few milliseconds. */
+const KEYS_PER_SLICE = 4_096
 
 /** A bundle that begins adds at least two programs to the section. */
 const LOGGED_MAX = limits.sectionCommands - 2
@@ -184,7 +184,7 @@ export class ProgramBatch {
         for (const key of guessed) {
           if (!visit(key)) return index
           visited += 1
-          if (visited % GUESSES_PER_SLICE === 0) yield []
+          if (visited % KEYS_PER_SLICE === 0) yield []
         }
     return -1
   }
@@ -291,16 +291,21 @@ export class ProgramBatch {
 
   *#changesOf(view: ProgramView, outcome: ProgramOutcome, policy: MissPolicy): Steps<KeyChange[]> {
     this.work += outcome.work
+    // Looking up and encoding many effects takes as long as the command that made them, so it gets a turn of its own.
+    if (outcome.effects.length > KEYS_PER_SLICE) yield []
     return policy === 'wait' ? yield* awaitChanges(view, outcome) : changesOf(view, outcome.effects)
   }
 
   *#runBody({ body, stopwatch }: ClientProgram, view: ProgramView): Steps<ProgramOutcome> {
     const run: Iterator<void, ProgramOutcome> = this.#deps.runner.run(body, view)
     try {
-      for (;;) {
+      for (let work = SLICE_WORK; ;) {
         const step = timedStep(run, stopwatch)
         if (step.done === true) return step.value
+        // The outcome would be discarded, so the rest of the run would only hold the shard's writes.
+        if (view.exceeded !== null) return { reply: noBytes, effects: [], removesFirst: false, work }
         if (view.awaited.length > 0) this.#waits += 1
+        else work += SLICE_WORK
         yield view.awaited.splice(0)
       }
     } finally {

@@ -42,7 +42,7 @@ interface FinishedRun {
 /** `outcome` is null if the program has yielded. */
 function resultOf({ exceeded }: ProgramView, outcome: ProgramOutcome | null): ProgramResult {
   if (exceeded !== null) return tooLarge(exceeded)
-  if (outcome === null) return tooLarge('read_only_work', turnBudget.work / 1_000)
+  if (outcome === null) return tooLarge('read_only_work', turnBudget.readWork / 1_000)
   const { reply } = outcome
   if (reply.length > programLimits.replyBytes) return tooLarge('reply_bytes', reply.length)
   return { type: 'program', status: 'replied', reply }
@@ -126,7 +126,7 @@ export class ReadOnlyProgram {
     if (step.done !== true) run.return?.()
     const outcome = step.done === true ? step.value : null
     const result = resultOf(view, outcome)
-    const { work = turnBudget.work, blocks = false, isComplete = false } = outcome ?? {}
+    const { work = turnBudget.readWork, blocks = false, isComplete = false } = outcome ?? {}
     return { views: [view], result, work, blocks, isComplete: isComplete && result.status === 'replied' }
   }
 

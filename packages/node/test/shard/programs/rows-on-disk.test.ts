@@ -204,6 +204,24 @@ it('missing keys do not count towards the limit of keys, but existing and new ke
   expect(repliesTo(['EXISTS', ...names(keys)], ['SET', '{a}new', '1'])).toMatch(/\(limit: keys\)$/)
 })
 
+it('a script stops at its next pause once it has used too many keys', () => {
+  const disk = withChain(new MemoryHost(), programLimits.keys + 1)
+  const run = (count: number) =>
+    warm(disk, [script(`for i = 0, ${count - 1} do redis.call('DEL', '{a}' .. i) end`)])
+  const [fitting, refused] = [run(programLimits.keys), run(4 * programLimits.keys)]
+  expect(fitting.outcome.written).toHaveLength(programLimits.keys)
+  expect(refused.outcome.replies).toMatch(/\(limit: keys\)$/)
+  expect(refused.work / fitting.work).toBeCloseTo(1, 0)
+})
+
+it('a batch pauses between a command that changes thousands of keys and the encoding of its effects', () => {
+  const pausesFor = (count: number): number => {
+    const mset = ['MSET', ...range(count).flatMap((at) => [`{a}${at}`, 'x'])]
+    return finishBatch(new MemoryHost(), [[mset]], () => true).checksByStep.length - 1
+  }
+  expect([pausesFor(1_000), pausesFor(5_000)]).toEqual([0, 1])
+})
+
 it.each([
   ['read_bytes', /more than 33554432 bytes/, range(40).map((at) => ['STRLEN', `{a}${at}`])],
   ['written_bytes', /needs 4000\d{3} bytes/, range(4).map((at) => ['COPY', `{a}${at}`, `{a}copy${at}`])],

@@ -187,13 +187,13 @@ const hasRepeats = (names: readonly Buffer[]): boolean =>
 
 /** The key is `hash | name`. The hash is part of the stored form. It need not be cryptographic, as collisions do not slow a tree down. */
 function hashedItem(seed: number, name: Buffer, value: Buffer, position: number): PrefixedItem {
-  let high = seed | 0
-  let low = ~seed
+  let low = seed | 0
+  let high = ~seed
   for (let index = 0; index < name.length; index += 1) {
-    high = mix(high ^ (name[index] ?? 0), 0x9e_37_79_b1)
-    low = mix(low + high, 0x85_eb_ca_6b)
+    low = mix(low ^ (name[index] ?? 0), 0x9e_37_79_b1)
+    high = mix(high + low, 0x85_eb_ca_6b)
   }
-  return new PrefixedItem(HASH_BYTES, low, high & ~0xff_ff, name, value, position)
+  return new PrefixedItem(HASH_BYTES, high, low & ~0xff_ff, name, value, position)
 }
 
 function mix(state: number, factor: number): number {

@@ -29,8 +29,10 @@ class Update {
   changed = 0
   /** The last result of `NextScore`. */
   score: number | null = null
-  /** The keys that the tree of scores gains or loses. */
-  readonly items: PrefixedItem[] = []
+  /** The keys that the tree of scores gains. Invariant: none of them is stored. */
+  readonly insertions: PrefixedItem[] = []
+  /** The keys with the members' previous scores. Invariant: all of them are stored. */
+  readonly removals: PrefixedItem[] = []
   /** The changed members whose names could share too long a prefix. */
   readonly longMembers: ScoredMember[] = []
 
@@ -45,8 +47,8 @@ class Update {
 
   /** Call this at most once for a name, with two different scores. */
   move(name: Buffer, previous: number | null, score: number): void {
-    this.items.push(scoreItem(score, name))
-    if (previous !== null) this.items.push(scoreItem(previous, name))
+    this.insertions.push(scoreItem(score, name))
+    if (previous !== null) this.removals.push(scoreItem(previous, name))
     if (name.length >= COMMON_PREFIX_BYTES_MAX) this.longMembers.push({ name, score })
   }
 }
@@ -140,20 +142,24 @@ export class SortedSet {
     members: readonly ScoredMember[],
     next: NextScore = (_, given) => given,
   ): Pick<Update, 'added' | 'changed' | 'score'> {
-    const { collection, tree } = this
     const update =
-      (collection.isHashed ? null : this.#updateOfHead(members, next)) ?? this.#updateIndex(members, next)
-    const items = tree.locate(update.items)
-    if (tree.length === 0) tree.put(items)
-    // Only the key with a member's previous score is stored.
-    else
-      tree.edit(
-        items.map((item) =>
-          item.stored === null ? { rank: item.rank, removed: 0, item } : removalAt(item.rank),
-        ),
-      )
+      (this.collection.isHashed ? null : this.#updateOfHead(members, next)) ??
+      this.#updateIndex(members, next)
+    this.#updateScores(update)
     for (const member of update.longMembers) this.#checkPrefix(member)
     return update
+  }
+
+  #updateScores({ insertions, removals }: Update): void {
+    const { tree } = this
+    if (removals.length === 0) return tree.put(tree.locate(insertions))
+    // One search for both lists passes each page once, and merges them in the order that `edit` needs. It finds only the removals stored.
+    const merged = tree.locate(insertions.concat(removals))
+    tree.edit(
+      merged.map((item) =>
+        item.stored === null ? { rank: item.rank, removed: 0, item } : removalAt(item.rank),
+      ),
+    )
   }
 
   /** Returns null as soon as the members outgrow the head. */

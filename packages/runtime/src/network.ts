@@ -17,6 +17,8 @@ export interface ConnectionHandlers {
    * connection, a frame of at least 4 KiB stays valid: neither the network nor the receiver may ever change it.
    */
   frame(bytes: Uint8Array): void
+  /** Called when bytes arrive that complete no frame. A transport that delivers only whole frames never calls it. */
+  receiving?(): void
   closed(reason: string): void
 }
 

@@ -24,6 +24,32 @@ const record = (closed: (reason: string) => void) => ({
   closed,
 })
 
+test('both sides hear of a frame that arrives in parts, and not of one that arrives whole', async () => {
+  const heard: string[] = []
+  const listener = await createWebSocketNetwork().listen('127.0.0.1:0', (accepted) => ({
+    receiving: () => heard.push('part at the acceptor'),
+    frame: (bytes) => accepted.send(new Uint8Array(bytes)),
+    closed: () => undefined,
+  }))
+  const connection = createWebSocketNetwork().dial(listener.address, {
+    receiving: () => heard.push('part at the dialler'),
+    frame: ({ length }) => heard.push(`${length} bytes`),
+    closed: () => undefined,
+  })
+  connection.send(new Uint8Array(10))
+  await vi.waitFor(() => expect(heard).toEqual(['10 bytes']))
+  connection.send(new Uint8Array(500_000))
+  await vi.waitFor(() => expect(heard).toContain('500000 bytes'))
+  expect([...new Set(heard)]).toEqual([
+    '10 bytes',
+    'part at the acceptor',
+    'part at the dialler',
+    '500000 bytes',
+  ])
+  connection.close()
+  await listener.close()
+})
+
 test('a text frame closes the connection and is not delivered', async () => {
   let closed: (reason: string) => void = () => undefined
   const reason = new Promise<string>((resolve) => (closed = resolve))

@@ -148,7 +148,7 @@ const welcome = (
 test.each([
   [
     'a version that was never offered',
-    (cluster: FakeCluster) => welcome(cluster, { protocol: 2 }),
+    (cluster: FakeCluster) => welcome(cluster, { protocol: 99 }),
     'PROTOCOL_VERSION',
   ],
   [

@@ -3,8 +3,8 @@ import { limits } from '@quorate/protocol'
 import { type PortQueue, Flow } from './flow.ts'
 
 /**
- * A request that has waited this long is refused as OVERLOADED. The client resends a write after a third of its timeout, so with a longer
- * wait both copies would be queued and served.
+ * A request that has waited this long is refused as OVERLOADED. Clients up to 0.9.0 resend a write after a third of its timeout, so with a
+ * longer wait both copies would be queued and served.
  */
 export const WAIT_MS_MAX: number = limits.operationTimeoutMsDefault / 4
 /** While the node's queued requests total more than this (64 MiB), each connection may only queue its fair fraction of this amount. */

@@ -32,6 +32,7 @@ export function limitedAccept(
         helloTimer.cancel()
         handlers.frame(bytes)
       },
+      receiving: () => handlers.receiving?.(),
       closed: (reason) => {
         helloTimer.cancel()
         open -= 1

@@ -110,6 +110,8 @@ export class WebSocketConnection implements Connection {
   #failure = ''
   /** True while frames wait in `acceptPriority`. The close must not overtake them. */
   #hasDeferred = false
+  /** Whether the socket's current chunk has completed a message. */
+  #hasMessage = false
 
   constructor(socket: WebSocket, deps: SocketDeps) {
     const { other, wire } = deps
@@ -122,9 +124,13 @@ export class WebSocketConnection implements Connection {
     this.#sender = new WebSocketSender(socket, wire, (frame) => this.#handlers?.frame(frame))
     socket.on('open', () => this.#opened())
     // `nodebuffer`, the default binary type, gives one Buffer per message, also for a fragmented one.
-    socket.on('message', (data, isBinary) => this.#received(data as Buffer, isBinary))
+    socket.on('message', (data, isBinary) => {
+      this.#hasMessage = true
+      this.#received(data as Buffer, isBinary)
+    })
     socket.on('error', (error) => this.#failed(error))
     socket.on('close', (code) => this.#closed(code))
+    if (socket.readyState === WebSocket.OPEN) this.#watchChunks()
   }
 
   get nodeNames(): readonly string[] | undefined {
@@ -184,7 +190,16 @@ export class WebSocketConnection implements Connection {
   #opened(): void {
     if (this.#isClosing) return
     this.#sender.opened()
+    this.#watchChunks()
     this.#handlers?.opened?.()
+  }
+
+  /** The listener of `ws` comes first, and emits the chunk's messages synchronously. */
+  #watchChunks(): void {
+    this.#deps.wire.socket?.on('data', () => {
+      if (!this.#hasMessage && !this.#isClosing && !this.#isEnded) this.#handlers?.receiving?.()
+      this.#hasMessage = false
+    })
   }
 
   #failed(error: Error): void {

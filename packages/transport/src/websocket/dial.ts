@@ -48,6 +48,7 @@ export class Dialler {
         handlers.opened?.()
       },
       frame: (bytes) => handlers.frame(bytes),
+      receiving: () => handlers.receiving?.(),
       closed: (reason) => {
         // Choose the protocol for the caller's next retry. If a plaintext dial failed, go back to TLS, because the peer may have enabled it
         // since.
@@ -75,7 +76,6 @@ function dial(
   } catch (error) {
     return deadConnection(address, handlers, messageOf(error))
   }
-  const token = settings.token(address)
   const other: { remote: string; nodeNames?: readonly string[]; isReached?: boolean } = { remote: address }
   /** True after this node has sent its certificate, until the peer responds. */
   let hasSentCertificate = false
@@ -83,10 +83,7 @@ function dial(
   const socket = new WebSocket(url, {
     ...commonOptions(settings),
     ...(tls === null ? {} : secureOptions(tls, address)),
-    headers: {
-      ...(token !== null && { authorization: `Bearer ${token}` }),
-      ...(settings.announcesClient && { [CLIENT_HEADER]: '1' }),
-    },
+    headers: headersOf(settings, address),
     lookup,
     generateMask: (mask) => void mask.fill(0),
     // Hook into the request to observe the TCP connect, because `ws` exposes the socket only after the peer has responded.
@@ -109,6 +106,7 @@ function dial(
   connection.attach({
     opened: () => handlers.opened?.(),
     frame: (bytes) => handlers.frame(bytes),
+    receiving: () => handlers.receiving?.(),
     // Add a hint to a connection reset, because in TLS 1.3 a server that rejects the client's certificate can only drop the connection.
     closed: (reason) =>
       handlers.closed(
@@ -129,6 +127,14 @@ function dial(
   )
   for (const end of ['open', 'close']) socket.once(end, () => opening.cancel())
   return connection
+}
+
+function headersOf(settings: WebSocketSettings, address: string): Record<string, string> {
+  const token = settings.token(address)
+  return {
+    ...(token !== null && { authorization: `Bearer ${token}` }),
+    ...(settings.announcesClient && { [CLIENT_HEADER]: '1' }),
+  }
 }
 
 type SecureOptions = SecureContextOptions & {

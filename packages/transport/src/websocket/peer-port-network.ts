@@ -50,6 +50,7 @@ class FallbackConnection implements Connection {
         handlers.opened?.()
       },
       frame: (bytes) => handlers.frame(bytes),
+      receiving: () => handlers.receiving?.(),
       closed: (reason) => {
         const unsent = this.#unsent
         this.#unsent = null

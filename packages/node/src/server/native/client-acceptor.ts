@@ -138,6 +138,7 @@ export class ClientAcceptor {
         client.receive(bytes)
         this.#scheduleKeepalives()
       },
+      receiving: () => client.sendKeepalive(this.#deps.service.now() - KEEPALIVE_MS, true),
       closed: () => {
         this.#clients.delete(client)
         client.recordTokenUse(this.#deps.tokenUses)

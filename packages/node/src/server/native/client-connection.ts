@@ -181,11 +181,12 @@ export class ClientConnection {
   }
 
   /**
-   * Sends a keepalive if the client is waiting for an answer and nothing was sent to it since `before`. Otherwise the client would consider
-   * a busy node dead, disconnect, and compete with all other clients for a new connection.
+   * Sends a keepalive if nothing was sent since `before`, and the client waits for an answer or its frame is still arriving. The client
+   * would otherwise take a busy node or a slow uplink for a dead connection, and send its requests again on a new one.
    */
-  sendKeepalive(before: number): void {
-    if (!this.#budget.idle && this.#outbox.lastSentAt <= before) this.#outbox.sendReplies([])
+  sendKeepalive(before: number, isReceiving: boolean = false): void {
+    const isAwaited = isReceiving ? this.#caller !== null : !this.#budget.idle
+    if (isAwaited && this.#outbox.lastSentAt <= before) this.#outbox.sendReplies([])
   }
 
   pushMap(map: ShardMap): void {

@@ -322,7 +322,7 @@ const hellos: readonly (readonly [string, Partial<PeerHello>, string])[] = [
   ['that is meant for another node is answered with WRONG_NODE (F4)', { to: 'd'.repeat(32) }, 'WRONG_NODE'],
   [
     'with only newer protocol versions is answered with PROTOCOL_VERSION',
-    { protocolMin: 2, protocolMax: 9 },
+    { protocolMin: 8, protocolMax: 9 },
     'PROTOCOL_VERSION',
   ],
   [
@@ -373,7 +373,7 @@ describe('silent connections', () => {
 
 describe('clients', () => {
   it.each([
-    ['above', { protocolMin: 2, protocolMax: 3 }, ['PROTOCOL_VERSION', 'closed']],
+    ['above', { protocolMin: 8, protocolMax: 9 }, ['PROTOCOL_VERSION', 'closed']],
     ['around', { protocolMin: 1, protocolMax: 3 }, ['welcome']],
   ] as const)(
     "a client whose protocol versions lie %s the node's version is welcomed only if the ranges overlap",

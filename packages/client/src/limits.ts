@@ -5,23 +5,15 @@ import { limits } from '@quorate/protocol'
 export const OUTSTANDING_OPERATIONS_MAX = 100_000
 /** The maximum size of the keys and values in flight, 256 MiB. Bounds the client's memory while no node responds. */
 export const OUTSTANDING_BYTES_MAX = 268_435_456
-/**
- * The maximum size of one batch's keys and values in flight to one shard: half a log entry. More would queue at a busy node until the
- * client retries, and be sent up to three times, which wastes the cluster's capacity.
- */
+/** The most that one `setMany` has in a shard's write window: half a log entry. Another write waits behind no more than this. */
 export const BATCH_BYTES_MAX = 524_288
 /** The range of the limit on a client's unanswered writes to one shard: from one log entry to what a leader may have uncommitted. */
 export const WRITE_WINDOW_BYTES_MIN = 1_048_576
 export const WRITE_WINDOW_BYTES_MAX = 4_194_304
-/** That limit shrinks while writes take this many ms, which is half the time after which they are sent again by default. */
+/** That limit shrinks while writes take this many ms, so that a write that starts late can still be answered in time. */
 export const WRITE_SLOW_MS = 800
-/**
- * An attempt times out after the operation's `timeout` divided by this. It may still take effect, but the next attempt starts
- * (docs/internals/sessions.md, "Retries").
- */
+/** After its `timeout` divided by this, a call checks whether another attempt could help (docs/internals/sessions.md, "Retries"). */
 export const ATTEMPTS_PER_DEADLINE = 3
-/** A large program is sent again only after its node has been silent for this many ms. A running node sends keepalives. */
-export const LARGE_PROGRAM_SILENCE_MS = 3_000
 /** The maximum number of consecutive retries without a backoff, for example after a redirect or a closed socket. */
 export const IMMEDIATE_RETRIES_MAX = 3
 /** The range of the random retry backoff, in ms. The jitter keeps clients that failed together from retrying together. */
@@ -60,11 +52,10 @@ export const SESSION_UNUSED_MS_MAX: number = 0.9 * limits.sessionIdleMs
 export const SESSION_POLL_MS = 500
 /** If the process has had no chance to read from a connection for this many ms, it reads before sending more. */
 export const UNREAD_MS_MAX = 1_000
-/**
- * The minimum silence after a request, in ms beyond the link's usual round trip, before the link is closed as unresponsive. A shorter
- * silence may be a network that has just become slow, and calls find a new leader without closing anything.
- */
-export const SILENCE_MS_MIN = 1_000
+/** After this many ms of silence and a round trip, the client dials the node again, even if all waiting calls have much time left. */
+export const SILENCE_MS_MAX = 3_000
+/** The slowest uplink for which the client allows when a node up to 0.9.0 is silent, which is 100 kB/s. */
+export const UPLOAD_BYTES_PER_MS_MIN = 100
 /** A running node sends a waiting client a keepalive within 400 ms. After this many ms and a round trip, the keepalive is overdue. */
 export const KEEPALIVE_OVERDUE_MS = 500
 /**
@@ -75,8 +66,6 @@ export const OVERDUE_ROUND_TRIPS = 2
 export const OVERDUE_MS_MIN = 200
 /** While a node is silent, the client asks for the leader again after one to two times this many ms. */
 export const LEADER_PROBE_MS = 125
-/** The link to a node whose successor was found is closed after this many ms of silence, if nothing waits there. */
-export const REPLACED_SILENCE_MS = 3_000
 /** How long to wait for an unresponsive node before also trying the next node, in ms. */
 export const CONNECT_STAGGER_MS = 250
 /**

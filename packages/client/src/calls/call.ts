@@ -17,13 +17,13 @@ import {
   limits,
   quotedKey,
 } from '@quorate/protocol'
-import { ATTEMPTS_PER_DEADLINE, KEEPALIVE_OVERDUE_MS } from '../limits.ts'
+import { ATTEMPTS_PER_DEADLINE } from '../limits.ts'
 import type { Topology } from '../route/topology.ts'
 import type { Alarm, AlarmStep } from '../time/timer-wheel.ts'
 import { type DraftOwner, NO_DRAFT } from './drafts.ts'
 import type { Age, AppliedAnswer, Failure } from './outcome.ts'
 import type { Session } from './session.ts'
-import type { QueueEntry, WriteWindow } from './write-window.ts'
+import type { QueueEntry, WindowedWrite, WriteWindow } from './write-window.ts'
 import type { PrecedingCommands } from '../api/command-sequence.ts'
 import type { OperationBody } from './operation-body.ts'
 
@@ -85,6 +85,7 @@ export abstract class Call implements DraftOwner {
   /** The session of the write, which is identified by `(session, sequence)`; null while no sequence number is assigned. */
   session: Session | null = null
   sequence = 0
+  batch: WindowedWrite<Call>['batch'] = null
   /** Only `WriteWindow` changes these two. A call that waits there is in the phase `backoff`. */
   window: WriteWindow<Call> | null = null
   queueEntry: QueueEntry<Call> | null = null
@@ -147,7 +148,7 @@ export abstract class Call implements DraftOwner {
     return this.op === 'get' || this.op === 'scan' ? 'read' : 'write'
   }
 
-  /** How long to wait for an attempt before starting another in parallel, in ms. */
+  /** How long to wait for an attempt before checking whether another could help, in ms. */
   get attemptMs(): number {
     return this.timeoutMs / ATTEMPTS_PER_DEADLINE
   }
@@ -168,15 +169,18 @@ export abstract class Call implements DraftOwner {
   }
 
   /**
-   * Takes up an earlier attempt of a read that still waits at this node, if the node is alive. Returns null if there is none. A second copy
-   * would queue behind the first, and run when nobody waits for it (rule 54).
+   * Takes up an earlier attempt that is unanswered on this connection, or on an earlier connection to the node that is not silent. Returns
+   * null if there is none. TCP does not lose the first copy, so a second one could only add load (rule 56).
    */
   resumeAttempt(destination: Destination, group: GroupId, now: number): Request | null {
     const { older } = this
-    if (older === null || this.kind !== 'read') return null
-    if (now - destination.lastContactAt >= KEEPALIVE_OVERDUE_MS) return null
+    if (older === null) return null
     const at = older.findIndex(
-      (one) => one.destination === destination && one.group === group && one.state === 'sent',
+      (one) =>
+        one.state === 'sent' &&
+        one.group === group &&
+        one.destination.address === destination.address &&
+        (one.destination === destination || !one.destination.isSilent(now)),
     )
     return at === -1 ? null : (older.splice(at, 1)[0] ?? null)
   }
@@ -211,11 +215,6 @@ export abstract class Call implements DraftOwner {
 
   /** Called when the deadline has passed. Returns true if the call has moved its deadline and goes on. */
   extendDeadline(_now: number): boolean {
-    return false
-  }
-
-  /** Called when the attempt in `request` has timed out. Returns true if the call waits for another `attemptMs` instead of retrying. */
-  keepsWaitingFor(_request: Request, _now: number): boolean {
     return false
   }
 
@@ -266,14 +265,16 @@ export interface Destination {
    * refuses.
    */
   readonly supportsMoves: boolean
-  /** When the node's last frame arrived, in monotonic ms. */
+  /** When the node's last bytes arrived, in monotonic ms. */
   readonly lastContactAt: number
   /** Returns the proof of ownership (grant) that the node sent along with a newly opened session, or null. */
   takeGrant(session: SessionId): SessionGrant | null
   /** Ends a request that is no longer needed, and returns its calls. */
   end(request: Request): readonly Call[]
-  /** Called when an attempt times out. `sentAt` is the monotonic time in ms at which it was sent. */
-  suspect(sentAt: number): void
+  /** Whether the node owes this client a frame, and even its keepalive is overdue. */
+  isSilent(now: number): boolean
+  /** Called when a call has waited for `attemptMs` in a request that was sent. Returns true if the node was silent all that time. */
+  attemptTimedOut(call: Call, request: Request, now: number): boolean
 }
 
 /**

@@ -17,6 +17,15 @@ export const windowFull: Failure = {
   code: 'TIMEOUT',
   message: `${timedOut.message} while the write waited for this client's earlier writes to its shard`,
 }
+/** The same while the shard was answering. The cause lets `isWriteRefused` tell that from an outage. */
+export const windowBusy = (): Failure => ({
+  ...windowFull,
+  cause: new QuorateError(
+    'OVERLOADED',
+    'not-done',
+    'the client writes more than the shard or the network can take',
+  ),
+})
 export const clientClosed: Failure = { code: 'CLOSED', message: 'the client was closed' }
 export const noNodeAnswered: Failure = { code: 'CANNOT_CONNECT', message: 'no node has answered yet' }
 export const unassigned: Failure = { code: 'NO_LEADER', message: 'the key is not assigned to any shard' }
@@ -70,7 +79,9 @@ export const isUncacheable = (error: unknown): error is QuorateError =>
  * unreachable or had no leader, and for anything that is not a `QuorateError`.
  */
 export const isWriteRefused = (error: unknown): boolean =>
-  error instanceof QuorateError && refused.has(error.code)
+  error instanceof QuorateError &&
+  (refused.has(error.code) ||
+    (error.code === 'TIMEOUT' && error.outcome === 'not-done' && isWriteRefused(error.cause)))
 
 /**
  * Returns the failure to report to the user for a call that ends with `failure`; `last` is the failure of its last attempt. If the deadline

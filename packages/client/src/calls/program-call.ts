@@ -9,9 +9,9 @@ import {
   quotedKey,
   slotOf,
 } from '@quorate/protocol'
-import { LARGE_PROGRAM_SILENCE_MS } from '../limits.ts'
+import { SILENCE_MS_MAX } from '../limits.ts'
 import type { Topology } from '../route/topology.ts'
-import { Call, type Request } from './call.ts'
+import { Call } from './call.ts'
 import type { AppliedAnswer, CallResult, Failure } from './outcome.ts'
 import { retryActionFor } from './retry-policy.ts'
 
@@ -66,16 +66,7 @@ export class ProgramCall extends Call {
   }
 
   override get attemptMs(): number {
-    return this.program.isLarge === true ? LARGE_PROGRAM_SILENCE_MS : super.attemptMs
-  }
-
-  /** A second attempt at a running node would only send the body again, and queue behind the first attempt. */
-  override keepsWaitingFor({ state, destination }: Request, now: number): boolean {
-    return (
-      this.program.isLarge === true &&
-      state === 'sent' &&
-      now - destination.lastContactAt < LARGE_PROGRAM_SILENCE_MS
-    )
+    return this.program.isLarge === true ? SILENCE_MS_MAX : super.attemptMs
   }
 
   override get abortCheck(): AbortCheck | undefined {

@@ -1,12 +1,15 @@
 // Limits the bytes of a client's unanswered writes to one shard (docs/internals/backpressure.md, "Writes that wait in the client").
-import type { Clock } from '@quorate/runtime'
-import { WRITE_SLOW_MS, WRITE_WINDOW_BYTES_MAX, WRITE_WINDOW_BYTES_MIN } from '../limits.ts'
+import assert from 'node:assert/strict'
+import { type Clock, LateRule } from '@quorate/runtime'
+import { BATCH_BYTES_MAX, WRITE_SLOW_MS, WRITE_WINDOW_BYTES_MAX, WRITE_WINDOW_BYTES_MIN } from '../limits.ts'
 
 export interface WindowedWrite<Write extends WindowedWrite<Write>> {
   /** Invariant: it does not change between `admits` and `release`. */
   readonly length: number
   readonly deadlineAt: number
   readonly timeoutMs: number
+  /** Null unless the write belongs to a `setMany`. `bytes` includes a large value, which `length` does not. */
+  readonly batch: { readonly id: object; readonly bytes: number } | null
   /** The window in which the write counts or waits. It stays the same if the write's slot moves. */
   window: WriteWindow<Write> | null
   /** Null unless the write waits. */
@@ -16,6 +19,8 @@ export interface WindowedWrite<Write extends WindowedWrite<Write>> {
 /** A member of a circular list, whose head has no write. A `Set` would take linear time to find its first member after many deletions. */
 export class QueueEntry<Write> {
   readonly write: Write | null
+  /** True while the write waits in the lane of its batch, and so does not count there. */
+  isInLane = false
   previous: QueueEntry<Write> = this
   next: QueueEntry<Write> = this
 
@@ -35,18 +40,29 @@ export class QueueEntry<Write> {
   remove(): void {
     this.previous.next = this.next
     this.next.previous = this.previous
+    this.previous = this.next = this
   }
 }
 
-/** Invariants: writes start in the order of their arrival. While one is queued, another is in flight, whose `release` continues the queue. */
+/** The writes of one `setMany`. Only `BATCH_BYTES_MAX` of them are queued or in flight at a time, so that other writes can pass the rest. */
+class Lane<Write> {
+  readonly waiting: QueueEntry<Write> = new QueueEntry<Write>(null)
+  bytes = 0
+}
+
+/**
+ * Invariants: writes start in the order in which they were queued. While one is queued, another is in flight, whose `release` continues the
+ * queue. The same holds for each lane.
+ */
 export class WriteWindow<Write extends WindowedWrite<Write>> {
   readonly #waiting = new QueueEntry<Write>(null)
-  /** Writes that have waited for half of their timeout. In the order of arrival, every write would start just before its deadline. */
-  #late = new QueueEntry<Write>(null)
-  /** The longest timeout that a write of this backlog has missed. Writes with more time may be a burst that the shard can serve whole. */
-  #missedTimeoutMs = 0
+  readonly #lanes = new WeakMap<object, Lane<Write>>()
+  /** A late write is never sent, because it could undo a newer one. It stays unanswered until its deadline. */
+  readonly #lateRule = new LateRule('drop')
   #bytes = 0
   #bytesMax = WRITE_WINDOW_BYTES_MAX
+  /** How long the latest writes were in flight. */
+  #flightMs = 0
   /** A write that fails as it starts is released synchronously, and thousands of them would overflow the stack. */
   #isStarting = false
 
@@ -54,16 +70,31 @@ export class WriteWindow<Write extends WindowedWrite<Write>> {
   admits(write: Write): boolean {
     if (write.window === null) {
       write.window = this
-      const isFirst = this.#first === null
-      if (isFirst) this.#missedTimeoutMs = 0
+      if (this.#waitsInLane(write)) return false
+      const isFirst = this.#waiting.next.write === null
+      if (isFirst) this.#lateRule.backlogEnded()
       if (isFirst && this.#bytes < this.#bytesMax) this.#bytes += write.length
       else write.queueEntry = this.#waiting.append(write)
     }
     return write.queueEntry === null
   }
 
+  #waitsInLane(write: Write): boolean {
+    if (write.batch === null) return false
+    const lane = this.#lanes.get(write.batch.id) ?? new Lane<Write>()
+    this.#lanes.set(write.batch.id, lane)
+    if (lane.bytes < BATCH_BYTES_MAX) {
+      lane.bytes += write.batch.bytes
+      return false
+    }
+    write.queueEntry = lane.waiting.append(write)
+    write.queueEntry.isInLane = true
+    return true
+  }
+
   /** Adapts the limit after writes of this size were answered, or were still unanswered, `elapsedMs` after they were sent. */
   adapt(bytes: number, elapsedMs: number): void {
+    this.#flightMs = elapsedMs
     if (elapsedMs < WRITE_SLOW_MS)
       this.#bytesMax = Math.min(WRITE_WINDOW_BYTES_MAX, this.#bytesMax + (bytes >> 1))
     // With few bytes in flight, the delay has another cause.
@@ -73,12 +104,14 @@ export class WriteWindow<Write extends WindowedWrite<Write>> {
 
   /** Removes a write that has ended or will enter again, and starts the waiting writes that now fit. */
   release(ended: Write, clock: Pick<Clock, 'monotonicMs'>, start: (write: Write) => void): void {
-    if (ended.queueEntry === null) this.#bytes -= ended.length
-    else ended.queueEntry.remove()
+    const { queueEntry, batch } = ended
+    if (queueEntry === null) this.#bytes -= ended.length
+    else queueEntry.remove()
     ended.window = ended.queueEntry = null
-    if (this.#isStarting || this.#first === null) return
+    if (batch !== null && queueEntry?.isInLane !== true) this.#advanceLane(batch)
+    if (this.#isStarting || this.#waiting.next.write === null) return
     const now = clock.monotonicMs()
-    if (now >= ended.deadlineAt) this.#missedTimeoutMs = Math.max(this.#missedTimeoutMs, ended.timeoutMs)
+    if (now >= ended.deadlineAt) this.#lateRule.missed(ended.timeoutMs)
     this.#isStarting = true
     try {
       this.#startWaiting(now, start)
@@ -87,22 +120,40 @@ export class WriteWindow<Write extends WindowedWrite<Write>> {
     }
   }
 
-  get #first(): Write | null {
-    return this.#waiting.next.write ?? this.#late.next.write
+  /** Queues the writes of the batch that fit into its lane after one of them has ended. */
+  #advanceLane({ id, bytes }: NonNullable<Write['batch']>): void {
+    const lane = this.#lanes.get(id) ?? assert.fail('a write has left a lane that it never entered')
+    lane.bytes -= bytes
+    for (
+      let next = lane.waiting.next;
+      next.write !== null && lane.bytes < BATCH_BYTES_MAX;
+      next = lane.waiting.next
+    ) {
+      next.remove()
+      lane.bytes += next.write.batch?.bytes ?? 0
+      next.write.queueEntry = this.#waiting.append(next.write)
+    }
   }
 
   #startWaiting(now: number, start: (write: Write) => void): void {
-    for (let write = this.#first; write !== null && this.#bytes < this.#bytesMax; write = this.#first) {
-      const wasLate = write === this.#late.next.write
-      const becomesLate =
-        !wasLate && write.timeoutMs <= this.#missedTimeoutMs && write.deadlineAt - now < write.timeoutMs / 2
-      write.queueEntry?.remove()
-      write.queueEntry = becomesLate ? this.#late.append(write) : null
-      if (becomesLate) continue
-      // The older writes could undo this one, so they stay unsent until their deadlines.
-      if (!wasLate && this.#late.next.write !== null) this.#late = new QueueEntry<Write>(null)
+    for (
+      let next = this.#waiting.next;
+      next.write !== null && this.#bytes < this.#bytesMax;
+      next = this.#waiting.next
+    ) {
+      const { write } = next
+      next.remove()
+      if (this.#lateRule.judge(this.#expectedMs(write, now), write.timeoutMs) !== 'start') continue
+      write.queueEntry = null
       this.#bytes += write.length
       start(write)
     }
+  }
+
+  /** Adds the time in flight to a write's wait. One slow answer must neither make a new write late, nor make an old one count as expired. */
+  #expectedMs({ timeoutMs, deadlineAt }: Write, now: number): number {
+    const remainingMs = deadlineAt - now
+    const waitedMs = timeoutMs - remainingMs
+    return remainingMs < 0 ? waitedMs : Math.min(timeoutMs, waitedMs + Math.min(this.#flightMs, waitedMs / 2))
   }
 }

@@ -15,6 +15,7 @@ import {
   sessionUnneeded,
   timedOut,
   unassigned,
+  windowBusy,
   windowFull,
 } from '../calls/failures.ts'
 import type { Age, Failure } from '../calls/outcome.ts'
@@ -142,7 +143,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     call.phase = 'attempt'
     const settles = call.openAttempts > 0 && (group !== wanted || call.lastFailure?.code === 'MOVED')
     const link = this.links.to(address)
-    if (!link.isReady) this.elections.awaitsHandshake(call, group, now)
+    if (!link.isReady || link.isPaused) this.elections.awaitsHandshake(call, group, now)
     const request = link.enqueue(call, group, settles, now)
     const attemptMs = link.isUnresponsive ? Math.min(call.attemptMs, WELCOME_TIMEOUT_MS) : call.attemptMs
     this.deadlines.awaitAttempt(call, request, Math.min(now + attemptMs, call.deadlineAt))
@@ -312,44 +313,53 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     this.#retry(call, request, this.links.failedRounds === 0)
   }
 
-  superseded(call: Call, request: Request): void {
+  superseded(call: Call, request: Request, code: 'NOT_LEADER' | 'TIMEOUT'): void {
     if (call.request !== request) return
-    this.#leaveAttempt(call, request, 'NOT_LEADER')
+    this.#leaveAttempt(call, request, code === 'NOT_LEADER')
+    traceRetry(call, code)
+    if (code === 'NOT_LEADER') this.#avoid(call, request)
     this.#attempt(call)
   }
 
   wake(call: Call): void {
     if (call.done) return
-    const { now } = this
-    const { request } = call
-    if (request !== null && now < call.deadlineAt && call.keepsWaitingFor(request, now))
-      return this.deadlines.awaitAttempt(call, request, Math.min(now + call.attemptMs, call.deadlineAt))
     if (this.now >= call.deadlineAt && !call.extendDeadline(this.now)) {
       if (call.phase === 'session') call.lastFailure = this.#sessions.failureFor(call) ?? call.lastFailure
-      if (call.queueEntry !== null && call.session === null) call.lastFailure = windowFull
+      if (call.queueEntry !== null && call.session === null) call.lastFailure = this.#windowFailure(call)
       return this.#timeOut(call, this.now)
     }
     if (call.phase === 'attempt' && call.request !== null) this.#timeOutAttempt(call, call.request)
     this.#attempt(call)
   }
 
-  /** Stops waiting for the latest attempt, so that the next one can try another node. If it was sent, it may still take effect. */
-  #timeOutAttempt(call: Call, request: Request): void {
-    const { destination } = request
-    const wasSent = request.state !== 'queued'
-    this.#leaveAttempt(call, request, 'TIMEOUT')
-    if (wasSent) call.window?.adapt(call.length, this.now - request.sentAt)
-    if (wasSent) destination.suspect(request.sentAt)
-    else
-      call.lastFailure = { code: 'CANNOT_CONNECT', message: `${destination.address} did not connect in time` }
+  #windowFailure(call: Call): Failure {
+    const isAnswering =
+      this.#topology.answeredAt(call.groupIn(this.#topology)) > call.deadlineAt - call.timeoutMs
+    return isAnswering ? windowBusy() : windowFull
   }
 
-  #leaveAttempt(call: Call, request: Request, code: ErrorCode): void {
-    this.elections.attemptLeft(call, request, code === 'NOT_LEADER')
-    call.leaveAttempt(request)
-    traceRetry(call, code)
-    this.drafts.isolate(call)
+  /**
+   * Stops waiting for the latest attempt, which may still take effect if it was sent. The route stays the same while the link is alive, so
+   * `#attempt` then takes up this attempt again. A stale read always tries another replica.
+   */
+  #timeOutAttempt(call: Call, request: Request): void {
+    const { destination } = request
+    const { now } = this
+    const wasSent = request.state !== 'queued'
+    this.#leaveAttempt(call, request, false)
+    if (wasSent) {
+      call.window?.adapt(call.length, now - request.sentAt)
+      if (!destination.attemptTimedOut(call, request, now) && !isStaleRead(call.how)) return
+    } else
+      call.lastFailure = { code: 'CANNOT_CONNECT', message: `${destination.address} did not connect in time` }
+    traceRetry(call, 'TIMEOUT')
     this.#avoid(call, request)
+  }
+
+  #leaveAttempt(call: Call, request: Request, hasSuccessor: boolean): void {
+    this.elections.attemptLeft(call, request, hasSuccessor)
+    call.leaveAttempt(request)
+    this.drafts.isolate(call)
   }
 
   // Preparing the next attempt.

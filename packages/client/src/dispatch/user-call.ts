@@ -13,7 +13,6 @@ import type { ProgramCall } from '../calls/program-call.ts'
 import type { Topology } from '../route/topology.ts'
 import type { CachedValue } from '../values/cached-value.ts'
 import { isLargeHead } from '../values/large-value.ts'
-import type { BatchQueue } from './batch-queue.ts'
 
 /** Notified when a call ends, before the call's promise settles. */
 export interface CallOwner {
@@ -43,8 +42,6 @@ export class UserCall extends Call {
   bytes = 0
   /** Null until the call counts as pending work. */
   generation: Generation | null = null
-  /** The queue of a call in a batch; null for other calls. */
-  queue: BatchQueue<UserCall> | null = null
   /** The program that is sent instead of a `set` of a large value, and that ends the call; null for other calls. */
   program: ProgramCall | null = null
   /** Whether the call is a read that fetches a large value after finding its head. */

@@ -33,7 +33,6 @@ import { pageIn, type FetchedPage } from '../scan/scan.ts'
 import { onAbort } from '../time/abort-listeners.ts'
 import { isLarge } from '../values/large-value.ts'
 import { isBytes } from '../values/realm.ts'
-import { BatchQueue } from './batch-queue.ts'
 import type { CallDispatcher } from './call-dispatcher.ts'
 import type { LargeValues } from './large-values.ts'
 import type { NearCacheReader, NearCacheHit } from './near-cache-reader.ts'
@@ -55,8 +54,8 @@ export interface UserOperationsDeps {
 export interface Batch {
   /** The monotonic time in ms from which the timeout of all operations is measured. */
   startedAt: number
-  /** Backpressure queues by shard; null if every operation is sent immediately. */
-  readonly queues: Map<GroupId, BatchQueue<UserCall>> | null
+  /** Whether the operations have a lane in their shards' write windows. */
+  readonly isQueued: boolean
   /** True until the batch's first operation has started. */
   isNew: boolean
   /** A batch is pending work even between two of its operations. */
@@ -121,7 +120,7 @@ export class UserOperations implements CallOwner {
    */
   openBatch(isQueued: boolean): Batch {
     const generation = this.#work.begin()
-    return { startedAt: this.#calls.now, queues: isQueued ? new Map() : null, isNew: true, generation }
+    return { startedAt: this.#calls.now, isQueued, isNew: true, generation }
   }
 
   closeBatch({ generation }: Batch): void {
@@ -278,7 +277,7 @@ export class UserOperations implements CallOwner {
       if (call.program === null) return call.promise as Promise<T>
     }
     if (batch === null) this.#send(call, now)
-    else this.#enter(call, group, batch)
+    else this.#enter(call, batch)
     if (signal !== undefined && !sentFor(call).done)
       call.stopListening = onAbort(signal, () => this.#calls.fail(sentFor(call), aborted(signal)))
     // The cast is safe because the promise resolves with the return value of `map`.
@@ -303,35 +302,19 @@ export class UserOperations implements CallOwner {
       call.near = this.#memory.cache.readOptions(nearName(key), how?.consistency === 'lease', now)
   }
 
-  #enter(call: UserCall, group: GroupId, batch: Batch): void {
-    const { queues } = batch
+  #enter(call: UserCall, batch: Batch): void {
     if (batch.isNew) this.#newBatches.push(batch)
     batch.isNew = false
-    if (queues === null) return this.#send(call, this.#calls.now)
-    const queue = queues.get(group) ?? new BatchQueue(this.#begin)
-    queues.set(group, queue)
-    call.queue = queue
-    queue.enter(call)
+    if (batch.isQueued) sentFor(call).batch = { id: batch, bytes: call.bytes }
+    this.#send(call, this.#calls.now)
   }
 
-  /**
-   * After an event loop stall, extends the deadlines of a batch's unstarted operations by the same amount as those of its started
-   * operations.
-   */
+  /** After an event loop stall, gives a batch's unstarted operations as much more time as its started operations. */
   #endTurn(delayMs: number): void {
     if (this.#newBatches.length === 0) return
     const batches = this.#newBatches
     this.#newBatches = []
-    if (delayMs === 0) return
-    for (const batch of batches) {
-      batch.startedAt += delayMs
-      for (const queue of batch.queues?.values() ?? []) queue.postpone(delayMs)
-    }
-  }
-
-  readonly #begin = (call: UserCall): void => {
-    if (this.#closed) this.#calls.fail(sentFor(call), clientClosed)
-    else this.#send(call, this.#calls.now)
+    for (const batch of batches) batch.startedAt += delayMs
   }
 
   applied(call: UserCall, answer: AppliedAnswer, group: GroupId, age: Age): void {
@@ -345,7 +328,6 @@ export class UserOperations implements CallOwner {
       this.#notifyObservers(options, age === undefined ? event : { ...event, age })
     }
     this.#drafts.release(call)
-    call.queue?.leave(call)
   }
 
   foundHead(call: UserCall, version: number, age: Age): void {
@@ -362,7 +344,6 @@ export class UserOperations implements CallOwner {
       this.#notifyObservers(options, failedEvent(op, key, code, outcome, attempts))
     }
     this.#drafts.release(call)
-    call.queue?.leave(call)
   }
 
   /** Fetches one page of a scan, with the same deadline and error handling as `run`. */

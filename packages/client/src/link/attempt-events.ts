@@ -25,8 +25,11 @@ export interface AttemptEvents {
   ): void
   /** The attempt may still take effect: either the node reported an unknown outcome, or the connection closed after the frame was sent. */
   indeterminate(call: Call, request: Request, code: ErrorCode, leader: string | null): void
-  /** The request's node is silent, and another node has answered as the leader. The attempt may still take effect, or be answered. */
-  superseded(call: Call, request: Request): void
+  /**
+   * Another node has answered as the leader (`NOT_LEADER`), or the request's link is silent and a new link to its node is ready (`TIMEOUT`).
+   * The attempt may still take effect, or be answered.
+   */
+  superseded(call: Call, request: Request, code: 'NOT_LEADER' | 'TIMEOUT'): void
   /** The connection ended before the call was sent, so this attempt has no effect. */
   unsent(call: Call, request: Request, code: ErrorCode, reason: string): void
 }

@@ -5,7 +5,7 @@ import type { Clock, Random } from '@quorate/runtime'
 import type { Call, Request } from '../calls/call.ts'
 import { isStaleRead } from '../calls/operation-body.ts'
 import { probeKeyFrom, probeKeyOf } from './probe-key.ts'
-import { KEEPALIVE_OVERDUE_MS, REPLACED_SILENCE_MS } from '../limits.ts'
+import { KEEPALIVE_OVERDUE_MS, LEADER_PROBE_MS } from '../limits.ts'
 import type { AttemptEvents } from './attempt-events.ts'
 import type { DirectRequest } from './direct-requests.ts'
 import type { NodeLink } from './node-link.ts'
@@ -33,8 +33,8 @@ interface Probe {
   /** The key to read, or null to probe with a write. A probe must need no other right than the waiting operation. */
   readonly key: Uint8Array | null
   readonly silent: NodeLink
-  /** `silent.lastContactAt` at the time of the question. */
-  readonly lastContactAt: number
+  /** `silent.lastContactAt` at the time of the question; null if the node is only slow, and sends keepalives. */
+  readonly lastContactAt: number | null
 }
 
 interface ShardSearch {
@@ -42,14 +42,14 @@ interface ShardSearch {
   round: number
   /** The nodes that have yet to answer a probe. They get no second one, so a slow node is asked less often. */
   readonly asked: Set<string>
+  /** When a slow node last caused a round, in monotonic ms. */
+  slowAt: number
 }
 
 export class LeaderSearch {
   readonly #deps: LeaderSearchDeps
   readonly #links: SearchedLinks
   readonly #shards = new Map<GroupId, ShardSearch>()
-  /** The links whose node has been replaced as a leader, each with its `lastContactAt` at that time. */
-  readonly #replaced = new WeakMap<NodeLink, number>()
 
   constructor(deps: LeaderSearchDeps, links: SearchedLinks) {
     this.#deps = deps
@@ -67,18 +67,18 @@ export class LeaderSearch {
         frames.set(address, [...(frames.get(address) ?? []), this.#ask(address, probe, true)])
     }
     for (const [address, requests] of frames) this.#links.probe(address, requests)
-    return keys.size > 0 || this.#awaitReplaced(silent, silentMs)
+    return keys.size > 0
   }
 
-  /**
-   * Returns true while a replaced leader has time left to speak, and then closes its link. No attempt times out there any more, so the link
-   * would otherwise count as connected, and hold every admin request and status, until TCP gives up.
-   */
-  #awaitReplaced(silent: NodeLink, silentMs: number): boolean {
-    if (!silent.isReady || this.#replaced.get(silent) !== silent.lastContactAt) return false
-    if (silentMs < REPLACED_SILENCE_MS + silent.silence.roundTripMs) return true
-    silent.close('TIMEOUT', 'the node stopped responding')
-    return false
+  /** Runs one round for a call that has waited long at a running node, whose replica may be stuck without knowing its successor. */
+  checkSlow(slow: NodeLink, call: Call, group: GroupId): void {
+    const search = this.#searchOf(group)
+    const now = this.#deps.runtime.clock.monotonicMs()
+    if (isStaleRead(call.how) || now - search.slowAt < LEADER_PROBE_MS) return
+    search.slowAt = now
+    const probe = { group, key: keyFor(call), silent: slow, lastContactAt: null }
+    for (const address of this.#nextNodes(probe, 0))
+      this.#links.probe(address, [this.#ask(address, probe, true)])
   }
 
   /** Returns `Probe.key` for each shard that something waits for at the node. */
@@ -88,7 +88,7 @@ export class LeaderSearch {
     for (const group of silent.locks.groups) keys.set(group, null)
     for (const request of silent.requests) {
       const [call] = keys.has(request.group) ? [] : this.#waitingForLeader(request)
-      if (call !== undefined) keys.set(request.group, call.kind === 'read' ? probeKeyOf(call) : null)
+      if (call !== undefined) keys.set(request.group, keyFor(call))
     }
     return keys
   }
@@ -133,7 +133,8 @@ export class LeaderSearch {
     const answered = (reply: ClientReply | null): void => {
       asked.delete(address)
       // A node that has spoken again answers or refuses its requests itself, and may even lead again by now.
-      if (reply === null || silent.lastContactAt !== probe.lastContactAt || this.#deps.calls.isClosed) return
+      const hasSpoken = probe.lastContactAt !== null && silent.lastContactAt !== probe.lastContactAt
+      if (reply === null || hasSpoken || this.#deps.calls.isClosed) return
       const leader = leaderIn(reply, address)
       if (leader === address) return this.#found(probe, leader)
       // A hint may stem from an older term, so the named node has to confirm it.
@@ -143,16 +144,16 @@ export class LeaderSearch {
     return { build: (requestId) => requestOf(probe, requestId), answered }
   }
 
-  #found({ group, silent }: Probe, leader: string): void {
+  #found({ group, silent, lastContactAt }: Probe, leader: string): void {
     const { runtime, topology, calls, events } = this.#deps
-    this.#replaced.set(silent, silent.lastContactAt)
-    // The node owes a frame even after its requests have ended elsewhere.
-    silent.silence.sent(runtime.clock.monotonicMs(), false)
+    // The node owes a frame even after its requests have ended elsewhere, or its link would count as connected until TCP gives up.
+    if (lastContactAt !== null) silent.silence.sent(runtime.clock.monotonicMs(), false)
     const waiting = silent.requests
       .filter((request) => request.group === group)
       .map((request) => [request, this.#waitingForLeader(request)] as const)
     const isNew = topology.recordLeader(group, leader)
-    for (const [request, ofRequest] of waiting) for (const call of ofRequest) calls.superseded(call, request)
+    for (const [request, ofRequest] of waiting)
+      for (const call of ofRequest) calls.superseded(call, request, 'NOT_LEADER')
     silent.locks.redirect(group, leader)
     silent.watches.redirect(group, leader)
     // Emit last, because listeners run arbitrary user code.
@@ -163,11 +164,14 @@ export class LeaderSearch {
     const search = this.#shards.get(group) ?? {
       round: Math.floor(this.#deps.runtime.random.next() * this.#deps.topology.replicasOf(group).length),
       asked: new Set(),
+      slowAt: Number.NEGATIVE_INFINITY,
     }
     this.#shards.set(group, search)
     return search
   }
 }
+
+const keyFor = (call: Call): Uint8Array | null => (call.kind === 'read' ? probeKeyOf(call) : null)
 
 /** Neither request changes anything: a leader refuses a session whose deadline has passed, before it appends it. */
 function requestOf({ group, key }: Probe, requestId: number): ClientRequest {

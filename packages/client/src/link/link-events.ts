@@ -1,5 +1,6 @@
 // What a link tells its owner, apart from the results of attempts.
-import type { SessionGrant, ShardMap } from '@quorate/protocol'
+import type { GroupId, SessionGrant, ShardMap } from '@quorate/protocol'
+import type { Call } from '../calls/call.ts'
 import type { Failure } from '../calls/outcome.ts'
 
 /** The callbacks through which a link reports its own state and cluster updates. */
@@ -16,6 +17,12 @@ export interface LinkEvents<Link> {
   handshakeDelayed(link: Link, failure: Failure): void
   /** A frame from the node is overdue. Called repeatedly, until the node speaks or this returns false because nothing waits for it. */
   silent(link: Link, silentMs: number): boolean
+  /** The call has waited long for its shard at a node that is not silent. */
+  slow(link: Link, call: Call, group: GroupId): void
+  /** The link has been silent for so long that it may be dead, and sends no more requests. */
+  paused(link: Link): void
+  /** The node has spoken on a paused link. */
+  resumed(link: Link): void
   /** The link accepts no more calls. Called before the calls in flight are reported. */
   closed(link: Link, failure: Failure): void
 }

@@ -1,11 +1,13 @@
 // Manages one connection per node, and handles everything they report other than answers: shard maps, session grants and reachability.
 import {
   encodeSection,
+  type GroupId,
   QuorateError,
   type ReadCorrection,
   type SessionGrant,
   type ShardMap,
 } from '@quorate/protocol'
+import type { Call } from '../calls/call.ts'
 import type { Deadlines } from '../calls/deadlines.ts'
 import { clientClosed, errorOf } from '../calls/failures.ts'
 import type { Failure } from '../calls/outcome.ts'
@@ -51,6 +53,10 @@ export class Links implements LinkEvents<NodeLink> {
   readonly #replacement: ReplacementDetector
   readonly #search: LeaderSearch
   readonly #links = new Map<string, NodeLink>()
+  /** The dials beside paused links, by address. Invariant: an address is here exactly while its link in `#links` is paused. */
+  readonly #standbys = new Map<string, NodeLink>()
+  /** The links that are no longer in `#links`, but whose requests may still be answered. */
+  readonly #draining = new Set<NodeLink>()
   /** The nodes that have denied access since the last successful handshake, each with the monotonic time in ms of its first denial. */
   readonly #refusedBy = new Map<string, number>()
   /**
@@ -153,6 +159,7 @@ export class Links implements LinkEvents<NodeLink> {
         if (finished) return
         finished = true
         timer.cancel()
+        // The loop also reaches a standby, which takes the place of its closed link.
         for (const link of this.#links.values()) link.close(clientClosed.code, clientClosed.message)
         resolve()
       }
@@ -231,19 +238,24 @@ export class Links implements LinkEvents<NodeLink> {
   }
 
   welcomed(link: NodeLink, node: string): void {
+    const replaced = this.#drainBeside(link)
     this.identified(link.address, node)
     link.claim(this.#deps.sessions.grants)
     link.release(this.#formerHolders.get(link.address) ?? [])
     this.#formerHolders.delete(link.address)
     this.#failures = 0
     this.#refusedBy.clear()
+    const now = this.#deps.runtime.clock.monotonicMs()
+    for (const old of Array.from(this.#draining))
+      if (old === replaced || (old.address === link.address && old.isSilent(now))) old.handOver()
     this.#deps.events.emit('ready', { address: link.address })
     this.refresh.answered()
   }
 
   /** Routes calls to other nodes first. The link stays open and may still become ready. */
-  handshakeDelayed({ address, isProbeDial }: NodeLink, failure: Failure): void {
-    if (isProbeDial) return
+  handshakeDelayed(link: NodeLink, failure: Failure): void {
+    const { address, isProbeDial } = link
+    if (isProbeDial) return void this.#drainBeside(link)
     this.lastFailure = failure
     this.#failures += 1
     this.#deps.topology.avoidEverywhere(address)
@@ -254,9 +266,37 @@ export class Links implements LinkEvents<NodeLink> {
     return this.#search.run(link, silentMs)
   }
 
+  slow(link: NodeLink, call: Call, group: GroupId): void {
+    this.#search.checkSlow(link, call, group)
+  }
+
+  paused({ address }: NodeLink): void {
+    const standby = new NodeLink(address, this.#deps, this, this.#fastestRoundTripMs())
+    standby.isProbeDial = true
+    this.#standbys.set(address, standby)
+  }
+
+  resumed({ address }: NodeLink): void {
+    const standby = this.#standbys.get(address)
+    this.#standbys.delete(address)
+    standby?.close('CLOSED', 'the earlier connection works')
+  }
+
+  /** If the link is a standby, whose handshake has now succeeded or failed, drains the paused link and returns it. */
+  #drainBeside(link: NodeLink): NodeLink | null {
+    const paused = this.#standbys.get(link.address) === link ? this.#links.get(link.address) : undefined
+    if (paused === undefined) return null
+    if (link.isClosed) this.#standbys.delete(link.address)
+    paused.drain(link.isReady)
+    this.#draining.add(paused)
+    return paused
+  }
+
   /** Removes a closed link. No events are emitted once the client itself is closed. */
   closed(link: NodeLink, failure: Failure): void {
+    if (this.#draining.delete(link)) return
     if (link.isProbeDial) {
+      this.#drainBeside(link)
       if (this.#links.get(link.address) === link) this.#links.delete(link.address)
       return
     }
@@ -266,6 +306,9 @@ export class Links implements LinkEvents<NodeLink> {
       this.#refusedBy.set(link.address, this.#deps.runtime.clock.monotonicMs())
     if (this.#links.get(link.address) !== link) return
     this.#links.delete(link.address)
+    const standby = this.#standbys.get(link.address)
+    this.#standbys.delete(link.address)
+    if (standby !== undefined) this.#links.set(link.address, standby)
     if (link.formerHolders.length > 0) this.#formerHolders.set(link.address, link.formerHolders)
     if (this.#deps.calls.isClosed) return
     const { topology, events } = this.#deps

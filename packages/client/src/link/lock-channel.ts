@@ -16,8 +16,7 @@ import type { ClientRuntime } from '../runtime.ts'
 export interface LockWire {
   /** Sends a frame that the node has to answer. */
   sendRequest(frame: Uint8Array): void
-  /** Closes the connection if the node has been silent since `sentAt`, a monotonic time in ms. */
-  suspect(sentAt: number): void
+  readonly silence: { suspect(): void }
 }
 
 interface PendingLockRequest {
@@ -144,7 +143,7 @@ export class LockChannel {
       this.#pingedAt = now
       return this.#send([])
     }
-    if (now - this.#pingedAt >= WELCOME_TIMEOUT_MS) this.#wire.suspect(this.#pingedAt)
+    if (now - this.#pingedAt >= WELCOME_TIMEOUT_MS) this.#wire.silence.suspect()
     // Only one waiter per shard searches for a new leader, and the others follow it. Thousands of retries would only slow down a busy node
     // further.
     const probedGroups = new Set<GroupId>()

@@ -8,10 +8,10 @@ import {
   type SessionId,
   FEATURE_NEAR_CACHES,
   FEATURE_READ_CORRECTIONS,
-  FEATURE_READ_DEADLINES,
   FEATURE_RELAXED_READS,
   FEATURE_SLOT_MOVES,
   FEATURE_TOKENS,
+  PROTOCOL_UPLOAD_KEEPALIVES,
   QuorateError,
   type ReadCorrection,
   negotiateProtocol,
@@ -23,7 +23,12 @@ import type { Call, Destination, Request } from '../calls/call.ts'
 import type { Deadlines } from '../calls/deadlines.ts'
 import { isStaleRead } from '../calls/operation-body.ts'
 import { ProgramCall } from '../calls/program-call.ts'
-import { HANDSHAKE_TIMEOUT_MS, SILENCE_MS_MIN, UNREAD_MS_MAX, WELCOME_TIMEOUT_MS } from '../limits.ts'
+import {
+  HANDSHAKE_TIMEOUT_MS,
+  UNREAD_MS_MAX,
+  UPLOAD_BYTES_PER_MS_MIN,
+  WELCOME_TIMEOUT_MS,
+} from '../limits.ts'
 import type { NearCache } from '../near/near-cache.ts'
 import { NearLink } from '../near/near-link.ts'
 import type { NodeDialler } from '../route/node-dialler.ts'
@@ -38,7 +43,7 @@ import { claimFrames, Grants } from './grants.ts'
 import type { LinkEvents } from './link-events.ts'
 import { LockChannel } from './lock-channel.ts'
 import { RequestBatcher } from './request-batcher.ts'
-import { correctionFrame, frameOf, packFrames } from './pack.ts'
+import { bytesMaxOf, correctionFrame, frameOf, packFrames } from './pack.ts'
 import { type AdminRequest, type AnswerTo, PendingAdminRequests } from './admin-requests.ts'
 import { SilenceDetector } from './silence-detector.ts'
 import { unsupportedBy } from './unsupported.ts'
@@ -57,6 +62,7 @@ export interface NodeLinkDeps {
 
 const FRAGMENT = serverFrameTypes.fragment
 const UNANSWERED = 'the node did not answer in time'
+const SILENT = 'the node stopped responding'
 
 export class NodeLink implements Destination {
   readonly address: string
@@ -90,9 +96,12 @@ export class NodeLink implements Destination {
   /** True while only probes wait for the handshake. Its failure then concerns no operation of the application. */
   isProbeDial = false
   supportsMoves = false
-  /** When the node's last frame arrived, in monotonic ms. */
+  /** True while the link holds its calls back, because it is silent and a second connection to the node is being opened. */
+  isPaused = false
+  /** When the node's last bytes arrived, in monotonic ms. */
   lastContactAt: number = Number.NEGATIVE_INFINITY
-  #state: 'opening' | 'ready' | 'closing' | 'closed' = 'opening'
+  /** A `draining` link takes no new work, and closes when its sent requests have ended. */
+  #state: 'opening' | 'ready' | 'draining' | 'closing' | 'closed' = 'opening'
   #flushArmed = false
   /** When the pending flush was scheduled, in monotonic ms. */
   #armedAt = 0
@@ -104,8 +113,7 @@ export class NodeLink implements Destination {
   /** The feature bits that the node announced. */
   #features = 0
   readonly #supports = (feature: number): boolean => (this.#features & feature) !== 0
-  /** The send time of the first request since the last frame arrived from the node, in monotonic ms; null if there is none. */
-  #waitingSince: number | null = null
+  #confirmsUploads = false
   #closeCode: ErrorCode = 'CANNOT_CONNECT'
   #closeReason = ''
 
@@ -124,17 +132,22 @@ export class NodeLink implements Destination {
     this.#links = links
     this.silence = new SilenceDetector(runtime, roundTripMs, {
       hasPendingRequests: () => this.#pending.size > 0,
+      uploadMs: () => this.#uploadMs(),
+      unresponsive: () => this.#pause(),
       silent: (silentMs) => links.silent(this, silentMs),
     })
     this.locks = new LockChannel(runtime, this)
     this.watches = new WatchLink(runtime.timers, {
       send: (frame) => this.#connection.send(frame),
       ask: (frame) => this.#ask(frame),
-      silent: () => this.#giveUp('TIMEOUT', 'the node stopped responding'),
+      silent: () => this.#giveUp('TIMEOUT', SILENT),
     })
     this.#welcomeTimer = startHandshakeTimer(runtime.timers, WELCOME_TIMEOUT_MS, this.#handshakeDelayed)
     this.#connection = dialler.dial(address, {
       frame: (bytes) => this.#receive(bytes),
+      receiving: () => {
+        if (this.#state !== 'opening') this.#noteContact()
+      },
       closed: (reason) => this.#closed(reason),
     })
     this.#near = near === null ? null : new NearLink(runtime, near, this.#connection, this)
@@ -142,6 +155,10 @@ export class NodeLink implements Destination {
 
   get isReady(): boolean {
     return this.#state === 'ready'
+  }
+
+  get isClosed(): boolean {
+    return this.#state === 'closing' || this.#state === 'closed'
   }
 
   /** The requests that are unanswered or unsent, oldest first. */
@@ -154,8 +171,7 @@ export class NodeLink implements Destination {
    * `Request` for `settles`. `now` is the monotonic time in ms.
    */
   enqueue(call: Call, group: GroupId, settles: boolean, now: number): Request {
-    const open = this.#supports(FEATURE_READ_DEADLINES) ? call.resumeAttempt(this, group, now) : null
-    const request = open ?? this.#batcher.add(call, group, settles)
+    const request = call.resumeAttempt(this, group, now) ?? this.#batcher.add(call, group, settles)
     this.#armFlush(now)
     return request
   }
@@ -171,9 +187,7 @@ export class NodeLink implements Destination {
   }
 
   sendRequest(frame: Uint8Array): void {
-    if (!this.isReady) return
-    this.#waitingSince ??= this.#runtime.clock.monotonicMs()
-    this.#ask(frame)
+    if (this.isReady) this.#ask(frame)
   }
 
   /** Sends a frame that the node should answer at once. */
@@ -205,26 +219,76 @@ export class NodeLink implements Destination {
   end(request: Request): readonly Call[] {
     this.#pending.delete(request.id)
     this.#deadlines.cancel(request)
+    this.#closeIfDrained()
     return request.end()
   }
 
+  isSilent(now: number): boolean {
+    return this.silence.isSilent(now)
+  }
+
+  attemptTimedOut(call: Call, { group }: Request, now: number): boolean {
+    const hasHeard = now - this.lastContactAt < call.attemptMs
+    if (!hasHeard) this.silence.suspect()
+    if (this.isSilent(now)) return !hasHeard
+    this.#links.slow(this, call, group)
+    return false
+  }
+
+  /** A node up to 0.9.0 sends nothing until a whole frame has arrived. The oldest requests, which were sent together, would come first. */
+  #uploadMs(): number {
+    if (this.#confirmsUploads) return 0
+    const [oldest] = this.#pending.values()
+    let bytes = 0
+    for (const request of this.#pending.values()) {
+      if (request.sentAt !== oldest?.sentAt) break
+      bytes += bytesMaxOf(request)
+    }
+    return bytes / UPLOAD_BYTES_PER_MS_MIN
+  }
+
+  #pause(): void {
+    if (!this.isReady || this.isPaused) return
+    this.isPaused = true
+    this.#links.paused(this)
+  }
+
   /**
-   * Called when an attempt sent at `sentAt` times out. Closes the link if the node has been silent since then, and for at least
-   * `SILENCE_MS_MIN`. Closing loses the answers to all other calls, so a single operation with a short timeout must not trigger it.
+   * Ends a paused link's leases, locks and watches, but still accepts the answers to its requests, because the connection may only be slow.
+   * If the link `hasReplacement`, `handOver` must follow.
    */
-  suspect(sentAt: number): void {
-    if (this.#state !== 'ready' || this.lastContactAt >= sentAt || this.#waitingSince === null) return
-    const silentMs = this.#runtime.clock.monotonicMs() - this.#waitingSince
-    if (silentMs >= SILENCE_MS_MIN + this.silence.roundTripMs)
-      this.#giveUp('TIMEOUT', 'the node stopped responding')
+  drain(hasReplacement: boolean): void {
+    this.#state = 'draining'
+    this.isUnresponsive = !hasReplacement
+    this.#retire('TIMEOUT', SILENT)
+    if (!hasReplacement) this.#reportUnsent(this.#endQueued(), 'TIMEOUT', SILENT)
+    this.#closeIfDrained()
+  }
+
+  /** Lets the waiting calls continue on a new link to the node, in their order. */
+  handOver(): void {
+    for (const request of this.requests)
+      for (const call of Array.from(request.calls)) this.#calls.superseded(call, request, 'TIMEOUT')
+  }
+
+  #closeIfDrained(): void {
+    if (this.#state === 'draining' && this.#pending.size === 0) this.close('TIMEOUT', SILENT)
   }
 
   close(code: ErrorCode, reason: string): void {
-    if (this.#state === 'closing' || this.#state === 'closed') return
+    if (this.isClosed) return
+    const isRetired = this.#state === 'draining'
     this.#state = 'closing'
+    this.silence.stop()
+    if (!isRetired) this.#retire(code, reason)
+    this.#fragments?.close()
+    this.#connection.close()
+  }
+
+  #retire(code: ErrorCode, reason: string): void {
+    this.isPaused = false
     this.#closeCode = code
     this.#closeReason = reason
-    this.silence.stop()
     this.formerHolders = this.#near?.close() ?? []
     this.release(this.formerHolders)
     // A node refuses a whole connection with `OVERLOADED` only when it is at its connection limit.
@@ -232,8 +296,6 @@ export class NodeLink implements Destination {
     this.#links.closed(this, { code, ...overload, message: `${this.address}: ${reason}` })
     this.locks.closed(code)
     this.watches.closed(code)
-    this.#fragments?.close()
-    this.#connection.close()
   }
 
   readonly #handshakeDelayed = (): void => {
@@ -256,12 +318,19 @@ export class NodeLink implements Destination {
     this.close(code, reason)
   }
 
+  #noteContact(): void {
+    const now = (this.lastContactAt = this.#readAt = this.#runtime.clock.monotonicMs())
+    this.silence.received(now)
+    if (!this.isPaused) return
+    this.isPaused = false
+    this.#links.resumed(this)
+    this.#deadlines.failAborted(this.#batcher.requests)
+    this.#armFlush(now)
+  }
+
   #receive(bytes: Uint8Array): void {
-    if (this.#state === 'closing' || this.#state === 'closed') return
-    this.lastContactAt = this.#runtime.clock.monotonicMs()
-    this.#readAt = this.lastContactAt
-    this.#waitingSince = null
-    this.silence.received(this.lastContactAt)
+    if (this.isClosed) return
+    this.#noteContact()
     try {
       const frame = bytes[0] === FRAGMENT ? this.#fragmentLink().receive(bytes) : decodeServerFrame(bytes)
       if (frame !== null) this.#handleFrame(frame)
@@ -285,6 +354,7 @@ export class NodeLink implements Destination {
             `the node chose unsupported protocol version ${frame.protocol}`,
           )
         this.#features = frame.features
+        this.#confirmsUploads = frame.protocol >= PROTOCOL_UPLOAD_KEEPALIVES
         this.supportsMoves = (frame.features & FEATURE_SLOT_MOVES) !== 0
         this.#links.map(frame.map)
         return this.#welcomed(frame.features, frame.node)
@@ -336,8 +406,12 @@ export class NodeLink implements Destination {
     this.#armFlush(this.#runtime.clock.monotonicMs())
   }
 
+  get #maySend(): boolean {
+    return this.#state === 'ready' && !this.isPaused
+  }
+
   #armFlush(now: number): void {
-    if (this.#flushArmed || this.#state !== 'ready' || this.#batcher.isEmpty) return
+    if (this.#flushArmed || !this.#maySend || this.#batcher.isEmpty) return
     this.#flushArmed = true
     this.#armedAt = now
     this.#runtime.timers.endOfTurn(this.#endOfTurn)
@@ -345,7 +419,7 @@ export class NodeLink implements Destination {
 
   /** Sends the queued calls before the end of the turn, unless they have to wait as `#endOfTurn` describes. */
   flushEarly(): void {
-    if (!this.#flushArmed || this.#hasWaited || this.#state !== 'ready') return
+    if (!this.#flushArmed || this.#hasWaited || !this.#maySend) return
     const now = this.#runtime.clock.monotonicMs()
     if (!this.#isUnread(now) && this.#connection.isEnding !== true) this.#flush(now)
   }
@@ -370,7 +444,7 @@ export class NodeLink implements Destination {
       return timers.endOfTurn(this.#endOfTurn)
     }
     this.#flushArmed = false
-    if (this.#state !== 'ready') return
+    if (!this.#maySend) return
     if (this.#connection.isEnding === true) this.close('CANNOT_CONNECT', 'the node has closed the connection')
     else this.#flush(now)
   }
@@ -397,7 +471,6 @@ export class NodeLink implements Destination {
       const call = request.calls[0]
       this.silence.sent(now, call instanceof ProgramCall && call.program.mayBlock === true)
       this.#pending.set(request.id, request)
-      this.#waitingSince ??= now
       if (!(call instanceof ProgramCall) || !call.needsFragments) continue
       const head = frameOf([request], mapEpoch, this.#topology, this.#features)
       this.#fragmentLink().send(request, head, call.program.body)
@@ -479,6 +552,7 @@ export class NodeLink implements Destination {
     if (this.#state === 'closed') return
     if (this.#state !== 'closing') this.formerHolders = this.#near?.close() ?? []
     this.#state = 'closed'
+    this.isPaused = false
     this.silence.stop()
     this.#welcomeTimer.cancel()
     this.#fragments?.close()

@@ -56,7 +56,7 @@ export function frameOf(
   return frame.finish(nearReads)
 }
 
-function bytesMaxOf({ calls, draftBytes, near, group }: Request): number {
+export function bytesMaxOf({ calls, draftBytes, near, group }: Request): number {
   if (calls[0] instanceof PageCall) return scanRequestBytes(calls[0].sectionFor(group))
   if (calls[0] instanceof ProgramCall) return REQUEST_HEAD_BYTES_MAX + calls[0].bytes
   return REQUEST_HEAD_BYTES_MAX + draftBytes + (near === null ? 0 : calls.length * KNOWN_VERSION_BYTES)

@@ -1,9 +1,15 @@
 // Notices that a node owes this client a frame for longer than usual (docs/internals/sessions.md, "A silent leader").
 //
-// A silence proves nothing, so it only starts a search for the leader. The detector reads no clock and sets no timer for a request: one
-// timer checks the link five times a second while it is in use.
+// A silence proves nothing, so it only starts a search for the leader, and later a second connection. The detector reads no clock and sets
+// no timer for a request: one timer checks the link five times a second while it is in use.
 import type { Timer } from '@quorate/runtime'
-import { KEEPALIVE_OVERDUE_MS, LEADER_PROBE_MS, OVERDUE_MS_MIN, OVERDUE_ROUND_TRIPS } from '../limits.ts'
+import {
+  KEEPALIVE_OVERDUE_MS,
+  LEADER_PROBE_MS,
+  OVERDUE_MS_MIN,
+  OVERDUE_ROUND_TRIPS,
+  SILENCE_MS_MAX,
+} from '../limits.ts'
 import type { ClientRuntime } from '../runtime.ts'
 
 /** The weight of a new sample in the moving average of round trips. It is high, so that a few calls correct a slow handshake. */
@@ -14,7 +20,11 @@ const HANDSHAKE_ROUND_TRIPS = 2
 export interface SilenceOwner {
   /** Whether requests are unanswered. A running node then sends keepalives. */
   hasPendingRequests(): boolean
-  /** Called repeatedly while a frame is overdue. Returns false if nothing waits for the node; the next request then resumes the calls. */
+  /** For how many ms an upload may explain the silence of a node that does not confirm it with keepalives. */
+  uploadMs(): number
+  /** Called at each check once the silence has lasted so long that the connection may be dead. */
+  unresponsive(): void
+  /** Called repeatedly while a frame is overdue. Returns false if nothing waits for the node. */
   silent(silentMs: number): boolean
 }
 
@@ -25,10 +35,12 @@ export class SilenceDetector {
   readonly #owner: SilenceOwner
   /** The send time of the first request since the node's last frame that should be answered at once, in monotonic ms; else Infinity. */
   #askedAt: number
-  /** When the node's last frame arrived, or when the first request after an idle time was sent, in monotonic ms. */
+  /** When the node's last bytes arrived, or when the first request after an idle time was sent, in monotonic ms. */
   #quietSince: number
   #hasSentSinceFrame = true
   #isOpening = true
+  /** Whether a caller has run short of time since the node's last bytes. */
+  #isSuspected = false
   /** Invariant: it is due within `OVERDUE_MS_MIN` unless the node is silent already, so a new request never has to move it. */
   #timer: Timer | null = null
   #isStopped = false
@@ -54,9 +66,23 @@ export class SilenceDetector {
     const waitedMs = now - this.#askedAt
     if (this.#isOpening) this.roundTripMs = Math.min(waitedMs / HANDSHAKE_ROUND_TRIPS, KEEPALIVE_OVERDUE_MS)
     else if (waitedMs >= 0) this.roundTripMs += SMOOTHING * (this.#limited(waitedMs) - this.roundTripMs)
-    this.#isOpening = this.#hasSentSinceFrame = false
+    this.#isOpening = this.#hasSentSinceFrame = this.#isSuspected = false
     this.#askedAt = Number.POSITIVE_INFINITY
     this.#quietSince = now
+  }
+
+  /** Whether the node owes a frame, and even its keepalive is overdue. */
+  isSilent(now: number): boolean {
+    return this.#overdueAt() <= now && this.#silentUntil(KEEPALIVE_OVERDUE_MS) <= now
+  }
+
+  /**
+   * Shortens the silence after which the link counts as unresponsive. Without a caller that is short of time, every client of a node would
+   * dial again after each pause of half a second.
+   */
+  suspect(): void {
+    this.#isSuspected = true
+    if (this.isSilent(this.#runtime.clock.monotonicMs())) this.#owner.unresponsive()
   }
 
   stop(): void {
@@ -80,6 +106,10 @@ export class SilenceDetector {
     return Math.min(answerAt, this.#quietSince + KEEPALIVE_OVERDUE_MS + this.roundTripMs)
   }
 
+  #silentUntil(silenceMs: number): number {
+    return this.#quietSince + silenceMs + this.roundTripMs + this.#owner.uploadMs()
+  }
+
   #arm(delayMs: number): void {
     if (this.#isStopped) return
     this.#timer = this.#runtime.timers.after(Math.ceil(delayMs), this.#check)
@@ -87,14 +117,22 @@ export class SilenceDetector {
   }
 
   readonly #check = (): void => {
-    const { clock, random } = this.#runtime
-    const now = clock.monotonicMs()
+    const now = this.#runtime.clock.monotonicMs()
     const leftMs = this.#overdueAt() - now
     if (leftMs === Number.POSITIVE_INFINITY) this.#timer = null
     else if (leftMs > 0) this.#arm(Math.min(leftMs, OVERDUE_MS_MIN))
+    else this.#checkSilence(now)
+  }
+
+  #checkSilence(now: number): void {
+    const leftMs = this.#silentUntil(this.#isSuspected ? KEEPALIVE_OVERDUE_MS : SILENCE_MS_MAX) - now
+    const isAwaited = this.#owner.silent(now - this.#quietSince) || this.#isOpening
+    if (leftMs <= 0) this.#owner.unresponsive()
     // The jitter keeps the clients of one leader from asking together.
-    else if (this.#owner.silent(now - this.#quietSince) || this.#isOpening)
-      this.#arm(LEADER_PROBE_MS * (1 + random.next()))
+    const probeMs = LEADER_PROBE_MS * (1 + this.#runtime.random.next())
+    if (leftMs > 0) this.#arm(Math.min(leftMs, probeMs))
+    // A call that has left the link may take up its attempt again, without a new request.
+    else if (isAwaited || this.#owner.hasPendingRequests()) this.#arm(probeMs)
     else this.#timer = null
   }
 }

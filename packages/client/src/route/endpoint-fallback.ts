@@ -93,6 +93,9 @@ export class EndpointFallback implements Connection {
         if (this.#chosen === null && !this.#reasons.has(address)) this.#check(address, connection, bytes)
         if (this.#chosen === connection) this.#handlers.frame(bytes)
       },
+      receiving: () => {
+        if (this.#chosen === connection) this.#handlers.receiving?.()
+      },
       closed: (reason) => {
         this.#open.delete(connection)
         if (this.#chosen === null) this.#failed(address, reason)

@@ -219,18 +219,21 @@ describe('open attempts', () => {
     expect(took).toBeLessThanOrEqual(904)
   })
 
-  test('an attempt waits a third of the timeout, and then the next attempt goes to another node', async () => {
-    const scripted = await createScripted({ timeout: 900 })
-    scripted.cluster.script = () => 'silent'
-    const startedAt = scripted.cluster.time.nowMs
-    await scripted.cluster.time.until(ending(scripted.cache.set('key', 1)))
-    const attempts = scripted
-      .commands()
-      .map(({ at, node }) => ({ after: Math.round((at - startedAt) / 100) * 100, node }))
-    expect(attempts.map(({ after }) => after)).toEqual([0, 300, 600])
-    const [first, second, third] = attempts.map(({ node }) => node)
-    expect([first === second, second === third]).toEqual([false, false])
-    expect(new Set(scripted.names()).size).toBe(1)
+  test('an attempt at a silent node waits a third of the timeout, and then the next attempt goes to another node', async () => {
+    const { cluster, cache, commands, names } = await createScripted({ timeout: 2_700 })
+    cluster.hub.partition((from) => from === 'n1')
+    const startedAt = cluster.time.nowMs
+    await cluster.time.until(ending(cache.set('key', 1)))
+    const attempts = commands().map(({ at, node }) => [
+      Math.round((at - startedAt) / 100) * 100,
+      node === 'n1',
+    ])
+    expect(attempts).toEqual([
+      [0, true],
+      [900, false],
+      [1_800, false],
+    ])
+    expect(new Set(names()).size).toBe(1)
   })
 
   test('a write whose socket closes after sending is retried at once with the same sequence number', async () => {

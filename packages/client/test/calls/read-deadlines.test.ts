@@ -38,10 +38,10 @@ it('a busy leader gets a request of reads once, with the longest remaining time'
   expect(times).toEqual([6_000])
 })
 
-it('an older leader gets each attempt, without a remaining time', async () => {
+it('an older leader gets a read once, without a remaining time', async () => {
   const { cluster, cache, times } = await withBusyLeader(0)
   await cluster.time.until(ending(cache.get('key', { consistency: 'lease' })))
-  expect(times).toEqual([undefined, undefined, undefined])
+  expect(times).toEqual([undefined])
 })
 
 it('a read that waits at a former leader still finds the new one', async () => {

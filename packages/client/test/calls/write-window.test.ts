@@ -96,6 +96,7 @@ test('a late write is never sent after a newer one', () => {
     deadlineAt,
     timeoutMs: 100,
     length: 2 ** 22,
+    batch: null,
     window: null,
     queueEntry: null,
   }))

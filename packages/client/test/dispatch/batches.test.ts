@@ -43,6 +43,16 @@ test('setMany sends a large batch as answers arrive, with the values as they wer
   expect(sent(scripted).flatMap(({ keys }) => keys)).toHaveLength(COUNT)
 })
 
+test('a set and a small setMany pass a large setMany', async () => {
+  const { cluster, cache } = await createScripted({ codec: 'raw', latencyMs: 5 })
+  const large = cache.setMany(entries)
+  const value = Uint8Array.of(1)
+  await cluster.time.until(Promise.all([cache.set('one', value), cache.setMany([['two', value]])]))
+  expect(cluster.group(1).entries.size).toBeLessThan(PART)
+  await cluster.time.until(large)
+  expect(cluster.group(1).entries.size).toBe(COUNT + 3)
+})
+
 test('if setMany times out, sent keys end as unknown and unsent keys as not-done, all by one deadline', async () => {
   const scripted = await createScripted({ codec: 'raw' })
   const { cluster, cache } = scripted

@@ -110,7 +110,7 @@ it('a large program is sent once while its node sends keepalives, and again afte
     cluster.send(cluster.node(0), { type: 'replies', mapEpoch: 10, replies: [] })
   }
   expect(seen.programs).toHaveLength(1)
-  await time.run(7_000)
+  await time.run(5_000)
   expect(seen.programs.map(({ attempt }) => attempt?.sequence)).toEqual([1, 1])
   expect(await time.until(running)).toEqual({ code: 'TIMEOUT', outcome: 'unknown' })
 })

@@ -221,7 +221,7 @@ it('a node that has not answered a question gets no second one', async () => {
   const { cluster, cache } = await createScripted({ timeout: 30_000 })
   cluster.script = () => 'silent'
   void ending(cache.get('k'))
-  await cluster.time.run(5_000)
+  await cluster.time.run(3_000)
   expect(
     askedOthers(cluster)
       .map(({ node }) => node)
@@ -246,7 +246,7 @@ it('slow handshakes in the past do not delay the search when the client dials a 
   await time.until(cache.status())
   hub.setFault(null)
   freeze(cluster, 'n1')
-  // The first attempt times out and closes the link, and then a follower names the silent node.
+  // The first attempt times out, and then a follower names the silent node.
   time.timers.after(1_800, () => elect(cluster, N2))
   expect(await timeOf(cluster, cache.get('k'))).toBeLessThan(1_800 + PROMISED_MS)
 })

@@ -251,7 +251,7 @@ function receive(cluster: FakeCluster, node: FakeNode, connection: Connection, b
     const { map } = cluster
     const welcome = {
       type: 'welcome',
-      protocol: 1,
+      protocol: 2,
       clusterId: map.clusterId,
       node: node.name,
       boot: 1,

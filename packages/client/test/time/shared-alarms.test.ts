@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { WHEEL_STEP_MS } from '../../src/limits.ts'
 import { createScripted, ending } from '../support/scripted.ts'
 
-test('operations that are sent together each keep their own deadline and their own attempts', async () => {
+test('operations that are sent together each keep their own deadline', async () => {
   const { cluster, cache, events, commands } = await createScripted()
   const { time } = cluster
   cluster.script = () => 'silent'
@@ -20,7 +20,8 @@ test('operations that are sent together each keep their own deadline and their o
     expect(ended[index]?.tookMs).toBeGreaterThanOrEqual(timeout)
     expect(ended[index]?.tookMs).toBeLessThanOrEqual(timeout + 2 * WHEEL_STEP_MS)
   }
-  expect(events.map(({ attempts }) => attempts)).toEqual([3, 3, 3, 3])
+  // The two longest calls outlast the silent connection, and are sent again on a new one.
+  expect(events.map(({ attempts }) => attempts)).toEqual([1, 1, 2, 2])
   await time.until(cache.close())
 })
 

@@ -13,6 +13,7 @@
 //   clock moves the log clock an hour ahead. Replicas agree on evictions, and a shard holds no more than its leader may admit.
 // - Fills. A key has at most one fill lease, and none while it has a value. A load is stored only under its own lease, and a failed loader
 //   releases the lease.
+// - Resends. A client's connection carries no two unanswered copies of a write.
 // - Levels. With `--upgrade`, a release that lacks a level meets no data of it, and no format rises before the level does.
 // - Placement. Only one cluster forms, and each epoch of a slot has one owner. A move completes or gives the slot back. The replicas of a
 //   healed cluster are where the plan wants them.

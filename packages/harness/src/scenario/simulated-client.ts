@@ -7,6 +7,7 @@ import { clockOn, optionsOn } from '../workload/near-clients.ts'
 import type { BatchTally } from '../store/port-batches.ts'
 import { connectQuorate, type QuorateWorkload } from '../store/quorate-client.ts'
 import type { WorkerClock } from '../workload/worker.ts'
+import { withCopyCheck } from '../check/request-copies.ts'
 import { createProcessNetwork } from '../simulation/process-network.ts'
 import { SeededRandom } from '../seeded-random.ts'
 import { clientAddressOf, type SimulatedMachine } from '../simulation/simulated-machine.ts'
@@ -57,7 +58,9 @@ export function createSimulatedClient(
   const process = world.startProcess('client', name)
   const network = withNameResolution(
     cluster,
-    createProcessNetwork(process, world.hub.networkFor(name, token), world),
+    withCopyCheck(createProcessNetwork(process, world.hub.networkFor(name, token), world), (message) =>
+      world.fail(`${name}: ${message}`),
+    ),
   )
   const runtime = {
     clock: process.clock,

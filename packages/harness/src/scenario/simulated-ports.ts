@@ -10,6 +10,7 @@ import type { ClusterSample } from '../check/resends.ts'
 import type { Pause } from '../check/tracking.ts'
 import type { PortHandlers, PortSocket, RedisPorts } from '../workload/workload.ts'
 import { portHostOf } from '../simulation/client-home.ts'
+import { withCopyCheck } from '../check/request-copies.ts'
 import { createProcessNetwork } from '../simulation/process-network.ts'
 import { SeededRandom } from '../seeded-random.ts'
 import type { SimulatedCluster } from '../simulation/simulated-cluster.ts'
@@ -151,7 +152,8 @@ export class SimulatedPorts implements RedisPorts {
           frameArrived: null,
         },
       )
-      const network = this.#observe === null ? plain : withWriteObserver(plain, this.#observe)
+      const checked = withCopyCheck(plain, (message) => world.fail(`the port of ${name}: ${message}`))
+      const network = this.#observe === null ? checked : withWriteObserver(checked, this.#observe)
       const cache: Cache = await connect([ownAddress], {
         codec: redisCodec,
         nearCacheBytes: 0,

@@ -27,6 +27,17 @@ it.each(
   },
 )
 
+it('a stored union of sets that cannot fit the budget ends before it merges a member', () => {
+  const host = new MemoryHost().enlarge()
+  host.run([['sadd', '{a}fits', ...numbers(28_000)]])
+  host.run([['sadd', '{a}large', ...numbers(30_000)]])
+  host.large = null
+  const store = (key: string) => host.run([['sunionstore', '{a}copy', key]], { hasTurnBudget: true })
+  const refused = store('{a}large')
+  expect([store('{a}fits').replies, exceededLimit(refused)]).toEqual([[28_000], 'command_work'])
+  expect(refused.work).toBeLessThan(turnBudget.work / 100)
+})
+
 it('two sorted sets of 10,000 members are written and merged within the budget', () => {
   const host = new MemoryHost()
   const commands = [

@@ -15,6 +15,8 @@ import { drawRanks, sample, signedCountOf } from './sampling.ts'
 /** Redis keeps a set of up to this many integers in ascending order, and programs come to rely on that. */
 export const SORTED_INTEGERS_MAX = 512
 const UNION_WORK = 0.35
+/** The sum of the charges for reading, merging and storing one short member. */
+const STORED_UNION_WORK = 2.2
 
 type Combine = (sets: readonly Dictionary[]) => readonly Buffer[]
 
@@ -81,7 +83,10 @@ const combine =
 const combineInto =
   (operation: Combine): Handler =>
   ([destination = NO_BYTES, ...keys], host) => {
-    const names = operation(openSets(host, keys))
+    const sets = openSets(host, keys)
+    // A union has at least the members of each input.
+    if (operation === union) for (const { length } of sets) host.expectWork(length * STORED_UNION_WORK)
+    const names = operation(sets)
     const set = new Dictionary(Collection.replace(host, destination, 'set'))
     add(set, names)
     set.collection.save()

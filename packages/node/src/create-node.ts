@@ -58,6 +58,7 @@ export function createNode(options: NodeOptions): QuorateNode {
 class Node implements QuorateNode {
   readonly halted: Promise<Error>
   readonly credentials: QuorateNode['credentials']
+  readonly turnBudget: QuorateNode['turnBudget']
   readonly meters: QuorateNode['meters'] = {
     open: (identify) => this.#deps?.fairQueuing.meters.open(identify) ?? null,
     groups: () => this.#deps?.fairQueuing.meters.groups() ?? [],
@@ -121,6 +122,7 @@ class Node implements QuorateNode {
     this.#peerNetwork =
       peerNetwork === undefined ? this.#runtime.network : guardedNetwork(peerNetwork, this.#guard)
     this.#turn = new Turn(this.#runtime.timers, this.#halt)
+    this.turnBudget = this.#turn.budget
     this.#ticker = new Ticker({
       runtime: this.#runtime,
       late: () => this.#deps?.late(),

@@ -15,7 +15,7 @@ import type {
   SlotMove,
   StagedEntry,
 } from '@quorate/protocol'
-import type { Network, PemSource, Runtime, TlsContextSource, TlsOptions } from '@quorate/runtime'
+import type { Network, PemSource, Runtime, TlsContextSource, TlsOptions, TurnBudget } from '@quorate/runtime'
 import type { Removal, SlotOwner } from '@quorate/state-machine'
 import type { OpenStateStore } from '@quorate/storage'
 import type { NodeEvent } from './event.ts'
@@ -235,6 +235,11 @@ export interface QuorateNode {
    * @internal
    */
   readonly meters: { readonly open: OpenMeter; groups(): readonly ClientGroup[] }
+  /**
+   * The budget for clients' work in each turn, which the node's Redis ports share.
+   * @internal
+   */
+  readonly turnBudget: TurnBudget
   /** Returns the name of a token; null if this node does not know it. */
   tokenName(token: string): string | null
   /** Returns the clients that are connected to the client port. Redis clients are not included. */

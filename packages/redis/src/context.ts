@@ -9,11 +9,11 @@ import {
   storedKey,
 } from '@quorate/commands'
 import type { AbortCheck, CommandBody, ScanCursor } from '@quorate/protocol'
+import type { BudgetQueue } from '@quorate/runtime'
 import type { Batcher } from './batch/batcher.ts'
 import type { ClusterClient } from './cluster/cluster-client.ts'
 import type { Topology } from './cluster/topology.ts'
 import type { PortRuntime } from './state/port-runtime.ts'
-import type { TurnLimit } from './state/turn-limit.ts'
 import type { TimeSlice } from './state/time-slice.ts'
 import type { Store, Watched } from './state/store.ts'
 import type { MapReaders } from './peers/map-readers.ts'
@@ -139,7 +139,7 @@ export interface Context {
   readonly cursors: ScanCursors
   readonly scripts: SharedScripts
   readonly largeMemory: LargeMemory
-  readonly listingStarts: TurnLimit
+  readonly listingStarts: BudgetQueue
   readonly runtime: PortRuntime
   /** Returns this node's view of the slot map for cluster-mode clients. */
   readonly topology: () => Topology

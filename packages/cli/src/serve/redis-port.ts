@@ -43,6 +43,7 @@ export interface RedisPortDeps {
     | 'openShare'
     | 'portLink'
     | 'readablePrefixes'
+    | 'turnBudget'
     | 'watchRedisSettings'
   >
   readonly log: (event: NodeEvent) => void
@@ -160,6 +161,7 @@ function sharedStateOf({ node, dataDirectory }: RedisPortDeps, now: () => number
   return createSharedState(node.largeProgramBytes, {
     link: node.portLink(),
     cluster: node.portLink(),
+    turnBudget: node.turnBudget,
     now,
     scriptFiles:
       dataDirectory === undefined ? undefined : { directory: path.join(dataDirectory, 'scripts'), hasSpace },

@@ -170,7 +170,11 @@ export class SimulatedPorts implements RedisPorts {
       port: REDIS_PORT,
       ownAddress,
       endpointOf: (other) => ({ host: other.name, port: REDIS_PORT }),
-      shared: createSharedState(node.largeProgramBytes, { link: node.portLink(), runtime }),
+      shared: createSharedState(node.largeProgramBytes, {
+        link: node.portLink(),
+        runtime,
+        turnBudget: node.turnBudget,
+      }),
       contact: node.portLink(),
       access: node.portLink(),
       watchSettings: (listener) => node.watchRedisSettings(listener),

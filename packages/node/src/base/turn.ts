@@ -3,15 +3,15 @@
 //
 // No timer delays the first batch. Further commands collect while it is in flight and the thread is busy, so batches grow with the load
 // ("Pacing" on that page).
-import { asError, type Timers } from '@quorate/runtime'
+import { asError, type Timers, TurnBudget } from '@quorate/runtime'
 
 /**
  * The phases at the end of a turn, ordered so that all output fits in one frame per peer and one log batch.
  *
  * `apply` follows `log`, so that committed entries are applied while the local and peer disks are busy. All groups apply back to back,
- * which keeps the state machine's code in the CPU cache.
+ * which keeps the state machine's code in the CPU cache. `budget` is last, so that no answer waits for the backlog of other clients.
  */
-const phases = ['admit', 'propose', 'read', 'peers', 'log', 'apply', 'clients'] as const
+const phases = ['admit', 'propose', 'read', 'peers', 'log', 'apply', 'clients', 'budget'] as const
 type Phase = (typeof phases)[number]
 
 /**
@@ -19,6 +19,10 @@ type Phase = (typeof phases)[number]
  * turn.
  */
 export class Turn {
+  /** It outlives `stop`, because the node's Redis ports share it, and still have to close their connections. */
+  readonly budget: TurnBudget = new TurnBudget({
+    endOfTurn: (run) => (this.#stopped ? this.#timers.endOfTurn(run) : this.at('budget', run)),
+  })
   readonly #timers: Timers
   /** The work of each phase, in the order of `phases`. Null if there is none, which is the case for most phases of most turns. */
   readonly #work: (Set<() => void> | null)[] = phases.map(() => null)
@@ -40,6 +44,10 @@ export class Turn {
     return this.#number
   }
 
+  get isStopped(): boolean {
+    return this.#stopped
+  }
+
   /** Runs `work` once at the end of this turn, even if it is scheduled several times. */
   at(phase: Phase, work: () => void): void {
     if (this.#stopped) return
@@ -52,6 +60,7 @@ export class Turn {
 
   stop(): void {
     this.#stopped = true
+    for (const run of this.#work[phases.indexOf('budget')] ?? []) this.#timers.endOfTurn(run)
     this.#work.fill(null)
   }
 

@@ -6,6 +6,7 @@
 import { ProgramRunner } from '@quorate/commands'
 import type { DirId, GroupId, MapNode, ShardMap } from '@quorate/protocol'
 import {
+  BudgetQueue,
   type Clock,
   type CpuLoad,
   idleMsOf,
@@ -32,7 +33,6 @@ import { StarvationDetector } from '../control/eligibility/starvation-detector.t
 import { ExceededLimits } from '../base/exceeded-limits.ts'
 import { FlightRecorder } from '../flight/flight-recorder.ts'
 import type { NodeReplica, ReplicaHost } from '../replication/group/host.ts'
-import { ReadBudget } from '../base/read-budget.ts'
 import { GroupCommit } from '../replication/group/group-commit.ts'
 import { MemoryBudget } from '../replication/group/memory-budget.ts'
 import type { MemorySizes } from '../replication/group/memory-sizes.ts'
@@ -397,7 +397,7 @@ export class NodeDeps implements NodeContext {
       settings: this.settings,
       journal: this.journal,
       groupCommit: new GroupCommit(this),
-      readBudget: new ReadBudget(this.timers),
+      largeReads: new BudgetQueue(this.turn.budget),
       map: this.map,
       peers: this.pairs,
       broker: this.broker,

@@ -4,14 +4,13 @@
 // A read waits for a tick if it finds a deadline between the log clock and the read's time `t`. One tick serves all waiting reads. They
 // are evaluated at `t`, or at the log clock if that is later by then: at the old `t` they would miss entries swept in between, so a key
 // would seem to vanish and return.
-import { asError } from '@quorate/runtime'
-import type { Answer } from '@quorate/protocol'
+import { asError, TURN_BUDGET_US } from '@quorate/runtime'
+import { type Answer, slotOf } from '@quorate/protocol'
 import type { ReadStep, ScanStep, ShardState } from '@quorate/state-machine'
 import type { ReplicaHost } from '../replication/group/host.ts'
 import type { ReadRequest } from '../base/requests.ts'
 import type { Replica } from '../replication/group/replica.ts'
 import type { Rejection } from '../base/overloads.ts'
-import { isLargeRead, KEYS_PER_TURN } from '../base/read-budget.ts'
 import { isAbandoned } from '../base/read-waiter.ts'
 import { fetchWeightOf, type ReadLimiter } from './read-limiter.ts'
 import type { WorkStopwatch } from '../base/stopwatch.ts'
@@ -22,6 +21,20 @@ const WALKED_ROW = { us: 4, bytesPerUs: 128 }
 /** One page may search about 600,000 short keys in memory, in 32 steps. More turns could use up its timeout on a busy node. */
 const SEARCH_WORK_MAX = 1_048_576
 const SEARCH_STEP_WORK = 32_768
+
+/** The work of reading and encoding a key. It takes five times as long before V8 has optimized the code. */
+const READ_KEY_US = 1.7
+const LARGE_READ_KEYS = 128
+
+/**
+ * Returns true if the read counts against the turn's budget. A read within one slot does not, because the Redis port paces such reads
+ * itself, and sends several together only if they must show one moment.
+ */
+function isLargeRead(keys: readonly Uint8Array[]): boolean {
+  if (keys.length < LARGE_READ_KEYS) return false
+  let slot: number | undefined
+  return keys.some((key) => slotOf(key) !== (slot ??= slotOf(key)))
+}
 
 export interface ReadCallbacks {
   readonly answers: (answers: readonly Answer[]) => void
@@ -60,8 +73,8 @@ export function executeRead(
   const { state } = replica
   const { keys, scan, waiter, fetches } = spec
   const read = { host, replica, state, callbacks, waiter, fetches, stopwatch: scan?.stopwatch }
-  if (isLargeRead(keys) && !host.readBudget.tryTake(keys.length))
-    return void advanceWithinBudget(read, keys.length, () => begin(read, spec))
+  if (isLargeRead(keys) && !host.largeReads.tryTake(keys.length * READ_KEY_US))
+    return void advanceWithinBudget(read, keys.length * READ_KEY_US, () => begin(read, spec))
   // A read without keys only confirms the leadership. Renewals of locks use it, and must not wait for a large log entry.
   if (state.isPartlyApplied && (keys.length > 0 || scan !== undefined))
     return void advanceLater(
@@ -82,17 +95,17 @@ function begin(
 ): ReadStep | ScanStep {
   if (scan === undefined) return state.beginRead(keys, t)
   // A long search costs less than the many short pages that it replaces, but the reads behind it could time out.
-  const workMax = Math.max(SEARCH_STEP_WORK, SEARCH_WORK_MAX / (1 + waitingScans + host.readBudget.count))
+  const workMax = Math.max(SEARCH_STEP_WORK, SEARCH_WORK_MAX / (1 + waitingScans + host.largeReads.count))
   return state.beginScan(scan, t, { workMax, stepWork: SEARCH_STEP_WORK })
 }
 
 async function advanceWithinBudget(
   read: RunningRead,
-  keys: number,
+  us: number,
   next: () => ReadStep | ScanStep,
   cancel?: () => void,
 ): Promise<void> {
-  await read.host.readBudget.take(keys)
+  await read.host.largeReads.take(us)
   if (isAbandoned(read.waiter, read.host.now())) {
     cancel?.()
     read.callbacks.refused('read_deadline')
@@ -107,7 +120,7 @@ function advance(read: RunningRead, step: ReadStep | ScanStep): void {
   else if (step.type === 'tick') callbacks.tick(step.t)
   else if (step.type === 'tooLarge') callbacks.refused('read_too_large')
   else if (step.type === 'search')
-    void advanceWithinBudget(read, (KEYS_PER_TURN * step.work) / SEARCH_STEP_WORK, step.next, step.cancel)
+    void advanceWithinBudget(read, (TURN_BUDGET_US * step.work) / SEARCH_STEP_WORK, step.next, step.cancel)
   else fetchInTurn(read, step)
 }
 

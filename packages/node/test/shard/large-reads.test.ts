@@ -1,13 +1,16 @@
 // A node evaluates only a few large reads in each turn (docs/correctness.md, rule 20).
 import { setImmediate as microtasksDone } from 'node:timers/promises'
+import { BudgetQueue, TurnBudget } from '@quorate/runtime'
 import { expect, it, vi } from 'vitest'
-import { ReadBudget } from '../../src/base/read-budget.ts'
 import { executeRead } from '../../src/shard/execute-read.ts'
 
 /** Begins a read for each list of keys in one turn. Resolves with the numbers of the reads that each turn answers. */
 async function turnsOf(reads: readonly (readonly Uint8Array[])[]): Promise<number[][]> {
   const due: (() => void)[] = []
-  const host = { now: () => 0, readBudget: new ReadBudget({ endOfTurn: (run) => void due.push(run) }) }
+  const host = {
+    now: () => 0,
+    largeReads: new BudgetQueue(new TurnBudget({ endOfTurn: (run) => void due.push(run) })),
+  }
   const state = { beginRead: () => ({ type: 'answers', answers: [] }) }
   const replica = { state, condition: 'live', apply: { flush: () => undefined } }
   const answered: number[] = []
@@ -20,10 +23,10 @@ async function turnsOf(reads: readonly (readonly Uint8Array[])[]): Promise<numbe
     executeRead(host as never, replica as never, { keys, t: 0 }, callbacks)
   }
   const turns: number[][] = []
-  while (answered.length > 0) {
-    turns.push(answered.splice(0))
+  while (due.length > 0) {
     for (const run of due.splice(0)) run()
     await microtasksDone()
+    turns.push(answered.splice(0))
   }
   return turns
 }
@@ -41,7 +44,7 @@ it('large reads wait for later turns in their order, but a small read and a read
 })
 
 it('a search for keys is cancelled if its client has left', async () => {
-  const host = { now: () => 0, readBudget: new ReadBudget({ endOfTurn: () => undefined }) }
+  const host = { now: () => 0, largeReads: new BudgetQueue(new TurnBudget({ endOfTurn: () => undefined })) }
   const [cancel, refused] = [vi.fn<() => void>(), vi.fn<() => void>()]
   const state = { beginScan: () => ({ type: 'search', work: 1, cancel }) }
   const spec = { keys: [], scan: {}, t: 0, waiter: { connection: { isClosed: true } } }

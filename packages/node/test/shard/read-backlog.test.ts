@@ -1,5 +1,5 @@
 // The order in which waiting reads start (rule 54). Time is a counter, and each read takes one unit of it.
-import { acceptPriority } from '@quorate/runtime'
+import { acceptPriority, TurnBudget } from '@quorate/runtime'
 import fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { CAPACITY_ALONE } from '../../src/fairness/scheduler.ts'
@@ -55,10 +55,11 @@ it('each read ends once, starts only while its client waits, and is refused only
 type Queue = (started: (waiter: ReadWaiter) => void) => { add(waiter: ReadWaiter): void; step(): void }
 
 function manualExecutor() {
-  const due = { admit: new Set<() => void>(), clients: new Set<() => void>() }
-  const executor = new ProgramExecutor({ at: (phase, work) => void due[phase].add(work) }, acceptPriority)
+  const due: (() => void)[] = []
+  const budget = new TurnBudget({ endOfTurn: (run) => void due.push(run) })
+  const executor = new ProgramExecutor({ budget, isStopped: false }, acceptPriority)
   const step = (): void => {
-    for (const phase of [due.admit, due.clients]) for (const work of phase) if (phase.delete(work)) work()
+    for (const run of due.splice(0)) run()
   }
   return { executor, step }
 }

@@ -28,6 +28,8 @@ const EXAMINED_EXCESS_MAX = 10_000
 /** The total number of keys is unknown, so RANDOMKEY picks from a sample of this many keys, starting at a random slot. */
 const RANDOMKEY_SAMPLE_SIZE = 100
 const MATCHES_PER_CHECK = 16
+/** The work with which a `KEYS` divides all slots by their shards. */
+const LISTING_START_US = 1_000
 
 /** With the database's prefix, a scan's prefix stays short enough for the nodes of every release. */
 const PREFIX_BYTES_MAX = limits.shortKeyBytes - prefixOf(DATABASES - 1).length
@@ -158,7 +160,7 @@ function keys([pattern = EMPTY_BUFFER]: readonly Buffer[], context: Context): Pr
 }
 
 async function listMatches(pattern: Buffer, context: Context): Promise<Reply> {
-  await new Promise<void>(context.listingStarts.run)
+  await context.listingStarts.take(LISTING_START_US)
   const matches = matcherOf(pattern)
   const found: Buffer[] = []
   const slots = listedSlots(context)

@@ -10,7 +10,7 @@ import type { Socket } from 'node:net'
 import type { CommandReader } from '../protocol/command-reader.ts'
 import type { ClientMemory, MemoryHolder } from '../state/client-memory.ts'
 import type { PortRuntime } from '../state/port-runtime.ts'
-import type { TurnLimit } from '../state/turn-limit.ts'
+import type { InputLimit } from './input-limit.ts'
 
 /** The socket is paused once more than this many bytes of commands are waiting to start. */
 export const UNPARSED_BYTES_MAX = 65_536
@@ -26,7 +26,7 @@ const LONG_CHUNK_BYTES = 16_384
 
 export interface BackpressureDeps {
   readonly clientMemory: ClientMemory
-  readonly longInput: TurnLimit
+  readonly longInput: InputLimit
   readonly runtime: PortRuntime
   readonly after: (ms: number, run: () => void) => void
 }

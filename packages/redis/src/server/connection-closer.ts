@@ -1,13 +1,12 @@
 // The ways in which a connection ends (docs/internals/redis-port.md, "The end of a connection").
 import type { Socket } from 'node:net'
-import { destroySocket, type Timers } from '@quorate/runtime'
+import { type BudgetQueue, destroySocket, type Timers } from '@quorate/runtime'
 import type { ClientState } from '../context.ts'
 import type { Job } from '../dispatch/job.ts'
 import type { Pipeline } from '../dispatch/pipeline.ts'
 import { NO_REPLY } from '../protocol/reply.ts'
 import type { Subscriber } from '../pubsub/subscriber.ts'
 import { backgroundTimer } from '../state/port-runtime.ts'
-import type { TurnLimit } from '../state/turn-limit.ts'
 import type { ClientTracking } from '../tracking/client-tracking.ts'
 import type { Backpressure } from './backpressure.ts'
 import { discardInput } from './discard-input.ts'
@@ -17,6 +16,8 @@ import type { RequestSource } from './request-source.ts'
 
 /** How long in-flight commands may take to finish when the server shuts down. */
 const STOP_MS = 1_000
+/** The work of closing an idle connection. A client that exits closes all its connections at once. */
+const CLOSE_US = 60
 
 export interface CloserOwner {
   readonly client: ClientState
@@ -33,7 +34,7 @@ export interface CloserDeps {
   readonly pipeline: Pipeline
   readonly replies: ReplyWriter
   readonly backpressure: Backpressure
-  readonly idleCloses: TurnLimit
+  readonly idleCloses: BudgetQueue
   readonly timers: Timers
 }
 
@@ -61,7 +62,8 @@ export class ConnectionCloser {
     deps.socket
       .on('end', () => {
         this.hasInputEnded = true
-        if (deps.pipeline.first === null && deps.source.needsInput) deps.idleCloses.run(() => owner.proceed())
+        if (deps.pipeline.first === null && deps.source.needsInput)
+          deps.idleCloses.run(CLOSE_US, () => owner.proceed())
         else owner.proceed()
       })
       .on('error', () => this.outlivesSocket())

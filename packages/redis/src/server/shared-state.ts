@@ -1,7 +1,7 @@
 // The state that the Redis ports of one node share.
 import type { Socket } from 'node:net'
 import type { PortLink } from '@quorate/protocol'
-import { sharedEndOfTurn, type Timers } from '@quorate/runtime'
+import { BudgetQueue, sharedEndOfTurn, type Timers, TurnBudget } from '@quorate/runtime'
 import { ClientDirectory, type DirectoryCluster } from '../peers/client-directory.ts'
 import { MapReaders } from '../peers/map-readers.ts'
 import { Peers } from '../peers/peers.ts'
@@ -15,7 +15,7 @@ import { LargeMemory } from '../state/large-memory.ts'
 import { SlowLog } from '../state/slow-log.ts'
 import { StallDetector } from '../state/stall-detector.ts'
 import { NodeTracking } from '../tracking/node-tracking.ts'
-import { TurnLimit } from '../state/turn-limit.ts'
+import { InputLimit } from './input-limit.ts'
 import { createRealPortRuntime, type PortRuntime } from '../state/port-runtime.ts'
 
 export interface SharedState {
@@ -26,12 +26,9 @@ export interface SharedState {
   readonly runId: string
   /** All connections with replies in a turn share one callback. */
   readonly endOfTurn: Timers['endOfTurn']
-  /** A client that exits closes all its connections at once. Closing 256 takes about 15 ms. */
-  readonly idleCloses: TurnLimit
-  /** A `KEYS` takes about a millisecond to divide all slots by their shards. */
-  readonly listingStarts: TurnLimit
-  /** Node reads up to 2 MiB from each socket in a turn. Beyond 4 MiB in all, each long chunk pauses its socket. */
-  readonly longInput: TurnLimit
+  readonly idleCloses: BudgetQueue
+  readonly listingStarts: BudgetQueue
+  readonly longInput: InputLimit
   readonly largeMemory: LargeMemory
   readonly clientMemory: ClientMemory
   readonly slowLog: SlowLog
@@ -57,6 +54,8 @@ export interface SharedStateOptions {
   readonly now?: () => number
   /** Default: the real one. */
   readonly runtime?: PortRuntime
+  /** The node's budget. By default, the ports have their own. */
+  readonly turnBudget?: TurnBudget
 }
 
 /** `commandBytesMax` is the largest body of a program that the node accepts. */
@@ -65,7 +64,7 @@ export function createSharedState(
   { link, cluster, scriptFiles, runtime = createRealPortRuntime(), ...options }: SharedStateOptions = {},
 ): SharedState {
   const { clock, timers, random } = runtime
-  const { now = (): number => Math.floor(clock.wallMs()) } = options
+  const { now = (): number => Math.floor(clock.wallMs()), turnBudget = new TurnBudget(timers) } = options
   const runId = Buffer.from(random.bytes(20)).toString('hex')
   const peers = new Peers(link)
   const files = scriptFiles === undefined ? null : new ScriptFiles(scriptFiles)
@@ -75,9 +74,9 @@ export function createSharedState(
     now,
     runId,
     endOfTurn: sharedEndOfTurn(timers),
-    idleCloses: new TurnLimit(timers, 256),
-    listingStarts: new TurnLimit(timers, 16),
-    longInput: new TurnLimit(timers, 4_194_304),
+    idleCloses: new BudgetQueue(turnBudget),
+    listingStarts: new BudgetQueue(turnBudget),
+    longInput: new InputLimit(timers),
     largeMemory,
     clientMemory: new ClientMemory(CLIENT_MEMORY_UNITS * largeMemory.commandBytesMax),
     slowLog: new SlowLog(),
@@ -88,6 +87,6 @@ export function createSharedState(
     mapReaders: new MapReaders(peers),
     shardedSubscriptions: new ShardedSubscriptions(peers),
     clientDirectory: new ClientDirectory(peers, { runtime, now, cluster }),
-    nodeTracking: new NodeTracking(peers, runId),
+    nodeTracking: new NodeTracking(peers, runId, turnBudget),
   }
 }

@@ -1,5 +1,6 @@
 // The work of one connection that runs in slices. The keys that a slice invalidates leave in one message.
-import { KEY_COST_BYTES, SLICE_BYTES, type SlicedWork, type SliceQueue } from './slice-queue.ts'
+import { TURN_BUDGET_US } from '@quorate/runtime'
+import { BYTES_PER_US, KEY_COST_BYTES, type SlicedWork, type SliceQueue } from './slice-queue.ts'
 
 /** Each step handles one key, and yields its length. */
 export type KeySteps = Iterator<number>
@@ -7,7 +8,6 @@ export type KeySteps = Iterator<number>
 export interface BacklogDeps {
   readonly slices: SliceQueue
   readonly send: (names: readonly string[]) => void
-  readonly endOfTurn: (run: () => void) => void
 }
 
 export class Backlog implements SlicedWork {
@@ -27,7 +27,7 @@ export class Backlog implements SlicedWork {
 
   add(work: KeySteps): void {
     this.#work.push(work)
-    this.#deps.slices.add(this, this.#deps.endOfTurn)
+    this.#deps.slices.add(this)
   }
 
   runSlice(bytesMax: number): number {
@@ -45,7 +45,7 @@ export class Backlog implements SlicedWork {
 
   /** Does all remaining work in this turn. */
   finish(): void {
-    while (this.hasWork) this.runSlice(SLICE_BYTES)
+    while (this.hasWork) this.runSlice(TURN_BUDGET_US * BYTES_PER_US)
   }
 
   clear(): void {

@@ -1,4 +1,5 @@
 // The tracking state that all connections of a node share: the tables, a feed for each token, and the redirects.
+import type { TurnBudget } from '@quorate/runtime'
 import type { Peers } from '../peers/peers.ts'
 import { ChangeFeed, type FeedDeps } from './change-feed.ts'
 import { Redirects } from './redirects.ts'
@@ -17,11 +18,12 @@ export interface TrackingStats {
 export class NodeTracking {
   readonly table: TrackingTable<Tracker> = new TrackingTable()
   readonly prefixes: PrefixTable<Tracker> = new PrefixTable()
-  readonly slices: SliceQueue = new SliceQueue()
+  readonly slices: SliceQueue
   readonly redirects: Redirects
   readonly #feeds = new Map<string | null, ChangeFeed<Tracker>>()
 
-  constructor(peers: Peers, runId: string) {
+  constructor(peers: Peers, runId: string, budget: TurnBudget) {
+    this.slices = new SliceQueue(budget)
     this.redirects = new Redirects(peers, runId)
   }
 

@@ -1,8 +1,9 @@
 // Spreads work on very many keys over turns of the event loop, so that it delays no heartbeat (docs/correctness.md, rule 20). All
-// connections of a node share one budget, because a gap in a watch gives work to all of them at once.
+// connections of a node share one lane of the turn's budget, because a gap in a watch gives work to all of them at once.
+import type { Lane, TurnBudget } from '@quorate/runtime'
 
-/** The work of one turn: about 4,000 short keys, which take a few milliseconds. */
-export const SLICE_BYTES = 524_288
+/** A turn's budget thus covers about 4,000 short keys. */
+export const BYTES_PER_US = 100
 /** What a key costs beside its bytes. */
 export const KEY_COST_BYTES = 120
 
@@ -13,29 +14,28 @@ export interface SlicedWork {
 }
 
 export class SliceQueue {
+  readonly #budget: TurnBudget
   /** In the order of their next slices. */
   readonly #waiting = new Set<SlicedWork>()
-  /** Invariant: a callback waits for the end of the turn exactly while this is not null. */
-  #usedBytes: number | null = null
 
-  /** Runs the first slice at once, unless this turn's budget is used up. */
-  add(work: SlicedWork, endOfTurn: (run: () => void) => void): void {
-    this.#waiting.add(work)
-    this.#run(endOfTurn)
+  constructor(budget: TurnBudget) {
+    this.#budget = budget
   }
 
-  #run(endOfTurn: (run: () => void) => void): void {
+  /** Runs the first slice at once, unless this turn's budget is used up. */
+  add(work: SlicedWork): void {
+    this.#waiting.add(work)
+    if (!this.#budget.isFree || this.#lane()) this.#budget.wait(this.#lane)
+  }
+
+  readonly #lane: Lane = () => {
+    const budget = this.#budget
     for (const work of this.#waiting) {
-      if (this.#usedBytes === null)
-        endOfTurn(() => {
-          this.#usedBytes = null
-          this.#run(endOfTurn)
-        })
-      this.#usedBytes ??= 0
-      if (this.#usedBytes >= SLICE_BYTES) return
+      if (budget.leftUs <= 0) return true
       this.#waiting.delete(work)
-      this.#usedBytes += work.runSlice(SLICE_BYTES - this.#usedBytes)
+      budget.spend(() => work.runSlice(budget.leftUs * BYTES_PER_US) / BYTES_PER_US)
       if (work.hasWork) this.#waiting.add(work)
     }
+    return false
   }
 }

@@ -92,7 +92,7 @@ it('idle connections whose client closes them all at once end in several turns',
   const endedInFirstTurn = new Promise((resolve) => setImmediate(() => resolve(countEnded())))
   // The kernel need not report all ends in one poll.
   for (const socket of accepted) socket.push(null)
-  expect(await endedInFirstTurn).toBe(256)
+  expect(await endedInFirstTurn).toBe(84)
   await until(countEnded).toBe(300)
 })
 
@@ -117,6 +117,6 @@ it('KEYS commands of many connections start in several turns', async () => {
   const clients = await Promise.all(Array.from({ length: 20 }, connect))
   const startedInFirstTurn = new Promise((resolve) => setImmediate(() => resolve(started)))
   for (const { atPort } of clients) atPort.push('KEYS *\r\n')
-  expect(await startedInFirstTurn).toBe(16)
+  expect(await startedInFirstTurn).toBe(5)
   await until(() => started).toBe(20)
 })

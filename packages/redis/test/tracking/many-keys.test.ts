@@ -1,5 +1,6 @@
 // Tracking of very many keys, and of very large changes (docs/correctness.md, rule 45).
 import type { RawClient } from '@quorate/protocol'
+import { TurnBudget } from '@quorate/runtime'
 import { expect, it, vi } from 'vitest'
 import { createSharedState } from '../../src/server/shared-state.ts'
 import { startTrackingNodes } from '../support/tracking-ports.ts'
@@ -18,7 +19,7 @@ const commandOf = (words: readonly string[]): string =>
   [`*${words.length}`, ...words.flatMap((word) => [`$${word.length}`, word])].join('\r\n')
 
 it('a read of 12,000 keys invalidates nothing, and each of its keys is tracked', async () => {
-  const shared = createSharedState()
+  const shared = createSharedState(undefined, { turnBudget: new TurnBudget(cluster.time.timers) })
   const [reader, writer] = [await track('', shared), await open()]
   await reader.ask('GET earlier')
   expect(await reader.ask(commandOf(['MGET', ...keysOf('a', 12_000)]))).not.toContain('>')

@@ -3,7 +3,7 @@ import type { ChannelMessage, DirId, GroupId, PeerFrame, RedisSettings, ShardMap
 import type { AppendRequest, Input, Raft, RaftImage } from '@quorate/raft'
 import type { Removal, ReplicatedState } from '@quorate/state-machine'
 import type { StateStore } from '@quorate/storage'
-import type { Timers } from '@quorate/runtime'
+import type { BudgetQueue, Timers } from '@quorate/runtime'
 import type { NodeEvent } from '../../event.ts'
 import type { NodeSettings } from '../../base/settings.ts'
 import type { Rejection } from '../../base/overloads.ts'
@@ -12,7 +12,6 @@ import type { Quiescence } from '../heartbeat/quiescence.ts'
 import type { QuiescibleReplica } from '../heartbeat/quiescible-replica.ts'
 import type { ReadRounds } from '../heartbeat/read-rounds.ts'
 import type { Journal } from '../../base/journal.ts'
-import type { ReadBudget } from '../../base/read-budget.ts'
 import type { GroupCommit } from './group-commit.ts'
 import type { MemoryBudget } from './memory-budget.ts'
 import type { Turn } from '../../base/turn.ts'
@@ -77,7 +76,8 @@ export interface ReplicaHost {
   readonly settings: NodeSettings
   readonly journal: Pick<Journal, 'append' | 'whenSynced' | 'entries' | 'syncedPosition' | 'bytesWritten'>
   readonly groupCommit: GroupCommit
-  readonly readBudget: ReadBudget
+  /** Reads of many keys and searches for keys wait here for the turn's budget. */
+  readonly largeReads: BudgetQueue
   readonly map: ReplicaLocations
   /** Sends a frame to a node. The frame is lost if the node is null or cannot be reached. */
   readonly peers: { send(node: DirId | null, frame: PeerFrame): void }

@@ -12,6 +12,7 @@ import {
 import { createShardState } from '@quorate/state-machine'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { TurnBudget } from '@quorate/runtime'
 import { coalesce } from '../../../src/shard/programs/coalesce.ts'
 import { ProgramBatch } from '../../../src/shard/programs/program-batch.ts'
 import { ProgramExecutor, SLICE_WORK } from '../../../src/shard/programs/program-executor.ts'
@@ -179,11 +180,12 @@ it("watchers get each program's changes as one transaction, without the rows of 
 })
 
 it('the programs of all shards share one time slice in each turn, and run in order of arrival', () => {
-  const due = { admit: new Set<() => void>(), clients: new Set<() => void>() }
-  const executor = new ProgramExecutor({ at: (phase, work) => void due[phase].add(work) })
+  const due: (() => void)[] = []
+  const budget = new TurnBudget({ endOfTurn: (run) => void due.push(run) })
+  const executor = new ProgramExecutor({ budget, isStopped: false })
   const ran: number[] = []
   const endTurn = (): number[] => {
-    for (const phase of [due.admit, due.clients]) for (const work of phase) if (phase.delete(work)) work()
+    for (const run of due.splice(0)) run()
     return ran.splice(0)
   }
   for (const task of [1, 2, 3, 4, 5]) executor.schedule(() => (ran.push(task), SLICE_WORK / 2))

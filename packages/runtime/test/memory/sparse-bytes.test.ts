@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { PAGE_BYTES, sharedZeros, SparseBytes } from '../src/memory/sparse-bytes.ts'
+import { PAGE_BYTES, sharedZeros, SparseBytes } from '../../src/memory/sparse-bytes.ts'
 
 /** Numbers at and around the boundaries of pages. */
 const place = fc

@@ -1,0 +1,118 @@
+// Limits the sum of the work that clients cause in one turn of a node's event loop (docs/internals/node.md, "A turn's budget").
+//
+// Work is estimated from counts, and not timed, so a seed of the simulator repeats its run. Raft's messages, apply, checkpoints and small
+// requests never ask the budget, so no client can make them wait for it (docs/correctness.md, rule 20).
+import assert from 'node:assert/strict'
+import type { Timers } from './timers.ts'
+
+/** No further piece of work begins in a turn after this many estimated microseconds. */
+export const TURN_BUDGET_US = 5_000
+
+/** The backlog of one kind of work. It begins pieces while `leftUs` is positive, and returns true if some still wait. */
+export type Lane = () => boolean
+
+export class TurnBudget {
+  readonly #timers: Pick<Timers, 'endOfTurn'>
+  /** The lanes that wait, in the order in which they go on. */
+  readonly #lanes = new Set<Lane>()
+  /** The lane that ran last in the previous turn. */
+  #last: Lane | null = null
+  #usedUs = 0
+  /** Invariant: true while work is counted or a lane waits. An idle node therefore schedules nothing. */
+  #isScheduled = false
+
+  constructor(timers: Pick<Timers, 'endOfTurn'>) {
+    this.#timers = timers
+  }
+
+  get leftUs(): number {
+    return TURN_BUDGET_US - this.#usedUs
+  }
+
+  /** True if new work may begin at once. It must not overtake a lane that waits, or it could use up the budget of every turn. */
+  get isFree(): boolean {
+    return this.leftUs > 0 && this.#lanes.size === 0
+  }
+
+  /** Runs one piece of work, which returns its cost in microseconds. */
+  spend(work: () => number): void {
+    assert(this.leftUs > 0, 'no work begins in a turn whose budget is used up')
+    const us = work()
+    this.#usedUs += us
+    this.#schedule()
+  }
+
+  /** Calls `lane` at the end of a turn that has budget left. The lanes take turns. */
+  wait(lane: Lane): void {
+    this.#lanes.add(lane)
+    this.#schedule()
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled) return
+    this.#isScheduled = true
+    this.#timers.endOfTurn(this.#endTurn)
+  }
+
+  readonly #endTurn = (): void => {
+    // Work that has arrived since goes first, so a little work of one kind loses no turn to a flood of another.
+    if (this.#last !== null && this.#lanes.delete(this.#last)) this.#lanes.add(this.#last)
+    this.#last = null
+    try {
+      for (const lane of Array.from(this.#lanes)) {
+        if (this.leftUs <= 0) break
+        this.#lanes.delete(lane)
+        this.#last = lane
+        if (lane()) this.#lanes.add(lane)
+      }
+    } finally {
+      this.#usedUs = 0
+      this.#isScheduled = false
+      if (this.#lanes.size > 0) this.#schedule()
+    }
+  }
+}
+
+/** A lane for pieces whose cost is known before they begin. They begin in the order of their calls. */
+export class BudgetQueue {
+  readonly #budget: TurnBudget
+  readonly #waiting: { readonly us: number; readonly begin: () => void }[] = []
+
+  constructor(budget: TurnBudget) {
+    this.#budget = budget
+  }
+
+  /** The number of pieces that wait. */
+  get count(): number {
+    return this.#waiting.length
+  }
+
+  /** Counts a piece that the caller begins now, or returns false if the piece has to wait. */
+  tryTake(us: number): boolean {
+    if (this.#waiting.length > 0 || !this.#budget.isFree) return false
+    this.#budget.spend(() => us)
+    return true
+  }
+
+  /** Calls `begin` now, or in the first turn that has budget left for it. */
+  run(us: number, begin: () => void): void {
+    if (this.tryTake(us)) return begin()
+    this.#waiting.push({ us, begin })
+    this.#budget.wait(this.#lane)
+  }
+
+  /** Resolves when the piece may begin. */
+  take(us: number): Promise<void> {
+    return new Promise((resolve) => this.run(us, resolve))
+  }
+
+  readonly #lane: Lane = () => {
+    while (this.#budget.leftUs > 0) {
+      const piece = this.#waiting.shift()
+      if (piece === undefined) break
+      this.#budget.spend(() => piece.us)
+      piece.begin()
+    }
+    return this.#waiting.length > 0
+  }
+}

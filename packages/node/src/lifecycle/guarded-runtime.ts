@@ -26,6 +26,7 @@ export function guardedNetwork(network: Network, guard: Guard): Network {
   const guarded = (handlers: ConnectionHandlers): ConnectionHandlers => ({
     opened: guard(() => handlers.opened?.()),
     frame: guard((bytes) => handlers.frame(bytes)),
+    receiving: guard(() => handlers.receiving?.()),
     closed: guard((reason) => handlers.closed(reason)),
   })
   return {

@@ -273,7 +273,7 @@ export interface Destination {
   end(request: Request): readonly Call[]
   /** Whether the node owes this client a frame, and even its keepalive is overdue. */
   isSilent(now: number): boolean
-  /** Called when a call has waited for `attemptMs` in a request that was sent. Returns true if the node was silent all that time. */
+  /** Called when a call has waited for `attemptMs` in a request that was sent. Returns true if the call should try another node. */
   attemptTimedOut(call: Call, request: Request, now: number): boolean
 }
 

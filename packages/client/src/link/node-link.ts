@@ -11,6 +11,7 @@ import {
   FEATURE_RELAXED_READS,
   FEATURE_SLOT_MOVES,
   FEATURE_TOKENS,
+  FRAGMENT_BYTES,
   PROTOCOL_UPLOAD_KEEPALIVES,
   QuorateError,
   type ReadCorrection,
@@ -24,7 +25,9 @@ import type { Deadlines } from '../calls/deadlines.ts'
 import { isStaleRead } from '../calls/operation-body.ts'
 import { ProgramCall } from '../calls/program-call.ts'
 import {
+  ATTEMPTS_PER_DEADLINE,
   HANDSHAKE_TIMEOUT_MS,
+  KEEPALIVE_OVERDUE_MS,
   UNREAD_MS_MAX,
   UPLOAD_BYTES_PER_MS_MIN,
   WELCOME_TIMEOUT_MS,
@@ -230,21 +233,28 @@ export class NodeLink implements Destination {
   attemptTimedOut(call: Call, { group }: Request, now: number): boolean {
     const hasHeard = now - this.lastContactAt < call.attemptMs
     if (!hasHeard) this.silence.suspect()
-    if (this.isSilent(now)) return !hasHeard
+    // A call that left during the second dial would return behind newer calls.
+    if (this.isSilent(now)) return !hasHeard && !this.isPaused
     this.#links.slow(this, call, group)
     return false
   }
 
-  /** A node up to 0.9.0 sends nothing until a whole frame has arrived. The oldest requests, which were sent together, would come first. */
+  /**
+   * A node up to 0.9.0 sends nothing until a whole frame has arrived. The oldest requests, which were sent together, would come first. They
+   * keep the last part of their timeout for a new connection, because this one may be dead after all.
+   */
   #uploadMs(): number {
     if (this.#confirmsUploads) return 0
     const [oldest] = this.#pending.values()
     let bytes = 0
     for (const request of this.#pending.values()) {
       if (request.sentAt !== oldest?.sentAt) break
-      bytes += bytesMaxOf(request)
+      const [call] = request.calls
+      bytes += call instanceof ProgramCall && call.needsFragments ? FRAGMENT_BYTES : bytesMaxOf(request)
     }
-    return bytes / UPLOAD_BYTES_PER_MS_MIN
+    const timeoutMs = oldest?.calls[0]?.timeoutMs ?? 0
+    const maxMs = timeoutMs - timeoutMs / ATTEMPTS_PER_DEADLINE - KEEPALIVE_OVERDUE_MS
+    return Math.max(0, Math.min(bytes / UPLOAD_BYTES_PER_MS_MIN, maxMs))
   }
 
   #pause(): void {
@@ -254,18 +264,20 @@ export class NodeLink implements Destination {
   }
 
   /**
-   * Ends a paused link's leases, locks and watches, but still accepts the answers to its requests, because the connection may only be slow.
+   * Ends everything on a paused link except its calls, whose answers still count, because the connection may only be slow.
    * If the link `hasReplacement`, `handOver` must follow.
    */
   drain(hasReplacement: boolean): void {
     this.#state = 'draining'
     this.isUnresponsive = !hasReplacement
     this.#retire('TIMEOUT', SILENT)
+    this.#adminRequests.closed('TIMEOUT', `${this.address}: ${SILENT}`)
+    this.direct.closed()
     if (!hasReplacement) this.#reportUnsent(this.#endQueued(), 'TIMEOUT', SILENT)
     this.#closeIfDrained()
   }
 
-  /** Lets the waiting calls continue on a new link to the node, in their order. */
+  /** Lets the waiting calls continue on a new link to the node. */
   handOver(): void {
     for (const request of this.requests)
       for (const call of Array.from(request.calls)) this.#calls.superseded(call, request, 'TIMEOUT')
@@ -321,6 +333,7 @@ export class NodeLink implements Destination {
   #noteContact(): void {
     const now = (this.lastContactAt = this.#readAt = this.#runtime.clock.monotonicMs())
     this.silence.received(now)
+    this.watches.heard()
     if (!this.isPaused) return
     this.isPaused = false
     this.#links.resumed(this)

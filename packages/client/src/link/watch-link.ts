@@ -93,8 +93,12 @@ export class WatchLink {
     for (const [stream, { spec }] of this.#streams) this.#sendWatch(stream, spec)
   }
 
-  notice(notice: WatchNotice): void {
+  /** Notes that bytes have arrived. Progress may be stuck behind a large reply on a slow link. */
+  heard(): void {
     this.#missed = 0
+  }
+
+  notice(notice: WatchNotice): void {
     if (notice.type === 'progress') return this.#progress(notice.shards)
     if (notice.type === 'ended') return this.#take(notice.stream)?.listener.ended(notice.why, notice.leader)
     const opened = this.#streams.get(notice.stream)

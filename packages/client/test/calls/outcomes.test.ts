@@ -219,8 +219,8 @@ describe('open attempts', () => {
     expect(took).toBeLessThanOrEqual(904)
   })
 
-  test('an attempt at a silent node waits a third of the timeout, and then the next attempt goes to another node', async () => {
-    const { cluster, cache, commands, names } = await createScripted({ timeout: 2_700 })
+  test('an attempt at a silent node waits for a second dial, and then the next attempt goes to another node', async () => {
+    const { cluster, cache, commands, names } = await createScripted({ timeout: 6_000 })
     cluster.hub.partition((from) => from === 'n1')
     const startedAt = cluster.time.nowMs
     await cluster.time.until(ending(cache.set('key', 1)))
@@ -228,10 +228,9 @@ describe('open attempts', () => {
       Math.round((at - startedAt) / 100) * 100,
       node === 'n1',
     ])
-    expect(attempts).toEqual([
+    expect(attempts.slice(0, 2)).toEqual([
       [0, true],
-      [900, false],
-      [1_800, false],
+      [4_000, false],
     ])
     expect(new Set(names()).size).toBe(1)
   })

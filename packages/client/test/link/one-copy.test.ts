@@ -4,6 +4,7 @@ import {
   decodeClientFrame,
   decodeServerFrame,
   encodeServerFrame,
+  FEATURE_WATCHES,
 } from '@quorate/protocol'
 import type { ConnectionHandlers, Network } from '@quorate/runtime'
 import fc from 'fast-check'
@@ -23,8 +24,9 @@ interface Wire {
 }
 
 /** Connects a client whose single connections can be held up. `n1` leads. */
-async function open({ timeout = 5_000, protocol = 2, nodes = 3, latencyMs = 1 } = {}) {
+async function open({ timeout = 5_000, protocol = 2, nodes = 3, latencyMs = 1, features = 0 } = {}) {
   const cluster = await createFakeCluster({ shards: 1, nodes, latencyMs })
+  cluster.features |= features
   const { time, runtime } = cluster
   const wires: Wire[] = []
   const dial: Network['dial'] = (address, handlers) => {
@@ -146,6 +148,12 @@ it.each([
   expect(first.isClosed).toBe(true)
 })
 
+it('a large write on a dead connection to an older node still succeeds', async () => {
+  const { time, cache, first } = await open({ protocol: 1 })
+  first.held = []
+  expect(await time.until(ending(cache.set('page', new Uint8Array(900_000))))).toHaveProperty('ok')
+})
+
 it('a dead connection is replaced after three seconds, however long the timeouts are', async () => {
   const { time, cache, first } = await open({ timeout: 60_000 })
   first.held = []
@@ -153,7 +161,7 @@ it('a dead connection is replaced after three seconds, however long the timeouts
 })
 
 it('the calls of a dead connection keep their order on the new one', async () => {
-  const { time, cache, first } = await open({ nodes: 1, latencyMs: 20 })
+  const { time, cache, first } = await open({ latencyMs: 20 })
   first.held = []
   const writes = []
   for (let step = 0; step < 100; step += 1) {
@@ -197,13 +205,14 @@ it('a node that speaks during the second dial keeps its connection, and gets the
   expect([first.requests.length, events]).toEqual([2, []])
 })
 
-it('a link that receives parts of a frame is alive', async () => {
-  const { time, cache, first, toLeader, every200Ms } = await open()
+it('a link that receives parts of a frame is alive, also if a watch hears of no progress', async () => {
+  const { time, cache, first, toLeader, every200Ms } = await open({ features: FEATURE_WATCHES })
   first.held = []
+  void ending(cache.watch({ prefix: 'a' }).next())
+  void ending(cache.get('warm up'))
   every200Ms(4_500, () => first.handlers.receiving?.())
-  time.timers.after(4_500, first.release)
-  expect(await time.until(cache.get('warm up'))).toBe(0)
-  expect(toLeader().at(-1)).toBe(first)
+  await time.run(4_500)
+  expect([toLeader().at(-1), first.isClosed]).toEqual([first, false])
 })
 
 it.each([
@@ -212,7 +221,7 @@ it.each([
 ])(
   'silence during a large upload to a node of protocol version %i leads to %i connections',
   async (protocol, count) => {
-    const { time, cache, first, toLeader } = await open({ protocol, nodes: 1, timeout: 6_000 })
+    const { time, cache, first, toLeader } = await open({ protocol, nodes: 1, timeout: 9_000 })
     const before = toLeader().length - 1
     first.held = []
     time.timers.after(5_000, first.release)

@@ -115,6 +115,9 @@ test('an earlier invalidation that succeeds does not confirm the running retry o
     await ending(keyspace.invalidate(tags, { signal: AbortSignal.abort() }))
     cluster.script = (request, { address }) =>
       isInvalidation(request) && sequenceOf(request) !== first ? refused('OVERLOADED', address) : 'serve'
+    // The earlier invalidation has lost its reply, and is sent again on the next connection.
+    await sleep(cluster, 1_000)
+    cluster.hub.cut(() => true)
     await earlier
     expect([await cache.get('a'), await other.get('a')]).toEqual([undefined, 'old'])
   }))

@@ -192,10 +192,10 @@ export class Load<V> implements RunningLoad {
     const stored = await waiter.writing(this.#number, copy, budget.withinOuter(write, 'unfinished'))
     this.#limit?.cancel()
     const isStored = stored !== null && stored !== 'unfinished'
-    // Sharing encodes the value once more, which a miss without other callers should not pay for. A newer value is shared too, because a
-    // caller that has given up on the cluster would otherwise start its own loader after waiting for this one.
-    if (!isStored || waiter.hasOthers)
-      waiter.ended(this.#number, shareValue(isStored ? stored.value : value, codec))
+    // Sharing encodes the value once more, which a miss without other callers should not pay for.
+    if (!isStored || (stored.outcome === 'loaded' && waiter.hasOthers))
+      waiter.ended(this.#number, shareValue(value, codec))
+    else if (stored.outcome !== 'loaded') waiter.ended(this.#number, copy, true)
     if (isStored) return stored
     return { outcome: 'not-stored', value: stored === null ? value : (copy(codec) as V) }
   }
@@ -204,7 +204,7 @@ export class Load<V> implements RunningLoad {
    * Writes the value unless the key was deleted or overwritten during the load. Resolves with the key's resulting value, or null if it has
    * none. Never rejects.
    */
-  async #write(fence: Fence, value: V): Promise<Extract<FillResult<V>, { value: V }> | null> {
+  async #write(fence: Fence, value: V): Promise<FillResult<V> | null> {
     try {
       const loaded = { fence, value, metadata: this.#metadata }
       const stored = await storeValue(this.#deps, loaded, this.#deps.times.requestTimeoutMs)

@@ -65,7 +65,7 @@ export class Miss<V> {
         case 'serve':
           return serve(this.#fill, required(seen).entry, 'waited')
         case 'share':
-          return required(this.#sharedResult(false))
+          return this.#sharedResult(false) ?? required(this.#sharedResult(true))
         case 'load-without-lease':
           return this.#run(this.#newLoad().withoutLease(seen?.entry ?? null))
         case 'load-beside-lease':
@@ -162,9 +162,9 @@ export class Miss<V> {
     }
   }
 
-  /** Returns the result of a load that began after the call, or null. A value that is being written counts only with `acceptsUnwritten`. */
-  #sharedResult(acceptsUnwritten: boolean): FillResult<V> | null {
-    const shared = this.#waiter.sharedResult(acceptsUnwritten)
+  /** Returns the result of a load that began after the call, or null. */
+  #sharedResult(isLastResort: boolean): FillResult<V> | null {
+    const shared = this.#waiter.sharedResult(isLastResort)
     if (shared === null) return null
     try {
       const value = shared.replay(this.#fill.codec) as V

@@ -24,8 +24,8 @@ export interface LocalLoads {
   readonly running: readonly LoadState[]
   /** The client's number of loads at the start of the call. */
   readonly knownLoads: number
-  /** Whether a load that started after the call has a result, or a value that it is still writing. */
-  readonly result: 'none' | 'unwritten' | 'ready'
+  /** Whether a load that started after the call has a result, a value that it is still writing, or one that lost to a newer value. */
+  readonly result: 'none' | 'unwritten' | 'superseded' | 'ready'
   /** How long the latest loader took. Infinity until one has ended. */
   readonly loaderMs: number
 }
@@ -65,6 +65,8 @@ export function nextStep(situation: Situation): Step {
       // With a lease, other clients would wait for this load, and then have to load the value themselves anyway.
       return { name: untilTurnMs(situation) > 0 ? 'pause' : 'load-without-lease' }
     case 'away': {
+      // The call has waited for that load, and may have no time left for its own.
+      if (local.result === 'superseded') return { name: 'share' }
       const ms = untilTurnMs(situation)
       return ms > 0 ? { name: 'wait-for-turn', ms } : { name: 'load-without-lease' }
     }
@@ -96,7 +98,7 @@ function mayAcquire({ times, readAt, local }: Situation): boolean {
     if (load.name === 'leased') return load.heldAt > readAt
     return startedAfter(load, local.knownLoads) || !times.loadsIfUnavailable
   }
-  return local.result === 'none' && !local.running.some(mustWaitFor)
+  return (local.result === 'none' || local.result === 'superseded') && !local.running.some(mustWaitFor)
 }
 
 /**

@@ -21,6 +21,8 @@ export interface LoadResult {
   /** The caller that supplied the loader. */
   readonly owner: Waiter
   readonly replay: Replay
+  /** True if the load's write has found a newer value. Callers read that value, unless they have given up on the cluster. */
+  readonly isSuperseded: boolean
 }
 
 /** A key that callers wait for. */
@@ -77,7 +79,8 @@ export class Waiter {
 
   get localLoads(): LocalLoads {
     const { loads, loaderMs, ended, unwritten } = this.#waited
-    const result = this.#mayUse(ended) ? 'ready' : this.#mayUse(unwritten) ? 'unwritten' : 'none'
+    const lesser = this.#mayUse(unwritten) ? 'unwritten' : this.#mayUse(ended) ? 'superseded' : 'none'
+    const result = this.sharedResult(false) === null ? lesser : 'ready'
     return { running: [...loads].map(({ state }) => state), knownLoads: this.knownLoads, result, loaderMs }
   }
 
@@ -144,14 +147,15 @@ export class Waiter {
   }
 
   /** Records the result of a load, unless a later load has ended first: more callers may use that one. */
-  ended(load: number, replay: Replay): void {
-    if (load > (this.#waited.ended?.load ?? 0)) this.#waited.ended = { load, owner: this, replay }
+  ended(load: number, replay: Replay, isSuperseded: boolean = false): void {
+    if (load > (this.#waited.ended?.load ?? 0))
+      this.#waited.ended = { load, owner: this, replay, isSuperseded }
   }
 
   /** Exposes a loaded value while it is being written, so that a caller that times out during the write still gets it. */
   async writing<T>(load: number, replay: Replay, write: Promise<T>): Promise<T> {
     const waited = this.#waited
-    const unwritten = { load, owner: this, replay }
+    const unwritten = { load, owner: this, replay, isSuperseded: false }
     waited.unwritten = unwritten
     try {
       return await write
@@ -160,11 +164,11 @@ export class Waiter {
     }
   }
 
-  /** Returns the result of a load that this caller may share, or null. */
-  sharedResult(acceptsUnwritten: boolean): LoadResult | null {
+  /** Returns the result of a load that this caller may share, or null. An unwritten or superseded value is only a last resort. */
+  sharedResult(isLastResort: boolean): LoadResult | null {
     const { ended, unwritten } = this.#waited
-    if (acceptsUnwritten && this.#mayUse(unwritten)) return unwritten
-    return this.#mayUse(ended) ? ended : null
+    if (isLastResort && this.#mayUse(unwritten)) return unwritten
+    return this.#mayUse(ended) && (isLastResort || ended?.isSuperseded === false) ? ended : null
   }
 
   /** The result of a load that began before the call may be outdated, because the source may have changed in between. */

@@ -87,15 +87,26 @@ test('a load of an uncacheable value does not remove a value that was written du
   expect(await run(other.get('key'))).toBe('newer')
 })
 
-test('a call that has waited for a load beyond awayAfter gets the newer value that this load found', async () => {
+test('a call that has waited for a load beyond awayAfter gets its value, also if a newer one was stored', async () => {
   const { cluster, cache, other, run } = await open()
   await run(cache.getOrSet('key', () => large))
   const source = slow(cluster, 'loaded', 2_500)
   const calls = Promise.all([1, 2].map(() => cache.getOrSet('key', source.loader)))
   await cluster.time.run(2_400)
   await run(other.set('key', 'newer'))
-  expect(await run(calls)).toEqual(['newer', 'newer'])
+  expect(await run(calls)).toEqual(['newer', 'loaded'])
   expect(source.calls).toBe(1)
+})
+
+test('a call that has waited for a load reads the newer value that this load found', async () => {
+  const { cluster, cache, other, run } = await open()
+  await run(other.set('opens a session', 0))
+  const source = slow(cluster, 'loaded', 100)
+  await run(cache.getOrSet('key', () => large))
+  const calls = Promise.all([1, 2].map(() => cache.getOrSet('key', source.loader)))
+  await cluster.time.run(99)
+  await run(other.set('key', 'newer'))
+  expect(await run(calls)).toEqual(['newer', 'newer'])
 })
 
 test('a client warns once about a value that is not cached, and only if it has no error listener', async () => {

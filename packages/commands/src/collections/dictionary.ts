@@ -12,6 +12,8 @@ const HASH_BYTES = 6
 const HASH_END = 2 ** (8 * HASH_BYTES)
 const HASH_WORK = 0.45
 const HASHED_BYTES_PER_WORK = 400
+/** Looking up one of many names. It exceeds the sum of the charges, because V8 takes long to optimise that code. */
+const LOOKUP_WORK = 4
 /** Comparing this many names with each other is faster than converting them to strings. */
 const FEW_MEMBERS = 8
 
@@ -51,6 +53,7 @@ export class Dictionary {
 
   getAll(names: readonly Buffer[]): (Buffer | null)[] {
     if (!this.collection.isHashed) return names.map((name) => this.get(name))
+    this.collection.expectTurnWork(names.length * LOOKUP_WORK)
     const items = this.#itemsOf(names)
     this.tree.locate(items)
     return items.map(({ stored }) => stored)

@@ -1,7 +1,7 @@
 // Limits the sum of the work that clients cause in one turn of a node's event loop (docs/internals/node.md, "A turn's budget").
 //
 // Work is estimated from counts, and not timed, so a seed of the simulator repeats its run. Raft's messages, apply, checkpoints and small
-// requests never ask the budget, so no client can make them wait for it (docs/correctness.md, rule 20).
+// requests never ask the budget (docs/correctness.md, rule 20).
 import assert from 'node:assert/strict'
 import type { Timers } from './timers.ts'
 

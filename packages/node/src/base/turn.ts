@@ -9,9 +9,9 @@ import { asError, type Timers, TurnBudget } from '@quorate/runtime'
  * The phases at the end of a turn, ordered so that all output fits in one frame per peer and one log batch.
  *
  * `apply` follows `log`, so that committed entries are applied while the local and peer disks are busy. All groups apply back to back,
- * which keeps the state machine's code in the CPU cache. `budget` is last, so that no answer waits for the backlog of other clients.
+ * which keeps the state machine's code in the CPU cache. `budget` precedes `peers`, so that heartbeats wait for at most one budget's work.
  */
-const phases = ['admit', 'propose', 'read', 'peers', 'log', 'apply', 'clients', 'budget'] as const
+const phases = ['admit', 'propose', 'read', 'budget', 'peers', 'log', 'apply', 'clients'] as const
 type Phase = (typeof phases)[number]
 
 /**

@@ -59,6 +59,8 @@ interface RunningBatch {
   /** The number of programs that waited when the batch began. */
   readonly waiting: number
   wasSuspended: boolean
+  /** After a pause, the last step encodes many effects whose work is already counted, so it takes the whole budget of its turn. */
+  hasPaused: boolean
 }
 
 const bytesOf = (program: WaitingProgram): number =>
@@ -175,6 +177,7 @@ export class ProgramQueue {
       stamp,
       waiting: this.#waiting.length,
       wasSuspended: false,
+      hasPaused: false,
     }
     return this.#advance(this.#running)
   }
@@ -219,11 +222,12 @@ export class ProgramQueue {
     const step = steps.next()
     if (step.done === true) {
       this.#propose(running)
-      return batch.work - before
+      return running.hasPaused ? Math.max(SLICE_WORK, batch.work - before) : batch.work - before
     }
     running.wasSuspended = true
     const resume = (): void => executor.schedule(() => this.#advance(running))
     if (step.value.length === 0) {
+      running.hasPaused = true
       host.timers.after(YIELD_MS, resume)
       return SLICE_WORK
     }

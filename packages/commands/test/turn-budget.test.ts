@@ -70,6 +70,15 @@ it('reads of sets that take well under an election timeout fit the budget', () =
   expect(refused).toEqual([])
 })
 
+it('a lookup of 25,000 fields leaves the main thread, and one of 20,000 stays', () => {
+  const host = new MemoryHost()
+  host.run([['hset', '{a}h', ...numbers(2_000)]])
+  const limits = [20_000, 25_000].map((count) =>
+    exceededLimit(host.run([['hmget', '{a}h', ...numbers(count)]], { hasTurnBudget: true })),
+  )
+  expect(limits.map(Boolean)).toEqual([false, true])
+})
+
 it('a long read of a stream leaves the main thread before it decodes an entry', () => {
   const host = new MemoryHost()
   host.run(

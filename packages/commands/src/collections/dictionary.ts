@@ -13,7 +13,7 @@ const HASH_END = 2 ** (8 * HASH_BYTES)
 const HASH_WORK = 0.45
 const HASHED_BYTES_PER_WORK = 400
 /** Looking up one of many names. It exceeds the sum of the charges, because V8 takes long to optimise that code. */
-const LOOKUP_WORK = 4
+const LOOKUP_WORK = 2.75
 /** Comparing this many names with each other is faster than converting them to strings. */
 const FEW_MEMBERS = 8
 

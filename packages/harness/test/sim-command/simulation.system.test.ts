@@ -42,7 +42,7 @@ const resultOf = simulateBeforeAll([
   },
   { seed: 1001, seconds: 10, shards: 1, near: true, workload: 'locks' },
   { seed: 4, ...large, slotMoves: true, near: true },
-  { seed: 10, ...large, slotMoves: true },
+  { seed: 13, ...large, slotMoves: true },
 ])
 
 it('simulated seeds keep every guarantee, and each gives the same trace when it runs twice', async () => {
@@ -85,7 +85,7 @@ it('near caches and locks keep every guarantee while their clients are paused', 
 })
 
 it('in two seeds with large programs, nobody sees half a program, no job is lost and no reply stays in rows', () => {
-  const [first, second] = [resultOf(4).tally, resultOf(10).tally]
+  const [first, second] = [resultOf(4).tally, resultOf(13).tally]
   for (const name of [
     'turns during partial apply',
     'crashes during partial apply',

@@ -23,9 +23,19 @@ import {
   type Right,
   type ShardMap,
   type SlotEncoding,
+  COST_UNIT_US,
+  requestCost,
+  type WorkMeter,
+  type AdminRequest,
+  type OperateFrame,
+  type OperationAnswer,
+  retained,
+  decodeBundle,
+  LEVEL_MIN,
+  slotOf,
+  type NearGrant,
 } from '@quorate/protocol'
 import { type Connection, messageOf } from '@quorate/runtime'
-import { ClientActivity } from './client-activity.ts'
 import { CopyRequests } from './copy-requests.ts'
 import { LargeTransfers, type LargeTransfersDeps } from './large-transfers.ts'
 import { LockRequests, type LockRequestsDeps } from './lock-requests.ts'
@@ -39,21 +49,34 @@ import type { HotKeySampler } from '../../observability/hot/hot-key-sampler.ts'
 import type { ServedShard, Service } from '../service.ts'
 import type { FairQueuing } from '../../fairness/fair-queuing.ts'
 import type { Turn } from '../../base/turn.ts'
-import { localOnlyMessage, OperatorRequests, type OperatorRequestsDeps } from './operator-requests.ts'
 import { Outbox, type Outgoing } from './outbox.ts'
-import { beginProgram, type ProgramConnection } from './program-requests.ts'
-import type { Responder } from './responder.ts'
 import { SessionOwnership } from './session-ownership.ts'
-import { beginRead, cloneRead, isCount, type ClientRead } from './read-request.ts'
+import {
+  cloneRead,
+  isCount,
+  type ClientRead,
+  timeOf,
+  omitUnchangedValue,
+  withValueHeader,
+} from './read-request.ts'
 import { RequestBudget } from './request-budget.ts'
 import { type Arrival, groupOf, RequestThrottle, type Ticket } from './request-throttle.ts'
 import { SlotHints } from './slot-hints.ts'
 import { WatchRequests, type WatchRequestsDeps } from './watch-requests.ts'
-import { beginWrite } from './write-requests.ts'
 import type { ClientReport, RequestKind } from '../../status.ts'
 import type { RequestCounts } from '../../observability/request-counts.ts'
 import type { OverloadCounts, PlainErrorCode, Rejection } from '../../base/overloads.ts'
 import { Refusals } from './refusals.ts'
+import { WorkStopwatch } from '../../base/stopwatch.ts'
+import type { AuditLog } from '../../access/audit.ts'
+import { isReadOnlyView, redactView } from '../../access/read-only-view.ts'
+import { MembershipRefusedError } from '../../control/members/membership-request.ts'
+import type { ReadWaiter } from '../../base/read-waiter.ts'
+import type { Requester, ProgramRequest } from '../../base/requests.ts'
+import { admitWrite, isTooFarAhead } from './admit-write.ts'
+import { commandAnswersFor } from './fit-answers.ts'
+import { pageFor, scanFor } from './older-scans.ts'
+import { ProgramRights } from './program-rights.ts'
 
 /**
  * Per-connection limit on unanswered requests, and on the size of their sections and keys (64 MiB). Further requests are refused as
@@ -63,8 +86,9 @@ const CONNECTION_REQUESTS = { requests: 65_536, bytes: 67_108_864 }
 
 const FRAGMENT = clientFrameTypes.fragment
 
-export interface ClientConnectionDeps
-  extends LargeTransfersDeps, LockRequestsDeps, NearRequestsDeps, OperatorRequestsDeps {
+type WriteRequest = Extract<ClientRequest, { type: 'write' }>
+
+export interface ClientConnectionDeps extends LargeTransfersDeps, LockRequestsDeps, NearRequestsDeps {
   readonly service: Service
   readonly watches: WatchRequestsDeps['watches']
   readonly turn: Turn
@@ -77,16 +101,28 @@ export interface ClientConnectionDeps
   readonly access: Pick<AccessControl, 'callerOf'>
   readonly hot: Pick<HotKeySampler, 'counts'>
   readonly fairQueuing: Pick<FairQueuing, 'open' | 'meters'>
+  /** Executes a membership change. Resolves with the change's id, or rejects with the reason. Null if clients may not request changes. */
+  readonly admin: ((request: AdminRequest) => Promise<number>) | null
+  readonly audit: Pick<AuditLog, 'logRefusal' | 'operation'>
+}
+
+/** Callbacks that complete a request. Exactly one of them is called, once. */
+interface Responder {
+  readonly waiter: ReadWaiter
+  /** Pass `wasBlocked` for a request that was meant to wait, to keep it out of the latency metrics. */
+  readonly reply: (reply: ClientReply, wasBlocked?: boolean) => void
+  readonly refused: (code: Rejection) => void
+  readonly denied: () => void
 }
 
 export class ClientConnection {
   readonly map: ClientMapState = new ClientMapState()
-  readonly activity: ClientActivity
+  /** Counts this connection's work for operators (docs/internals/node.md, "Clients' work"). */
+  readonly meter: WorkMeter
   readonly #connection: Connection
   readonly #deps: ClientConnectionDeps
   readonly #outbox: Outbox
   readonly #watches: WatchRequests
-  readonly #operator: OperatorRequests
   readonly #budget: RequestBudget
   readonly #throttle: RequestThrottle
   readonly #refusals: Refusals
@@ -98,8 +134,6 @@ export class ClientConnection {
   readonly #sessions = new SessionOwnership()
   /** Null until the client requests a shard copy, which most clients never do. */
   #copies: CopyRequests | null = null
-  /** Created when the client sends its first program. Only the Redis port sends programs. */
-  #programs: ProgramConnection | null = null
   /** Null until the client sends a large program. */
   #large: LargeTransfers | null = null
   /** Null until the client sends a lock request. */
@@ -109,6 +143,9 @@ export class ClientConnection {
   /** Null until the client has completed the handshake. */
   #caller: Caller | null = null
   #lastReceivedAt: number
+  readonly #connectedAt: number
+  #done = 0
+  #operations = 0
 
   constructor(connection: Connection, deps: ClientConnectionDeps) {
     this.#connection = connection
@@ -116,19 +153,39 @@ export class ClientConnection {
     this.#outbox = new Outbox(connection, this, deps.service)
     this.#refusals = new Refusals(deps.overloads)
     this.#watches = new WatchRequests(connection, this.#outbox, deps)
-    this.#operator = new OperatorRequests(connection, this.#outbox, deps)
     this.#budget = new RequestBudget(CONNECTION_REQUESTS, deps.budget)
     this.#throttle = new RequestThrottle(deps.fairQueuing.open(connection.remote), deps.service, {
       begin: (arrival, ticket) => this.#begin(arrival, ticket),
       overloaded: (arrival, reason) => this.#shed(arrival, reason),
     })
-    this.#lastReceivedAt = deps.service.now()
-    this.activity = new ClientActivity(connection, this.#throttle.flow, deps)
+    this.#connectedAt = this.#lastReceivedAt = deps.service.now()
+    const { flow } = this.#throttle
+    this.meter = deps.fairQueuing.meters.open(() => ({
+      protocol: 'quorate',
+      address: connection.remote,
+      token: flow.token,
+      name: null,
+      link: flow.link,
+    }))
   }
 
   /** Null until the client has completed the handshake. */
   get report(): ClientReport | null {
-    return this.#caller === null ? null : this.activity.report(this.#budget.requests)
+    if (this.#caller === null) return null
+    const { token, heldMs, link } = this.#throttle.flow
+    return {
+      address: this.#connection.remote,
+      token,
+      connectedMsAgo: Math.round(this.#deps.service.now() - this.#connectedAt),
+      underWay: this.#budget.requests,
+      done: this.#done,
+      heldMs: Math.round(heldMs),
+      operations: this.#operations,
+      workMsPerSecond: this.meter.workMsPerSecond,
+      unreadBytes: this.#connection.bufferedBytes,
+      name: null,
+      link,
+    }
   }
 
   /** Records the arrival of the client's last frame as a use of its token. */
@@ -144,7 +201,7 @@ export class ClientConnection {
   receive(bytes: Uint8Array): void {
     if (this.#outbox.isClosed) return
     this.#lastReceivedAt = this.#deps.service.now()
-    this.activity.received(bytes.length)
+    this.meter.charge(COST_UNIT_US * requestCost(0, bytes.length))
     if (bytes[0] === FRAGMENT && this.#caller !== null) return this.#fragment(bytes)
     let frame: ClientFrame
     try {
@@ -163,12 +220,12 @@ export class ClientConnection {
         requestId: frame.requestId,
         json: this.#deps.service.statusJson(caller.rights.has('admin')),
       })
-    if (frame.type === 'admin') return this.#operator.admin(frame, caller)
-    if (frame.type === 'operate') return this.#operator.operate(frame, caller)
+    if (frame.type === 'admin') return this.#admin(frame, caller)
+    if (frame.type === 'operate') return this.#operate(frame, caller)
     if (frame.type === 'locks') return this.#lock(frame.requests, caller)
     if (frame.type === 'claims') return this.#sessions.claim(frame.grants)
     if (frame.type === 'readCorrection') return this.#deps.counts.correct(frame)
-    if (frame.type === 'nodeLink') return void (this.activity.link = frame.node)
+    if (frame.type === 'nodeLink') return void (this.#throttle.flow.link = frame.node)
     if (frame.type === 'copy') return this.#copy(frame, caller)
     if (frame.type === 'watch' || frame.type === 'unwatch') return this.#watches.receive(frame, caller)
     if (frame.type !== 'requests')
@@ -212,7 +269,7 @@ export class ClientConnection {
   ended(): void {
     this.#outbox.close()
     this.#throttle.close()
-    this.activity.close()
+    this.meter.close()
     this.#large?.close()
     this.#locks?.closed()
     this.#copies?.close()
@@ -269,12 +326,45 @@ export class ClientConnection {
   }
 
   /** Logs that the caller attempted something its token does not allow. Keys are not logged. */
-  #denied({ name }: Caller, right: Right): void {
+  readonly #denied = ({ name }: Caller, right: Right): void => {
     this.#deps.audit.logRefusal({ code: 'right_refused', by: name, from: this.#connection.remote, right })
   }
 
+  #admin({ requestId, request }: Extract<ClientFrame, { type: 'admin' }>, { name, rights }: Caller): void {
+    const answer = (change: number | null, reason: string): void =>
+      this.#outbox.send({ type: 'admin', requestId, change, reason })
+    const { admin } = this.#deps
+    // Callers without a token are allowed, because tests send these requests without a token, even from other machines.
+    if (admin === null || (name !== null && !rights.has('admin'))) return answer(null, 'NOT_ALLOWED')
+    admin(request).then(
+      (change) => answer(change, ''),
+      (error: unknown) => answer(null, error instanceof MembershipRefusedError ? error.code : 'FAILED'),
+    )
+  }
+
+  #operate({ requestId, json }: OperateFrame, caller: Caller): void {
+    const answer = (text: string): void => this.#outbox.send({ type: 'operated', requestId, json: text })
+    const { audit, service } = this.#deps
+    const { remote, listensAt } = this.#connection
+    if (caller.rights.has('admin')) {
+      audit.operation(json, caller.name, remote)
+      void service.operate(json).then(answer)
+      return
+    }
+    const message =
+      caller.name === null ? localOnlyMessage(listensAt) : 'the token does not have the admin right'
+    // A caller without a token may view the cluster. A caller with a token needs the `admin` right for that, because an operator has chosen
+    // the token's rights.
+    if (caller.name === null && isReadOnlyView(json)) {
+      void service.operate(json).then((text) => answer(redactView(text, message)))
+      return
+    }
+    audit.logRefusal({ code: 'right_refused', by: caller.name, from: remote, right: 'admin' })
+    answer(JSON.stringify({ ok: false, code: 'NOT_ALLOWED', message } satisfies OperationAnswer))
+  }
+
   #lock(requests: readonly LockRequest[], caller: Caller): void {
-    this.activity.count(requests.length)
+    this.#count(requests.length)
     this.#locks ??= new LockRequests(this.#outbox, this.#budget, this.#refusals, this.#deps)
     if (!this.#locks.receive(requests, caller)) this.#denied(caller, 'write')
   }
@@ -286,7 +376,7 @@ export class ClientConnection {
       service,
       overloads,
       readsLongKeys: (this.#features & FEATURE_LONG_KEYS) !== 0,
-      denied: (who, right) => this.#denied(who, right),
+      denied: this.#denied,
       audit: (who, { type, group }) =>
         audit.operation(JSON.stringify({ do: type === 'begin' ? 'copy' : type, group }), who.name, remote),
       sendMap: () => {
@@ -307,38 +397,6 @@ export class ClientConnection {
       this.#deps,
     )
     return this.#near
-  }
-
-  #read(request: ClientRead, caller: Caller, shard: ServedShard, end: Responder): void {
-    const isAllowed =
-      request.type === 'read'
-        ? mayRead(caller, request.section.keys)
-        : mayReadPrefix(caller, request.section.prefix)
-    // A Redis port counts keys for INFO, which most libraries send by themselves. Its refusal is no sign of misuse, so it is not logged.
-    if (!isAllowed) return isCount(request) ? end.refused('NOT_ALLOWED') : end.denied()
-    const { counts } = this.#deps.hot
-    if (counts !== null && request.type === 'read' && shard.isLeader) counts.read(request.section.keys)
-    const own = cloneRead(request)
-    const reserve = (answers: readonly Answer[]): OverloadReason | null => {
-      this.#hints?.answered(request.section.group, own, answers)
-      return this.#outbox.reserve(answers)
-    }
-    const refused = (code: Rejection): void => {
-      if (code === 'MOVED') this.#hints?.refused(request.section.group, own)
-      end.refused(code)
-    }
-    const near = request.type === 'read' ? request.near : undefined
-    const nearCaller = (near === undefined ? this.#near : this.#nearOf(caller))?.caller(
-      near?.wantsTracking === true,
-    )
-    beginRead(shard, own, nearCaller ?? null, {
-      waiter: end.waiter,
-      reply: end.reply,
-      refused,
-      reserve,
-      activity: this.activity,
-      features: this.#features,
-    })
   }
 
   #fragment(bytes: Uint8Array): void {
@@ -425,29 +483,171 @@ export class ClientConnection {
       refused('NOT_ALLOWED')
     }
     const end: Responder = { reply, refused, denied, waiter: arrival }
-    if (request.type === 'write')
-      beginWrite(request, caller, shard, end, {
-        service: this.#deps.service,
-        hot: this.#deps.hot,
-        sessions: this.#sessions,
-        hints: this.#hints,
-        features: this.#features,
-        nearClient: this.#near?.client ?? null,
-      })
-    else if (request.type === 'program') beginProgram(request, caller, shard, end, this.#programConnection())
+    if (request.type === 'write') this.#write(request, caller, shard, end)
+    else if (request.type === 'program') this.#program(request, caller, shard, end)
     else this.#read(request, caller, shard, end)
   }
 
-  #programConnection(): ProgramConnection {
-    return (this.#programs ??= {
-      service: this.#deps.service,
-      hot: this.#deps.hot,
-      sessions: this.#sessions,
-      activity: this.activity,
-      outbox: this.#outbox,
-      hints: this.#hints,
-      logDenial: (caller, right) => this.#denied(caller, right),
-    })
+  #read(request: ClientRead, caller: Caller, shard: ServedShard, end: Responder): void {
+    const isAllowed =
+      request.type === 'read'
+        ? mayRead(caller, request.section.keys)
+        : mayReadPrefix(caller, request.section.prefix)
+    // A Redis port counts keys for INFO, which most libraries send by themselves. Its refusal is no sign of misuse, so it is not logged.
+    if (!isAllowed) return isCount(request) ? end.refused('NOT_ALLOWED') : end.denied()
+    const { counts } = this.#deps.hot
+    if (counts !== null && request.type === 'read' && shard.isLeader) counts.read(request.section.keys)
+    const own = cloneRead(request)
+    const { requestId } = own
+    const { group } = own.section
+    const { waiter } = end
+    const refused = (code: Rejection): void => {
+      if (code === 'MOVED') this.#hints?.refused(group, own)
+      end.refused(code)
+    }
+    const near = own.type === 'read' ? own.near : undefined
+    const nearRequests = near === undefined ? this.#near : this.#nearOf(caller)
+    const nearCaller = nearRequests?.caller(near?.wantsTracking === true) ?? null
+    const versions = near?.versions
+    const answers = (whole: readonly Answer[], age?: number | null, grant?: NearGrant): void => {
+      const given =
+        versions === undefined ? whole : whole.map((answer, at) => omitUnchangedValue(answer, versions[at]))
+      this.#hints?.answered(group, own, given)
+      const overload = this.#outbox.reserve(given)
+      if (overload !== null) return refused(overload)
+      if (grant !== undefined)
+        end.reply({ type: 'answers', requestId, leaderTime: timeOf(shard), answers: given, grant })
+      else if (age === undefined)
+        end.reply({ type: 'answers', requestId, leaderTime: timeOf(shard), answers: given })
+      else end.reply({ type: 'answers', requestId, leaderTime: shard.clock, answers: given, age })
+    }
+    if (own.type === 'scan') {
+      const scan = { ...scanFor(this.#features, own.section), stopwatch: this.#newStopwatch() }
+      const page: typeof answers = (whole, age, grant) =>
+        answers(
+          whole.map((one) => this.#withWork(pageFor(this.#features, one), [scan])),
+          age,
+          grant,
+        )
+      return shard.read({ keys: [], scan, answers: page, refused, waiter }, nearCaller)
+    }
+    const { section, how } = own
+    const { keys } = section
+    const found: typeof answers =
+      own.isHeaderRead === true
+        ? (whole, age, grant) => answers(whole.map(withValueHeader), age, grant)
+        : answers
+    if (how === undefined) shard.read({ keys, answers: found, refused, waiter }, nearCaller)
+    else shard.relaxedRead({ keys, answers: found, refused, waiter }, how, nearCaller)
+  }
+
+  #write(
+    request: WriteRequest,
+    caller: Caller,
+    shard: ServedShard,
+    { reply, refused, denied }: Responder,
+  ): void {
+    const { service, hot } = this.#deps
+    const { requestId, group } = request
+    const section = retained(request.section)
+    const own: WriteRequest = { type: 'write', requestId, group, section }
+    const { leaderTime } = shard
+    const admission = admitWrite(section, { group, caller, leaderTime })
+    if (admission.type === 'refused') return refused(admission.code)
+    if (admission.type === 'denied') return denied()
+    if (admission.type === 'late')
+      return reply({
+        type: 'refused',
+        requestId,
+        code: 'LATE',
+        leader: null,
+        leaderTime: admission.leaderTime,
+      })
+    const { header } = admission
+    // Only the leader checks session ownership. Any other node redirects the client to the leader, which checks it then.
+    if (leaderTime !== null && header.session !== null && !this.#sessions.mayUse(header.session, caller))
+      return refused('SESSION_EXPIRED')
+    if (leaderTime !== null) hot.counts?.changed(section)
+    const requester: Requester = {
+      answers: (whole) => {
+        this.#hints?.answered(group, own, whole)
+        const [first] = whole
+        if (first?.type === 'applied' && first.result.type === 'sessionOpened')
+          this.#sessions.opened(first.result.session, caller)
+        const answers = commandAnswersFor(this.#features, whole)
+        reply({ type: 'answers', requestId, leaderTime: timeOf(shard), answers })
+      },
+      refused: (code) => {
+        if (code === 'MOVED') this.#hints?.refused(group, own)
+        refused(code)
+      },
+      open: (code) => reply({ type: 'open', requestId, code, leader: service.leaderHint(group) }),
+    }
+    shard.write(section, header, requester, this.#near?.client ?? null)
+  }
+
+  #program(
+    given: Extract<ClientRequest, { type: 'program' }>,
+    caller: Caller,
+    shard: ServedShard,
+    end: Responder,
+  ): void {
+    const { service, hot } = this.#deps
+    const { requestId } = given
+    const { group, attempt, key, body, isLarge = false } = given.section
+    const { leaderTime } = shard
+    if (!caller.rights.has(attempt === null ? 'read' : 'write')) return end.denied()
+    if (leaderTime === null) return end.refused('NOT_LEADER')
+    const bundle = isLarge ? null : decodeBundle(body)
+    hot.counts?.read(bundle?.map((one) => one.key) ?? [key])
+    const waiter = attempt === null ? end.waiter : undefined
+    const program: ProgramRequest = {
+      waiter,
+      key,
+      slot: slotOf(key),
+      body,
+      caller: new ProgramRights(caller, service, this.#denied),
+      stopwatch: this.#newStopwatch(),
+      bundle: bundle?.map((one) => ({
+        slot: slotOf(one.key),
+        body: one.body,
+        caller: new ProgramRights(caller, service, this.#denied),
+        stopwatch: this.#newStopwatch(),
+        followsPrevious: one.followsPrevious,
+        isSkipped: one.isSkipped,
+      })),
+      reportsVersions: given.section.reportsVersions === true && bundle === null,
+      usedKeys: [],
+      blockedUntil: null,
+    }
+    const refused = (code: Rejection): void => {
+      if (code === 'MOVED') this.#hints?.refused(group, given)
+      end.refused(code)
+    }
+    const answers = (untimed: readonly Answer[]): void => {
+      const all = untimed.map((one) => this.#withWork(one, program.bundle ?? [program]))
+      const overload = attempt === null && !isLarge ? this.#outbox.reserve(all) : null
+      if (overload !== null) return refused(overload)
+      this.#hints?.answered(group, given, all)
+      end.reply(
+        { type: 'answers', requestId, leaderTime: timeOf(shard), answers: all },
+        program.blockedUntil !== null,
+      )
+    }
+    if (attempt === null && !isLarge)
+      return shard.read({ keys: [key], program, answers, refused, waiter }, null)
+    const requester: Requester = {
+      answers,
+      refused,
+      open: (code) => end.reply({ type: 'open', requestId, code, leader: service.leaderHint(group) }),
+    }
+    if (attempt === null) return shard.runLargeProgram(program, null, requester)
+    if (!service.hasLevel(LEVEL_MIN)) return refused('not_ready')
+    if (isTooFarAhead(attempt.notAfter, leaderTime))
+      return end.reply({ type: 'refused', requestId, code: 'LATE', leader: null, leaderTime })
+    if (!this.#sessions.mayUse(attempt.session, caller)) return refused('SESSION_EXPIRED')
+    if (isLarge) shard.runLargeProgram(program, attempt, requester)
+    else shard.runProgram(program, attempt, requester)
   }
 
   #reply(request: ClientRequest, reply: ClientReply, kind: RequestKind = kindOf(request)): void {
@@ -456,10 +656,30 @@ export class ClientConnection {
         ? this.#largeTransfers().answered(request, reply)
         : reply
     if (framed === 'slow_client') return this.#overloaded(request, framed)
-    this.#deps.counts.replied(kind, framed ?? reply)
-    this.activity.replied(framed ?? reply)
+    const sent = framed ?? reply
+    this.#deps.counts.replied(kind, sent)
+    this.#done += 1
+    this.#count(sent.type === 'answers' ? sent.answers.length : 0)
     if (framed !== null) this.#queue(framed)
     else this.#deps.turn.at('clients', this.#flush)
+  }
+
+  #count(operations: number): void {
+    this.#operations += operations
+    this.meter.charge(COST_UNIT_US * requestCost(operations, 0))
+  }
+
+  #newStopwatch(): WorkStopwatch {
+    return new WorkStopwatch(this.#deps.service, this.meter)
+  }
+
+  /** Adds the measured work to the answer of a program or a key scan. Only a node's link can decode it. */
+  #withWork(answer: Answer, timed: readonly { readonly stopwatch?: WorkStopwatch | undefined }[]): Answer {
+    if (this.#throttle.flow.link === null || answer.type !== 'applied') return answer
+    const { position, result } = answer
+    if (result.type !== 'program' && result.type !== 'keys') return answer
+    const workUs = timed.map(({ stopwatch }) => Math.round(stopwatch?.us ?? 0))
+    return { type: 'applied', position, result: { ...result, workUs } }
   }
 
   readonly #queue = (reply: Outgoing): void => {
@@ -491,5 +711,9 @@ const kindOf = (request: ClientRequest): RequestKind =>
   request.type === 'write' || (request.type === 'program' && request.section.attempt !== null)
     ? 'write'
     : 'read'
+
+/** Suggests 127.0.0.1 only if the port listens on all addresses, because a port bound to a specific address is not reachable there. */
+const localOnlyMessage = (listensAt: string | undefined): string =>
+  `this node accepts cluster changes only from its own machine: ${listensAt === undefined ? 'connect to 127.0.0.1 on that machine' : 'connect from that machine'}, or start the node with --allow-admin`
 
 const VERSIONS = `this node supports protocol versions ${PROTOCOL_VERSION_MIN} to ${PROTOCOL_VERSION_MAX}`

@@ -13,6 +13,8 @@ import {
   REPLIES_HEADER_BYTES,
   sendFrame,
   type ServerFrame,
+  SENT_BYTES_PER_US,
+  type WorkMeter,
 } from '@quorate/protocol'
 import type { Connection } from '@quorate/runtime'
 import { answersFrameBytes } from './fit-answers.ts'
@@ -27,7 +29,7 @@ export type Outgoing = ClientReply | NearNotice
 export interface OutboxOwner {
   /** The map that the client has. */
   readonly map: { readonly epoch: number }
-  readonly activity?: { sent(frameBytes: number): void }
+  readonly meter?: Pick<WorkMeter, 'charge'>
   close(): void
 }
 
@@ -125,6 +127,6 @@ export class Outbox {
     if (this.#connection.bufferedBytes > CLIENT_BUFFER_BYTES) return this.#owner.close()
     this.#lastSentAt = this.#clock.now()
     const length = sendFrame(this.#connection, frame)
-    this.#owner.activity?.sent(length)
+    this.#owner.meter?.charge(length / SENT_BYTES_PER_US)
   }
 }

@@ -1,18 +1,6 @@
-// Dispatches client reads to their shards.
-import {
-  type Answer,
-  type ClientReply,
-  type ClientRequest,
-  type NearGrant,
-  type OverloadReason,
-  valueHeaderOf,
-} from '@quorate/protocol'
-import type { NearCaller } from '../../shard/near/invalidation-barrier.ts'
+// Copies the reads of clients, and trims their answers.
+import { type Answer, type ClientRequest, valueHeaderOf } from '@quorate/protocol'
 import type { ServedShard } from '../service.ts'
-import type { Rejection } from '../../base/overloads.ts'
-import type { ReadWaiter } from '../../base/read-waiter.ts'
-import type { ClientActivity } from './client-activity.ts'
-import { pageFor, scanFor } from './older-scans.ts'
 
 export type ClientRead = Extract<ClientRequest, { type: 'read' | 'scan' }>
 
@@ -32,57 +20,7 @@ export function cloneRead(request: ClientRead): ClientRead {
   }
 }
 
-/** Dispatches the read to its shard. `request` must not reference the frame's buffer. */
-export function beginRead(
-  shard: ServedShard,
-  request: ClientRead,
-  nearCaller: NearCaller | null,
-  end: {
-    readonly waiter: ReadWaiter
-    readonly reply: (reply: ClientReply) => void
-    readonly refused: (code: Rejection) => void
-    /** Reserves buffer space for the answers until they are sent. Returns null on success, otherwise the overload reason. */
-    readonly reserve: (answers: readonly Answer[]) => OverloadReason | null
-    readonly activity: ClientActivity
-    /** The bits of the client's hello. */
-    readonly features: number
-  },
-): void {
-  const { refused, waiter } = end
-  const { requestId } = request
-  const versions = request.type === 'read' ? request.near?.versions : undefined
-  const answers = (whole: readonly Answer[], age?: number | null, grant?: NearGrant): void => {
-    const given =
-      versions === undefined ? whole : whole.map((answer, at) => omitUnchangedValue(answer, versions[at]))
-    const overload = end.reserve(given)
-    if (overload !== null) return refused(overload)
-    if (grant !== undefined)
-      end.reply({ type: 'answers', requestId, leaderTime: timeOf(shard), answers: given, grant })
-    else if (age === undefined)
-      end.reply({ type: 'answers', requestId, leaderTime: timeOf(shard), answers: given })
-    else end.reply({ type: 'answers', requestId, leaderTime: shard.clock, answers: given, age })
-  }
-  if (request.type === 'scan') {
-    const scan = { ...scanFor(end.features, request.section), stopwatch: end.activity.newStopwatch() }
-    const page: typeof answers = (whole, age, grant) =>
-      answers(
-        whole.map((one) => end.activity.withWork(pageFor(end.features, one), [scan])),
-        age,
-        grant,
-      )
-    return shard.read({ keys: [], scan, answers: page, refused, waiter }, nearCaller)
-  }
-  const { section, how } = request
-  const { keys } = section
-  const found: typeof answers =
-    request.isHeaderRead === true
-      ? (whole, age, grant) => answers(whole.map(withValueHeader), age, grant)
-      : answers
-  if (how === undefined) shard.read({ keys, answers: found, refused, waiter }, nearCaller)
-  else shard.relaxedRead({ keys, answers: found, refused, waiter }, how, nearCaller)
-}
-
-function withValueHeader(answer: Answer): Answer {
+export function withValueHeader(answer: Answer): Answer {
   if (answer.type !== 'applied' || answer.result.type !== 'entry') return answer
   return { ...answer, result: { ...answer.result, value: valueHeaderOf(answer.result.value) } }
 }
@@ -90,7 +28,7 @@ function withValueHeader(answer: Answer): Answer {
 /**
  * Omits the value from a hit if the client already has that version. This is safe because a key's version uniquely identifies its value.
  */
-function omitUnchangedValue(answer: Answer, known: number | undefined): Answer {
+export function omitUnchangedValue(answer: Answer, known: number | undefined): Answer {
   if (answer.type !== 'applied' || answer.result.type !== 'entry' || answer.result.version !== known)
     return answer
   return { ...answer, result: { type: 'unchanged', version: known } }

@@ -81,7 +81,6 @@ import { AddressAnnouncer } from './address-announcer.ts'
 import type { ResolvedNodeOptions } from './resolve-options.ts'
 import { ClusterJoiner, type JoinerOptions } from './cluster-joiner.ts'
 import { TransferTracker } from '../replication/group/transfer-tracker.ts'
-import { RecentElections } from '../replication/group/recent-elections.ts'
 import { LeaderChangeLogger } from './leader-change-logger.ts'
 import type { NodeAddresses } from './node-address.ts'
 import { PeerDispatcher } from './peer-dispatcher.ts'
@@ -185,7 +184,6 @@ export class NodeDeps implements NodeContext {
   readonly #spaceReporter = new SpaceReporter(this)
   readonly #idleGc: IdleGc
   readonly transfers: TransferTracker = new TransferTracker(() => this.now())
-  readonly recentElections: RecentElections = new RecentElections()
   readonly #leaderChangeLogger: LeaderChangeLogger
 
   constructor(start: NodeStart) {
@@ -385,7 +383,6 @@ export class NodeDeps implements NodeContext {
     if (hosted === undefined) return
     if (!hosted.replica.isLeader) hosted.sender.stop()
     this.transfers.changed(hosted.replica)
-    this.recentElections.changed(hosted.replica, this.now())
     this.#leaderChangeLogger.changed(hosted.replica)
   }
 

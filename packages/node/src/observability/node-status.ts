@@ -166,11 +166,12 @@ export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
   const now = deps.now()
   const shards = [...deps.replicas.all()].map((hosted): ShardStatus => {
     const { group } = hosted.replica
-    const status = {
+    const electionsWon = hosted.replica.recentElections.count(now)
+    return {
       ...shardStatus(hosted, deps.map, deps.checkpointer.durableIndex(group)),
-      ...deps.recentElections.statusOf(hosted.replica, now),
+      ...(electionsWon !== null && { electionsWon }),
+      ...(deps.followerSpace.isDeclining(group) && { declining: true }),
     }
-    return deps.followerSpace.isDeclining(group) ? { ...status, declining: true } : status
   })
   const slotMoves = deps.slotMoves.moves.map(({ id, from, to, slots, back }) => {
     return { move: id, from, to, left: slots.length, back }

@@ -20,7 +20,6 @@ import { WriteAdmission } from './write-admission.ts'
 import { executeRead, type ReadCallbacks } from './execute-read.ts'
 import { HostedShard } from './hosted-shard.ts'
 import type { ReplicaHost } from '../replication/group/host.ts'
-import { holdsLease } from './leader-lease.ts'
 import { ShardLocks } from './locks/shard-locks.ts'
 import type { NearCaller } from './near/invalidation-barrier.ts'
 import { ShardBarriers } from './near/shard-barriers.ts'
@@ -64,6 +63,14 @@ const READS_WAITING_MAX = 4_096
  */
 const headroomFor = (bytes: number): number => Math.min(HEADROOM_FACTOR * bytes, QUEUED_BYTES / 2)
 
+/** The components that all shards of a node share. */
+export interface ShardDeps {
+  readonly nearClients: NearClients
+  readonly watches: Watches
+  readonly programs: ProgramExecutor
+  readonly largePrograms: LargeProgramExecutor
+}
+
 export class Shard implements ReplicaBehaviour {
   readonly replica: Replica<ShardState>
   /** The interface through which slot moves access this shard. */
@@ -92,15 +99,8 @@ export class Shard implements ReplicaBehaviour {
   readonly #notifier: KeyspaceNotifier
   readonly #programs: ShardPrograms
 
-  constructor(
-    host: ReplicaHost,
-    replica: Replica<ShardState>,
-    hashes: StateHashes,
-    nearClients: NearClients,
-    watches: Watches,
-    executor: ProgramExecutor,
-    large: LargeProgramExecutor,
-  ) {
+  constructor(host: ReplicaHost, replica: Replica<ShardState>, hashes: StateHashes, shared: ShardDeps) {
+    const { nearClients, watches, programs: executor, largePrograms: large } = shared
     this.#host = host
     this.replica = replica
     this.#barriers = new ShardBarriers(host, replica, nearClients)
@@ -466,6 +466,25 @@ export class Shard implements ReplicaBehaviour {
     this.#ticks.refuseAll(code)
     this.#leases.refuseAll(code)
   }
+}
+
+/**
+ * Returns true if the leader may serve lease reads now (docs/correctness.md, rule 7; D5, D6). No other leader can have been elected during
+ * the lease, so the commit index covers every acknowledged write. The Raft core checks terms, transfers and voters, and the node checks for
+ * stalls and clock drift.
+ *
+ * The node checks the lease when a read arrives, never by a timer. It ignores heartbeats sent before its last stall, or before its wall
+ * and monotonic clocks moved 50 ms apart, as after a suspend. With a lease, the read notes the commit index and the leader's reading of
+ * the log clock, and waits only for that index to be applied. Without a lease, it waits for a round of confirmations.
+ */
+function holdsLease(host: ReplicaHost, replica: Replica<ShardState>): boolean {
+  // A quiesced leader has not processed the newest heartbeat confirmations yet (decision 12).
+  replica.catchUp()
+  if (!replica.isLeader) return false
+  const now = host.now()
+  const { raft } = replica
+  const sentAt = raft.confirmedSentAt(now)
+  return sentAt !== null && sentAt > host.quiet.leaseVoidedAt() && now < raft.leaseUntil(now)
 }
 
 /**

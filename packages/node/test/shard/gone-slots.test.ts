@@ -12,7 +12,7 @@ import { expect, it } from 'vitest'
 import type { ReplicaHost } from '../../src/replication/group/host.ts'
 import type { Replica } from '../../src/replication/group/replica.ts'
 import type { StateHashes } from '../../src/replication/group/state-hashes.ts'
-import { Shard } from '../../src/shard/shard.ts'
+import { Shard, type ShardDeps } from '../../src/shard/shard.ts'
 import { bareNearClients } from '../support/near-clients.ts'
 import { noWatches } from '../support/no-watches.ts'
 
@@ -64,8 +64,7 @@ function shardWith({ gone, isSettled = true, admission = 'open', storedAnswerByt
     host as unknown as ReplicaHost,
     replica as unknown as Replica<ShardState>,
     {} as unknown as StateHashes,
-    bareNearClients(),
-    noWatches,
+    { nearClients: bareNearClients(), watches: noWatches } as ShardDeps,
   )
   return { shard, taken }
 }

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest'
 import type { ReplicaHost } from '../../src/replication/group/host.ts'
 import type { ReadRequest } from '../../src/base/requests.ts'
 import type { Replica } from '../../src/replication/group/replica.ts'
-import { Shard } from '../../src/shard/shard.ts'
+import { Shard, type ShardDeps } from '../../src/shard/shard.ts'
 import type { StateHashes } from '../../src/replication/group/state-hashes.ts'
 import { bareNearClients } from '../support/near-clients.ts'
 import { noWatches } from '../support/no-watches.ts'
@@ -114,8 +114,7 @@ function shardOf(world: World): Shard {
     host as unknown as ReplicaHost,
     replica as unknown as Replica<ShardState>,
     {} as unknown as StateHashes,
-    bareNearClients(),
-    noWatches,
+    { nearClients: bareNearClients(), watches: noWatches } as ShardDeps,
   )
 }
 

@@ -9,11 +9,7 @@ import { SnapshotSender } from '../../replication/checkpoint/snapshot-sender.ts'
 import type { ReplicaHost } from '../../replication/group/host.ts'
 import { Replica } from '../../replication/group/replica.ts'
 import { StateHashes } from '../../replication/group/state-hashes.ts'
-import type { NearClients } from '../../shard/near/near-clients.ts'
-import type { LargeProgramExecutor } from '../../shard/programs/large/large-executor.ts'
-import type { ProgramExecutor } from '../../shard/programs/program-executor.ts'
-import { Shard } from '../../shard/shard.ts'
-import type { Watches } from '../../shard/watch/watches.ts'
+import { Shard, type ShardDeps } from '../../shard/shard.ts'
 import { restoreState } from './restore-state.ts'
 
 export interface HostedReplica {
@@ -25,14 +21,10 @@ export interface HostedReplica {
   readonly hashes: StateHashes
 }
 
-export interface HostReplicaDeps {
+export interface HostReplicaDeps extends ShardDeps {
   readonly host: ReplicaHost
   readonly storage: Storage
   readonly checkpointer: Checkpointer
-  readonly nearClients: NearClients
-  readonly watches: Watches
-  readonly programs: ProgramExecutor
-  readonly largePrograms: LargeProgramExecutor
   readonly joining: { readonly clusterId: string | null }
   /** The monotonic time of the process start, in ms. */
   readonly startedAt: number
@@ -70,18 +62,7 @@ export async function hostReplica(
   const firstIndex = recovered.compacted.index + 1
   const replica = new Replica(host, { ...start, raft, state, generation, firstIndex })
   const hashes = new StateHashes(host, replica)
-  const shard =
-    group === META_GROUP
-      ? null
-      : new Shard(
-          host,
-          replica as Replica<ShardState>,
-          hashes,
-          deps.nearClients,
-          deps.watches,
-          deps.programs,
-          deps.largePrograms,
-        )
+  const shard = group === META_GROUP ? null : new Shard(host, replica as Replica<ShardState>, hashes, deps)
   if (shard !== null) replica.behaviour = shard
   const sender = new SnapshotSender(host, replica, deps, newSnapshotId)
   const receiver = new SnapshotReceiver(host, replica, deps, (identity, fresh) =>

@@ -8,7 +8,7 @@ import type { Proposals, QueuedSection } from './proposals.ts'
 
 export interface EntrySourceDeps {
   readonly group: number
-  readonly clock: Pick<LeaderClock, 'stamp'>
+  readonly clock: Pick<LeaderClock, 'read'>
   readonly proposals: Pick<Proposals, 'appended'>
   readonly lastStamp: number
   /** Monotonic time in ms. */
@@ -82,7 +82,7 @@ export class EntrySource {
    * floating-point field.
    */
   #makeEntry({ index, term, bytes, configuration }: EntryMeta): LogEntry {
-    const stamp = this.#deps.clock.stamp()
+    const stamp = this.#deps.clock.read()
     if (configuration !== undefined) {
       const payload = retainedPayload([encodeConfiguration(configuration)])
       return { index, term, type: 'configuration', stamp, payload }

@@ -41,12 +41,6 @@ export class LeaderClock {
     return this.#clock.read(now, this.#quorumClock().read(now))
   }
 
-  /** Returns the stamp of an entry appended now. */
-  stamp(): number {
-    const now = this.#deps.host.now()
-    return this.#clock.stamp(now, this.#quorumClock().read(now))
-  }
-
   /** Returns how far the log clock is ahead of the voters' wall clocks, or 0 if that is within the tolerance. */
   leadMs(): number {
     const now = this.#deps.host.now()

@@ -1,23 +1,44 @@
 // One replica of one group. Steps the Raft core with inputs, and executes the resulting effects in the order that effects.ts requires.
-import { asError } from '@quorate/runtime'
+import { asError, Pacer } from '@quorate/runtime'
 import { type Answer, decodeConfiguration, type GroupMessage } from '@quorate/protocol'
-import { type Configuration, type Effects, InvariantViolation, noEffects, type Raft } from '@quorate/raft'
+import {
+  type Configuration,
+  type Effects,
+  InvariantViolation,
+  noEffects,
+  type Raft,
+  type Envelope,
+} from '@quorate/raft'
 import type { ReplicatedState } from '@quorate/state-machine'
 import { DamagedRowError, DamageError, type LogEntry, StoreFailedError } from '@quorate/storage'
 import { fixed } from '../../base/settings.ts'
 import { ApplyLoop } from './apply-loop.ts'
 import { completeInput, type ReplicaInput } from './complete-input.ts'
-import { EntryPacing } from './entry-pacing.ts'
 import { EntrySource } from './entry-source.ts'
 import type { InputRecorder, NodeReplica, ReplicaHost } from './host.ts'
 import { LeaderClock } from './leader-clock.ts'
 import { RaftMessageSender } from './message-sender.ts'
 import { Proposals } from './proposals.ts'
 import type { ReplicaBehaviour, ReplicaDeps } from './replica-deps.ts'
-import { UnsyncedWrites } from './unsynced-writes.ts'
+import { RecentEventCounter } from '../../base/recent-events.ts'
+
+/**
+ * Once this many bytes are queued, they are proposed without waiting. Otherwise one round trip per entry would limit the throughput of
+ * large values on a busy thread.
+ */
+const PIPELINED_BYTES = 65_536
 
 /** A `removed` replica is no longer a member and sends nothing, but its record and rows have yet to be deleted. */
 export type ReplicaCondition = 'live' | 'stopped' | 'condemned' | 'removed'
+
+interface UnsyncedWrite {
+  /** The log's ticket for the last record of this write. */
+  readonly ticket: number
+  /** The sequence number that the Raft core assigned to this write. */
+  readonly number: number
+  /** The messages that may be sent only after the write is synced. */
+  after: readonly Envelope[]
+}
 
 export class Replica<State extends ReplicatedState = ReplicatedState> implements NodeReplica {
   readonly group: number
@@ -43,6 +64,8 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   snapshotsInstalled = 0
   /** How often this replica became leader because it found no leader, and because a leader asked it to. */
   readonly termsWon: { elections: number; transfers: number } = { elections: 0, transfers: 0 }
+  /** The elections won because a leader was lost. The first election after a start replaces nobody, and does not count. */
+  readonly recentElections: RecentEventCounter = new RecentEventCounter()
   /** First index that the log still holds. */
   firstIndex: number
   behaviour: ReplicaBehaviour | null = null
@@ -53,19 +76,24 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   readonly #host: ReplicaHost
   readonly #sender: RaftMessageSender
   readonly #entries: EntrySource
-  readonly #pacing: EntryPacing
+  /** Batches sections while earlier entries are in flight, because each entry has a fixed cost on every replica (docs/internals/node.md, "Pacing"). */
+  readonly #pacer: Pacer
   readonly #inputs: ReplicaInput[] = []
-  readonly #unsynced = new UnsyncedWrites()
+  /** Ordered by ticket. */
+  readonly #unsynced: UnsyncedWrite[] = []
   #stepping = false
+  /** Invariant: true exactly while the node's group commit counts this group. */
+  #isInFlight = false
   #closed = false
   #wasLeader = false
+  #hasKnownLeader = false
   /** The last term that a leader asked this replica to campaign for. */
   #transferTerm = 0
 
   constructor(host: ReplicaHost, deps: ReplicaDeps<State>) {
     this.#host = host
     this.#sender = new RaftMessageSender(host, this)
-    this.#pacing = new EntryPacing(host, this)
+    this.#pacer = new Pacer(host, () => host.turn.at('propose', this.proposeQueued))
     this.group = deps.group
     this.incarnation = deps.incarnation
     this.raft = deps.raft
@@ -130,11 +158,6 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   /** Returns how far L is ahead of the wall clock (docs/internals/time.md, "Absolute times"). Only a leader knows; others return 0. */
   clockLeadMs(): number {
     return this.isLeader ? this.#clock.leadMs() : 0
-  }
-
-  /** Returns the stamp for the next log entry, for a section that depends on it. */
-  nextStamp(): number {
-    return this.#clock.stamp()
   }
 
   /** Steps the Raft core with an input. Any follow-up inputs that the step triggers are handled before this returns. */
@@ -211,19 +234,14 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
 
   /** Records that the log is synced up to `ticket`. Returns true if later writes are still waiting for a sync. */
   synced(ticket: number): boolean {
-    this.#synced(ticket)
-    return !this.#unsynced.isEmpty
-  }
-
-  #synced(ticket: number): void {
-    const done = this.#unsynced.takeSynced(ticket)
+    const waiting = this.#unsynced.findIndex((one) => one.ticket > ticket)
+    const done = this.#unsynced.splice(0, waiting === -1 ? this.#unsynced.length : waiting)
     const number = done.at(-1)?.number
-    if (number === undefined) return
-    if (this.condition === 'condemned') return
     // Report the sync to the Raft core first, and only then send the messages that were waiting for it.
-    this.step({ type: 'persisted', number })
+    if (number !== undefined) this.step({ type: 'persisted', number })
     // The step above may have quarantined the replica, which must then send nothing before its quarantine record is on disk.
     for (const { after } of done) if (!this.#isMuted()) this.#sender.send(after)
+    return this.#unsynced.length > 0
   }
 
   /** True if the replica is quarantined or closed. Messages that were waiting for a sync must then not be sent. */
@@ -243,17 +261,46 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
 
   #propose(when: 'now' | 'whenDue'): void {
     while (this.proposals.queued) {
-      if (when === 'whenDue' && this.isLeader && !this.#pacing.isDue()) return
+      if (when === 'whenDue' && this.isLeader && !this.#isDue()) return
       if (this.isLeader) this.#host.groupCommit.entryDue()
       // If the batch does not fit, keep it queued, because the Raft core would drop all of it.
       if (this.isLeader && !this.raft.hasCapacityFor(this.proposals.nextBytes)) return
       const batch = this.proposals.takeBatch()
       this.#entries.propose(batch)
-      if (this.isLeader) this.#pacing.proposing()
+      if (this.isLeader) {
+        this.#pacer.sent(this.raft.lastIndex - this.raft.commitIndex)
+        this.#setInFlight(true)
+      }
       this.step({ type: 'propose', bytes: batch.reduce((sum, section) => sum + section.bytes.length, 0) })
       // Sections remain only if the replica was quarantined during the step, so that the core neither appended nor dropped them.
       for (const section of this.#entries.takeProposed() ?? []) section.requester.refused('REPLICA_STOPPED')
     }
+  }
+
+  /** Returns true if the next entry should be proposed now. It is asked again whenever an entry commits. */
+  #isDue(): boolean {
+    const { raft, proposals, apply } = this
+    // Clients are blocked on a slot move, so its sections never wait.
+    if (proposals.queuedBytes >= PIPELINED_BYTES || proposals.hasUnbatchable) return true
+    const inFlight = raft.lastIndex - raft.commitIndex
+    // The thread is idle while apply reads rows, but it reads them for one entry at a time, so more entries would only queue up.
+    if (inFlight > 0 && apply.isHeldUpByStore) return false
+    if (!this.#pacer.allows(inFlight)) return false
+    if (!this.#host.groupCommit.delays(this.#isInFlight)) return true
+    this.#host.turn.at('propose', this.proposeQueued)
+    return false
+  }
+
+  /** Called when all entries are committed, or the replica no longer leads. */
+  #drained(): void {
+    this.#pacer.drained()
+    this.#setInFlight(false)
+  }
+
+  #setInFlight(isInFlight: boolean): void {
+    if (isInFlight === this.#isInFlight) return
+    this.#isInFlight = isInFlight
+    this.#host.groupCommit.inFlightChanged(isInFlight)
   }
 
   /** Stops the replica after applying an entry threw, and records what led to that. */
@@ -273,7 +320,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     this.apply.stop()
     this.#host.event({ code: 'replica_stopped', group: this.group, reason })
     this.#host.eligibility.resign(this)
-    this.#end('REPLICA_STOPPED')
+    this.#end()
   }
 
   /**
@@ -297,10 +344,10 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     this.reason = reason
     this.apply.stop()
     this.#inputs.length = 0
-    this.#unsynced.clear()
+    this.#unsynced.length = 0
     this.#host.journal.append({ kind: 'condemned', group: this.group, incarnation: this.incarnation, reason })
     this.#host.event({ code: 'replica_condemned', group: this.group, reason })
-    this.#end('REPLICA_STOPPED')
+    this.#end()
     this.#host.leadershipChanged(this.group)
   }
 
@@ -333,22 +380,22 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     if (this.#closed) return
     this.condition = 'removed'
     this.close()
-    this.#end('REPLICA_STOPPED')
+    this.#end()
   }
 
   /** Closes the replica: nothing is stepped, applied or sent any more. */
   close(): void {
     this.#closed = true
-    this.#pacing.drained()
+    this.#drained()
     this.#inputs.length = 0
-    this.#unsynced.clear()
+    this.#unsynced.length = 0
     this.apply.stop()
     this.#host.leadershipChanged(this.group)
   }
 
-  #end(code: 'REPLICA_STOPPED'): void {
-    this.#pacing.drained()
-    this.proposals.refuseQueued(code)
+  #end(): void {
+    this.#drained()
+    this.proposals.refuseQueued('REPLICA_STOPPED')
     this.proposals.leadershipLost()
     this.behaviour?.ended()
     this.#host.memory.setDirtyBytes(this.group, this.#overlayBytes)
@@ -383,7 +430,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     for (const tag of effects.readsDropped) this.behaviour?.readsDropped(tag)
     for (const read of effects.reads) this.behaviour?.readsConfirmed(read.tag, read.index)
     if (effects.commitIndex === null || this.condition !== 'live') return
-    if (effects.commitIndex === this.raft.lastIndex) this.#pacing.drained()
+    if (effects.commitIndex === this.raft.lastIndex) this.#drained()
     if (isSmallAppend(written) && !this.isLeader) this.apply.advanceLazily(effects.commitIndex)
     else this.apply.advance(effects.commitIndex)
     if (this.proposals.queued) this.#host.turn.at('propose', this.proposeQueued)
@@ -404,18 +451,20 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
       if (entries.length > 0)
         ticket = this.#host.journal.append({ group, incarnation, kind: 'entries', entries })
       if (ticket === 0) throw new Error('a persist effect has neither a hard state nor entries')
-      this.#unsynced.add({ ticket, number: persist.number, after: sendAfterPersist })
+      this.#unsynced.push({ ticket, number: persist.number, after: sendAfterPersist })
       this.waitsForDisk()
       return
     }
-    if (sendAfterPersist.length > 0 && !this.#unsynced.delay(sendAfterPersist))
-      this.#sender.send(sendAfterPersist)
+    if (sendAfterPersist.length === 0) return
+    const newest = this.#unsynced.at(-1)
+    if (newest === undefined) this.#sender.send(sendAfterPersist)
+    else newest.after = [...newest.after, ...sendAfterPersist]
   }
 
   #dropped(reason: NonNullable<Effects['dropped']>): void {
     const batch = this.#entries.takeProposed()
     if (batch === null) return
-    if (this.raft.commitIndex === this.raft.lastIndex) this.#pacing.drained()
+    if (this.raft.commitIndex === this.raft.lastIndex) this.#drained()
     const code =
       reason === 'uncommittedFull' ? 'write_queue' : reason === 'transferring' ? 'not_ready' : 'NOT_LEADER'
     for (const section of batch) section.requester.refused(code)
@@ -423,14 +472,20 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
 
   #statusChanged(): void {
     if (this.isLeader && !this.#wasLeader) this.#beginClock()
-    if (this.isLeader && !this.#wasLeader)
-      this.termsWon[this.raft.currentTerm === this.#transferTerm ? 'transfers' : 'elections'] += 1
+    if (this.isLeader && !this.#wasLeader) this.#countTerm()
+    this.#hasKnownLeader ||= this.raft.leader !== null
     if (!this.isLeader && this.#wasLeader) this.proposals.leadershipLost()
-    if (!this.isLeader) this.#pacing.drained()
+    if (!this.isLeader) this.#drained()
     if (this.isLeader !== this.#wasLeader) this.#emitLeadershipEvent()
     this.#wasLeader = this.isLeader
     this.behaviour?.roleChanged()
     this.#host.leadershipChanged(this.group)
+  }
+
+  #countTerm(): void {
+    const isTransfer = this.raft.currentTerm === this.#transferTerm
+    this.termsWon[isTransfer ? 'transfers' : 'elections'] += 1
+    if (!isTransfer && this.#hasKnownLeader) this.recentElections.record(this.#host.now())
   }
 
   #emitLeadershipEvent(): void {

@@ -24,7 +24,6 @@ export class LogClock {
   #readAt = 0
   #anchor = 0
   #since = 0
-  #lastStamp = 0
   #latest = 0
 
   /**
@@ -34,12 +33,11 @@ export class LogClock {
   begin(lastStamp: number, stampedAt: number): void {
     this.#anchor = lastStamp
     this.#since = stampedAt
-    this.#lastStamp = lastStamp
     this.#latest = lastStamp
     this.#readAt = stampedAt
   }
 
-  /** Returns the log clock at `now` (monotonic, in ms). `agreed` is null if no majority has reported its clocks recently. */
+  /** Returns the log clock at `now` (monotonic, in ms). It never goes back, so it also stamps entries. `agreed` is null if no majority has reported its clocks recently. */
   read(now: number, agreed: QuorumTime | null): number {
     let time = this.#anchor + (now - this.#since)
     if (agreed !== null) {
@@ -74,12 +72,6 @@ export class LogClock {
     if (this.#latest <= wallMs + 2 * limits.clockSkewMs) return 0
     const time = this.#anchor + (now - this.#since) - (now - this.#readAt) * SLEW_RATE
     return Math.floor(Math.max(this.#latest, time) - wallMs)
-  }
-
-  /** Returns the stamp of an entry appended now. */
-  stamp(now: number, agreed: QuorumTime | null): number {
-    this.#lastStamp = Math.max(this.#lastStamp, this.read(now, agreed))
-    return this.#lastStamp
   }
 }
 

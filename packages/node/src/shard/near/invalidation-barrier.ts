@@ -167,23 +167,21 @@ export class InvalidationBarrier {
 
   /** Like `program`, but for a large one. Near caches lose the whole slot, because listing its keys would delay heartbeats. */
   changeOfSlot(slot: number, requester: Requester): Requester {
-    const waiting = this.program(null, requester)
-    return {
-      answers: (answers) => {
-        this.#keys.blockSlot(slot, this.#keys.invalidateSlots([slot]))
-        waiting.answers(answers)
-      },
-      refused: (code) => waiting.refused(code),
-      open: (code) => waiting.open(code),
-    }
+    return this.#blockingSlot(slot, requester, () => this.#keys.invalidateSlots([slot]))
   }
 
   /** Like `changeOfSlot`, but for a large program without effects. It may have seen any key of the slot, or its expiry, at one moment. */
   readOfSlot(slot: number, requester: Requester): Requester {
+    return this.#blockingSlot(slot, requester, () =>
+      this.#keys.awaitedForSlot(slot, this.#deps.replica.state.clock),
+    )
+  }
+
+  #blockingSlot(slot: number, requester: Requester, awaited: () => readonly Invalidation[]): Requester {
     const waiting = this.program(null, requester)
     return {
       answers: (answers) => {
-        this.#keys.blockSlot(slot, this.#keys.awaitedForSlot(slot, this.#deps.replica.state.clock))
+        this.#keys.blockSlot(slot, awaited())
         waiting.answers(answers)
       },
       refused: (code) => waiting.refused(code),

@@ -158,7 +158,7 @@ export class ProgramQueue {
     this.#isBatchDue = false
     const { host, replica, executor } = this.#deps
     const { state } = replica
-    const stamp = replica.nextStamp()
+    const stamp = replica.leaderTime()
     for (const program of this.#late.drop(this.#waiting, limits.sectionCommands, stamp))
       this.#waitingBytes -= bytesOf(program)
     const programs = this.#waiting.slice(0, this.#runsAlone ? 1 : limits.sectionCommands)

@@ -14,7 +14,7 @@ const EDGE_BYTES = 256 * 1_024
 const newSource = (): EntrySource =>
   new EntrySource({
     group: 1,
-    clock: { stamp: () => 1 },
+    clock: { read: () => 1 },
     proposals: { appended: () => {} },
     lastStamp: 0,
     now: () => 0,

@@ -97,7 +97,7 @@ test.each([
 test('the newest entry is cached until it is applied or covered by a snapshot', () => {
   const source = new EntrySource({
     group: 1,
-    clock: { stamp: () => 1 },
+    clock: { read: () => 1 },
     proposals: { appended: () => {} },
     lastStamp: 0,
     now: () => 0,

@@ -34,7 +34,7 @@ it("a leader's clock extrapolates the agreed time, and polls it at most every 10
   expect(clock.read()).toBe(5_000)
   ahead = 9_000
   nowMs = 9
-  expect([clock.read(), clock.stamp(), polls]).toEqual([5_009, 5_009, 1])
+  expect([clock.read(), clock.read(), polls]).toEqual([5_009, 5_009, 1])
   nowMs = 10
   expect([clock.read(), polls]).toEqual([9_010, 2])
 })
@@ -94,8 +94,8 @@ describe('the log clock', () => {
   it('the log clock starts at the stamp of the last log entry and advances with monotonic time', () => {
     const clock = new LogClock()
     clock.begin(1_000, 50)
-    expect(clock.stamp(50, null)).toBe(1_000)
-    expect(clock.stamp(80, null)).toBe(1_030)
+    expect(clock.read(50, null)).toBe(1_000)
+    expect(clock.read(80, null)).toBe(1_030)
   })
 
   it('the log clock jumps forward to an agreed clock that is ahead', () => {
@@ -132,7 +132,7 @@ describe('the log clock', () => {
         const now = right * rate
         // The others report their clocks with each heartbeat. In between the leader carries them on by its own clock.
         if (right % 50 < gapMs) heard = [right, right].map((wallMs) => ({ wallMs, receivedAt: now }))
-        const stamp = clock.stamp(now, agreedTime([{ wallMs: now, receivedAt: now }, ...heard], now))
+        const stamp = clock.read(now, agreedTime([{ wallMs: now, receivedAt: now }, ...heard], now))
         worst = Math.max(worst, stamp - right)
       }
       expect(worst).toBeLessThanOrEqual(limits.clockSkewMs + 100)
@@ -144,7 +144,7 @@ describe('the log clock', () => {
     const clock = new LogClock()
     clock.begin(0, 0)
     expect(clock.read(60_000, all(60_000))).toBe(60_000)
-    const stamp = clock.stamp(60_700, { reached: 30_700, atMost: 60_700 })
+    const stamp = clock.read(60_700, { reached: 30_700, atMost: 60_700 })
     expect(stamp).toBe(60_700)
     expect(clock.read(61_700, { reached: 31_700, atMost: 61_700 })).toBe(stamp + 1_000)
   })
@@ -155,7 +155,7 @@ describe('the log clock', () => {
     let before = 5_000
     const steps = new Set<number>()
     for (let now = 100; now <= 60_000; now += 100) {
-      const time = clock.stamp(now, all(now))
+      const time = clock.read(now, all(now))
       if (time > now + 2 * limits.clockSkewMs) steps.add(time - before)
       before = time
     }
@@ -171,7 +171,6 @@ describe('the log clock', () => {
           .tuple(fc.integer({ min: 0, max: 10_000_000 }), fc.nat(100_000))
           .map(([reached, more]) => ({ reached, atMost: reached + more })),
       ),
-      stamp: fc.boolean(),
     })
     fc.assert(
       fc.property(
@@ -182,9 +181,9 @@ describe('the log clock', () => {
           clock.begin(last, 0)
           let now = 0
           let before = last
-          for (const { elapsed, agreed, stamp } of steps) {
+          for (const { elapsed, agreed } of steps) {
             now += elapsed
-            const time = stamp ? clock.stamp(now, agreed) : clock.read(now, agreed)
+            const time = clock.read(now, agreed)
             expect(time).toBeGreaterThanOrEqual(before)
             expect(Number.isSafeInteger(time)).toBe(true)
             before = time

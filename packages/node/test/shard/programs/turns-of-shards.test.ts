@@ -46,7 +46,7 @@ it('no two shards encode thousands of effects in one turn', async () => {
         group,
         raft,
         isLeader: true,
-        nextStamp: () => caller.now,
+        leaderTime: () => caller.now,
         proposeAll: () => undefined,
         proposals,
       },

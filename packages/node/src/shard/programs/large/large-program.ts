@@ -88,7 +88,7 @@ export class LargeProgram {
     const { host, replica, large } = this.#deps
     const { state } = replica
     const attempt = this.#attempt
-    const stamp = replica.nextStamp()
+    const stamp = replica.leaderTime()
     const answers = new QueryAnswers(host, replica, this.#request)
     const run: Run = { owner, answers, base: state.appliedIndex, stamp, timer: null }
     if (attempt === null && !isServed(state.slotOwner(this.#request.slot).state))

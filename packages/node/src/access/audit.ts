@@ -1,6 +1,7 @@
 // The audit log of clients' operations and refused attempts. Refusal lines are rate-limited, because a refused client may retry immediately
 // and indefinitely.
 import type { NodeEvent } from '../event.ts'
+import { parseObject } from '../base/json.ts'
 
 /** Rate limit for refusal lines: the burst size and the sustained lines per second. */
 const BURST = 100
@@ -44,7 +45,7 @@ export class AuditLog {
 
   /** Logs an operation that changes the cluster, before it is executed. `json` is untrusted client input. */
   operation(json: string, by: string | null, from: string): void {
-    const operation = parseOperation(json)
+    const operation = parseObject(json, withoutHashes)
     if (operation === null || operation['do'] === 'view') return
     // Operations bypass the rate limit, so that a flood of refusals cannot suppress them.
     this.#event({ code: 'operation', by, from, operation })
@@ -53,12 +54,3 @@ export class AuditLog {
 
 /** Token hashes are not secret, but they are useless to a reader of the log. */
 const withoutHashes = (name: string, value: unknown): unknown => (name === 'hash' ? undefined : value)
-
-function parseOperation(json: string): Record<string, unknown> | null {
-  try {
-    const value: unknown = JSON.parse(json, withoutHashes)
-    return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : null
-  } catch {
-    return null
-  }
-}

@@ -1,8 +1,8 @@
 // Size-limited records of client activity, for the status and the metrics.
+import { RECENT_MS } from './recent-events.ts'
 
 /** The status lists at most this many recent clients, each for ten minutes. */
 const CLIENTS_MAX = 16
-const RETENTION_MS = 600_000
 /**
  * Limits metric cardinality, because each token is a series and any number of tokens can be created. Further tokens are grouped under
  * `OTHER_TOKENS`, which is not a valid token name.
@@ -23,7 +23,7 @@ export class RecentClients<Info extends { readonly address: string }> {
 
   find(address: string): Info | undefined {
     const record = this.#records.get(address)
-    return record !== undefined && this.#now() - record.at < RETENTION_MS ? record.info : undefined
+    return record !== undefined && this.#now() - record.at < RECENT_MS ? record.info : undefined
   }
 
   note(info: Info): void {
@@ -36,7 +36,7 @@ export class RecentClients<Info extends { readonly address: string }> {
   list(): (Info & { readonly lastMsAgo: number })[] {
     const now = this.#now()
     return [...this.#records.values()]
-      .filter(({ at }) => now - at < RETENTION_MS)
+      .filter(({ at }) => now - at < RECENT_MS)
       .map(({ info, at }) => ({ ...info, lastMsAgo: Math.round(now - at) }))
   }
 }

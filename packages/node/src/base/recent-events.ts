@@ -1,7 +1,8 @@
 // Counts how often something has happened in the last ten minutes, for `quorate doctor`.
 import type { RecentCount } from '../status.ts'
 
-const WINDOW_MS = 600_000
+/** The status reports events for ten minutes. All kinds share this time, because one may explain another. */
+export const RECENT_MS = 600_000
 /** Bounds the memory. A higher count would not change the diagnosis. */
 const EVENTS_MAX = 100
 
@@ -16,7 +17,7 @@ export class RecentEventCounter {
 
   /** Returns null if no event is recent. */
   count(now: number): RecentCount | null {
-    const recent = this.#times.filter((at) => now - at < WINDOW_MS)
+    const recent = this.#times.filter((at) => now - at < RECENT_MS)
     const lastAt = recent.at(-1)
     return lastAt === undefined ? null : { count: recent.length, lastMsAgo: Math.round(now - lastAt) }
   }

@@ -1,9 +1,9 @@
 // Constants that several components of a node use, and settings that tests reduce. Every other constant is defined in the file that uses
 // it. The relations between these values are asserted when a node is created.
 import { FRAGMENT_BYTES, LEVEL, FIRST_LEVEL, limits } from '@quorate/protocol'
+import { DELAY_MS_MAX } from '@quorate/runtime'
 
-const MIB = 1_048_576
-const TIMER_MS_MAX = 2_147_483_647
+export const MIB = 1_048_576
 
 /** Settings that tests reduce: log sizes, and intervals of checkpoints and checks. */
 export interface NodeSettings {
@@ -126,11 +126,11 @@ export function completeSettings(partial: Partial<NodeSettings> | undefined): No
   )
     throw new RangeError(`fragmentBytes must be an integer between 1 and ${FRAGMENT_BYTES}`)
   if (settings.stateHashEvery < 1) throw new RangeError('stateHashEvery must be at least 1')
-  // A delay above `TIMER_MS_MAX` overflows the timer, which would then fire immediately.
-  if (settings.scrubMs < 1 || settings.scrubMs > TIMER_MS_MAX)
-    throw new RangeError(`scrubMs must be between 1 and ${TIMER_MS_MAX}`)
-  if (settings.balanceLeadersMs < 0 || settings.balanceLeadersMs > TIMER_MS_MAX)
-    throw new RangeError(`balanceLeadersMs must be between 0 and ${TIMER_MS_MAX}`)
+  // A delay above `DELAY_MS_MAX` overflows the timer, which would then fire immediately.
+  if (settings.scrubMs < 1 || settings.scrubMs > DELAY_MS_MAX)
+    throw new RangeError(`scrubMs must be between 1 and ${DELAY_MS_MAX}`)
+  if (settings.balanceLeadersMs < 0 || settings.balanceLeadersMs > DELAY_MS_MAX)
+    throw new RangeError(`balanceLeadersMs must be between 0 and ${DELAY_MS_MAX}`)
   if (settings.replaceAfterMs < 0 || !Number.isFinite(settings.replaceAfterMs))
     throw new RangeError('replaceAfterMs must be a finite, non-negative number')
   for (const name of ['initialLevel', 'supportedLevel'] as const)

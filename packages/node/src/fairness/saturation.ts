@@ -1,6 +1,7 @@
 // Notices that clients' work fills a thread of this node, for `quorate doctor` (docs/internals/node.md, "Clients' work").
 import type { CpuLoad } from '@quorate/runtime'
 import type { NodeStatus, Saturation } from '../status.ts'
+import { RECENT_MS } from '../base/recent-events.ts'
 
 const SAMPLE_MS = 1_000
 /** Scripts pause for 1 ms after each 5 ms, so a thread that they fill is not busy all the time. */
@@ -9,8 +10,6 @@ const BUSY_FRACTION_MIN = 0.8
 const FULL_MS_MIN = 3_000
 /** A process that is stopped, swapped or denied its CPU seems busy too. Below this work of clients, the cause lies elsewhere. */
 const WORK_MS_PER_SECOND_MIN = 100
-/** The status reports elections and lost links for as long, and the saturation may explain them. */
-const RETENTION_MS = 600_000
 
 export interface SaturationDeps {
   readonly effort: Pick<CpuLoad, 'busyMs'> | undefined
@@ -34,7 +33,7 @@ export class SaturationDetector {
   }
 
   statusAt(now: number): Pick<NodeStatus, 'saturation'> {
-    if (this.#last === null || now - this.#last.to >= RETENTION_MS) return {}
+    if (this.#last === null || now - this.#last.to >= RECENT_MS) return {}
     const { thread, from, to } = this.#last
     return { saturation: { thread, forMs: Math.round(to - from), lastMsAgo: Math.round(now - to) } }
   }

@@ -4,9 +4,7 @@ import type { NodeContext } from '../base/context.ts'
 import type { PeerTransport } from '../replication/links/peer-transport.ts'
 import type { MapHolder } from '../control/members/map-holder.ts'
 import type { MetaGroup } from '../control/members/meta-group.ts'
-
-/** How often the join request is repeated until the map has the new addresses. */
-const ANNOUNCE_MS = 250
+import { JOIN_RETRY_MS } from './bootstrap.ts'
 
 export interface AddressAnnouncerDeps extends Pick<NodeContext, 'self' | 'now'> {
   readonly map: Pick<MapHolder, 'node'>
@@ -30,7 +28,7 @@ export class AddressAnnouncer {
     const own = this.#deps.ownNode()
     if (registered.peerAddress === own.peerAddress && registered.clientAddress === own.clientAddress) return
     if (now() < this.#nextAt) return
-    this.#nextAt = now() + ANNOUNCE_MS
+    this.#nextAt = now() + JOIN_RETRY_MS
     const frame = { type: 'join' as const, ...own }
     pairs.broadcast(frame)
     meta.join(self, frame)

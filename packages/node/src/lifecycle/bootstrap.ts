@@ -55,7 +55,7 @@ interface Seed {
 /** The number of replicas per group, if the cluster has enough nodes. */
 export const REPLICAS = 3
 /** The retry interval for join requests. */
-const JOIN_RETRY_MS = 250
+export const JOIN_RETRY_MS = 250
 /** How often to log which nodes this node is waiting for, in ms. */
 const WAIT_LOG_INTERVAL_MS = 5_000
 

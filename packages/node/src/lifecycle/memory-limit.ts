@@ -2,8 +2,7 @@
 import type { ProcessMemory } from '@quorate/runtime'
 import type { NodeEvent } from '../event.ts'
 import { baseBytes, type MemorySizes, memorySizes, neededBytes } from '../replication/group/memory-sizes.ts'
-
-const MIB = 1_048_576
+import { MIB } from '../base/settings.ts'
 
 /** Throws a RangeError if there is not enough memory to cache `requested` bytes of entries. If `memory` is undefined, there is no limit. */
 export function resolveMemorySizes(

@@ -161,8 +161,7 @@ function loadStatus(
 }
 
 export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
-  const { storage } = deps
-  const { dirId, boot, clusterId } = storage.identity
+  const { dirId, boot, clusterId } = deps.storage.identity
   const now = deps.now()
   const shards = [...deps.replicas.all()].map((hosted): ShardStatus => {
     const { group } = hosted.replica
@@ -194,9 +193,9 @@ export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
     maxBytes: deps.map.bytesMax,
     ...(!isDefaultRedisSettings(deps.plan.record.plan.redis) && { redis: deps.plan.record.plan.redis }),
     ...drainStatus(deps),
-    lowOnSpace: storage.lowOnSpace,
+    lowOnSpace: deps.storage.lowOnSpace,
     ...diskStatus(deps),
-    log: logStatus(storage.log.stats, deps.eligibility.meanWriteMs),
+    log: logStatus(deps.storage.log.stats, deps.eligibility.meanWriteMs),
     memory: memoryStatus(deps),
     ...(deps.effort !== undefined && { busyMs: Math.round(deps.effort.busyMs()) }),
     clockAheadMs: deps.peerHealth.clockAheadMs(),

@@ -11,13 +11,14 @@ import {
   topicKinds,
   type TopicScope,
 } from '@quorate/protocol'
+import { keyName } from '@quorate/state-machine'
 import type { AccessControl } from '../access/access.ts'
 import { type Caller, haveSameReadAccess } from '../access/caller.ts'
 import type { Broker } from './broker.ts'
 import { mayList, mayPublish, mayReceive, maySetEvents, maySubscribe } from '../access/channel-rights.ts'
 import type { Job } from './jobs.ts'
 import { topicMessage } from './cluster-bus.ts'
-import { idOf, type Receiver, type Topic } from './topics.ts'
+import type { Receiver, Topic } from './topics.ts'
 
 /**
  * Maximum subscriptions of one kind per connection, and maximum names per call. The limit exists because the node checks them all in one
@@ -88,7 +89,7 @@ export class BrokerClient implements PubSubClient {
     const caller = this.#caller()
     checkCount(this.#broker, names.length)
     for (const name of names) checkName(name)
-    const added = names.filter((name) => !own.has(idOf(name)))
+    const added = names.filter((name) => !own.has(keyName(name)))
     checkCount(this.#broker, own.size + added.length)
     const limit = topics.exceededLimit(kind, added)
     if (limit !== null) throw this.#broker.overloaded(limit)
@@ -96,7 +97,7 @@ export class BrokerClient implements PubSubClient {
     this.#reader = caller
     subscribers.add(this)
     return names.map((name) => {
-      if (own.has(idOf(name))) return own.size
+      if (own.has(keyName(name))) return own.size
       const topic = topics.join(kind, name, this.#receiver)
       bus.broadcast(topicMessage(topic))
       return own.set(topic.id, topic).size
@@ -107,7 +108,7 @@ export class BrokerClient implements PubSubClient {
     const { topics, bus, subscribers } = this.#broker
     const own = this.#own[kind]
     const counts = names.map((name) => {
-      const topic = own.get(idOf(name))
+      const topic = own.get(keyName(name))
       if (topic === undefined) return own.size
       own.delete(topic.id)
       topics.leave(topic, this.#receiver)

@@ -1,5 +1,6 @@
 // The channels and patterns that have subscribers, on this node or on a peer.
 import { type ChannelMessage, Glob, type TopicKind } from '@quorate/protocol'
+import { keyName } from '@quorate/state-machine'
 import type { Job } from './jobs.ts'
 
 /** Subscription limits per node. The limit for patterns is lower, because every message is matched against all patterns. */
@@ -9,9 +10,6 @@ const bounds = {
 } as const
 
 const familyOf = (kind: TopicKind): keyof typeof bounds => (kind === 'pattern' ? 'patterns' : 'channels')
-
-export const idOf = (name: Uint8Array): string =>
-  Buffer.from(name.buffer, name.byteOffset, name.length).toString('latin1')
 
 export interface Receiver {
   receive(message: ChannelMessage, pattern: Uint8Array | null): void
@@ -43,7 +41,7 @@ export class Topics {
   }
 
   find(kind: TopicKind, name: Uint8Array): Topic | undefined {
-    return this.#tables[kind].get(idOf(name))
+    return this.#tables[kind].get(keyName(name))
   }
 
   all(kind: TopicKind): Iterable<Topic> {
@@ -103,7 +101,7 @@ export class Topics {
   }
 
   #open(kind: TopicKind, name: Uint8Array): Topic {
-    const id = idOf(name)
+    const id = keyName(name)
     const known = this.#tables[kind].get(id)
     if (known !== undefined) return known
     const glob = kind === 'pattern' ? new Glob(name) : null

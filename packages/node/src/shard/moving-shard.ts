@@ -1,5 +1,13 @@
 // The shard interface that slot moves use, on both the source and the target.
-import type { Answer, GroupId, MoveSection, MoveStep, Section, StagedEntry } from '@quorate/protocol'
+import {
+  type Answer,
+  type GroupId,
+  type MoveSection,
+  type MoveStep,
+  type Section,
+  type StagedEntry,
+  limits,
+} from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
 import type { DirtyKeys } from './dirty-keys.ts'
 
@@ -70,6 +78,14 @@ export function moveSection(
 }
 
 export const noKey: Uint8Array = new Uint8Array(0)
+export const allSlots: readonly number[] = Array.from({ length: limits.slots }, (_, slot) => slot)
+
+/** Returns the slots as a bitmap: bit `slot & 7` of byte `slot >> 3`. */
+export function slotBitmap(slots: Iterable<number>): Uint8Array {
+  const bits = new Uint8Array(limits.slots / 8)
+  for (const slot of slots) bits[slot >> 3] = (bits[slot >> 3] ?? 0) | (1 << (slot & 7))
+  return bits
+}
 
 /** A page of rows is complete once it reaches 256 KiB. */
 export const PAGE_BYTES = 262_144

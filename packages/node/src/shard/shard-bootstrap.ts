@@ -3,6 +3,7 @@ import { encodeSection, limits, type ShardMap } from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
 import type { ReplicaHost } from '../replication/group/host.ts'
 import type { Replica } from '../replication/group/replica.ts'
+import { slotBitmap, allSlots } from './moving-shard.ts'
 
 export class ShardBootstrap {
   readonly #host: ReplicaHost
@@ -30,9 +31,7 @@ export class ShardBootstrap {
     if (replica.condition !== 'live' || replica.state.appliedIndex < replica.raft.commitIndex) return
     const foundedAt = this.pendingEpoch(map)
     if (foundedAt === null) return
-    const slots = new Uint8Array(limits.slots / 8)
-    for (const [slot, owner] of map.slots.entries())
-      if (owner === replica.group) slots[slot >> 3] = (slots[slot >> 3] ?? 0) | (1 << (slot & 7))
+    const slots = slotBitmap(allSlots.filter((slot) => map.slots[slot] === replica.group))
     this.#isBootstrapping = true
     const again = (): void => {
       this.#isBootstrapping = false

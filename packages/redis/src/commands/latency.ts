@@ -10,6 +10,7 @@ import {
 } from '@quorate/commands'
 import type { Commands } from '../context.ts'
 import { help } from './help.ts'
+import { shown } from '../protocol/failure-of.ts'
 
 interface Subcommand {
   readonly arguments: readonly [min: number, max: number]
@@ -17,11 +18,6 @@ interface Subcommand {
 }
 
 const NO_MONITOR = "Quorate has no latency monitor. Use SLOWLOG GET, or the node's Prometheus metrics."
-
-/** Errors repeat at most this much of an argument. */
-const SHOWN_BYTES = 128
-
-const shown = (word: Buffer | undefined): string => word?.toString('latin1', 0, SHOWN_BYTES) ?? ''
 
 function graph([event]: readonly Buffer[]): never {
   throw new CommandError(`ERR No samples available for event '${shown(event)}'`)

@@ -11,6 +11,7 @@ import {
 import type { Commands, Context } from '../context.ts'
 import type { SlowEntry } from '../state/slow-log.ts'
 import { help } from './help.ts'
+import { shown } from '../protocol/failure-of.ts'
 
 const DEFAULT_COUNT = 10
 
@@ -25,11 +26,10 @@ const replyOf = ({ id, at, durationMs, argv, address, name }: SlowEntry): Reply 
 
 function slowlog([subcommand, ...args]: readonly Buffer[], { server: { slowLog } }: Context): Reply {
   const word = keywordOf(subcommand)
-  const shown = subcommand?.toString('latin1', 0, 128)
   if (word === 'GET') {
     if (args.length > 1)
       throw new CommandError(
-        `ERR unknown subcommand or wrong number of arguments for '${shown}'. Try SLOWLOG HELP.`,
+        `ERR unknown subcommand or wrong number of arguments for '${shown(subcommand)}'. Try SLOWLOG HELP.`,
       )
     const count = args[0] === undefined ? DEFAULT_COUNT : parseInteger(args[0])
     if (count === null || count < -1)
@@ -41,7 +41,7 @@ function slowlog([subcommand, ...args]: readonly Buffer[], { server: { slowLog }
   }
   if (word === 'HELP') return help('slowlog', args)
   if (word !== 'LEN' && word !== 'RESET')
-    return unsupported(`ERR unknown subcommand '${shown}'. Try SLOWLOG HELP.`)
+    return unsupported(`ERR unknown subcommand '${shown(subcommand)}'. Try SLOWLOG HELP.`)
   if (args.length > 0) throw new CommandError(wrongArgumentCount(`slowlog|${word.toLowerCase()}`))
   if (word === 'LEN') return slowLog.entries().length
   slowLog.reset()

@@ -32,7 +32,7 @@ import { exceedsRow } from '../keyspace/values.ts'
 import { tooManyArgumentBytes } from '../programs/leader.ts'
 import { ARGUMENTS_MAX, type SkippedCommand } from '../protocol/command-reader.ts'
 import type { PortReply } from '../protocol/reply.ts'
-import { errorReplyOf } from '../protocol/failure-of.ts'
+import { errorReplyOf, SHOWN_BYTES } from '../protocol/failure-of.ts'
 import { unpooledWords } from '../protocol/unpooled.ts'
 
 const executor: CommandExecutor = async (request, context) => {
@@ -55,9 +55,6 @@ export const commands: Commands = {
   ...scriptCommands,
   ...programCommands,
 }
-
-/** The unknown-command error truncates the name and the arguments to this length. */
-const SHOWN_BYTES = 128
 
 const definitions = new Map(Object.entries(commands))
 

@@ -5,10 +5,7 @@ import { backgroundTimer } from '../state/port-runtime.ts'
 
 export interface ShardStatus {
   readonly group: number
-  readonly role: string
-  readonly pinnedBytes: number
   /** 0 means no limit. */
-  readonly bytesMax: number
   readonly databases?: readonly { readonly bytes: number }[]
 }
 

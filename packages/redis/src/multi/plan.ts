@@ -10,19 +10,13 @@
 // no order.
 //
 // In a `MULTI` of several databases, a script without a declared key runs in the slot of the first command that has one.
-import {
-  CommandError,
-  type CommandSettings,
-  crossSlot,
-  defaultSettings,
-  parseCopy,
-  parseDatabase,
-} from '@quorate/commands'
+import { CommandError, type CommandSettings, crossSlot, defaultSettings, parseCopy } from '@quorate/commands'
 import { slotOf } from '@quorate/protocol'
 import { checkSlots, commonSlotOf } from '../cluster/slots.ts'
 import type { Request } from '../context.ts'
 import { type Piece, splitBySlot } from '../keyspace/split.ts'
 import type { TimeSlice } from '../state/time-slice.ts'
+import { databaseAfter } from '../tracking/key-uses.ts'
 
 /** A command, or the part of a command that concerns one slot. */
 export interface Part extends Piece {
@@ -94,7 +88,7 @@ export async function planOf(
       else if (joinsTransaction(request)) planner.addKeyless(part)
       else last.push(part)
     }
-    database = databaseAfter(request, database, settings)
+    if (request.name === 'select') database = databaseAfter(request.args[0], database, settings)
   })
   const steps = planner.finish()
   return { steps, trial: trialOf(steps), last }
@@ -222,16 +216,5 @@ class MultiPlanner {
 
   #placeKeyless(): void {
     for (const part of this.#keyless.splice(0)) (this.#host ??= this.#begin()).parts.push(part)
-  }
-}
-
-function databaseAfter({ name, args }: Request, database: number, settings: CommandSettings): number {
-  if (name !== 'select') return database
-  try {
-    return parseDatabase(args[0], settings)
-  } catch (error) {
-    // The SELECT reports the error itself when it runs.
-    if (error instanceof CommandError) return database
-    throw error
   }
 }

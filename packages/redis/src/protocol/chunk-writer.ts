@@ -6,7 +6,7 @@ const CHUNK_BYTES = 262_144
 /** A type byte, ten digits and the end of the line. */
 const HEADER_BYTES_MAX = 13
 /** Up to this many bytes, copying in a loop is faster than calling `Buffer.copy`. */
-const SHORT_BYTES = 48
+export const SHORT_BYTES = 48
 const [CR, LF, BULK, ZERO] = [0x0d, 0x0a, 0x24, 0x30]
 
 export class ChunkWriter {

@@ -4,6 +4,7 @@ import { EMPTY_BUFFER } from '@quorate/commands'
 import { largeProgramLimits, SHARED_BYTES_MIN } from '@quorate/protocol'
 import { InputBacklog } from './input-backlog.ts'
 import { isBinaryStart, isHttpRequest } from './http-request.ts'
+import { SHORT_BYTES } from './chunk-writer.ts'
 
 /** A command of more than 4 MiB, including its framing, is *large*: its connection has to reserve memory for it. */
 export const LARGE_COMMAND_BYTES = 4_194_304
@@ -50,8 +51,6 @@ const LINE_BYTES_MAX = 65_536
 const [CR, LF, ARRAY, BULK, ZERO] = [0x0d, 0x0a, 0x2a, 0x24, 0x30]
 /** A length with more digits takes the slow path. */
 const DIGITS_MAX = 7
-/** Up to this many bytes, copying in a loop is faster than calling `Buffer.copy`. */
-const SHORT_BYTES = 48
 /** Beyond this many bytes of commands that wait, input goes into the backlog. */
 const BUFFER_BYTES = 65_536
 /** A skipped command keeps its name up to this length. */

@@ -80,3 +80,8 @@ function errorTextOf({ code, message, hint }: QuorateError): string {
   if (code === 'OVERLOADED' && hint !== undefined) return `ERR ${code}: ${message}; ${hint}`
   return `ERR ${code}: ${message}`
 }
+
+/** Errors repeat at most this much of an argument. */
+export const SHOWN_BYTES = 128
+
+export const shown = (word: Buffer | undefined): string => word?.toString('latin1', 0, SHOWN_BYTES) ?? ''

@@ -35,7 +35,7 @@ export interface UseSetting {
 export function* keyUsesOf(requests: readonly TrackedRequest[], setting: UseSetting): Iterable<KeyUse> {
   let { database } = setting
   for (const [at, { name, args, keys, definition }] of requests.entries()) {
-    if (name === 'select') database = selected(args[0], setting.settings) ?? database
+    if (name === 'select') database = databaseAfter(args[0], database, setting.settings)
     const writes = definition?.isReadOnly !== true
     const reads = setting.tracksReads && (!writes || definition?.script !== undefined)
     const commandIndex = setting.isTransaction ? at : null
@@ -54,11 +54,17 @@ export function errorIn(reply: PortReply, commandIndex: KeyUse['commandIndex']):
   return own instanceof ErrorReply ? own : null
 }
 
-function selected(number: Buffer | undefined, settings: CommandSettings): number | null {
+/** Returns the database in use after a SELECT of `number`. */
+export function databaseAfter(
+  number: Buffer | undefined,
+  database: number,
+  settings: CommandSettings,
+): number {
   try {
     return parseDatabase(number, settings)
   } catch (error) {
-    if (error instanceof CommandError) return null
+    // The SELECT reports the error itself when it runs.
+    if (error instanceof CommandError) return database
     throw error
   }
 }

@@ -8,6 +8,7 @@ import { type DirId, limits } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import type { PeerHealth } from '../../replication/heartbeat/peer-health.ts'
 import type { NodeStatus } from '../../status.ts'
+import { RECENT_MS } from '../../base/recent-events.ts'
 
 /** A tick or a heartbeat that is this late shows a stall. Stalls thus count before they are long enough to cause an election. */
 const STALL_MS_MIN = limits.electionTimeoutMsMin / 2
@@ -18,8 +19,6 @@ const WINDOW_MS = 15_000
 const GRACE_FACTOR = 3
 /** The longest grace. A peer that is silent for longer counts as down. */
 const GRACE_MS_MAX = 5_000
-/** The status shows a starvation for ten minutes, like the elections and interruptions that it may explain. */
-const REPORTED_MS = 600_000
 
 export interface StarvationDetectorDeps extends Pick<NodeContext, 'event'> {
   readonly peerHealth: Pick<PeerHealth, 'members' | 'takeStallMs' | 'lastContactAt'>
@@ -49,7 +48,7 @@ export class StarvationDetector {
 
   statusAt(now: number): Pick<NodeStatus, 'starvation'> {
     const period = this.#period
-    if (period === null || now - period.to > REPORTED_MS) return {}
+    if (period === null || now - period.to > RECENT_MS) return {}
     const { from, to, stallMs, ownStallMs } = period
     return {
       starvation: {

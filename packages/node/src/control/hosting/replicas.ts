@@ -244,7 +244,7 @@ export class Replicas {
     }
     const hosted = this.#hosted.get(frame.group)
     if (hosted === undefined || map.nodeOf(frame.group, frame.from) !== peer) return
-    if (frame.type === 'stateHash') return hosted.hashes.received(frame.from, frame.index, frame.hash)
+    if (frame.type === 'stateHash') return hosted.hashes.record(frame.from, frame.index, frame.hash)
     if (hosted.replica.incarnation !== frame.to) return
     if (frame.type === 'snapshotChunk') {
       throwIfInvalid(validateSnapshot(hosted.replica.raft, frame))

@@ -98,9 +98,7 @@ export class MetaController implements ReplicaBehaviour {
     // Also discard the failure reports received as a follower. They never expire on a follower, and may describe damage that was repaired
     // long ago.
     this.#deps.placement.clear()
-    if (this.#replica.isLeader) return
-    this.#reports.length = 0
-    for (const request of this.#requests.splice(0)) request.refused('NOT_LEADER')
+    if (!this.#replica.isLeader) this.ended()
   }
 
   applied(): void {

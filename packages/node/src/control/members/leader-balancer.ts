@@ -12,7 +12,7 @@ import {
   type PlannedTransfer,
   type TransferCause,
 } from '@quorate/cluster'
-import { type DirId, limits, META_GROUP, type NodeUtilization, PEER_WORK_REPORTS } from '@quorate/protocol'
+import { type DirId, META_GROUP, type NodeUtilization, PEER_WORK_REPORTS } from '@quorate/protocol'
 import type { Random } from '@quorate/runtime'
 import type { NodeContext } from '../../base/context.ts'
 import type { Replica } from '../../replication/group/replica.ts'
@@ -27,6 +27,7 @@ import { CpuLoadMeter } from './cpu-load.ts'
 import { type LeaderPreferenceDeps, preferredNodes, TransferBackoff } from './leader-preference.ts'
 import type { PlanHolder } from './plan-holder.ts'
 import { type ShardWork, ShardWorkMeter } from './shard-work.ts'
+import { TRANSFER_MS_MAX } from '../../replication/group/transfer-tracker.ts'
 
 export interface BalancerDeps
   extends Pick<NodeContext, 'self' | 'now' | 'effort' | 'starvation'>, LeaderPreferenceDeps {
@@ -44,8 +45,6 @@ export interface BalancerDeps
 
 /** Below this utilization, a node serves too little to notice a cold leader, and the new process would not warm up by waiting. */
 const LOADED_PERCENT = 10
-/** A transfer that has not completed after this long has failed, because the Raft core aborts it after one election timeout. */
-const TRANSFER_TIMEOUT_MS = 2 * limits.electionTimeoutMsMax
 /** The pause after a failed transfer, because each attempt blocks writes. */
 const FAILURE_BACKOFF_MS = 10_000
 /**
@@ -279,7 +278,7 @@ export class LeaderBalancer {
   #begin({ groups, to }: PlannedTransfer, now: number): void {
     assert(this.#inFlight === null, `transfers to ${to} begin during those to ${this.#inFlight?.to}`)
     assert(groups.length > 0, `the batch of transfers to ${to} is empty`)
-    this.#inFlight = { to, groups, endsAt: now + TRANSFER_TIMEOUT_MS }
+    this.#inFlight = { to, groups, endsAt: now + TRANSFER_MS_MAX }
     for (const group of groups) {
       const replica = this.#deps.replicas.get(group)?.replica
       const voter = this.#deps.map.incarnationAt(group, to)

@@ -2,7 +2,7 @@
 // state (docs/internals/shards.md, "Members of a group").
 import assert from 'node:assert/strict'
 import { CatchUpTracker, nextMembershipStep, type MembershipStep } from '@quorate/cluster'
-import { limits, type MapChange, type ReplicaState, replicaState } from '@quorate/protocol'
+import { type MapChange, type ReplicaState, replicaState } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import type { Replica } from '../../replication/group/replica.ts'
 import type { Replicas } from '../hosting/replicas.ts'
@@ -10,9 +10,10 @@ import type { MapHolder } from './map-holder.ts'
 import type { MetaGroup } from './meta-group.ts'
 import type { NodeViews } from './node-views.ts'
 import type { Successors } from './successors.ts'
+import { TRANSFER_MS_MAX } from '../../replication/group/transfer-tracker.ts'
 
-/** A report to the meta group is resent at this interval until the map reflects it. */
-const REPORT_MS = 250
+/** A report to the meta group is resent at this interval until the map or the move's record reflects it. */
+export const REPORT_MS = 250
 
 export interface DriverDeps extends Pick<NodeContext, 'now'> {
   readonly map: Pick<MapHolder, 'changes' | 'nodeOf'>
@@ -129,7 +130,7 @@ export class MembershipDriver {
         // The Raft core ignores this proposal while it would be unsafe. The next tick retries it.
         return replica.step({ type: 'proposeConfiguration', voters: step.voters, learners: step.learners })
       case 'transfer':
-        if (!this.#isDue(progress, 'handing over', TRANSFER_RETRY_MS)) return
+        if (!this.#isDue(progress, 'handing over', TRANSFER_MS_MAX)) return
         progress.transferAttempts += 1
         assert(progress.transferAttempts <= TRANSFER_ATTEMPTS_MAX, `transfer ${progress.transferAttempts}`)
         this.#deps.successors.transfer(replica, 'removal', progress.asked)
@@ -157,5 +158,3 @@ export class MembershipDriver {
  * election.
  */
 const TRANSFER_ATTEMPTS_MAX = 2
-/** Longer than the time for which a transfer makes the Raft core refuse proposals. */
-const TRANSFER_RETRY_MS = 2 * limits.electionTimeoutMsMax

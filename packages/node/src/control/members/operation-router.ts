@@ -22,6 +22,7 @@ import type { MapHolder } from './map-holder.ts'
 import { answerMoveQuery, type MoveQuery } from './move-reports.ts'
 import { type OperationExecutor, refusal } from './operation-executor.ts'
 import type { OverloadCounts } from '../../base/overloads.ts'
+import { parseObject } from '../../base/json.ts'
 
 /** A request between nodes. `who` is for leader discovery: only the group's leader responds to it. */
 type RouterRequest =
@@ -70,7 +71,7 @@ export class OperationRouter {
 
   /** Like `operate`, but takes unvalidated JSON from outside the node. */
   operateJson(json: string): Promise<OperationAnswer> {
-    return this.#operate(tryParseJson(json))
+    return this.#operate(parseObject(json))
   }
 
   /** Executes an operation locally or on the responsible leader. Never rejects, because failures are returned as refusals. */
@@ -92,7 +93,7 @@ export class OperationRouter {
 
   received(from: DirId, { type, requestId, json }: OperationFrame): void {
     if (type === 'operated') return this.#rpc.handleResponse(from, requestId, json)
-    const request = tryParseJson(json)
+    const request = parseObject(json)
     if (!isRouterRequest(request)) return
     const { pairs, executor, halt } = this.#deps
     const answer = (given: RouterAnswer): void =>
@@ -191,20 +192,10 @@ const frameOf =
 const groupOf = (operation: Operation): GroupId =>
   operation.do === 'transfer' || operation.do === 'forecast' ? operation.group : META_GROUP
 
-/** Returns null for invalid JSON. */
-function tryParseJson(json: string): unknown {
-  try {
-    return JSON.parse(json)
-  } catch {
-    return null
-  }
-}
-
 /** Returns null for a malformed answer, because a peer's bug must not crash this node. */
 function parseAnswer(json: string): RouterAnswer | null {
-  const value = tryParseJson(json)
-  const isAnswer = typeof value === 'object' && value !== null && 'ok' in value
-  return isAnswer ? (value as OperationAnswer) : null
+  const value = parseObject(json)
+  return value !== null && 'ok' in value ? (value as OperationAnswer) : null
 }
 
 /** Checks only the outer shape. The leader validates the fields of a plan change. */

@@ -29,6 +29,7 @@ import {
 import { createWebSocketNetwork } from '@quorate/transport'
 import { MAP_FILE } from '../members/map-holder.ts'
 import { type LostGroup, lostGroups } from './lost-groups.ts'
+import { allSlots, moveSection } from '../../shard/moving-shard.ts'
 
 /** Options of {@link UnsafeRecovery.open}. */
 export interface RecoveryOptions {
@@ -216,16 +217,7 @@ const raiseVersions = (group: GroupId): Uint8Array =>
  * which slots it owns.
  */
 const fenceAllSlots = (group: GroupId, move: number): Uint8Array =>
-  encodeSection({
-    kind: 'move',
-    group,
-    step: 'fence',
-    move,
-    slots: Array.from({ length: limits.slots }, (_, slot) => slot),
-    digests: [],
-    lastVersion: 0,
-    clock: 0,
-  })
+  encodeSection(moveSection({ group }, 'fence', move, allSlots))
 
 async function newestMap(
   found: InspectedStorage,

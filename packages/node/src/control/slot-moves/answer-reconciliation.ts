@@ -9,14 +9,12 @@ import {
 } from '@quorate/protocol'
 import { awaitsReconciliation } from '@quorate/state-machine'
 import type { NodeEvent } from '../../event.ts'
-import { moveSection, type MovingShard } from '../../shard/moving-shard.ts'
+import { moveSection, type MovingShard, allSlots } from '../../shard/moving-shard.ts'
 import { VERSIONS_PER_MS } from '../../shard/version-bumps.ts'
 import { deleteRows, hasLeftoverRows } from './delete-rows.ts'
 import { refused } from './source.ts'
 
 type OwnRequest = Extract<ReconciliationRequest, { type: 'own' }>
-
-const allSlots: readonly number[] = Array.from({ length: limits.slots }, (_, slot) => slot)
 
 /** Returns the id of the shard's recovery, or 0 if the shard was not recovered or has been reconciled since. */
 export function recoveryIdOf({ state }: Pick<MovingShard, 'state'>): number {

@@ -1,5 +1,6 @@
 // Synchronizes the rows of moving slots from the source shard to the target shard (docs/internals/shards.md, "Moving slots").
 import { KeyMap, slotOf, type StagedEntry } from '@quorate/protocol'
+import { keyName } from '@quorate/state-machine'
 import {
   type MovingShard,
   type RowCursor,
@@ -144,7 +145,7 @@ async function versionsUpTo(
     if (page === null) return null
     for (const row of page.entries) {
       if (!isWithin(slotOf(row.key), row.key)) return rows
-      rows.set(keyText(row.key), row)
+      rows.set(keyName(row.key), row)
     }
     from = page.next === null ? null : rangeFrom(range.slots, page.next)
   }
@@ -157,7 +158,7 @@ function differences<Row extends RowVersion>(
   local: Map<string, RowVersion>,
 ): { readonly wanted: Row[]; readonly absent: Uint8Array[] } {
   const wanted = remote.filter(({ key, version }) => {
-    const name = keyText(key)
+    const name = keyName(key)
     const isEqual = local.get(name)?.version === version
     local.delete(name)
     return !isEqual
@@ -201,8 +202,4 @@ async function repair(
     wanted.splice(0, found.cursors)
   }
   return true
-}
-
-function keyText(key: Uint8Array): string {
-  return Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString('latin1')
 }

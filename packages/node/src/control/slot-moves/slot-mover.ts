@@ -18,11 +18,10 @@ import { ReconciliationRun, type MetaAccess } from './reconciliation-run.ts'
 import { MoveRun, type MoveRunDeps } from './move-run.ts'
 import { SlotRpcClient, type SlotRpcClientDeps } from './slot-rpc-client.ts'
 import { answerTarget, refused } from './source.ts'
+import { REPORT_MS } from '../members/membership-driver.ts'
 
 /** The maximum number of peer requests handled concurrently. Each may hold a page with a large value in memory. */
 const IN_FLIGHT_MAX = 32
-/** A report is resent at this interval until the move's record reflects it. */
-const REPORT_MS = 250
 /** Clients are notified of new slot owners at most once per second, so more frequent partial reports would be useless. */
 const PARTIAL_REPORT_MS = 1_000
 /** The maximum number of slots per report, so that the report fits in one meta group command. */

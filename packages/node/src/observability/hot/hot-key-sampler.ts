@@ -1,10 +1,10 @@
 // Finds the busiest and the largest keys, and the busiest slots, of the shards that this node leads. It has no cost between samples.
 import { META_GROUP } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
+import { keyFromName } from '@quorate/state-machine'
 import type { NodeDeps } from '../../lifecycle/node-deps.ts'
 import type { HotReport, NodeStatus, ShardTraffic } from '../../status.ts'
 import { KeyCounts } from './key-counts.ts'
-import { keyOf } from './key-name.ts'
 import { RunningSamples } from './running-samples.ts'
 import { SlotCounts } from './slot-counts.ts'
 import { type SampledShard, type ShardCoverage, SizeSample } from './size-sample.ts'
@@ -111,17 +111,19 @@ export class HotKeySampler {
       operations: counts.keys.total,
       busiestKeys: counts.keys
         .top(TOP_COUNT)
-        .map(({ name, weight }) => ({ key: keyOf(name), operations: weight })),
+        .map(({ name, weight }) => ({ key: keyFromName(name), operations: weight })),
       busiestPrefixes: counts.prefixes
         .top(TOP_COUNT)
-        .map(({ name, weight }) => ({ prefix: keyOf(name), operations: weight })),
+        .map(({ name, weight }) => ({ prefix: keyFromName(name), operations: weight })),
       // The sample may have seen entries that were deleted since, or whose shard has another leader by now.
       entries: Math.max(entries, sample.entries),
       entriesSeen: sample.entries,
-      largestKeys: sample.largest(TOP_COUNT).map(({ name, weight }) => ({ key: keyOf(name), bytes: weight })),
+      largestKeys: sample
+        .largest(TOP_COUNT)
+        .map(({ name, weight }) => ({ key: keyFromName(name), bytes: weight })),
       largestPrefixes: sample.prefixes
         .top(TOP_COUNT)
-        .map(({ name, weight }) => ({ prefix: keyOf(name), bytes: Math.round(weight * scale) })),
+        .map(({ name, weight }) => ({ prefix: keyFromName(name), bytes: Math.round(weight * scale) })),
     }
   }
 }

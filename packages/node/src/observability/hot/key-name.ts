@@ -1,9 +1,4 @@
-// Converts keys to Latin-1 strings (one character per byte), so that arbitrary bytes can serve as map keys.
-
-export const nameOf = (key: Uint8Array): string =>
-  Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString('latin1')
-
-export const keyOf = (name: string): Uint8Array => Buffer.from(name, 'latin1')
+// Groups keys by the prefixes of their names.
 
 /** Returns the prefixes of a name up to its first and second `:` or `/`, the separators by which keys are usually grouped. */
 export function prefixesOf(name: string): string[] {

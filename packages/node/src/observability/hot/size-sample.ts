@@ -4,16 +4,16 @@ import {
   type Answer,
   decodeCollectionHeader,
   type GroupId,
-  limits,
   type ScannedEntry,
   type ScanCursor,
 } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
-import { ENTRY_OVERHEAD_BYTES } from '@quorate/state-machine'
+import { ENTRY_OVERHEAD_BYTES, keyName } from '@quorate/state-machine'
 import type { NodeContext } from '../../base/context.ts'
 import type { ReadRequest } from '../../base/requests.ts'
 import { FrequentItems, type WeightedItem } from './frequent-items.ts'
-import { nameOf, prefixesOf } from './key-name.ts'
+import { prefixesOf } from './key-name.ts'
+import { slotBitmap } from '../../shard/moving-shard.ts'
 
 /** A page of this many entries blocks the event loop for less than 1 ms, unless the values are large. */
 const PAGE_ENTRIES = 100
@@ -72,7 +72,7 @@ export class SizeSample {
       return [slots.slice(from), slots.slice(0, from)].map((some) => ({
         group,
         shard,
-        slots: bitsOf(some),
+        slots: slotBitmap(some),
         after: none,
         coverage,
       }))
@@ -144,7 +144,7 @@ export class SizeSample {
     const pageBytes = value.type === 'bytes' ? (decodeCollectionHeader(value.bytes)?.pageBytes ?? 0) : 0
     const bytes = key.length + valueBytes + ENTRY_OVERHEAD_BYTES + pageBytes
     this.#readBytes += bytes - pageBytes
-    const name = nameOf(key)
+    const name = keyName(key)
     coverage.entries += 1
     coverage.bytes += bytes
     for (const prefix of prefixesOf(name)) this.prefixes.add(prefix, bytes)
@@ -155,12 +155,6 @@ export class SizeSample {
 
 const INTEGER_BYTES = 8
 const none = new Uint8Array()
-
-function bitsOf(slots: readonly number[]): Uint8Array {
-  const bits = new Uint8Array(limits.slots / 8)
-  for (const slot of slots) bits[slot >> 3] = (bits[slot >> 3] ?? 0) | (1 << (slot & 7))
-  return bits
-}
 
 /** Returns a copy of the bitmap with all slots before `slot` cleared. */
 function bitsFrom(bits: Uint8Array, slot: number): Uint8Array {

@@ -1,8 +1,7 @@
 // Divides a node's memory between clean and dirty entries. The measurements are in docs/operations/sizing.md, "Memory".
 import { largeProgramLimits } from '@quorate/protocol'
 import { HOT_BYTES_MAX } from '@quorate/state-machine'
-
-const MIB = 1_048_576
+import { MIB } from '../../base/settings.ts'
 
 export interface MemorySizes {
   /** Maximum bytes of clean entries across all shards. */

@@ -32,14 +32,10 @@ export class StateHashes {
           index,
           hash,
         })
-    this.#record(incarnation, index, hash)
+    this.record(incarnation, index, hash)
   }
 
-  received(from: number, index: number, hash: string): void {
-    this.#record(from, index, hash)
-  }
-
-  #record(replica: number, index: number, hash: string): void {
+  record(replica: number, index: number, hash: string): void {
     let hashes = this.#hashes.get(replica)
     if (hashes === undefined) {
       this.#forgetFormerReplicas()

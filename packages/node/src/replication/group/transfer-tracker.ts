@@ -5,7 +5,10 @@
 import { type GroupId, limits } from '@quorate/protocol'
 import type { Replica } from './replica.ts'
 
-/** A transfer that has produced no serving leader after this time has failed. */
+/**
+ * A transfer that has produced no serving leader after this time has failed. The Raft core aborts it after one election timeout, and refuses
+ * proposals until then.
+ */
 export const TRANSFER_MS_MAX: number = 2 * limits.electionTimeoutMsMax
 
 type TrackedReplica = Pick<Replica, 'group'> & {

@@ -79,11 +79,6 @@ export class Quiescence<Replica extends HeartbeatReplica> {
     })
   }
 
-  /** Number of replicas that the next tick will check. */
-  get tickingCount(): number {
-    return this.#ticks.size
-  }
-
   missed(group: GroupId): readonly DeferredInput[] {
     const heartbeat = this.receiver.missed(group)
     return heartbeat === null ? this.heartbeats.missed(group) : [heartbeat]

@@ -40,10 +40,6 @@ export class ReplicaTicks<Replica extends Tickable> {
     this.#deps = deps
   }
 
-  get size(): number {
-    return this.#ticking.size
-  }
-
   startTicking(replica: Replica): void {
     this.#ticking.add(replica)
   }

@@ -10,10 +10,14 @@ import {
   type PeerRefusal,
   type ReadRound,
   isAllowedOnChannel,
+  decodePeerFrame,
+  type EntryPayload,
+  FragmentReceiver,
+  type GroupMessage,
+  largeProgramLimits,
 } from '@quorate/protocol'
 import type { Connection } from '@quorate/runtime'
 import { fixed } from '../../base/settings.ts'
-import { EntryReceiver } from './entry-receiver.ts'
 
 /** Minimum interval between unsolicited reports to the caller of how many bytes have arrived. */
 export const PROGRESS_MS = 200
@@ -57,16 +61,15 @@ interface InboundChannel {
 
 export class InboundLink {
   readonly caller: InboundPeer
-  readonly number: number
   readonly #deps: InboundLinkDeps
   readonly #inbound = new Map<Channel, InboundChannel>()
-  readonly #entries = new EntryReceiver()
+  /** Joins the fragments of a large log entry (packages/protocol/README.md#fragments). */
+  readonly #fragments = new FragmentReceiver(largeProgramLimits.entryBytes, appendIn)
   #syncing = false
   #ended = false
 
   constructor(hello: PeerHello, deps: InboundLinkDeps) {
     this.caller = { hello }
-    this.number = hello.link
     this.#deps = deps
   }
 
@@ -115,15 +118,18 @@ export class InboundLink {
     if (this.#ended) return
     if (channel !== 'append' || !this.isEstablished)
       return this.refuse('BAD_FRAME', `unexpected fragment on the ${channel} connection`)
-    let frame
+    let outcome
     try {
-      frame = this.#entries.receive(bytes)
+      outcome = this.#fragments.receive(bytes)
     } catch (error) {
       if (error instanceof BadFrameError) return this.refuse('BAD_FRAME', error.message)
       throw error
     }
-    if (frame === 'outOfSequence') this.closed()
-    else this.frame(channel, frame ?? noMessages, bytes.length)
+    if (outcome === 'outOfSequence') return this.closed()
+    if (typeof outcome === 'string') return this.frame(channel, noMessages, bytes.length)
+    const { head, payload } = outcome
+    const messages = [{ ...head.append, payloads: [{ ...head.entry, payload }] }]
+    this.frame(channel, { type: 'messages', messages }, bytes.length)
   }
 
   /**
@@ -210,3 +216,12 @@ export class InboundLink {
 
 /** Largest byte count accepted in a probe, far below the point where integers lose precision. */
 const SENT_MAX = Number.MAX_SAFE_INTEGER / 2
+
+function appendIn(head: Uint8Array): { readonly append: GroupMessage; readonly entry: EntryPayload } {
+  const frame = decodePeerFrame(head)
+  const append = frame.type === 'messages' && frame.messages.length === 1 ? frame.messages[0] : undefined
+  const entry = append?.payloads.length === 1 ? append.payloads[0] : undefined
+  if (append === undefined || entry?.type !== 'commands' || entry.payload.length > 0)
+    throw new BadFrameError('fragments must carry one entry of commands')
+  return { append, entry }
+}

@@ -26,6 +26,16 @@ export interface KnownPeer {
   caller: InboundPeer | null
 }
 
+const unlinkedPeer = (boot: number, runId: number): KnownPeer => ({
+  boot,
+  runId,
+  level: 0,
+  syncedLog: 0,
+  link: null,
+  linkNumber: 0,
+  caller: null,
+})
+
 /**
  * Members of the shard map are always remembered. At most `NON_MEMBERS_MAX` other peers are kept, and the least recently connected is
  * evicted first.
@@ -40,7 +50,7 @@ export class KnownPeers {
     this.#map = deps.map
     this.#runIdFile = new PeerRunIds(deps)
     for (const [dirId, boot, runId] of this.#runIdFile.read())
-      this.#known.set(dirId, { boot, runId, level: 0, syncedLog: 0, link: null, linkNumber: 0, caller: null })
+      this.#known.set(dirId, unlinkedPeer(boot, runId))
   }
 
   /** Saves each member's boot number and run id to disk, for this node's next start. */
@@ -61,15 +71,7 @@ export class KnownPeers {
   /** Records a hello. Returns the sender's record, and any record that was evicted to make space for it. */
   recordHello(hello: PeerHello): { readonly known: KnownPeer; readonly forgotten: KnownPeer | null } {
     const { dirId, boot, runId } = hello
-    const known = this.#known.get(dirId) ?? {
-      boot,
-      syncedLog: 0,
-      runId,
-      level: 0,
-      link: null,
-      linkNumber: 0,
-      caller: null,
-    }
+    const known = this.#known.get(dirId) ?? unlinkedPeer(boot, runId)
     this.#known.delete(dirId)
     const forgotten = this.#evictIfFull()
     this.#known.set(dirId, known)

@@ -4,15 +4,13 @@
 // Peers store the newest process that they have seen of each directory. They also track the length of its log, every 50 ms, but only in
 // memory. So they cannot recognise an old copy of a directory in three cases: the copy lacks less than 50 ms of writes; no reachable peer
 // has heard from the original since the copy was made; or all peers have restarted since then, and the original has not.
-import { BadFrameError, type DirId } from '@quorate/protocol'
+import type { DirId } from '@quorate/protocol'
 import { DamageError, isDiskFullError, type Storage } from '@quorate/storage'
-import { Packr } from 'msgpackr'
 import type { NodeContext } from '../../base/context.ts'
+import { decodeRunFile, encodeRunFile } from './run-ids.ts'
 
 /** Name of the file in the data directory. */
 const PEER_RUN_IDS_FILE = 'met'
-const FORMAT = 1
-const packr = new Packr({ useRecords: false, structuredClone: false })
 
 export type PeerRunId = readonly [dirId: DirId, boot: number, life: number]
 
@@ -35,7 +33,7 @@ export class PeerRunIds {
   read(): readonly PeerRunId[] {
     try {
       const bytes = this.#deps.storage.readFile(PEER_RUN_IDS_FILE)
-      return bytes === null ? [] : decodePeerRunIds(bytes)
+      return bytes === null ? [] : (decodeRunFile(PEER_RUN_IDS_FILE, bytes) as readonly PeerRunId[])
     } catch (error) {
       if (error instanceof DamageError) return []
       throw error
@@ -47,17 +45,10 @@ export class PeerRunIds {
     const serialized = JSON.stringify(runIds)
     if (serialized === this.#written) return
     this.#written = serialized
-    this.#deps.storage.writeFile(PEER_RUN_IDS_FILE, packr.pack([FORMAT, runIds])).catch((error: Error) => {
+    this.#deps.storage.writeFile(PEER_RUN_IDS_FILE, encodeRunFile(runIds)).catch((error: Error) => {
       if (!isDiskFullError(error)) return this.#deps.halt(error)
       // A full disk is not fatal: retry on the next call. Until then, the outdated file detects fewer old copies.
       if (this.#written === serialized) this.#written = null
     })
   }
-}
-
-function decodePeerRunIds(bytes: Uint8Array): readonly PeerRunId[] {
-  const decoded: unknown = packr.unpack(bytes)
-  if (!Array.isArray(decoded) || decoded[0] !== FORMAT || !Array.isArray(decoded[1]))
-    throw new BadFrameError('the file "met" in the data directory has an unsupported format')
-  return decoded[1] as readonly PeerRunId[]
 }

@@ -18,7 +18,7 @@ const packr = new Packr({ useRecords: false, structuredClone: false })
  */
 export function readRunIds(storage: Pick<Storage, 'readFile'>): readonly RunRecord[] {
   const bytes = storage.readFile(RUN_IDS_FILE)
-  return bytes === null ? [] : decodeRunIds(bytes)
+  return bytes === null ? [] : (decodeRunFile(RUN_IDS_FILE, bytes) as readonly RunRecord[])
 }
 
 /** Writes the run ids. Nothing may be sent to a peer until the promise resolves, because only then are they durable. */
@@ -26,12 +26,14 @@ export async function writeRunIds(
   storage: Pick<Storage, 'writeFile'>,
   runs: readonly RunRecord[],
 ): Promise<void> {
-  await storage.writeFile(RUN_IDS_FILE, packr.pack([FORMAT, runs.slice(0, limits.earlierRuns)]))
+  await storage.writeFile(RUN_IDS_FILE, encodeRunFile(runs.slice(0, limits.earlierRuns)))
 }
 
-export function decodeRunIds(bytes: Uint8Array): readonly RunRecord[] {
+export const encodeRunFile = (runs: readonly unknown[]): Uint8Array => packr.pack([FORMAT, runs])
+
+export function decodeRunFile(name: string, bytes: Uint8Array): readonly unknown[] {
   const decoded: unknown = packr.unpack(bytes)
   if (!Array.isArray(decoded) || decoded[0] !== FORMAT || !Array.isArray(decoded[1]))
-    throw new BadFrameError('the file "lives" in the data directory has an unsupported format')
-  return decoded[1] as readonly RunRecord[]
+    throw new BadFrameError(`the file "${name}" in the data directory has an unsupported format`)
+  return decoded[1]
 }

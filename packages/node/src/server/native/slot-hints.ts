@@ -31,20 +31,16 @@ export class SlotHints {
   answered(group: GroupId, request: ClientRequest, answers: readonly Answer[]): void {
     if (!answers.some(isMoved)) return
     const slots = slotsOf(request)
-    for (const [at, answer] of answers.entries()) if (isMoved(answer)) this.#note(group, slots[at])
+    for (const [at, answer] of answers.entries()) if (isMoved(answer)) this.refusedSlot(group, slots[at])
   }
 
   /** Records all slots of a request that was refused as a whole. The request may not have been validated, so it can be malformed. */
   refused(group: GroupId, request: ClientRequest): void {
     try {
-      for (const slot of slotsOf(request)) this.#note(group, slot)
+      for (const slot of slotsOf(request)) this.refusedSlot(group, slot)
     } catch (error) {
       if (!(error instanceof BadFrameError)) throw error
     }
-  }
-
-  refusedSlot(group: GroupId, slot: number): void {
-    this.#note(group, slot)
   }
 
   /**
@@ -76,7 +72,7 @@ export class SlotHints {
     }))
   }
 
-  #note(group: GroupId, slot: number | undefined): void {
+  refusedSlot(group: GroupId, slot: number | undefined): void {
     if (slot === undefined) return
     const known = this.#refused.get(group)
     if (known === undefined) this.#refused.set(group, new Set([slot]))

@@ -10,7 +10,6 @@ import {
   collectionIdOf,
   isCollectionKey,
   isOwnerKey,
-  limits,
   OWNER_PREFIX,
   ownerKey,
   pagePrefix,
@@ -20,7 +19,7 @@ import { asError, type Timer } from '@quorate/runtime'
 import { type GarbageCandidate, isServed, keyName, type ShardState } from '@quorate/state-machine'
 import type { ReplicaHost } from '../../replication/group/host.ts'
 import type { Replica } from '../../replication/group/replica.ts'
-import type { MovingShard } from '../moving-shard.ts'
+import { type MovingShard, allSlots, noKey } from '../moving-shard.ts'
 import {
   type CollectorHost,
   type CollectorStep,
@@ -45,9 +44,6 @@ const SEARCH_INTERVAL_MS = 600_000
 /** The estimated work of a step for each row, in microseconds. */
 const ROW_WORK = 10
 const BYTES_PER_WORK = 512
-
-const noKey: Uint8Array = new Uint8Array(0)
-const allSlots = (): number[] => Array.from({ length: limits.slots }, (_, slot) => slot)
 
 export interface GarbageCollectorDeps {
   readonly host: Pick<ReplicaHost, 'timers'>
@@ -95,7 +91,7 @@ export class GarbageCollector {
 
   constructor(deps: GarbageCollectorDeps) {
     this.#deps = deps
-    this.search(allSlots())
+    this.search(allSlots)
     this.#spawn(this.#searchRegularly())
   }
 
@@ -157,7 +153,7 @@ export class GarbageCollector {
   async #searchRegularly(): Promise<void> {
     for (;;) {
       await this.#pause(SEARCH_INTERVAL_MS)
-      this.#search(allSlots())
+      this.#search(allSlots)
     }
   }
 

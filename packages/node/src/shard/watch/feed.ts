@@ -10,7 +10,6 @@ import {
   encodeWatchBatch,
   encodeWatchRecord,
   isAfter,
-  limits,
   slotOfFilter,
   type WatchPosition,
   type WatchProgress,
@@ -23,6 +22,7 @@ import { WatcherGroup, WatcherGroups } from './watcher-groups.ts'
 import type { WatchEnd, Watcher } from './watcher.ts'
 import type { Watches } from './watches.ts'
 import type { HistoryRecord, HistoryWindow } from './history-window.ts'
+import { slotBitmap } from '../moving-shard.ts'
 
 /**
  * Approximate number of history records replayed per event loop turn, which takes a few milliseconds. Remaining watchers wait for the next
@@ -125,7 +125,7 @@ export class Feed {
       const slot = slotOfFilter(watcher.filter)
       const from = this.#startOf(watcher, slot, head)
       if (slot !== null || watcher.origin.type !== 'now') return { watcher, from, served: null }
-      served ??= servedSlots(this.deps.replica.state)
+      served ??= slotBitmap(this.deps.replica.state.slotsIn('owned'))
       return { watcher, from, served }
     })
     this.#joining.clear()
@@ -230,10 +230,4 @@ export class Feed {
     const other = (record.type === 'arrived' ? move?.from : move?.to) ?? 0
     return encodeWatchRecord({ ...record, other: isUndone ? this.deps.replica.group : other })
   }
-}
-
-function servedSlots(state: ShardState): Uint8Array {
-  const bitmap = new Uint8Array(limits.slots / 8)
-  for (const slot of state.slotsIn('owned')) bitmap[slot >> 3] = (bitmap[slot >> 3] ?? 0) | (1 << (slot & 7))
-  return bitmap
 }

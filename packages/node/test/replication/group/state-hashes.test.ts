@@ -16,8 +16,8 @@ it.each([
   const raft = { configuration: { voters: [1, 2, 3], outgoing: [], learners: [] } }
   const replica = { group: 1, incarnation: 1, condition: 'live', raft, quarantine }
   const hashes = new StateHashes(host as unknown as ReplicaHost, replica as unknown as Replica)
-  hashes.received(2, 64, 'theirs')
-  hashes.received(3, 64, 'theirs')
+  hashes.record(2, 64, 'theirs')
+  hashes.record(3, 64, 'theirs')
   hashes.publish(64, 'own')
   expect(quarantine).toHaveBeenCalledTimes(quarantines)
 })

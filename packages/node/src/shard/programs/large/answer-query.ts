@@ -9,6 +9,7 @@ import { executeRead } from '../../execute-read.ts'
 import { fetchRows } from '../../fetch-rows.ts'
 import type { QueryAnswer, WorkerQuery } from './messages.ts'
 import { packRows } from './packed-rows.ts'
+import { slotBitmap } from '../../moving-shard.ts'
 
 /** An answer ends at 1 MiB of values. */
 const ANSWER_BYTES = 1_048_576
@@ -83,8 +84,7 @@ export class QueryAnswers {
   /** Scans at the log clock, because a later time could need a tick, which the shard holds back until the program has ended. */
   #keysAfter({ prefix, after }: Extract<WorkerQuery, { type: 'keys' }>): Promise<QueryAnswer | null> {
     const { slot, caller } = this.#request
-    const slots = new Uint8Array(limits.slots / 8)
-    slots[slot >> 3] = 1 << (slot & 7)
+    const slots = slotBitmap([slot])
     const range = { prefix: keyFromName(prefix), after: keyFromName(after), limit: limits.scanEntries }
     const scan = { group: this.#replica.group, slots, ...range, returns: 'keys' } as const
     return new Promise((resolve) => {

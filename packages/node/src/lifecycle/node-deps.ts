@@ -336,7 +336,7 @@ export class NodeDeps implements NodeContext {
     // A follower may have left entries to apply, and it cannot campaign before it has applied its configuration.
     hosted?.replica.apply.flush()
     if (replica.condition !== 'live') return 'skip'
-    if (this.map.map !== null) hosted?.shard?.bootstrap.claimFirstSlots(this.map.map)
+    if (this.map.map !== null) hosted?.shard?.claimFirstSlots(this.map.map)
     if (replica.isLeader) this.successors.sampleCommitIndex(replica)
     return this.eligibility.checkReplica(replica, hosted?.sender)
   }

@@ -15,7 +15,6 @@ export const EVICT_IDLE_MS = 100
 export interface EvictorDeps {
   readonly host: ReplicaHost
   readonly replica: Replica<ShardState>
-  readonly propose: () => void
 }
 
 /** Everything in which the evictions for two quotas differ. */
@@ -69,7 +68,7 @@ export class Evictor {
   evict(found: readonly Victim[] | null): void {
     if (found === null || !this.#quota.isEnforced) return this.#endRound(EVICT_IDLE_MS)
     if (found.length === 0) return this.#endRound(EVICT_RETRY_MS)
-    const { host, replica, propose } = this.#deps
+    const { host, replica } = this.#deps
     const failed = (): void => this.#endRound(EVICT_IDLE_MS)
     const requester = { answers: () => this.#endRound(this.#quota.pauseMs()), refused: failed, open: failed }
     const flags = this.#quota.inDatabases ? ({ inDatabases: true } as const) : {}
@@ -82,7 +81,7 @@ export class Evictor {
         requester: isLast ? requester : noopRequester,
       })
     }
-    host.turn.at('propose', propose)
+    host.turn.at('propose', replica.proposeQueued)
   }
 
   cancelPause(): void {

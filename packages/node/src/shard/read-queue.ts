@@ -92,17 +92,12 @@ export class ReadQueue {
     return waiting.index === null ? { round: waiting.round, count: waiting.reads.length } : null
   }
 
-  /** Refuses the reads that have arrived and have no tag yet. */
-  refuseArrived(code: Rejection): void {
-    this.#count -= this.#arrived.length
-    for (const read of this.#arrived.splice(0)) read.refused(code)
-  }
-
   /**
    * Refuses all reads, confirmed or not, when leadership is lost or the replica stops. Returns the rounds that they were still waiting for.
    */
   refuseAll(code: Rejection): { readonly round: number; readonly count: number }[] {
-    this.refuseArrived(code)
+    this.#count -= this.#arrived.length
+    for (const read of this.#arrived.splice(0)) read.refused(code)
     const released: { readonly round: number; readonly count: number }[] = []
     for (const tag of this.#waiting.map((waiting) => waiting.tag)) {
       const round = this.dropped(tag, code)

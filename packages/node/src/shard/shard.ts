@@ -10,11 +10,11 @@ import {
   type RelaxedRead,
   type SectionHeader,
   slotOf,
+  type ShardMap,
 } from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
 import type { LogEntry } from '@quorate/storage'
 import { byteLimitOf } from './byte-limit.ts'
-import { ShardBootstrap } from './shard-bootstrap.ts'
 import { ShardEviction } from './shard-eviction.ts'
 import { WriteAdmission } from './write-admission.ts'
 import { executeRead, type ReadCallbacks } from './execute-read.ts'
@@ -32,7 +32,7 @@ import {
   type ReadRequest,
   type Requester,
 } from '../base/requests.ts'
-import type { MovingShard } from './moving-shard.ts'
+import { type MovingShard, slotBitmap, allSlots } from './moving-shard.ts'
 import { KeyspaceNotifier } from './keyspace-notifier.ts'
 import { admitUnderBackpressure } from './answer-backpressure.ts'
 import type { LargeProgramExecutor } from './programs/large/large-executor.ts'
@@ -77,7 +77,6 @@ export class Shard implements ReplicaBehaviour {
   readonly moving: MovingShard
   readonly locks: ShardLocks
   readonly watch: ShardWatch
-  readonly bootstrap: ShardBootstrap
   readonly #host: ReplicaHost
   readonly #reads = new ReadQueue()
   /** Lease reads waiting for apply to reach the commit index recorded when they arrived. */
@@ -98,18 +97,20 @@ export class Shard implements ReplicaBehaviour {
   readonly #barriers: ShardBarriers
   readonly #notifier: KeyspaceNotifier
   readonly #programs: ShardPrograms
+  #isBootstrapping = false
+  /** True if the shard has ever had slots. */
+  #isBootstrapped = false
 
   constructor(host: ReplicaHost, replica: Replica<ShardState>, hashes: StateHashes, shared: ShardDeps) {
     const { nearClients, watches, programs: executor, largePrograms: large } = shared
     this.#host = host
     this.replica = replica
     this.#barriers = new ShardBarriers(host, replica, nearClients)
-    this.bootstrap = new ShardBootstrap(host, replica)
     const moving = new HostedShard(
       host,
       replica,
       this.#barriers,
-      () => this.bootstrap.pendingEpoch(host.map.map) !== null,
+      () => this.#foundingEpoch(host.map.map) !== null,
     )
     moving.urgentStepQueued = () => this.#programs.interruptLarge()
     this.moving = moving
@@ -119,12 +120,7 @@ export class Shard implements ReplicaBehaviour {
     this.#hashes = hashes
     this.#sweeper = new ExpirySweeper(host, replica, () => this.#admission.usesPinnedQuota)
     const parts = { host, replica, barriers: this.#barriers }
-    const deps = {
-      ...parts,
-      propose: replica.proposeQueued,
-      sweeper: this.#sweeper,
-      garbage: () => this.#programs,
-    }
+    const deps = { ...parts, sweeper: this.#sweeper, garbage: () => this.#programs }
     this.#eviction = new ShardEviction(deps, () => this.#admission.pendingBytes)
     this.#admission = new WriteAdmission({ ...deps, lockCount: () => this.locks.count }, this.#eviction)
     const [admission, eviction, fetches] = [this.#admission, this.#eviction, this.#fetches]
@@ -168,6 +164,44 @@ export class Shard implements ReplicaBehaviour {
 
   get clock(): number {
     return this.state.clock
+  }
+
+  /**
+   * Proposes taking ownership of the initial slots that the map assigned to this shard, if this replica leads and the shard has no slots
+   * yet. Apply accepts such a proposal only once.
+   */
+  claimFirstSlots(map: ShardMap): void {
+    const { replica } = this
+    if (this.#isBootstrapping || !replica.isLeader || !replica.raft.servesReads) return
+    if (replica.condition !== 'live' || replica.state.appliedIndex < replica.raft.commitIndex) return
+    const foundedAt = this.#foundingEpoch(map)
+    if (foundedAt === null) return
+    const slots = slotBitmap(allSlots.filter((slot) => map.slots[slot] === replica.group))
+    this.#isBootstrapping = true
+    const again = (): void => {
+      this.#isBootstrapping = false
+      this.#host.quiet.stepped(replica)
+    }
+    const bytes = encodeSection({ kind: 'found', group: replica.group, epoch: foundedAt, slots })
+    replica.proposals.enqueue({ bytes, requester: { answers: again, refused: again, open: again } })
+    this.#host.turn.at('propose', replica.proposeQueued)
+  }
+
+  /** Returns the epoch of the initial slots that this shard has yet to claim, or null if there are none. */
+  #foundingEpoch(map: ShardMap | null): number | null {
+    if (this.state.stats.slots > 0) return null
+    const foundedAt = map?.groups.find(({ group }) => group === this.replica.group)?.foundedAt ?? 0
+    return foundedAt === 0 || this.#hasHadSlots() ? null : foundedAt
+  }
+
+  /**
+   * Returns true if a bootstrap or a move has ever touched one of this shard's slots. A shard that has given away all its slots must not
+   * bootstrap again.
+   */
+  #hasHadSlots(): boolean {
+    for (let slot = 0; slot < limits.slots && !this.#isBootstrapped; slot += 1)
+      this.#isBootstrapped = this.state.slotOwner(slot).lastMove > 0
+    return this.#isBootstrapped
   }
 
   /** Proposes a client's validated section. The requester is notified of the outcome exactly once. */
@@ -225,14 +259,10 @@ export class Shard implements ReplicaBehaviour {
 
   /** Answers a linearizable read exactly once, after leadership is confirmed by a read round that started after this call. */
   read(read: ReadRequest, nearRequester: NearCaller | null = null): void {
-    if (read.scan?.returns === 'counts') this.#readAfterSweep(read, nearRequester)
-    else this.#readNow(read, nearRequester)
-  }
-
-  /** Key counts include expired entries until these are swept. */
-  #readAfterSweep(read: ReadRequest, nearRequester: NearCaller | null): void {
-    const begin = (): void => this.#readNow(read, nearRequester)
-    if (!this.#sweeper.flush(begin)) begin()
+    // Key counts include expired entries until these are swept.
+    if (read.scan?.returns === 'counts' && this.#sweeper.flush(() => this.#readNow(read, nearRequester)))
+      return
+    this.#readNow(read, nearRequester)
   }
 
   #readNow(read: ReadRequest, nearRequester: NearCaller | null): void {
@@ -324,7 +354,7 @@ export class Shard implements ReplicaBehaviour {
     this.watch.roleChanged()
     if (!this.replica.isLeader) this.#refuseReads('NOT_LEADER')
     if (!this.replica.isLeader) this.#programs.stop('NOT_LEADER')
-    this.bootstrap.roleChanged()
+    this.#isBootstrapping = false
     this.#sweeper.schedule()
     this.#eviction.roleChanged()
   }

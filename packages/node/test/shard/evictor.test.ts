@@ -133,7 +133,6 @@ it('the evictor polls again at once while the eviction hand has more entries to 
   const deps = {
     host: host as unknown as ReplicaHost,
     replica: replica as unknown as Replica<ShardState>,
-    propose: () => {},
     barriers: { current: null },
     sweeper: { flush: () => false },
     garbage: () => ({ garbageBytes: () => 0, pinnedGarbageBytes: () => 0 }),

@@ -71,7 +71,6 @@ export class BoundedShard {
     const deps = {
       host: host as unknown as ReplicaHost,
       replica: replica as unknown as Replica<ShardState>,
-      propose: () => {},
       barriers: { current: null },
       sweeper: { flush: () => false },
       garbage: () => ({ garbageBytes: () => 0, pinnedGarbageBytes: () => 0 }),

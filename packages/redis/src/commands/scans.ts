@@ -16,7 +16,6 @@ import { countDatabase } from '../keyspace/count-keys.ts'
 import { areFlushOptions, flushKeys } from '../keyspace/flush.ts'
 import { matcherOf } from '../keyspace/glob.ts'
 import { type KeyFilter, listedSlots, listNames } from '../keyspace/list-names.ts'
-import { ListingLimit } from '../keyspace/listing-limit.ts'
 
 const COUNT = 10
 /** The number of slots with which a SCAN begins. */
@@ -150,16 +149,7 @@ const namesBefore = ({ slot, after }: ScanCursor, names: readonly Buffer[], cont
     return (slotOf(key) - slot || Buffer.compare(key, after)) <= 0
   })
 
-/** Connections with the same batcher also share their queues at the leaders. */
-const listingLimits = new WeakMap<Context['batcher'], ListingLimit>()
-
-function keys([pattern = EMPTY_BUFFER]: readonly Buffer[], context: Context): Promise<Reply> {
-  const limit = listingLimits.get(context.batcher) ?? new ListingLimit()
-  listingLimits.set(context.batcher, limit)
-  return limit.run(() => listMatches(pattern, context))
-}
-
-async function listMatches(pattern: Buffer, context: Context): Promise<Reply> {
+async function keys([pattern = EMPTY_BUFFER]: readonly Buffer[], context: Context): Promise<Reply> {
   await context.listingStarts.take(LISTING_START_US)
   const matches = matcherOf(pattern)
   const found: Buffer[] = []

@@ -59,6 +59,7 @@ class Node implements QuorateNode {
   readonly halted: Promise<Error>
   readonly credentials: QuorateNode['credentials']
   readonly turnBudget: QuorateNode['turnBudget']
+  readonly applyBudget: QuorateNode['applyBudget']
   readonly meters: QuorateNode['meters'] = {
     open: (identify) => this.#deps?.fairQueuing.meters.open(identify) ?? null,
     groups: () => this.#deps?.fairQueuing.meters.groups() ?? [],
@@ -123,6 +124,7 @@ class Node implements QuorateNode {
       peerNetwork === undefined ? this.#runtime.network : guardedNetwork(peerNetwork, this.#guard)
     this.#turn = new Turn(this.#runtime.timers, this.#halt)
     this.turnBudget = this.#turn.budget
+    this.applyBudget = this.#turn.applyBudget
     this.#ticker = new Ticker({
       runtime: this.#runtime,
       late: () => this.#deps?.late(),

@@ -240,6 +240,11 @@ export interface QuorateNode {
    * @internal
    */
   readonly turnBudget: TurnBudget
+  /**
+   * The budget for apply in each turn, which the simulator checks.
+   * @internal
+   */
+  readonly applyBudget: TurnBudget
   /** Returns the name of a token; null if this node does not know it. */
   tokenName(token: string): string | null
   /** Returns the clients that are connected to the client port. Redis clients are not included. */

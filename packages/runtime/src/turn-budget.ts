@@ -1,35 +1,39 @@
 // Limits the sum of the work that clients cause in one turn of a node's event loop (docs/internals/node.md, "A turn's budget").
 //
-// Work is estimated from counts, and not timed, so a seed of the simulator repeats its run. Raft's messages, apply, checkpoints and small
-// requests never ask the budget (docs/correctness.md, rule 20).
+// Work is estimated from counts wherever that is possible, so a seed of the simulator repeats its run. Raft's messages, checkpoints and
+// small requests never ask a budget (docs/correctness.md, rule 20).
 import assert from 'node:assert/strict'
 import type { Timers } from './timers.ts'
 
-/** No further piece of work begins in a turn after this many estimated microseconds. */
+/** No further piece of clients' work begins in a turn after this many estimated microseconds. */
 export const TURN_BUDGET_US = 5_000
 
 /** The backlog of one kind of work. It begins pieces while `leftUs` is positive, and returns true if some still wait. */
 export type Lane = () => boolean
 
 export class TurnBudget {
+  readonly totalUs: number
   readonly #timers: Pick<Timers, 'endOfTurn'>
   /** The lanes that wait, in the order in which they go on. */
   readonly #lanes = new Set<Lane>()
   /** The lane that ran last in the previous turn. */
   #last: Lane | null = null
   #usedUs = 0
+  /** True if a lane has waited since the previous turn. */
+  #hasBacklog = false
   /** Invariant: true while work is counted or a lane waits. An idle node therefore schedules nothing. */
   #isScheduled = false
 
-  constructor(timers: Pick<Timers, 'endOfTurn'>) {
+  constructor(timers: Pick<Timers, 'endOfTurn'>, totalUs: number = TURN_BUDGET_US) {
     this.#timers = timers
+    this.totalUs = totalUs
   }
 
   get leftUs(): number {
-    return TURN_BUDGET_US - this.#usedUs
+    return this.totalUs - this.#usedUs
   }
 
-  /** True if new work may begin at once. It must not overtake a lane that waits, or it could use up the budget of every turn. */
+  /** True if new work may begin at once, without overtaking a lane that waits. */
   get isFree(): boolean {
     return this.leftUs > 0 && this.#lanes.size === 0
   }
@@ -37,9 +41,36 @@ export class TurnBudget {
   /** Runs one piece of work, which returns its cost in microseconds. */
   spend(work: () => number): void {
     assert(this.leftUs > 0, 'no work begins in a turn whose budget is used up')
-    const us = work()
+    this.charge(work())
+  }
+
+  /** Runs steps whose cost cannot be estimated, until the budget is used up. Returns true if further steps wait. */
+  spendTimed(nowMs: () => number, steps: Iterator<void>): boolean {
+    const startedAt = nowMs()
+    const endsAt = startedAt + this.leftUs / 1_000
+    let hasMore: boolean
+    do hasMore = steps.next().done !== true
+    while (hasMore && nowMs() < endsAt)
+    this.charge((nowMs() - startedAt) * 1_000)
+    return hasMore
+  }
+
+  /** Counts a piece of work that has ended. */
+  charge(us: number): void {
     this.#usedUs += us
     this.#schedule()
+  }
+
+  /** Counts work that must not wait behind the lanes. Returns false if the budget is used up. */
+  tryOvertake(us: number): boolean {
+    if (this.leftUs <= 0) return false
+    this.charge(us)
+    return true
+  }
+
+  /** Like `wait`, but calls `lane` at once if the budget is free. */
+  run(lane: Lane): void {
+    if (!this.isFree || lane()) this.wait(lane)
   }
 
   /** Calls `lane` at the end of a turn that has budget left. The lanes take turns. */
@@ -58,6 +89,8 @@ export class TurnBudget {
     // Work that has arrived since goes first, so a little work of one kind loses no turn to a flood of another.
     if (this.#last !== null && this.#lanes.delete(this.#last)) this.#lanes.add(this.#last)
     this.#last = null
+    // Otherwise, work that overtakes could use up the budget of every turn.
+    if (this.#hasBacklog) this.#usedUs = 0
     try {
       for (const lane of Array.from(this.#lanes)) {
         if (this.leftUs <= 0) break
@@ -68,7 +101,8 @@ export class TurnBudget {
     } finally {
       this.#usedUs = 0
       this.#isScheduled = false
-      if (this.#lanes.size > 0) this.#schedule()
+      this.#hasBacklog = this.#lanes.size > 0
+      if (this.#hasBacklog) this.#schedule()
     }
   }
 }
@@ -90,7 +124,7 @@ export class BudgetQueue {
   /** Counts a piece that the caller begins now, or returns false if the piece has to wait. */
   tryTake(us: number): boolean {
     if (this.#waiting.length > 0 || !this.#budget.isFree) return false
-    this.#budget.spend(() => us)
+    this.#budget.charge(us)
     return true
   }
 
@@ -110,7 +144,7 @@ export class BudgetQueue {
     while (this.#budget.leftUs > 0) {
       const piece = this.#waiting.shift()
       if (piece === undefined) break
-      this.#budget.spend(() => piece.us)
+      this.#budget.charge(piece.us)
       piece.begin()
     }
     return this.#waiting.length > 0

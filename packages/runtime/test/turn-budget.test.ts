@@ -85,3 +85,28 @@ it('work that begins beyond the budget is a broken invariant', () => {
   budget.spend(() => TURN_BUDGET_US)
   expect(() => budget.spend(() => 1)).toThrow('used up')
 })
+
+it('work that overtakes the lanes is bounded too, and cannot starve them', () => {
+  const { budget, endTurn } = manualBudget()
+  const queue = new BudgetQueue(budget)
+  const turns = Array.from({ length: 3 }, () => {
+    let overtaken = 0
+    while (overtaken < 100 && budget.tryOvertake(TURN_BUDGET_US / 5)) overtaken += 1
+    if (queue.count === 0) for (let count = 0; count < 5; count += 1) queue.run(TURN_BUDGET_US, () => {})
+    endTurn()
+    return [overtaken, queue.count]
+  })
+  expect(turns).toEqual([
+    [5, 5],
+    [5, 4],
+    [5, 3],
+  ])
+})
+
+it('timed steps end with the rest of the budget, and their time is counted', () => {
+  const { budget } = manualBudget()
+  let nowMs = 0
+  budget.charge(2_000)
+  expect(budget.spendTimed(() => nowMs, { next: () => ({ done: (nowMs += 1) > 100 }) })).toBe(true)
+  expect([nowMs, budget.leftUs]).toEqual([3, 0])
+})

@@ -21,6 +21,7 @@ import {
 import { type BoundaryHook, createMemoryDisk, type MemoryDisk, type Timers } from '@quorate/runtime'
 import { createMemoryStateWorld, type MemoryStateWorld, openStorage, type Storage } from '@quorate/storage'
 import { createProcessNetwork } from './process-network.ts'
+import { TurnWorkCheck } from '../check/turn-work.ts'
 import { SeededRandom } from '../seeded-random.ts'
 import { simulatedCpuUsage } from './simulated-cpu-usage.ts'
 import { SimulatedProcess } from './simulated-process.ts'
@@ -290,6 +291,7 @@ export class SimulatedMachine {
     this.#process = process
     this.#runId += 1
     const { bootstrap, hostOf, shards, settings, memory } = this.#options
+    const turnWork = new TurnWorkCheck((message) => world.fail(`${name}: ${message}`))
     const node = createNode({
       name,
       dataDirectory: DATA_DIRECTORY,
@@ -306,7 +308,9 @@ export class SimulatedMachine {
       runtime: {
         clock: process.clock,
         counterStart: process.counterStart,
-        timers: this.#options.turnMs === undefined ? process.timers : this.#countingTurns(process.timers),
+        timers: turnWork.timersFor(
+          this.#options.turnMs === undefined ? process.timers : this.#countingTurns(process.timers),
+        ),
         random: new SeededRandom(world.seed, `${name}/${this.#runId}`),
         disk: this.#disk.disk,
         network: createProcessNetwork(process, world.hub.networkFor(name), world),
@@ -317,6 +321,8 @@ export class SimulatedMachine {
         if (process.alive) world.note(name, `${code} ${JSON.stringify(fields)}`)
       },
     })
+    turnWork.watch('clients', node.turnBudget)
+    turnWork.watch('apply', node.applyBudget)
     world.note(name, `start (run ${this.#runId})`)
     process.receive('start', this.#runId, () => {
       node.start().then(

@@ -3,7 +3,7 @@
 //
 // No timer delays the first batch. Further commands collect while it is in flight and the thread is busy, so batches grow with the load
 // ("Pacing" on that page).
-import { asError, type Timers, TurnBudget } from '@quorate/runtime'
+import { asError, type Timers, TURN_BUDGET_US, TurnBudget } from '@quorate/runtime'
 
 /**
  * The phases at the end of a turn, ordered so that all output fits in one frame per peer and one log batch.
@@ -14,6 +14,9 @@ import { asError, type Timers, TurnBudget } from '@quorate/runtime'
 const phases = ['admit', 'propose', 'read', 'budget', 'peers', 'log', 'apply', 'clients'] as const
 type Phase = (typeof phases)[number]
 
+/** No further log entry is applied in a turn after this many estimated microseconds. */
+export const APPLY_BUDGET_US: number = 4 * TURN_BUDGET_US
+
 /**
  * Collects work for the end of the event loop turn. Work scheduled while the phases are running executes in a later phase or in the next
  * turn.
@@ -23,6 +26,11 @@ export class Turn {
   readonly budget: TurnBudget = new TurnBudget({
     endOfTurn: (run) => (this.#stopped ? this.#timers.endOfTurn(run) : this.at('budget', run)),
   })
+  /** The share of apply, with one lane for each group. If clients could take it, the node would refuse their writes. */
+  readonly applyBudget: TurnBudget = new TurnBudget(
+    { endOfTurn: (run) => this.at('apply', run) },
+    APPLY_BUDGET_US,
+  )
   readonly #timers: Timers
   /** The work of each phase, in the order of `phases`. Null if there is none, which is the case for most phases of most turns. */
   readonly #work: (Set<() => void> | null)[] = phases.map(() => null)

@@ -1,19 +1,19 @@
 // Fair queuing of requests between the socket and the shard.
 import {
   type ClientReply,
+  COST_UNIT_US,
   decodeServerFrame,
   encodeClientFrame,
   limits,
   PROTOCOL_VERSION_MAX,
   PROTOCOL_VERSION_MIN,
 } from '@quorate/protocol'
-import { VirtualTime } from '@quorate/runtime'
+import { TURN_BUDGET_US, VirtualTime } from '@quorate/runtime'
 import { expect, it, vi } from 'vitest'
 import { anonymousAdmin, type Denial } from '../../src/access/access.ts'
 import type { Caller } from '../../src/access/caller.ts'
 import { TokenUses } from '../../src/access/token-uses.ts'
 import { ClientAcceptor } from '../../src/server/native/client-acceptor.ts'
-import { IMMEDIATE_REFUSALS_MAX } from '../../src/server/native/request-throttle.ts'
 import type { ServedShard, Service } from '../../src/server/service.ts'
 import type { NodeEvent } from '../../src/event.ts'
 import type { ReadRequest } from '../../src/base/requests.ts'
@@ -132,7 +132,7 @@ it('a frame of many requests for another leader is refused over several turns, w
     (_, requestId) => ({ type: 'read', requestId, section }) as const,
   )
   greedy.wire.frame(encodeClientFrame({ type: 'requests', mapEpoch: 1, requests }))
-  expect(requests.length - fairQueuing.metrics.waiting).toBeLessThan(IMMEDIATE_REFUSALS_MAX + CAPACITY)
+  expect(requests.length - fairQueuing.metrics.waiting).toBeLessThan(TURN_BUDGET_US / COST_UNIT_US + CAPACITY)
   await time.run(1)
   expect(greedy.replies).toMatchObject(requests.map(({ requestId }) => ({ requestId, code: 'NOT_LEADER' })))
 })

@@ -76,14 +76,10 @@ const programs: Queue = (started) => {
 const fairQueue: Queue = (started) => {
   let serve = (): void => {}
   const queue = bareFairQueuing({ turn: { at: (_, work) => (serve = work) } }).open('client')
-  const throttle = new RequestThrottle(
-    queue,
-    { shard: () => ({ isLeader: true }) },
-    {
-      begin: (arrival, ticket) => (started(arrival), throttle.replied(ticket, 'program', null)),
-      overloaded: () => {},
-    },
-  )
+  const throttle = new RequestThrottle(queue, { shard: () => ({ isLeader: true }) }, null, {
+    begin: (arrival, ticket) => (started(arrival), throttle.replied(ticket, 'program', null)),
+    overloaded: () => {},
+  })
   queue.flow.begin(CAPACITY_ALONE - 1)
   const request = { type: 'program', section: { group: 1 } }
   return {

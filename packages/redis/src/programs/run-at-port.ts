@@ -22,7 +22,6 @@ import { reportProgram } from '../state/command-work.ts'
 import { unwantedRead } from '../protocol/failure-of.ts'
 import { portRunner } from '../state/script-cache.ts'
 import { PortLimitError, TransactionMemory } from '../state/transaction-memory.ts'
-import { nextTurn } from '../state/port-runtime.ts'
 
 /** A reply larger than this (1 MiB) is built only after earlier replies are sent, because a pipeline runs up to 256 programs at once. */
 const PIPELINED_BYTES = 1_048_576
@@ -117,9 +116,9 @@ class PortRun {
 
   async #runOnce(): Promise<FinishedRun | typeof LONG_REPLY> {
     const { client } = this.#context
-    const { clock, timers } = this.#context.runtime
+    const { clock } = this.#context.runtime
     // The check and the run are one synchronous step. Otherwise all programs of a pipeline would pass the check before the first one ran.
-    while (client.slice.isOver()) await nextTurn(timers)
+    while (client.slice.isOver()) await client.slice.next()
     if (this.#context.isUnwanted?.() === true) throw new CommandError(unwantedRead)
     const host = new PortHost(this.#context, this.#program.key, this.#reads, this.#receivers)
     const run = portRunner.runAtPort(withScripts(this.#program), host)
@@ -131,10 +130,7 @@ class PortRun {
       return taken
     }
     let step = next()
-    for (; step.done !== true; step = next()) {
-      do await nextTurn(timers)
-      while (client.slice.isOver())
-    }
+    for (; step.done !== true; step = next()) await client.slice.next()
     const { reply } = step.value
     reportProgram(
       this.#program.commands,

@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net'
 import { bufferOf } from '@quorate/commands'
 import type { ChannelMessage } from '@quorate/protocol'
+import type { Lane, TurnBudget } from '@quorate/runtime'
 import { encodeReply, PushReply, type RespVersion } from '../protocol/reply.ts'
 import { unpooledBuffer } from '../protocol/unpooled.ts'
 import type { PortRuntime } from '../state/port-runtime.ts'
@@ -16,10 +17,6 @@ const PORT_BYTES_MAX = 268_435_456
 /** The memory overhead per message, and per subscriber that has not read it yet. */
 const PUSH_BYTES = 256
 const HOLDER_BYTES = 64
-/**
- * Yield to the event loop after writing for this long. Each socket write is a system call, and a message may have thousands of subscribers.
- */
-const SLICE_MS = 4
 
 /** An encoded message. All its subscribers share it, so its bytes are charged only once. */
 interface Push {
@@ -29,11 +26,12 @@ interface Push {
 }
 
 /**
- * Shared by all connections of a port. It encodes each message once, tracks its memory, and spreads the socket writes over several event
- * loop turns.
+ * Shared by all connections of a port. It encodes each message once, tracks its memory, and writes to the sockets as a lane of the
+ * turn's budget. Each write is a system call, and a message may have thousands of subscribers.
  */
 export class PushWriter {
   readonly #runtime: PortRuntime
+  readonly #budget: TurnBudget
   readonly #bytesMax: number
   /** The open queues that have received at least one message. */
   readonly #queues = new Set<PushQueue>()
@@ -47,8 +45,9 @@ export class PushWriter {
     readonly pushes: Partial<Record<RespVersion, Push>>
   } | null = null
 
-  constructor(runtime: PortRuntime, bytesMax: number = PORT_BYTES_MAX) {
+  constructor(runtime: PortRuntime, budget: TurnBudget, bytesMax: number = PORT_BYTES_MAX) {
     this.#runtime = runtime
+    this.#budget = budget
     this.#bytesMax = bytesMax
   }
 
@@ -102,17 +101,20 @@ export class PushWriter {
     }
   }
 
-  readonly #write = (): void => {
-    const { clock, timers } = this.#runtime
-    const endsAt = clock.monotonicMs() + SLICE_MS
+  *#writes(): Generator<void> {
     for (const queue of this.#due) {
       this.#due.delete(queue)
       queue.write()
-      if (this.#due.size > 0 && clock.monotonicMs() >= endsAt) return timers.endOfTurn(this.#write)
+      if (this.#due.size > 0) yield
     }
     this.#isScheduled = false
     this.#last = null
   }
+
+  readonly #write = (): void => this.#budget.run(this.#lane)
+
+  readonly #lane: Lane = () =>
+    this.#budget.spendTimed(() => this.#runtime.clock.monotonicMs(), this.#writes())
 }
 
 /** Returns the memory cost of one more reference to the message. The first reference also pays for the message itself. */

@@ -7,10 +7,10 @@
 // It also reads on while the commands wait for an election, because a paused socket would not report that their client has left. After
 // a stall of the process it reads on too, because the replies wait for the end of the old input.
 import type { Socket } from 'node:net'
+import type { TurnBudget } from '@quorate/runtime'
 import type { CommandReader } from '../protocol/command-reader.ts'
 import type { ClientMemory, MemoryHolder } from '../state/client-memory.ts'
 import type { PortRuntime } from '../state/port-runtime.ts'
-import type { InputLimit } from './input-limit.ts'
 
 /** The socket is paused once more than this many bytes of commands are waiting to start. */
 export const UNPARSED_BYTES_MAX = 65_536
@@ -26,7 +26,7 @@ const LONG_CHUNK_BYTES = 16_384
 
 export interface BackpressureDeps {
   readonly clientMemory: ClientMemory
-  readonly longInput: InputLimit
+  readonly turnBudget: TurnBudget
   readonly runtime: PortRuntime
   readonly after: (ms: number, run: () => void) => void
 }
@@ -75,9 +75,10 @@ export class Backpressure {
     this.#socket.resume()
   }
 
-  /** Called after a chunk of input has been handled. Pauses the socket for the rest of a turn that has read much. */
+  /** Called after a chunk of input has been handled. Pauses the socket for the rest of a turn whose budget is used up. */
   received(bytes: number): void {
-    if (bytes < LONG_CHUNK_BYTES || this.#deps.longInput.take(bytes) || this.#isPaused) return
+    // A KiB takes about a microsecond.
+    if (bytes < LONG_CHUNK_BYTES || this.#deps.turnBudget.tryOvertake(bytes / 1_024) || this.#isPaused) return
     // After a stall, a paused socket would release the replies before the old input has ended.
     if (this.#owner.abandoned.holdsReplies) return
     this.#socket.pause()

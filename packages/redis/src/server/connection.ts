@@ -30,7 +30,6 @@ import { shownNameOf } from '../state/command-work.ts'
 import type { ListedClient } from '../state/server-info.ts'
 import type { StallDetector } from '../state/stall-detector.ts'
 import { backgroundTimer } from '../state/port-runtime.ts'
-import { TimeSlice } from '../state/time-slice.ts'
 
 export interface ConnectionDeps
   extends
@@ -40,6 +39,7 @@ export interface ConnectionDeps
     Pick<TrackingDeps, 'nodeTracking' | 'readablePrefixes'> {
   readonly openShare: OpenFlow
   readonly stalls: StallDetector
+  readonly slice: ClientState['slice']
   readonly idleCloses: CloserDeps['idleCloses']
   readonly endOfTurn: Timers['endOfTurn']
   readonly exemptSockets: Set<Socket>
@@ -101,7 +101,7 @@ export class Connection
     const address = `${socket.remoteAddress}:${socket.remotePort}`
     const end = (afterReply = false): void =>
       void (afterReply ? (this.#closer.hasQuit = true) : this.#closer.abort())
-    this.client = newClient(id, address, deps.now(), new TimeSlice(deps.runtime), end, deps.settings())
+    this.client = newClient(id, address, deps.now(), deps.slice, end, deps.settings())
     this.#activeAt = this.client.since
     this.#source = new RequestSource(
       deps.largeMemory.commandBytesMax,
@@ -299,9 +299,10 @@ export class Connection
   #mayTakeCommand(): boolean {
     if (this.#closer.isClosing || this.#isDraining || this.#isSuspended || !this.#pipeline.hasCapacity)
       return false
-    const { acceptPriority, timers } = this.#deps.runtime
+    const { slice, runtime } = this.#deps
+    const { acceptPriority } = runtime
     if (acceptPriority?.isDeferring === true) acceptPriority.defer(this.#resume)
-    else if (this.#isSliceCheckDue && this.client.slice.isOver()) timers.endOfTurn(this.#resume)
+    else if (this.#isSliceCheckDue && slice.isOver()) slice.wait(this.#resume)
     else return true
     this.#isSuspended = true
     return false

@@ -14,8 +14,8 @@ import { scriptCache } from '../state/script-cache.ts'
 import { LargeMemory } from '../state/large-memory.ts'
 import { SlowLog } from '../state/slow-log.ts'
 import { StallDetector } from '../state/stall-detector.ts'
+import { TimeSlice } from '../state/time-slice.ts'
 import { NodeTracking } from '../tracking/node-tracking.ts'
-import { InputLimit } from './input-limit.ts'
 import { createRealPortRuntime, type PortRuntime } from '../state/port-runtime.ts'
 
 export interface SharedState {
@@ -28,7 +28,8 @@ export interface SharedState {
   readonly endOfTurn: Timers['endOfTurn']
   readonly idleCloses: BudgetQueue
   readonly listingStarts: BudgetQueue
-  readonly longInput: InputLimit
+  readonly turnBudget: TurnBudget
+  readonly slice: TimeSlice
   readonly largeMemory: LargeMemory
   readonly clientMemory: ClientMemory
   readonly slowLog: SlowLog
@@ -65,6 +66,7 @@ export function createSharedState(
 ): SharedState {
   const { clock, timers, random } = runtime
   const { now = (): number => Math.floor(clock.wallMs()), turnBudget = new TurnBudget(timers) } = options
+  const slice = new TimeSlice(runtime)
   const runId = Buffer.from(random.bytes(20)).toString('hex')
   const peers = new Peers(link)
   const files = scriptFiles === undefined ? null : new ScriptFiles(scriptFiles)
@@ -76,7 +78,8 @@ export function createSharedState(
     endOfTurn: sharedEndOfTurn(timers),
     idleCloses: new BudgetQueue(turnBudget),
     listingStarts: new BudgetQueue(turnBudget),
-    longInput: new InputLimit(timers),
+    turnBudget,
+    slice,
     largeMemory,
     clientMemory: new ClientMemory(CLIENT_MEMORY_UNITS * largeMemory.commandBytesMax),
     slowLog: new SlowLog(),
@@ -86,7 +89,7 @@ export function createSharedState(
     cursors: new ScanCursors(peers),
     mapReaders: new MapReaders(peers),
     shardedSubscriptions: new ShardedSubscriptions(peers),
-    clientDirectory: new ClientDirectory(peers, { runtime, now, cluster }),
+    clientDirectory: new ClientDirectory(peers, { slice, now, cluster }),
     nodeTracking: new NodeTracking(peers, runId, turnBudget),
   }
 }

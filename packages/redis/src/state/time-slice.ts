@@ -1,36 +1,62 @@
-// Prevents one connection from blocking the event loop. Scripts, commands inside a transaction and keyless commands may do no I/O, so
-// without explicit yields their promise chains would run to completion and starve heartbeats and other clients (docs/correctness.md, rule
-// 20).
-import { nextTurn, type PortRuntime } from './port-runtime.ts'
+// Limits the time that the commands of all connections take in one turn of the event loop (docs/correctness.md, rule 20). Scripts, commands
+// inside a transaction and keyless commands may do no I/O, so without explicit yields their promise chains would run to completion.
+//
+// It is no lane of the turn's budget, because the time of a promise chain cannot be told from that of the other work in its turn.
+import type { PortRuntime } from './port-runtime.ts'
 
 const SLICE_MS = 10
 const ITEMS_PER_CHECK = 1_024
 
 export class TimeSlice {
   readonly #runtime: PortRuntime
-  /** The end of the current time slice, or null if the connection has done no work in this turn of the event loop. */
-  #endsAt: number | null = null
+  /** The ends of this turn's slices, or null before their first check. New work has its own, so that it does not wait behind a backlog. */
+  readonly #endsAt: Record<'new' | 'resumed', number | null> = { new: null, resumed: null }
+  #running: 'new' | 'resumed' = 'new'
+  /** Oldest first. Invariant: one call of `#resumeNext` is scheduled for each. */
+  readonly #waiting: (() => void)[] = []
 
   constructor(runtime: PortRuntime) {
     this.#runtime = runtime
   }
 
-  /** Resolves at once, unless the connection has used up its time in this turn of the event loop. */
-  async yieldIfOver(): Promise<void> {
-    while (this.isOver()) await nextTurn(this.#runtime.timers)
-  }
-
-  /**
-   * Returns true if the connection has used up its time slice in this turn of the event loop. The first call in a turn starts the slice.
-   */
+  /** Returns true if the slice is used up. The first call in a turn starts it. */
   isOver(): boolean {
     const { clock, timers } = this.#runtime
-    if (this.#endsAt !== null) return clock.monotonicMs() >= this.#endsAt
-    this.#endsAt = clock.monotonicMs() + SLICE_MS
-    timers.endOfTurn(() => {
-      this.#endsAt = null
-    })
+    const running = this.#running
+    const endsAt = this.#endsAt[running]
+    if (endsAt !== null) return clock.monotonicMs() >= endsAt
+    this.#endsAt[running] = clock.monotonicMs() + SLICE_MS
+    timers.endOfTurn(() => (this.#endsAt[running] = null))
     return false
+  }
+
+  /** Calls `resume` at the end of a turn that has time left for it. The callers take turns. */
+  wait(resume: () => void): void {
+    this.#waiting.push(resume)
+    this.#schedule()
+  }
+
+  /** Like `wait`, as a promise. */
+  next(): Promise<void> {
+    return new Promise((resolve) => this.wait(resolve))
+  }
+
+  /** Resolves at once, unless the slice is used up. */
+  async yieldIfOver(): Promise<void> {
+    if (this.isOver()) await this.next()
+  }
+
+  /** Promise chains run between two callbacks, so the second one marks the end of the resumed work. */
+  #schedule(): void {
+    const { timers } = this.#runtime
+    timers.endOfTurn(this.#resumeNext)
+    timers.endOfTurn(() => (this.#running = 'new'))
+  }
+
+  readonly #resumeNext = (): void => {
+    this.#running = 'resumed'
+    if (this.isOver()) this.#schedule()
+    else this.#waiting.shift()?.()
   }
 
   /** Visits the items, yielding to the event loop as needed, because a command may have a million arguments. */

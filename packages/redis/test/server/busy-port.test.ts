@@ -96,7 +96,7 @@ it('idle connections whose client closes them all at once end in several turns',
   await until(countEnded).toBe(300)
 })
 
-it('a turn reads little more than 4 MiB, and the rest of the input follows', async () => {
+it('a turn reads little more than 5 MiB, and the rest of the input follows', async () => {
   const { connect } = await openSocketPort()
   const clients = await Promise.all(Array.from({ length: 10 }, connect))
   const chunk = Buffer.alloc(65_536)
@@ -106,7 +106,7 @@ it('a turn reads little more than 4 MiB, and the rest of the input follows', asy
     atPort.on('data', () => (chunksRead += 1))
     for (let count = 0; count < 10; count += 1) atPort.push(chunk)
   }
-  expect(chunksRead).toBe(64 + 4)
+  expect(chunksRead).toBe(79 + 3)
   for (const { ask } of clients) expect(await ask('')).toContain('wrong number of arguments')
 })
 

@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { defaultSettings } from '@quorate/commands'
+import { TurnBudget } from '@quorate/runtime'
 import { expect, test } from 'vitest'
 import { Connection, type ConnectionDeps } from '../../src/server/connection.ts'
 import { CommandStats } from '../../src/state/command-stats.ts'
@@ -41,7 +42,7 @@ test('an unauthenticated command gets NOAUTH at once, without a request to the n
     },
     release: () => {},
   }
-  const pushWriter = new PushWriter(testRuntime)
+  const pushWriter = new PushWriter(testRuntime, new TurnBudget(testRuntime.timers))
   const deps = {
     clientPool,
     pushWriter,

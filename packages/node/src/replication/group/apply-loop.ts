@@ -3,7 +3,7 @@
 //
 // A follower leaves up to 16 small log entries of a shard for the next heartbeat or tick, and then applies those of all shards together.
 // A stale read or a leadership transfer applies them first.
-import { asError } from '@quorate/runtime'
+import { asError, type Lane } from '@quorate/runtime'
 import type { Answer } from '@quorate/protocol'
 import type { ReplicatedState } from '@quorate/state-machine'
 import type { LogEntry } from '@quorate/storage'
@@ -11,12 +11,12 @@ import { fixed } from '../../base/settings.ts'
 import type { ReplicaHost } from './host.ts'
 
 /**
- * Byte budget for one turn of the event loop. Applying 1 MiB of small commands takes tens of milliseconds. The first entry is applied
- * regardless of its size.
+ * A shard applies no further entry in a turn after this many bytes, because commands that change nothing also take time. The first entry is
+ * applied regardless of its size.
  */
 export const APPLY_BYTES_PER_TURN = 1_048_576
-/** No further log entry begins in a turn after this many changes, because 1 MiB can hold 40,000 deletions. */
-export const APPLY_CHANGES_PER_TURN = 2_000
+/** The estimate for the turn's budget: 10 µs for each change, and 4 ms for each MiB. */
+export const applyUs = (changes: number, bytes: number): number => 10 * changes + bytes / 256
 
 /** Far below the backlog at which a replica counts as behind, so that it can take over at any time. */
 export const LAZY_ENTRIES_MAX: number = fixed.applyEntriesPerTurn / 4
@@ -53,6 +53,8 @@ export class ApplyLoop {
   #paused = false
   /** True while rows are being read from the store. `pause` waits for the read to finish. */
   #fetching = false
+  /** Uses the rows that have been read. It is only kept while it waits for the turn's budget. */
+  #useRows: (() => void) | null = null
   #stopped = false
   /** Consecutive committed log entries that were read ahead. They are cached because the loop may pause at each entry to read rows. */
   #readAhead: readonly LogEntry[] = NONE
@@ -78,7 +80,7 @@ export class ApplyLoop {
   advance(commitIndex: number): void {
     if (commitIndex > this.#commitIndex) this.#commitIndex = commitIndex
     this.#due = true
-    this.#host.turn.at('apply', this.#runAgain)
+    this.#host.turn.applyBudget.wait(this.#lane)
   }
 
   /** Like `advance`, but leaves a short backlog for a later `advance` or `flush`. The caller must make sure that one follows. */
@@ -90,7 +92,7 @@ export class ApplyLoop {
 
   /**
    * Applies immediately instead of at the end of this turn, for callers that need the state to match the Raft core. Runs at most once per
-   * `advance`, because draining a whole backlog on every call would delay heartbeats (rule 20).
+   * `advance`, and only while the turn's budget lasts, because draining a whole backlog on every call would delay heartbeats (rule 20).
    */
   flush(): void {
     if (this.#due) this.#run()
@@ -119,6 +121,7 @@ export class ApplyLoop {
   /** Resolves when nothing is being applied. Nothing is applied from then on until `resume`. */
   async pause(): Promise<void> {
     this.#paused = true
+    this.#useRows = null
     if (this.#fetching) await new Promise<void>((resolve) => this.#onIdle.push(resolve))
   }
 
@@ -149,10 +152,15 @@ export class ApplyLoop {
 
   #applyBatch(): void {
     const state = this.#target.state()
+    const { applyBudget } = this.#host.turn
+    if (applyBudget.leftUs <= 0) return applyBudget.wait(this.#lane)
+    const useRows = this.#useRows
+    this.#useRows = null
+    useRows?.()
+    if (this.#stopped) return
     let left: number = fixed.applyEntriesPerTurn
     let bytes = 0
-    const versionMax = state.lastVersion + APPLY_CHANGES_PER_TURN
-    while (left > 0 && state.appliedIndex < this.#commitIndex) {
+    while (left > 0 && applyBudget.leftUs > 0 && state.appliedIndex < this.#commitIndex) {
       // A partly applied entry cannot wait for a checkpoint, because that checkpoint would wait for the entry.
       if (this.#host.memory.isFull && state.isPartlyApplied !== true) {
         this.#target.caughtUp()
@@ -168,16 +176,17 @@ export class ApplyLoop {
       // Applying the entry may have stopped this replica.
       if (this.#stopped) return
       if (state.isPartlyApplied === true) break
-      if (state.lastVersion >= versionMax) break
     }
     if (state.appliedIndex >= this.#commitIndex) this.#readAhead = NONE
     this.#target.caughtUp()
-    if (state.appliedIndex < this.#commitIndex) this.#host.turn.at('apply', this.#runAgain)
+    if (state.appliedIndex < this.#commitIndex) applyBudget.wait(this.#lane)
   }
 
   #apply(entry: LogEntry, state: ReplicatedState, rows: readonly (Uint8Array | undefined)[]): void {
     const target = this.#target
+    const { lastVersion } = state
     const answers = state.apply(entry, rows, target.isAwaited(entry.index), target.wantsChanges())
+    this.#host.turn.applyBudget.charge(applyUs(state.lastVersion - lastVersion, entry.payload.byteLength))
     // Keep the entry for its next part. It is too large for the log's cache.
     if (state.isPartlyApplied === true) return void (this.#readAhead = [entry])
     target.applied(entry, answers)
@@ -198,6 +207,11 @@ export class ApplyLoop {
   }
 
   readonly #runAgain = (): void => this.#run()
+
+  readonly #lane: Lane = () => {
+    this.#run()
+    return false
+  }
 
   #fetch(entry: LogEntry, keys: ReturnType<ReplicatedState['prefetch']>): void {
     const { group } = this.#target
@@ -225,11 +239,7 @@ export class ApplyLoop {
         // A snapshot install may have paused the loop or replaced the state during the read. If so, discard the rows; the next run retries
         // the entry.
         if (this.#stopped || this.#paused || this.#target.state() !== state) return
-        try {
-          then(state, rows)
-        } catch (error) {
-          return this.#fail(error)
-        }
+        this.#useRows = () => then(state, rows)
         this.#run()
       },
       (error: unknown) => {

@@ -154,10 +154,15 @@ export class ClientConnection {
     this.#refusals = new Refusals(deps.overloads)
     this.#watches = new WatchRequests(connection, this.#outbox, deps)
     this.#budget = new RequestBudget(CONNECTION_REQUESTS, deps.budget)
-    this.#throttle = new RequestThrottle(deps.fairQueuing.open(connection.remote), deps.service, {
-      begin: (arrival, ticket) => this.#begin(arrival, ticket),
-      overloaded: (arrival, reason) => this.#shed(arrival, reason),
-    })
+    this.#throttle = new RequestThrottle(
+      deps.fairQueuing.open(connection.remote),
+      deps.service,
+      deps.turn.budget,
+      {
+        begin: (arrival, ticket) => this.#begin(arrival, ticket),
+        overloaded: (arrival, reason) => this.#shed(arrival, reason),
+      },
+    )
     this.#connectedAt = this.#lastReceivedAt = deps.service.now()
     const { flow } = this.#throttle
     this.meter = deps.fairQueuing.meters.open(() => ({

@@ -2,6 +2,7 @@
 import {
   type Answer,
   answerBytesMax,
+  COST_UNIT_US,
   declaredCommandCount,
   type ClientReply,
   type ClientRequest,
@@ -10,7 +11,7 @@ import {
   retained,
   requestCost,
 } from '@quorate/protocol'
-import { LateRule } from '@quorate/runtime'
+import { LateRule, type TurnBudget } from '@quorate/runtime'
 import { judgeRead, type ReadWaiter } from '../../base/read-waiter.ts'
 import type { RequestQueue } from '../../fairness/request-queue.ts'
 import type { Flow } from '../../fairness/flow.ts'
@@ -21,11 +22,6 @@ import { cloneRead } from './read-request.ts'
 const WAITING_BYTES = 1_024
 /** Memory overhead charged per key of a queued read, because each key is a separate object. */
 const WAITING_KEY_BYTES = 128
-/**
- * Requests for shards that this node does not lead are refused immediately, up to this many per turn. The rest pass through fair queuing,
- * because a frame full of such requests could otherwise block the node.
- */
-export const IMMEDIATE_REFUSALS_MAX = 1_024
 /**
  * Replies are only sent before the end of a turn if the reads still unanswered cost at least this much (about 100 small reads). Replying
  * early splits the client's next reads into two batches, and small batches do not justify a read round each.
@@ -62,13 +58,12 @@ export class RequestThrottle {
   readonly flow: Flow
   readonly #queue: RequestQueue
   readonly #service: Pick<Service, 'shard'>
+  readonly #budget: TurnBudget
   readonly #handler: RequestHandler
   /** The requests that were answered in this turn. */
   readonly #replied: Ticket[] = []
   /** Expected answer size per key, in bytes. It is part of a read's cost, because a small request can fetch large values. */
   #answerBytes = 0
-  /** Number of misdirected requests refused immediately in this turn. */
-  #immediateRefusals = 0
   /** Total cost of the reads in flight, and of the reads answered in this turn. */
   #unansweredCost = 0
   #answeredCost = 0
@@ -80,10 +75,16 @@ export class RequestThrottle {
   /** The queue keeps the order of its connection (rule 31), so a late read can make way for others only by being refused. */
   readonly #lateRule = new LateRule('drop')
 
-  constructor(queue: RequestQueue, service: Pick<Service, 'shard'>, handler: RequestHandler) {
+  constructor(
+    queue: RequestQueue,
+    service: Pick<Service, 'shard'>,
+    budget: TurnBudget,
+    handler: RequestHandler,
+  ) {
     this.flow = queue.flow
     this.#queue = queue
     this.#service = service
+    this.#budget = budget
     this.#handler = handler
   }
 
@@ -101,10 +102,9 @@ export class RequestThrottle {
 
   arrive(arrival: Arrival): void {
     const { request, bytes, arrivedAt } = arrival
-    if (this.#immediateRefusals < IMMEDIATE_REFUSALS_MAX && this.#isMisdirected(request)) {
-      this.#immediateRefusals += 1
+    // Beyond the budget, refusals pass through fair queuing too, because a frame full of such requests could block the node.
+    if (this.#isMisdirected(request) && this.#budget.tryOvertake(COST_UNIT_US))
       return this.#handler.begin(arrival, null)
-    }
     const cost = this.#costOf(arrival)
     if (this.flow.mayBegin(cost)) return this.#begin(arrival, cost)
     const keys = request.type === 'read' ? request.section.keys.length : 0
@@ -138,7 +138,6 @@ export class RequestThrottle {
   endReplied(): void {
     for (const { cost, period } of this.#replied) this.flow.end(cost, period)
     this.#replied.length = 0
-    this.#immediateRefusals = 0
     this.#answeredCost = 0
     this.#maySendEarly = true
   }

@@ -5,12 +5,12 @@ import type { ReplicatedState } from '@quorate/state-machine'
 import { expect, test } from 'vitest'
 import {
   APPLY_BYTES_PER_TURN,
-  APPLY_CHANGES_PER_TURN,
   ApplyLoop,
   type ApplyTarget,
   LAZY_ENTRIES_MAX,
 } from '../../../src/replication/group/apply-loop.ts'
 import type { ReplicaHost } from '../../../src/replication/group/host.ts'
+import { Turn } from '../../../src/base/turn.ts'
 import { fixed } from '../../../src/base/settings.ts'
 
 interface Course {
@@ -32,8 +32,20 @@ interface Rig {
   readonly log: readonly LogEntry[]
 }
 
+function manualTurn() {
+  const next: (() => void)[] = []
+  const turn = new Turn({ endOfTurn: (run) => void next.push(run) }, (error) => expect.fail(error.message))
+  return { turn, next }
+}
+
 /** Makes a loop over `count` entries of `bytes` each. If `fetches`, each entry has to wait for a row of the store. */
-function rig(count: number, bytes: number, fetches: boolean, changes = 1): Rig {
+function rig(
+  count: number,
+  bytes: number,
+  fetches: boolean,
+  changes = 1,
+  { turn, next } = manualTurn(),
+): Rig {
   const log = Array.from({ length: count }, (_, at): LogEntry => ({
     index: at + 1,
     term: 1,
@@ -52,7 +64,6 @@ function rig(count: number, bytes: number, fetches: boolean, changes = 1): Rig {
       return []
     },
   }
-  const next: (() => void)[] = []
   let read = 0
   const entries: ReplicaHost['journal']['entries'] = (_group, from, to, maxBytes) => {
     const found = log.slice(from - 1, Math.min(to, from - 1 + Math.max(1, Math.floor(maxBytes / bytes))))
@@ -61,7 +72,7 @@ function rig(count: number, bytes: number, fetches: boolean, changes = 1): Rig {
   }
   const host = {
     memory: { isFull: false },
-    turn: { at: (_phase: string, work: () => void) => next.push(work) },
+    turn,
     store: { getMany: async () => [null] },
     journal: { entries },
   }
@@ -108,7 +119,50 @@ test('a replica applies a bounded part of its backlog in each turn, so that hear
   expect((await apply(150, 100)).turns).toEqual([64, 64, 22])
   expect((await apply(3, 4 * APPLY_BYTES_PER_TURN)).turns).toEqual([1, 1, 1])
   expect((await apply(9, APPLY_BYTES_PER_TURN / 4)).turns).toEqual([4, 4, 1])
-  expect((await apply(5, 100, false, APPLY_CHANGES_PER_TURN / 2)).turns).toEqual([2, 2, 1])
+  expect((await apply(5, 100, false, 1_000)).turns).toEqual([2, 2, 1])
+})
+
+test('the shards of a node share one budget, and take turns at it', () => {
+  const node = manualTurn()
+  const shards = Array.from({ length: 4 }, () => rig(4, 100, false, 1_000, node))
+  for (const { loop } of shards) loop.advance(4)
+  const turns = Array.from({ length: 5 }, () => {
+    node.next.shift()?.()
+    return shards.map(({ state }) => state.appliedIndex).join('')
+  })
+  expect(turns).toEqual(['2000', '2200', '2220', '2222', '4222'])
+})
+
+test('an entry whose rows have been read waits for the budget, and does not read them again', async () => {
+  const node = manualTurn()
+  const shards = Array.from({ length: 3 }, () => rig(1, 100, true, 2_000, node))
+  for (const { loop } of shards) loop.advance(1)
+  node.next.shift()?.()
+  await immediate()
+  expect(shards.map(({ loop }) => loop.backlog)).toEqual([0, 1, 1])
+  while (node.next.length > 0) node.next.shift()?.()
+  expect(shards.map(({ loop }) => loop.backlog)).toEqual([0, 0, 0])
+})
+
+test('ordinary batches of many shards are applied in one turn', () => {
+  const node = manualTurn()
+  const shards = Array.from({ length: 16 }, () => rig(2, 10_000, false, 50, node))
+  for (const { loop } of shards) loop.advance(2)
+  node.next.shift()?.()
+  expect(shards.map(({ loop }) => loop.backlog)).toEqual(shards.map(() => 0))
+  expect(node.next).toEqual([])
+})
+
+test('a shard that is flushed in every turn does not starve the others', () => {
+  const node = manualTurn()
+  const [read, other] = [rig(20, 100, false, 2_000, node), rig(2, 100, false, 2_000, node)]
+  other.loop.advance(2)
+  for (let index = 1; index <= 5; index += 1) {
+    read.loop.advance(index)
+    read.loop.flush()
+    node.next.shift()?.()
+  }
+  expect(other.loop.backlog).toBe(0)
 })
 
 test('each log entry is read from the log once, even if it has to wait for rows', async () => {
@@ -144,6 +198,7 @@ test('a short backlog that is left for later is applied by a flush, and a longer
   expect([next.length, loop.backlog]).toEqual([0, 3])
   loop.flush()
   expect(state.appliedIndex).toBe(3)
+  next.shift()?.()
   loop.advanceLazily(3 + LAZY_ENTRIES_MAX)
   expect(next).toEqual([])
   loop.advanceLazily(4 + LAZY_ENTRIES_MAX)

@@ -5,6 +5,7 @@ import { VirtualTime } from '@quorate/runtime'
 import type { ReplicatedState } from '@quorate/state-machine'
 import type { LogEntry } from '@quorate/storage'
 import { expect, it } from 'vitest'
+import { Turn } from '../../../src/base/turn.ts'
 import { GroupCommit } from '../../../src/replication/group/group-commit.ts'
 import type { ReplicaHost } from '../../../src/replication/group/host.ts'
 import { Replica } from '../../../src/replication/group/replica.ts'
@@ -80,7 +81,7 @@ function start(
     map: { nodeOf: () => 'peer', map: null, bytesMax: 0 },
     peers: { send: (_node, { type }) => sent.push(type) },
     // These tests never get to the end of a turn.
-    turn: { at: () => {} } as unknown as ReplicaHost['turn'],
+    turn: new Turn({ endOfTurn: () => {} }, (error) => expect.fail(error.message)),
     journal: {
       append: () => 1,
       entries: (_group: number, from: number, to: number) => log.slice(from - 1, to),

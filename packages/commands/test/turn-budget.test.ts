@@ -93,3 +93,15 @@ it('a long read of a stream leaves the main thread before it decodes an entry', 
   const fitting = host.run([['xrange', '{a}x', '-', '+', 'count', '21000']], { hasTurnBudget: true })
   expect(exceededLimit(fitting)).toBeFalsy()
 })
+
+it('a read-only script that has run for long leaves the main thread at a large command', () => {
+  const host = new MemoryHost()
+  host.run([['hset', '{a}h', ...numbers(20_000)]])
+  host.run([['hset', '{a}h', ...numbers(40_000).slice(20_000)]])
+  host.isReadOnly = true
+  const limits = [10, 2_500].map((count) => {
+    const script = `for i = 1, ${count} do redis.call('hget', '{a}h', '0') end return #redis.call('hgetall', '{a}h')`
+    return exceededLimit(host.run([['eval', script, '0']], { hasTurnBudget: true }))
+  })
+  expect(limits.map((limit) => limit ?? null)).toEqual([null, 'read_only_work'])
+})

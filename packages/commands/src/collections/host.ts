@@ -93,9 +93,11 @@ export class CollectionHost {
   /** Throws if this much further work would exceed `turnBudget`. A command that knows its size early wastes less on the main thread. */
   expectWork(work: number): void {
     const { budget, draft, host } = this.#context
-    const spent = budget.spent + work
-    // Only a writing program pauses between its commands.
-    if (draft.hasTurnBudget && spent - (host.isReadOnly ? 0 : this.#workBefore) > turnBudget.work)
+    if (!draft.hasTurnBudget) return
+    // Only a writing program pauses between its commands. A script's earlier work counts more, because Lua takes longer than its estimate.
+    const weight = this.isInScript ? turnBudget.work / turnBudget.readWork : 1
+    const earlier = host.isReadOnly ? weight * this.#workBefore : 0
+    if (earlier + budget.spent - this.#workBefore + work > turnBudget.work)
       throw host.isReadOnly ? readExceedsTurnBudget(this.#workBefore) : exceedsTurnBudget()
   }
 

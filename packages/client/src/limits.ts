@@ -196,7 +196,7 @@ export const LOCK_TIMEOUT_MS_MAX = 2_147_483_647
 export const LOCK_RENEWALS = 3
 /** A lock holder or waiter tries another node after this many ms of silence. A holder with a short `ttl` switches sooner. */
 export const LOCK_SILENCE_MS = 500
-/** A connection with lock waiters pings its node after this many ms of silence. One ping covers all its waiters. */
+/** A connection with lock waiters pings its node at this interval, in ms. One ping covers all its waiters. */
 export const LOCK_PING_MS = 1_000
 
 /** A client collects corrections of the hit rate for this many ms. It is well below the second between two samples of the page. */

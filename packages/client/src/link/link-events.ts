@@ -13,16 +13,12 @@ export interface LinkEvents<Link> {
   granted(grant: SessionGrant): boolean
   /** The handshake has completed, and the node with this name accepts requests. */
   welcomed(link: Link, node: string): void
-  /** The handshake is overdue but may still complete. Called before the queued calls are reported as unsent. */
+  /** A needed handshake is overdue but may still complete. Called before the queued calls are reported as unsent. */
   handshakeDelayed(link: Link, failure: Failure): void
   /** A frame from the node is overdue. Called repeatedly, until the node speaks or this returns false because nothing waits for it. */
   silent(link: Link, silentMs: number): boolean
   /** The call has waited long for its shard at a node that is not silent. */
   slow(link: Link, call: Call, group: GroupId): void
-  /** The link has been silent for so long that it may be dead, and sends no more requests. */
-  paused(link: Link): void
-  /** The node has spoken on a paused link. */
-  resumed(link: Link): void
-  /** The link accepts no more calls. Called before the calls in flight are reported. */
-  closed(link: Link, failure: Failure): void
+  /** The link accepts no more work. `standby` is the dial that takes its place, if any. Called once, before the link's calls are reported. */
+  retired(link: Link, failure: Failure, standby: Link | null): void
 }

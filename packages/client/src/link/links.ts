@@ -53,17 +53,10 @@ export class Links implements LinkEvents<NodeLink> {
   readonly #replacement: ReplacementDetector
   readonly #search: LeaderSearch
   readonly #links = new Map<string, NodeLink>()
-  /** The dials beside paused links, by address. Invariant: an address is here exactly while its link in `#links` is paused. */
-  readonly #standbys = new Map<string, NodeLink>()
-  /** The links that are no longer in `#links`, but whose requests may still be answered. */
-  readonly #draining = new Set<NodeLink>()
+  /** The links that have left `#links`, and may still have something to hand over to the next link to their node. */
+  #retired: NodeLink[] = []
   /** The nodes that have denied access since the last successful handshake, each with the monotonic time in ms of its first denial. */
   readonly #refusedBy = new Map<string, number>()
-  /**
-   * The ids of the near cache leases that closed links held, by node address. They are kept until a new link to that node releases the
-   * leases.
-   */
-  readonly #formerHolders = new Map<string, readonly number[]>()
   /** The number of connection failures since the last successful handshake. */
   #failures = 0
 
@@ -77,7 +70,11 @@ export class Links implements LinkEvents<NodeLink> {
 
   /** Client addresses of the nodes that are ready for requests. */
   get connected(): string[] {
-    return [...this.#links.values()].flatMap(({ isReady, address }) => (isReady ? address : []))
+    return this.#ready.map(({ address }) => address)
+  }
+
+  get #ready(): NodeLink[] {
+    return [...this.#links.values()].filter(({ isReady }) => isReady)
   }
 
   flushEarly(): void {
@@ -90,7 +87,7 @@ export class Links implements LinkEvents<NodeLink> {
    */
   get failedRounds(): number {
     // Ignore the first failure, which may be the end of a working connection.
-    if (this.#failures < 2 || [...this.#links.values()].some(({ isReady }) => isReady)) return 0
+    if (this.#failures < 2 || this.#ready.length > 0) return 0
     const rounds = Math.floor((this.#failures - 1) / this.#deps.topology.allAddresses().length)
     return Math.min(rounds, OUTAGE_ROUNDS_MAX)
   }
@@ -115,18 +112,18 @@ export class Links implements LinkEvents<NodeLink> {
   /** Returns the link to a node, and connects if there is none. */
   to(address: string): NodeLink {
     const link = this.#links.get(address) ?? this.#dial(address)
-    link.isProbeDial = false
+    link.isNeeded = true
     return link
   }
 
   probe(address: string, requests: readonly DirectRequest[]): void {
-    if (!this.#links.has(address)) this.#dial(address).isProbeDial = true
-    this.#links.get(address)?.direct.submit(requests)
+    const link = this.#links.get(address) ?? this.#dial(address)
+    link.direct.submit(requests)
   }
 
   isDialingForProbe(address: string): boolean {
     const link = this.#links.get(address)
-    return link?.isProbeDial === true && !link.isUnresponsive
+    return link?.isNeeded === false && !link.isUnresponsive
   }
 
   #dial(address: string): NodeLink {
@@ -135,15 +132,9 @@ export class Links implements LinkEvents<NodeLink> {
     return link
   }
 
-  /** Redirects lock waiters that are queued at other nodes to the shard's new leader. */
-  followLeader(shard: number, address: string): void {
-    for (const link of this.#links.values())
-      if (link.address !== address) link.locks.redirectWaiters(shard, address)
-  }
-
   /** Sends proofs of session ownership (grants) to all ready nodes. */
   claim(grants: readonly SessionGrant[]): void {
-    for (const link of this.#links.values()) if (link.isReady) link.claim(grants)
+    for (const link of this.#ready) link.claim(grants)
   }
 
   /**
@@ -170,14 +161,13 @@ export class Links implements LinkEvents<NodeLink> {
 
   /** Returns what a new link should expect, or 0 if no link is ready. Too low an estimate costs a probe, but too high a one holds calls. */
   #fastestRoundTripMs(): number {
-    const ready = [...this.#links.values()].filter(({ isReady }) => isReady)
+    const ready = this.#ready
     return ready.length === 0 ? 0 : Math.min(...ready.map(({ silence }) => silence.roundTripMs))
   }
 
   /** Sends the correction to the node that answered last. That node has probably counted the reads, and a restart then resets both. */
   #correct(correction: ReadCorrection): void {
-    const ready = [...this.#links.values()].filter(({ isReady }) => isReady)
-    const [link] = ready.toSorted((one, other) => other.lastContactAt - one.lastContactAt)
+    const [link] = this.#ready.toSorted((one, other) => other.lastContactAt - one.lastContactAt)
     link?.correct(correction)
   }
 
@@ -238,24 +228,17 @@ export class Links implements LinkEvents<NodeLink> {
   }
 
   welcomed(link: NodeLink, node: string): void {
-    const replaced = this.#drainBeside(link)
     this.identified(link.address, node)
     link.claim(this.#deps.sessions.grants)
-    link.release(this.#formerHolders.get(link.address) ?? [])
-    this.#formerHolders.delete(link.address)
     this.#failures = 0
     this.#refusedBy.clear()
-    const now = this.#deps.runtime.clock.monotonicMs()
-    for (const old of Array.from(this.#draining))
-      if (old === replaced || (old.address === link.address && old.isSilent(now))) old.handOver()
+    for (const old of this.#retired) if (old.address === link.address) old.handOver(link)
     this.#deps.events.emit('ready', { address: link.address })
     this.refresh.answered()
   }
 
   /** Routes calls to other nodes first. The link stays open and may still become ready. */
-  handshakeDelayed(link: NodeLink, failure: Failure): void {
-    const { address, isProbeDial } = link
-    if (isProbeDial) return void this.#drainBeside(link)
+  handshakeDelayed({ address }: NodeLink, failure: Failure): void {
     this.lastFailure = failure
     this.#failures += 1
     this.#deps.topology.avoidEverywhere(address)
@@ -270,46 +253,17 @@ export class Links implements LinkEvents<NodeLink> {
     this.#search.checkSlow(link, call, group)
   }
 
-  paused({ address }: NodeLink): void {
-    const standby = new NodeLink(address, this.#deps, this, this.#fastestRoundTripMs())
-    standby.isProbeDial = true
-    this.#standbys.set(address, standby)
-  }
-
-  resumed({ address }: NodeLink): void {
-    const standby = this.#standbys.get(address)
-    this.#standbys.delete(address)
-    standby?.close('CLOSED', 'the earlier connection works')
-  }
-
-  /** If the link is a standby, whose handshake has now succeeded or failed, drains the paused link and returns it. */
-  #drainBeside(link: NodeLink): NodeLink | null {
-    const paused = this.#standbys.get(link.address) === link ? this.#links.get(link.address) : undefined
-    if (paused === undefined) return null
-    if (link.isClosed) this.#standbys.delete(link.address)
-    paused.drain(link.isReady)
-    this.#draining.add(paused)
-    return paused
-  }
-
-  /** Removes a closed link. No events are emitted once the client itself is closed. */
-  closed(link: NodeLink, failure: Failure): void {
-    if (this.#draining.delete(link)) return
-    if (link.isProbeDial) {
-      this.#drainBeside(link)
-      if (this.#links.get(link.address) === link) this.#links.delete(link.address)
-      return
-    }
+  /** Removes the link. No events are emitted once the client itself is closed. */
+  retired(link: NodeLink, failure: Failure, standby: NodeLink | null): void {
+    if (this.#links.get(link.address) !== link) return
+    this.#links.delete(link.address)
+    if (standby !== null) this.#links.set(link.address, standby)
+    this.#retired = [...this.#retired, link].filter(({ needsSuccessor }) => needsSuccessor)
+    if (!link.isNeeded) return
     this.lastFailure = failure
     this.#failures += 1
     if (failure.code === 'NOT_ALLOWED' && !this.#refusedBy.has(link.address))
       this.#refusedBy.set(link.address, this.#deps.runtime.clock.monotonicMs())
-    if (this.#links.get(link.address) !== link) return
-    this.#links.delete(link.address)
-    const standby = this.#standbys.get(link.address)
-    this.#standbys.delete(link.address)
-    if (standby !== undefined) this.#links.set(link.address, standby)
-    if (link.formerHolders.length > 0) this.#formerHolders.set(link.address, link.formerHolders)
     if (this.#deps.calls.isClosed) return
     const { topology, events } = this.#deps
     const { code, message } = failure

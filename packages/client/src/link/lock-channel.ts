@@ -1,4 +1,4 @@
-// Sends lock requests over one connection, and monitors the node's liveness while waiters are queued there (docs/internals/locks.md).
+// Sends lock requests over one connection, and pings the node while waiters are queued there (docs/internals/locks.md).
 import {
   encodeClientFrame,
   type ErrorCode,
@@ -10,40 +10,31 @@ import {
   type LockRequest,
 } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
-import { LOCK_PING_MS, LOCK_SILENCE_MS, WELCOME_TIMEOUT_MS } from '../limits.ts'
+import { LOCK_PING_MS } from '../limits.ts'
 import type { ClientRuntime } from '../runtime.ts'
-
-export interface LockWire {
-  /** Sends a frame that the node has to answer. */
-  sendRequest(frame: Uint8Array): void
-  readonly silence: { suspect(): void }
-}
 
 interface PendingLockRequest {
   readonly group: GroupId
   readonly answered: (outcome: LockOutcome) => void
-  /** True once the node has answered `queued`. It sends no further answer until it is this waiter's turn. */
-  isQueued: boolean
 }
 
 export class LockChannel {
   /** When the last lock frame arrived from the node, in monotonic ms. */
   lastContactAt: number = Number.NEGATIVE_INFINITY
   readonly #runtime: ClientRuntime
-  readonly #wire: LockWire
+  /** Sends a frame that the node has to answer. */
+  readonly #ask: (frame: Uint8Array) => void
   /** Both maps are keyed by request number. `#open` has all requests that await an answer, and `#unsent` has the subset not yet sent. */
   readonly #open = new Map<number, PendingLockRequest>()
   readonly #unsent = new Map<number, LockRequest>()
   /** The node's feature bits; null while the connection is not ready. */
   #features: number | null = null
   #isFlushDue = false
-  #livenessTimer: Timer | null = null
-  /** When the outstanding ping was sent, in monotonic ms. */
-  #pingedAt: number | null = null
+  #pingTimer: Timer | null = null
 
-  constructor(runtime: ClientRuntime, wire: LockWire) {
+  constructor(runtime: ClientRuntime, ask: (frame: Uint8Array) => void) {
     this.#runtime = runtime
-    this.#wire = wire
+    this.#ask = ask
   }
 
   /** The shards of the requests that await an answer or their turn. */
@@ -53,7 +44,7 @@ export class LockChannel {
 
   /** Queues the request, to be sent in a batch at the end of the event loop turn. `answered` is never called synchronously. */
   submit(request: LockRequest, answered: PendingLockRequest['answered']): void {
-    this.#open.set(request.number, { group: request.group, answered, isQueued: false })
+    this.#open.set(request.number, { group: request.group, answered })
     this.#unsent.set(request.number, request)
     this.#flushSoon()
   }
@@ -70,17 +61,10 @@ export class LockChannel {
 
   receive(answers: readonly LockAnswer[]): void {
     this.lastContactAt = this.#runtime.clock.monotonicMs()
-    this.#pingedAt = null
     for (const answer of answers) this.#answer(answer.number, answer)
   }
 
-  /** Redirects a shard's queued waiters to another node that has responded as the shard's leader. */
-  redirectWaiters(shard: GroupId, leader: string): void {
-    for (const [number, { group }] of this.#queued())
-      if (group === shard) this.#answer(number, { type: 'refused', code: 'NOT_LEADER', leader })
-  }
-
-  /** Like `redirectWaiters`, but also gives up the unanswered requests, because this node is silent. */
+  /** Ends a shard's requests at this silent node, because another node has answered as its leader. */
   redirect(shard: GroupId, leader: string): void {
     for (const [number, { group }] of Array.from(this.#open))
       if (group === shard) this.#answer(number, { type: 'refused', code: 'NOT_LEADER', leader })
@@ -88,7 +72,7 @@ export class LockChannel {
 
   closed(code: ErrorCode): void {
     this.#features = null
-    this.#livenessTimer?.cancel()
+    this.#pingTimer?.cancel()
     for (const number of Array.from(this.#open.keys()))
       this.#answer(number, { type: 'refused', code, leader: null })
   }
@@ -96,8 +80,8 @@ export class LockChannel {
   #answer(number: number, outcome: LockOutcome): void {
     const open = this.#open.get(number)
     if (open === undefined) return
-    if (outcome.type === 'queued') open.isQueued = true
-    else this.forget(number)
+    // After `queued`, the node answers again when it is this waiter's turn.
+    if (outcome.type !== 'queued') this.forget(number)
     open.answered(outcome)
   }
 
@@ -118,43 +102,21 @@ export class LockChannel {
         this.#answer(number, { type: 'failed', code: 'MIXED_VERSIONS', message })
       return
     }
-    this.#scheduleLivenessCheck()
+    this.#schedulePing()
     while (questions.length > 0) this.#send(questions.splice(0, limits.lockRequests))
   }
 
   #send(requests: readonly LockRequest[]): void {
-    this.#wire.sendRequest(encodeClientFrame({ type: 'locks', requests }))
+    this.#ask(encodeClientFrame({ type: 'locks', requests }))
   }
 
-  #scheduleLivenessCheck(): void {
-    if (this.#open.size === 0 || this.#features === null) return
-    this.#livenessTimer ??= this.#runtime.timers.after(LOCK_SILENCE_MS, () => {
-      this.#livenessTimer = null
-      if (this.#open.size > 0) this.#checkLiveness()
-      this.#scheduleLivenessCheck()
+  /** A stalled leader cannot notify its waiters, so a ping makes it owe a frame. The pings also keep the connection from going idle. */
+  #schedulePing(): void {
+    this.#pingTimer ??= this.#runtime.timers.after(LOCK_PING_MS, () => {
+      this.#pingTimer = null
+      if (this.#open.size === 0) return
+      this.#send([])
+      this.#schedulePing()
     })
-  }
-
-  /** Pings the node, because a stalled leader cannot notify its waiters. The pings also keep the connection from going idle. */
-  #checkLiveness(): void {
-    const now = this.#runtime.clock.monotonicMs()
-    if (this.#pingedAt === null) {
-      if (now - this.lastContactAt < LOCK_PING_MS - LOCK_SILENCE_MS) return
-      this.#pingedAt = now
-      return this.#send([])
-    }
-    if (now - this.#pingedAt >= WELCOME_TIMEOUT_MS) this.#wire.silence.suspect()
-    // Only one waiter per shard searches for a new leader, and the others follow it. Thousands of retries would only slow down a busy node
-    // further.
-    const probedGroups = new Set<GroupId>()
-    for (const [number, { group }] of this.#queued()) {
-      if (probedGroups.has(group)) continue
-      probedGroups.add(group)
-      this.#answer(number, { type: 'refused', code: 'TIMEOUT', leader: null })
-    }
-  }
-
-  #queued(): (readonly [number, PendingLockRequest])[] {
-    return [...this.#open].filter(([, { isQueued }]) => isQueued)
   }
 }

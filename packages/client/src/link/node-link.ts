@@ -1,4 +1,7 @@
 // A client's connection to one node. It performs the handshake, sends one frame per event loop turn, and matches replies to requests.
+//
+// A link that may be dead dials a standby, and holds its calls back. If the node speaks, the standby is closed. If the standby's handshake
+// ends first, the link drains (docs/internals/sessions.md, "A silent connection").
 import {
   type ClientReply,
   type ErrorCode,
@@ -77,6 +80,7 @@ export class NodeLink implements Destination {
     mapEpoch: () => this.#topology.epoch,
     send: (frame) => this.#ask(frame),
   })
+  readonly #deps: NodeLinkDeps
   readonly #runtime: ClientRuntime
   readonly #topology: Topology
   readonly #deadlines: Deadlines
@@ -92,15 +96,17 @@ export class NodeLink implements Destination {
   readonly #near: NearLink | null
   /** Null until a large program needs fragments. */
   #fragments: FragmentLink | null = null
-  /** The ids of the near cache leases that the link held when it closed. The next link to the node releases them. */
-  formerHolders: readonly number[] = []
+  /** The ids of the near cache leases that the link held when it retired, until the next link to the node releases them. */
+  #formerHolders: readonly number[] = []
+  /** The second link to the node while this one is paused; else null. Invariant: `standby.#paused` is this link. */
+  #standby: NodeLink | null = null
+  /** The link that this standby may replace; null for every other link. */
+  #paused: NodeLink | null = null
   /** True if the node failed to respond in time, so that the link was closed or calls no longer wait for its handshake. */
   isUnresponsive = false
-  /** True while only probes wait for the handshake. Its failure then concerns no operation of the application. */
-  isProbeDial = false
+  /** False until the handshake completes or an operation of the application waits for it. Only then does a failure count. */
+  isNeeded = false
   supportsMoves = false
-  /** True while the link holds its calls back, because it is silent and a second connection to the node is being opened. */
-  isPaused = false
   /** When the node's last bytes arrived, in monotonic ms. */
   lastContactAt: number = Number.NEGATIVE_INFINITY
   /** A `draining` link takes no new work, and closes when its sent requests have ended. */
@@ -117,15 +123,12 @@ export class NodeLink implements Destination {
   #features = 0
   readonly #supports = (feature: number): boolean => (this.#features & feature) !== 0
   #confirmsUploads = false
-  #closeCode: ErrorCode = 'CANNOT_CONNECT'
-  #closeReason = ''
+  /** Why the link takes no new work; null while it does. */
+  #retired: { readonly code: ErrorCode; readonly reason: string } | null = null
 
-  constructor(
-    address: string,
-    { runtime, topology, dialler, deadlines, calls, near }: NodeLinkDeps,
-    links: LinkEvents<NodeLink>,
-    roundTripMs: number,
-  ) {
+  constructor(address: string, deps: NodeLinkDeps, links: LinkEvents<NodeLink>, roundTripMs: number) {
+    const { runtime, topology, dialler, deadlines, calls, near } = deps
+    this.#deps = deps
     this.address = address
     this.#runtime = runtime
     this.#lastRequestId = runtime.counterStart ?? 0
@@ -135,15 +138,15 @@ export class NodeLink implements Destination {
     this.#links = links
     this.silence = new SilenceDetector(runtime, roundTripMs, {
       hasPendingRequests: () => this.#pending.size > 0,
+      hasWatches: () => !this.watches.isEmpty,
       uploadMs: () => this.#uploadMs(),
       unresponsive: () => this.#pause(),
       silent: (silentMs) => links.silent(this, silentMs),
     })
-    this.locks = new LockChannel(runtime, this)
+    this.locks = new LockChannel(runtime, (frame) => this.#ask(frame))
     this.watches = new WatchLink(runtime.timers, {
       send: (frame) => this.#connection.send(frame),
       ask: (frame) => this.#ask(frame),
-      silent: () => this.#giveUp('TIMEOUT', SILENT),
     })
     this.#welcomeTimer = startHandshakeTimer(runtime.timers, WELCOME_TIMEOUT_MS, this.#handshakeDelayed)
     this.#connection = dialler.dial(address, {
@@ -158,6 +161,15 @@ export class NodeLink implements Destination {
 
   get isReady(): boolean {
     return this.#state === 'ready'
+  }
+
+  get isPaused(): boolean {
+    return this.#standby !== null
+  }
+
+  /** Whether the next link to the node has to call `handOver`. */
+  get needsSuccessor(): boolean {
+    return this.#state === 'draining' || this.#formerHolders.length > 0
   }
 
   get isClosed(): boolean {
@@ -189,10 +201,6 @@ export class NodeLink implements Destination {
     return this.#adminRequests.submit(this.#lastRequestId, request, answered)
   }
 
-  sendRequest(frame: Uint8Array): void {
-    if (this.isReady) this.#ask(frame)
-  }
-
   /** Sends a frame that the node should answer at once. */
   #ask(frame: Uint8Array): void {
     this.silence.sent(this.#runtime.clock.monotonicMs(), false)
@@ -214,7 +222,7 @@ export class NodeLink implements Destination {
   }
 
   /** Notifies the node that the near cache has dropped the leases with these holder ids, so that writes need not wait for them. */
-  release(holders: readonly number[]): void {
+  #release(holders: readonly number[]): void {
     if (this.#supports(FEATURE_NEAR_CACHES)) this.#near?.release(holders)
   }
 
@@ -258,28 +266,36 @@ export class NodeLink implements Destination {
   }
 
   #pause(): void {
-    if (!this.isReady || this.isPaused) return
-    this.isPaused = true
-    this.#links.paused(this)
+    if (!this.#maySend) return
+    this.#standby = new NodeLink(this.address, this.#deps, this.#links, this.silence.roundTripMs)
+    this.#standby.#paused = this
+  }
+
+  /** Ends the pause, and returns the standby, which is an ordinary link from now on. */
+  #takeStandby(): NodeLink | null {
+    const standby = this.#standby
+    if (standby !== null) this.#standby = standby.#paused = null
+    return standby
   }
 
   /**
-   * Ends everything on a paused link except its calls, whose answers still count, because the connection may only be slow.
-   * If the link `hasReplacement`, `handOver` must follow.
+   * Ends everything on a paused link except its calls, whose answers still count, because the connection may only be slow. The unsent calls
+   * wait for `handOver` if the standby is ready.
    */
-  drain(hasReplacement: boolean): void {
+  #drain(): void {
     this.#state = 'draining'
-    this.isUnresponsive = !hasReplacement
+    this.isUnresponsive = this.#standby?.isReady !== true
     this.#retire('TIMEOUT', SILENT)
-    this.#adminRequests.closed('TIMEOUT', `${this.address}: ${SILENT}`)
-    this.direct.closed()
-    if (!hasReplacement) this.#reportUnsent(this.#endQueued(), 'TIMEOUT', SILENT)
+    if (this.isUnresponsive) this.#reportUnsent(this.#endQueued(), 'TIMEOUT', SILENT)
     this.#closeIfDrained()
   }
 
-  /** Lets the waiting calls continue on a new link to the node. */
-  handOver(): void {
-    for (const request of this.requests)
+  /** Lets a new link to the node release this one's leases, and carry the calls that have no prospect here. */
+  handOver(successor: NodeLink): void {
+    successor.#release(this.#formerHolders)
+    this.#formerHolders = []
+    const isSilent = this.isSilent(this.#runtime.clock.monotonicMs())
+    for (const request of this.requests.filter(({ state }) => isSilent || state === 'queued'))
       for (const call of Array.from(request.calls)) this.#calls.superseded(call, request, 'TIMEOUT')
   }
 
@@ -289,54 +305,59 @@ export class NodeLink implements Destination {
 
   close(code: ErrorCode, reason: string): void {
     if (this.isClosed) return
-    const isRetired = this.#state === 'draining'
     this.#state = 'closing'
-    this.silence.stop()
-    if (!isRetired) this.#retire(code, reason)
-    this.#fragments?.close()
+    this.#retire(code, reason)
+    this.#stop()
     this.#connection.close()
   }
 
-  #retire(code: ErrorCode, reason: string): void {
-    this.isPaused = false
-    this.#closeCode = code
-    this.#closeReason = reason
-    this.formerHolders = this.#near?.close() ?? []
-    this.release(this.formerHolders)
+  #stop(): void {
+    this.silence.stop()
+    this.#welcomeTimer.cancel()
+    this.#fragments?.close()
+  }
+
+  /** Takes the link out of use, and ends all its work but the calls. Only the first call has an effect. Returns that call's arguments. */
+  #retire(code: ErrorCode, reason: string): { readonly code: ErrorCode; readonly reason: string } {
+    if (this.#retired !== null) return this.#retired
+    this.#retired = { code, reason }
+    this.#formerHolders = this.#near?.close() ?? []
+    this.#release(this.#formerHolders)
+    const message = `${this.address}: ${reason}`
     // A node refuses a whole connection with `OVERLOADED` only when it is at its connection limit.
     const overload = code === 'OVERLOADED' ? { reason: 'connection_limit' as const } : {}
-    this.#links.closed(this, { code, ...overload, message: `${this.address}: ${reason}` })
+    const standby = this.#takeStandby()
+    this.#links.retired(this, { code, ...overload, message }, standby?.isClosed === false ? standby : null)
+    if (this.#paused !== null) this.#paused.#drain()
     this.locks.closed(code)
     this.watches.closed(code)
+    this.#adminRequests.closed(code, message)
+    this.direct.closed()
+    return this.#retired
   }
 
   readonly #handshakeDelayed = (): void => {
     if (this.#state !== 'opening') return
     // A client without a map redials instead of waiting, because the same host name may resolve to other nodes.
     const mayStay = this.#connection.isReached === true && this.#topology.map !== null
-    if (this.isUnresponsive || !mayStay)
-      return this.#giveUp('CANNOT_CONNECT', this.#connection.dnsProblem ?? UNANSWERED)
+    const isOver = this.isUnresponsive || !mayStay
     this.isUnresponsive = true
+    if (isOver) return this.close('CANNOT_CONNECT', this.#connection.dnsProblem ?? UNANSWERED)
     const remainingMs = HANDSHAKE_TIMEOUT_MS - WELCOME_TIMEOUT_MS
     this.#welcomeTimer = startHandshakeTimer(this.#runtime.timers, remainingMs, this.#handshakeDelayed)
     const message = `${this.address}: ${UNANSWERED}`
-    this.#links.handshakeDelayed(this, { code: 'CANNOT_CONNECT', message })
+    if (this.isNeeded) this.#links.handshakeDelayed(this, { code: 'CANNOT_CONNECT', message })
+    if (this.#paused !== null) this.#paused.#drain()
+    this.watches.closed('CANNOT_CONNECT')
     this.#adminRequests.closed('CANNOT_CONNECT', message)
     this.#reportUnsent(this.#endQueued(), 'CANNOT_CONNECT', UNANSWERED)
-  }
-
-  #giveUp(code: ErrorCode, reason: string): void {
-    this.isUnresponsive = true
-    this.close(code, reason)
   }
 
   #noteContact(): void {
     const now = (this.lastContactAt = this.#readAt = this.#runtime.clock.monotonicMs())
     this.silence.received(now)
-    this.watches.heard()
     if (!this.isPaused) return
-    this.isPaused = false
-    this.#links.resumed(this)
+    this.#takeStandby()?.close('CLOSED', 'the earlier connection works')
     this.#deadlines.failAborted(this.#batcher.requests)
     this.#armFlush(now)
   }
@@ -409,7 +430,9 @@ export class NodeLink implements Destination {
   #welcomed(features: number, nodeName: string): void {
     this.#welcomeTimer.cancel()
     this.#state = 'ready'
-    this.isUnresponsive = this.isProbeDial = false
+    this.isUnresponsive = false
+    this.isNeeded = true
+    if (this.#paused !== null) this.#paused.#drain()
     this.#adminRequests.welcomed(features, `${this.address}: ${nodeName}`)
     this.locks.welcomed(features)
     this.watches.welcomed(features)
@@ -561,26 +584,16 @@ export class NodeLink implements Destination {
       for (const call of calls) if (call.awaits(request)) this.#calls.unsent(call, request, code, reason)
   }
 
-  #closed(reason: string): void {
+  #closed(given: string): void {
     if (this.#state === 'closed') return
-    if (this.#state !== 'closing') this.formerHolders = this.#near?.close() ?? []
     this.#state = 'closed'
-    this.isPaused = false
-    this.silence.stop()
-    this.#welcomeTimer.cancel()
-    this.#fragments?.close()
-    this.#closeReason ||= reason
-    this.#links.closed(this, { code: this.#closeCode, message: `${this.address}: ${this.#closeReason}` })
+    this.#stop()
+    const { code, reason } = this.#retire('CANNOT_CONNECT', given)
     // End all requests before reporting any, because a notified call may start its next attempt synchronously.
     const sent = [...this.#pending.values()].map((request) => [request, this.end(request)] as const)
     const queued = this.#endQueued()
     for (const [request, calls] of sent)
-      for (const call of calls)
-        if (call.awaits(request)) this.#calls.indeterminate(call, request, this.#closeCode, null)
-    this.#reportUnsent(queued, this.#closeCode, this.#closeReason)
-    this.#adminRequests.closed(this.#closeCode, `${this.address}: ${this.#closeReason}`)
-    this.locks.closed(this.#closeCode)
-    this.watches.closed(this.#closeCode)
-    this.direct.closed()
+      for (const call of calls) if (call.awaits(request)) this.#calls.indeterminate(call, request, code, null)
+    this.#reportUnsent(queued, code, reason)
   }
 }

@@ -2,6 +2,7 @@
 //
 // A silence proves nothing, so it only starts a search for the leader, and later a second connection. The detector reads no clock and sets
 // no timer for a request: one timer checks the link five times a second while it is in use.
+import { limits } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import {
   KEEPALIVE_OVERDUE_MS,
@@ -20,6 +21,8 @@ const HANDSHAKE_ROUND_TRIPS = 2
 export interface SilenceOwner {
   /** Whether requests are unanswered. A running node then sends keepalives. */
   hasPendingRequests(): boolean
+  /** Whether watch streams are open. A running node then reports its progress. */
+  hasWatches(): boolean
   /** For how many ms an upload may explain the silence of a node that does not confirm it with keepalives. */
   uploadMs(): number
   /** Called at each check once the silence has lasted so long that the connection may be dead. */
@@ -102,8 +105,13 @@ export class SilenceDetector {
 
   #overdueAt(): number {
     const answerAt = this.#askedAt + this.#overdueAfterMs()
-    if (!this.#owner.hasPendingRequests()) return answerAt
-    return Math.min(answerAt, this.#quietSince + KEEPALIVE_OVERDUE_MS + this.roundTripMs)
+    return Math.min(answerAt, this.#quietSince + this.#allowedSilenceMs() + this.roundTripMs)
+  }
+
+  /** Watches allow for one missing report, or all clients that watch a node would probe after each of its short pauses. */
+  #allowedSilenceMs(): number {
+    if (this.#owner.hasPendingRequests()) return KEEPALIVE_OVERDUE_MS
+    return this.#owner.hasWatches() ? 2 * limits.watchProgressMs : Number.POSITIVE_INFINITY
   }
 
   #silentUntil(silenceMs: number): number {

@@ -1,15 +1,13 @@
 // The watch streams on one connection (docs/internals/watch.md, "In the client").
 //
 // Every second, a node reports the progress of its shards to each connection. That keeps the position of a quiet prefix inside the
-// window, and shows that the node is alive: after three silent seconds the client gives the connection up. A leader that loses its quorum
-// steps down, and ends its streams.
+// window, and shows that the node is alive (`SilenceDetector`). A leader that loses its quorum steps down, and ends its streams.
 import {
   encodeClientFrame,
   type ErrorCode,
   FEATURE_CLIENT_TRACKING,
   FEATURE_WATCHES,
   type GroupId,
-  limits,
   type StreamEnd,
   type WatchNotice,
   type WatchProgress,
@@ -17,14 +15,7 @@ import {
   FEATURE_LONG_KEYS,
   isLongKey,
 } from '@quorate/protocol'
-import type { Timer } from '@quorate/runtime'
 import type { ClientRuntime } from '../runtime.ts'
-
-/**
- * A node is considered dead after this many consecutive missed progress messages. Counting timer firings instead of elapsed time avoids
- * blaming the node for a local stall.
- */
-const MISSED_MAX = 3
 
 export type StreamSpec = Omit<Extract<WatchRequest, { type: 'watch' }>, 'type' | 'stream'>
 
@@ -40,8 +31,6 @@ export interface WatchLinkOwner {
   send(frame: Uint8Array): void
   /** Sends a frame that the node has to answer. */
   ask(frame: Uint8Array): void
-  /** Called when the node has stopped sending although this client has open streams there. */
-  silent(): void
 }
 
 interface OpenStream {
@@ -57,12 +46,14 @@ export class WatchLink {
   #lastStream = 0
   /** The node's feature bits; null while the connection is not ready. */
   #features: number | null = null
-  #timer: Timer | null = null
-  #missed = 0
 
   constructor(timers: ClientRuntime['timers'], owner: WatchLinkOwner) {
     this.#timers = timers
     this.#owner = owner
+  }
+
+  get isEmpty(): boolean {
+    return this.#streams.size === 0
   }
 
   get specs(): StreamSpec[] {
@@ -78,7 +69,6 @@ export class WatchLink {
     const stream = this.#lastStream
     this.#streams.set(stream, { spec, listener, hasBegun: false })
     if (this.#features !== null) this.#sendWatch(stream, spec)
-    this.#arm()
     return () => void this.#unwatch(stream)
   }
 
@@ -93,11 +83,6 @@ export class WatchLink {
     for (const [stream, { spec }] of this.#streams) this.#sendWatch(stream, spec)
   }
 
-  /** Notes that bytes have arrived. Progress may be stuck behind a large reply on a slow link. */
-  heard(): void {
-    this.#missed = 0
-  }
-
   notice(notice: WatchNotice): void {
     if (notice.type === 'progress') return this.#progress(notice.shards)
     if (notice.type === 'ended') return this.#take(notice.stream)?.listener.ended(notice.why, notice.leader)
@@ -108,11 +93,10 @@ export class WatchLink {
     opened.listener.begun(notice.head, notice.served)
   }
 
-  /** Ends all streams because the connection has closed. */
+  /** Ends all streams, also at the node, because a link that drains stays open. */
   closed(code: ErrorCode): void {
-    this.#features = null
     for (const stream of Array.from(this.#streams.keys()))
-      this.#take(stream)?.listener.ended(code === 'NOT_ALLOWED' ? code : 'CANNOT_CONNECT', null)
+      this.#unwatch(stream)?.listener.ended(code === 'NOT_ALLOWED' ? code : 'CANNOT_CONNECT', null)
   }
 
   #supports({ filter }: StreamSpec): boolean {
@@ -150,21 +134,6 @@ export class WatchLink {
   #take(stream: number): OpenStream | undefined {
     const opened = this.#streams.get(stream)
     this.#streams.delete(stream)
-    if (this.#streams.size > 0) return opened
-    this.#timer?.cancel()
-    this.#timer = null
-    this.#missed = 0
     return opened
-  }
-
-  #arm(): void {
-    this.#timer ??= this.#timers.after(limits.watchProgressMs, () => {
-      this.#timer = null
-      this.#missed += 1
-      // If the handshake is still pending, end the streams so that they try another node. The connection itself may still open.
-      if (this.#features === null) this.closed('CANNOT_CONNECT')
-      else if (this.#missed >= MISSED_MAX) this.#owner.silent()
-      else this.#arm()
-    })
   }
 }

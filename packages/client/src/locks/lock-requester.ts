@@ -1,7 +1,4 @@
 // Sends a lock request to the leader of the key's shard, and retries across nodes until the leader responds.
-//
-// A connection with waiters sends a ping once a second. After half a second without an answer, one waiter of each shard tries the other
-// replicas. If it finds a new leader, the rest follow.
 import {
   type CodeWithReason,
   type GroupId,
@@ -14,7 +11,7 @@ import type { Failure } from '../calls/outcome.ts'
 import { backoffMs, retryActionFor } from '../calls/retry-policy.ts'
 import { IMMEDIATE_RETRIES_MAX } from '../limits.ts'
 import type { Links } from '../link/links.ts'
-import type { LockChannel } from '../link/lock-channel.ts'
+import type { NodeLink } from '../link/node-link.ts'
 import type { SendTime } from '../near/near-lease.ts'
 import type { Events } from '../observe/events.ts'
 import type { Topology } from '../route/topology.ts'
@@ -55,7 +52,7 @@ interface Attempt extends SendTime {
   readonly number: number
   readonly group: GroupId
   readonly address: string
-  readonly channel: LockChannel
+  readonly link: NodeLink
 }
 
 export class LockRequester {
@@ -92,12 +89,12 @@ export class LockRequester {
       return links.isAccessDenied ? this.#failAccessDenied() : this.#backOff()
     }
     const number = this.#deps.nextNumber()
-    const channel = links.to(address).locks
-    const attempt = { number, group, address, channel, ...this.#now() }
+    const link = links.to(address)
+    const attempt = { number, group, address, link, ...this.#now() }
     this.#newest = attempt
     this.#attempts.push(attempt)
     this.#forgetAllBut(OPEN_ATTEMPTS_MAX)
-    channel.submit({ ...this.#owner.buildRequest(), number, group, key }, (outcome) =>
+    link.locks.submit({ ...this.#owner.buildRequest(), number, group, key }, (outcome) =>
       this.#answered(attempt, outcome),
     )
     this.#await(attempt, runtime.clock.monotonicMs(), TIMEOUT_ROUNDS)
@@ -117,9 +114,10 @@ export class LockRequester {
   #await(attempt: Attempt, since: number, rounds: number): void {
     this.#after(this.#owner.attemptTimeoutMs, () => {
       const { runtime, topology } = this.#deps
-      if (attempt.channel.lastContactAt > since && rounds > 1)
+      if (attempt.link.locks.lastContactAt > since && rounds > 1)
         return this.#await(attempt, runtime.clock.monotonicMs(), rounds - 1)
       this.lastFailure = { code: 'TIMEOUT', message: `${attempt.address} did not answer in time` }
+      if (attempt.link.lastContactAt <= since) attempt.link.silence.suspect()
       topology.avoid(attempt.group, attempt.address)
       this.send()
     })
@@ -199,6 +197,6 @@ export class LockRequester {
 
   #forgetAllBut(newest: number): void {
     const older = this.#attempts.splice(0, Math.max(0, this.#attempts.length - newest))
-    for (const { channel, number } of older) channel.forget(number)
+    for (const { link, number } of older) link.locks.forget(number)
   }
 }

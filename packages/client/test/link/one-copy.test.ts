@@ -4,6 +4,7 @@ import {
   decodeClientFrame,
   decodeServerFrame,
   encodeServerFrame,
+  FEATURE_LOCKS,
   FEATURE_WATCHES,
 } from '@quorate/protocol'
 import type { ConnectionHandlers, Network } from '@quorate/runtime'
@@ -44,8 +45,9 @@ async function open({ timeout = 5_000, protocol = 2, nodes = 3, latencyMs = 1, f
     const send = (bytes: Uint8Array): void => {
       const sent = decodeClientFrame(bytes)
       if (sent.type === 'requests') wire.requests.push(...sent.requests)
-      if (wire.held === null) inner.send(bytes)
-      else wire.held.push(bytes)
+      if (wire.held !== null) wire.held.push(bytes)
+      // The fake nodes serve neither locks nor watches.
+      else if (sent.type !== 'locks' && sent.type !== 'watch') inner.send(bytes)
     }
     const close = (): void => {
       wire.isClosed = true
@@ -213,6 +215,38 @@ it('a link that receives parts of a frame is alive, also if a watch hears of no 
   every200Ms(4_500, () => first.handlers.receiving?.())
   await time.run(4_500)
   expect([toLeader().at(-1), first.isClosed]).toEqual([first, false])
+})
+
+it('a dead connection with only a watch is replaced after three seconds, and the watch leaves it', async () => {
+  const { time, cache, first, toLeader, sendKeepalives } = await open({ nodes: 1, features: FEATURE_WATCHES })
+  const held: Uint8Array[] = (first.held = [])
+  void ending(cache.watch({ prefix: 'a' }).next())
+  sendKeepalives(200)
+  await time.run(3_100)
+  expect(toLeader().at(-1)).toBe(first)
+  await time.run(300)
+  expect(toLeader().at(-1)).not.toBe(first)
+  expect(held.map((bytes) => decodeClientFrame(bytes).type)).toEqual(['watch', 'unwatch'])
+})
+
+it('a lock request with little time replaces a dead connection within a second', async () => {
+  const { time, cache, first } = await open({ nodes: 1, timeout: 1_500, features: FEATURE_LOCKS })
+  first.held = []
+  void ending(cache.lock('job'))
+  await time.run(1_000)
+  expect(first.isClosed).toBe(true)
+})
+
+it('the waiter of a lock pings its node, and so notices a dead connection', async () => {
+  const { time, cache, first } = await open({ nodes: 1, features: FEATURE_LOCKS })
+  const held: Uint8Array[] = (first.held = [])
+  void ending(cache.lock('job', { timeout: 60_000 }))
+  await time.run(10)
+  const [request] = held.map(decodeClientFrame).flatMap((one) => (one.type === 'locks' ? one.requests : []))
+  const answers = [{ type: 'queued', number: must(request).number, place: 1 } as const]
+  first.handlers.frame(encodeServerFrame({ type: 'locks', answers }))
+  await time.run(4_100)
+  expect(first.isClosed).toBe(true)
 })
 
 it.each([

@@ -48,8 +48,8 @@ export const HANDSHAKE_TIMEOUT_MS = 10_000
  * an expired session could not be retried, and would end as `unknown`.
  */
 export const SESSION_UNUSED_MS_MAX: number = 0.9 * limits.sessionIdleMs
-/** How often a call that is waiting for a session checks whether it should keep waiting, in ms. */
-export const SESSION_POLL_MS = 500
+/** How often a write that waits in its window checks for an outage of the shard or a move of its slot, in ms. */
+export const WINDOW_POLL_MS = 500
 /** If the process has had no chance to read from a connection for this many ms, it reads before sending more. */
 export const UNREAD_MS_MAX = 1_000
 /** After this many ms of silence and a round trip, the client dials the node again, even if all waiting calls have much time left. */

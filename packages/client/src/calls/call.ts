@@ -80,8 +80,8 @@ export abstract class Call implements DraftOwner {
   /** Commands that are sent just before the call's own command, or null if there are none. */
   before: PrecedingCommands | null = null
   done = false
-  /** The call waits for a session, for the end of a backoff, or for the answer to its newest attempt. */
-  phase: 'new' | 'session' | 'backoff' | 'attempt' = 'new'
+  /** The call waits for the end of a backoff, or for the answer to its newest attempt. */
+  phase: 'new' | 'backoff' | 'attempt' = 'new'
   /** The session of the write, which is identified by `(session, sequence)`; null while no sequence number is assigned. */
   session: Session | null = null
   sequence = 0
@@ -203,8 +203,8 @@ export abstract class Call implements DraftOwner {
     return undefined
   }
 
-  /** Whether the write counts in its shard's `WriteWindow`. The Redis port has its own limits, which are fair to its clients. */
-  get usesWindow(): boolean {
+  /** Whether the write counts towards the bytes of its shard's `WriteWindow`. The Redis port has its own limits, which are fair to its clients. */
+  get needsRoom(): boolean {
     return false
   }
 
@@ -245,7 +245,7 @@ export abstract class Call implements DraftOwner {
 /** An entry in the timer wheel. It wakes either the calls of a request, or a single call that is not part of a request. */
 export type CallAlarm = Request | PauseAlarm
 
-/** The alarm of a call that is not part of a request, because it is backing off or waiting for a session. */
+/** The alarm of a call that is not part of a request, because it is backing off or waiting in a write window. */
 export class PauseAlarm implements Alarm<CallAlarm> {
   readonly call: Call
   step: AlarmStep<CallAlarm> | null = null

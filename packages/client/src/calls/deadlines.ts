@@ -1,6 +1,5 @@
 // Wakes calls whose timers expire, and extends the deadlines of calls that could not be sent because the event loop was blocked.
 import type { Clock, Timers } from '@quorate/runtime'
-import { SESSION_POLL_MS } from '../limits.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import { STALL_THRESHOLD_MS } from '../time/stall-tolerant-timers.ts'
 import { TimerWheel } from '../time/timer-wheel.ts'
@@ -61,11 +60,6 @@ export class Deadlines {
   pause(call: Call, untilMs: number): void {
     call.pause ??= new PauseAlarm(call)
     this.#wheel.set(call.pause, untilMs)
-  }
-
-  /** Wakes a call that waits for a session before its deadline, so that it notices an outage of the shard or a move of its slot. */
-  awaitSession(call: Call, now: number): void {
-    this.pause(call, Math.min(now + SESSION_POLL_MS, call.deadlineAt))
   }
 
   /** Cancels the call's pause alarm, if any. */
@@ -166,11 +160,8 @@ export class Deadlines {
 
   #postpone(call: Call, delayMs: number): void {
     call.deadlineAt += delayMs
-    const { request, phase } = call
-    const now = this.#clock.monotonicMs()
-    if (phase === 'session') this.awaitSession(call, now)
-    else if (request !== null)
-      this.awaitAttempt(call, request, Math.min(now + call.attemptMs, call.deadlineAt))
+    const untilMs = Math.min(this.#clock.monotonicMs() + call.attemptMs, call.deadlineAt)
+    if (call.request !== null) this.awaitAttempt(call, call.request, untilMs)
   }
 }
 

@@ -74,7 +74,7 @@ export class ProgramCall extends Call {
   }
 
   /** A large value has no draft and so takes no room, but it must not be sent before an older write that would undo it. */
-  override get usesWindow(): boolean {
+  override get needsRoom(): boolean {
     return this.program.isLarge === true && this.abortCheck === undefined
   }
 

@@ -1,13 +1,18 @@
-// The client's sessions, pooled per shard, and the calls that are waiting for a session (docs/internals/sessions.md, "Sessions").
+// The client's sessions, pooled per shard (docs/internals/sessions.md, "Sessions").
 import assert from 'node:assert/strict'
 import type { GroupId, SessionGrant, SessionId } from '@quorate/protocol'
 import { Call } from './call.ts'
 import type { Failure } from './outcome.ts'
 import type { Session } from './session.ts'
-import { WriteWindow } from './write-window.ts'
+import { type WindowOwner, WriteWindow } from './write-window.ts'
 
 export class SessionPools {
   readonly #pools = new Map<GroupId, SessionPool>()
+  readonly #owner: WindowOwner<Call>
+
+  constructor(owner: WindowOwner<Call>) {
+    this.#owner = owner
+  }
 
   get pools(): Iterable<SessionPool> {
     return this.#pools.values()
@@ -22,7 +27,7 @@ export class SessionPools {
   of(group: GroupId): SessionPool {
     const known = this.#pools.get(group)
     if (known !== undefined) return known
-    const pool = new SessionPool(group)
+    const pool = new SessionPool(group, this.#owner)
     this.#pools.set(group, pool)
     return pool
   }
@@ -31,47 +36,26 @@ export class SessionPools {
   find({ group, version }: SessionId): Session | null {
     return this.#pools.get(group)?.sessions.find(({ id }) => id.version === version) ?? null
   }
-
-  /** Removes the call from the wait queue of every pool. */
-  leave(call: Call): void {
-    for (const pool of this.pools) pool.leave(call)
-  }
-
-  /** Returns the latest failure to open the session that the call is waiting for, or null. */
-  failureFor(call: Call): Failure | null {
-    for (const { waiting, opening } of this.pools) if (waiting.has(call)) return opening?.lastFailure ?? null
-    return null
-  }
 }
 
-/** The sessions of one shard, and the calls that are waiting for a session. */
+/** The sessions of one shard, and the window in which its writes wait. */
 export class SessionPool {
   readonly group: GroupId
-  readonly window: WriteWindow<Call> = new WriteWindow()
+  readonly window: WriteWindow<Call>
   /** The call that is opening a session right now. */
   opening: Call | null = null
-  /** True while sequence numbers are being assigned to waiting calls. Guards against reentrancy. */
-  #isServing = false
   readonly #sessions: Session[] = []
-  /** Invariant: these calls are in the phase `session`, have no sequence number, and wait in no other pool. */
-  readonly #waiting = new Set<Call>()
 
-  constructor(group: GroupId) {
+  constructor(group: GroupId, owner: WindowOwner<Call>) {
     this.group = group
+    this.window = new WriteWindow(group, owner)
   }
 
   get sessions(): readonly Session[] {
     return this.#sessions
   }
 
-  get waiting(): ReadonlySet<Call> {
-    return this.#waiting
-  }
-
-  /**
-   * Assigns the call a sequence number from the first session whose window is not full, and ends its wait. Returns false if a new session has
-   * to be opened.
-   */
+  /** Assigns the call a sequence number from the first session that has one left. Returns false if a new session has to be opened. */
   assignSequence(call: Call): boolean {
     if (call.session !== null) assert.fail('a call would be executed under two sequence numbers')
     for (const session of this.#sessions) {
@@ -79,26 +63,9 @@ export class SessionPool {
       if (sequence === null) continue
       call.session = session
       call.sequence = sequence
-      if (call.phase === 'session') this.leave(call)
       return true
     }
     return false
-  }
-
-  /** Starts the waiting calls, as long as there are sequence numbers for them. */
-  serveWaiting(start: (call: Call) => void): void {
-    // Guard against reentrancy: a call that starts after its deadline fails synchronously, releases its sequence number and re-enters this
-    // method, so thousands of such calls would overflow the stack.
-    if (this.#isServing) return
-    this.#isServing = true
-    try {
-      for (const call of this.#waiting) {
-        if (!this.assignSequence(call)) return
-        start(call)
-      }
-    } finally {
-      this.#isServing = false
-    }
   }
 
   /** Adds a new session. Also drops sessions that may have expired on the shard, because no other code would clean them up. */
@@ -115,21 +82,6 @@ export class SessionPool {
     session.expired = true
     const at = this.#sessions.indexOf(session)
     if (at !== -1) this.#sessions.splice(at, 1)
-  }
-
-  wait(call: Call): void {
-    this.#waiting.add(call)
-  }
-
-  leave(call: Call): void {
-    this.#waiting.delete(call)
-  }
-
-  /** Empties the wait queue and returns its calls in order. */
-  takeWaiting(): Call[] {
-    const calls = [...this.#waiting]
-    this.#waiting.clear()
-    return calls
   }
 }
 

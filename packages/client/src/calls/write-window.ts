@@ -1,19 +1,32 @@
-// Limits the bytes of a client's unanswered writes to one shard (docs/internals/backpressure.md, "Writes that wait in the client").
+// The one queue in which a client's writes to a shard wait for room and for a sequence number (docs/internals/backpressure.md, "Writes that
+// wait in the client").
 import assert from 'node:assert/strict'
-import { type Clock, LateRule } from '@quorate/runtime'
+import type { GroupId } from '@quorate/protocol'
+import { LateRule } from '@quorate/runtime'
 import { BATCH_BYTES_MAX, WRITE_SLOW_MS, WRITE_WINDOW_BYTES_MAX, WRITE_WINDOW_BYTES_MIN } from '../limits.ts'
 
 export interface WindowedWrite<Write extends WindowedWrite<Write>> {
   /** Invariant: it does not change between `admits` and `release`. */
   readonly length: number
+  /** False if the write needs only a sequence number, and is never dropped. */
+  readonly needsRoom: boolean
   readonly deadlineAt: number
   readonly timeoutMs: number
   /** Null unless the write belongs to a `setMany`. `bytes` includes a large value, which `length` does not. */
   readonly batch: { readonly id: object; readonly bytes: number } | null
-  /** The window in which the write counts or waits. It stays the same if the write's slot moves. */
+  /** The window in which the write waits, or from which it has its room and its sequence number. */
   window: WriteWindow<Write> | null
   /** Null unless the write waits. */
   queueEntry: QueueEntry<Write> | null
+}
+
+export interface WindowOwner<Write> {
+  /** Monotonic time in ms. */
+  readonly now: number
+  /** Gives the write a sequence number of this shard. If it returns false, the owner must call `startWaiting` once it may have one. */
+  assignSequence(write: Write, group: GroupId): boolean
+  /** Continues a write that has waited. */
+  admitted(write: Write): void
 }
 
 /** A member of a circular list, whose head has no write. A `Set` would take linear time to find its first member after many deletions. */
@@ -26,6 +39,11 @@ export class QueueEntry<Write> {
 
   constructor(write: Write | null) {
     this.write = write
+  }
+
+  /** False once the write was dropped. */
+  get isQueued(): boolean {
+    return this.next !== this
   }
 
   append(write: Write): QueueEntry<Write> {
@@ -51,10 +69,13 @@ class Lane<Write> {
 }
 
 /**
- * Invariants: writes start in the order in which they were queued. While one is queued, another is in flight, whose `release` continues the
- * queue. The same holds for each lane.
+ * Invariants: a write gets its room and its sequence number together, and holds neither while it waits. Writes start in the order in which
+ * they were queued. While one is queued, another is in flight, whose `release` continues the queue, or a session is being opened. While
+ * one waits in a lane, another of that lane is queued or in flight.
  */
 export class WriteWindow<Write extends WindowedWrite<Write>> {
+  readonly group: GroupId
+  readonly #owner: WindowOwner<Write>
   readonly #waiting = new QueueEntry<Write>(null)
   readonly #lanes = new WeakMap<object, Lane<Write>>()
   /** A late write is never sent, because it could undo a newer one. It stays unanswered until its deadline. */
@@ -66,17 +87,39 @@ export class WriteWindow<Write extends WindowedWrite<Write>> {
   /** A write that fails as it starts is released synchronously, and thousands of them would overflow the stack. */
   #isStarting = false
 
-  /** Returns false if the write has to wait until `release` starts it. Idempotent. */
+  /** True while a session is missing. A timeout that is missed then shows no overload. */
+  #lacksSession = false
+
+  constructor(group: GroupId, owner: WindowOwner<Write>) {
+    this.group = group
+    this.#owner = owner
+  }
+
+  /** The queued writes in their order, without those in lanes. */
+  get waiting(): Write[] {
+    const writes = []
+    for (let entry = this.#waiting.next; entry.write !== null; entry = entry.next) writes.push(entry.write)
+    return writes
+  }
+
+  /** Returns false if the write has to wait until it is `admitted`. A write that waits for another shard, which its slot has left, moves here. */
   admits(write: Write): boolean {
+    if (write.window !== this && write.queueEntry?.isQueued === true) write.window?.release(write)
     if (write.window === null) {
       write.window = this
       if (this.#waitsInLane(write)) return false
       const isFirst = this.#waiting.next.write === null
       if (isFirst) this.#lateRule.backlogEnded()
-      if (isFirst && this.#bytes < this.#bytesMax) this.#bytes += write.length
-      else write.queueEntry = this.#waiting.append(write)
+      const mayStart = !write.needsRoom || (isFirst && this.#bytes < this.#bytesMax)
+      if (!mayStart || !this.#take(write)) write.queueEntry = this.#waiting.append(write)
     }
     return write.queueEntry === null
+  }
+
+  #take(write: Write): boolean {
+    this.#lacksSession = !this.#owner.assignSequence(write, this.group)
+    if (!this.#lacksSession && write.needsRoom) this.#bytes += write.length
+    return !this.#lacksSession
   }
 
   #waitsInLane(write: Write): boolean {
@@ -103,21 +146,15 @@ export class WriteWindow<Write extends WindowedWrite<Write>> {
   }
 
   /** Removes a write that has ended or will enter again, and starts the waiting writes that now fit. */
-  release(ended: Write, clock: Pick<Clock, 'monotonicMs'>, start: (write: Write) => void): void {
+  release(ended: Write): void {
     const { queueEntry, batch } = ended
-    if (queueEntry === null) this.#bytes -= ended.length
-    else queueEntry.remove()
+    if (queueEntry !== null) queueEntry.remove()
+    else if (ended.needsRoom) this.#bytes -= ended.length
     ended.window = ended.queueEntry = null
     if (batch !== null && queueEntry?.isInLane !== true) this.#advanceLane(batch)
     if (this.#isStarting || this.#waiting.next.write === null) return
-    const now = clock.monotonicMs()
-    if (now >= ended.deadlineAt) this.#lateRule.missed(ended.timeoutMs)
-    this.#isStarting = true
-    try {
-      this.#startWaiting(now, start)
-    } finally {
-      this.#isStarting = false
-    }
+    if (!this.#lacksSession && this.#owner.now >= ended.deadlineAt) this.#lateRule.missed(ended.timeoutMs)
+    this.startWaiting()
   }
 
   /** Queues the writes of the batch that fit into its lane after one of them has ended. */
@@ -135,25 +172,32 @@ export class WriteWindow<Write extends WindowedWrite<Write>> {
     }
   }
 
-  #startWaiting(now: number, start: (write: Write) => void): void {
-    for (
-      let next = this.#waiting.next;
-      next.write !== null && this.#bytes < this.#bytesMax;
-      next = this.#waiting.next
-    ) {
-      const { write } = next
-      next.remove()
-      if (this.#lateRule.judge(this.#expectedMs(write, now), write.timeoutMs) !== 'start') continue
-      write.queueEntry = null
-      this.#bytes += write.length
-      start(write)
+  /** Starts the queued writes for which there are room and sequence numbers. */
+  startWaiting(): void {
+    if (this.#isStarting) return
+    const { now } = this.#owner
+    this.#isStarting = true
+    try {
+      for (let next = this.#waiting.next; next.write !== null; next = this.#waiting.next) {
+        const { write } = next
+        if (write.needsRoom && this.#bytes >= this.#bytesMax) return
+        const isDropped = write.needsRoom && this.#isLate(write, now)
+        if (!isDropped && !this.#take(write)) return
+        next.remove()
+        if (isDropped) continue
+        write.queueEntry = null
+        this.#owner.admitted(write)
+      }
+    } finally {
+      this.#isStarting = false
     }
   }
 
   /** Adds the time in flight to a write's wait. One slow answer must neither make a new write late, nor make an old one count as expired. */
-  #expectedMs({ timeoutMs, deadlineAt }: Write, now: number): number {
+  #isLate({ timeoutMs, deadlineAt }: Write, now: number): boolean {
     const remainingMs = deadlineAt - now
     const waitedMs = timeoutMs - remainingMs
-    return remainingMs < 0 ? waitedMs : Math.min(timeoutMs, waitedMs + Math.min(this.#flightMs, waitedMs / 2))
+    const expectedMs = Math.min(timeoutMs, waitedMs + Math.min(this.#flightMs, waitedMs / 2))
+    return this.#lateRule.judge(remainingMs < 0 ? waitedMs : expectedMs, timeoutMs) !== 'start'
   }
 }

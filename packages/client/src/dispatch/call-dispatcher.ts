@@ -36,8 +36,15 @@ import {
   SessionPools,
 } from '../calls/session-pools.ts'
 import { Session } from '../calls/session.ts'
+import type { WindowOwner } from '../calls/write-window.ts'
 import { isStaleRead } from '../calls/operation-body.ts'
-import { ARRIVING_BACKOFF, OUTAGE_PAUSE_MS, IMMEDIATE_RETRIES_MAX, WELCOME_TIMEOUT_MS } from '../limits.ts'
+import {
+  ARRIVING_BACKOFF,
+  OUTAGE_PAUSE_MS,
+  IMMEDIATE_RETRIES_MAX,
+  WELCOME_TIMEOUT_MS,
+  WINDOW_POLL_MS,
+} from '../limits.ts'
 import { Links, type LinksOwner } from '../link/links.ts'
 import type { NearCache } from '../near/near-cache.ts'
 import { Availability } from '../observe/availability.ts'
@@ -51,10 +58,12 @@ import { CircuitBreaker, type CircuitBreakerOwner } from './circuit-breaker.ts'
 import { ElectionDetector } from './election-detector.ts'
 
 /**
- * A pending call waits for one of three things (`Call.phase`): a session, the end of a backoff, or the result of its latest attempt. Each
+ * A pending call waits for one of three things: its turn in a write window, the end of a backoff, or the result of its latest attempt. Each
  * wait leads back to `#attempt`, and every call finishes through `#end`.
  */
-export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCallOwner, CircuitBreakerOwner {
+export class CallDispatcher
+  implements LinksOwner, DeadlinesOwner, WindowOwner<Call>, OpenSessionCallOwner, CircuitBreakerOwner
+{
   readonly links: Links
   readonly deadlines: Deadlines
   readonly breaker: CircuitBreaker
@@ -65,9 +74,8 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
   readonly #events: Events
   /** The timeout of the client's internal calls, in ms. */
   readonly #timeoutMs: number
-  readonly #sessions = new SessionPools()
+  readonly #sessions: SessionPools = new SessionPools(this)
   readonly #replicas: NearestReplicas
-  readonly #resume = (call: Call): void => this.#attempt(call)
   #closed = false
 
   constructor(
@@ -135,11 +143,10 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     const group = this.#targetGroup(call, wanted)
     const address = group === 0 ? null : this.#addressFor(call, group, now)
     if (address === null) return this.#waitForMap(call)
-    if (call.kind === 'write' && call.usesWindow && !this.#sessions.of(group).window.admits(call)) {
+    if (call.kind === 'write' && call.session === null && !this.#sessions.of(group).window.admits(call)) {
       call.phase = 'backoff'
-      return this.deadlines.pause(call, call.deadlineAt)
+      return this.deadlines.pause(call, Math.min(now + WINDOW_POLL_MS, call.deadlineAt))
     }
-    if (call.kind === 'write' && call.session === null && !this.#assignSequence(call, group)) return
     call.phase = 'attempt'
     const settles = call.openAttempts > 0 && (group !== wanted || call.lastFailure?.code === 'MOVED')
     const link = this.links.to(address)
@@ -158,7 +165,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     const { session } = call
     if (session === null || session.id.group === wanted) return wanted
     if (call.openAttempts > 0) return session.id.group
-    this.#releaseSequence(call)
+    this.#leaveWindow(call)
     return wanted
   }
 
@@ -168,7 +175,6 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
   }
 
   #waitForMap(call: Call): void {
-    if (call.phase === 'session') this.#sessions.leave(call)
     this.links.refresh.request()
     const hasNoMap = this.#topology.map === null
     if (hasNoMap) call.lastFailure = this.links.lastFailure ?? noNodeAnswered
@@ -179,55 +185,48 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
 
   // Assigning sequence numbers to writes (docs/internals/sessions.md, "Sessions").
 
-  /** Assigns the call a session and sequence number. Returns false if the call has to wait for a session. */
-  #assignSequence(call: Call, group: GroupId): boolean {
+  assignSequence(call: Call, group: GroupId): boolean {
     const pool = this.#sessions.of(group)
-    // The call's slot may have moved while it waited for a session of another shard.
-    if (call.phase === 'session' && !pool.waiting.has(call)) this.#sessions.leave(call)
     if (pool.assignSequence(call)) return true
-    call.phase = 'session'
-    pool.wait(call)
-    this.deadlines.awaitSession(call, this.now)
-    this.#openSession(pool)
-    return false
-  }
-
-  /** Releases an answered or abandoned call's sequence number. This frees the session's window and lets the shard discard the answer. */
-  #releaseSequence(call: Call): void {
-    const { session } = call
-    if (session === null) return
-    call.session = null
-    session.finish(call.sequence, call.commands)
-    const pool = this.#sessions.of(session.id.group)
-    if (pool.waiting.size > 0) pool.serveWaiting(this.#resume)
-  }
-
-  #openSession(pool: SessionPool): void {
-    if (pool.opening !== null || pool.waiting.size === 0 || this.#closed) return
+    if (pool.opening !== null || this.#closed) return false
     const { now } = this
     pool.opening = new OpenSessionCall(pool, now, this.#timeoutMs, this)
     this.start(pool.opening, now)
+    return false
+  }
+
+  admitted(call: Call): void {
+    this.#attempt(call)
+  }
+
+  /** Releases an answered or abandoned call's sequence number and its place in the window. The shard may then discard the answer. */
+  #leaveWindow(call: Call): void {
+    call.session?.finish(call.sequence, call.commands)
+    call.session = null
+    call.window?.release(call)
   }
 
   openEnded(pool: SessionPool, failure: Failure | null): void {
-    pool.opening = null
     // After a final refusal, fail the waiting calls, because reopening at once would be a hot loop. They have no sequence numbers yet, so
     // none of them can take effect.
-    if (failure !== null && isFinal(failure.code))
-      for (const call of pool.takeWaiting()) this.fail(call, failure)
-    else if (failure !== null) for (const call of pool.waiting) call.lastFailure = failure
-    this.#openSession(pool)
+    if (failure !== null)
+      for (const call of pool.window.waiting)
+        if (isFinal(failure.code)) this.fail(call, failure)
+        else call.lastFailure = failure
+    pool.opening = null
+    pool.window.startWaiting()
   }
 
   remapped({ epoch }: ShardMap): void {
     this.breaker.remapped()
     this.#events.emit('topology', { epoch })
-    // Reroute the calls that are waiting for a session, because their slots may now belong to other shards.
-    for (const pool of this.#sessions.pools) for (const call of pool.takeWaiting()) this.#attempt(call)
+    // Reroute the waiting writes, because their slots may now belong to other shards. One that leaves may start the next.
+    for (const { window } of this.#sessions.pools)
+      for (const call of window.waiting) if (call.queueEntry !== null) this.#attempt(call)
     // Stop opening sessions that no call needs. Otherwise the client would retry a removed shard until the deadline, and fetch a map after
     // each refusal.
-    for (const { opening, waiting } of this.#sessions.pools)
-      if (opening !== null && waiting.size === 0) this.fail(opening, sessionUnneeded)
+    for (const { opening, window } of this.#sessions.pools)
+      if (opening !== null && window.waiting.length === 0) this.fail(opening, sessionUnneeded)
   }
 
   // Handling the end of an attempt: a result from its link (`AttemptEvents`), or a timeout.
@@ -258,7 +257,6 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
       const grant = request.destination.takeGrant(session)
       if (grant !== null) this.links.claim([grant])
       call.pool.add(new Session(session, time, this.#runtime.clock, grant, this.#runtime.counterStart))
-      call.pool.serveWaiting(this.#resume)
     }
     // If the answer to a stale read has no age, the node does not support stale reads and performed a linearizable read, so the age is 0.
     const shownAge = age === undefined && isStaleRead(call.how) ? 0 : age
@@ -275,7 +273,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     call.older = null
     // Keep the attempt in `request` open, because `refused` is called next and decrements the count.
     call.openAttempts = 1
-    this.#releaseSequence(call)
+    this.#leaveWindow(call)
   }
 
   refused(
@@ -324,17 +322,19 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
   wake(call: Call): void {
     if (call.done) return
     if (this.now >= call.deadlineAt && !call.extendDeadline(this.now)) {
-      if (call.phase === 'session') call.lastFailure = this.#sessions.failureFor(call) ?? call.lastFailure
-      if (call.queueEntry !== null && call.session === null) call.lastFailure = this.#windowFailure(call)
+      if (call.queueEntry !== null && call.window !== null)
+        call.lastFailure = this.#waitFailure(call, call.window.group)
       return this.#timeOut(call, this.now)
     }
     if (call.phase === 'attempt' && call.request !== null) this.#timeOutAttempt(call, call.request)
     this.#attempt(call)
   }
 
-  #windowFailure(call: Call): Failure {
-    const isAnswering =
-      this.#topology.answeredAt(call.groupIn(this.#topology)) > call.deadlineAt - call.timeoutMs
+  /** Returns the reason why the write still waits in the window of this group. */
+  #waitFailure(call: Call, group: GroupId): Failure | null {
+    const { opening } = this.#sessions.of(group)
+    if (opening !== null) return opening.lastFailure ?? call.lastFailure
+    const isAnswering = this.#topology.answeredAt(group) > call.deadlineAt - call.timeoutMs
     return isAnswering ? windowBusy() : windowFull
   }
 
@@ -397,8 +397,13 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     if (call.openAttempts === 0 && endsCall(call, failure) && reaction !== 'again')
       return this.fail(call, failure)
     // Only a later write, such as a delete, can make room for this one, which therefore queues again behind the waiting writes.
-    if (failure.reason === 'protected_entries' && call.openAttempts === 0 && call.request === request)
-      call.window?.release(call, this.#runtime.clock, this.#resume)
+    if (
+      failure.reason === 'protected_entries' &&
+      call.needsRoom &&
+      call.openAttempts === 0 &&
+      call.request === request
+    )
+      this.#leaveWindow(call)
     const isArriving = (code === 'OVERLOADED' || code === 'MOVED') && this.#isArriving(call, group)
     call.overloadCount = code === 'OVERLOADED' && !isArriving ? call.overloadCount + 1 : 0
     // The slot is still arriving at the hinted shard and will be served shortly, so shorten the backoff for a call that was just
@@ -424,7 +429,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
       this.#sessions.of(group).expire(session)
     // Ignore the refusal of an older attempt while the latest attempt is in flight.
     if (call.request !== request) return true
-    if (call.openAttempts === 0) this.#releaseSequence(call)
+    if (call.openAttempts === 0) this.#leaveWindow(call)
     else if (failure.code === 'SESSION_EXPIRED') {
       // An earlier attempt may have been executed, and the expired session can no longer confirm it. Fail, because a retry with a new
       // sequence number could execute the write twice.
@@ -498,10 +503,8 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     call.done = true
     this.elections.callEnded(call)
     this.deadlines.resume(call)
-    if (call.phase === 'session') this.#sessions.leave(call)
     call.forgetAttempts()
-    this.#releaseSequence(call)
-    call.window?.release(call, this.#runtime.clock, this.#resume)
+    this.#leaveWindow(call)
     return true
   }
 }

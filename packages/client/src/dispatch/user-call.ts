@@ -82,7 +82,7 @@ export class UserCall extends Call {
     return this.options[IS_ABORTED]
   }
 
-  override get usesWindow(): boolean {
+  override get needsRoom(): boolean {
     return this.abortCheck === undefined
   }
 

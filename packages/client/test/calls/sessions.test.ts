@@ -26,7 +26,7 @@ describe('sequence numbers', () => {
   })
 
   test('an expired session issues no sequence numbers', () => {
-    const pool = new SessionPool(1)
+    const pool = new SessionPool(1, { now: 0, assignSequence: () => false, admitted: () => undefined })
     const session = new Session({ group: 1, version: 7 }, time, still)
     pool.add(session)
     pool.expire(session)

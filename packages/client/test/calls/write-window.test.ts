@@ -90,19 +90,38 @@ test('a late write is never sent after a newer one', () => {
   interface Write extends WindowedWrite<Write> {
     readonly name: string
   }
-  const window = new WriteWindow<Write>()
+  const sent: Write[] = []
+  const window = new WriteWindow<Write>(1, {
+    now: 100,
+    assignSequence: () => true,
+    admitted: (write) => sent.push(write),
+  })
   const writes = Object.entries({ expired: 100, late: 110, newer: 190 }).map(([name, deadlineAt]): Write => ({
     name,
     deadlineAt,
     timeoutMs: 100,
     length: 2 ** 22,
+    needsRoom: true,
     batch: null,
     window: null,
     queueEntry: null,
   }))
-  const sent = writes.filter((write) => window.admits(write))
-  for (const write of sent) window.release(write, { monotonicMs: () => 100 }, (next) => sent.push(next))
+  sent.push(...writes.filter((write) => window.admits(write)))
+  for (const write of sent) window.release(write)
   expect(sent.map(({ name }) => name)).toEqual(['expired', 'newer'])
+})
+
+test('a write that has waited long for a session is sent, although another has timed out', async () => {
+  const cluster = await createFakeCluster({ shards: 1 })
+  const { time, runtime } = cluster
+  const cache = await time.until(connect(cluster.addresses, { runtime, timeout: 2_000 }))
+  cluster.script = () => refused('NO_LEADER')
+  const first = ending(cache.set('key', 1))
+  await time.run(400)
+  const second = ending(cache.set('key', 2))
+  await time.until(first)
+  cluster.script = () => 'serve'
+  expect(await time.until(second)).toHaveProperty('ok')
 })
 
 test('a large value waits for its turn behind earlier writes', async () => {

@@ -313,6 +313,8 @@ export class Request implements Alarm<CallAlarm> {
   calls: Call[] = []
   /** Total size of the calls' encoded commands or keys. */
   draftBytes = 0
+  /** The longest timeout of the calls that have joined, in ms. */
+  timeoutMs = 0
   /** The total number of wire commands in the calls. The node sends one answer per command. */
   commands = 0
   /**
@@ -360,6 +362,7 @@ export class Request implements Alarm<CallAlarm> {
     this.calls.push(call)
     this.draftBytes += call.length
     this.commands += call.commands
+    this.timeoutMs = Math.max(this.timeoutMs, call.timeoutMs)
   }
 
   /** Marks the request as sent: from now on its calls may take effect. */

@@ -249,18 +249,21 @@ export class NodeLink implements Destination {
 
   /**
    * A node up to 0.9.0 sends nothing until a whole frame has arrived. The oldest requests, which were sent together, would come first. They
-   * keep the last part of their timeout for a new connection, because this one may be dead after all.
+   * keep the last part of their timeout for a new connection, because this one may be dead after all. The largest request decides.
    */
   #uploadMs(): number {
     if (this.#confirmsUploads) return 0
     const [oldest] = this.#pending.values()
     let bytes = 0
+    let largest = { bytes: 0, timeoutMs: 0 }
     for (const request of this.#pending.values()) {
       if (request.sentAt !== oldest?.sentAt) break
       const [call] = request.calls
-      bytes += call instanceof ProgramCall && call.needsFragments ? FRAGMENT_BYTES : bytesMaxOf(request)
+      const size = call instanceof ProgramCall && call.needsFragments ? FRAGMENT_BYTES : bytesMaxOf(request)
+      bytes += size
+      if (size > largest.bytes) largest = { bytes: size, timeoutMs: request.timeoutMs }
     }
-    const timeoutMs = oldest?.calls[0]?.timeoutMs ?? 0
+    const { timeoutMs } = largest
     const maxMs = timeoutMs - timeoutMs / ATTEMPTS_PER_DEADLINE - KEEPALIVE_OVERDUE_MS
     return Math.max(0, Math.min(bytes / UPLOAD_BYTES_PER_MS_MIN, maxMs))
   }

@@ -264,6 +264,16 @@ it.each([
   },
 )
 
+it('calls with a short timeout beside a large upload to an older node cause no second upload', async () => {
+  const { time, cache, first, toLeader } = await open({ protocol: 1, nodes: 1, timeout: 9_000 })
+  first.held = []
+  time.timers.after(5_000, first.release)
+  void ending(cache.get('small', { timeout: 1_000 }))
+  void ending(cache.set('small', 1, { timeout: 1_000 }))
+  await time.until(cache.set('page', new Uint8Array(900_000)))
+  expect(toLeader().at(-1)).toBe(first)
+})
+
 it.each([
   ['busy', true],
   ['silent', false],

@@ -20,15 +20,11 @@ export const IMMEDIATE_RETRIES_MAX = 3
 export const BACKOFF_MS_MIN = 20
 export const BACKOFF_MS_MAX = 100
 /**
- * While no node is reachable, the backoff doubles after each round through all nodes, up to a factor of 2^3. Otherwise hundreds of
- * reconnecting clients would use up the CPU that the nodes need to restart.
+ * The backoff doubles at most this often. It doubles after each failed round through all nodes, or hundreds of reconnecting clients would
+ * use up the CPU that the nodes need to restart. It also doubles with each consecutive `OVERLOADED` refusal, because even a refused write
+ * has to be received, which takes time that the node needs to recover.
  */
-export const OUTAGE_ROUNDS_MAX = 3
-/**
- * The backoff doubles with each consecutive `OVERLOADED` refusal, up to a factor of 2^3. Even a refused write has to be received, so
- * resending large writes takes time that the node needs to recover.
- */
-export const OVERLOAD_ROUNDS_MAX = 3
+export const BACKOFF_ROUNDS_MAX = 3
 /** Scales down the backoff after the first refusal by a shard that is still receiving the slot, which takes about 10 ms. */
 export const ARRIVING_BACKOFF = 0.2
 /**
@@ -93,11 +89,10 @@ export const MAP_REFRESH_MS_MAX = 1_600
 /** The cluster is considered replaced if, for this many ms, all responses at its addresses have come from a different cluster. */
 export const REPLACED_MS_MIN = 1_000
 /**
- * How long `close` waits to release the fill leases of aborted loaders, in ms. An unreleased lease blocks other clients until it expires.
+ * How long `close` waits for each step, in ms: the release of locks and fill leases, and then the closing of sessions. What a node has not
+ * confirmed by then expires, and a lock or lease blocks other clients until it does.
  */
-export const CLOSE_LEASES_MS = 500
-/** How long `close` waits for nodes to confirm that sessions are closed, in ms. Unconfirmed sessions expire. */
-export const CLOSE_SESSIONS_MS = 500
+export const CLOSE_STEP_MS = 500
 /** Bytes of a frame that are reserved for the frame's own fields. */
 export const FRAME_OVERHEAD_BYTES = 4_096
 /** How long a replica is tried last after it has failed a stale read, in ms. */
@@ -183,6 +178,8 @@ export const REVALIDATE_PAUSE_MS = 1_000
 export const SETTLED_POLL_MS = 500
 /** `admin.settled` gives up if no node responds for this many ms. */
 export const SETTLED_SILENCE_MS: number = limits.operationTimeoutMsMax
+/** After its token was refused, a client does not try to write programs or tag state for this many ms, because the node logs each refusal. */
+export const READ_ONLY_MS = 10_000
 /** How long a new token may take to reach the nodes, in ms. */
 export const TOKEN_PROPAGATION_MS = 1_000
 /**
@@ -225,7 +222,5 @@ export const INVALIDATION_RETRY_MS = 250
 export const LOST_TAGS_SHOWN = 10
 /** The shortest time to live of tag state, so that it outlasts a load, and short-lived entries do not extend it all the time. */
 export const TAG_STATE_TTL_MS_MIN = 600_000
-/** How long a client stops writing tag state after its token was refused. */
-export const TAG_READ_ONLY_MS = 10_000
 /** The number of state keys that a scope memoizes. Building a key costs as much as a near cache hit. */
 export const TAG_KEYS_MEMOIZED = 4_096

@@ -57,7 +57,7 @@ import type { UserOperations } from './dispatch/user-operations.ts'
 import { waitUntilIdle } from './dispatch/wait-until-idle.ts'
 import { KeyAccess } from './key-access.ts'
 import { KeyCalls, none } from './key-calls.ts'
-import { CLOSE_LEASES_MS } from './limits.ts'
+import { CLOSE_STEP_MS } from './limits.ts'
 import { delMany, getMany } from './many-keys.ts'
 import { traceCall, traceCompoundCall, traceScan } from './observe/call-tracing.ts'
 import { callChannel } from './observe/channels.ts'
@@ -432,7 +432,7 @@ export class QuorateCache extends RawCache implements Client {
     this.closePrograms()
     this.#operations.close()
     this.#options.scopes.close()
-    await Promise.all([this.#options.locks.close(), this.#options.waiters.idle(CLOSE_LEASES_MS)])
+    await Promise.all([this.#options.locks.close(), this.#options.waiters.idle(CLOSE_STEP_MS)])
     await this.#options.calls.close()
     this.#options.retries.close()
     this.#options.events.emit('close', { type: 'close' })

@@ -1,6 +1,6 @@
 // Decides whether, where and when to retry after a refusal.
 import type { ErrorCode } from '@quorate/protocol'
-import { BACKOFF_MS_MAX, BACKOFF_MS_MIN, OVERLOAD_ROUNDS_MAX, THROTTLED_MS_MIN } from '../limits.ts'
+import { BACKOFF_MS_MAX, BACKOFF_MS_MIN, BACKOFF_ROUNDS_MAX, THROTTLED_MS_MIN } from '../limits.ts'
 import type { Call, Request } from './call.ts'
 import type { Failure } from './outcome.ts'
 
@@ -95,7 +95,7 @@ export function backoffMs(
   failedRounds: number,
   random: number,
 ): number {
-  const rounds = Math.max(failedRounds, Math.min(overloadCount - 1, OVERLOAD_ROUNDS_MAX))
+  const rounds = Math.min(Math.max(failedRounds, overloadCount - 1), BACKOFF_ROUNDS_MAX)
   return (BACKOFF_MS_MIN + (BACKOFF_MS_MAX - BACKOFF_MS_MIN) * random) * 2 ** rounds
 }
 

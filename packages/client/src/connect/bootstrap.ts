@@ -2,8 +2,9 @@
 import { QuorateError } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { Failure } from '../calls/outcome.ts'
+import { backoffMs } from '../calls/retry-policy.ts'
 import type { CallDispatcher } from '../dispatch/call-dispatcher.ts'
-import { BACKOFF_MS_MAX, BACKOFF_MS_MIN, CONNECT_STAGGER_MS } from '../limits.ts'
+import { CONNECT_STAGGER_MS } from '../limits.ts'
 import type { Events } from '../observe/events.ts'
 import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
@@ -50,7 +51,7 @@ export function findCluster({ runtime, calls, topology, events, timeoutMs }: Dis
       next += 1
       if (address !== undefined) calls.links.to(address)
       // Add jitter after each round through the endpoints, so that the clients of a restarted cluster do not all reconnect at once.
-      const jitter = BACKOFF_MS_MIN + (BACKOFF_MS_MAX - BACKOFF_MS_MIN) * runtime.random.next()
+      const jitter = backoffMs({ overloadCount: 0 }, 0, runtime.random.next())
       const roundMs = next % topology.seeds.length === 0 ? CONNECT_STAGGER_MS + jitter : CONNECT_STAGGER_MS
       const pauseMs = Math.min(roundMs, remainingMs)
       // Subtract only the planned pause, so that a late timer does not use up the timeout.

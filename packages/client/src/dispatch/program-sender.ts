@@ -20,13 +20,12 @@ import { isUnavailable } from '../api/unavailable.ts'
 import { errorOf } from '../calls/failures.ts'
 import type { Sharing } from '../calls/program-call.ts'
 import { mayConcernOnePart } from '../calls/retry-policy.ts'
+import { READ_ONLY_MS } from '../limits.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import type { UserOperations } from './user-operations.ts'
 
 /** A large reply is acknowledged after this long even if the client is idle, because the shard has little space for such replies. */
 const ACKNOWLEDGE_MS = 1_000
-/** How long the client remembers that its token may not write. It avoids trying again, because the node logs each refusal. */
-const READ_ONLY_MS = 10_000
 /** How often a large program runs if its reply is lost each time. It has changed nothing, so the caller can then try again. */
 const RUNS_MAX = 4
 /** The pause before a stored reply is requested again, in ms. */

@@ -355,12 +355,8 @@ export class UserOperations implements CallOwner {
   }
 
   async #page(request: ScanPageRequest, options: OperationOptions<Duration>): Promise<FetchedPage> {
-    const { signal } = options
-    const { now } = this.#calls
-    const call = new PageCall(request, now, checkedTimeout(options.timeout, this.#timeoutMs))
-    const refusal = signal?.aborted === true ? aborted(signal) : this.#refusal(0, false)
-    const end =
-      refusal === null ? await this.#endOf(call, signal) : { failure: refusal, outcome: 'not-done' as const }
+    const call = new PageCall(request, this.#calls.now, checkedTimeout(options.timeout, this.#timeoutMs))
+    const end = await this.#endOf(call, options.signal)
     const { attempts } = call
     if ('failure' in end) {
       this.#notifyObservers(
@@ -394,8 +390,6 @@ export class UserOperations implements CallOwner {
     timeoutMs: number = this.#timeoutMs,
     signal?: AbortSignal,
   ): ReturnType<KeyScanDeps['fetch']> {
-    const refusal = signal?.aborted === true ? aborted(signal) : this.#refusal(0, false)
-    if (refusal !== null) throw errorOf(refusal, 'not-done')
     const call = new PageCall(request, this.#calls.now, timeoutMs)
     const end = await this.#endOf(call, signal)
     if ('failure' in end) throw errorOf(end.failure, end.outcome)
@@ -405,6 +399,8 @@ export class UserOperations implements CallOwner {
   }
 
   async #endOf(call: PageCall, signal: AbortSignal | undefined): Promise<CallResult> {
+    const refusal = signal?.aborted === true ? aborted(signal) : this.#refusal(0, false)
+    if (refusal !== null) return { failure: refusal, outcome: 'not-done' }
     const generation = this.#operationBegan()
     const stop =
       signal === undefined ? undefined : onAbort(signal, () => this.#calls.fail(call, aborted(signal)))

@@ -12,7 +12,7 @@ import type { Deadlines } from '../calls/deadlines.ts'
 import { clientClosed, errorOf } from '../calls/failures.ts'
 import type { Failure } from '../calls/outcome.ts'
 import type { SessionPools } from '../calls/session-pools.ts'
-import { CLOSE_SESSIONS_MS, OUTAGE_ROUNDS_MAX, TOKEN_PROPAGATION_MS } from '../limits.ts'
+import { CLOSE_STEP_MS, TOKEN_PROPAGATION_MS } from '../limits.ts'
 import type { NearCache } from '../near/near-cache.ts'
 import type { Events } from '../observe/events.ts'
 import { ReadCorrections } from '../observe/read-corrections.ts'
@@ -81,15 +81,11 @@ export class Links implements LinkEvents<NodeLink> {
     for (const link of this.#links.values()) link.flushEarly()
   }
 
-  /**
-   * The average number of failed connections per known node since the last successful handshake, capped at `OUTAGE_ROUNDS_MAX`. 0 while any
-   * node is ready.
-   */
+  /** The average number of failed connections per known node since the last successful handshake; 0 while any node is ready. */
   get failedRounds(): number {
     // Ignore the first failure, which may be the end of a working connection.
     if (this.#failures < 2 || this.#ready.length > 0) return 0
-    const rounds = Math.floor((this.#failures - 1) / this.#deps.topology.allAddresses().length)
-    return Math.min(rounds, OUTAGE_ROUNDS_MAX)
+    return Math.floor((this.#failures - 1) / this.#deps.topology.allAddresses().length)
   }
 
   /** The monotonic time in ms since which all nodes have been unreachable; Infinity if a node may be reachable. */
@@ -154,7 +150,7 @@ export class Links implements LinkEvents<NodeLink> {
         for (const link of this.#links.values()) link.close(clientClosed.code, clientClosed.message)
         resolve()
       }
-      const timer = this.#deps.runtime.timers.after(CLOSE_SESSIONS_MS, finish)
+      const timer = this.#deps.runtime.timers.after(CLOSE_STEP_MS, finish)
       this.#closeSessions(finish)
     })
   }

@@ -14,7 +14,7 @@ import {
 import { callbackError } from '../api/named-error.ts'
 import type { Key } from '../api/options.ts'
 import { clientClosed } from '../calls/failures.ts'
-import { CLOSE_LEASES_MS } from '../limits.ts'
+import { CLOSE_STEP_MS } from '../limits.ts'
 import type { PendingWork } from '../calls/pending-work.ts'
 import type { Links } from '../link/links.ts'
 import type { Events } from '../observe/events.ts'
@@ -126,7 +126,7 @@ export class Locks implements LockAcquisitionDeps {
       const abandonAll = (): void => {
         for (const acquisition of this.acquisitions) acquisition.abandon()
       }
-      const closeTimer = this.runtime.timers.after(CLOSE_LEASES_MS, abandonAll)
+      const closeTimer = this.runtime.timers.after(CLOSE_STEP_MS, abandonAll)
       const released = [...this.acquisitions].map((acquisition) => acquisition.close())
       this.isClosed = true
       await Promise.all(released)

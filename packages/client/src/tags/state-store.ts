@@ -10,7 +10,7 @@ import type { ReadBody } from '../calls/operation-body.ts'
 import type { AppliedAnswer } from '../calls/outcome.ts'
 import type { NearCacheReader } from '../dispatch/near-cache-reader.ts'
 import type { UserOperations } from '../dispatch/user-operations.ts'
-import { TAG_READ_ONLY_MS } from '../limits.ts'
+import { READ_ONLY_MS } from '../limits.ts'
 import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import { scanEntries } from '../scan/scan.ts'
@@ -93,7 +93,7 @@ export class StateStore {
     try {
       return await write()
     } catch (error) {
-      if (isNotAllowed(error)) this.#readOnlyUntil = this.#deps.runtime.clock.monotonicMs() + TAG_READ_ONLY_MS
+      if (isNotAllowed(error)) this.#readOnlyUntil = this.#deps.runtime.clock.monotonicMs() + READ_ONLY_MS
       else if (!isUnavailable(error)) throw error
       return null
     }

@@ -3,11 +3,9 @@
 import { ownedCopy, type TaggedValue, type Value } from '@quorate/protocol'
 import type { Codec } from './codec.ts'
 import { isCollection, mapMembers, membersOf } from './collections.ts'
+import { DEPTH_MAX } from './plain-data.ts'
 import { isArrayPrototype, isObjectPrototype, isPlainDate } from './realm.ts'
 import { decodeUserValue } from './value.ts'
-
-/** A value that is nested deeper than this is decoded for each reader. Of the built-in codecs, only `stringify` writes one. */
-const DEPTH_MAX = 100
 
 /** How the readers of one cache or keyspace get their values. */
 export interface DecodePolicy {
@@ -58,6 +56,7 @@ export const withFrozen = (codec: Codec, isBuiltIn: boolean): Codec => ({
   decode: (bytes) => freezeAll(codec.decode(bytes), new Set(), isBuiltIn),
 })
 
+/** A value that is nested deeper than `DEPTH_MAX` is decoded for each reader. Of the built-in codecs, only `stringify` writes one. */
 function strategyFor(decoded: unknown, { isFrozen, canClone }: DecodePolicy): Strategy {
   if (!isObject(decoded) || (isFrozen && isFreezable(decoded, DEPTH_MAX))) return 'share'
   return canClone && isCloneable(decoded, DEPTH_MAX) ? 'clone' : 'decode'

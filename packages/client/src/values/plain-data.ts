@@ -21,7 +21,7 @@ export interface SupportedTypes {
 export type EncodedInstances = ReadonlyMap<object, unknown>
 
 /** Deeper nesting could overflow the stack of an encoder or decoder, in this client or another. */
-const DEPTH_MAX = 100
+export const DEPTH_MAX = 100
 const INT64_MIN = -(2n ** 63n)
 const UINT64_MAX = 2n ** 64n - 1n
 

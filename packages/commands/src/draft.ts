@@ -100,6 +100,7 @@ export class Draft {
   freeableBytes = 0
   /** See `ProgramBody.hasTurnBudget`. */
   hasTurnBudget = false
+  hasRunScript = false
   #listings = new Map<string, KeyListing>()
   readonly #host: ProgramHost
   readonly #budget: WorkBudget

@@ -104,4 +104,7 @@ it('a read-only script that has run for long leaves the main thread at a large c
     return exceededLimit(host.run([['eval', script, '0']], { hasTurnBudget: true }))
   })
   expect(limits.map((limit) => limit ?? null)).toEqual([null, 'read_only_work'])
+  const loop = ['eval', "for i = 1, 2500 do redis.call('hget', '{a}h', '0') end", '0']
+  const transaction = host.run([loop, ['hgetall', '{a}h']], { hasTurnBudget: true, isTransaction: true })
+  expect(exceededLimit(transaction)).toBe('read_only_work')
 })

@@ -1,6 +1,6 @@
 // Limits the sum of the work that clients cause in one turn of a node's event loop (docs/internals/node.md, "A turn's budget").
 //
-// Work is estimated from counts wherever that is possible, so a seed of the simulator repeats its run. Raft's messages, checkpoints and
+// Work is estimated from counts, and not timed, so a seed of the simulator repeats its run. Raft's messages, checkpoints and
 // small requests never ask a budget (docs/correctness.md, rule 20).
 import assert from 'node:assert/strict'
 import type { Timers } from './timers.ts'
@@ -44,17 +44,6 @@ export class TurnBudget {
     this.charge(work())
   }
 
-  /** Runs steps whose cost cannot be estimated, until the budget is used up. Returns true if further steps wait. */
-  spendTimed(nowMs: () => number, steps: Iterator<void>): boolean {
-    const startedAt = nowMs()
-    const endsAt = startedAt + this.leftUs / 1_000
-    let hasMore: boolean
-    do hasMore = steps.next().done !== true
-    while (hasMore && nowMs() < endsAt)
-    this.charge((nowMs() - startedAt) * 1_000)
-    return hasMore
-  }
-
   /** Counts a piece of work that has ended. */
   charge(us: number): void {
     this.#usedUs += us
@@ -66,11 +55,6 @@ export class TurnBudget {
     if (this.leftUs <= 0) return false
     this.charge(us)
     return true
-  }
-
-  /** Like `wait`, but calls `lane` at once if the budget is free. */
-  run(lane: Lane): void {
-    if (!this.isFree || lane()) this.wait(lane)
   }
 
   /** Calls `lane` at the end of a turn that has budget left. The lanes take turns. */

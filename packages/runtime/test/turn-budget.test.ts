@@ -102,11 +102,3 @@ it('work that overtakes the lanes is bounded too, and cannot starve them', () =>
     [5, 3],
   ])
 })
-
-it('timed steps end with the rest of the budget, and their time is counted', () => {
-  const { budget } = manualBudget()
-  let nowMs = 0
-  budget.charge(2_000)
-  expect(budget.spendTimed(() => nowMs, { next: () => ({ done: (nowMs += 1) > 100 }) })).toBe(true)
-  expect([nowMs, budget.leftUs]).toEqual([3, 0])
-})

@@ -95,7 +95,7 @@ export class CollectionHost {
     const { budget, draft, host } = this.#context
     if (!draft.hasTurnBudget) return
     // Only a writing program pauses between its commands. A script's earlier work counts more, because Lua takes longer than its estimate.
-    const weight = this.isInScript ? turnBudget.work / turnBudget.readWork : 1
+    const weight = draft.hasRunScript ? turnBudget.work / turnBudget.readWork : 1
     const earlier = host.isReadOnly ? weight * this.#workBefore : 0
     if (earlier + budget.spent - this.#workBefore + work > turnBudget.work)
       throw host.isReadOnly ? readExceedsTurnBudget(this.#workBefore) : exceedsTurnBudget()

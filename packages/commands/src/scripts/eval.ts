@@ -84,6 +84,7 @@ export function* runScript(
   if (spec.isReadOnly && scriptFlags(source)?.has('no-writes') === false)
     throw new CommandError('ERR Can not execute a script with write flag using *_ro command.')
   const isReadOnly = spec.isReadOnly ?? declaresNoWrites(source)
+  draft.hasRunScript = true
   const context = { draft, host, budget, database, settings, scriptArgs: args.slice(keysEnd) }
   const { large = null } = host
   const result = yield* engine.run({

@@ -6,8 +6,8 @@ const BUDGETS_PER_TURN = 3
 
 export class TurnWorkCheck {
   readonly #fail: (message: string) => void
-  /** The work in this turn, by the name of its budget. */
-  readonly #usedUs = new Map<string, number>()
+  /** By name: how many budgets this turn has used up, and the work since the last of them. Each may end with a piece of any size. */
+  readonly #used = new Map<string, { budgets: number; us: number }>()
 
   constructor(fail: (message: string) => void) {
     this.#fail = fail
@@ -18,7 +18,7 @@ export class TurnWorkCheck {
     const endOfTurn: Timers['endOfTurn'] = (callback) =>
       timers.endOfTurn(() => {
         callback()
-        this.#usedUs.clear()
+        this.#used.clear()
       })
     return { ...timers, endOfTurn }
   }
@@ -26,12 +26,11 @@ export class TurnWorkCheck {
   watch(name: string, budget: TurnBudget): void {
     const charge = budget.charge.bind(budget)
     budget.charge = (us) => {
-      const usedUs = this.#usedUs.get(name) ?? 0
-      if (usedUs >= BUDGETS_PER_TURN * budget.totalUs)
-        this.#fail(
-          `more work of ${name} began in a turn that had already done ${Math.round(usedUs)} µs of it`,
-        )
-      this.#usedUs.set(name, usedUs + us)
+      const used = this.#used.get(name) ?? { budgets: 0, us: 0 }
+      if (used.budgets >= BUDGETS_PER_TURN)
+        this.#fail(`work of ${name} began in a turn that had used up ${used.budgets} budgets`)
+      used.us += us
+      this.#used.set(name, used.us < budget.totalUs ? used : { budgets: used.budgets + 1, us: 0 })
       charge(us)
     }
   }

@@ -11,7 +11,7 @@ import { asError, type Timers, TURN_BUDGET_US, TurnBudget } from '@quorate/runti
  * `apply` follows `log`, so that committed entries are applied while the local and peer disks are busy. All groups apply back to back,
  * which keeps the state machine's code in the CPU cache. `budget` precedes `peers`, so that heartbeats wait for at most one budget's work.
  */
-const phases = ['admit', 'propose', 'read', 'budget', 'peers', 'log', 'apply', 'clients'] as const
+const phases = ['admit', 'propose', 'read', 'budget', 'peers', 'log', 'apply', 'backlog', 'clients'] as const
 type Phase = (typeof phases)[number]
 
 /** No further log entry is applied in a turn after this many estimated microseconds. */
@@ -26,9 +26,9 @@ export class Turn {
   readonly budget: TurnBudget = new TurnBudget({
     endOfTurn: (run) => (this.#stopped ? this.#timers.endOfTurn(run) : this.at('budget', run)),
   })
-  /** The share of apply, with one lane for each group. If clients could take it, the node would refuse their writes. */
+  /** The share of apply, with one lane for each group that has a backlog. If clients could take it, the node would refuse their writes. */
   readonly applyBudget: TurnBudget = new TurnBudget(
-    { endOfTurn: (run) => this.at('apply', run) },
+    { endOfTurn: (run) => this.at('backlog', run) },
     APPLY_BUDGET_US,
   )
   readonly #timers: Timers

@@ -1,10 +1,11 @@
-// Runs pub/sub jobs in arrival order, as a lane of the turn's budget. A single message may involve thousands of patterns and
+// Runs pub/sub jobs in arrival order, for one time slice per event loop turn. A single message may involve thousands of patterns and
 // subscribers, which must not delay heartbeats (docs/correctness.md, rule 20).
 //
-// The port's writes to sockets are another lane, and it takes a long `SUBSCRIBE` in steps of 500 names. A pattern backtracks only
+// The port likewise writes to sockets for 4 ms at a time, and takes a long `SUBSCRIBE` in steps of 500 names. A pattern backtracks only
 // to its last star, so no match takes exponential time.
-import type { Lane } from '@quorate/runtime'
 import type { NodeContext } from '../base/context.ts'
+
+const SLICE_MS = 4
 
 /** Work that may be interrupted at each `yield`. */
 export type Job<Result = void> = Generator<void, Result, void>
@@ -29,19 +30,14 @@ export class PubSubJobQueue {
     this.#deps.turn.at('clients', this.#run)
   }
 
-  readonly #run = (): void => this.#deps.turn.budget.run(this.#lane)
-
-  readonly #lane: Lane = () => {
+  readonly #run = (): void => {
     const { now, turn } = this.#deps
-    return !turn.isStopped && turn.budget.spendTimed(now, this.#steps())
-  };
-
-  *#steps(): Job {
+    const endsAt = now() + SLICE_MS
     for (const [job, bytes] of this.#queue) {
-      yield* job
+      do if (now() >= endsAt) return turn.at('clients', this.#run)
+      while (job.next().done !== true)
       this.#queue.delete(job)
       this.#bytes -= bytes
-      if (this.#queue.size > 0) yield
     }
   }
 }

@@ -11,7 +11,6 @@ import {
 import type { EntryChange } from '@quorate/state-machine'
 import { expect, test } from 'vitest'
 import { anonymousAdmin } from '../../src/access/access.ts'
-import { Turn } from '../../src/base/turn.ts'
 import { Broker, type BrokerDeps } from '../../src/pubsub/broker.ts'
 import { BrokerClient } from '../../src/pubsub/broker-client.ts'
 import { mayList, mayReceive, maySubscribe } from '../../src/access/channel-rights.ts'
@@ -47,7 +46,7 @@ function world(peer: 'linked' | 'unlinked' | 'none' = 'linked'): World {
     overloads: new OverloadCounts(),
     now: () => (now += 1),
     clock: { wallMs: () => 1 },
-    turn: new Turn({ endOfTurn: (run) => void work.add(run) }, (error) => expect.fail(error.message)),
+    turn: { at: (_: string, run: () => void) => work.add(run) },
     map: { map: { nodes: peer === 'none' ? [] : [{ dirId: 'peer' }] } },
     pairs: {
       send: (_: string, frame: unknown) => sent.push(frame),

@@ -1,9 +1,10 @@
 // Finds the clients of all nodes, for CLIENT LIST, KILL and UNBLOCK (docs/internals/redis-port.md, "One server").
 import { CommandError, ErrorReply, NULL_ARRAY, shownDatabase } from '@quorate/commands'
 import { type ClusterContact, limits, type PortAccess, tokenHash, topicKinds } from '@quorate/protocol'
-import type { TimeSlice } from '../state/time-slice.ts'
+import { TimeSlice } from '../state/time-slice.ts'
 import type { ClientQuery, ListedClient } from '../state/server-info.ts'
 import { IDS_PER_NODE, type Peers } from './peers.ts'
+import type { PortRuntime } from '../state/port-runtime.ts'
 
 const CLIENTS_PER_CHECK = 128
 /** Each request makes a peer visit all its clients, and the peer has only a second to respond. */
@@ -33,7 +34,7 @@ export type DirectoryCluster = Pick<PortAccess, 'isAdmin' | 'tokens'> & Pick<Clu
 const withoutTokens: DirectoryCluster = { isAdmin: () => false, tokens: () => [], members: () => [] }
 
 interface DirectoryOptions {
-  readonly slice: TimeSlice
+  readonly runtime: PortRuntime
   readonly now: () => number
   readonly cluster?: DirectoryCluster | undefined
   readonly counterStart?: number
@@ -48,6 +49,8 @@ export class ClientDirectory {
   readonly #now: () => number
   /** The connections of each port of this node. */
   readonly #ports = new Set<ReadonlySet<DirectoryEntry>>()
+  /** All queries share one slice, because a thousand clients may send CLIENT LIST at once. It is not the commands' slice, in whose
+   * backlog a peer's query would time out. */
   readonly #slice: TimeSlice
   /** The newest id, without the node's number. It wraps around after four months of 1,000 connections a second. */
   #counter: number
@@ -56,8 +59,8 @@ export class ClientDirectory {
   /** True if a connection may have an id without the node's number. */
   #hasEarlyIds = false
 
-  constructor(peers: Peers, { slice, now, cluster = withoutTokens, counterStart = 0 }: DirectoryOptions) {
-    this.#slice = slice
+  constructor(peers: Peers, { runtime, now, cluster = withoutTokens, counterStart = 0 }: DirectoryOptions) {
+    this.#slice = new TimeSlice(runtime)
     this.#cluster = cluster
     this.#counter = counterStart
     this.#peers = peers

@@ -2,7 +2,6 @@
 import type { Socket } from 'node:net'
 import { bufferOf } from '@quorate/commands'
 import type { ChannelMessage } from '@quorate/protocol'
-import type { Lane, TurnBudget } from '@quorate/runtime'
 import { encodeReply, PushReply, type RespVersion } from '../protocol/reply.ts'
 import { unpooledBuffer } from '../protocol/unpooled.ts'
 import type { PortRuntime } from '../state/port-runtime.ts'
@@ -17,6 +16,10 @@ const PORT_BYTES_MAX = 268_435_456
 /** The memory overhead per message, and per subscriber that has not read it yet. */
 const PUSH_BYTES = 256
 const HOLDER_BYTES = 64
+/**
+ * Yield to the event loop after writing for this long. Each socket write is a system call, and a message may have thousands of subscribers.
+ */
+const SLICE_MS = 4
 
 /** An encoded message. All its subscribers share it, so its bytes are charged only once. */
 interface Push {
@@ -26,12 +29,11 @@ interface Push {
 }
 
 /**
- * Shared by all connections of a port. It encodes each message once, tracks its memory, and writes to the sockets as a lane of the
- * turn's budget. Each write is a system call, and a message may have thousands of subscribers.
+ * Shared by all connections of a port. It encodes each message once, tracks its memory, and spreads the socket writes over several event
+ * loop turns.
  */
 export class PushWriter {
   readonly #runtime: PortRuntime
-  readonly #budget: TurnBudget
   readonly #bytesMax: number
   /** The open queues that have received at least one message. */
   readonly #queues = new Set<PushQueue>()
@@ -45,9 +47,8 @@ export class PushWriter {
     readonly pushes: Partial<Record<RespVersion, Push>>
   } | null = null
 
-  constructor(runtime: PortRuntime, budget: TurnBudget, bytesMax: number = PORT_BYTES_MAX) {
+  constructor(runtime: PortRuntime, bytesMax: number = PORT_BYTES_MAX) {
     this.#runtime = runtime
-    this.#budget = budget
     this.#bytesMax = bytesMax
   }
 
@@ -101,20 +102,17 @@ export class PushWriter {
     }
   }
 
-  *#writes(): Generator<void> {
+  readonly #write = (): void => {
+    const { clock, timers } = this.#runtime
+    const endsAt = clock.monotonicMs() + SLICE_MS
     for (const queue of this.#due) {
       this.#due.delete(queue)
       queue.write()
-      if (this.#due.size > 0) yield
+      if (this.#due.size > 0 && clock.monotonicMs() >= endsAt) return timers.endOfTurn(this.#write)
     }
     this.#isScheduled = false
     this.#last = null
   }
-
-  readonly #write = (): void => this.#budget.run(this.#lane)
-
-  readonly #lane: Lane = () =>
-    this.#budget.spendTimed(() => this.#runtime.clock.monotonicMs(), this.#writes())
 }
 
 /** Returns the memory cost of one more reference to the message. The first reference also pays for the message itself. */

@@ -82,7 +82,7 @@ export class Connection
   #replyBytes = 0
   /**
    * While true, no command starts. `#resume` clears the flag, when the fair queue admits the connection again, when the search for a
-   * script ends, when new connections have been accepted, or in the next event loop turn.
+   * script ends, when new connections have been accepted, or when the time slice has time left.
    */
   #isSuspended = false
   #isSliceCheckDue = false

@@ -131,7 +131,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
     commandStats: counters.commands,
     ...shared,
     now: options.now ?? shared.now,
-    pushWriter: new PushWriter(runtime, shared.turnBudget),
+    pushWriter: new PushWriter(runtime),
     openMessages: options.openMessages,
     openShare: options.openShare,
     openMeter: options.openMeter,

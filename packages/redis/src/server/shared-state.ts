@@ -66,7 +66,6 @@ export function createSharedState(
 ): SharedState {
   const { clock, timers, random } = runtime
   const { now = (): number => Math.floor(clock.wallMs()), turnBudget = new TurnBudget(timers) } = options
-  const slice = new TimeSlice(runtime)
   const runId = Buffer.from(random.bytes(20)).toString('hex')
   const peers = new Peers(link)
   const files = scriptFiles === undefined ? null : new ScriptFiles(scriptFiles)
@@ -79,7 +78,7 @@ export function createSharedState(
     idleCloses: new BudgetQueue(turnBudget),
     listingStarts: new BudgetQueue(turnBudget),
     turnBudget,
-    slice,
+    slice: new TimeSlice(runtime),
     largeMemory,
     clientMemory: new ClientMemory(CLIENT_MEMORY_UNITS * largeMemory.commandBytesMax),
     slowLog: new SlowLog(),
@@ -89,7 +88,7 @@ export function createSharedState(
     cursors: new ScanCursors(peers),
     mapReaders: new MapReaders(peers),
     shardedSubscriptions: new ShardedSubscriptions(peers),
-    clientDirectory: new ClientDirectory(peers, { slice, now, cluster }),
+    clientDirectory: new ClientDirectory(peers, { runtime, now, cluster }),
     nodeTracking: new NodeTracking(peers, runId, turnBudget),
   }
 }

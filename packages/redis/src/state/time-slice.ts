@@ -6,14 +6,18 @@ import type { PortRuntime } from './port-runtime.ts'
 
 const SLICE_MS = 10
 const ITEMS_PER_CHECK = 1_024
+/** Each possible resumption costs two callbacks in every turn, even if the slice has no time left for it. */
+const RESUMPTIONS_PER_TURN = 256
 
 export class TimeSlice {
   readonly #runtime: PortRuntime
   /** The ends of this turn's slices, or null before their first check. New work has its own, so that it does not wait behind a backlog. */
   readonly #endsAt: Record<'new' | 'resumed', number | null> = { new: null, resumed: null }
   #running: 'new' | 'resumed' = 'new'
-  /** Oldest first. Invariant: one call of `#resumeNext` is scheduled for each. */
+  /** Oldest first. */
   readonly #waiting: (() => void)[] = []
+  /** The scheduled calls of `#resumeNext`. Invariant: there is one for each waiter, up to `RESUMPTIONS_PER_TURN`. */
+  #scheduled = 0
 
   constructor(runtime: PortRuntime) {
     this.#runtime = runtime
@@ -48,6 +52,8 @@ export class TimeSlice {
 
   /** Promise chains run between two callbacks, so the second one marks the end of the resumed work. */
   #schedule(): void {
+    if (this.#scheduled >= Math.min(this.#waiting.length, RESUMPTIONS_PER_TURN)) return
+    this.#scheduled += 1
     const { timers } = this.#runtime
     timers.endOfTurn(this.#resumeNext)
     timers.endOfTurn(() => (this.#running = 'new'))
@@ -55,8 +61,10 @@ export class TimeSlice {
 
   readonly #resumeNext = (): void => {
     this.#running = 'resumed'
-    if (this.isOver()) this.#schedule()
-    else this.#waiting.shift()?.()
+    this.#scheduled -= 1
+    const resume = this.isOver() ? undefined : this.#waiting.shift()
+    this.#schedule()
+    resume?.()
   }
 
   /** Visits the items, yielding to the event loop as needed, because a command may have a million arguments. */

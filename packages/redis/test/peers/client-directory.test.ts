@@ -6,10 +6,9 @@ import { ClientDirectory, type DirectoryEntry } from '../../src/peers/client-dir
 import { IDS_PER_NODE, Peers } from '../../src/peers/peers.ts'
 import type { ListedClient } from '../../src/state/server-info.ts'
 import { PortMesh } from '../support/port-mesh.ts'
-import { TimeSlice } from '../../src/state/time-slice.ts'
 import { testRuntime } from '../support/test-runtime.ts'
 
-const deps = { slice: new TimeSlice(testRuntime), now: () => 0 }
+const deps = { runtime: testRuntime, now: () => 0 }
 
 /** Returns a directory without clients. Its peer has `count` clients, and calls `visit` whenever it describes one of them. */
 function directoryBeside(count: number, visit: () => void = () => undefined): ClientDirectory {

@@ -3,7 +3,6 @@ import type { Socket } from 'node:net'
 import { Writable } from 'node:stream'
 import { setImmediate as turn } from 'node:timers/promises'
 import type { ChannelMessage } from '@quorate/protocol'
-import { TurnBudget } from '@quorate/runtime'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { PushQueue, PushWriter } from '../../src/pubsub/pushes.ts'
 import { testRuntime } from '../support/test-runtime.ts'
@@ -50,7 +49,7 @@ test('when the unread messages of a port exceed their limit, the subscribers fur
   // The writer yields after a few milliseconds, so on a real clock the healthy subscriber could fall behind too.
   vi.useFakeTimers({ toFake: ['performance'] })
   onTestFinished(() => void vi.useRealTimers())
-  const writer = new PushWriter(testRuntime, new TurnBudget(testRuntime.timers), 100_000)
+  const writer = new PushWriter(testRuntime, 100_000)
   const readers = [open(writer, 'reads'), open(writer, 'stuck'), open(writer, 'stuck')] as const
   const [healthy, near, far] = readers
   for (let round = 0; round < 10; round += 1) {
@@ -68,7 +67,7 @@ test('when the unread messages of a port exceed their limit, the subscribers fur
 })
 
 test('a message counts once towards the memory limit, however many subscribers share it', () => {
-  const writer = new PushWriter(testRuntime, new TurnBudget(testRuntime.timers), 100_000)
+  const writer = new PushWriter(testRuntime, 100_000)
   const readers = Array.from({ length: 100 }, () => open(writer, 'stuck'))
   const message = messageOf(50_000)
   expect(readers.every(({ queue }) => queue.add(message, null, 3))).toBe(true)
@@ -79,7 +78,7 @@ test('a message counts once towards the memory limit, however many subscribers s
 })
 
 test('a short unread message does not keep a larger buffer alive', () => {
-  const { queue, chunks } = open(new PushWriter(testRuntime, new TurnBudget(testRuntime.timers)), 'stuck')
+  const { queue, chunks } = open(new PushWriter(testRuntime), 'stuck')
   queue.add(messageOf(1), null, 2)
   queue.write()
   expect(chunks.map(({ length, buffer }) => buffer.byteLength - length)).toEqual([0])

@@ -51,3 +51,18 @@ it('the connections of a port share one slice', async () => {
   expect(new Set(isOver.mock.contexts).size).toBe(1)
   isOver.mockRestore()
 })
+
+it('a long backlog costs a bounded number of callbacks in each turn, and is resumed in order', () => {
+  const due: (() => void)[] = []
+  const slice = new TimeSlice({
+    clock: { monotonicMs: () => 0 },
+    timers: { endOfTurn: (run) => due.push(run) },
+  })
+  const resumed: number[] = []
+  for (let at = 0; at < 5_000; at += 1) slice.wait(() => resumed.push(at))
+  while (due.length > 0) {
+    expect(due.length).toBeLessThan(600)
+    for (const run of due.splice(0)) run()
+  }
+  expect(resumed).toEqual(Array.from({ length: 5_000 }, (_, at) => at))
+})

@@ -2,7 +2,6 @@
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { defaultSettings } from '@quorate/commands'
-import { TurnBudget } from '@quorate/runtime'
 import { expect, test } from 'vitest'
 import { Connection, type ConnectionDeps } from '../../src/server/connection.ts'
 import { CommandStats } from '../../src/state/command-stats.ts'
@@ -42,7 +41,7 @@ test('an unauthenticated command gets NOAUTH at once, without a request to the n
     },
     release: () => {},
   }
-  const pushWriter = new PushWriter(testRuntime, new TurnBudget(testRuntime.timers))
+  const pushWriter = new PushWriter(testRuntime)
   const deps = {
     clientPool,
     pushWriter,

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { type Cache, connect } from '@quorate/client'
 import { defaultSettings } from '@quorate/commands'
-import { createSeededRandom, TurnBudget } from '@quorate/runtime'
+import { createSeededRandom } from '@quorate/runtime'
 import { expect } from 'vitest'
 import type { FakeCluster } from '../../../client/test/support/fake-cluster.ts'
 import { ClientPool } from '../../src/state/client-pool.ts'
@@ -80,7 +80,7 @@ export async function connectFake(
       commandStats,
       settings: () => defaultSettings,
       after: (ms: number, run: () => void) => void time.timers.after(ms, run),
-      pushWriter: new PushWriter(portRuntime, new TurnBudget(portRuntime.timers)),
+      pushWriter: new PushWriter(portRuntime),
       openShare: unthrottledFlow,
       failed: (error: unknown) => expect.unreachable(String(error)),
       ...deps,

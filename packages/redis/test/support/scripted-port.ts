@@ -75,7 +75,7 @@ export function scriptedPort(
     settings: () => defaultSettings,
     now: () => 7_000,
     after: (_: number, run: () => void) => void timers.push(run),
-    pushWriter: new PushWriter(runtime, shared.turnBudget),
+    pushWriter: new PushWriter(runtime),
     openShare: unthrottledFlow,
     missing: () => undefined,
     exceeded: ({ limit }: { limit: string }) => void exceeded.push(limit),

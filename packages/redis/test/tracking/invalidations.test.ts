@@ -1,7 +1,6 @@
 // Which invalidations a tracking connection gets, and their order with its replies (docs/correctness.md, rule 45).
 import { defaultSettings } from '@quorate/commands'
 import { pinnedDatabases, type RawClient } from '@quorate/protocol'
-import { TurnBudget } from '@quorate/runtime'
 import { describe, expect, it, vi } from 'vitest'
 import { createSharedState } from '../../src/server/shared-state.ts'
 import { startTrackingNodes } from '../support/tracking-ports.ts'
@@ -45,10 +44,7 @@ describe('at one node', async () => {
   it('an invalidation is written although the process stalls in every turn', async () => {
     let nowMs = 0
     const clock = { ...testRuntime.clock, monotonicMs: () => (nowMs += 5) }
-    const pushWriter = new PushWriter(
-      { ...testRuntime, clock, timers: cluster.time.timers },
-      new TurnBudget(cluster.time.timers),
-    )
+    const pushWriter = new PushWriter({ ...testRuntime, clock, timers: cluster.time.timers })
     const [reader, writer] = [await track('', { pushWriter }), await open()]
     await reader.ask('GET stalled')
     await writer.ask('SET stalled 1')

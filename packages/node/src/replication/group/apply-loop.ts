@@ -11,12 +11,15 @@ import { fixed } from '../../base/settings.ts'
 import type { ReplicaHost } from './host.ts'
 
 /**
- * A shard applies no further entry in a turn after this many bytes, because commands that change nothing also take time. The first entry is
+ * A run applies no further entry after this many bytes, because commands that change nothing also take time. The first entry is
  * applied regardless of its size.
  */
 export const APPLY_BYTES_PER_TURN = 1_048_576
-/** The estimate for the turn's budget: 10 µs for each change, and 4 ms for each MiB. */
-export const applyUs = (changes: number, bytes: number): number => 10 * changes + bytes / 256
+/**
+ * The estimate for the turn's budget. It is too high for a jump of the version and for each part of a large entry, which only makes the
+ * other groups wait for one turn.
+ */
+const applyUs = (changes: number, bytes: number): number => 10 * changes + bytes / 256
 
 /** Far below the backlog at which a replica counts as behind, so that it can take over at any time. */
 export const LAZY_ENTRIES_MAX: number = fixed.applyEntriesPerTurn / 4
@@ -32,7 +35,7 @@ export interface ApplyTarget {
   /** Returns true if a listener needs the changes that the next log entry makes. */
   wantsChanges(): boolean
   applied(entry: LogEntry, answers: readonly (readonly Answer[])[]): void
-  /** Called whenever the loop yields: everything is applied, this turn's budget is used up, or the loop is waiting for rows or memory. */
+  /** Called at the end of each run: everything is applied, the run has reached its limit, or the loop is waiting for rows or memory. */
   caughtUp(): void
   /**
    * Called when applying an entry throws. This stops only the replica, because the same entry would crash the node again after every
@@ -50,6 +53,8 @@ export class ApplyLoop {
   /** True if `advance` was called since the last run. */
   #due = false
   #running = false
+  /** The turn in which the loop became a lane of the budget, or null. Other groups overtake it, so a quiet one waits for no backlog. */
+  #waitsSince: number | null = null
   #paused = false
   /** True while rows are being read from the store. `pause` waits for the read to finish. */
   #fetching = false
@@ -73,14 +78,14 @@ export class ApplyLoop {
 
   /** True if committed log entries wait behind one whose rows are being read from the store. */
   get isHeldUpByStore(): boolean {
-    return this.#fetching && this.backlog > 1
+    return (this.#fetching || this.#useRows !== null) && this.backlog > 1
   }
 
   /** Records that everything up to `commitIndex` is committed, and schedules it to be applied at the end of this turn. */
   advance(commitIndex: number): void {
     if (commitIndex > this.#commitIndex) this.#commitIndex = commitIndex
     this.#due = true
-    this.#host.turn.applyBudget.wait(this.#lane)
+    this.#host.turn.at('apply', this.#runAgain)
   }
 
   /** Like `advance`, but leaves a short backlog for a later `advance` or `flush`. The caller must make sure that one follows. */
@@ -96,6 +101,11 @@ export class ApplyLoop {
    */
   flush(): void {
     if (this.#due) this.#run()
+  }
+
+  /** Like `flush`, but also beyond the turn's budget. A leader asks only once for a takeover, which needs the configuration applied. */
+  flushForTakeover(): void {
+    if (this.#due) this.#run(true)
   }
 
   stop(): void {
@@ -132,12 +142,13 @@ export class ApplyLoop {
     this.#run()
   }
 
-  #run(): void {
+  #run(isUrgent: boolean = false): void {
+    if (this.#waitsSince !== null && !isUrgent) return
     this.#due = false
     if (this.#running || this.#fetching || this.#paused || this.#stopped) return
     this.#running = true
     try {
-      this.#applyBatch()
+      this.#applyBatch(isUrgent)
     } catch (error) {
       this.#fail(error)
     } finally {
@@ -150,17 +161,17 @@ export class ApplyLoop {
     this.#target.failed(asError(error))
   }
 
-  #applyBatch(): void {
+  #applyBatch(isUrgent: boolean): void {
     const state = this.#target.state()
     const { applyBudget } = this.#host.turn
-    if (applyBudget.leftUs <= 0) return applyBudget.wait(this.#lane)
+    if (!isUrgent && applyBudget.leftUs <= 0) return this.#wait()
     const useRows = this.#useRows
     this.#useRows = null
     useRows?.()
     if (this.#stopped) return
     let left: number = fixed.applyEntriesPerTurn
     let bytes = 0
-    while (left > 0 && applyBudget.leftUs > 0 && state.appliedIndex < this.#commitIndex) {
+    while (left > 0 && (isUrgent || applyBudget.leftUs > 0) && state.appliedIndex < this.#commitIndex) {
       // A partly applied entry cannot wait for a checkpoint, because that checkpoint would wait for the entry.
       if (this.#host.memory.isFull && state.isPartlyApplied !== true) {
         this.#target.caughtUp()
@@ -179,7 +190,12 @@ export class ApplyLoop {
     }
     if (state.appliedIndex >= this.#commitIndex) this.#readAhead = NONE
     this.#target.caughtUp()
-    if (state.appliedIndex < this.#commitIndex) applyBudget.wait(this.#lane)
+    if (state.appliedIndex < this.#commitIndex) this.#wait()
+  }
+
+  #wait(): void {
+    this.#waitsSince ??= this.#host.turn.number
+    this.#host.turn.applyBudget.wait(this.#lane)
   }
 
   #apply(entry: LogEntry, state: ReplicatedState, rows: readonly (Uint8Array | undefined)[]): void {
@@ -209,6 +225,8 @@ export class ApplyLoop {
   readonly #runAgain = (): void => this.#run()
 
   readonly #lane: Lane = () => {
+    if (this.#waitsSince === this.#host.turn.number) return true
+    this.#waitsSince = null
     this.#run()
     return false
   }

@@ -228,7 +228,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   #mayTakeOver(): boolean {
     // A replica may not campaign before it has applied every configuration that it knows to be committed, so it first applies them.
     this.catchUp()
-    this.apply.flush()
+    this.apply.flushForTakeover()
     return this.condition !== 'stopped' && !this.isBehind && this.#host.eligibility.mayLead
   }
 

@@ -130,7 +130,7 @@ test('the shards of a node share one budget, and take turns at it', () => {
     node.next.shift()?.()
     return shards.map(({ state }) => state.appliedIndex).join('')
   })
-  expect(turns).toEqual(['2000', '2200', '2220', '2222', '4222'])
+  expect(turns).toEqual(['2000', '4000', '4200', '4220', '4222'])
 })
 
 test('an entry whose rows have been read waits for the budget, and does not read them again', async () => {
@@ -142,6 +142,27 @@ test('an entry whose rows have been read waits for the budget, and does not read
   expect(shards.map(({ loop }) => loop.backlog)).toEqual([0, 1, 1])
   while (node.next.length > 0) node.next.shift()?.()
   expect(shards.map(({ loop }) => loop.backlog)).toEqual([0, 0, 0])
+})
+
+test('a quiet shard does not wait for the backlogs of others', () => {
+  const node = manualTurn()
+  const busy = Array.from({ length: 50 }, () => rig(100, 100, false, 2_000, node))
+  const quiet = rig(1, 100, false, 1, node)
+  for (let turn = 1; turn <= 3; turn += 1) {
+    for (const { loop } of busy) loop.advance(10 * turn)
+    if (turn === 3) quiet.loop.advance(1)
+    node.next.shift()?.()
+  }
+  expect(quiet.loop.backlog).toBe(0)
+})
+
+test('a takeover applies the committed entries although the budget is used up', () => {
+  const node = manualTurn()
+  const { loop } = rig(3, 100, false, 1, node)
+  node.turn.applyBudget.charge(node.turn.applyBudget.totalUs)
+  loop.advance(3)
+  loop.flushForTakeover()
+  expect(loop.backlog).toBe(0)
 })
 
 test('ordinary batches of many shards are applied in one turn', () => {

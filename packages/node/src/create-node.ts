@@ -122,7 +122,7 @@ class Node implements QuorateNode {
     this.#runtime = guardedRuntime(runtime, this.#guard)
     this.#peerNetwork =
       peerNetwork === undefined ? this.#runtime.network : guardedNetwork(peerNetwork, this.#guard)
-    this.#turn = new Turn(this.#runtime.timers, this.#halt)
+    this.#turn = new Turn(this.#runtime.timers, this.#halt, this.#settings.turnBudgetUs)
     this.turnBudget = this.#turn.budget
     this.applyBudget = this.#turn.applyBudget
     this.#ticker = new Ticker({

@@ -202,7 +202,11 @@ export function planRun(seed: number, overrides: RunOverrides = {}): RunPlan {
     ? { ...plan, clientFaultPauseMsMean: near.between(...CLIENT_FAULT_PAUSE_MS_MEAN) }
     : plan
   const timed = overrides.seconds === undefined ? complete : withDuration(complete, overrides.seconds * 1_000)
-  const aged = withAge(withFaults(withFirstLeaders(timed, seed), overrides), seed, overrides)
+  const aged = withAge(
+    withFaults(withFirstLeaders(withTurnBudget(timed, seed), seed), overrides),
+    seed,
+    overrides,
+  )
   if (overrides.upgrade !== true) return aged
   const share = new SeededRandom(seed, 'upgrade').between(...RAISE_AT_SHARE)
   return { ...aged, raiseAtMs: Math.round(share * aged.durationMs) }
@@ -300,6 +304,13 @@ function withGeography(plan: RunPlan, seed: number, { isSlow }: RunOverrides): R
 function withFirstLeaders(plan: RunPlan, seed: number): RunPlan {
   const randomFirstLeaders = new SeededRandom(seed, 'first-leaders').chance(RANDOM_LEADERS_PROBABILITY)
   return { ...plan, settings: { ...plan.settings, randomFirstLeaders } }
+}
+
+/** The load of a run never uses up an ordinary budget, so a quarter of the seeds get one of 1 to 100 µs. */
+function withTurnBudget(plan: RunPlan, seed: number): RunPlan {
+  const random = new SeededRandom(seed, 'turn-budget')
+  if (!random.chance(0.25)) return plan
+  return { ...plan, settings: { ...plan.settings, turnBudgetUs: Math.round(100 ** random.next()) } }
 }
 
 /** Returns the plan with an age, if the seed draws one or `isOld` is set. */

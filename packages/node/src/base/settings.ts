@@ -1,7 +1,7 @@
 // Constants that several components of a node use, and settings that tests reduce. Every other constant is defined in the file that uses
 // it. The relations between these values are asserted when a node is created.
 import { FRAGMENT_BYTES, LEVEL, FIRST_LEVEL, limits } from '@quorate/protocol'
-import { DELAY_MS_MAX } from '@quorate/runtime'
+import { DELAY_MS_MAX, TURN_BUDGET_US } from '@quorate/runtime'
 
 export const MIB = 1_048_576
 
@@ -46,6 +46,8 @@ export interface NodeSettings {
   readonly entryPartEffects: number
   /** A large program's reply stays in its session up to this size. */
   readonly sessionReplyBytes: number
+  /** The budget for clients' work in one turn, in estimated microseconds. Apply has four times as much. */
+  readonly turnBudgetUs: number
   /** If false, large programs run on the node's own thread, as they do in a runtime without `memory`. */
   readonly largeProgramThread: boolean
   /** The feature level of a cluster that this node forms, if all listed nodes support it. A level below 12 is raised at once. */
@@ -75,6 +77,7 @@ export const defaultSettings: NodeSettings = {
   rowBytes: limits.valueBytes,
   entryPartEffects: 1_024,
   sessionReplyBytes: 256 * 1024,
+  turnBudgetUs: TURN_BUDGET_US,
   largeProgramThread: true,
   initialLevel: LEVEL,
   supportedLevel: LEVEL,
@@ -125,6 +128,7 @@ export function completeSettings(partial: Partial<NodeSettings> | undefined): No
     settings.fragmentBytes > FRAGMENT_BYTES
   )
     throw new RangeError(`fragmentBytes must be an integer between 1 and ${FRAGMENT_BYTES}`)
+  if (!(settings.turnBudgetUs > 0)) throw new RangeError('turnBudgetUs must be positive')
   if (settings.stateHashEvery < 1) throw new RangeError('stateHashEvery must be at least 1')
   // A delay above `DELAY_MS_MAX` overflows the timer, which would then fire immediately.
   if (settings.scrubMs < 1 || settings.scrubMs > DELAY_MS_MAX)

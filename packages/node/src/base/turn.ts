@@ -14,8 +14,8 @@ import { asError, type Timers, TURN_BUDGET_US, TurnBudget } from '@quorate/runti
 const phases = ['admit', 'propose', 'read', 'budget', 'peers', 'log', 'apply', 'backlog', 'clients'] as const
 type Phase = (typeof phases)[number]
 
-/** No further log entry is applied in a turn after this many estimated microseconds. */
-export const APPLY_BUDGET_US: number = 4 * TURN_BUDGET_US
+/** The budget of apply is this many times that of the clients. */
+const APPLY_SHARE = 4
 
 /**
  * Collects work for the end of the event loop turn. Work scheduled while the phases are running executes in a later phase or in the next
@@ -23,14 +23,9 @@ export const APPLY_BUDGET_US: number = 4 * TURN_BUDGET_US
  */
 export class Turn {
   /** It outlives `stop`, because the node's Redis ports share it, and still have to close their connections. */
-  readonly budget: TurnBudget = new TurnBudget({
-    endOfTurn: (run) => (this.#stopped ? this.#timers.endOfTurn(run) : this.at('budget', run)),
-  })
+  readonly budget: TurnBudget
   /** The share of apply, with one lane for each group that has a backlog. If clients could take it, the node would refuse their writes. */
-  readonly applyBudget: TurnBudget = new TurnBudget(
-    { endOfTurn: (run) => this.at('backlog', run) },
-    APPLY_BUDGET_US,
-  )
+  readonly applyBudget: TurnBudget
   readonly #timers: Timers
   /** The work of each phase, in the order of `phases`. Null if there is none, which is the case for most phases of most turns. */
   readonly #work: (Set<() => void> | null)[] = phases.map(() => null)
@@ -42,9 +37,13 @@ export class Turn {
   readonly #failed: (error: Error) => void
 
   /** `failed` is called if scheduled work throws. An exception means a broken invariant, so the node must not continue. */
-  constructor(timers: Timers, failed: (error: Error) => void) {
+  constructor(timers: Timers, failed: (error: Error) => void, budgetUs: number = TURN_BUDGET_US) {
     this.#timers = timers
     this.#failed = failed
+    const endOfTurn: Timers['endOfTurn'] = (run) =>
+      this.#stopped ? timers.endOfTurn(run) : this.at('budget', run)
+    this.budget = new TurnBudget({ endOfTurn }, budgetUs)
+    this.applyBudget = new TurnBudget({ endOfTurn: (run) => this.at('backlog', run) }, APPLY_SHARE * budgetUs)
   }
 
   /** The number of turns whose phases have ended. */

@@ -97,7 +97,7 @@ export class ApplyLoop {
 
   /**
    * Applies immediately instead of at the end of this turn, for callers that need the state to match the Raft core. Runs at most once per
-   * `advance`, and only while the turn's budget lasts, because draining a whole backlog on every call would delay heartbeats (rule 20).
+   * `advance`, and not while the loop waits for the turn's budget, because draining a whole backlog on every call would delay heartbeats (rule 20).
    */
   flush(): void {
     if (this.#due) this.#run()
@@ -105,7 +105,7 @@ export class ApplyLoop {
 
   /** Like `flush`, but also beyond the turn's budget. A leader asks only once for a takeover, which needs the configuration applied. */
   flushForTakeover(): void {
-    if (this.#due) this.#run(true)
+    if (this.backlog > 0) this.#run(true)
   }
 
   stop(): void {

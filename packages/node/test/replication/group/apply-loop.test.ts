@@ -161,6 +161,8 @@ test('a takeover applies the committed entries although the budget is used up', 
   const { loop } = rig(3, 100, false, 1, node)
   node.turn.applyBudget.charge(node.turn.applyBudget.totalUs)
   loop.advance(3)
+  loop.flush()
+  expect(loop.backlog).toBe(3)
   loop.flushForTakeover()
   expect(loop.backlog).toBe(0)
 })

@@ -46,6 +46,7 @@ export class QueueEntry<Write> {
     return this.next !== this
   }
 
+  /** Inserts the write before this entry, which for the head is the end of the list. */
   append(write: Write): QueueEntry<Write> {
     const entry = new QueueEntry(write)
     entry.previous = this.previous
@@ -69,8 +70,8 @@ class Lane<Write> {
 }
 
 /**
- * Invariants: a write gets its room and its sequence number together, and holds neither while it waits. Writes start in the order in which
- * they were queued. While one is queued, another is in flight, whose `release` continues the queue, or a session is being opened. While
+ * Invariants: a write gets its room and its sequence number together, and holds neither while it waits. Writes that need room start in the order
+ * of the queue. While one is queued, another is in flight, whose `release` continues the queue, or a session is being opened. While
  * one waits in a lane, another of that lane is queued or in flight.
  */
 export class WriteWindow<Write extends WindowedWrite<Write>> {
@@ -87,12 +88,18 @@ export class WriteWindow<Write extends WindowedWrite<Write>> {
   /** A write that fails as it starts is released synchronously, and thousands of them would overflow the stack. */
   #isStarting = false
 
-  /** True while a session is missing. A timeout that is missed then shows no overload. */
   #lacksSession = false
+  /** The newest write that was queued ahead of the others. */
+  #lastAhead: QueueEntry<Write> | null = null
 
   constructor(group: GroupId, owner: WindowOwner<Write>) {
     this.group = group
     this.#owner = owner
+  }
+
+  /** True while a session is missing. A timeout that is missed then shows no overload. */
+  get lacksSession(): boolean {
+    return this.#lacksSession
   }
 
   /** The queued writes in their order, without those in lanes. */
@@ -102,8 +109,11 @@ export class WriteWindow<Write extends WindowedWrite<Write>> {
     return writes
   }
 
-  /** Returns false if the write has to wait until it is `admitted`. A write that waits for another shard, which its slot has left, moves here. */
-  admits(write: Write): boolean {
+  /**
+   * Returns false if the write has to wait until it is `admitted`. A write that waits for another shard, which its slot has left, moves here.
+   * One that `hasLostSession` is older than the writes that never started, and so is queued ahead of them.
+   */
+  admits(write: Write, hasLostSession: boolean = false): boolean {
     if (write.window !== this && write.queueEntry?.isQueued === true) write.window?.release(write)
     if (write.window === null) {
       write.window = this
@@ -111,9 +121,15 @@ export class WriteWindow<Write extends WindowedWrite<Write>> {
       const isFirst = this.#waiting.next.write === null
       if (isFirst) this.#lateRule.backlogEnded()
       const mayStart = !write.needsRoom || (isFirst && this.#bytes < this.#bytesMax)
-      if (!mayStart || !this.#take(write)) write.queueEntry = this.#waiting.append(write)
+      if (!mayStart || !this.#take(write))
+        write.queueEntry = hasLostSession ? this.#queueAhead(write) : this.#waiting.append(write)
     }
     return write.queueEntry === null
+  }
+
+  #queueAhead(write: Write): QueueEntry<Write> {
+    const previous = this.#lastAhead?.isQueued === true ? this.#lastAhead : this.#waiting
+    return (this.#lastAhead = previous.next.append(write))
   }
 
   #take(write: Write): boolean {
@@ -176,14 +192,17 @@ export class WriteWindow<Write extends WindowedWrite<Write>> {
   startWaiting(): void {
     if (this.#isStarting) return
     const { now } = this.#owner
+    const hasLackedSession = this.#lacksSession
     this.#isStarting = true
     try {
       for (let next = this.#waiting.next; next.write !== null; next = this.#waiting.next) {
         const { write } = next
         if (write.needsRoom && this.#bytes >= this.#bytesMax) return
-        const isDropped = write.needsRoom && this.#isLate(write, now)
+        const isDropped =
+          write.needsRoom && (hasLackedSession ? now >= write.deadlineAt : this.#isLate(write, now))
         if (!isDropped && !this.#take(write)) return
         next.remove()
+        if (next === this.#lastAhead) this.#lastAhead = null
         if (isDropped) continue
         write.queueEntry = null
         this.#owner.admitted(write)

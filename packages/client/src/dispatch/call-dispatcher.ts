@@ -143,9 +143,10 @@ export class CallDispatcher
     const group = this.#targetGroup(call, wanted)
     const address = group === 0 ? null : this.#addressFor(call, group, now)
     if (address === null) return this.#waitForMap(call)
-    if (call.kind === 'write' && call.session === null && !this.#sessions.of(group).window.admits(call)) {
-      call.phase = 'backoff'
-      return this.deadlines.pause(call, Math.min(now + WINDOW_POLL_MS, call.deadlineAt))
+    if (call.kind === 'write' && call.session === null) {
+      const { window } = this.#sessions.of(group)
+      if (!window.admits(call, call.lastFailure?.code === 'SESSION_EXPIRED'))
+        return this.#waitInWindow(call, now)
     }
     call.phase = 'attempt'
     const settles = call.openAttempts > 0 && (group !== wanted || call.lastFailure?.code === 'MOVED')
@@ -172,6 +173,11 @@ export class CallDispatcher
   #addressFor(call: Call, group: GroupId, now: number): string | null {
     if (!isStaleRead(call.how)) return this.#topology.addressFor(group)
     return this.#replicas.addressFor(group, (call.triedAddresses ??= new Set()), now)
+  }
+
+  #waitInWindow(call: Call, now: number): void {
+    call.phase = 'backoff'
+    this.deadlines.pause(call, Math.min(now + WINDOW_POLL_MS, call.deadlineAt))
   }
 
   #waitForMap(call: Call): void {
@@ -326,6 +332,9 @@ export class CallDispatcher
         call.lastFailure = this.#waitFailure(call, call.window.group)
       return this.#timeOut(call, this.now)
     }
+    // A wait for room is no sign of an outage, so the circuit breaker must not see it.
+    if (call.queueEntry !== null && call.window?.lacksSession === false)
+      return this.#waitInWindow(call, this.now)
     if (call.phase === 'attempt' && call.request !== null) this.#timeOutAttempt(call, call.request)
     this.#attempt(call)
   }

@@ -128,6 +128,11 @@ export class Links implements LinkEvents<NodeLink> {
     return link
   }
 
+  /** Redirects the shard's lock requests at other nodes to its new leader. */
+  followLeader(shard: number, address: string): void {
+    for (const link of this.#links.values()) if (link.address !== address) link.locks.redirect(shard, address)
+  }
+
   /** Sends proofs of session ownership (grants) to all ready nodes. */
   claim(grants: readonly SessionGrant[]): void {
     for (const link of this.#ready) link.claim(grants)

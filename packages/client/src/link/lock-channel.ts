@@ -64,7 +64,7 @@ export class LockChannel {
     for (const answer of answers) this.#answer(answer.number, answer)
   }
 
-  /** Ends a shard's requests at this silent node, because another node has answered as its leader. */
+  /** Ends a shard's requests at this node, because another node has answered as its leader. */
   redirect(shard: GroupId, leader: string): void {
     for (const [number, { group }] of Array.from(this.#open))
       if (group === shard) this.#answer(number, { type: 'refused', code: 'NOT_LEADER', leader })

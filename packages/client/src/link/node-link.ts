@@ -272,6 +272,8 @@ export class NodeLink implements Destination {
     if (!this.#maySend) return
     this.#standby = new NodeLink(this.address, this.#deps, this.#links, this.silence.roundTripMs)
     this.#standby.#paused = this
+    // Client tracking must learn now that it may miss changes, and not only after the standby's handshake.
+    this.watches.closed('TIMEOUT')
   }
 
   /** Ends the pause, and returns the standby, which is an ordinary link from now on. */

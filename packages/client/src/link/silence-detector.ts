@@ -40,6 +40,8 @@ export class SilenceDetector {
   #askedAt: number
   /** When the node's last bytes arrived, or when the first request after an idle time was sent, in monotonic ms. */
   #quietSince: number
+  /** When the node's last bytes arrived, if watches were open then; else Infinity. A later request does not restart their silence. */
+  #watchedAt: number = Number.POSITIVE_INFINITY
   #hasSentSinceFrame = true
   #isOpening = true
   /** Whether a caller has run short of time since the node's last bytes. */
@@ -72,6 +74,7 @@ export class SilenceDetector {
     this.#isOpening = this.#hasSentSinceFrame = this.#isSuspected = false
     this.#askedAt = Number.POSITIVE_INFINITY
     this.#quietSince = now
+    this.#watchedAt = this.#owner.hasWatches() ? now : Number.POSITIVE_INFINITY
   }
 
   /** Whether the node owes a frame, and even its keepalive is overdue. */
@@ -115,7 +118,10 @@ export class SilenceDetector {
   }
 
   #silentUntil(silenceMs: number): number {
-    return this.#quietSince + silenceMs + this.roundTripMs + this.#owner.uploadMs()
+    const watchedUntil = this.#owner.hasWatches()
+      ? this.#watchedAt + SILENCE_MS_MAX
+      : Number.POSITIVE_INFINITY
+    return Math.min(this.#quietSince + silenceMs, watchedUntil) + this.roundTripMs + this.#owner.uploadMs()
   }
 
   #arm(delayMs: number): void {

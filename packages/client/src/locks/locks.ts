@@ -62,6 +62,7 @@ export class Locks implements LockAcquisitionDeps {
     this.timeoutMs = timeoutMs
     this.renewals = new RenewalScheduler(runtime.timers)
     this.#holder = holder
+    events.on('leader', ({ shard, address }) => links.followLeader(shard, address))
     events.on('replaced', ({ error: { code, message } }) => {
       for (const acquisition of Array.from(this.acquisitions)) acquisition.clusterReplaced({ code, message })
     })

@@ -150,3 +150,26 @@ test('a delete passes the writes that a full shard refuses, which still end with
       { code: 'TIMEOUT', outcome: 'unknown' },
     ]).toContainEqual(end)
 })
+
+test('several writes that time out while a session is missing make no other write late', async () => {
+  const cluster = await createFakeCluster({ shards: 1 })
+  const { time, runtime } = cluster
+  const cache = await time.until(connect(cluster.addresses, { runtime, timeout: 2_000 }))
+  cluster.script = () => refused('NO_LEADER')
+  const first = ['a', 'b'].map((key) => ending(cache.set(key, 1, { timeout: 1_999.5 })))
+  await time.run(400)
+  const second = ending(cache.set('key', 2))
+  await time.until(Promise.all(first))
+  cluster.script = () => 'serve'
+  expect(await time.until(second)).toHaveProperty('ok')
+})
+
+test('writes whose session has expired stay ahead of the newer writes that wait', async () => {
+  const { cluster, cache } = await createScripted({ latencyMs: 5 })
+  for (const { sessions } of cluster.groups.values()) sessions.clear()
+  const written = await cluster.time.until(
+    Promise.all(Array.from({ length: 100 }, () => cache.set('key', VALUE))),
+  )
+  const versions = written.map(({ version }) => version)
+  expect(versions).toEqual(versions.toSorted((one, other) => one - other))
+})

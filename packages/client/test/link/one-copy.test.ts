@@ -21,6 +21,7 @@ interface Wire {
   /** The frames that have not reached the node; null while frames pass. */
   held: Uint8Array[] | null
   isClosed: boolean
+  lockRequests: number
   readonly release: () => void
 }
 
@@ -40,11 +41,20 @@ async function open({ timeout = 5_000, protocol = 2, nodes = 3, latencyMs = 1, f
       for (const bytes of wire.held ?? []) inner.send(bytes)
       wire.held = null
     }
-    const wire: Wire = { address, handlers, requests: [], held: null, isClosed: false, release }
+    const wire: Wire = {
+      address,
+      handlers,
+      requests: [],
+      held: null,
+      isClosed: false,
+      lockRequests: 0,
+      release,
+    }
     wires.push(wire)
     const send = (bytes: Uint8Array): void => {
       const sent = decodeClientFrame(bytes)
       if (sent.type === 'requests') wire.requests.push(...sent.requests)
+      if (sent.type === 'locks') wire.lockRequests += sent.requests.length
       if (wire.held !== null) wire.held.push(bytes)
       // The fake nodes serve neither locks nor watches.
       else if (sent.type !== 'locks' && sent.type !== 'watch') inner.send(bytes)
@@ -226,7 +236,46 @@ it('a dead connection with only a watch is replaced after three seconds, and the
   expect(toLeader().at(-1)).toBe(first)
   await time.run(300)
   expect(toLeader().at(-1)).not.toBe(first)
-  expect(held.map((bytes) => decodeClientFrame(bytes).type)).toEqual(['watch', 'unwatch'])
+  expect(held.map((bytes) => decodeClientFrame(bytes).type).join(' ')).toMatch(/^(watch unwatch ?)+$/)
+})
+
+it('a later call does not prolong the silence after which a watch leaves its connection', async () => {
+  const { time, cache, first, sendKeepalives } = await open({
+    nodes: 1,
+    timeout: 30_000,
+    features: FEATURE_WATCHES,
+  })
+  const held: Uint8Array[] = (first.held = [])
+  void ending(cache.watch({ prefix: 'a' }).next())
+  sendKeepalives(200)
+  await time.run(3_000)
+  void ending(cache.get('key'))
+  await time.run(500)
+  expect(held.map((bytes) => decodeClientFrame(bytes).type)).toContain('unwatch')
+})
+
+it('writes that wait for room behind a slow upload are no outage', async () => {
+  const { time, cache, first, sendKeepalives } = await open({ nodes: 1, timeout: 60_000 })
+  const events: string[] = []
+  cache.on('away', () => events.push('away'))
+  first.held = []
+  sendKeepalives(10_000)
+  time.timers.after(10_000, first.release)
+  await time.until(Promise.all(Array.from({ length: 8 }, () => cache.set('page', new Uint8Array(900_000)))))
+  expect(events).toEqual([])
+})
+
+it('the waiter of a lock follows a leader that another call has found', async () => {
+  const { cluster, time, cache, wires, first } = await open({ features: FEATURE_LOCKS })
+  void ending(cache.lock('job', { timeout: 60_000 }))
+  await time.run(10)
+  cluster.group(1).leader = 'n2:7400'
+  await time.until(cache.get('key'))
+  await time.run(50)
+  expect(wires.filter(({ lockRequests }) => lockRequests > 0).map(({ address }) => address)).toEqual([
+    first.address,
+    'n2:7400',
+  ])
 })
 
 it('a lock request with little time replaces a dead connection within a second', async () => {

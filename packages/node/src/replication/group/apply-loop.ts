@@ -164,14 +164,15 @@ export class ApplyLoop {
   #applyBatch(isUrgent: boolean): void {
     const state = this.#target.state()
     const { applyBudget } = this.#host.turn
-    if (!isUrgent && applyBudget.leftUs <= 0) return this.#wait()
+    const leftUsMin = isUrgent ? -Infinity : 0
+    if (applyBudget.leftUs <= leftUsMin) return this.#wait()
     const useRows = this.#useRows
     this.#useRows = null
     useRows?.()
     if (this.#stopped) return
     let left: number = fixed.applyEntriesPerTurn
     let bytes = 0
-    while (left > 0 && (isUrgent || applyBudget.leftUs > 0) && state.appliedIndex < this.#commitIndex) {
+    while (left > 0 && applyBudget.leftUs > leftUsMin && state.appliedIndex < this.#commitIndex) {
       // A partly applied entry cannot wait for a checkpoint, because that checkpoint would wait for the entry.
       if (this.#host.memory.isFull && state.isPartlyApplied !== true) {
         this.#target.caughtUp()

@@ -206,7 +206,7 @@ func load(clients []*clientv3.Client, work task) result {
 					run(isWrite, key)
 					continue
 				}
-				// The gaps are those of a Poisson process, as in packages/bench/src/load/arrivals.ts.
+				// The gaps are those of a Poisson process, as in packages/bench/src/load/schedule.ts.
 				meanGap := float64(time.Second) * float64(work.outstanding) / float64(work.rate)
 				due = due.Add(time.Duration(random.ExpFloat64() * meanGap))
 				time.Sleep(time.Until(due))

@@ -1,17 +1,17 @@
 // Keeps operations in flight against Quorate or Redis, with one promise per operation as in a real application. `performance` is imported
 // because the global is a getter, which makes each clock read a third more expensive.
 import { performance } from 'node:perf_hooks'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import type * as Client from '@quorate/client'
 import { Redis } from 'ioredis'
 import type { LoadSpec } from '../measurement.ts'
 import type { Access } from '../quorate/credentials.ts'
 import type { NextKey } from './keys.ts'
+import { runOpenLoop } from './open-loop.ts'
 
 /** A `mix` load issues one write per this many operations. */
 const MIX_PERIOD = 10
-/** At a fixed rate, an operation that is due while its client has this many in flight fails. Slow servers would otherwise exhaust the memory. */
+/** At a fixed rate, an operation that is due while its client has this many in flight fails. */
 const IN_FLIGHT_MAX = 4_096
 
 const WINDOW_SECONDS = 60
@@ -87,7 +87,13 @@ export function valueOf(bytes: number): Uint8Array {
 /** Runs the load of one client that has a promise for each operation. */
 export function runLoad(work: TargetLoad, read: Operation, write: Operation): Promise<void> {
   const operate = operationOf(work, read, write)
-  return work.nextGapMs === undefined ? runWorkers(work, operate) : runAtRate(work, work.nextGapMs, operate)
+  const { nextGapMs, nextKey, completed, failed } = work
+  if (nextGapMs === undefined) return runWorkers(work, operate)
+  const dropped = (key: string): void => failed(new Error(`${IN_FLIGHT_MAX} operations are in flight`), key)
+  return runOpenLoop(
+    { nextGapMs, inFlightMax: IN_FLIGHT_MAX },
+    { next: nextKey, send: operate, completed, failed, dropped },
+  )
 }
 
 function operationOf({ kind, mixOffset = 0 }: TargetLoad, read: Operation, write: Operation): Operation {
@@ -109,31 +115,4 @@ async function runWorkers(work: TargetLoad, operate: Operation): Promise<void> {
     }
   }
   await Promise.all(Array.from({ length: work.outstanding }, worker))
-}
-
-/**
- * Starts each operation when it is due, without waiting for earlier ones, so that a stall of the servers shows in the latency of every
- * operation that it delays. Latency counts from the actual start, because a timer is late by up to a millisecond.
- */
-async function runAtRate(work: TargetLoad, nextGapMs: () => number, operate: Operation): Promise<void> {
-  const inFlight = new Set<Promise<unknown>>()
-  for (let dueAtMs = performance.now() + nextGapMs(); ; dueAtMs += nextGapMs()) {
-    const waitMs = dueAtMs - performance.now()
-    if (waitMs > 0) await sleep(Math.ceil(waitMs))
-    const key = work.nextKey()
-    if (key === null) break
-    if (inFlight.size >= IN_FLIGHT_MAX) {
-      work.failed(new Error(`${IN_FLIGHT_MAX} operations are in flight`), key)
-      continue
-    }
-    const startedAtMs = performance.now()
-    const ended: Promise<unknown> = operate(key)
-      .then(
-        () => work.completed(performance.now() - startedAtMs),
-        (error: unknown) => work.failed(error, key),
-      )
-      .then(() => inFlight.delete(ended))
-    inFlight.add(ended)
-  }
-  await Promise.all(inFlight)
 }

@@ -1,7 +1,7 @@
 // The lines of a fleet, and the load at a fixed rate.
 import { expect, it, vi } from 'vitest'
 import { FLEET_LINES, isFleet, lineName, parseLine } from '../../src/lines.ts'
-import { randomGaps } from '../../src/load/arrivals.ts'
+import { randomGaps } from '../../src/load/schedule.ts'
 import { everyKeyOnce } from '../../src/load/keys.ts'
 import { runLoad } from '../../src/load/target.ts'
 

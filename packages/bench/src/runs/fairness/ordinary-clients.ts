@@ -1,7 +1,7 @@
 // The ten ordinary clients of the fairness benchmark (`run shares`). They read and write at a steady rate.
-import { setTimeout as sleep } from 'node:timers/promises'
+import assert from 'node:assert/strict'
 import { percentile } from '@quorate/harness'
-import { timed } from '../near/clients.ts'
+import { timeAtRate } from '../../load/open-loop.ts'
 import type { KeyValueClient } from './connections.ts'
 
 export const ORDINARY_CLIENTS = 10
@@ -22,30 +22,23 @@ export interface SteadyLoad {
   readonly seconds: number
 }
 
-/**
- * Alternates reads and writes in an open loop: each operation starts on schedule even if earlier operations are pending, so that a stall
- * shows in the latency of every operation that it delays.
- */
+/** Each client alternates reads and writes. A failed operation counts as infinitely slow. */
 export async function runSteadyLoad(
   clients: readonly KeyValueClient[],
-  load: SteadyLoad,
+  { keys, rate, seconds }: SteadyLoad,
 ): Promise<LatencyStats> {
-  const { keys, rate, seconds } = load
   const startMs = performance.now()
-  const operations: Promise<number>[] = []
-  for (let round = 0; operations.length < rate * seconds; round += 1)
-    for (const [at, client] of clients.entries()) {
-      const key = keys[operations.length % keys.length] ?? ''
-      const operation = () => ((round + at) % 2 === 0 ? client.get(key) : client.set(key, VALUE))
-      operations.push(timed(operation).catch(() => Infinity))
-      const earlyMs = startMs + (1_000 * operations.length) / rate - performance.now()
-      if (earlyMs > 0) await sleep(earlyMs)
-    }
-  const durations = await Promise.all(operations)
+  const { latenciesMs, errors } = await timeAtRate(rate, seconds, (index) => {
+    const [round, at] = [Math.floor(index / clients.length), index % clients.length]
+    const client = clients[at] ?? assert.fail('there is no client')
+    const key = keys[index % keys.length] ?? ''
+    return (round + at) % 2 === 0 ? client.get(key) : client.set(key, VALUE)
+  })
+  const durations = [...latenciesMs, ...errors.map(() => Infinity)]
   return {
     p50Ms: percentile(durations, 0.5),
     p99Ms: percentile(durations, 0.99),
-    rate: (1_000 * durations.filter(Number.isFinite).length) / (performance.now() - startMs),
-    failures: durations.filter((ms) => ms === Infinity).length,
+    rate: (1_000 * latenciesMs.length) / (performance.now() - startMs),
+    failures: errors.length,
   }
 }

@@ -91,5 +91,5 @@ async function startLoad(
           .read(key)
           .then((isHit) => (isHit ? 'hit' : 'miss'))
   }
-  return new PacedLoad(operation, { nextGapMs, tickMs: 1, inFlightMax: IN_FLIGHT_MAX, latencyFrom: 'due' })
+  return new PacedLoad(operation, { nextGapMs, inFlightMax: IN_FLIGHT_MAX, latencyFrom: 'due' })
 }

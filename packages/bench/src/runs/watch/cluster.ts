@@ -2,10 +2,10 @@
 import { type Cache, connect } from '@quorate/client'
 import type { NodeStatus } from '@quorate/node'
 import { encodeKey, slotOf } from '@quorate/protocol'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { cpuMsOf, type QuorateCluster } from '@quorate/harness'
+import { timeAtRate } from '../../load/open-loop.ts'
 import { startCluster } from '../../quorate/cluster.ts'
-import { TIMEOUT_MS, timed } from '../near/clients.ts'
+import { TIMEOUT_MS } from '../near/clients.ts'
 import { PREFIX, stampedValue } from './watcher-pool.ts'
 
 const WATCHED_SHARD = 1
@@ -63,14 +63,11 @@ export class WatchBenchCluster {
 
   /** Writes watched keys at a fixed rate, without waiting for earlier writes. Resolves with the latency of each write in ms. */
   async change(rate: number, seconds: number): Promise<number[]> {
-    const startMs = performance.now()
-    const writes: Promise<number>[] = []
-    for (let index = 0; index < Math.ceil(rate * seconds); index += 1) {
-      const key = this.#watched[index % this.#watched.length] ?? PREFIX
-      writes.push(timed(() => this.#cache.set(key, stampedValue())))
-      await sleep(Math.max(0, startMs + ((index + 1) * 1_000) / rate - performance.now()))
-    }
-    return Promise.all(writes)
+    const { latenciesMs, errors } = await timeAtRate(rate, seconds, (index) =>
+      this.#cache.set(this.#watched[index % this.#watched.length] ?? PREFIX, stampedValue()),
+    )
+    if (errors.length > 0) throw errors[0]
+    return latenciesMs
   }
 
   /** Keeps `writers` writes to the other shard in flight, and resolves with the number of writes per second. */

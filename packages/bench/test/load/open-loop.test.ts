@@ -1,6 +1,8 @@
 import { performance } from 'node:perf_hooks'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { type Pace, PacedLoad } from '../../src/load/paced-load.ts'
+import { type Pace, timeAtRate } from '../../src/load/open-loop.ts'
+import { PacedLoad } from '../../src/load/paced-load.ts'
+import { Schedule } from '../../src/load/schedule.ts'
 import type { Tally } from '../../src/load/tally.ts'
 
 /** Eleven operations become due while the process stalls for 100 ms. The servers answer only afterwards. */
@@ -10,16 +12,32 @@ async function stall(pace: Pick<Pace, 'latencyFrom' | 'inFlightMax'>): Promise<T
   const answers: ((outcome: 'hit') => void)[] = []
   const load = new PacedLoad(() => new Promise((resolve) => answers.push(resolve)), {
     nextGapMs: () => 10,
-    tickMs: 1,
     ...pace,
   })
   clock.mockReturnValue(100)
   await vi.waitUntil(() => answers.length > 1, { interval: 1 })
   const stopped = load.stop()
   for (const answer of answers) answer('hit')
+  // The loop ends when the next operation is due.
+  await Promise.resolve()
+  clock.mockReturnValue(110)
   await stopped
   return load.tally
 }
+
+it('an operation is due after its gap, and a late start does not delay the next operation', () => {
+  const gapsMs = [10, 2.5, 20]
+  const schedule = new Schedule(100, () => gapsMs.shift() ?? Infinity)
+  expect([99, 100, 109, 130, 130, 130].map((nowMs) => schedule.takeDue(nowMs))).toEqual([
+    null,
+    100,
+    null,
+    110,
+    112.5,
+    null,
+  ])
+  expect([130, 140].map((nowMs) => schedule.waitMs(nowMs))).toEqual([3, 0])
+})
 
 it.each([
   ['due', 50],
@@ -36,4 +54,12 @@ it('drops the operations that are due while too many are in flight', async () =>
     counts: { hit: 4, failed: 7 },
     dropped: 7,
   })
+})
+
+it('a load of a fixed length starts each operation once, and keeps errors apart from latencies', async () => {
+  const { latenciesMs, errors } = await timeAtRate(1_000, 0.005, (index) =>
+    index % 2 === 0 ? Promise.resolve() : Promise.reject(new Error(String(index))),
+  )
+  expect(latenciesMs).toHaveLength(3)
+  expect(errors).toEqual([new Error('1'), new Error('3')])
 })

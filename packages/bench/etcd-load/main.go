@@ -1,5 +1,5 @@
 // Loads a running etcd through its own Go client and prints one line of JSON: how many operations ended in the measured
-// time, and how long they took. packages/bench/src/systems/etcd.ts builds this program in GOPATH mode against the library
+// time, and how long they took. packages/bench/src/load/etcd-loader.ts builds this program in GOPATH mode against the library
 // that the distribution packages.
 package main
 

@@ -1,5 +1,5 @@
 // Sends the requests of `run production`, which it reads from a file, so that etcd gets the same requests as the other
-// systems. It executes the commands of packages/bench/src/runs/production/clients.ts, as lines of JSON on stdin and stdout.
+// systems. It executes the commands of packages/bench/src/load/etcd-loader.ts, as lines of JSON on stdin and stdout.
 package main
 
 import (

@@ -4,7 +4,9 @@ import path from 'node:path'
 import { hasDelays, missingPackages, ensurePackages, printLine, progress } from '@quorate/harness'
 import type { BenchOptions } from './arguments.ts'
 import { measureFailover } from './failover.ts'
-import { clientsOf, isFleet, isPlain, usesRedisBenchmark, usesRedisProtocol } from './lines.ts'
+import { LineRunner, taskOf } from './line-runner.ts'
+import { starters } from './line-systems.ts'
+import { usesRedisBenchmark } from './lines.ts'
 import { redisBenchmarkPackages } from './load/redis-benchmark.ts'
 import type { SystemName, LoadSpec } from './measurement.ts'
 import {
@@ -16,73 +18,38 @@ import {
   throughputTable,
 } from './report/report.ts'
 import type { Results } from './report/results.ts'
-import { measure, warmUp, type System, taskOf, verifyDelays } from './system.ts'
-import { startCeiling } from './systems/ceiling.ts'
-import { etcdPackages, startEtcd } from './systems/etcd.ts'
 import { QuorateSystem } from './systems/quorate.ts'
-import { hasValkey, redisPackages, startExternal, startRedis } from './systems/redis.ts'
+import { hasValkey } from './systems/redis.ts'
 
 /** How long to wait until a 0.3.0 node treats a client as its only client. That requires 5 s without a request from any other client. */
 const ALONE_AFTER_MS = 5_500
-
-interface Starter {
-  /** Resolves when the servers are running and all keys are loaded. */
-  readonly start: (directory: string, options: BenchOptions) => Promise<System>
-  /** The required Debian packages, each mapped to a program or file that shows whether it is installed. */
-  readonly packages?: Readonly<Record<string, string>>
-  /** Returns whether the system supports a workload. By default it supports all of them. */
-  readonly runs?: (work: LoadSpec) => boolean
-}
-
-const starters: Record<SystemName, Starter> = {
-  quorate: { start: (directory, options) => QuorateSystem.start(directory, options) },
-  'quorate-even': { start: (directory, options) => QuorateSystem.start(directory, options, 'quorate-even') },
-  'quorate-tls': {
-    start: (directory, options) => QuorateSystem.start(directory, options, 'quorate-tls'),
-    runs: (work) => !usesRedisProtocol(work),
-  },
-  baseline: { start: (directory, options) => QuorateSystem.start(directory, options, 'baseline') },
-  ceiling: { start: startCeiling, runs: (work) => isPlain(work) || isFleet(work) },
-  etcd: {
-    start: startEtcd,
-    packages: etcdPackages,
-    runs: (work) => isFleet(work) || (clientsOf(work) === 1 && !usesRedisProtocol(work)),
-  },
-  redis: { start: (directory, options) => startRedis(directory, options, 'redis'), packages: redisPackages },
-  'redis-benchmark': {
-    start: (directory, options) => startRedis(directory, options, 'redis-benchmark'),
-    packages: redisPackages,
-    runs: (work) => isPlain(work) && work.rate === undefined,
-  },
-  valkey: { start: (directory, options) => startRedis(directory, options, 'valkey') },
-  external: { start: (_, options) => startExternal(options), runs: usesRedisProtocol },
-}
 
 const linesOf = (name: SystemName, loadSpecs: readonly LoadSpec[]): LoadSpec[] =>
   loadSpecs.filter(starters[name].runs ?? (() => true))
 
 export async function compare(given: BenchOptions, directory: string, results: Results): Promise<void> {
   const options = withInstalledLines(given)
-  const systems: System[] = []
+  const runners: LineRunner[] = []
   try {
     for (const name of options.systems) {
-      const loadSpecs = linesOf(name, options.loadSpecs)
+      const own = { ...options, loadSpecs: linesOf(name, options.loadSpecs) }
       // Quorate is started even if it has no workload, because the failover measurement needs it.
-      if ((loadSpecs.length === 0 && name !== 'quorate') || !isInstalled(name, options.install)) continue
-      const system = await starters[name].start(path.join(directory, name), { ...options, loadSpecs })
-      systems.push(system)
-      verifyDelays(system, options.delays)
-      progress(`${name} ${system.version} is ready`)
+      if ((own.loadSpecs.length === 0 && name !== 'quorate') || !isInstalled(name, options.install)) continue
+      const system = await starters[name].start(path.join(directory, name), own, name)
+      runners.push(await LineRunner.start(name, system, directory, own))
+      progress(
+        `${name} ${system instanceof QuorateSystem ? `of ${system.build.directory}` : system.version} is ready`,
+      )
     }
-    for (const system of systems) await warmUp(system, linesOf(system.name, options.loadSpecs), options)
+    for (const runner of runners) await runner.warmUp()
     for (const work of options.loadSpecs) {
-      const running = systems.filter(({ name }) => linesOf(name, [work]).length > 0)
+      const running = runners.filter(({ name }) => linesOf(name, [work]).length > 0)
       await runInterleaved(running, work, options, results)
     }
-    const quorate = systems.find(({ name }) => name === 'quorate')
-    if (quorate instanceof QuorateSystem) await measureFailover(quorate.cluster, options, results)
+    const quorate = runners.find(({ name }) => name === 'quorate')?.system
+    if (quorate instanceof QuorateSystem) await measureFailover(quorate, options, results)
   } finally {
-    await Promise.all(systems.map((system) => system.stop()))
+    await Promise.all(runners.map((runner) => runner.stop()))
   }
   printLine(throughputTable(results, options.loadSpecs, options.systems))
   if (hasDelays(options.delays)) printLine(`\n${delayTable(results, options)}`)
@@ -93,34 +60,34 @@ export async function compare(given: BenchOptions, directory: string, results: R
 
 /** Every second run reverses the order of the systems, because each system is measured while the previous one is still cleaning up. */
 async function runInterleaved(
-  systems: readonly System[],
+  runners: readonly LineRunner[],
   work: LoadSpec,
   options: BenchOptions,
   results: Results,
 ): Promise<void> {
   const withLightClient = options.aloneToo ? [true, false] : [options.lightClient]
-  const turns = systems.flatMap((system) => withLightClient.map((lightClient) => ({ system, lightClient })))
+  const turns = runners.flatMap((runner) => withLightClient.map((lightClient) => ({ runner, lightClient })))
   /** The systems whose last run of this workload had no background reader (`lightClient`). */
-  const alone = new Set<System>()
+  const alone = new Set<LineRunner>()
   for (let run = 1; run <= options.runs; run++)
-    for (const { system, lightClient } of run % 2 === 1 ? turns : turns.toReversed()) {
-      if (lightClient) alone.delete(system)
-      else if (!alone.has(system)) {
-        await loadUntilAlone(system, work, options)
-        alone.add(system)
+    for (const { runner, lightClient } of run % 2 === 1 ? turns : turns.toReversed()) {
+      if (lightClient) alone.delete(runner)
+      else if (!alone.has(runner)) {
+        await loadUntilAlone(runner, work, options)
+        alone.add(runner)
       }
-      const measured = await measure(system, work, run, { ...options, lightClient })
+      const measured = await runner.measure(work, run, lightClient)
       results.addLoad(measured)
       progress(
-        `${nameOf(work)}, run ${run}: ${system.name}${lightClient ? '' : ' alone'} ${measured.perSecond}/s`,
+        `${nameOf(work)}, run ${run}: ${runner.name}${lightClient ? '' : ' alone'} ${measured.perSecond}/s`,
       )
     }
 }
 
 /** Runs an unmeasured load on Quorate until its nodes no longer consider the clients of earlier loads active. */
-async function loadUntilAlone(system: System, work: LoadSpec, options: BenchOptions): Promise<void> {
-  if (system instanceof QuorateSystem)
-    await system.load({
+async function loadUntilAlone(runner: LineRunner, work: LoadSpec, options: BenchOptions): Promise<void> {
+  if (runner.system instanceof QuorateSystem)
+    await runner.run({
       ...taskOf(work, 0, options),
       lightClient: false,
       warmMs: 0,

@@ -23,10 +23,6 @@ const roles: Readonly<Record<ChildRole, () => Promise<Execute>>> = {
     return (command) => generator.execute(command)
   },
   near: async () => (await import('./runs/near/hosted-clients.ts')).execute,
-  production: async () => {
-    const clients = new (await import('./runs/production/clients.ts')).ProductionClients()
-    return (command) => clients.execute(command)
-  },
   steady: async () => {
     const clients = new (await import('./runs/machines/steady-clients.ts')).SteadyClients()
     return (command) => clients.execute(command)

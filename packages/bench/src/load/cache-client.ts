@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { pathToFileURL } from 'node:url'
 import type * as Client from '@quorate/client'
 import { Redis } from 'ioredis'
+import type { Access } from '../quorate/credentials.ts'
 import type { NextKey } from './keys.ts'
 
 const POOL_BYTES = 2 ** 20
@@ -10,6 +11,16 @@ const POOL_BYTES = 2 ** 20
 const FILL_IN_FLIGHT = { writes: 4_096, bytes: 2 ** 21 }
 /** An overloaded machine causes timeouts, so a write of the fill is retried. */
 const FILL_ATTEMPTS_MAX = 10
+
+export interface QuorateDestination {
+  readonly to: 'quorate'
+  readonly endpoints: readonly string[]
+  /** The path of the client module. Each build is benchmarked with its own client. */
+  readonly module: string
+  readonly access: Access
+}
+
+export type CacheDestination = QuorateDestination | { readonly to: 'redis'; readonly address: string }
 
 export interface CacheClient {
   /** Reads the value, and resolves with true on a hit. */
@@ -20,21 +31,37 @@ export interface CacheClient {
 
 export type Write = (key: string) => Promise<unknown>
 
-/** `module` is the path of a build's client. */
-export async function quorateClient(module: string, endpoints: readonly string[]): Promise<CacheClient> {
+/** The codec is `raw`, because the other systems do not encode values either. */
+export async function openQuorate(
+  { endpoints, module, access }: QuorateDestination,
+  options: Pick<Client.ConnectOptions, 'timeout' | 'observer'> = {},
+): Promise<Client.Cache> {
   const { connect } = (await import(pathToFileURL(module).href)) as typeof Client
-  const cache = await connect(endpoints, { codec: 'raw' })
-  return {
-    read: async (key) => (await cache.get(key)) !== undefined,
-    write: (key, value, ttl) => (ttl === undefined ? cache.set(key, value) : cache.set(key, value, { ttl })),
-    close: () => cache.close(),
-  }
+  return connect(endpoints, { ...access, ...options, codec: 'raw' })
 }
 
-export async function redisClient(address: string): Promise<CacheClient> {
-  // Quorate's client also sends the operations of one turn of the event loop together.
-  const redis = new Redis(`redis://${address}`, { lazyConnect: true, enableAutoPipelining: true })
+/** Uses ioredis with its defaults. With `enableAutoPipelining`, it sends the commands of one turn of the event loop together. */
+export async function openRedis(address: string, enableAutoPipelining: boolean): Promise<Redis> {
+  const redis = new Redis(`redis://${address}`, { lazyConnect: true, enableAutoPipelining })
+  // Operations report their own errors. Without this listener, an idle client would print an error on every attempt to reconnect to a
+  // killed node.
+  redis.on('error', () => {})
   await redis.connect()
+  return redis
+}
+
+export async function connectClient(destination: CacheDestination): Promise<CacheClient> {
+  if (destination.to === 'quorate') {
+    const cache = await openQuorate(destination)
+    return {
+      read: async (key) => (await cache.get(key)) !== undefined,
+      write: (key, value, ttl) =>
+        ttl === undefined ? cache.set(key, value) : cache.set(key, value, { ttl }),
+      close: () => cache.close(),
+    }
+  }
+  // Quorate's client also sends the operations of one turn of the event loop together.
+  const redis = await openRedis(destination.address, true)
   return {
     read: async (key) => (await redis.getBuffer(key)) !== null,
     write: (key, value, ttlMs) =>

@@ -1,23 +1,23 @@
-// The measured client, which runs in its own process. A load has three steps: `warm`, `measure` and `drain`. The benchmark samples the
-// servers between the steps.
+// The measured client, which runs in its own process. A line has three steps: `warm`, `measure` and `drain`. The benchmark samples the
+// servers between the steps of a line or a workload.
+import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { createHistogram } from 'node:perf_hooks'
 import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { clientsOf, isFleet, usesRedisProtocol } from '../lines.ts'
-import type { LoadResult, LoadTask } from '../measurement.ts'
+import type { LoadTask } from '../measurement.ts'
 import { beginProfile, endProfile } from '../profile/recorder.ts'
-import { randomGaps } from './schedule.ts'
+import { type CacheClient, connectClient } from './cache-client.ts'
 import { connectCeiling } from './ceiling-target.ts'
 import { eachOnce, everyKeyOnce, randomKeys, skewedKeys } from './keys.ts'
-import { LightClient } from './light-client.ts'
-import {
-  connectQuorate,
-  connectRedis,
-  type QuorateDestination,
-  type Target,
-  type TargetLoad,
-} from './target.ts'
+import { startLightClient } from './light-client.ts'
+import type { ClientMeasurement, NodeDestination, Report, Step } from './loader.ts'
+import type { PacedLoad } from './paced-load.ts'
+import { randomGaps } from './schedule.ts'
+import { connectQuorate, connectRedis, type Target, type TargetLoad } from './target.ts'
+import { sendWorkload, takeStep } from './workload-sender.ts'
+import { CLIENTS, type Workload } from './workloads.ts'
 
 const FILL_OUTSTANDING = 512
 /** The maximum bytes in flight during the fill, 4 MiB. More writes would only queue at the servers, time out and be retried. */
@@ -27,17 +27,6 @@ const FILL_ATTEMPTS_MAX = 10
 const POLL_MS = 20
 const NS_PER_MS = 1_000_000
 
-export type Destination =
-  | ({ readonly to: 'quorate' } & QuorateDestination)
-  | { readonly to: 'ceiling' | 'redis'; readonly address: string }
-
-export interface ClientMeasurement {
-  readonly result: LoadResult
-  /** The CPU usage of this process, as a fraction of one core. */
-  readonly cpu: number
-  readonly loopUtilization: number
-}
-
 /** A call of one of the generator's methods. */
 export interface LoadCommand {
   readonly do: Exclude<keyof LoadGenerator, 'execute'>
@@ -45,10 +34,12 @@ export interface LoadCommand {
 }
 
 export class LoadGenerator {
-  #connect: () => Promise<Target> = () => Promise.reject(new Error('call `connect` first'))
+  #destination: NodeDestination | undefined
+  #workloadClients: readonly CacheClient[] | undefined
+  #workload: PacedLoad | undefined
   /** The clients, keyed by name. Each one connects on first use and stays connected. */
   readonly #targets = new Map<string, Promise<Target>>()
-  #lightClient: LightClient | null = null
+  #lightClient: PacedLoad | undefined
   /** Latencies in ns. A histogram keeps memory use and recording cost constant for any number of operations. */
   readonly #latencies = createHistogram()
   #failed = 0
@@ -61,11 +52,21 @@ export class LoadGenerator {
     return Reflect.apply(this[command.do], this, command.given)
   }
 
-  async connect(destination: Destination): Promise<void> {
-    if (destination.to === 'quorate') this.#connect = () => connectQuorate(destination)
-    else if (destination.to === 'redis') this.#connect = () => connectRedis(destination.address)
-    else this.#connect = () => connectCeiling(destination.address)
-    await this.#target('0')
+  setDestination(destination: NodeDestination): void {
+    this.#destination = destination
+  }
+
+  async startWorkload(workload: Workload, seed: number): Promise<void> {
+    const destination = this.#destination
+    assert(destination !== undefined && destination.to !== 'ceiling', 'a workload needs a cache')
+    this.#workloadClients ??= await Promise.all(
+      Array.from({ length: CLIENTS }, () => connectClient(destination)),
+    )
+    this.#workload = await sendWorkload(this.#workloadClients, workload, seed)
+  }
+
+  step(step: Step): Promise<Report> {
+    return takeStep(this.#workload ?? assert.fail('no workload has started'), step)
   }
 
   /** Writes every key once. No key may be left out, because reads of missing keys are cheaper and would skew the results. */
@@ -90,12 +91,13 @@ export class LoadGenerator {
   }
 
   async startLightClient(keys: number): Promise<void> {
-    this.#lightClient = new LightClient(await this.#target('light'), keys)
+    this.#lightClient = startLightClient(await this.#target('light'), keys)
   }
 
   /** Resolves with the number of the light client's successful reads. */
   async stopLightClient(): Promise<number> {
-    return (await this.#lightClient?.stop()) ?? 0
+    await this.#lightClient?.stop()
+    return this.#lightClient?.tally.succeeded ?? 0
   }
 
   /** Starts the load and resolves after the warm-up, with the load still running. A load with the Redis protocol connects to `redisAddress`. */
@@ -164,9 +166,15 @@ export class LoadGenerator {
     return this.#succeeded
   }
 
-  #target(name: string, connect: () => Promise<Target> = this.#connect): Promise<Target> {
+  #target(name: string, connect: () => Promise<Target> = () => this.#connect()): Promise<Target> {
     const target = this.#targets.get(name) ?? connect()
     this.#targets.set(name, target)
     return target
+  }
+
+  #connect(): Promise<Target> {
+    const destination = this.#destination ?? assert.fail('the generator has no destination')
+    if (destination.to === 'quorate') return connectQuorate(destination)
+    return (destination.to === 'redis' ? connectRedis : connectCeiling)(destination.address)
   }
 }

@@ -1,69 +1,71 @@
-// The parent's handle on a load process. Each request calls a method of the child's `LoadGenerator`.
+// The loader of all systems but etcd. Each request calls a method of the child's `LoadGenerator`.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { BenchChild } from '../bench-child.ts'
-import type { LoadResult, LoadTask } from '../measurement.ts'
-import type { Destination, LoadCommand, LoadGenerator, ClientMeasurement } from './load-generator.ts'
+import { usesRedisBenchmark } from '../lines.ts'
+import type { LoadTask } from '../measurement.ts'
+import type { LoadCommand, LoadGenerator } from './load-generator.ts'
+import type { ClientMeasurement, LineResult, Loader, NodeDestination, Report, Step } from './loader.ts'
+import { RedisBenchmark } from './redis-benchmark.ts'
+import type { Workload } from './workloads.ts'
 
 /** How long to wait for a response, on top of the request's expected duration. This is far more than any request needs. */
 const RESPONSE_TIMEOUT_MS = 60_000
+/** On emulated cores, a workload's first writes and its last answers take many times longer than on real cores. */
+const WORKLOAD_REQUEST_MS = 600_000
 
-/** The steps of a load. The benchmark can sample the servers between them. */
-export interface LoadSteps {
-  /** `redisAddress` is the port for Redis clients, if the system has one. */
-  warm(task: LoadTask, redisAddress: string | null): Promise<void>
-  measure(task: LoadTask, profile: string | null): Promise<ClientMeasurement>
-  /** Resolves with the number of operations that succeeded in the whole load. */
-  drain(): Promise<number>
-}
+export class LoadProcess implements Loader {
+  readonly #child: BenchChild<LoadCommand, unknown>
+  readonly #redisBenchmark = new RedisBenchmark()
 
-export class LoadProcess implements LoadSteps {
-  readonly #child = new BenchChild<LoadCommand, unknown>('load')
+  private constructor(environment: Readonly<Record<string, string>> | undefined) {
+    this.#child = new BenchChild('load', environment)
+  }
 
-  /** Resolves when the process is connected and has written all keys. */
   static async start(
-    destination: Destination,
-    { keys, valueBytes }: Pick<LoadTask, 'keys' | 'valueBytes'>,
+    destination: NodeDestination,
+    environment?: Readonly<Record<string, string>>,
   ): Promise<LoadProcess> {
-    const client = new LoadProcess()
-    await client.#call(0, 'connect', destination)
+    const loader = new LoadProcess(environment)
+    await loader.#call(0, 'setDestination', destination)
+    return loader
+  }
+
+  get pid(): number | null {
+    return this.#child.pid
+  }
+
+  fill({ keys, valueBytes }: Pick<LoadTask, 'keys' | 'valueBytes'>): Promise<void> {
     // Filling many keys takes time, so extend the timeout by 1 ms per key plus 1 ms per 10 KB of values.
-    await client.#call(Math.ceil(keys * (1 + valueBytes / 10_000)), 'fill', keys, valueBytes)
-    return client
+    return this.#call(Math.ceil(keys * (1 + valueBytes / 10_000)), 'fill', keys, valueBytes)
   }
 
-  /** Runs the three steps of a load back to back, for systems whose servers are not sampled between the steps. */
-  load(
+  runLine(task: LoadTask, redisAddress: string | null): Promise<LineResult> {
+    return this.observeLine(task, redisAddress, (measure) => measure(null))
+  }
+
+  /** Like `runLine`. `observe` calls `measure` with the file for a CPU profile, and can sample the servers before and after it. */
+  async observeLine<Observed>(
     task: LoadTask,
-    redisAddress: string | null = null,
-    steps: LoadSteps = this,
-  ): Promise<{ result: LoadResult; operations: number; lightReads: number }> {
-    return this.withLightClient(task, async () => {
-      await steps.warm(task, redisAddress)
-      const { result } = await steps.measure(task, null)
-      return { result, operations: await steps.drain() }
-    })
-  }
-
-  /** Runs `load`, with the light client in the background if the task enables it. Adds the light client's read count to the result. */
-  async withLightClient<Outcome>(
-    { lightClient, keys }: LoadTask,
-    load: () => Promise<Outcome>,
-  ): Promise<Outcome & { lightReads: number }> {
+    redisAddress: string | null,
+    observe: (measure: (profile: string | null) => Promise<ClientMeasurement>) => Promise<Observed>,
+  ): Promise<Observed & Omit<LineResult, 'result'>> {
+    const { lightClient, keys, warmMs, measuredMs } = task
+    const tool = usesRedisBenchmark(task) ? this.#redisBenchmark : null
     if (lightClient) await this.#call(0, 'startLightClient', keys)
-    const outcome = await load()
-    return { ...outcome, lightReads: lightClient ? await this.#call(0, 'stopLightClient') : 0 }
+    await (tool?.warm(task, redisAddress) ?? this.#call(warmMs, 'warm', task, redisAddress))
+    const observed = await observe(
+      (profile) => tool?.measure(task) ?? this.#call(measuredMs, 'measure', measuredMs, profile),
+    )
+    const operations = tool?.requests ?? (await this.#call(0, 'drain'))
+    return { ...observed, operations, lightReads: lightClient ? await this.#call(0, 'stopLightClient') : 0 }
   }
 
-  warm(task: LoadTask, redisAddress: string | null = null): Promise<void> {
-    return this.#call(task.warmMs, 'warm', task, redisAddress)
+  startWorkload(workload: Workload, seed: number): Promise<void> {
+    return this.#call(WORKLOAD_REQUEST_MS, 'startWorkload', workload, seed)
   }
 
-  measure({ measuredMs }: LoadTask, profile: string | null): Promise<ClientMeasurement> {
-    return this.#call(measuredMs, 'measure', measuredMs, profile)
-  }
-
-  drain(): Promise<number> {
-    return this.#call(0, 'drain')
+  step(step: Step): Promise<Report> {
+    return this.#call(WORKLOAD_REQUEST_MS, 'step', step)
   }
 
   close(): Promise<void> {

@@ -1,7 +1,6 @@
 // The open loop of all loads with a fixed rate. It starts each operation when it is due, without waiting for earlier operations, so a stall
 // of the servers shows in the latency of every operation that it delays.
 import { performance } from 'node:perf_hooks'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { Schedule } from './schedule.ts'
 
 export interface Pace {
@@ -16,7 +15,7 @@ export interface Pace {
 }
 
 interface OpenLoad<Request, Answer> {
-  /** Returns null to end the load. */
+  /** Returns null to stop the loop. */
   readonly next: () => Request | null
   readonly send: (request: Request) => Promise<Answer>
   readonly completed: (latencyMs: number, answer: Answer) => void
@@ -24,36 +23,59 @@ interface OpenLoad<Request, Answer> {
   readonly dropped?: (request: Request) => void
 }
 
-/** Resolves when the requests have run out, and the last operation has ended. */
-export async function runOpenLoop<Request, Answer>(
-  { nextGapMs, tickMs = 1, inFlightMax, latencyFrom = 'start' }: Pace,
-  load: OpenLoad<Request, Answer>,
-): Promise<void> {
-  const schedule = new Schedule(performance.now(), nextGapMs)
-  const inFlight = { count: 0 }
-  const start = (request: Request, fromMs: number): void => {
-    const end = (): number => {
-      inFlight.count -= 1
-      return performance.now() - fromMs
+export class OpenLoop<Request, Answer> {
+  /** Resolves when the loop has stopped, and its last operation has ended. */
+  readonly ended: Promise<void>
+  readonly #pace: Pace
+  readonly #load: OpenLoad<Request, Answer>
+  readonly #schedule: Schedule
+  #timer: NodeJS.Timeout | undefined
+  #inFlight = 0
+  #isStopped = false
+  #resolve = (): void => {}
+
+  constructor(pace: Pace, load: OpenLoad<Request, Answer>) {
+    this.#pace = pace
+    this.#load = load
+    this.#schedule = new Schedule(performance.now(), pace.nextGapMs)
+    this.ended = new Promise((resolve) => (this.#resolve = resolve))
+    this.#startDue()
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    clearTimeout(this.#timer)
+    if (this.#inFlight === 0) this.#resolve()
+  }
+
+  #startDue(): void {
+    const { tickMs = 1, inFlightMax, latencyFrom } = this.#pace
+    // The time is read once, so that a generator that has fallen behind still returns to its answers.
+    for (const dueAtMs of this.#schedule.takeDue(performance.now())) {
+      const request = this.#load.next()
+      if (request === null) return this.stop()
+      if (this.#inFlight >= inFlightMax) this.#load.dropped?.(request)
+      else this.#start(request, latencyFrom === 'due' ? dueAtMs : performance.now())
     }
-    inFlight.count += 1
-    load.send(request).then(
-      (answer) => load.completed(end(), answer),
-      (error: unknown) => load.failed(error, request, end()),
+    this.#timer = setTimeout(
+      () => this.#startDue(),
+      Math.max(tickMs, this.#schedule.waitMs(performance.now())),
     )
   }
-  /** Returns false after the last request. The time is fixed, so that a generator that falls behind still reads its answers. */
-  const startDue = (nowMs: number): boolean => {
-    for (let dueAtMs = schedule.takeDue(nowMs); dueAtMs !== null; dueAtMs = schedule.takeDue(nowMs)) {
-      const request = load.next()
-      if (request === null) return false
-      if (inFlight.count >= inFlightMax) load.dropped?.(request)
-      else start(request, latencyFrom === 'due' ? dueAtMs : performance.now())
-    }
-    return true
+
+  #start(request: Request, fromMs: number): void {
+    this.#inFlight += 1
+    this.#load.send(request).then(
+      (answer) => this.#load.completed(this.#end(fromMs), answer),
+      (error: unknown) => this.#load.failed(error, request, this.#end(fromMs)),
+    )
   }
-  while (startDue(performance.now())) await sleep(Math.max(tickMs, schedule.waitMs(performance.now())))
-  while (inFlight.count > 0) await sleep(tickMs)
+
+  /** Returns the latency. */
+  #end(fromMs: number): number {
+    if (--this.#inFlight === 0 && this.#isStopped) this.#resolve()
+    return performance.now() - fromMs
+  }
 }
 
 /** Runs numbered operations at equal gaps, and drops none. Only successful operations have a latency. */
@@ -65,14 +87,12 @@ export async function timeAtRate(
   const latenciesMs: number[] = []
   const errors: unknown[] = []
   let started = 0
-  await runOpenLoop(
-    { nextGapMs: () => 1_000 / perSecond, inFlightMax: Infinity },
-    {
-      next: () => (started < perSecond * seconds ? started++ : null),
-      send,
-      completed: (latencyMs) => latenciesMs.push(latencyMs),
-      failed: (error) => errors.push(error),
-    },
-  )
+  const pace = { nextGapMs: () => 1_000 / perSecond, inFlightMax: Infinity }
+  await new OpenLoop(pace, {
+    next: () => (started < perSecond * seconds ? started++ : null),
+    send,
+    completed: (latencyMs) => latenciesMs.push(latencyMs),
+    failed: (error) => errors.push(error),
+  }).ended
   return { latenciesMs, errors }
 }

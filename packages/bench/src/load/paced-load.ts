@@ -1,5 +1,5 @@
 // An open loop that runs until it is stopped, and counts its operations in a tally.
-import { type Pace, runOpenLoop } from './open-loop.ts'
+import { OpenLoop, type Pace } from './open-loop.ts'
 import { type Operation, Tally } from './tally.ts'
 
 export const evenPace = (perSecond: number): Pace => ({
@@ -9,13 +9,12 @@ export const evenPace = (perSecond: number): Pace => ({
 })
 
 export class PacedLoad {
-  readonly #running: Promise<void>
-  #isStopping = false
+  readonly #loop: OpenLoop<Operation, Awaited<ReturnType<Operation>>>
   #tally = new Tally()
 
   constructor(operation: Operation, pace: Pace) {
-    this.#running = runOpenLoop(pace, {
-      next: () => (this.#isStopping ? null : operation),
+    this.#loop = new OpenLoop(pace, {
+      next: () => operation,
       send: (operate) => operate(),
       completed: (latencyMs, outcome) => this.#tally.record(outcome, latencyMs),
       failed: (_error, _operation, latencyMs) => this.#tally.record('failed', latencyMs),
@@ -37,7 +36,7 @@ export class PacedLoad {
 
   /** Resolves when the last operation has ended. */
   stop(): Promise<void> {
-    this.#isStopping = true
-    return this.#running
+    this.#loop.stop()
+    return this.#loop.ended
   }
 }

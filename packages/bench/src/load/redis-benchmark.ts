@@ -1,15 +1,14 @@
-// Runs `redis-benchmark` against a Redis port, in the same three steps as `LoadProcess`.
+// Runs `redis-benchmark` against a Redis port.
 import { outputOf } from '@quorate/harness'
-import { Redis } from 'ioredis'
 import { clientsOf, lineName } from '../lines.ts'
 import type { LoadResult, LoadTask } from '../measurement.ts'
-import type { LoadSteps } from './load-process.ts'
-import type { ClientMeasurement } from './load-generator.ts'
-import { valueOf } from './target.ts'
+import { connectClient, writeAll, writerOf } from './cache-client.ts'
+import type { ClientMeasurement } from './loader.ts'
 
 /** The length of the short calibration run that estimates throughput, as a multiple of the number of operations in flight. */
 const FIRST_REQUESTS = 20
-const FILL_OUTSTANDING = 64
+/** Ends a run against a server that hangs. No measurement takes this long. */
+const TIMEOUT_MS = 3_600_000
 
 /** `--csv` prints the command, so the script must have one line. */
 const LIMITER = `local count = redis.call('INCR', KEYS[1])
@@ -25,7 +24,7 @@ interface BenchmarkTest {
 
 export const redisBenchmarkPackages: Readonly<Record<string, string>> = { 'redis-tools': 'redis-benchmark' }
 
-export class RedisBenchmark implements LoadSteps {
+export class RedisBenchmark {
   /**
    * The last measured throughput of each workload. It converts a duration into a request count, because `redis-benchmark` only accepts a
    * count.
@@ -33,30 +32,23 @@ export class RedisBenchmark implements LoadSteps {
   readonly #rates = new Map<string, number>()
   #address = ''
   /** The number of requests since `warm` was called. */
-  #requests = 0
+  requests: number = 0
 
   /** Writes all keys that `redis-benchmark -r` can pick, because reads of missing keys are cheaper and would skew the results. */
   static async fill(
     address: string,
     { keys, valueBytes }: Pick<LoadTask, 'keys' | 'valueBytes'>,
   ): Promise<void> {
-    const redis = new Redis(`redis://${address}`)
-    const value = Buffer.from(valueOf(valueBytes))
+    const client = await connectClient({ to: 'redis', address })
     let next = 0
-    const write = async (): Promise<void> => {
-      while (next < keys) await redis.set(`key:${String(next++).padStart(12, '0')}`, value)
-    }
-    try {
-      await Promise.all(Array.from({ length: FILL_OUTSTANDING }, write))
-    } finally {
-      redis.disconnect()
-    }
+    const nextKey = (): string | null => (next < keys ? `key:${String(next++).padStart(12, '0')}` : null)
+    await writeAll(writerOf(client, valueBytes), nextKey, valueBytes).finally(() => client.close())
   }
 
   async warm(task: LoadTask, redisAddress: string | null): Promise<void> {
     if (redisAddress === null) throw new Error('redis-benchmark needs a port for Redis clients')
     this.#address = redisAddress
-    this.#requests = 0
+    this.requests = 0
     if (!this.#rates.has(lineName(task))) await this.#run(task, task.outstanding * FIRST_REQUESTS)
     await this.#runFor(task, task.warmMs)
   }
@@ -66,34 +58,41 @@ export class RedisBenchmark implements LoadSteps {
     return { result, cpu: Number.NaN, loopUtilization: Number.NaN }
   }
 
-  drain(): Promise<number> {
-    return Promise.resolve(this.#requests)
-  }
-
   #runFor(task: LoadTask, ms: number): Promise<LoadResult> {
     return this.#run(task, ((this.#rates.get(lineName(task)) ?? 0) * ms) / 1_000)
   }
 
   /** `redis-benchmark` exits with a failure on the first error reply, so `failed` is always 0. */
   async #run(task: LoadTask, requests: number): Promise<LoadResult> {
-    const { hostname, port } = new URL(`redis://${this.#address}`)
     const [clients, pipeline] = [clientsOf(task), task.outstanding / clientsOf(task)]
     const parts = await Promise.all(
       testsOf(task).map(async ({ words, connectionShare = 1, requestShare = 1 }) => {
         const c = Math.max(1, Math.round(clients * connectionShare))
         // A connection always sends a full pipeline, so round up. Otherwise the server would handle more requests than are counted.
         const n = Math.max(1, Math.ceil((requests * requestShare) / (c * pipeline))) * c * pipeline
-        const flags = { h: hostname, p: port, c, P: pipeline, n, d: task.valueBytes }
-        const given = Object.entries(flags).flatMap(([name, value]) => [`-${name}`, String(value)])
-        const table = await outputOf('redis-benchmark', [...given, '--csv', ...words])
-        return { requests: n, ...readTable(table, n) }
+        const flags = { c, P: pipeline, n, d: task.valueBytes }
+        return { requests: n, ...(await runRedisBenchmark(this.#address, flags, words)) }
       }),
     )
     const result = combined(parts)
     this.#rates.set(lineName(task), result.perSecond)
-    for (const part of parts) this.#requests += part.requests
+    for (const part of parts) this.requests += part.requests
     return result
   }
+}
+
+/** Runs one process of the tool. `flags` has its options with one letter. */
+export async function runRedisBenchmark(
+  address: string,
+  flags: Readonly<Record<string, number>> & { readonly n: number },
+  words: readonly string[],
+): Promise<LoadResult> {
+  const { hostname: h, port: p } = new URL(`redis://${address}`)
+  const given = Object.entries({ h, p, ...flags }).flatMap(([name, value]) => [`-${name}`, String(value)])
+  return readTable(
+    await outputOf('redis-benchmark', [...given, '--csv', ...words], { timeout: TIMEOUT_MS }),
+    flags.n,
+  )
 }
 
 function testsOf({ kind, keys, valueBytes }: LoadTask): BenchmarkTest[] {

@@ -20,12 +20,11 @@ export class Schedule {
     this.#nextGapMs = nextGapMs
   }
 
-  /** Takes the next operation if it is due, and returns the time at which it was due. Returns null otherwise. */
-  takeDue(nowMs: number): number | null {
-    const dueAtMs = this.#dueAtMs
-    if (dueAtMs > nowMs) return null
-    this.#dueAtMs += this.#nextGapMs()
-    return dueAtMs
+  /** Takes the operations that are due, and returns the time at which each was due. */
+  takeDue(nowMs: number): number[] {
+    const timesMs: number[] = []
+    for (; this.#dueAtMs <= nowMs; this.#dueAtMs += this.#nextGapMs()) timesMs.push(this.#dueAtMs)
+    return timesMs
   }
 
   /** Returns the time until the next operation, rounded up because timers count whole milliseconds. */

@@ -1,13 +1,11 @@
 // Keeps operations in flight against Quorate or Redis, with one promise per operation as in a real application. `performance` is imported
 // because the global is a getter, which makes each clock read a third more expensive.
 import { performance } from 'node:perf_hooks'
-import { pathToFileURL } from 'node:url'
-import type * as Client from '@quorate/client'
-import { Redis } from 'ioredis'
+import type { Redis } from 'ioredis'
 import type { LoadSpec } from '../measurement.ts'
-import type { Access } from '../quorate/credentials.ts'
+import { openQuorate, openRedis, type QuorateDestination } from './cache-client.ts'
 import type { NextKey } from './keys.ts'
-import { runOpenLoop } from './open-loop.ts'
+import { OpenLoop } from './open-loop.ts'
 
 /** A `mix` load issues one write per this many operations. */
 const MIX_PERIOD = 10
@@ -35,17 +33,8 @@ export interface TargetLoad extends LoadSpec {
 /** Keeps operations in flight until the keys run out. Resolves when all operations have finished. */
 export type Target = (work: TargetLoad) => Promise<void>
 
-export interface QuorateDestination {
-  readonly endpoints: readonly string[]
-  /** The path of the client module. Each build is benchmarked with its own client. */
-  readonly module: string
-  readonly access: Access
-}
-
-export async function connectQuorate({ endpoints, module, access }: QuorateDestination): Promise<Target> {
-  const { connect } = (await import(pathToFileURL(module).href)) as typeof Client
-  // Use the `raw` codec, because the other systems do not encode values either.
-  const cache = await connect(endpoints, { ...access, codec: 'raw' })
+export async function connectQuorate(destination: QuorateDestination): Promise<Target> {
+  const cache = await openQuorate(destination)
   return (work) => {
     const value = valueOf(work.valueBytes)
     const read: Operation =
@@ -54,13 +43,8 @@ export async function connectQuorate({ endpoints, module, access }: QuorateDesti
   }
 }
 
-/** Uses ioredis with its defaults. With `enableAutoPipelining`, it sends the commands of one turn of the event loop together. */
 export async function connectRedis(address: string, enableAutoPipelining: boolean = false): Promise<Target> {
-  const redis = new Redis(`redis://${address}`, { lazyConnect: true, enableAutoPipelining })
-  // Operations report their own errors. Without this listener, an idle client would print an error on every attempt to reconnect to a
-  // killed node.
-  redis.on('error', () => {})
-  await redis.connect()
+  const redis = await openRedis(address, enableAutoPipelining)
   return (work) => {
     const value = Buffer.from(valueOf(work.valueBytes))
     return runLoad(
@@ -90,10 +74,8 @@ export function runLoad(work: TargetLoad, read: Operation, write: Operation): Pr
   const { nextGapMs, nextKey, completed, failed } = work
   if (nextGapMs === undefined) return runWorkers(work, operate)
   const dropped = (key: string): void => failed(new Error(`${IN_FLIGHT_MAX} operations are in flight`), key)
-  return runOpenLoop(
-    { nextGapMs, inFlightMax: IN_FLIGHT_MAX },
-    { next: nextKey, send: operate, completed, failed, dropped },
-  )
+  const pace = { nextGapMs, inFlightMax: IN_FLIGHT_MAX }
+  return new OpenLoop(pace, { next: nextKey, send: operate, completed, failed, dropped }).ended
 }
 
 function operationOf({ kind, mixOffset = 0 }: TargetLoad, read: Operation, write: Operation): Operation {

@@ -1,78 +1,13 @@
-// Starts and queries the clusters of all benchmarks. The nodes have default settings, unless a plan says otherwise.
+// Queries the probes and leaders of a Quorate cluster, and moves its leaders.
 import { type Cache, connect } from '@quorate/client'
-import { type Flags, type Machine, QuorateCluster, type SteadyDelays } from '@quorate/harness'
+import type { Machine, QuorateCluster } from '@quorate/harness'
 import { META_GROUP } from '@quorate/protocol'
 import type { ProbeAnswers } from './probe.ts'
-import type { BenchCredentials } from './credentials.ts'
 
-const NODES = 3
-/** Long enough to bootstrap a thousand shards on a busy machine. */
-export const READY_TIMEOUT_MS = 180_000
-const STATUS_TIMEOUT_MS = 5_000
 const TRANSFER_TIMEOUT_MS = 30_000
 const TRANSFER_ATTEMPTS_MAX = 20
 /** The timeout is generous because collecting a CPU profile can be slow. */
 const PROBE_TIMEOUT_MS = 30_000
-
-interface MachinesPlan {
-  readonly directory: string
-  readonly shards: number
-  /** Default: 3. */
-  readonly nodes?: number
-  /** Defaults to the launcher of this build. */
-  readonly launcher?: string | undefined
-  readonly environment?: Readonly<Record<string, string>>
-  readonly credentials?: BenchCredentials | undefined
-  readonly statusTimeoutMs?: number
-  readonly delays?: SteadyDelays
-}
-
-/** The settings that may change from one start of the nodes to the next. */
-export interface StartOptions {
-  readonly flags?: Flags
-  readonly nodeArguments?: readonly string[]
-  /** The optional ports on which each node listens. `machine.address` knows them by these names. */
-  readonly ports?: readonly ('redis' | 'http')[]
-  /** Loads probe.ts into each node. With `counts`, it also counts calls and allocations, which makes the node several times slower. */
-  readonly probe?: 'samples' | 'counts'
-}
-
-/** Resolves when every shard is available. A cluster that fails to start is killed. */
-export async function startCluster(plan: MachinesPlan & StartOptions): Promise<QuorateCluster> {
-  const cluster = await openCluster(plan)
-  try {
-    await startNodes(cluster, plan, plan.credentials)
-    return cluster
-  } catch (error) {
-    await cluster.kill()
-    throw error
-  }
-}
-
-/** The first half of `startCluster`, for a run that starts the same nodes several times. */
-export function openCluster(plan: MachinesPlan): Promise<QuorateCluster> {
-  const { nodes = NODES, credentials, statusTimeoutMs = STATUS_TIMEOUT_MS } = plan
-  const observer = { ...credentials?.admin, timeout: statusTimeoutMs }
-  return QuorateCluster.open({ ...plan, nodes, observer, extraPorts: ['probe', 'redis', 'http'] })
-}
-
-/** The second half of `startCluster`. */
-export function startNodes(
-  cluster: QuorateCluster,
-  { flags, nodeArguments = [], ports = [], probe }: StartOptions,
-  credentials?: BenchCredentials,
-): Promise<void> {
-  for (const machine of cluster.machines) {
-    const preload = new URL(`probe.js?listen=${machine.address('probe').listen}`, import.meta.url)
-    if (probe === 'counts') preload.search += '&count'
-    const addresses = Object.fromEntries(ports.map((port) => [port, machine.address(port).listen]))
-    cluster.install(machine, {
-      nodeArguments: probe === undefined ? nodeArguments : ['--import', preload.href, ...nodeArguments],
-      flags: { ...credentials?.provisionNode(machine), ...addresses, ...flags },
-    })
-  }
-  return cluster.start(READY_TIMEOUT_MS)
-}
 
 export async function queryProbe<Route extends keyof ProbeAnswers>(
   machine: Machine,

@@ -2,9 +2,9 @@
 // (docs/guide/locks.md).
 //
 // The run fails if waiting writes to the log, or if a client's calls are served out of turn.
-import { type Cache, connect } from '@quorate/client'
 import { setMaxListeners } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { type Cache, connect } from '@quorate/client'
 import {
   amount,
   checkRun,
@@ -15,7 +15,7 @@ import {
   type QuorateCluster,
   text,
 } from '@quorate/harness'
-import { startCluster } from '../quorate/cluster.ts'
+import { startCluster } from '../systems/quorate.ts'
 import { atLeast, atMost, type Stat, formatStats, missedTargets } from './stat.ts'
 
 const TIMEOUT_MS = 60_000

@@ -1,23 +1,23 @@
 // Benchmarks the clients that run on their node's thread: an embedded `lease` read without a near cache, and a `GET` through the Redis
 // port. Each build runs a single node. The builds alternate, so that other load on the machine affects them equally.
-import { type ChildProcess, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { createInterface } from 'node:readline'
 import { pathToFileURL } from 'node:url'
-import { Redis } from 'ioredis'
 import {
   checkout,
   checkRun,
   count,
-  freePorts,
   type NamedRun,
   optional,
   percentile,
   printLine,
   text,
 } from '@quorate/harness'
+import { openRedis } from '../load/cache-client.ts'
+import { DEFAULT_SHARDS, startCluster } from '../systems/quorate.ts'
 
 const ROUND_MS = 500
 /** The number of warm-up reads. Reads are several times slower until V8 has optimised their code. */
@@ -131,31 +131,19 @@ function embedded(dist: string, data: string): Reader {
       if (line.done === true) throw new Error(`the embedded node from ${dist} exited unexpectedly`)
       return Number(line.value)
     },
-    close: () => kill(child),
+    close: async () => {
+      if (child.kill('SIGKILL')) await once(child, 'exit')
+    },
   }
 }
 
-async function redisPort(dist: string, data: string): Promise<Reader> {
-  const [port = 0, clients, peers] = await freePorts(3)
-  const flags = Object.entries({
-    id: 'n1',
-    data,
-    listen: `127.0.0.1:${clients}`,
-    'peer-listen': `127.0.0.1:${peers}`,
-    bootstrap: `n1=127.0.0.1:${peers}`,
-    redis: `127.0.0.1:${port}`,
-    'log-level': 'error',
-  }).flatMap(([name, value]) => [`--${name}`, value])
-  const child = spawn(process.execPath, [path.join(dist, 'quorate.cjs'), 'serve', ...flags], {
-    stdio: ['ignore', 'ignore', 'inherit'],
-  })
-  // Connections are refused until the node is listening, so retry for up to 30 s before the first command fails.
-  const redis = new Redis({ port, host: '127.0.0.1', retryStrategy: () => 100, maxRetriesPerRequest: 300 })
-  redis.on('error', () => undefined)
-  let stored: Promise<unknown> | undefined
+async function redisPort(dist: string, directory: string): Promise<Reader> {
+  const launcher = path.join(dist, 'quorate.cjs')
+  const node = await startCluster({ directory, launcher, nodes: 1, shards: DEFAULT_SHARDS, ports: ['redis'] })
+  const redis = await openRedis(node.redisAddress, false)
+  await redis.set('key', VALUE)
   return {
     round: async () => {
-      await (stored ??= redis.set('key', VALUE))
       const startedAt = performance.now()
       let reads = 0
       for (; performance.now() - startedAt < ROUND_MS; reads += 1)
@@ -164,11 +152,7 @@ async function redisPort(dist: string, data: string): Promise<Reader> {
     },
     close: () => {
       redis.disconnect()
-      return kill(child)
+      return node.kill()
     },
   }
-}
-
-async function kill(child: ChildProcess): Promise<void> {
-  if (child.kill('SIGKILL')) await once(child, 'exit')
 }

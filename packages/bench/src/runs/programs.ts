@@ -1,9 +1,7 @@
 // Measures scripts, collections and BullMQ on a three-node cluster, alternating with a single Redis server that syncs each write.
-import path from 'node:path'
 import {
   checkRun,
   count,
-  HarnessUsageError,
   connectionsWith,
   JobLoad,
   mainLeaderOf,
@@ -12,13 +10,14 @@ import {
   percentile,
   printLine,
   type QuorateCluster,
-  startServers,
   text,
   waitFor,
 } from '@quorate/harness'
-import { startCluster } from '../quorate/cluster.ts'
-import { redisPackages, syncedRedis } from '../systems/redis.ts'
+import { runRedisBenchmark } from '../load/redis-benchmark.ts'
+import { startCluster } from '../systems/quorate.ts'
+import { redisPackages, RedisSystem, syncFlags } from '../systems/redis.ts'
 import { besideFlag, selectSubjects } from './full/subjects.ts'
+import { choose } from './list-flags.ts'
 import { advisory, atLeast, formatStats, reportOnly, type Stat } from './stat.ts'
 
 const LIMITER = `local hits = redis.call('INCR', KEYS[1])
@@ -39,30 +38,9 @@ interface Load {
   readonly run: (server: Server, requests: number) => Promise<number>
 }
 
-async function redisBenchmark(
-  { port, database }: Server,
-  requests: number,
-  ...command: string[]
-): Promise<number> {
-  const flags = [
-    '-h',
-    '127.0.0.1',
-    '-p',
-    port,
-    '--dbnum',
-    database,
-    '-c',
-    50,
-    '-r',
-    100_000,
-    '-n',
-    requests,
-    '--csv',
-  ]
-  const output = await outputOf('redis-benchmark', [...flags.map(String), ...command], {
-    timeout: TIMEOUT_MS,
-  })
-  return Number(/","([\d.]+)"/.exec(output)?.[1])
+async function redisBenchmark({ port, database }: Server, n: number, ...command: string[]): Promise<number> {
+  const words = ['--dbnum', String(database), ...command]
+  return (await runRedisBenchmark(`127.0.0.1:${port}`, { c: 50, r: 100_000, n }, words)).perSecond
 }
 
 const limiter = (key: string): Load => ({
@@ -103,7 +81,7 @@ const loads: Readonly<Record<string, Load>> = {
 }
 
 const median = (values: readonly number[]): number => percentile(values, 0.5)
-const portIn = (address = ''): string => address.slice(address.lastIndexOf(':') + 1)
+const portIn = (address: string): string => address.slice(address.lastIndexOf(':') + 1)
 
 export const programBenchmark: NamedRun = checkRun({
   name: 'programs',
@@ -116,28 +94,24 @@ export const programBenchmark: NamedRun = checkRun({
   },
   packages: redisPackages,
   check: async ({ only, beside, requests, rounds }, directory) => {
-    const unknown = only.split(',').find((name) => !(name in loads))
-    if (unknown !== undefined)
-      throw new HarnessUsageError(`--only: "${unknown}" is none of ${Object.keys(loads).join(', ')}`)
+    const chosen = choose('--only', only, Object.keys(loads))
     const { builds } = selectSubjects({ beside, only: undefined }, false)
     const clusters: QuorateCluster[] = []
-    const redis = await startServers(syncedRedis, 1, path.join(directory, 'redis'))
+    const redis = await RedisSystem.start('redis', directory, { flags: syncFlags })
     const stats: Stat[] = []
     try {
-      for (const [index, { launcher }] of builds.entries()) {
-        const place = path.join(directory, `build-${index}`)
-        clusters.push(await startCluster({ shards: 8, directory: place, launcher, ports: ['redis'] }))
-      }
+      for (const build of builds)
+        clusters.push(await startCluster({ shards: 8, directory, build, ports: ['redis'] }))
       for (const cluster of clusters)
         await cluster.waitFor('the leaders have gathered', TIMEOUT_MS, (all) =>
           all.some(({ shards }) => shards.every(({ group, role }) => group === 0 || role === 'leader')),
         )
       const servers = [
-        async (): Promise<Server> => ({ port: portIn(redis.endpoints[0]), database: 1 }),
+        async (): Promise<Server> => ({ port: portIn(redis.redisAddress), database: 1 }),
         ...clusters.map((cluster) => () => leaderOf(cluster)),
       ]
       for (const [name, load] of Object.entries(loads))
-        if (only.split(',').includes(name))
+        if (chosen.includes(name))
           stats.push(...statsOf(name, load, await ratesInTurns(load, servers, requests, rounds)))
     } finally {
       await Promise.all([...clusters.map((cluster) => cluster.stop()), redis.kill()])

@@ -3,9 +3,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { printLine, type QuorateCluster } from '@quorate/harness'
 import type { BenchOptions } from '../arguments.ts'
 import { cpuMsOrNaN } from '../host.ts'
-import { residentBytesMax, shardsLed, startCluster } from '../quorate/cluster.ts'
+import { residentBytesMax, shardsLed } from '../quorate/cluster.ts'
 import { formatNumber } from '../report/report.ts'
 import type { Results } from '../report/results.ts'
+import { startCluster } from '../systems/quorate.ts'
 
 /** The timeout for all leaders to move to one node, as a multiple of `settleMs`. A thousand leaders need three minutes. */
 const COLOCATION_TIMEOUT_FACTOR = 10

@@ -1,16 +1,17 @@
 // Measures how fast slots move to new shards, compared with simply writing the same number of bytes to three files.
-import { type ClusterView, connect } from '@quorate/client'
-import { printLine, type QuorateCluster } from '@quorate/harness'
 import { open } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { type ClusterView, connect } from '@quorate/client'
+import { printLine, type QuorateCluster } from '@quorate/harness'
 import type { BenchOptions } from '../arguments.ts'
+import { LineRunner } from '../line-runner.ts'
+import { startQuorate } from '../line-systems.ts'
 import { KEY_BYTES } from '../load/keys.ts'
 import { residentBytesMax } from '../quorate/cluster.ts'
 import { readWriteCounters } from '../quorate/server-stats.ts'
 import { formatNumber } from '../report/report.ts'
 import type { Results } from '../report/results.ts'
-import { QuorateSystem } from '../systems/quorate.ts'
 
 const POLL_MS = 200
 const MOVE_TIMEOUT_MS = 1_800_000
@@ -25,12 +26,13 @@ export async function measureMoves(
   results: Results,
 ): Promise<void> {
   const { shards, moveKeys: keys, valueBytes } = options
-  const system = await QuorateSystem.start(directory, { ...options, keys })
+  const system = await startQuorate(directory, options)
+  const runner = await LineRunner.start('quorate', system, directory, { ...options, keys })
   const megabytes = (keys / 2) * ((KEY_BYTES + valueBytes) / MEGABYTE)
   try {
-    const before = await readWriteCounters(system.cluster)
-    const moved = await moveHalf(system.cluster, shards)
-    const logMegabytes = ((await readWriteCounters(system.cluster)).logBytes - before.logBytes) / MEGABYTE
+    const before = await readWriteCounters(system)
+    const moved = await moveHalf(system, shards)
+    const logMegabytes = ((await readWriteCounters(system)).logBytes - before.logBytes) / MEGABYTE
     const copySeconds = await copy(directory, megabytes * MEGABYTE)
     const figures = { ...moved, logMegabytes, megabytes, copySeconds }
     results.addScalar({ system: 'quorate', kind: 'moves', run: 1, shards, keys, ...figures })
@@ -41,7 +43,7 @@ export async function measureMoves(
         `at most ${formatNumber(moved.residentMegabytes)} MB of memory in a node, ${formatNumber(moved.residentBefore)} before`,
     )
   } finally {
-    await system.stop()
+    await runner.stop()
   }
 }
 

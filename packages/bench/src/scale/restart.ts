@@ -4,11 +4,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { connect } from '@quorate/client'
 import { printLine, type QuorateCluster } from '@quorate/harness'
 import type { BenchOptions } from '../arguments.ts'
-import { READY_TIMEOUT_MS } from '../quorate/cluster.ts'
+import { LineRunner, taskOf } from '../line-runner.ts'
+import { startQuorate } from '../line-systems.ts'
 import { formatNumber } from '../report/report.ts'
 import type { Results } from '../report/results.ts'
-import { taskOf } from '../system.ts'
-import { REQUEST_TIMEOUT_MS, QuorateSystem } from '../systems/quorate.ts'
+import { READY_TIMEOUT_MS, REQUEST_TIMEOUT_MS } from '../systems/quorate.ts'
 
 /**
  * How long the cluster idles before the kill, as a multiple of `warmMs`. This exceeds the longest checkpoint interval, so no log entries
@@ -23,13 +23,13 @@ export async function measureRestart(
 ): Promise<void> {
   const { shards, restartKeys: keys } = options
   const sized = { ...options, keys }
-  const system = await QuorateSystem.start(directory, sized)
-  const { cluster } = system
+  const cluster = await startQuorate(directory, sized)
+  const runner = await LineRunner.start('quorate', cluster, directory, sized)
   try {
     for (let run = 1; run <= options.runs; run++) {
       await sleep(options.warmMs * IDLE_FACTOR)
       const restedSeconds = await restart(cluster)
-      await system.load(taskOf({ kind: 'write', outstanding: 1_024 }, 0, sized))
+      await runner.run(taskOf({ kind: 'write', outstanding: 1_024 }, 0, sized))
       const writtenSeconds = await restart(cluster)
       const figures = { restedSeconds, writtenSeconds }
       results.addScalar({ system: 'quorate', kind: 'restart', run, shards, keys, ...figures })
@@ -40,7 +40,7 @@ export async function measureRestart(
         `if killed right after a write load, after ${seconds('writtenSeconds')} s`,
     )
   } finally {
-    await system.stop()
+    await runner.stop()
   }
 }
 

@@ -3,11 +3,11 @@
 import path from 'node:path'
 import { printLine, progress } from '@quorate/harness'
 import type { BenchOptions } from '../arguments.ts'
+import { LineRunner } from '../line-runner.ts'
+import { startQuorate } from '../line-systems.ts'
 import type { LoadSpec } from '../measurement.ts'
 import { nameOf, sizeTable } from '../report/report.ts'
 import type { Results, Size } from '../report/results.ts'
-import { measure, warmUp } from '../system.ts'
-import { QuorateSystem } from '../systems/quorate.ts'
 import { measureIdle } from './idle.ts'
 import { measureMoves } from './move-slots.ts'
 import { measureRestart } from './restart.ts'
@@ -50,16 +50,16 @@ async function measureSize(
   results: Results,
 ): Promise<void> {
   const { shards, keys } = options
-  const system = await QuorateSystem.start(directory, options)
+  const runner = await LineRunner.start('quorate', await startQuorate(directory, options), directory, options)
   try {
-    await warmUp(system, loadSpecs, options)
+    await runner.warmUp()
     for (const work of loadSpecs) {
-      const measured = await measure(system, work, run, options)
+      const measured = await runner.measure(work, run)
       results.addLoad(measured)
       progress(`${shards} shards, ${keys} keys, ${nameOf(work)}, run ${run}: ${measured.perSecond}/s`)
     }
   } finally {
-    await system.stop()
+    await runner.stop()
   }
 }
 

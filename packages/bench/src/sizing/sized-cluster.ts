@@ -1,13 +1,13 @@
 // Runs the `--sizing` measurements on one cluster.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { anonymousBytes, type QuorateCluster } from '@quorate/harness'
+import { anonymousBytes } from '@quorate/harness'
 import type { BenchOptions, Point } from '../arguments.ts'
 import { allocatedBytes, cpuMsOrNaN } from '../host.ts'
+import { taskOf } from '../line-runner.ts'
 import { LoadProcess } from '../load/load-process.ts'
 import type { LoadKind } from '../measurement.ts'
-import { thisBuild } from '../quorate/build.ts'
 import { sampleAll } from '../quorate/cluster.ts'
-import { taskOf } from '../system.ts'
+import type { QuorateSystem } from '../systems/quorate.ts'
 import type { SizingMetric } from './metrics.ts'
 
 const OUTSTANDING = 256
@@ -24,10 +24,10 @@ interface CostPerOperation {
 
 export class SizedCluster {
   readonly point: Point
-  readonly cluster: QuorateCluster
+  readonly cluster: QuorateSystem
   readonly #peak = { memoryPeakMB: 0, diskPeakMB: 0 }
 
-  constructor(point: Point, cluster: QuorateCluster) {
+  constructor(point: Point, cluster: QuorateSystem) {
     this.point = point
     this.cluster = cluster
   }
@@ -37,13 +37,10 @@ export class SizedCluster {
     options: BenchOptions,
   ): Promise<MetricValues<'writeBytes' | 'readBytes' | `${'leader' | 'follower'}WriteUs` | 'leaderReadUs'>> {
     const watch = setInterval(() => this.space(), PEAK_POLL_MS)
-    const { endpoints } = this.cluster
     let client: LoadProcess | undefined
     try {
-      client = await LoadProcess.start(
-        { to: 'quorate', endpoints, module: thisBuild().client, access: {} },
-        this.point,
-      )
+      client = await LoadProcess.start(this.cluster.destination)
+      await client.fill(this.point)
       const write = await this.#operate(client, 'write', options)
       const read = await this.#operate(client, 'read', options)
       return {
@@ -84,9 +81,11 @@ export class SizedCluster {
     // Network bytes are read while idle, before and after the load, so that they match the operation count. CPU time is measured only after
     // the warm-up.
     const bytesBefore = await this.#networkBytes()
-    await client.warm(task)
-    const { cores, value } = await this.#coresDuring(() => client.measure(task, null))
-    const operations = await client.drain()
+    const { cores, value, operations } = await client.observeLine(
+      { ...task, lightClient: false },
+      null,
+      (measure) => this.#coresDuring(() => measure(null)),
+    )
     return {
       cpuUs: cores.map((fraction) => (fraction * 1e6) / value.result.perSecond),
       networkBytes: ((await this.#networkBytes()) - bytesBefore) / operations,

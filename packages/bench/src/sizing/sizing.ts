@@ -1,22 +1,19 @@
 // `--sizing` measures a node's resource usage for various key counts, value sizes and shard counts, and fits formulas to the results
 // (docs/operations/sizing.md). Each data point has its own cluster. Only one cluster is under load at a time, but all keep running, so that
 // their waits for leader placement and their idle periods overlap.
-import path from 'node:path'
 import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { UnsupportedEnvironmentError, printLine, progress } from '@quorate/harness'
 import type { BenchOptions, Point } from '../arguments.ts'
-import { startCluster } from '../quorate/cluster.ts'
 import { formatNumber } from '../report/report.ts'
 import type { Results } from '../report/results.ts'
 import { waitForColocatedLeaders } from '../scale/idle.ts'
 import { restart } from '../scale/restart.ts'
+import { LIMITED_ARENAS, startCluster } from '../systems/quorate.ts'
 import type { SizingResult } from './metrics.ts'
 import { SizedCluster } from './sized-cluster.ts'
 import { formulaTable, measuredTable } from './tables.ts'
 
-/** Matches the systemd unit and the container image in docs/deploy. */
-const ENVIRONMENT = { MALLOC_ARENA_MAX: '2' }
 /**
  * The timeout for all leaders to move to one node, as a multiple of `settleMs`. The cost per operation is different while leaders are
  * spread out.
@@ -36,12 +33,8 @@ export async function sizing(options: BenchOptions, directory: string, results: 
   const { sizingPoints, sizingChecks } = options
   const clusters: SizedCluster[] = []
   try {
-    for (const [at, point] of [...sizingPoints, ...sizingChecks].entries()) {
-      const plan = {
-        directory: path.join(directory, `size-${at}`),
-        shards: point.shards,
-        environment: ENVIRONMENT,
-      }
+    for (const point of [...sizingPoints, ...sizingChecks]) {
+      const plan = { directory, shards: point.shards, environment: LIMITED_ARENAS }
       clusters.push(new SizedCluster(point, await startCluster({ ...plan, probe: 'samples' })))
     }
     const sized = await measureAll(clusters, options)

@@ -1,10 +1,8 @@
-// Benchmarks the ceiling, a reference system without consensus: three `main-ceiling` processes and one load process.
+// The ceiling, a reference system without consensus: three `main-ceiling` processes.
 import process from 'node:process'
 import { fileURLToPath } from 'node:url'
-import { type Server, startServers } from '@quorate/harness'
-import type { BenchOptions } from '../arguments.ts'
-import { LoadProcess } from '../load/load-process.ts'
-import type { System } from '../system.ts'
+import { type Server, startServers, type SteadyDelays } from '@quorate/harness'
+import { killAndDelete, newFolder, type System } from './system.ts'
 
 const program = fileURLToPath(new URL('../main-ceiling.js', import.meta.url))
 
@@ -19,17 +17,13 @@ const ceiling: Server = {
   },
 }
 
-export async function startCeiling(directory: string, options: BenchOptions): Promise<System> {
-  const servers = await startServers(ceiling, 3, directory, options.delays)
-  const client = await LoadProcess.start({ to: 'ceiling', address: servers.endpoints.at(-1) ?? '' }, options)
+export async function startCeiling(directory: string, delays: SteadyDelays): Promise<System> {
+  const servers = await startServers(ceiling, 3, newFolder(directory, 'ceiling'), delays)
+  const destination = { to: 'ceiling', address: servers.endpoints.at(-1) ?? '' } as const
   return {
-    name: 'ceiling',
     version: process.version,
     machines: servers.machines,
-    load: async (task) => ({ ...(await client.load(task)), leaders: [1, 0, 0] }),
-    stop: async () => {
-      await client.close()
-      await servers.kill()
-    },
+    destination,
+    kill: () => killAndDelete(servers),
   }
 }

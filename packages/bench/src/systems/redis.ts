@@ -1,7 +1,7 @@
-// Benchmarks a single Redis or Valkey server without replicas that syncs each write before replying. This is the minimal setup in which
-// acknowledged writes survive a crash.
+// A Redis or Valkey server, with or without replicas.
 import {
   type Flags,
+  type Machine,
   missingPackages,
   outputOf,
   progress,
@@ -10,29 +10,31 @@ import {
   type Servers,
   singleRedis,
   startServers,
+  type SteadyDelays,
 } from '@quorate/harness'
-import type { BenchOptions } from '../arguments.ts'
-import { usesRedisBenchmark } from '../lines.ts'
-import { LoadProcess } from '../load/load-process.ts'
-import { RedisBenchmark, redisBenchmarkPackages } from '../load/redis-benchmark.ts'
-import type { LoadSpec, SystemName } from '../measurement.ts'
-import type { System } from '../system.ts'
+import { Redis } from 'ioredis'
+import type { CacheDestination } from '../load/cache-client.ts'
+import { redisBenchmarkPackages } from '../load/redis-benchmark.ts'
+import { type CacheCounters, type CacheSystem, killAndDelete, newFolder, prepared } from './system.ts'
+
+const REPLICATION_TIMEOUT_MS = 30_000
 
 export const redisPackages: Readonly<Record<string, string>> = {
   ...redis.packages,
   ...redisBenchmarkPackages,
 }
 
-/** The flags with which a server syncs each write before it replies. */
+/** The flags with which a server syncs each write before it replies. This is the least with which acknowledged writes survive a crash. */
 export const syncFlags: Flags = { appendonly: 'yes', appendfsync: 'always' }
 
-export const syncedRedis: Server = singleRedis(syncFlags)
-
-/** Returns a server that runs Valkey with the flags of a Redis server. */
-export const asValkey = ({ ports, command }: Server, environment: Record<string, string> = {}): Server => ({
-  ports,
-  command: (...place) => ({ ...command(...place), program: 'valkey-server', environment }),
-})
+interface RedisPlan {
+  /** Without flags, a server persists nothing and has no memory limit. */
+  readonly flags?: Flags
+  readonly environment?: Readonly<Record<string, string>>
+  /** The primary answers without waiting for its replicas. Default: 0. */
+  readonly replicas?: number
+  readonly delays?: SteadyDelays
+}
 
 /** Returns whether Valkey is installed, and warns if it is not. Debian 12 has no Valkey package, so the benchmark never installs it. */
 export function hasValkey(): boolean {
@@ -42,60 +44,87 @@ export function hasValkey(): boolean {
   return isFound
 }
 
-/**
- * Starts the server and picks its load generator by the system's name:
- * - `redis` and `valkey` use ioredis, with one promise per operation, unless the workload requires the `redis-benchmark` tool.
- * - `redis-benchmark` is a Redis server that gets all of its load from that tool.
- */
-export async function startRedis(
-  directory: string,
-  options: BenchOptions,
-  name: 'redis' | 'redis-benchmark' | 'valkey',
-): Promise<System> {
-  const program = name === 'valkey' ? 'valkey-server' : 'redis-server'
-  const server = name === 'valkey' ? asValkey(syncedRedis) : syncedRedis
-  const servers = await startServers(server, 1, directory, options.delays)
-  return connectTo(servers, name, await redisVersion(program), options)
-}
+export class RedisSystem implements CacheSystem {
+  readonly version: string
+  readonly machines: readonly Machine[]
+  /** The address of the primary. */
+  readonly redisAddress: string
+  readonly destination: CacheDestination
+  readonly #servers: Servers
+  readonly #admin: Redis
 
-export const redisVersion = async (program: string): Promise<string> =>
-  /v=(\S+)/.exec(await outputOf(program, ['--version']))?.[1] ?? 'of unknown version'
+  private constructor(servers: Servers, version: string) {
+    this.version = version
+    this.machines = servers.machines
+    this.redisAddress = servers.endpoints[0] ?? ''
+    this.destination = { to: 'redis', address: this.redisAddress }
+    this.#servers = servers
+    this.#admin = new Redis(`redis://${this.redisAddress}`, { lazyConnect: true })
+  }
 
-/** Connects to the server of `--external`, and overwrites the benchmark's keys there. Its owner starts, delays and stops it. */
-export function startExternal(options: BenchOptions): Promise<System> {
-  const { external = '' } = options
-  const servers = { machines: [], endpoints: [external], kill: () => Promise.resolve() }
-  return connectTo(servers, 'external', `at ${external}`, options)
-}
+  static async start(
+    product: 'redis' | 'valkey',
+    directory: string,
+    { flags, environment = {}, replicas = 0, delays }: RedisPlan = {},
+  ): Promise<RedisSystem> {
+    const program = `${product}-server`
+    const version = /v=(\S+)/.exec(await outputOf(program, ['--version']))?.[1] ?? 'of unknown version'
+    const { ports, command } = singleRedis({ 'maxmemory-policy': 'allkeys-lru', ...flags })
+    const server: Server = { ports, command: (...place) => ({ ...command(...place), program, environment }) }
+    const servers = await startServers(server, 1 + replicas, newFolder(directory, product), delays)
+    const system = new RedisSystem(servers, version)
+    return replicas === 0 ? system : prepared(system, () => system.#replicate())
+  }
 
-async function connectTo(
-  servers: Servers,
-  name: SystemName,
-  version: string,
-  options: BenchOptions,
-): Promise<System> {
-  const address = servers.endpoints[0] ?? ''
-  const client = await LoadProcess.start({ to: 'redis', address }, options)
-  const benchmark = new RedisBenchmark()
-  if (name === 'redis-benchmark' || options.loadSpecs.some(usesRedisBenchmark))
-    await RedisBenchmark.fill(address, options)
-  return {
-    name,
-    version,
-    machines: servers.machines,
-    load: async (given) => {
-      const task = name === 'redis-benchmark' ? { ...given, ...asRedisBenchmark(given) } : given
-      const loaded = await client.load(task, address, usesRedisBenchmark(task) ? benchmark : client)
-      return { ...loaded, leaders: [1] }
-    },
-    stop: async () => {
-      await client.close()
-      await servers.kill()
-    },
+  /** Stands for a server whose owner starts, delays and stops it. */
+  static external(address: string): RedisSystem {
+    return new RedisSystem(
+      { machines: [], endpoints: [address], kill: () => Promise.resolve() },
+      `at ${address}`,
+    )
+  }
+
+  entries(): Promise<number> {
+    return this.#admin.dbsize()
+  }
+
+  async counters(): Promise<CacheCounters> {
+    const info = await this.#admin.info('everything')
+    return {
+      entries: await this.entries(),
+      evictions: numberAfter('evicted_keys:', info),
+      refusals: numberAfter('errorstat_OOM:count=', info),
+      terms: 0,
+      elections: 0,
+    }
+  }
+
+  /** Returns the memory that counts towards `maxmemory`. */
+  async countedBytes(): Promise<number> {
+    const info = await this.#admin.info('memory')
+    return numberAfter('used_memory:', info) - numberAfter('mem_not_counted_for_evict:', info)
+  }
+
+  async limitMemory(bytes: number): Promise<void> {
+    await this.#admin.config('SET', 'maxmemory', Math.round(bytes))
+  }
+
+  kill(): Promise<void> {
+    this.#admin.disconnect()
+    return killAndDelete(this.#servers)
+  }
+
+  async #replicate(): Promise<void> {
+    const replicas = this.#servers.endpoints.slice(1)
+    for (const address of replicas) {
+      const replica = new Redis(`redis://${address}`)
+      await replica.call('REPLICAOF', this.redisAddress.split(':')).finally(() => replica.disconnect())
+    }
+    const online = await this.#admin.wait(replicas.length, REPLICATION_TIMEOUT_MS)
+    if (online < replicas.length) throw new Error(`only ${online} replicas of Redis have connected`)
   }
 }
 
-/** Converts a workload to its `redis-benchmark` equivalent, with one connection per operation in flight. */
-function asRedisBenchmark({ kind, outstanding }: LoadSpec): LoadSpec {
-  return { kind: kind === 'write' ? 'redis-set' : 'redis-get', outstanding, clients: outstanding }
-}
+/** Returns 0 for a missing field, because `INFO` lists an error only after it has occurred. */
+const numberAfter = (field: string, info: string): number =>
+  Number(new RegExp(`^${field}(\\d+)`, 'm').exec(info)?.[1] ?? 0)

@@ -18,9 +18,6 @@ async function stall(pace: Pick<Pace, 'latencyFrom' | 'inFlightMax'>): Promise<T
   await vi.waitUntil(() => answers.length > 1, { interval: 1 })
   const stopped = load.stop()
   for (const answer of answers) answer('hit')
-  // The loop ends when the next operation is due.
-  await Promise.resolve()
-  clock.mockReturnValue(110)
   await stopped
   return load.tally
 }
@@ -28,14 +25,7 @@ async function stall(pace: Pick<Pace, 'latencyFrom' | 'inFlightMax'>): Promise<T
 it('an operation is due after its gap, and a late start does not delay the next operation', () => {
   const gapsMs = [10, 2.5, 20]
   const schedule = new Schedule(100, () => gapsMs.shift() ?? Infinity)
-  expect([99, 100, 109, 130, 130, 130].map((nowMs) => schedule.takeDue(nowMs))).toEqual([
-    null,
-    100,
-    null,
-    110,
-    112.5,
-    null,
-  ])
+  expect([99, 100, 109, 130].map((nowMs) => schedule.takeDue(nowMs))).toEqual([[], [100], [], [110, 112.5]])
   expect([130, 140].map((nowMs) => schedule.waitMs(nowMs))).toEqual([3, 0])
 })
 

@@ -1,11 +1,11 @@
 // The cluster for the fairness benchmark (`run shares`). Its nodes all run the same build and require tokens. Node n2 leads the last shard,
 // and n1 leads all the others.
 import { connect } from '@quorate/client'
-import { encodeKey, slotOf } from '@quorate/protocol'
 import { cpuMsOf } from '@quorate/harness'
+import { encodeKey, slotOf } from '@quorate/protocol'
 import { becomeIdle } from '../../host.ts'
-import { startCluster } from '../../quorate/cluster.ts'
 import { BenchCredentials } from '../../quorate/credentials.ts'
+import { startCluster } from '../../systems/quorate.ts'
 import { TIMEOUT_MS } from '../near/clients.ts'
 import type { Target } from './connections.ts'
 import type { Load } from './loads.ts'

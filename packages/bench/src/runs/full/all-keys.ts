@@ -9,13 +9,14 @@ import { Redis } from 'ioredis'
 import { type CacheClient, writerOf } from '../../load/cache-client.ts'
 import { evenPace, PacedLoad } from '../../load/paced-load.ts'
 import type { Operation } from '../../load/tally.ts'
-import { type CacheServers, diskBytes, memoryBytes, MIB, settle, withClient } from './cache-servers.ts'
+import { QuorateSystem } from '../../systems/quorate.ts'
+import { RedisSystem } from '../../systems/redis.ts'
+import { type CacheSystem, diskBytes, memoryBytes, MIB, settle, withClient } from '../../systems/system.ts'
+import { timed } from '../near/clients.ts'
+import { ResultTable } from '../result-table.ts'
 import { fill } from './loads.ts'
 import { MemoryPeak } from './memory-peak.ts'
-import { QuorateNodes } from './quorate-nodes.ts'
-import { ResultTable } from '../result-table.ts'
 import { selectSubjects, subjectFlags } from './subjects.ts'
-import { ValkeyServer } from './valkey-server.ts'
 
 const HEADER = [
   'system',
@@ -62,30 +63,32 @@ export const allKeys: NamedRun = checkRun({
     const plan = { ...values, table: new ResultTable(HEADER) }
     const violations: string[] = []
     for (const build of builds) {
-      const nodes = await QuorateNodes.open({ build, directory, nodes: values.nodes, maxBytes: 0 })
-      await nodes.start()
+      const nodes = await QuorateSystem.createCache({ build, directory, nodes: values.nodes, maxBytes: 0 })
+      await nodes.startNodes()
       violations.push(...(await measure(build.name, nodes, plan)))
     }
     if (includesValkey)
-      violations.push(...(await measure('Valkey, no persistence', await ValkeyServer.start(directory), plan)))
+      violations.push(
+        ...(await measure('Valkey, no persistence', await RedisSystem.start('valkey', directory), plan)),
+      )
     plan.table.print(`${values.keys} values of ${values.valueBytes} bytes`)
     return violations
   },
 })
 
 /** Ends the servers, and resolves with a message for each step that failed. */
-async function measure(name: string, servers: CacheServers, plan: Plan): Promise<string[]> {
+async function measure(name: string, servers: CacheSystem, plan: Plan): Promise<string[]> {
   const redis = new Redis(`redis://${servers.redisAddress}`)
   try {
     return await withClient(servers, (other) => new Steps(name, { servers, redis, other }, plan).runAll())
   } finally {
     redis.disconnect()
-    await servers.end()
+    await servers.kill()
   }
 }
 
 interface Connections {
-  readonly servers: CacheServers
+  readonly servers: CacheSystem
   /** Sends the measured commands. */
   readonly redis: Redis
   readonly other: CacheClient
@@ -110,9 +113,9 @@ class Steps {
     const fillMs = await fill(servers, keys, valueBytes)
     await settle(servers)
     await this.#measure('DBSIZE', 0, () => this.#countRepeatedly())
-    await this.#measure(`SCAN, COUNT ${SCAN_COUNT}`, 0, () => timeOf(() => this.#scanAll()))
+    await this.#measure(`SCAN, COUNT ${SCAN_COUNT}`, 0, () => timed(() => this.#scanAll()))
     await this.#measure('FLUSHALL', rest, async () => {
-      const elapsedMs = await timeOf(() => redis.flushall())
+      const elapsedMs = await timed(() => redis.flushall())
       this.#expectKeys(await redis.dbsize(), 0)
       return elapsedMs
     })
@@ -124,7 +127,7 @@ class Steps {
   async #countRepeatedly(): Promise<number> {
     const timesMs: number[] = []
     for (const endMs = performance.now() + REPEAT_MS; performance.now() < endMs; await sleep(100))
-      timesMs.push(await timeOf(async () => this.#expectKeys(await this.#to.redis.dbsize(), this.#plan.keys)))
+      timesMs.push(await timed(async () => this.#expectKeys(await this.#to.redis.dbsize(), this.#plan.keys)))
     return percentile(timesMs, 0.5)
   }
 
@@ -190,10 +193,4 @@ function readsAndWrites(client: CacheClient): Operation {
     await write(key)
     return 'write'
   }
-}
-
-async function timeOf(work: () => Promise<unknown>): Promise<number> {
-  const startedAtMs = performance.now()
-  await work()
-  return performance.now() - startedAtMs
 }

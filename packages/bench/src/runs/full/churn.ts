@@ -9,11 +9,12 @@ import { checkRun, count, type NamedRun, optional } from '@quorate/harness'
 import { writerOf } from '../../load/cache-client.ts'
 import { evenPace, PacedLoad } from '../../load/paced-load.ts'
 import type { Operation } from '../../load/tally.ts'
-import { diskBytes, MIB, settle, withClient } from './cache-servers.ts'
+import { QuorateSystem, SHARD_BYTES_MIN } from '../../systems/quorate.ts'
+import { diskBytes, MIB, settle, withClient } from '../../systems/system.ts'
+import { ResultTable } from '../result-table.ts'
 import { entryBytes, fill, skewedMix } from './loads.ts'
 import { MemoryPeak } from './memory-peak.ts'
-import { containerOptions, fillingOptions, QuorateNodes, SHARD_BYTES_MIN } from './quorate-nodes.ts'
-import { ResultTable } from '../result-table.ts'
+import { containerOptions, fillingOptions } from './start-options.ts'
 import { type NamedBuild, selectSubjects, subjectFlags } from './subjects.ts'
 
 const HEADER = [
@@ -70,13 +71,13 @@ export const churn: NamedRun = checkRun({
 async function measureBuild(build: NamedBuild, plan: Plan): Promise<string[]> {
   const { maxBytes, valueBytes, container } = plan
   const entries = Math.floor(maxBytes / entryBytes(valueBytes))
-  const nodes = await QuorateNodes.open({ ...plan, build, nodes: 3 })
+  const nodes = await QuorateSystem.createCache({ ...plan, build, nodes: 3 })
   const table = new ResultTable(HEADER)
   try {
-    await nodes.start(fillingOptions(maxBytes))
+    await nodes.startNodes(fillingOptions(maxBytes))
     await fill(nodes, entries, valueBytes, () => LONG_TTL_MS)
     await nodes.stop()
-    await nodes.start(container === undefined ? {} : containerOptions(container * MIB, plan.directory))
+    await nodes.startNodes(container === undefined ? {} : containerOptions(container * MIB, plan.directory))
     const peakBytes = await withClient(nodes, async (client) => {
       const ttlMs = (): number =>
         randomInt(SHORT_TTL_PERIOD) === 0 ? 1 + randomInt(plan.ttl * 1_000) : LONG_TTL_MS
@@ -87,7 +88,7 @@ async function measureBuild(build: NamedBuild, plan: Plan): Promise<string[]> {
       `${build.name}: a node took ${Math.ceil(peakBytes / MIB)} MiB of memory, above its limit of ${container} MiB`,
     ]
   } finally {
-    await nodes.end()
+    await nodes.kill()
     table.print(
       `${build.name}: ${maxBytes / MIB} MiB, values of ${valueBytes} bytes, ${plan.rate} operations a second`,
     )
@@ -96,7 +97,7 @@ async function measureBuild(build: NamedBuild, plan: Plan): Promise<string[]> {
 
 /** Runs the load, and adds a row for each minute. Resolves with the most memory that a node took. */
 async function observe(
-  nodes: QuorateNodes,
+  nodes: QuorateSystem,
   operation: Operation,
   plan: Plan,
   table: ResultTable,

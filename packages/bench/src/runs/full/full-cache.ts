@@ -10,8 +10,10 @@
 import { amount, checkRun, count, type Flags, type NamedRun, printLine, text } from '@quorate/harness'
 import { writerOf } from '../../load/cache-client.ts'
 import { newKeys } from '../../load/keys.ts'
-import { syncFlags } from '../../systems/redis.ts'
-import { type CacheServers, MIB, settle, withClient } from './cache-servers.ts'
+import { QuorateSystem, SHARD_BYTES_MIN } from '../../systems/quorate.ts'
+import { RedisSystem, syncFlags } from '../../systems/redis.ts'
+import { type CacheSystem, MIB, settle, withClient } from '../../systems/system.ts'
+import { ResultTable } from '../result-table.ts'
 import {
   entryBytes,
   fill,
@@ -21,10 +23,8 @@ import {
   skewedMix,
   writesOf,
 } from './loads.ts'
-import { fillingOptions, QuorateNodes, SHARD_BYTES_MIN } from './quorate-nodes.ts'
-import { ResultTable } from '../result-table.ts'
+import { fillingOptions } from './start-options.ts'
 import { type NamedBuild, selectSubjects, subjectFlags } from './subjects.ts'
-import { ValkeyServer } from './valkey-server.ts'
 
 const HEADER = [
   'system',
@@ -89,26 +89,26 @@ export const fullCache: NamedRun = checkRun({
 
 /** Fills the cache once. Each memory setting starts from a copy of that state, because new keys evict the keys of the mix. */
 async function measureBuild(build: NamedBuild, plan: Plan): Promise<void> {
-  const nodes = await QuorateNodes.open({ ...plan, build })
+  const nodes = await QuorateSystem.createCache({ ...plan, build })
   try {
-    await nodes.start(fillingOptions(plan.maxBytes))
+    await nodes.startNodes(fillingOptions(plan.maxBytes))
     await measureFill(build.name, nodes, plan)
     await settle(nodes)
     await nodes.stop()
     const restoreData = plan.memories.length > 1 ? nodes.saveData() : null
     for (const [at, memory] of plan.memories.entries()) {
       if (at > 0) restoreData?.()
-      await nodes.start(memory === 'default' ? {} : { flags: { memory } })
+      await nodes.startNodes(memory === 'default' ? {} : { flags: { memory } })
       await measureLoads(memory === 'default' ? build.name : `${build.name}, --memory ${memory}`, nodes, plan)
       await nodes.stop()
     }
   } finally {
-    await nodes.end()
+    await nodes.kill()
   }
 }
 
 /** Reports the elections of the fill too, because no other load is as heavy. */
-async function measureFill(name: string, nodes: QuorateNodes, { entries, valueBytes }: Plan): Promise<void> {
+async function measureFill(name: string, nodes: QuorateSystem, { entries, valueBytes }: Plan): Promise<void> {
   const before = await nodes.counters()
   await fill(nodes, entries, valueBytes)
   const { terms, elections } = await nodes.counters()
@@ -118,17 +118,17 @@ async function measureFill(name: string, nodes: QuorateNodes, { entries, valueBy
 
 /** Valkey counts its memory differently, so its limit is set to the memory that equally many entries take. */
 async function measureValkey(name: string, flags: Flags, plan: Plan): Promise<void> {
-  const valkey = await ValkeyServer.start(plan.directory, flags)
+  const valkey = await RedisSystem.start('valkey', plan.directory, { flags })
   try {
     await fill(valkey, plan.entries, plan.valueBytes)
     await valkey.limitMemory(await valkey.countedBytes())
     await measureLoads(name, valkey, plan)
   } finally {
-    await valkey.end()
+    await valkey.kill()
   }
 }
 
-function measureLoads(name: string, servers: CacheServers, plan: Plan): Promise<void> {
+function measureLoads(name: string, servers: CacheSystem, plan: Plan): Promise<void> {
   return withClient(servers, async (client) => {
     const write = writerOf(client, plan.valueBytes)
     const loads = {

@@ -3,14 +3,14 @@
 // The run fills the node with 128-byte values, reads evenly drawn keys, and then writes new keys, each of which evicts one.
 import { amount, checkRun, count, HarnessUsageError, type NamedRun, text } from '@quorate/harness'
 import { writerOf } from '../../load/cache-client.ts'
-import type { Operation } from '../../load/tally.ts'
 import { newKeys, randomKeys } from '../../load/keys.ts'
-import { type CacheServers, memoryBytes, MIB, settle, withClient } from './cache-servers.ts'
-import { entryBytes, fill, type LoadTimes, measureLoad, runLoad, writesOf } from './loads.ts'
-import { QuorateNodes, SHARD_BYTES_MIN } from './quorate-nodes.ts'
+import type { Operation } from '../../load/tally.ts'
+import { QuorateSystem, SHARD_BYTES_MIN } from '../../systems/quorate.ts'
+import { RedisSystem } from '../../systems/redis.ts'
+import { type CacheSystem, memoryBytes, MIB, settle, withClient } from '../../systems/system.ts'
 import { ResultTable } from '../result-table.ts'
+import { entryBytes, fill, type LoadTimes, measureLoad, runLoad, writesOf } from './loads.ts'
 import { type NamedBuild, selectSubjects, subjectFlags } from './subjects.ts'
-import { ValkeyServer } from './valkey-server.ts'
 
 const HEADER = [
   'system',
@@ -67,30 +67,30 @@ export const keyCost: NamedRun = checkRun({
 
 async function measureBuild(build: NamedBuild, plan: Plan): Promise<void> {
   const maxBytes = Math.ceil(HEADROOM * plan.keys * entryBytes(plan.valueBytes))
-  const node = await QuorateNodes.open({ build, directory: plan.directory, nodes: 1, maxBytes })
+  const node = await QuorateSystem.createCache({ build, directory: plan.directory, nodes: 1, maxBytes })
   try {
-    await node.start()
+    await node.startNodes()
     await measure(build.name, node, plan, async () => {})
   } finally {
-    await node.end()
+    await node.kill()
   }
 }
 
 async function measureValkey(plan: Plan): Promise<void> {
-  const valkey = await ValkeyServer.start(plan.directory)
+  const valkey = await RedisSystem.start('valkey', plan.directory)
   try {
     await measure('Valkey, no persistence', valkey, plan, async () =>
       valkey.limitMemory(await valkey.countedBytes()),
     )
   } finally {
-    await valkey.end()
+    await valkey.kill()
   }
 }
 
 /** `limit` makes the filled cache evict. The memory of a key excludes the memory of the empty server. */
 async function measure(
   name: string,
-  servers: CacheServers,
+  servers: CacheSystem,
   plan: Plan,
   limit: () => Promise<void>,
 ): Promise<void> {

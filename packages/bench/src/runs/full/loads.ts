@@ -6,7 +6,7 @@ import { type CacheClient, inParallel, type Write, writeAll, writerOf } from '..
 import { everyKeyScattered, KEY_BYTES, skewedKeys } from '../../load/keys.ts'
 import { type Operation, Tally } from '../../load/tally.ts'
 import { ENTRY_BYTES } from '../../sizing/metrics.ts'
-import { type CacheServers, memoryBytes, pidsOf, withClient } from './cache-servers.ts'
+import { type CacheSystem, memoryBytes, pidsOf, withClient } from '../../systems/system.ts'
 
 /** The mix draws from this many times the keys that fit. With a million entries, about one read in seven then misses. */
 export const KEYS_PER_ENTRY = 8
@@ -19,7 +19,7 @@ export const entryBytes = (valueBytes: number): number => KEY_BYTES + valueBytes
 
 /** Writes the first `keys` keys as fast as the servers accept them, and resolves with the time that this took. */
 export function fill(
-  servers: CacheServers,
+  servers: CacheSystem,
   keys: number,
   valueBytes: number,
   ttlMs?: () => number,
@@ -92,7 +92,7 @@ export interface LoadFigures {
 
 /** Runs a load for `warm` seconds, and then measures it for `seconds`. */
 export async function measureLoad(
-  servers: CacheServers,
+  servers: CacheSystem,
   operation: Operation,
   { inFlight, warm, seconds }: LoadTimes,
 ): Promise<LoadFigures> {

@@ -3,10 +3,10 @@ import { waitFor } from '@quorate/harness'
 import { type CacheClient, writerOf } from '../../load/cache-client.ts'
 import { KEY_BYTES } from '../../load/keys.ts'
 import type { Build } from '../../quorate/build.ts'
-import { withClient } from '../full/cache-servers.ts'
+import { QuorateSystem, SHARD_BYTES_MIN } from '../../systems/quorate.ts'
+import { RedisSystem } from '../../systems/redis.ts'
+import { withClient } from '../../systems/system.ts'
 import { entryBytes } from '../full/loads.ts'
-import { QuorateNodes, SHARD_BYTES_MIN } from '../full/quorate-nodes.ts'
-import { ValkeyServer } from '../full/valkey-server.ts'
 import { replay, type ReplayResult, type ReplayTarget } from './replay.ts'
 import type { Trace } from './trace-file.ts'
 
@@ -39,7 +39,7 @@ export async function replayOnNode(
   const overheadBytes = entryBytes(0) - KEY_BYTES + nameOf(0, capacity).length
   const valueBytes = Math.max(VALUE_BYTES_MIN, Math.ceil(SHARD_BYTES_MIN / capacity) - overheadBytes)
   const maxBytes = capacity * (overheadBytes + valueBytes)
-  const node = await QuorateNodes.open({ build, directory, nodes: 1, shards: 1, maxBytes })
+  const node = await QuorateSystem.createCache({ build, directory, nodes: 1, shards: 1, maxBytes })
   const regulate = async (): Promise<number> => {
     let entries = 0
     await waitFor(async () => {
@@ -49,7 +49,7 @@ export async function replayOnNode(
     return entries
   }
   try {
-    await node.start({
+    await node.startNodes({
       flags: {
         memory: Math.round(maxBytes * memoryFraction),
         'checkpoint-log-bytes': Math.round(maxBytes / CHECKPOINTS_PER_CACHE),
@@ -60,7 +60,7 @@ export async function replayOnNode(
       replay(trace, capacity, { access: accessOf(client, valueBytes, capacity), regulate }),
     )
   } finally {
-    await node.end()
+    await node.kill()
   }
 }
 
@@ -70,11 +70,14 @@ export async function replayOnValkey(
   policy: 'lru' | 'lfu',
   fakeTimeLibrary: string,
 ): Promise<ReplayResult> {
-  const valkey = await ValkeyServer.start(
-    directory,
-    { 'maxmemory-policy': `allkeys-${policy}`, hz: 500 },
-    { LD_PRELOAD: fakeTimeLibrary, FAKETIME: `+0 x${VALKEY_CLOCK_SPEED}`, FAKETIME_DONT_FAKE_MONOTONIC: '1' },
-  )
+  const valkey = await RedisSystem.start('valkey', directory, {
+    flags: { 'maxmemory-policy': `allkeys-${policy}`, hz: 500 },
+    environment: {
+      LD_PRELOAD: fakeTimeLibrary,
+      FAKETIME: `+0 x${VALKEY_CLOCK_SPEED}`,
+      FAKETIME_DONT_FAKE_MONOTONIC: '1',
+    },
+  })
   // Valkey limits only bytes, so its limit is corrected after each batch by half of the difference in entries.
   let limitBytes: number | undefined
   const regulate = async (): Promise<number> => {
@@ -90,7 +93,7 @@ export async function replayOnValkey(
       replay(trace, capacity, { access: accessOf(client, VALKEY_VALUE_BYTES, capacity), regulate }),
     )
   } finally {
-    await valkey.end()
+    await valkey.kill()
   }
 }
 

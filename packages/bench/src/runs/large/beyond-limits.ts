@@ -1,7 +1,7 @@
 // The calls that exceed one limit each (docs/operations/limits.md, "Limits of Redis commands"), and the refusals that they must get.
 import type { Redis } from 'ioredis'
 import type { CacheClient } from '../../load/cache-client.ts'
-import { MIB } from '../full/cache-servers.ts'
+import { MIB } from '../../systems/system.ts'
 
 export interface CallContext {
   readonly redis: Redis

@@ -1,9 +1,9 @@
 // Starts nodes as if each had a container of its own.
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
-import type { StartOptions } from '../../quorate/cluster.ts'
-import { MIB } from '../full/cache-servers.ts'
-import { containerOptions } from '../full/quorate-nodes.ts'
+import type { StartOptions } from '../../systems/quorate.ts'
+import { MIB } from '../../systems/system.ts'
+import { containerOptions } from '../full/start-options.ts'
 
 /**
  * In a real container, V8 limits its heap to half of the memory, and collects garbage sooner. Without that limit, the garbage of large calls

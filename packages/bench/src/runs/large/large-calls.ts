@@ -2,25 +2,15 @@
 //
 // The run fails if a measured step fails, or if a call that exceeds a limit fails without naming that limit.
 import { setTimeout as sleep } from 'node:timers/promises'
-import path from 'node:path'
-import {
-  JobBacklog,
-  checkRun,
-  count,
-  HarnessUsageError,
-  type NamedRun,
-  optional,
-  startServers,
-  text,
-  toggle,
-} from '@quorate/harness'
+import { JobBacklog, checkRun, count, type NamedRun, optional, text, toggle } from '@quorate/harness'
 import { Redis } from 'ioredis'
 import type { CacheClient } from '../../load/cache-client.ts'
 import { thisBuild } from '../../quorate/build.ts'
-import { redisPackages, syncedRedis } from '../../systems/redis.ts'
-import { MIB, withClient } from '../full/cache-servers.ts'
+import { QuorateSystem } from '../../systems/quorate.ts'
+import { redisPackages, RedisSystem, syncFlags } from '../../systems/redis.ts'
+import { MIB, withClient } from '../../systems/system.ts'
 import { MemoryPeak } from '../full/memory-peak.ts'
-import { QuorateNodes } from '../full/quorate-nodes.ts'
+import { choose } from '../list-flags.ts'
 import { ResultTable } from '../result-table.ts'
 import { callsBeyondLimits } from './beyond-limits.ts'
 import { inContainer } from './container.ts'
@@ -53,10 +43,7 @@ export const largeCalls: NamedRun = checkRun({
   },
   packages: redisPackages,
   check: async ({ only, ...options }, directory) => {
-    const names = only.split(',')
-    const unknown = names.find((name) => !NAMES.includes(name))
-    if (unknown !== undefined)
-      throw new HarnessUsageError(`--only: "${unknown}" is none of ${NAMES.join(', ')}`)
+    const names = choose('--only', only, NAMES)
     const chosen = Object.entries(steps).filter(([name]) => names.includes(name))
     const beyond = Object.entries(callsBeyondLimits).filter(
       ([name]) => names.includes(name) || names.includes(ALL_BEYOND),
@@ -74,21 +61,26 @@ async function measure(
   { restart, container, ...sizes }: MeasureOptions,
   directory: string,
 ): Promise<string[]> {
-  const nodes = await QuorateNodes.open({ build: thisBuild(), directory, nodes: 3, maxBytes: 4_096 * MIB })
-  const redis = await startServers(syncedRedis, 1, path.join(directory, 'redis'))
+  const nodes = await QuorateSystem.createCache({
+    build: thisBuild(),
+    directory,
+    nodes: 3,
+    maxBytes: 4_096 * MIB,
+  })
+  const redis = await RedisSystem.start('redis', directory, { flags: syncFlags })
   const options = inContainer(container, directory)
   const table = new ResultTable(HEADER)
   const failures: string[] = []
   try {
-    await nodes.start(options)
+    await nodes.startNodes(options)
     for (const [name, step] of chosen) {
-      const redisMs = await inEmptyDatabase(redis.endpoints[0] ?? '', 1, sizes, async (context) => {
+      const redisMs = await inEmptyDatabase(redis.redisAddress, 1, sizes, async (context) => {
         await step.prepare?.(context)
         return (await timed(step, context)).ms
       })
       await inEmptyDatabase(nodes.redisAddress, DATABASE, sizes, async (context) => {
         await step.prepare?.(context)
-        if (restart) await nodes.stop().then(() => nodes.start(options))
+        if (restart) await nodes.stop().then(() => nodes.startNodes(options))
         const { ms, remark, otherMs, peakBytes, elections } = await observe(nodes, step, context)
         table.add(name, ms, redisMs, otherMs, peakBytes / MIB, elections, remark)
         if (Number.isNaN(ms)) failures.push(`${name}: ${remark}`)
@@ -97,7 +89,7 @@ async function measure(
       })
     }
   } finally {
-    await Promise.all([nodes.end(), redis.kill()])
+    await Promise.all([nodes.kill(), redis.kill()])
   }
   table.print('three nodes, --max-bytes 4GiB')
   return failures
@@ -140,7 +132,7 @@ interface Observation extends Awaited<ReturnType<typeof timed>> {
   readonly elections: number
 }
 
-function observe(nodes: QuorateNodes, step: Step, context: StepContext): Promise<Observation> {
+function observe(nodes: QuorateSystem, step: Step, context: StepContext): Promise<Observation> {
   return withClient(nodes, async (other) => {
     const key = await nodes.keyOfOtherShard(`{${DATABASE}}`)
     await other.write(key, Buffer.of(0))

@@ -2,9 +2,9 @@
 import { isDeepStrictEqual } from 'node:util'
 import { Redis } from 'ioredis'
 import { thisBuild } from '../../quorate/build.ts'
-import { MIB, withClient } from '../full/cache-servers.ts'
+import { QuorateSystem, SHARD_BYTES_MIN } from '../../systems/quorate.ts'
+import { MIB, withClient } from '../../systems/system.ts'
 import { MemoryPeak } from '../full/memory-peak.ts'
-import { QuorateNodes, SHARD_BYTES_MIN } from '../full/quorate-nodes.ts'
 import { ResultTable } from '../result-table.ts'
 import { ARGUMENT_BYTES, type CallBeyondLimit, type CallContext } from './beyond-limits.ts'
 import { inContainer } from './container.ts'
@@ -35,14 +35,14 @@ export async function checkRefusals(
   for (const { evicts, maxBytes, db } of CLUSTERS) {
     const chosen = calls.filter(([, { isEvictable = false }]) => isEvictable === evicts)
     if (chosen.length === 0) continue
-    const nodes = await QuorateNodes.open({ build: thisBuild(), directory, nodes: 3, maxBytes })
+    const nodes = await QuorateSystem.createCache({ build: thisBuild(), directory, nodes: 3, maxBytes })
     // Without reconnection, a call fails if the node ends its connection.
     const redis = new Redis(`redis://${nodes.redisAddress}/${db}`, {
       lazyConnect: true,
       retryStrategy: () => null,
     })
     try {
-      await nodes.start(inContainer(containerMib, directory))
+      await nodes.startNodes(inContainer(containerMib, directory))
       await withClient(nodes, async (native) => {
         // The first write of a client opens a session, which would count as a change.
         await Promise.all([redis.set('value', ''), native.write('value', Buffer.of(0))])
@@ -55,7 +55,7 @@ export async function checkRefusals(
       })
     } finally {
       redis.disconnect()
-      await nodes.end()
+      await nodes.kill()
     }
   }
   table.print('one call beyond each limit, on three nodes')
@@ -63,7 +63,7 @@ export async function checkRefusals(
 }
 
 async function observe(
-  nodes: QuorateNodes,
+  nodes: QuorateSystem,
   call: CallBeyondLimit,
   context: CallContext,
 ): Promise<{ refusal: Refusal; ms: number; peakBytes: number; faults: string[] }> {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import type { JobBacklog } from '@quorate/harness'
 import type { Redis } from 'ioredis'
-import { MIB } from '../full/cache-servers.ts'
+import { MIB } from '../../systems/system.ts'
 
 export interface StepContext {
   readonly redis: Redis

@@ -1,13 +1,12 @@
 // A cluster on emulated cores, with its clients.
-import { mkdtempSync, readFileSync } from 'node:fs'
-import path from 'node:path'
+import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Cache, connect } from '@quorate/client'
-import { cpuMsOf, type Flags, HarnessUsageError, type QuorateCluster, waitFor } from '@quorate/harness'
+import { cpuMsOf, HarnessUsageError, type QuorateCluster, waitFor } from '@quorate/harness'
 import { type LeaderPolicy, META_GROUP } from '@quorate/protocol'
 import { BenchChild } from '../../bench-child.ts'
 import type { Build } from '../../quorate/build.ts'
-import { openCluster, READY_TIMEOUT_MS } from '../../quorate/cluster.ts'
+import { QuorateSystem } from '../../systems/quorate.ts'
 import type { Emulation } from './emulation.ts'
 import { type Load, LOADS } from './results.ts'
 import { movedShards, type Placement } from './settling.ts'
@@ -37,20 +36,11 @@ export function parseSizes(given: string): number[] {
   return sizes
 }
 
-/** Starts a cluster that was opened with the emulation's `serverEnvironment`. Each node sees an idle machine of its own. */
-export function startEmulatedNodes(
-  cluster: QuorateCluster,
-  emulation: Emulation,
-  flags: Flags = {},
-): Promise<void> {
-  for (const machine of cluster.machines)
-    cluster.install(machine, {
-      nodeArguments: ['--import', idleMachine.href],
-      flags: { ...flags, labels: `host=${machine.name}` },
-    })
+/** Starts a cluster that was created with the emulation's `serverEnvironment`. Each node sees an idle machine of its own. */
+export function startEmulatedNodes(system: QuorateSystem, emulation: Emulation): Promise<void> {
   // Nodes that compete for the real cores would miss heartbeats on a real clock. A slow clock does not slow their work.
-  emulation.unthrottle(cluster.machines.length / COPIES)
-  return cluster.start(READY_TIMEOUT_MS)
+  emulation.unthrottle(system.machines.length / COPIES)
+  return system.startNodes({ nodeArguments: ['--import', idleMachine.href], hasOwnHosts: true })
 }
 
 export class EmulatedCluster {
@@ -69,18 +59,12 @@ export class EmulatedCluster {
 
   /** Resolves with a warm and idle cluster. After a failure, its processes end with this process. */
   static async start(spec: ClusterSpec): Promise<EmulatedCluster> {
-    const { emulation, build, nodes, shards, clientsPerNode } = spec
-    const cluster = await openCluster({
-      nodes,
-      shards,
-      directory: mkdtempSync(path.join(spec.directory, `${nodes}-nodes-`)),
-      launcher: build.launcher,
-      environment: emulation.serverEnvironment,
-    })
+    const { emulation, build, directory, nodes, shards, clientsPerNode } = spec
+    const environment = emulation.serverEnvironment
+    const cluster = await QuorateSystem.create({ build, directory, nodes, shards, environment })
     await startEmulatedNodes(cluster, emulation)
-    const { endpoints } = cluster
+    const { endpoints, destination } = cluster
     const started = new EmulatedCluster(spec, cluster, await connect(endpoints, { timeout: TIMEOUT_MS }))
-    const destination = { endpoints, module: build.client, access: {} }
     await started.#clients.request({ do: 'connect', destination, clients: clientsPerNode * nodes })
     await started.#warmUp()
     return started

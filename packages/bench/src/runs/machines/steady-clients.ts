@@ -1,6 +1,7 @@
 // The clients of one emulated cluster, in a child process. Each has one operation in flight, and their load goes on between commands.
+import type { QuorateDestination } from '../../load/cache-client.ts'
 import { everyKeyOnce, type NextKey, randomKeys } from '../../load/keys.ts'
-import { connectQuorate, type QuorateDestination, type Target, type TargetLoad } from '../../load/target.ts'
+import { connectQuorate, type Target, type TargetLoad } from '../../load/target.ts'
 import type { Load } from './results.ts'
 
 const KEYS = 6_000

@@ -1,8 +1,7 @@
 // The clusters and helpers that all measurements of the `near` run share.
-import type { NodeStatus } from '@quorate/node'
-import path from 'node:path'
 import type { QuorateCluster } from '@quorate/harness'
-import { startCluster } from '../../quorate/cluster.ts'
+import type { NodeStatus } from '@quorate/node'
+import { startCluster } from '../../systems/quorate.ts'
 import { NearBenchClient, TIMEOUT_MS } from './clients.ts'
 
 /** The clusters have one shard, so that one fault hits every key. */
@@ -28,8 +27,7 @@ export class NearBenchClusters {
   async cluster(isNear: boolean): Promise<QuorateCluster> {
     const known = this.#clusters.get(isNear)
     if (known !== undefined) return known
-    const directory = path.join(this.#directory, isNear ? 'near' : 'plain')
-    const cluster = await startCluster({ shards: 1, directory })
+    const cluster = await startCluster({ shards: 1, directory: this.#directory })
     this.#clusters.set(isNear, cluster)
     if (isNear) {
       // Use a near cache once up front, because the first grant waits for a log entry, which would distort a measurement.

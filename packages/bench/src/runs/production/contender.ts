@@ -1,23 +1,21 @@
 // One system during one round. It starts its processes when it first needs them, and again after they were stopped.
-import { mkdtempSync, rmSync } from 'node:fs'
-import path from 'node:path'
-import type { Deployment, Site } from './deployment.ts'
+import { progress } from '@quorate/harness'
+import { becomeIdle } from '../../host.ts'
+import type { Loader } from '../../load/loader.ts'
+import { KEY_PREFIX, warmSecondsOf } from '../../load/workloads.ts'
+import { QuorateSystem } from '../../systems/quorate.ts'
+import { startLoader, type System } from '../../systems/system.ts'
 import { measure, type Plan } from './measure.ts'
 import type { Figures, Result } from './results.ts'
-import { warmSecondsOf, type Workload } from './workloads.ts'
+import type { Subject } from './subjects.ts'
 
-export interface Subject {
-  readonly identity: Pick<Result, 'system' | 'nodes' | 'policy'>
-  /** The least warm-up of new processes. */
-  readonly settleSeconds: number
-  readonly deploy: (site: Site, workload: Workload) => Promise<Deployment>
-}
+const IDLE_TIMEOUT_MS = 20_000
 
 export class Contender {
   readonly subject: Subject
   readonly #directory: string
-  readonly #endings: (() => unknown)[] = []
-  #deployment: Deployment | undefined
+  #system: System | undefined
+  #loader: Loader | undefined
 
   constructor(subject: Subject, directory: string) {
     this.subject = subject
@@ -25,35 +23,36 @@ export class Contender {
   }
 
   async measure(plan: Plan): Promise<Figures & Pick<Result, 'version' | 'warmSeconds'>> {
-    const settleSeconds = this.#deployment === undefined ? this.subject.settleSeconds : 0
+    const { emulation } = plan
+    const settleSeconds = this.#system === undefined ? this.subject.settleSeconds : 0
     const warmSeconds = warmSecondsOf(plan.workload, Math.max(plan.warmSeconds, settleSeconds))
-    const deployment = (this.#deployment ??= await this.#deploy(plan))
+    const system = (this.#system ??= await this.subject.start(this.#directory, emulation))
+    const loader = (this.#loader ??= await startLoader(system, this.#directory, emulation?.clientEnvironment))
     try {
       return {
-        version: deployment.version,
+        version: system.version,
         warmSeconds,
-        ...(await measure(deployment, { ...plan, warmSeconds })),
+        ...(await measure(system, loader, { ...plan, warmSeconds })),
       }
     } catch (error) {
-      throw deployment.machines.find(({ running }) => !running)?.unexpectedExitError() ?? error
+      throw system.machines.find(({ running }) => !running)?.unexpectedExitError() ?? error
     }
   }
 
-  /** Leaves no keys for the next row, and no work for the cores. */
-  clear(): Promise<void> {
-    return this.#deployment?.clear?.() ?? this.stop()
+  /** Leaves no keys for the next row, and no work for the cores. Only Quorate keeps its processes, because they need long to warm up. */
+  async clear(): Promise<void> {
+    const system = this.#system
+    if (!(system instanceof QuorateSystem)) return this.stop()
+    await system.asOperator((cache) => cache.keyspace(KEY_PREFIX).clear())
+    // Compactions would otherwise take the cores from the system whose turn is next.
+    const areIdle = await Promise.all(system.machines.map(({ pids }) => becomeIdle(pids, IDLE_TIMEOUT_MS)))
+    if (areIdle.includes(false))
+      progress(`a node is still busy after ${IDLE_TIMEOUT_MS / 1_000} s without load`)
   }
 
   async stop(): Promise<void> {
-    for (const end of this.#endings.splice(0).toReversed()) await end()
-    // The logs stay, because they explain a failed run.
-    for (const { disk } of this.#deployment?.machines ?? [])
-      rmSync(disk.directory, { recursive: true, force: true, maxRetries: 3 })
-    this.#deployment = undefined
-  }
-
-  #deploy({ workload, emulation }: Plan): Promise<Deployment> {
-    const directory = mkdtempSync(path.join(this.#directory, `${this.subject.identity.system}-`))
-    return this.subject.deploy({ directory, emulation, defer: (end) => this.#endings.push(end) }, workload)
+    await this.#loader?.close()
+    await this.#system?.kill()
+    this.#loader = this.#system = undefined
   }
 }

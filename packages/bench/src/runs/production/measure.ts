@@ -1,12 +1,14 @@
-// Runs one row on one deployment, on real or emulated cores.
+// Runs one row on one system, on real or emulated cores.
 import assert from 'node:assert/strict'
 import { cpuMsOf } from '@quorate/harness'
+import type { Loader } from '../../load/loader.ts'
+import type { Workload } from '../../load/workloads.ts'
+import { QuorateSystem } from '../../systems/quorate.ts'
+import { pidsOf, type System } from '../../systems/system.ts'
 import type { Emulation } from '../machines/emulation.ts'
 import type { Round } from '../machines/results.ts'
 import { factorFor, firstFactorFor, observe, type Observed } from '../machines/rounds.ts'
-import type { Deployment } from './deployment.ts'
 import type { Figures } from './results.ts'
-import type { Workload } from './workloads.ts'
 
 /** Only the end of a warm-up is throttled, so that the queues fill. The rest runs as fast as the real cores allow. */
 const THROTTLED_WARM_SECONDS = 2
@@ -26,27 +28,26 @@ export interface Plan {
   readonly factor: number | undefined
 }
 
-export async function measure(deployment: Deployment, plan: Plan): Promise<Figures> {
+export async function measure(system: System, loader: Loader, plan: Plan): Promise<Figures> {
   const { workload, seed, warmSeconds, seconds, emulation } = plan
-  const { machines, clientsPid } = deployment
-  assert(clientsPid !== null, 'the load generator did not start')
-  const nodePids = machines.flatMap(({ pids }) => pids)
-  const watch = watcherOf({ nodePids, clientsPid, countOperations: () => deployment.step('count') }, plan)
+  const nodePids = pidsOf(system)
+  // On a real clock, the first writes would stall the nodes, which then transfer no leaders for a while.
+  emulation?.unthrottle(firstFactorFor(nodePids.length))
+  await loader.startWorkload(workload, seed, warmSeconds + seconds)
+  const clientsPid = loader.pid ?? assert.fail('the load generator did not start')
+  const watch = watcherOf({ nodePids, clientsPid, countOperations: () => loader.step('count') }, plan)
   const sample = async (step: 'reset' | 'count') => ({
-    ...(await deployment.step(step)),
+    ...(await loader.step(step)),
     nodesCpuMs: cpuMsOf(nodePids),
     clientsCpuMs: cpuMsOf([clientsPid]),
   })
-  // On a real clock, the first writes would stall the nodes, which then transfer no leaders for a while.
-  emulation?.unthrottle(firstFactorFor(nodePids.length))
-  await deployment.start(workload, seed, warmSeconds + seconds)
   await watch(warmSeconds - THROTTLED_WARM_SECONDS, false)
   await watch(Math.min(warmSeconds, THROTTLED_WARM_SECONDS), true)
   const before = await sample('reset')
   const samples = await watch(seconds, true)
   const after = await sample('count')
   // The calls in flight count for latencies and failures. For the rate, they would flatter a system that has a backlog.
-  const { failed, dropped, p50Ms, p99Ms, maxMs } = await deployment.step('stop')
+  const { failed, dropped, p50Ms, p99Ms, maxMs } = await loader.step('stop')
   emulation?.unthrottle(emulation.factor)
   const elapsedMs = after.atMs - before.atMs
   return {
@@ -58,7 +59,7 @@ export async function measure(deployment: Deployment, plan: Plan): Promise<Figur
     maxMs,
     nodeCores: (after.nodesCpuMs - before.nodesCpuMs) / elapsedMs,
     clientCores: (after.clientsCpuMs - before.clientsCpuMs) / elapsedMs,
-    leaders: (await deployment.leaders?.()) ?? [],
+    leaders: system instanceof QuorateSystem ? await system.leaders() : [],
     samples,
   }
 }

@@ -17,13 +17,14 @@ import {
   UnsupportedEnvironmentError,
 } from '@quorate/harness'
 import { backgroundCpuLoad, diskBackedDirectory } from '../../host.ts'
+import { CREDIT, withShortTtl, type Workload, WORKLOADS } from '../../load/workloads.ts'
 import { besideFlag } from '../full/subjects.ts'
 import { choose, readJsonLines } from '../list-flags.ts'
 import { COPIES, parseSizes } from '../machines/emulated-cluster.ts'
 import { Emulation } from '../machines/emulation.ts'
 import { formatPercents } from '../machines/results.ts'
 import { drawChart } from './chart.ts'
-import { Contender, type Subject } from './contender.ts'
+import { Contender } from './contender.ts'
 import type { Plan } from './measure.ts'
 import {
   flawsOf,
@@ -34,8 +35,7 @@ import {
   type Result,
   SYSTEMS,
 } from './results.ts'
-import { selectSubjects } from './subjects.ts'
-import { CREDIT, withShortTtl, type Workload, WORKLOADS } from './workloads.ts'
+import { selectSubjects, type Subject } from './subjects.ts'
 
 const ROWS = WORKLOADS.map(({ row }) => String(row))
 const CARRIED = `A row is carried if no call fails or is dropped, and p99, counted from when a call was due, is under ${P99_MS_LIMIT} ms.`
@@ -104,7 +104,7 @@ export const production: NamedRun = checkRun({
       workloads: rows
         .flatMap((wanted) => WORKLOADS.filter(({ row }) => row === wanted))
         .map((workload) => withShortTtl(workload, values.shortTtl)),
-      subjects: await selectSubjects({ ...values, systems, sizes: sizes ?? [COPIES], policy }, directory),
+      subjects: selectSubjects({ ...values, systems, sizes: sizes ?? [COPIES], policy }),
       emulation: emulated ? new Emulation(directory, values.syncMs) : undefined,
     }
     printLine(`background CPU load: ${formatPercents((await backgroundCpuLoad()) ?? 0)}`)

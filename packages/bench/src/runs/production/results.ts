@@ -1,11 +1,11 @@
 // The results of `run production`: whether they are valid and carried, and how they are printed.
 import { formatTable } from '@quorate/harness'
 import type { LeaderPolicy } from '@quorate/protocol'
+import type { Report } from '../../load/loader.ts'
+import type { Workload } from '../../load/workloads.ts'
 import { median } from '../../measurement.ts'
 import { emulationFlawsOf, type Round } from '../machines/results.ts'
 import { formatQuantity } from '../stat.ts'
-import type { Report } from './clients.ts'
-import type { Workload } from './workloads.ts'
 
 export const SYSTEMS = ['this', 'other', 'redis', 'etcd'] as const
 export type SystemName = (typeof SYSTEMS)[number]

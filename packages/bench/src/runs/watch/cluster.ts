@@ -1,10 +1,10 @@
 // A cluster for the `watch` run, with its writers. One shard holds the watched keys, while the other is written at full speed.
 import { type Cache, connect } from '@quorate/client'
+import { cpuMsOf, type QuorateCluster } from '@quorate/harness'
 import type { NodeStatus } from '@quorate/node'
 import { encodeKey, slotOf } from '@quorate/protocol'
-import { cpuMsOf, type QuorateCluster } from '@quorate/harness'
 import { timeAtRate } from '../../load/open-loop.ts'
-import { startCluster } from '../../quorate/cluster.ts'
+import { startCluster } from '../../systems/quorate.ts'
 import { TIMEOUT_MS } from '../near/clients.ts'
 import { PREFIX, stampedValue } from './watcher-pool.ts'
 

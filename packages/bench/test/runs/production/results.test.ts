@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { expect, it } from 'vitest'
+import { WORKLOADS } from '../../../src/load/workloads.ts'
 import type { Round } from '../../../src/runs/machines/results.ts'
 import { drawChart } from '../../../src/runs/production/chart.ts'
 import { flawsOf, formatResults, isCarried, type Result } from '../../../src/runs/production/results.ts'
-import { WORKLOADS } from '../../../src/runs/production/workloads.ts'
 
 const sample: Round = {
   rate: 1_000,

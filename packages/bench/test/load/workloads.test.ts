@@ -7,7 +7,7 @@ import {
   withShortTtl,
   type Workload,
   WORKLOADS,
-} from '../../../src/runs/production/workloads.ts'
+} from '../../src/load/workloads.ts'
 
 const CALLS = 10_000
 const rowOf = (wanted: number): Workload => WORKLOADS.find(({ row }) => row === wanted) ?? assert.fail()

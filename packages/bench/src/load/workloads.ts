@@ -3,8 +3,8 @@
 // The figures are from Juncheng Yang, Yao Yue and Rashmi Vinayak, "A large scale analysis of hundreds of in-memory cache clusters at
 // Twitter" (OSDI 2020): https://github.com/twitter/cache-trace/blob/master/stat/2020Mar.md, under CC BY 4.0
 // (https://creativecommons.org/licenses/by/4.0/). Shares and exponents are rounded to two decimals.
-import { randomGaps } from '../../load/schedule.ts'
-import { skewedNumbers, xorshift32 } from '../../load/keys.ts'
+import { skewedNumbers, xorshift32 } from './keys.ts'
+import { randomGaps } from './schedule.ts'
 
 export const CREDIT: string = `The requests are generated from averages of Twitter's caches; no trace is replayed. The averages are by Juncheng Yang, Yao Yue
 and Rashmi Vinayak (OSDI 2020; github.com/twitter/cache-trace, stat/2020Mar.md; CC BY 4.0).`

@@ -44,7 +44,7 @@ type report struct {
 	Completed int     `json:"completed"`
 	Failed    int     `json:"failed"`
 	Dropped   int     `json:"dropped"`
-	// Only the answer to `stop` has the latencies.
+	// Only the answers to `report` and `stop` have the latencies, because sorting them stalls the load.
 	P50Ms float64 `json:"p50Ms,omitempty"`
 	P99Ms float64 `json:"p99Ms,omitempty"`
 	MaxMs float64 `json:"maxMs,omitempty"`
@@ -179,7 +179,7 @@ func (load *replay) answer(command string) report {
 	}
 	answer := load.counts
 	answer.AtMs = load.nowMs()
-	if all := load.latencies; command == "stop" && len(all) > 0 {
+	if all := load.latencies; (command == "report" || command == "stop") && len(all) > 0 {
 		sort.Float64s(all)
 		at := func(share float64) float64 { return all[int(math.Ceil(float64(len(all))*share))-1] }
 		answer.P50Ms, answer.P99Ms, answer.MaxMs = at(0.5), at(0.99), at(1)

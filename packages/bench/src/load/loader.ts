@@ -36,8 +36,8 @@ export interface LineResult {
   readonly leader?: number
 }
 
-/** The steps of a workload. `reset` begins to count anew. `stop` waits for the calls in flight. */
-export type Step = 'count' | 'reset' | 'stop'
+/** The steps of a workload. `reset` begins to count anew, and `stop` waits for the calls in flight. Only `report` and `stop` need latencies. */
+export type Step = 'count' | 'report' | 'reset' | 'stop'
 
 /** The calls of a workload that have ended since its start or the last `reset`. `failed` does not include `dropped`. */
 export interface Report {

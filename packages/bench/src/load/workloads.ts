@@ -16,7 +16,7 @@ export const KEY_PREFIX = 'k:'
 /** The popular keys, which are written beforehand. The real working sets are mostly larger. */
 const PRELOADED_MAX = { keys: 50_000, bytes: 50_000_000 }
 export const PRELOADED_TTL_SECONDS = 3_600
-/** A measurement waits until keys expire if they live for at most this long. */
+/** `--short-ttl` shortens a time to live of at most this length. */
 const SHORT_TTL_SECONDS_MAX = 30
 
 export interface Workload {
@@ -62,6 +62,9 @@ export const WORKLOADS: readonly Workload[] = TABLE.map(
   }),
 )
 
+export const preloadedKeysOf = ({ valueBytes }: Workload): number =>
+  Math.min(PRELOADED_MAX.keys, Math.floor(PRELOADED_MAX.bytes / valueBytes))
+
 interface Requests {
   readonly preloaded: readonly string[]
   readonly nextGapMs: () => number
@@ -69,8 +72,8 @@ interface Requests {
 }
 
 export function requestsOf(workload: Workload, seed: number): Requests {
-  const { keyBytes, valueBytes, perSecond, writeShare, newKeyShare, missShare, zipfExponent } = workload
-  const count = Math.min(PRELOADED_MAX.keys, Math.floor(PRELOADED_MAX.bytes / valueBytes))
+  const { keyBytes, perSecond, writeShare, newKeyShare, missShare, zipfExponent } = workload
+  const count = preloadedKeysOf(workload)
   const nameOf = (number: number): string =>
     KEY_PREFIX + number.toString(36).padStart(keyBytes - KEY_PREFIX.length, '0')
   const preloaded = Array.from({ length: count }, (_, number) => nameOf(number))
@@ -92,11 +95,7 @@ export function requestsOf(workload: Workload, seed: number): Requests {
   }
 }
 
-/** Prolongs the warm-up of a row with a short time to live, until keys expire as fast as they are written. */
-export const warmSecondsOf = ({ ttlSeconds }: Workload, wanted: number): number =>
-  ttlSeconds <= SHORT_TTL_SECONDS_MAX ? Math.max(wanted, ttlSeconds + 1) : wanted
-
-/** Shortens only a time to live for which the warm-up waits. As many keys expire in a second, but the cache holds fewer. */
+/** Shortens the time to live of rows 15 and 37. As many keys expire in a second, but the cache holds fewer. */
 export const withShortTtl = (workload: Workload, seconds: number = Infinity): Workload =>
   workload.ttlSeconds <= SHORT_TTL_SECONDS_MAX
     ? { ...workload, ttlSeconds: Math.min(seconds, workload.ttlSeconds) }

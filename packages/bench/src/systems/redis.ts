@@ -88,6 +88,10 @@ export class RedisSystem implements CacheSystem {
     return this.#admin.dbsize()
   }
 
+  async evictions(): Promise<number> {
+    return (await this.counters()).evictions
+  }
+
   async counters(): Promise<CacheCounters> {
     const info = await this.#admin.info('everything')
     return {

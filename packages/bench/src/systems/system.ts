@@ -16,6 +16,8 @@ export interface System {
   readonly version: string
   readonly machines: readonly Machine[]
   readonly destination: Destination
+  /** Returns the entries evicted since the start. Absent if the system never evicts. */
+  evictions?(): Promise<number>
   /** Kills the servers, and deletes their data. */
   kill(): Promise<void>
 }

@@ -1,13 +1,6 @@
 import assert from 'node:assert/strict'
 import { expect, it } from 'vitest'
-import {
-  KEY_PREFIX,
-  requestsOf,
-  warmSecondsOf,
-  withShortTtl,
-  type Workload,
-  WORKLOADS,
-} from '../../src/load/workloads.ts'
+import { KEY_PREFIX, requestsOf, withShortTtl, type Workload, WORKLOADS } from '../../src/load/workloads.ts'
 
 const CALLS = 10_000
 const rowOf = (wanted: number): Workload => WORKLOADS.find(({ row }) => row === wanted) ?? assert.fail()
@@ -51,9 +44,6 @@ it('the seed decides the requests and their times', () => {
   expect(other).not.toEqual(first)
 })
 
-it('only rows 15 and 37 wait until keys expire, and only their time to live can be shortened', () => {
-  const rows = [4, 15, 37].map(rowOf)
-  expect(rows.map((row) => warmSecondsOf(withShortTtl(row), 5))).toEqual([5, 31, 21])
-  expect(rows.map((row) => warmSecondsOf(row, 25))).toEqual([25, 31, 25])
-  expect(rows.map((row) => withShortTtl(row, 25).ttlSeconds)).toEqual([60, 25, 20])
+it('only the time to live of rows 15 and 37 can be shortened', () => {
+  expect([4, 15, 37].map((row) => withShortTtl(rowOf(row), 25).ttlSeconds)).toEqual([60, 25, 20])
 })

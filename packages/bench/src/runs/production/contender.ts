@@ -2,11 +2,11 @@
 import { progress } from '@quorate/harness'
 import { becomeIdle } from '../../host.ts'
 import type { Loader } from '../../load/loader.ts'
-import { KEY_PREFIX, warmSecondsOf } from '../../load/workloads.ts'
+import { KEY_PREFIX } from '../../load/workloads.ts'
 import { QuorateSystem } from '../../systems/quorate.ts'
 import { startLoader, type System } from '../../systems/system.ts'
 import { measure, type Plan } from './measure.ts'
-import type { Figures, Result } from './results.ts'
+import type { Measured, Result } from './results.ts'
 import type { Subject } from './subjects.ts'
 
 const IDLE_TIMEOUT_MS = 20_000
@@ -22,18 +22,13 @@ export class Contender {
     this.#directory = directory
   }
 
-  async measure(plan: Plan): Promise<Figures & Pick<Result, 'version' | 'warmSeconds'>> {
+  async measure(plan: Plan): Promise<Measured & Pick<Result, 'version'>> {
     const { emulation } = plan
-    const settleSeconds = this.#system === undefined ? this.subject.settleSeconds : 0
-    const warmSeconds = warmSecondsOf(plan.workload, Math.max(plan.warmSeconds, settleSeconds))
+    const settleSeconds = this.#system === undefined ? this.subject.settleSeconds : null
     const system = (this.#system ??= await this.subject.start(this.#directory, emulation))
     const loader = (this.#loader ??= await startLoader(system, this.#directory, emulation?.clientEnvironment))
     try {
-      return {
-        version: system.version,
-        warmSeconds,
-        ...(await measure(system, loader, { ...plan, warmSeconds })),
-      }
+      return { version: system.version, ...(await measure(system, loader, plan, settleSeconds)) }
     } catch (error) {
       throw system.machines.find(({ running }) => !running)?.unexpectedExitError() ?? error
     }

@@ -30,6 +30,7 @@ import {
   flawsOf,
   formatResult,
   formatResults,
+  loadNameOf,
   P99_MS_LIMIT,
   placeOf,
   type Result,
@@ -55,15 +56,19 @@ export const production: NamedRun = checkRun({
   about:
     "measure loads generated from eight of Twitter's caches, in turns with another build, Redis and etcd",
   flags: {
-    rows: text('comma-separated rows, in their order', ROWS.join()),
+    rows: text(
+      `comma-separated rows, in their order, of ${WORKLOADS.map(loadNameOf).join(', ')}`,
+      ROWS.join(),
+    ),
     systems: optional(text(`comma-separated systems, of ${SYSTEMS.join(', ')} (default: all that can run)`)),
     beside: besideFlag,
     emulated: toggle('give each node an emulated core; all times are then emulated'),
     nodes: optional(text(`comma-separated sizes of Quorate's cluster (default: ${COPIES})`)),
     leaders: optional(text('auto, even or together (default: auto, and even on emulated cores)')),
     rounds: count('rounds of all rows, each with new processes', 3),
-    settle: count("seconds of warm-up for the first row of Quorate's processes", 30, 0),
-    warm: count('seconds of warm-up for each row; rows 15 and 37 also wait until keys expire', 10, 0),
+    settle: count("least seconds of warm-up for the first row of Quorate's processes", 30, 0),
+    warm: count('seconds of warm-up for each row, from when the cache is full or its keys expire', 30, 0),
+    steadyMax: count('wait for that state only in rows that should reach it within these seconds', 300, 0),
     seconds: count('timed seconds of each row', 30),
     shortTtl: optional(
       count('shorten the time to live of rows 15 and 37, and thus their warm-up, to these seconds', 1),
@@ -99,7 +104,6 @@ export const production: NamedRun = checkRun({
     if (process.platform !== 'linux') throw new UnsupportedEnvironmentError('the CPU times need Linux')
     const schedule: Schedule = {
       ...values,
-      warmSeconds: values.warm,
       directory: emulated ? directory : diskBackedDirectory(directory),
       workloads: rows
         .flatMap((wanted) => WORKLOADS.filter(({ row }) => row === wanted))
@@ -158,4 +162,4 @@ function report(results: readonly Result[], chart: string | undefined): string[]
 }
 
 const titleOf = (turn: Pick<Result, 'round' | 'workload' | 'system' | 'nodes' | 'cores'>): string =>
-  `round ${turn.round}, row ${turn.workload.row}, ${turn.system}, ${placeOf(turn)}`
+  `round ${turn.round}, row ${loadNameOf(turn.workload)}, ${turn.system}, ${placeOf(turn)}`

@@ -6,6 +6,7 @@ import type { Workload } from '../../load/workloads.ts'
 import { median } from '../../measurement.ts'
 import { emulationFlawsOf, type Round } from '../machines/results.ts'
 import { formatQuantity } from '../stat.ts'
+import type { CacheState } from './steady-state.ts'
 
 export const SYSTEMS = ['this', 'other', 'redis', 'etcd'] as const
 export type SystemName = (typeof SYSTEMS)[number]
@@ -17,6 +18,16 @@ export interface Figures extends Omit<Report, 'atMs' | 'completed'> {
   /** The CPU time of all threads of all servers, divided by the time. */
   readonly nodeCores: number
   readonly clientCores: number
+}
+
+/** Its own figures are those of the timed seconds. */
+export interface Measured extends Figures {
+  /** The whole time from the beginning of the load to the timed seconds. */
+  readonly warmSeconds: number
+  /** Absent in files of earlier versions. */
+  readonly state?: CacheState
+  /** The calls that ended in the first seconds, on real cores. `isCold` is false if the processes had served another row. */
+  readonly first?: Figures & { readonly seconds: number; readonly isCold: boolean }
   /** The number of shards that each of Quorate's nodes led at the end. */
   readonly leaders: readonly number[]
   /** Each timed second. */
@@ -24,7 +35,7 @@ export interface Figures extends Omit<Report, 'atMs' | 'completed'> {
 }
 
 /** One line of `--json`. */
-export interface Result extends Figures {
+export interface Result extends Measured {
   /** When the run began. Together with `round`, it identifies the results that were measured in turns. */
   readonly run: string
   readonly round: number
@@ -36,7 +47,6 @@ export interface Result extends Figures {
   /** Only for Quorate. */
   readonly policy?: LeaderPolicy
   readonly workload: Workload
-  readonly warmSeconds: number
 }
 
 export type Group = readonly [Result, ...Result[]]
@@ -50,7 +60,7 @@ export const flawsOf = ({ cores, samples }: Result): string[] =>
 
 export const isValid = (result: Result): boolean => flawsOf(result).length === 0
 
-export const medianOf = (group: Group, field: Exclude<keyof Figures, 'leaders' | 'samples'>): number =>
+export const medianOf = (group: Group, field: keyof Figures): number =>
   median(group.map((result) => result[field]))
 
 export function groupBy(results: readonly Result[], keyOf: (result: Result) => string | number): Group[] {
@@ -67,6 +77,12 @@ export const placeOf = ({ nodes, cores }: Pick<Result, 'nodes' | 'cores'>): stri
 
 export const nameOf = ({ system, version, policy = 'auto' }: Result): string =>
   `${system} ${version}${policy === 'auto' ? '' : `, ${policy}`}`
+
+/** Names a row by its number and its shape, such as `37 (20.1 kB, 37 % writes)`. */
+export function loadNameOf({ row, valueBytes, writeShare }: Workload): string {
+  const size = valueBytes < 1_000 ? `${valueBytes} B` : formatQuantity(valueBytes / 1_000, 'kB')
+  return `${row} (${size}, ${Math.round(100 * writeShare)} % writes)`
+}
 
 const rowOf = ({ workload }: Result): string => `${workload.row} ${workload.ttlSeconds}`
 const cpuUsOf = ({ nodeCores, served }: Figures): number => (1e6 * nodeCores) / served
@@ -96,12 +112,14 @@ const GAINS: Readonly<Record<string, (own: Result, other: Result) => number>> = 
 }
 
 export function formatResult(result: Result): string {
-  const { leaders, cores, samples } = result
+  const { leaders, cores, samples, state, warmSeconds, first } = result
   return [
+    `${state} after ${warmSeconds} s`,
     ...Object.entries(COLUMNS).map(([title, valueOf]) => `${title} ${cell(valueOf([result]))}`),
     ...(leaders.length > 0 ? [`leaders ${leaders.join(' ')}`] : []),
     ...(cores === 'emulated' ? [`factor ${cell(median(samples.map(({ factor }) => factor)))}`] : []),
     isCarried(result) ? 'carried' : 'not carried',
+    ...(first === undefined ? [] : [`p99 ms of the first ${first.seconds} s ${cell(first.p99Ms)}`]),
     ...flawsOf(result).map((flaw) => `INVALID: ${flaw}`),
   ].join('; ')
 }
@@ -114,21 +132,41 @@ export function formatResults(results: readonly Result[]): string {
         (a, b) => a.workload.row - b.workload.row || SYSTEMS.indexOf(a.system) - SYSTEMS.indexOf(b.system),
       )
       return [
-        `${placeOf(place[0])}: medians of the rounds, and sums of failed and dropped calls\n${figuresTable(sorted)}`,
+        `${placeOf(place[0])}: medians of the rounds, and sums of failed and dropped calls\n${figuresTable(sorted, 'state', ({ state = '-' }) => state)}`,
+        ...firstSecondsTable(sorted),
         ...gainsTable(sorted),
       ]
     })
     .join('\n\n')
 }
 
-function figuresTable(results: readonly Result[]): string {
-  const lines = groupBy(results, (result) => `${rowOf(result)} ${nameOf(result)}`).map((group) => [
-    String(group[0].workload.row),
-    nameOf(group[0]),
-    ...Object.values(COLUMNS).map((valueOf) => cell(valueOf(group))),
-    `${group.filter(isCarried).length} of ${group.length}`,
-  ])
-  return formatTable(['row', 'system', ...Object.keys(COLUMNS), 'carried'], lines)
+function firstSecondsTable(results: readonly Result[]): string[] {
+  const firsts = results.flatMap((result) =>
+    result.first === undefined ? [] : [{ ...result, ...result.first }],
+  )
+  const phaseOf = ({ first }: Result): string =>
+    `${first?.seconds} s, ${first?.isCold === true ? 'cold' : 'warm'}`
+  return firsts.length === 0
+    ? []
+    : [`the first seconds of each load\n${figuresTable(firsts, 'first', phaseOf)}`]
+}
+
+/** Results of different phases get lines of their own, because a median of both would describe neither. */
+function figuresTable(
+  results: readonly Result[],
+  phase: string,
+  phaseOf: (result: Result) => string,
+): string {
+  const lines = groupBy(results, (result) => `${rowOf(result)} ${nameOf(result)} ${phaseOf(result)}`).map(
+    (group) => [
+      loadNameOf(group[0].workload),
+      nameOf(group[0]),
+      phaseOf(group[0]),
+      ...Object.values(COLUMNS).map((valueOf) => cell(valueOf(group))),
+      `${group.filter(isCarried).length} of ${group.length}`,
+    ],
+  )
+  return formatTable(['row', 'system', phase, ...Object.keys(COLUMNS), 'carried'], lines)
 }
 
 /** Divides only results of the same round, because the speed of shared cores changes within minutes. */
@@ -138,7 +176,7 @@ function gainsTable(results: readonly Result[]): string[] {
       const [own, other] = ['this', 'other'].map((name) => turns.find(({ system }) => system === name))
       return own === undefined || other === undefined ? [] : [[own, other] as const]
     })
-    return pairs.length === 0 ? [] : [{ row: group[0].workload.row, pairs }]
+    return pairs.length === 0 ? [] : [{ row: loadNameOf(group[0].workload), pairs }]
   })
   if (rows.length === 0) return []
   const gains = Object.values(GAINS)

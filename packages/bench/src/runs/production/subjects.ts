@@ -12,7 +12,7 @@ import type { Emulation } from '../machines/emulation.ts'
 import { type Result, type SystemName, SYSTEMS } from './results.ts'
 
 const PACKAGES = { this: {}, other: {}, redis: { ...redis.packages }, etcd: etcdPackages }
-const MAX_BYTES = 512 * MIB
+export const MAX_BYTES: number = 512 * MIB
 /** With the default shards, the nodes of a large cluster would lead unequal parts, and some none. */
 const SHARDS_PER_NODE_MIN = 2
 const ETCD_SETTINGS = {

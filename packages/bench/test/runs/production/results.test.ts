@@ -26,6 +26,7 @@ const resultOf = (changes: Partial<Result> = {}, wanted: number = 4): Result => 
   nodes: 3,
   workload: WORKLOADS.find(({ row }) => row === wanted) ?? assert.fail(),
   warmSeconds: 1,
+  state: 'expiring',
   served: 5_000,
   failed: 0,
   dropped: 0,
@@ -57,7 +58,13 @@ it('busy real cores invalidate only an emulated result, and failed calls invalid
 it('the table has the medians of the rounds, but hides no failure of a single round', () => {
   expect(
     printed(resultOf(), resultOf({ p99Ms: 20 }), resultOf({ p99Ms: 90, failed: 2, dropped: 3 })),
-  ).toContain('4 this 1.0.0 60 5,260 5,000 1 20 2 3 200 1 0.5 2 of 3')
+  ).toContain('4 (2.44 kB, 7 % writes) this 1.0.0 expiring 60 5,260 5,000 1 20 2 3 200 1 0.5 2 of 3')
+})
+
+it('the first seconds have a table of their own, and do not decide whether a row is carried', () => {
+  const text = printed(resultOf({ first: { ...resultOf({ p99Ms: 4_000 }), seconds: 15, isCold: true } }))
+  expect(text).toMatch(/expiring 60 5,260 5,000 1 10 .* 1 of 1\n\nthe first seconds/)
+  expect(text).toMatch(/15 s, cold 60 5,260 5,000 1 4,000 .* 0 of 1$/)
 })
 
 it('the builds are compared within each round of each run, and the rows by their geometric mean', () => {
@@ -69,7 +76,9 @@ it('the builds are compared within each round of each run, and the rows by their
     resultOf({}, 8),
     resultOf({ system: 'other', nodeCores: 2, served: 1_250, p99Ms: 90 }, 8),
   )
-  expect(text).toContain('row 4 2.00 1.00 1.00\nrow 8 8.00 4.00 9.00\ngeometric mean 4.00 2.00 3.00')
+  expect(text).toContain(
+    '7 % writes) 2.00 1.00 1.00\nrow 8 (9.5 kB, 50 % writes) 8.00 4.00 9.00\ngeometric mean 4.00 2.00 3.00',
+  )
 })
 
 it('the chart shows the served share, p99 and lost calls, and credits the table', () => {

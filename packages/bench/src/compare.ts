@@ -7,6 +7,7 @@ import { measureFailover } from './failover.ts'
 import { LineRunner, taskOf } from './line-runner.ts'
 import { starters } from './line-systems.ts'
 import { usesRedisBenchmark } from './lines.ts'
+import { ALONE_AFTER_MS } from './load/light-client.ts'
 import { redisBenchmarkPackages } from './load/redis-benchmark.ts'
 import type { SystemName, LoadSpec } from './measurement.ts'
 import {
@@ -20,9 +21,6 @@ import {
 import type { Results } from './report/results.ts'
 import { QuorateSystem } from './systems/quorate.ts'
 import { hasValkey } from './systems/redis.ts'
-
-/** How long to wait until a 0.3.0 node treats a client as its only client. That requires 5 s without a request from any other client. */
-const ALONE_AFTER_MS = 5_500
 
 const linesOf = (name: SystemName, loadSpecs: readonly LoadSpec[]): LoadSpec[] =>
   loadSpecs.filter(starters[name].runs ?? (() => true))

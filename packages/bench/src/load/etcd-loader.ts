@@ -6,7 +6,7 @@ import path from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Readable, Writable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
-import { flagsOf, outputOf } from '@quorate/harness'
+import { etcd, flagsOf, outputOf } from '@quorate/harness'
 import type { LoadResult, LoadTask } from '../measurement.ts'
 import { cachePathOf } from '../quorate/build.ts'
 import type { LineResult, Loader, Report, Step } from './loader.ts'
@@ -20,7 +20,9 @@ const START_TIMEOUT_MS = 60_000
 /** The commands between the steps of a measurement take time too. */
 const SPARE_SECONDS = 10
 
-export const etcdLoaderPackages: Readonly<Record<string, string>> = {
+/** The packages of the servers and of this loader. */
+export const etcdPackages: Readonly<Record<string, string>> = {
+  ...etcd.packages,
   'golang-go': 'go',
   'golang-etcd-server-dev': path.join(GOPATH, 'src/go.etcd.io/etcd/clientv3'),
 }

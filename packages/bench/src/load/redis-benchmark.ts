@@ -42,7 +42,11 @@ export class RedisBenchmark {
     const client = await connectClient({ to: 'redis', address })
     let next = 0
     const nextKey = (): string | null => (next < keys ? `key:${String(next++).padStart(12, '0')}` : null)
-    await writeAll(writerOf(client, valueBytes), nextKey, valueBytes).finally(() => client.close())
+    try {
+      await writeAll(writerOf(client, valueBytes), nextKey, valueBytes)
+    } finally {
+      await client.close()
+    }
   }
 
   async warm(task: LoadTask, redisAddress: string | null): Promise<void> {

@@ -1,11 +1,9 @@
 // Queries the probes and leaders of a Quorate cluster, and moves its leaders.
-import { type Cache, connect } from '@quorate/client'
+import type { Cache } from '@quorate/client'
 import type { Machine, QuorateCluster } from '@quorate/harness'
 import { META_GROUP } from '@quorate/protocol'
 import type { ProbeAnswers } from './probe.ts'
 
-const TRANSFER_TIMEOUT_MS = 30_000
-const TRANSFER_ATTEMPTS_MAX = 20
 /** The timeout is generous because collecting a CPU profile can be slow. */
 const PROBE_TIMEOUT_MS = 30_000
 
@@ -53,28 +51,4 @@ export async function spreadLeaders(cluster: QuorateCluster, { admin }: Cache): 
       return admin.transferLeader(group, node)
     })
   await Promise.allSettled(transfers)
-}
-
-/** Makes the first node the leader of every shard without waiting for the cluster to balance itself, and resolves with that node. */
-export async function gatherLeaders(cluster: QuorateCluster): Promise<Machine> {
-  const leader = cluster.machine('n1')
-  const shards = Array.from({ length: cluster.shards }, (_, index) => index + 1)
-  const ledByOthers = async (): Promise<number[]> => {
-    const [led = []] = await shardsLed(cluster)
-    return shards.filter((shard) => !led.includes(shard))
-  }
-  if ((await ledByOthers()).length === 0) return leader
-  const cache = await connect(cluster.endpoints, { timeout: TRANSFER_TIMEOUT_MS })
-  try {
-    await cache.admin.apply({ leaders: 'together' })
-    for (let attempt = 1; attempt <= TRANSFER_ATTEMPTS_MAX; attempt++) {
-      const others = await ledByOthers()
-      if (others.length === 0) return leader
-      // A transfer can time out on a busy machine. The next attempt repeats it.
-      await Promise.allSettled(others.map((shard) => cache.admin.transferLeader(shard, leader.name)))
-    }
-    throw new Error(`${leader.name} did not become the leader of every shard`)
-  } finally {
-    await cache.close()
-  }
 }

@@ -1,7 +1,7 @@
 // Server-side statistics: how much the servers wrote during a whole load, and how busy they were during the measured interval.
 import type { QuorateCluster } from '@quorate/harness'
 import { writtenToDisk } from '../host.ts'
-import type { UtilizationStats, WriteStats } from '../measurement.ts'
+import { sum, type UtilizationStats, type WriteStats } from '../measurement.ts'
 import type { ProbeSample } from './probe.ts'
 
 const MIB = 1_048_576
@@ -78,8 +78,4 @@ export function utilizationBetween(
     gcMaxMs: Math.max(...after.map(({ gcMaxMs }) => gcMaxMs)),
     residentMiB: after.map(({ residentBytes }) => Math.round(residentBytes / MIB)),
   }
-}
-
-function sum(numbers: readonly number[]): number {
-  return numbers.reduce((total, number) => total + number, 0)
 }

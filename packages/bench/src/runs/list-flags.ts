@@ -2,12 +2,13 @@
 import { readFileSync } from 'node:fs'
 import { HarnessUsageError } from '@quorate/harness'
 
-export function choose<Name extends string>(flag: string, given: string, known: readonly Name[]): Name[] {
-  return [...new Set(given.split(','))].map((word) => {
-    const name = known.find((candidate) => candidate === word)
-    if (name === undefined) throw new HarnessUsageError(`${flag}: "${word}" is none of ${known.join(', ')}`)
-    return name
-  })
+export const choose = <Name extends string>(flag: string, given: string, known: readonly Name[]): Name[] =>
+  [...new Set(given.split(','))].map((word) => oneOf(flag, word, known))
+
+export function oneOf<Name extends string>(flag: string, given: string, known: readonly Name[]): Name {
+  const name = known.find((candidate) => candidate === given)
+  if (name === undefined) throw new HarnessUsageError(`${flag}: "${given}" is none of ${known.join(', ')}`)
+  return name
 }
 
 /** Returns the lines of the files that `--from` names. */

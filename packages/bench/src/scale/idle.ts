@@ -2,11 +2,11 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { printLine, type QuorateCluster } from '@quorate/harness'
 import type { BenchOptions } from '../arguments.ts'
-import { cpuMsOrNaN } from '../host.ts'
 import { residentBytesMax, shardsLed } from '../quorate/cluster.ts'
 import { formatNumber } from '../report/report.ts'
 import type { Results } from '../report/results.ts'
 import { startCluster } from '../systems/quorate.ts'
+import { coresDuring } from '../systems/system.ts'
 
 /** The timeout for all leaders to move to one node, as a multiple of `settleMs`. A thousand leaders need three minutes. */
 const COLOCATION_TIMEOUT_FACTOR = 10
@@ -48,16 +48,12 @@ async function idleCluster(
   directory: string,
   shards: number,
 ): Promise<{ readonly cpuPercent: readonly number[]; readonly residentBytes: number }> {
-  const watchedMs = measuredMs * OBSERVATION_FACTOR
   const cluster = await startCluster({ directory, shards, probe: 'samples' })
   try {
     await waitForColocatedLeaders(cluster, settleMs * COLOCATION_TIMEOUT_FACTOR)
     await sleep(warmMs * SETTLE_FACTOR)
-    // Read the CPU time from the OS, because querying the servers would add to their CPU usage.
-    const beforeMs = cluster.machines.map(({ pid }) => cpuMsOrNaN(pid))
-    await sleep(watchedMs)
-    const usedMs = cluster.machines.map(({ pid }, index) => cpuMsOrNaN(pid) - (beforeMs[index] ?? Number.NaN))
-    const cpuPercent = usedMs.filter((ms) => !Number.isNaN(ms)).map((ms) => (100 * ms) / watchedMs)
+    const { cores } = await coresDuring(cluster, () => sleep(measuredMs * OBSERVATION_FACTOR))
+    const cpuPercent = cores.filter((share) => !Number.isNaN(share)).map((share) => 100 * share)
     return { cpuPercent, residentBytes: await residentBytesMax(cluster) }
   } finally {
     await cluster.kill()

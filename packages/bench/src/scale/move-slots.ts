@@ -2,7 +2,7 @@
 import { open } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type ClusterView, connect } from '@quorate/client'
+import type { Cache, ClusterView } from '@quorate/client'
 import { printLine, type QuorateCluster } from '@quorate/harness'
 import type { BenchOptions } from '../arguments.ts'
 import { LineRunner } from '../line-runner.ts'
@@ -31,7 +31,7 @@ export async function measureMoves(
   const megabytes = (keys / 2) * ((KEY_BYTES + valueBytes) / MEGABYTE)
   try {
     const before = await readWriteCounters(system)
-    const moved = await moveHalf(system, shards)
+    const moved = await system.asOperator((cache) => moveHalf(system, cache, shards))
     const logMegabytes = ((await readWriteCounters(system)).logBytes - before.logBytes) / MEGABYTE
     const copySeconds = await copy(directory, megabytes * MEGABYTE)
     const figures = { ...moved, logMegabytes, megabytes, copySeconds }
@@ -49,6 +49,7 @@ export async function measureMoves(
 
 async function moveHalf(
   cluster: QuorateCluster,
+  cache: Cache,
   count: number,
 ): Promise<{
   readonly seconds: number
@@ -56,23 +57,18 @@ async function moveHalf(
   readonly residentMegabytes: number
 }> {
   const resident = async (): Promise<number> => (await residentBytesMax(cluster)) / MEGABYTE
-  const cache = await connect(cluster.endpoints)
-  try {
-    const residentBefore = await resident()
-    let residentMegabytes = residentBefore
-    const startedAtMs = performance.now()
-    await cache.admin.apply({ shards: { do: 'add', count } })
-    for (;;) {
-      const { slots } = await cache.admin.view()
-      residentMegabytes = Math.max(residentMegabytes, await resident())
-      const seconds = (performance.now() - startedAtMs) / 1_000
-      if (slots !== undefined && isSettled(slots)) return { seconds, residentBefore, residentMegabytes }
-      if (seconds * 1_000 > MOVE_TIMEOUT_MS)
-        throw new Error(`timed out waiting for slots to move: ${JSON.stringify(slots)}`)
-      await sleep(POLL_MS)
-    }
-  } finally {
-    await cache.close()
+  const residentBefore = await resident()
+  let residentMegabytes = residentBefore
+  const startedAtMs = performance.now()
+  await cache.admin.apply({ shards: { do: 'add', count } })
+  for (;;) {
+    const { slots } = await cache.admin.view()
+    residentMegabytes = Math.max(residentMegabytes, await resident())
+    const seconds = (performance.now() - startedAtMs) / 1_000
+    if (slots !== undefined && isSettled(slots)) return { seconds, residentBefore, residentMegabytes }
+    if (seconds * 1_000 > MOVE_TIMEOUT_MS)
+      throw new Error(`timed out waiting for slots to move: ${JSON.stringify(slots)}`)
+    await sleep(POLL_MS)
   }
 }
 

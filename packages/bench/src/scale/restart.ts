@@ -1,14 +1,14 @@
 // Measures how long a cluster with many keys takes to become available after all servers are killed at once, both when idle and right after
 // a write load.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { connect } from '@quorate/client'
-import { printLine, type QuorateCluster } from '@quorate/harness'
+import type { Cache } from '@quorate/client'
+import { printLine } from '@quorate/harness'
 import type { BenchOptions } from '../arguments.ts'
 import { LineRunner, taskOf } from '../line-runner.ts'
 import { startQuorate } from '../line-systems.ts'
 import { formatNumber } from '../report/report.ts'
 import type { Results } from '../report/results.ts'
-import { READY_TIMEOUT_MS, REQUEST_TIMEOUT_MS } from '../systems/quorate.ts'
+import { type QuorateSystem, READY_TIMEOUT_MS } from '../systems/quorate.ts'
 
 /**
  * How long the cluster idles before the kill, as a multiple of `warmMs`. This exceeds the longest checkpoint interval, so no log entries
@@ -45,11 +45,11 @@ export async function measureRestart(
 }
 
 /** Kills and restarts all servers. Returns the seconds from the restart until every shard has responded. */
-export async function restart(cluster: QuorateCluster): Promise<number> {
+export async function restart(cluster: QuorateSystem): Promise<number> {
   await Promise.all(cluster.machines.map((machine) => machine.kill()))
   const startedAtMs = performance.now()
   await cluster.start(READY_TIMEOUT_MS)
-  await untilAnswered(cluster)
+  await cluster.asOperator((cache) => untilAnswered(cache, cluster.shards))
   return (performance.now() - startedAtMs) / 1_000
 }
 
@@ -57,16 +57,11 @@ export async function restart(cluster: QuorateCluster): Promise<number> {
  * Resolves when every shard has served a linearizable read. The status alone is not enough, because a leader that reports itself as serving
  * may still have to apply entries from before the restart.
  */
-async function untilAnswered({ endpoints, shards }: QuorateCluster): Promise<void> {
-  const cache = await connect(endpoints, { timeout: REQUEST_TIMEOUT_MS })
-  try {
-    const answered = new Set<number | null>()
-    const observer = ({ group }: { readonly group: number | null }): void => void answered.add(group)
-    for (let number = 0; answered.size < shards; number += shards) {
-      const keys = Array.from({ length: shards }, (_, at) => `absent-${number + at}`)
-      await Promise.all(keys.map((key) => cache.get(key, { observer })))
-    }
-  } finally {
-    await cache.close()
+async function untilAnswered(cache: Cache, shards: number): Promise<void> {
+  const answered = new Set<number | null>()
+  const observer = ({ group }: { readonly group: number | null }): void => void answered.add(group)
+  for (let number = 0; answered.size < shards; number += shards) {
+    const keys = Array.from({ length: shards }, (_, at) => `absent-${number + at}`)
+    await Promise.all(keys.map((key) => cache.get(key, { observer })))
   }
 }

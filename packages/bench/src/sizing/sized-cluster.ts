@@ -2,12 +2,13 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { anonymousBytes } from '@quorate/harness'
 import type { BenchOptions, Point } from '../arguments.ts'
-import { allocatedBytes, cpuMsOrNaN } from '../host.ts'
+import { allocatedBytes } from '../host.ts'
 import { taskOf } from '../line-runner.ts'
 import { LoadProcess } from '../load/load-process.ts'
 import type { LoadKind } from '../measurement.ts'
 import { sampleAll } from '../quorate/cluster.ts'
 import type { QuorateSystem } from '../systems/quorate.ts'
+import { coresDuring } from '../systems/system.ts'
 import type { SizingMetric } from './metrics.ts'
 
 const OUTSTANDING = 256
@@ -60,7 +61,7 @@ export class SizedCluster {
   async idle(ms: number): Promise<MetricValues<'idleBytesPerSecond' | 'idleCpuPercent'>> {
     await this.cluster.close()
     const [bytesBefore, startedAtMs] = [await this.#networkBytes(), performance.now()]
-    const { cores } = await this.#coresDuring(() => sleep(ms))
+    const { cores } = await coresDuring(this.cluster, () => sleep(ms))
     const bytes = (await this.#networkBytes()) - bytesBefore
     const seconds = (performance.now() - startedAtMs) / 1_000
     return { idleBytesPerSecond: bytes / seconds, idleCpuPercent: 100 * Math.max(...cores) }
@@ -84,7 +85,7 @@ export class SizedCluster {
     const { cores, value, operations } = await client.observeLine(
       { ...task, lightClient: false },
       null,
-      (measure) => this.#coresDuring(() => measure(null)),
+      (measure) => coresDuring(this.cluster, () => measure(null)),
     )
     return {
       cpuUs: cores.map((fraction) => (fraction * 1e6) / value.result.perSecond),
@@ -94,17 +95,5 @@ export class SizedCluster {
 
   async #networkBytes(): Promise<number> {
     return (await sampleAll(this.cluster)).reduce((sum, { networkBytes }) => sum + networkBytes, 0)
-  }
-
-  /**
-   * Returns each node's CPU usage during `work`, as a fraction of a core. It is read from the OS, because querying a node would add to its
-   * usage.
-   */
-  async #coresDuring<Value>(work: () => Promise<Value>): Promise<{ cores: number[]; value: Value }> {
-    const cpuMs = (): number[] => this.cluster.machines.map(({ pid }) => cpuMsOrNaN(pid))
-    const [before, startedAtMs] = [cpuMs(), performance.now()]
-    const value = await work()
-    const elapsedMs = performance.now() - startedAtMs
-    return { cores: cpuMs().map((ms, at) => (ms - (before[at] ?? Number.NaN)) / elapsedMs), value }
   }
 }

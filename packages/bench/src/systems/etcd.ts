@@ -1,9 +1,6 @@
 // Three etcd members.
 import { etcd, outputOf, type Server, startServers, type SteadyDelays } from '@quorate/harness'
-import { etcdLoaderPackages } from '../load/etcd-loader.ts'
 import { killAndDelete, newFolder, type System } from './system.ts'
-
-export const etcdPackages: Readonly<Record<string, string>> = { ...etcd.packages, ...etcdLoaderPackages }
 
 interface EtcdPlan {
   /** Environment variables that change etcd's defaults. */

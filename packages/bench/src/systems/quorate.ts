@@ -8,6 +8,7 @@ import { dataDirectoryOf, type Flags, type Machine, QuorateCluster, waitFor } fr
 import type { NodeStatus } from '@quorate/node'
 import type { LeaderPolicy } from '@quorate/protocol'
 import { openQuorate, type QuorateDestination } from '../load/cache-client.ts'
+import { sum } from '../measurement.ts'
 import { type Build, thisBuild } from '../quorate/build.ts'
 import { shardsLed, spreadLeaders } from '../quorate/cluster.ts'
 import type { Access, BenchCredentials } from '../quorate/credentials.ts'
@@ -16,7 +17,7 @@ import { type CacheCounters, type CacheSystem, killAndDelete, MIB, newFolder, pr
 /** Long enough to bootstrap a thousand shards on a busy machine. */
 export const READY_TIMEOUT_MS = 180_000
 /** The longest timeout that the client accepts. */
-export const REQUEST_TIMEOUT_MS = 60_000
+const REQUEST_TIMEOUT_MS = 60_000
 /** The smallest size limit that a node accepts for each shard. */
 export const SHARD_BYTES_MIN: number = 12 * MIB
 export const DEFAULT_SHARDS = 8
@@ -152,10 +153,14 @@ export class QuorateSystem extends QuorateCluster implements CacheSystem {
   }
 
   /** Runs `work` with a client of this checkout that has the rights of an operator. */
-  async asOperator(work: (cache: Cache) => Promise<unknown>): Promise<void> {
+  async asOperator<Result>(work: (cache: Cache) => Promise<Result>): Promise<Result> {
     const options = { ...this.#plan.credentials?.admin, timeout: REQUEST_TIMEOUT_MS }
     const cache = await connect(this.endpoints, options)
-    await work(cache).finally(() => cache.close())
+    try {
+      return await work(cache)
+    } finally {
+      await cache.close()
+    }
   }
 
   setLeaders(leaders: LeaderPolicy): Promise<void> {
@@ -232,8 +237,6 @@ export class QuorateSystem extends QuorateCluster implements CacheSystem {
     return statuses
   }
 }
-
-const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0)
 
 /** Adds up a figure over the shards of each node, and returns the highest sum. Group 0 is the meta group, not a shard. */
 const highestTotal = (statuses: readonly NodeStatus[], figure: 'keys' | 'evictions'): number =>

@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import path from 'node:path'
 import { anonymousBytes, type Machine, progress } from '@quorate/harness'
-import { allocatedBytes, becomeIdle } from '../host.ts'
+import { allocatedBytes, becomeIdle, cpuMsOrNaN } from '../host.ts'
 import { type CacheClient, type CacheDestination, connectClient } from '../load/cache-client.ts'
 import { EtcdLoader } from '../load/etcd-loader.ts'
 import { LoadProcess } from '../load/load-process.ts'
@@ -103,6 +103,18 @@ export const memoryBytes = (system: System): number => Math.max(...pidsOf(system
 /** Returns the disk usage of the largest server. */
 export const diskBytes = ({ machines }: System): number =>
   Math.max(...machines.map(({ disk }) => allocatedBytes(disk.directory)))
+
+/** Returns each server's CPU usage during `work`, as a fraction of a core. It is read from the OS, because a query would add to it. */
+export async function coresDuring<Value>(
+  { machines }: System,
+  work: () => Promise<Value>,
+): Promise<{ cores: number[]; value: Value }> {
+  const cpuMs = (): number[] => machines.map(({ pid }) => cpuMsOrNaN(pid))
+  const [before, startedAtMs] = [cpuMs(), performance.now()]
+  const value = await work()
+  const elapsedMs = performance.now() - startedAtMs
+  return { cores: cpuMs().map((ms, at) => (ms - (before[at] ?? Number.NaN)) / elapsedMs), value }
+}
 
 /** Waits for the background work that an earlier step has left, so that the next measurement does not pay for it. */
 export async function settle(system: System): Promise<void> {

@@ -1,11 +1,11 @@
 // Three nodes and a client of one build, all of which count their calls and allocations.
 import { fileURLToPath } from 'node:url'
-import type { Machine, QuorateCluster } from '@quorate/harness'
+import type { Machine } from '@quorate/harness'
 import type { NodeStatus } from '@quorate/node'
 import { BenchChild } from '../../bench-child.ts'
 import type { Build } from '../../quorate/build.ts'
-import { gatherLeaders, queryProbe } from '../../quorate/cluster.ts'
-import { startCluster } from '../../systems/quorate.ts'
+import { queryProbe, shardsLed } from '../../quorate/cluster.ts'
+import { type QuorateSystem, startCluster } from '../../systems/quorate.ts'
 import { type Cost, costOfOne, type Role, type Sample } from './costs.ts'
 import { type ClientAnswer, type ClientCommand, KEYS, type OperationName, type Steps } from './operations.ts'
 import { traceSystemCalls } from './system-calls.ts'
@@ -17,6 +17,7 @@ export const CONTROL_PERIOD = 8
 /** A count is repeated if a shard had an election meanwhile. */
 const ATTEMPTS_MAX = 3
 const APPLY_TIMEOUT_MS = 60_000
+const TRANSFER_ATTEMPTS_MAX = 20
 const POLL_MS = 200
 
 export interface CountOptions {
@@ -27,11 +28,11 @@ export interface CountOptions {
 }
 
 export class CountedCluster {
-  readonly #cluster: QuorateCluster
+  readonly #cluster: QuorateSystem
   readonly #options: CountOptions
   readonly #client = new BenchChild<ClientCommand, ClientAnswer>('counted')
 
-  private constructor(cluster: QuorateCluster, options: CountOptions) {
+  private constructor(cluster: QuorateSystem, options: CountOptions) {
     this.#cluster = cluster
     this.#options = options
   }
@@ -104,6 +105,23 @@ export class CountedCluster {
     const statuses = await this.#cluster.statuses()
     return statuses.flatMap(({ shards }) => shards.map(({ term }) => term)).join()
   }
+}
+
+/** Makes the first node the leader of every shard without waiting for the cluster to balance itself, and resolves with that node. */
+async function gatherLeaders(cluster: QuorateSystem): Promise<Machine> {
+  const leader = cluster.machine('n1')
+  const shards = Array.from({ length: cluster.shards }, (_, index) => index + 1)
+  for (let attempt = 1; attempt <= TRANSFER_ATTEMPTS_MAX; attempt++) {
+    const [led = []] = await shardsLed(cluster)
+    const others = shards.filter((shard) => !led.includes(shard))
+    if (others.length === 0) return leader
+    await cluster.asOperator(async ({ admin }) => {
+      if (attempt === 1) await admin.apply({ leaders: 'together' })
+      // A transfer can time out on a busy machine. The next attempt repeats it.
+      await Promise.allSettled(others.map((shard) => admin.transferLeader(shard, leader.name)))
+    })
+  }
+  throw new Error(`${leader.name} did not become the leader of every shard`)
 }
 
 function isApplied(statuses: readonly NodeStatus[]): boolean {

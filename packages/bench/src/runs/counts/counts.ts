@@ -14,7 +14,6 @@ import path from 'node:path'
 import {
   checkRun,
   count,
-  HarnessUsageError,
   missingPackages,
   type NamedRun,
   printLine,
@@ -23,6 +22,7 @@ import {
   toggle,
 } from '@quorate/harness'
 import { besideFlag, selectSubjects } from '../full/subjects.ts'
+import { oneOf } from '../list-flags.ts'
 import { type Cost, layerSizes } from './costs.ts'
 import { CONTROL_PERIOD, CountedCluster } from './counted-cluster.ts'
 import { operationNames } from './operations.ts'
@@ -69,12 +69,6 @@ export const operationCounts: NamedRun = checkRun({
     return []
   },
 })
-
-function oneOf<Name extends string>(flag: string, given: string, names: readonly Name[]): Name {
-  const found = names.find((name) => name === given)
-  if (found === undefined) throw new HarnessUsageError(`${flag}: "${given}" is none of ${names.join(', ')}`)
-  return found
-}
 
 function hasStrace(): boolean {
   const isInstalled = missingPackages([{ name: 'counts', packages: stracePackage }]).length === 0

@@ -20,19 +20,15 @@ import {
   text,
 } from '@quorate/harness'
 import { BenchChild } from '../../bench-child.ts'
+import { ALONE_AFTER_MS } from '../../load/light-client.ts'
 import { atLeast, atMost, type Stat, formatStats, missedTargets, reportOnly } from '../stat.ts'
+import { type FairnessCluster, startFairnessCluster } from './cluster.ts'
 import { type KeyValueClient, openConnections } from './connections.ts'
 import type { GreedyResult, GreedyCommand } from './greedy-client.ts'
 import { type Load, loads } from './loads.ts'
 import { runSteadyLoad, ORDINARY_CLIENTS, type LatencyStats } from './ordinary-clients.ts'
-import { type FairnessCluster, startFairnessCluster } from './cluster.ts'
 
 const RATE_RATIO_MIN = 0.95
-/**
- * How long to wait until a 0.3.0 node treats a client as its only client, which requires 5 s of silence from all other clients. This
- * matters if `--beside` selects that release for comparison.
- */
-const ALONE_AFTER_MS = 5_500
 const ALONE_SECONDS = 1
 const WARM_SECONDS = 1
 /** The warm-up that new connections need until their code is JIT-optimized, in both the clients and the nodes. */

@@ -2,6 +2,7 @@
 import { HarnessUsageError, optional, text } from '@quorate/harness'
 import { type Build, cachedBuildOf, findBaseline, thisBuild } from '../../quorate/build.ts'
 import { hasValkey } from '../../systems/redis.ts'
+import { choose } from '../list-flags.ts'
 
 export interface NamedBuild extends Build {
   readonly name: string
@@ -29,11 +30,9 @@ export const subjectFlags: Readonly<Record<keyof SubjectValues, ReturnType<typeo
 /** Pass false as `supportsValkey` for a run that measures only Quorate. */
 export function selectSubjects({ beside, only }: SubjectValues, supportsValkey: boolean = true): Subjects {
   const known = ['this', ...(beside === undefined ? [] : ['other']), ...(supportsValkey ? ['valkey'] : [])]
-  const wanted = only?.split(',') ?? known
-  const unknown = wanted.find((name) => !known.includes(name))
-  if (unknown === 'other') throw new HarnessUsageError('--only other needs --beside')
-  if (unknown !== undefined)
-    throw new HarnessUsageError(`--only: "${unknown}" is none of ${known.join(', ')}`)
+  if (beside === undefined && only?.split(',').includes('other') === true)
+    throw new HarnessUsageError('--only other needs --beside')
+  const wanted = only === undefined ? known : choose('--only', only, known)
   const builds = wanted.includes('this') ? [{ ...thisBuild(), name: 'this build' }] : []
   if (beside !== undefined && wanted.includes('other'))
     builds.push({ ...otherBuild(beside), name: 'other build' })

@@ -1,16 +1,15 @@
 // Measures calls beyond the ordinary limits: their time beside Redis, the nodes' memory, and how long they hold up other shards.
 //
 // The run fails if a measured step fails, or if a call that exceeds a limit fails without naming that limit.
-import { setTimeout as sleep } from 'node:timers/promises'
 import { JobBacklog, checkRun, count, type NamedRun, optional, text, toggle } from '@quorate/harness'
 import { Redis } from 'ioredis'
-import type { CacheClient } from '../../load/cache-client.ts'
 import { thisBuild } from '../../quorate/build.ts'
 import { QuorateSystem } from '../../systems/quorate.ts'
 import { redisPackages, RedisSystem, syncFlags } from '../../systems/redis.ts'
 import { MIB, withClient } from '../../systems/system.ts'
 import { MemoryPeak } from '../full/memory-peak.ts'
 import { choose } from '../list-flags.ts'
+import { probe } from '../near/clients.ts'
 import { ResultTable } from '../result-table.ts'
 import { callsBeyondLimits } from './beyond-limits.ts'
 import { inContainer } from './container.ts'
@@ -138,24 +137,14 @@ function observe(nodes: QuorateSystem, step: Step, context: StepContext): Promis
     await other.write(key, Buffer.of(0))
     const before = await nodes.counters()
     const peak = new MemoryPeak(nodes.machines)
-    const running = timed(step, context)
-    const otherMs = await longestWrite(other, key, running)
+    const ended = new AbortController()
+    const running = timed(step, context).finally(() => ended.abort())
+    // These writes include the time for which this process is busy with the measured call.
+    const otherMs = Math.max(
+      ...(await probe(() => other.write(key, Buffer.of(0)), ended.signal, PROBE_PAUSE_MS)),
+    )
     peak.stop()
     const elections = (await nodes.counters()).elections - before.elections
     return { ...(await running), otherMs, peakBytes: peak.take(), elections }
   })
-}
-
-/** Includes the time for which this process is busy with the measured call. */
-async function longestWrite(client: CacheClient, key: string, until: Promise<unknown>): Promise<number> {
-  const ended = new AbortController()
-  void until.then(() => ended.abort())
-  let longestMs = 0
-  while (!ended.signal.aborted) {
-    const startedAtMs = performance.now()
-    await client.write(key, Buffer.of(0))
-    longestMs = Math.max(longestMs, performance.now() - startedAtMs)
-    await sleep(PROBE_PAUSE_MS)
-  }
-  return longestMs
 }

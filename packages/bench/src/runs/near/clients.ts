@@ -1,6 +1,6 @@
 // Clients for the measurements of near caches, and a probe that repeats an operation.
-import { type Cache, connect } from '@quorate/client'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { type Cache, connect } from '@quorate/client'
 import { waitFor } from '@quorate/harness'
 
 export const NEAR_CACHE_BYTES = 67_108_864
@@ -61,11 +61,15 @@ export async function timed(operation: () => Promise<unknown>): Promise<number> 
 }
 
 /** Repeats an operation sequentially until `end` is aborted, and resolves with the durations in ms. Rejects if an operation fails. */
-export async function probe(operation: () => Promise<unknown>, end: AbortSignal): Promise<number[]> {
+export async function probe(
+  operation: () => Promise<unknown>,
+  end: AbortSignal,
+  pauseMs: number = PROBE_PAUSE_MS,
+): Promise<number[]> {
   const durations: number[] = []
   while (!end.aborted) {
     durations.push(await timed(operation))
-    await sleep(PROBE_PAUSE_MS)
+    await sleep(pauseMs)
   }
   return durations
 }

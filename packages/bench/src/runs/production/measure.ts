@@ -64,26 +64,19 @@ export async function measure(
     clientsCpuMs: cpuMsOf([clientsPid]),
   })
   const began = await sample('count')
-  const elapsedSeconds = async (): Promise<number> => ((await loader.step('count')).atMs - began.atMs) / 1_000
-
   // An emulation does not throttle the beginning of a warm-up, so its first seconds would mean nothing.
   const firstSeconds = emulation === undefined ? Math.min(FIRST_SECONDS, expectedWarmSeconds) : 0
   await watch(firstSeconds, false)
-  const first = {
-    seconds: firstSeconds,
-    isCold: settleSeconds !== null,
-    ...figuresBetween(began, await sample('report')),
-  }
+  const firstFigures = figuresBetween(began, await sample('report'))
+  const first = { seconds: firstSeconds, isCold: settleSeconds !== null, ...firstFigures }
 
+  const elapsedSeconds = async (): Promise<number> => ((await loader.step('count')).atMs - began.atMs) / 1_000
   const stateNow = async (): Promise<ReturnType<typeof cacheStateOf>> =>
-    cacheStateOf(workload, {
-      seconds: await elapsedSeconds(),
-      evictions: (await evictions()) - earlierEvictions,
-      waits,
-    })
+    cacheStateOf(workload, await elapsedSeconds(), (await evictions()) - earlierEvictions, waits)
   let reached = await stateNow()
   for (; reached === null; reached = await stateNow()) await watch(1, false)
-  const warmSeconds = warmSecondsAfter(reached.sinceSeconds)
+  const { state, sinceSeconds } = reached
+  const warmSeconds = warmSecondsAfter(sinceSeconds)
   const leftSeconds = warmSeconds - (await elapsedSeconds())
   await watch(leftSeconds - THROTTLED_WARM_SECONDS, false)
   await watch(Math.min(leftSeconds, THROTTLED_WARM_SECONDS), true)
@@ -95,14 +88,7 @@ export async function measure(
   const figures = figuresBetween(before, after, await loader.step('stop'))
   emulation?.unthrottle(emulation.factor)
   const leaders = system instanceof QuorateSystem ? await system.leaders() : []
-  return {
-    warmSeconds,
-    state: reached.state,
-    ...figures,
-    leaders,
-    samples,
-    ...(firstSeconds > 0 && { first }),
-  }
+  return { warmSeconds, state, ...figures, leaders, samples, ...(firstSeconds > 0 && { first }) }
 }
 
 function figuresBetween(before: Sample, after: Sample, calls: Report = after): Figures {

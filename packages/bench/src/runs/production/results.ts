@@ -3,7 +3,7 @@ import { formatTable } from '@quorate/harness'
 import type { LeaderPolicy } from '@quorate/protocol'
 import type { Report } from '../../load/loader.ts'
 import type { Workload } from '../../load/workloads.ts'
-import { median } from '../../measurement.ts'
+import { median, sum } from '../../measurement.ts'
 import { emulationFlawsOf, type Round } from '../machines/results.ts'
 import { formatQuantity } from '../stat.ts'
 import type { CacheState } from './steady-state.ts'
@@ -87,7 +87,6 @@ export function loadNameOf({ row, valueBytes, writeShare }: Workload): string {
 const rowOf = ({ workload }: Result): string => `${workload.row} ${workload.ttlSeconds}`
 const cpuUsOf = ({ nodeCores, served }: Figures): number => (1e6 * nodeCores) / served
 const cell = (value: number): string => (Number.isFinite(value) ? formatQuantity(value, '') : '-')
-const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0)
 const geometricMean = (values: readonly number[]): number =>
   Math.exp(sum(values.map(Math.log)) / values.length)
 

@@ -3,7 +3,7 @@
 import { preloadedKeysOf, type Workload } from '../../load/workloads.ts'
 import { ENTRY_BYTES } from '../../sizing/metrics.ts'
 
-/** A `constant` cache gets no new keys. Only a `growing` cache is not steady. */
+/** A `constant` cache gets no new keys. A cache counts as `growing` if the run did not wait for its steady state. */
 export type CacheState = 'full' | 'expiring' | 'constant' | 'growing'
 
 /** Returns when the cache is full or keys begin to expire, if the servers keep up with the load. */
@@ -19,7 +19,9 @@ export function secondsUntilSteady(workload: Workload, maxBytes: number): number
  */
 export function cacheStateOf(
   { newKeyShare, ttlSeconds }: Workload,
-  { seconds, evictions, waits }: { seconds: number; evictions: number; waits: boolean },
+  seconds: number,
+  evictions: number,
+  waits: boolean,
 ): { state: CacheState; sinceSeconds: number } | null {
   if (newKeyShare === 0) return { state: 'constant', sinceSeconds: 0 }
   if (seconds >= ttlSeconds) return { state: 'expiring', sinceSeconds: ttlSeconds }

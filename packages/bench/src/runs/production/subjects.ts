@@ -1,8 +1,9 @@
 // The systems that `run production` measures, and their settings.
 import { ensurePackages, HarnessUsageError, missingPackages, progress, redis } from '@quorate/harness'
 import type { LeaderPolicy } from '@quorate/protocol'
+import { etcdPackages } from '../../load/etcd-loader.ts'
 import { type Build, thisBuild } from '../../quorate/build.ts'
-import { etcdPackages, startEtcd } from '../../systems/etcd.ts'
+import { startEtcd } from '../../systems/etcd.ts'
 import { DEFAULT_SHARDS, QuorateSystem } from '../../systems/quorate.ts'
 import { RedisSystem, syncFlags } from '../../systems/redis.ts'
 import { MIB, prepared, type System } from '../../systems/system.ts'

@@ -19,5 +19,5 @@ it.each([
   ['is steady at once without new keys', 8, 15, 0, true, { state: 'constant', sinceSeconds: 0 }],
   ['counts as growing if the run does not wait', 52, 15, 0, false, { state: 'growing', sinceSeconds: 0 }],
 ])('a cache %s', (_, row, seconds, evictions, waits, expected) => {
-  expect(cacheStateOf(rowOf(row), { seconds, evictions, waits })).toEqual(expected)
+  expect(cacheStateOf(rowOf(row), seconds, evictions, waits)).toEqual(expected)
 })

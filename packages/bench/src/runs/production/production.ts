@@ -57,7 +57,7 @@ export const production: NamedRun = checkRun({
     "measure loads generated from eight of Twitter's caches, in turns with another build, Redis and etcd",
   flags: {
     rows: text(
-      `comma-separated rows, in their order, of ${WORKLOADS.map(loadNameOf).join(', ')}`,
+      `comma-separated numbers of rows, in their order: ${WORKLOADS.map(loadNameOf).join(', ')}`,
       ROWS.join(),
     ),
     systems: optional(text(`comma-separated systems, of ${SYSTEMS.join(', ')} (default: all that can run)`)),
@@ -162,4 +162,4 @@ function report(results: readonly Result[], chart: string | undefined): string[]
 }
 
 const titleOf = (turn: Pick<Result, 'round' | 'workload' | 'system' | 'nodes' | 'cores'>): string =>
-  `round ${turn.round}, row ${loadNameOf(turn.workload)}, ${turn.system}, ${placeOf(turn)}`
+  `round ${turn.round}, ${loadNameOf(turn.workload)}, ${turn.system}, ${placeOf(turn)}`

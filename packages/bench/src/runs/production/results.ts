@@ -78,10 +78,10 @@ export const placeOf = ({ nodes, cores }: Pick<Result, 'nodes' | 'cores'>): stri
 export const nameOf = ({ system, version, policy = 'auto' }: Result): string =>
   `${system} ${version}${policy === 'auto' ? '' : `, ${policy}`}`
 
-/** Names a row by its number and its shape, such as `37 (20.1 kB, 37 % writes)`. */
+/** Names a row by its number and its shape, such as `row 37 (20.1 kB, 37 % writes)`. */
 export function loadNameOf({ row, valueBytes, writeShare }: Workload): string {
   const size = valueBytes < 1_000 ? `${valueBytes} B` : formatQuantity(valueBytes / 1_000, 'kB')
-  return `${row} (${size}, ${Math.round(100 * writeShare)} % writes)`
+  return `row ${row} (${size}, ${Math.round(100 * writeShare)} % writes)`
 }
 
 const rowOf = ({ workload }: Result): string => `${workload.row} ${workload.ttlSeconds}`
@@ -113,7 +113,7 @@ const GAINS: Readonly<Record<string, (own: Result, other: Result) => number>> = 
 export function formatResult(result: Result): string {
   const { leaders, cores, samples, state, warmSeconds, first } = result
   return [
-    `${state} after ${warmSeconds} s`,
+    `state ${state}; warm-up s ${warmSeconds}`,
     ...Object.entries(COLUMNS).map(([title, valueOf]) => `${title} ${cell(valueOf([result]))}`),
     ...(leaders.length > 0 ? [`leaders ${leaders.join(' ')}`] : []),
     ...(cores === 'emulated' ? [`factor ${cell(median(samples.map(({ factor }) => factor)))}`] : []),
@@ -165,7 +165,7 @@ function figuresTable(
       `${group.filter(isCarried).length} of ${group.length}`,
     ],
   )
-  return formatTable(['row', 'system', phase, ...Object.keys(COLUMNS), 'carried'], lines)
+  return formatTable(['load', 'system', phase, ...Object.keys(COLUMNS), 'carried'], lines)
 }
 
 /** Divides only results of the same round, because the speed of shared cores changes within minutes. */
@@ -180,7 +180,7 @@ function gainsTable(results: readonly Result[]): string[] {
   if (rows.length === 0) return []
   const gains = Object.values(GAINS)
   const lines = rows.map(({ row, pairs }) => [
-    `row ${row}`,
+    row,
     ...gains.map((gain) => formatRatios(pairs.map((pair) => gain(...pair)))),
   ])
   const means = gains.map((gain) =>

@@ -58,7 +58,7 @@ it('busy real cores invalidate only an emulated result, and failed calls invalid
 it('the table has the medians of the rounds, but hides no failure of a single round', () => {
   expect(
     printed(resultOf(), resultOf({ p99Ms: 20 }), resultOf({ p99Ms: 90, failed: 2, dropped: 3 })),
-  ).toContain('4 (2.44 kB, 7 % writes) this 1.0.0 expiring 60 5,260 5,000 1 20 2 3 200 1 0.5 2 of 3')
+  ).toContain('row 4 (2.44 kB, 7 % writes) this 1.0.0 expiring 60 5,260 5,000 1 20 2 3 200 1 0.5 2 of 3')
 })
 
 it('the first seconds have a table of their own, and do not decide whether a row is carried', () => {

@@ -26,6 +26,7 @@ export const redisPackages: Readonly<Record<string, string>> = {
 
 /** The flags with which a server syncs each write before it replies. This is the least with which acknowledged writes survive a crash. */
 export const syncFlags: Flags = { appendonly: 'yes', appendfsync: 'always' }
+export const lruFlags: Flags = { 'maxmemory-policy': 'allkeys-lru' }
 
 interface RedisPlan {
   /** Without flags, a server persists nothing and has no memory limit. */
@@ -69,7 +70,7 @@ export class RedisSystem implements CacheSystem {
   ): Promise<RedisSystem> {
     const program = `${product}-server`
     const version = /v=(\S+)/.exec(await outputOf(program, ['--version']))?.[1] ?? 'of unknown version'
-    const { ports, command } = singleRedis({ 'maxmemory-policy': 'allkeys-lru', ...flags })
+    const { ports, command } = singleRedis(flags)
     const server: Server = { ports, command: (...place) => ({ ...command(...place), program, environment }) }
     const servers = await startServers(server, 1 + replicas, newFolder(directory, product), delays)
     const system = new RedisSystem(servers, version)

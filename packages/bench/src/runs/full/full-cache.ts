@@ -11,7 +11,7 @@ import { amount, checkRun, count, type Flags, type NamedRun, printLine, text } f
 import { writerOf } from '../../load/cache-client.ts'
 import { newKeys } from '../../load/keys.ts'
 import { QuorateSystem, SHARD_BYTES_MIN } from '../../systems/quorate.ts'
-import { RedisSystem, syncFlags } from '../../systems/redis.ts'
+import { lruFlags, RedisSystem, syncFlags } from '../../systems/redis.ts'
 import { type CacheSystem, MIB, settle, withClient } from '../../systems/system.ts'
 import { ResultTable } from '../result-table.ts'
 import {
@@ -118,7 +118,7 @@ async function measureFill(name: string, nodes: QuorateSystem, { entries, valueB
 
 /** Valkey counts its memory differently, so its limit is set to the memory that equally many entries take. */
 async function measureValkey(name: string, flags: Flags, plan: Plan): Promise<void> {
-  const valkey = await RedisSystem.start('valkey', plan.directory, { flags })
+  const valkey = await RedisSystem.start('valkey', plan.directory, { flags: { ...lruFlags, ...flags } })
   try {
     await fill(valkey, plan.entries, plan.valueBytes)
     await valkey.limitMemory(await valkey.countedBytes())

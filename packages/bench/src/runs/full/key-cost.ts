@@ -6,7 +6,7 @@ import { writerOf } from '../../load/cache-client.ts'
 import { newKeys, randomKeys } from '../../load/keys.ts'
 import type { Operation } from '../../load/tally.ts'
 import { QuorateSystem, SHARD_BYTES_MIN } from '../../systems/quorate.ts'
-import { RedisSystem } from '../../systems/redis.ts'
+import { lruFlags, RedisSystem } from '../../systems/redis.ts'
 import { type CacheSystem, memoryBytes, MIB, settle, withClient } from '../../systems/system.ts'
 import { ResultTable } from '../result-table.ts'
 import { entryBytes, fill, type LoadTimes, measureLoad, runLoad, writesOf } from './loads.ts'
@@ -77,7 +77,7 @@ async function measureBuild(build: NamedBuild, plan: Plan): Promise<void> {
 }
 
 async function measureValkey(plan: Plan): Promise<void> {
-  const valkey = await RedisSystem.start('valkey', plan.directory)
+  const valkey = await RedisSystem.start('valkey', plan.directory, { flags: lruFlags })
   try {
     await measure('Valkey, no persistence', valkey, plan, async () =>
       valkey.limitMemory(await valkey.countedBytes()),

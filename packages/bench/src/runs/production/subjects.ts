@@ -5,7 +5,7 @@ import { etcdPackages } from '../../load/etcd-loader.ts'
 import { type Build, thisBuild } from '../../quorate/build.ts'
 import { startEtcd } from '../../systems/etcd.ts'
 import { DEFAULT_SHARDS, QuorateSystem } from '../../systems/quorate.ts'
-import { RedisSystem, syncFlags } from '../../systems/redis.ts'
+import { lruFlags, RedisSystem, syncFlags } from '../../systems/redis.ts'
 import { MIB, prepared, type System } from '../../systems/system.ts'
 import { otherBuild } from '../full/subjects.ts'
 import { COPIES, startEmulatedNodes } from '../machines/emulated-cluster.ts'
@@ -102,7 +102,7 @@ async function startQuorate(
 function startRedis(directory: string, emulation: Emulation | undefined): Promise<System> {
   emulation?.unthrottle()
   return RedisSystem.start('redis', directory, {
-    flags: { ...syncFlags, maxmemory: MAX_BYTES, 'repl-diskless-sync-delay': 0 },
+    flags: { ...syncFlags, ...lruFlags, maxmemory: MAX_BYTES, 'repl-diskless-sync-delay': 0 },
     environment: { ...emulation?.serverEnvironment },
     replicas: COPIES - 1,
   })

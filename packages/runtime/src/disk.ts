@@ -21,7 +21,7 @@ export interface Disk {
   /** Like `rename`, but does not block this thread. */
   replace(from: string, to: string): Promise<void>
   unlink(path: string): void
-  /** Like `unlink`, but does not block this thread while the file system frees the file's blocks. A disk in memory needs none. */
+  /** Like `unlink`, but does not block this thread while the file system frees the file's blocks. */
   remove?(path: string): Promise<void>
   syncDirectory(directory: string): Promise<void>
   /** Bytes that an unprivileged process may still write on the file system of `directory`. */
@@ -30,6 +30,21 @@ export interface Disk {
   totalBytes(directory: string): number
   /** Takes an exclusive lock for the lifetime of this process, or throws `DiskError` with code `LOCKED`. */
   lock(path: string): DiskLock
+}
+
+/** A disk that can also write and read files without blocking this thread. */
+export interface AsyncDisk extends Disk {
+  /** Creates a file with this content, and syncs it. Fails if the file exists. The name is durable only after `syncDirectory`. */
+  writeNewFile(path: string, bytes: Uint8Array): Promise<void>
+  openForReading(path: string): Promise<ReadableFile>
+  remove(path: string): Promise<void>
+}
+
+export interface ReadableFile {
+  /** Fills the buffers in order, like `preadv`. Resolves with the number of bytes read, which is smaller only at the end of the file. */
+  read(buffers: readonly Uint8Array[], position: number): Promise<number>
+  /** No read may be in flight. */
+  close(): Promise<void>
 }
 
 export interface DiskLock {

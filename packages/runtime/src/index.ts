@@ -1,6 +1,13 @@
 export { buildVersion } from './build-version.ts'
 export type { Clock } from './clock.ts'
-export { type Disk, DiskError, type DiskFile, type DiskLock } from './disk.ts'
+export {
+  type AsyncDisk,
+  type Disk,
+  DiskError,
+  type DiskFile,
+  type DiskLock,
+  type ReadableFile,
+} from './disk.ts'
 export {
   type BoundaryHook,
   type CrashOptions,

@@ -3,10 +3,10 @@ import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
-import { createMemoryDisk, createRealDisk, type Disk, DiskError } from '../src/index.ts'
+import { createMemoryDisk, createRealDisk, type AsyncDisk, DiskError } from '../src/index.ts'
 
 const made: string[] = []
-const disks: readonly [string, () => { disk: Disk; root: string }][] = [
+const disks: readonly [string, () => { disk: AsyncDisk; root: string }][] = [
   [
     'the real disk',
     () => {
@@ -115,6 +115,24 @@ describe.each(disks)('%s', (_name, make) => {
     const again = disk.open(path.join(root, 'a'))
     expect(Buffer.from(again.read(0, 9)).toString('latin1')).toBe('a\0\0\0ef')
     again.close()
+  })
+
+  test('a new file is read into any number of buffers, and a read past its end is short', async () => {
+    const { disk, root } = make()
+    const name = path.join(root, 'a')
+    const bytes = Uint8Array.from({ length: 3_000 }, (_, at) => at % 251)
+    await expect(disk.openForReading(name)).rejects.toMatchObject({ code: 'ENOENT' })
+    await disk.writeNewFile(name, bytes)
+    await expect(disk.writeNewFile(name, bytes)).rejects.toMatchObject({ code: 'EEXIST' })
+    const file = await disk.openForReading(name)
+    // One system call fills at most 1,024 buffers.
+    const buffers = Array.from({ length: 1_500 }, () => new Uint8Array(2))
+    expect(await file.read(buffers, 1)).toBe(2_999)
+    expect(Buffer.concat(buffers).subarray(0, -1).equals(bytes.subarray(1))).toBe(true)
+    expect(await file.read(buffers, 3_000)).toBe(0)
+    await file.close()
+    await disk.remove(name)
+    expect(disk.list(root)).toEqual([])
   })
 
   test('a sync completes even if the file is closed meanwhile', async () => {

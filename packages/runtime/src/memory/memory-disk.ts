@@ -1,7 +1,7 @@
 // An in-memory disk that survives simulated process crashes and can reproduce the faults of a real disk.
 import { asError } from '../errors.ts'
 import path from 'node:path'
-import { type Disk, DiskError, type DiskFile } from '../disk.ts'
+import { type AsyncDisk, DiskError, type DiskFile, type ReadableFile } from '../disk.ts'
 import type { Random } from '../random.ts'
 import type { Timers } from '../timers.ts'
 import { DirectoryTree } from './memory-directory.ts'
@@ -37,7 +37,7 @@ export interface CrashOptions {
 /** An in-memory disk with methods for injecting faults. */
 export interface MemoryDisk {
   /** The disk as the current process sees it. After `crash`, the previous object throws `CRASHED` and its pending syncs never complete. */
-  readonly disk: Disk
+  readonly disk: AsyncDisk
   crash(options: CrashOptions): void
   onBoundary: BoundaryHook | null
   /** Called when a sync has made written bytes durable: once for each write, oldest first. */
@@ -81,7 +81,7 @@ class InMemoryDisk implements MemoryDisk {
   syncLatencyMs: readonly [min: number, max: number]
   capacityBytes: number
   quotaBytes: number
-  disk: Disk
+  disk: AsyncDisk
   readonly names: DirectoryTree
   readonly locks: Set<string> = new Set()
   readonly #options: MemoryDiskOptions
@@ -208,13 +208,13 @@ class InMemoryDisk implements MemoryDisk {
     this.names.rename(path.normalize(from), path.normalize(to), this.find(from))
   }
 
-  #newDisk(): Disk {
+  #newDisk(): AsyncDisk {
     const generation = this.#generation
     return memoryProcessDisk(this, () => this.#generation === generation)
   }
 }
 
-function memoryProcessDisk(device: InMemoryDisk, isAlive: () => boolean): Disk {
+function memoryProcessDisk(device: InMemoryDisk, isAlive: () => boolean): AsyncDisk {
   const assertAlive = (): void => {
     if (!isAlive()) throw new DiskError('CRASHED', 'the process that used this disk is dead')
   }
@@ -222,7 +222,8 @@ function memoryProcessDisk(device: InMemoryDisk, isAlive: () => boolean): Disk {
   const assertDirectory = (directory: string): void => {
     if (!names.directories.has(directory)) throw new DiskError('ENOENT', `no such directory: ${directory}`)
   }
-  return {
+  const disk: AsyncDisk = {
+    ...asyncOperations(device, () => disk, isAlive),
     create: (given) => {
       const file = path.normalize(given)
       device.boundary('create', file, assertAlive)
@@ -280,6 +281,42 @@ function memoryProcessDisk(device: InMemoryDisk, isAlive: () => boolean): Disk {
       device.locks.add(file)
       return { release: () => (isAlive() ? void device.locks.delete(file) : undefined) }
     },
+  }
+  return disk
+}
+
+/** Opening and reading take as long as a sync, so that other operations can come in between. */
+function asyncOperations(
+  device: InMemoryDisk,
+  disk: () => AsyncDisk,
+  isAlive: () => boolean,
+): Pick<AsyncDisk, 'writeNewFile' | 'openForReading' | 'remove'> {
+  const latency = (): Promise<void> => device.afterSyncLatency(isAlive, () => {})
+  const readable = (file: DiskFile): ReadableFile => ({
+    read: async (buffers, position) => {
+      await latency()
+      let filled = 0
+      for (const buffer of buffers) {
+        const bytes = file.read(position + filled, buffer.length)
+        buffer.set(bytes)
+        filled += bytes.length
+      }
+      return filled
+    },
+    close: async () => file.close(),
+  })
+  return {
+    writeNewFile: async (name, bytes) => {
+      const file = disk().create(name)
+      await latency()
+      file.write([bytes], 0)
+      await file.datasync()
+    },
+    openForReading: async (name) => {
+      await latency()
+      return readable(disk().open(name))
+    },
+    remove: async (name) => disk().unlink(name),
   }
 }
 

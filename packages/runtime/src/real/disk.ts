@@ -1,7 +1,7 @@
 // The file system of this machine (`Disk` over node:fs).
 import fs from 'node:fs'
 import path from 'node:path'
-import { type Disk, DiskError, type DiskFile } from '../disk.ts'
+import { type AsyncDisk, DiskError, type DiskFile, type ReadableFile } from '../disk.ts'
 import { freeBytesOf, totalBytesOf } from './file-system-size.ts'
 import { takeLock } from './lock-file.ts'
 import { chownToParent } from './owner.ts'
@@ -13,7 +13,7 @@ import { systemErrorCode } from './system-error.ts'
  * `write` runs on this thread, while `datasync` and `writeZeros` run in libuv's thread pool. In measurements, this was faster
  * than writing and syncing in the pool, doing both on this thread, or using O_DSYNC.
  */
-export function createRealDisk(): Disk {
+export function createRealDisk(): AsyncDisk {
   return {
     create: (file) => {
       const made = realFile(file, 'wx+')
@@ -21,6 +21,8 @@ export function createRealDisk(): Disk {
       return made
     },
     open: (file) => realFile(file, 'r+'),
+    writeNewFile,
+    openForReading,
     exists: (file) => guarded('stat', file, () => exists(file)),
     list: (directory) => guarded('list', directory, () => fs.readdirSync(directory).toSorted()),
     makeDirectory,
@@ -113,6 +115,53 @@ function realFile(file: string, flags: string): DiskFile {
       closeIfIdle()
     },
   }
+}
+
+async function writeNewFile(file: string, bytes: Uint8Array): Promise<void> {
+  const descriptor = await openInPool(file, 'wx')
+  try {
+    chownToParent(file)
+    for (let at = 0; at < bytes.length;) at += await writeSome(descriptor, file, bytes.subarray(at), at)
+    await completed('fdatasync', file, (done) => fs.fdatasync(descriptor, done))
+  } finally {
+    await completed('close', file, (done) => fs.close(descriptor, done))
+  }
+}
+
+async function openForReading(file: string): Promise<ReadableFile> {
+  const descriptor = await openInPool(file, 'r')
+  return {
+    read: (buffers, position) =>
+      new Promise((resolve, reject) => {
+        const readRest = (filled: number, rest: readonly Uint8Array[]): void =>
+          fs.readv(descriptor, rest, position + filled, (error, count) => {
+            if (error) return reject(diskError('read', file, error))
+            const unfilled = withoutFirstBytes(rest, count)
+            if (count === 0 || unfilled.length === 0) resolve(filled + count)
+            else readRest(filled + count, unfilled)
+          })
+        readRest(0, buffers)
+      }),
+    close: () => completed('close', file, (done) => fs.close(descriptor, done)),
+  }
+}
+
+function withoutFirstBytes(buffers: readonly Uint8Array[], count: number): Uint8Array[] {
+  const rest: Uint8Array[] = []
+  let skip = count
+  for (const buffer of buffers) {
+    if (skip < buffer.length) rest.push(buffer.subarray(skip))
+    skip = Math.max(0, skip - buffer.length)
+  }
+  return rest
+}
+
+function openInPool(file: string, flags: string): Promise<number> {
+  return new Promise((resolve, reject) => {
+    fs.open(file, flags, 0o644, (error, descriptor) =>
+      error ? reject(diskError('open', file, error)) : resolve(descriptor),
+    )
+  })
 }
 
 function writeAll(descriptor: number, buffers: readonly Uint8Array[], position: number): void {

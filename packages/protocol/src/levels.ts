@@ -3,7 +3,9 @@
 // The cluster's level is stored in the plan. Nodes refuse a peer below that level, because the peer would skip log entries that they apply.
 
 /** The highest level that this release supports. */
-export const LEVEL: number = 14
+export const LEVEL: number = 15
+/** Nodes write value files from this level on. It adds nothing to logs or frames, and only its directory format matters. */
+export const VALUE_FILES_LEVEL: number = 15
 /** A splice with several ranges needs this level. No write asks for it: until the upgrade is finalized, a leader logs one range. */
 export const SPLICE_RANGES_LEVEL: number = 14
 /** Nodes below this level store `preferLeaders` in the plan, but ignore it. The cluster itself need not have the level. */
@@ -17,10 +19,10 @@ export const FIRST_LEVEL = 1
 
 /**
  * The data directory format that each level requires, from level 0. A level that adds anything to logs needs a new format, so that a
- * downgraded node refuses to open its directory instead of skipping log entries (docs/correctness.md, rule 46). The next format is 11,
- * because 10 marks a long log, and this release opens it.
+ * downgraded node refuses to open its directory instead of skipping log entries (docs/correctness.md, rule 46). No level has format 10,
+ * which marks a long log.
  */
-const formatsByLevel = [1, 1, 1, 2, 2, 3, 4, 4, 4, 4, 5, 6, 7, 8, 9] as const
+const formatsByLevel = [1, 1, 1, 2, 2, 3, 4, 4, 4, 4, 5, 6, 7, 8, 9, 11] as const
 
 export const directoryFormatOf = (level: number): (typeof formatsByLevel)[number] =>
   formatsByLevel[Math.min(level, LEVEL)] ?? 1

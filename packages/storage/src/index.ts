@@ -23,6 +23,7 @@ export {
   type MemoryStateWorldOptions,
 } from './state/memory-state-world.ts'
 export {
+  type CollectionGoal,
   DamagedRowError,
   type OpenStateStore,
   type ReplicaCheckpoint,
@@ -36,4 +37,5 @@ export {
   type WalkResult,
   WRITE_BUFFER_BYTES_MIN,
 } from './state/state-store.ts'
+export type { ValueFileSizes } from './state/value-files.ts'
 export type { DirectoryFormat, DirectoryIdentity, Storage, StorageOptions } from './storage.ts'

@@ -15,7 +15,7 @@ import {
 } from './small-file.ts'
 import type { DiskSpaceMonitor } from './disk-space.ts'
 import type { DirectoryLock, ReplicaHead, StateStore } from './state/state-store.ts'
-import type { DirectoryIdentity, Storage } from './storage.ts'
+import { type DirectoryIdentity, type Storage, VALUE_FILES_FORMAT } from './storage.ts'
 
 export interface OpenedStorageDeps {
   readonly disk: Disk
@@ -40,6 +40,10 @@ export function openedStorage(deps: OpenedStorageDeps): Storage {
   // Cache the identity, because it is read for every message and rarely changes.
   let content = nodeFile.content
   let identity = identityOf(content)
+  const followFormat = (): void => {
+    if (nodeFile.content.format >= VALUE_FILES_FORMAT) store.enableValueFiles()
+  }
+  followFormat()
   return {
     get identity(): DirectoryIdentity {
       if (content === nodeFile.content) return identity
@@ -65,7 +69,7 @@ export function openedStorage(deps: OpenedStorageDeps): Storage {
       // format.
       if (format > wantedFormat) {
         wantedFormat = format
-        formatWritten = nodeFile.change({ format })
+        formatWritten = nodeFile.change({ format }).then(followFormat)
       }
       await formatWritten
     },

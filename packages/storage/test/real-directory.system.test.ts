@@ -4,7 +4,13 @@ import os from 'node:os'
 import path from 'node:path'
 import { createRealDisk, createSeededRandom } from '@quorate/runtime'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { openLevelStateStore, openStorage, type OpenStateStore, type Storage } from '../src/index.ts'
+import {
+  inspectStorage,
+  openLevelStateStore,
+  openStorage,
+  type OpenStateStore,
+  type Storage,
+} from '../src/index.ts'
 import { created, entries, hardState, head, logOf, replicaOf } from './log/rig.ts'
 
 let directory = ''
@@ -197,4 +203,49 @@ test('a guard database that a power loss has torn is recreated, and keeps its LO
     await (await open()).storage.close()
     expect(fs.statSync(path.join(guard, 'LOCK')).ino).toBe(lock)
   }
+})
+
+test('value files begin with format 11, outlast a restart, and are left alone by an inspection (rule 46)', async () => {
+  const values = path.join(data(), 'state', 'values')
+  const rows = ['a', 'b', 'c'].map((key) => ({
+    kind: 1,
+    slot: 0,
+    key: Buffer.from(key),
+    value: Buffer.alloc(5_000, key),
+  }))
+  let { storage, sync } = await open()
+  const write = (row) =>
+    storage.store.checkpoint([{ head: head(1, 0), changes: [row] }], storage.log.syncedPosition)
+  storage.log.append(created(1))
+  await sync()
+  await storage.store.nextGeneration()
+  await storage.raiseFormat(9)
+  await write(rows[0])
+  expect(fs.existsSync(values)).toBe(false)
+  await storage.raiseFormat(11)
+  await write(rows[1])
+  await storage.close()
+  ;({ storage } = await open())
+  await write(rows[2])
+  expect((await storage.store.getMany(1, 1, rows)).map((value) => Buffer.from(value))).toEqual(
+    rows.map(({ value }) => value),
+  )
+  await storage.close()
+
+  for (const name of ['00000007.val', '._00000001.val']) fs.writeFileSync(path.join(values, name), 'torn')
+  const stateOfReplica = async () => {
+    const options = {
+      disk: createRealDisk(),
+      directory: data(),
+      name: 'n1',
+      openStateStore: openLevelStateStore,
+    }
+    return (await inspectStorage(options)).replicas[0].state
+  }
+  expect(await stateOfReplica()).toBe('live')
+  expect(fs.readdirSync(values)).toHaveLength(4)
+  await (await open()).storage.close()
+  expect(fs.readdirSync(values).toSorted()).toEqual(['._00000001.val', '00000001.val', '00000002.val'])
+  fs.rmSync(values, { recursive: true })
+  expect(await stateOfReplica()).toBe('condemned')
 })

@@ -1,5 +1,5 @@
 // Checks that individual nodes are reachable, healthy and running the same version.
-import { LEVEL_MIN, LONG_KEYS_LEVEL } from '@quorate/protocol'
+import { LEVEL_MIN, LONG_KEYS_LEVEL, VALUE_FILES_LEVEL } from '@quorate/protocol'
 import { featureLevelsOf } from '../operator/feature-level.ts'
 import { type Check, type Finding, withPlan } from './finding.ts'
 import { isRefusingClients } from './port-checks.ts'
@@ -71,11 +71,15 @@ export const unfinalizedUpgrade: Check = ({ nodes, map }) => {
   // The first long key raises the level by itself, so a cluster that lacks only that level lacks no feature.
   const needed = newest === LONG_KEYS_LEVEL ? LEVEL_MIN : newest
   if (isForming || current >= needed || older.length + unreachable.length > 0) return []
+  const gain =
+    current < VALUE_FILES_LEVEL && newest >= VALUE_FILES_LEVEL
+      ? ': a full cache writes values of kilobytes to disk about five times instead of twice'
+      : ''
   return [
     {
       level: 'advice',
       what: `the cluster is at level ${current}, but all nodes support level ${newest}`,
-      means: 'nodes can still go back to the version before, but the features of the new level are off',
+      means: `nodes can still go back to the version before, but the features of the new level are off${gain}`,
       do: 'once you trust the new version: quorate finalize-upgrade',
     },
   ]

@@ -131,7 +131,7 @@ describe('the data directory', () => {
     )
     expect(readFileSync(file, 'utf8')).toBe(whole)
     for (const [bytes, words] of [
-      [whole.replace(/"format": \d/, '"format": 99'), /NEWER_FORMAT.*format 99/],
+      [whole.replace(/"format": \d+/, '"format": 99'), /NEWER_FORMAT.*format 99/],
       [whole.replace(/"boot": \d+/, '"boot": 77'), /DAMAGED.*node\.json/],
       [whole.slice(0, 20), /DAMAGED.*node\.json/],
     ] as const) {

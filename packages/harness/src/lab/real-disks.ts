@@ -25,8 +25,8 @@ const PIECE_BYTES = 4_096
 const FLIPS = 8
 /** One corrupted bit is always at the start of the file, because the rest of a log file may be stale data that is never read. */
 const FIRST_BYTES = 256
-/** Matches logs, tables and snapshots. Stores read little else at startup. */
-const DATA = /\/(?:log|state|wal|snap)\/[^/]+\.(?:seg|log|ldb|wal|snap|db)$/
+/** Matches logs, tables, value files and snapshots. Stores read little else at startup. */
+const DATA = /\/(?:log|state|values|wal|snap)\/[^/]+\.(?:seg|log|ldb|val|wal|snap|db)$/
 /** Matches the messages that stores log when they detect corruption. */
 const DAMAGE = /condemned|damage|corrupt|checksum|crc mismatch/i
 

@@ -270,6 +270,7 @@ class SeedRun {
         ...this.#clients.tally(),
         ...this.#largeTally(),
         ...this.#upgradeTally(),
+        ...this.#valueFileTally(),
         ...this.#climateTally(),
         ...this.#growth?.tally,
       },
@@ -338,6 +339,13 @@ class SeedRun {
       'turns during partial apply': this.#duringPartialApply('turns'),
       'crashes during partial apply': this.#duringPartialApply('crashes'),
     }
+  }
+
+  #valueFileTally(): Tally {
+    if (this.#plan.valueFiles === undefined) return {}
+    const total = (what: 'written' | 'removed'): number =>
+      this.#cluster.machines.reduce((sum, { valueFiles }) => sum + valueFiles[what], 0)
+    return { 'value files written': total('written'), 'value files removed': total('removed') }
   }
 
   #upgradeTally(): Tally {

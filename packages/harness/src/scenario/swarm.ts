@@ -8,7 +8,8 @@
 // stay the same. After healing, the planner has 40 s, plus 2 s per shard, to finish and stay idle for 3 s. With `--slot-moves`, every slot
 // must end where the last operator wanted it.
 import type { NodeSettings } from '@quorate/node'
-import { pinnedDatabaseOf } from '@quorate/protocol'
+import { pinnedDatabaseOf, VALUE_FILES_LEVEL } from '@quorate/protocol'
+import type { ValueFileSizes } from '@quorate/storage'
 import { swarmFaults } from '../nemesis/faults.ts'
 import { combined } from '../workload/combined.ts'
 import { fills } from '../workload/fills.ts'
@@ -39,6 +40,8 @@ export interface RunPlan {
   readonly geography?: Geography
   /** Absent if the cluster starts new, as in half of the runs. */
   readonly age?: Age
+  /** Absent if the cluster has no value files, as in half of the runs without an upgrade. */
+  readonly valueFiles?: ValueFileSizes
   readonly durationMs: number
   /** The cluster's size limit in bytes, or 0 for no limit. */
   readonly maxBytes: number
@@ -76,6 +79,8 @@ export interface RunOverrides extends TenantOverrides {
   readonly isSlow?: boolean | undefined
   /** Whether the cluster starts old. By default, it does in half of the runs. */
   readonly isOld?: boolean | undefined
+  /** Whether the cluster starts at the level of value files. By default, it does in half of the runs without an upgrade. */
+  readonly hasValueFiles?: boolean | undefined
   /** Kinds of faults to inject in addition to the randomly chosen ones. */
   readonly faults?: readonly string[] | undefined
   /** If true, nodes occasionally restart at different addresses. */
@@ -203,7 +208,10 @@ export function planRun(seed: number, overrides: RunOverrides = {}): RunPlan {
     : plan
   const timed = overrides.seconds === undefined ? complete : withDuration(complete, overrides.seconds * 1_000)
   const aged = withAge(
-    withFaults(withFirstLeaders(withTurnBudget(timed, seed), seed), overrides),
+    withFaults(
+      withFirstLeaders(withTurnBudget(withValueFiles(timed, seed, overrides), seed), seed),
+      overrides,
+    ),
     seed,
     overrides,
   )
@@ -311,6 +319,16 @@ function withTurnBudget(plan: RunPlan, seed: number): RunPlan {
   const random = new SeededRandom(seed, 'turn-budget')
   if (!random.chance(0.25)) return plan
   return { ...plan, settings: { ...plan.settings, turnBudgetUs: Math.round(100 ** random.next()) } }
+}
+
+/** Values of a few bytes go into files of a few values, so that collections run all the time. An upgrade reaches their level by itself. */
+function withValueFiles(plan: RunPlan, seed: number, { hasValueFiles, upgrade }: RunOverrides): RunPlan {
+  const random = new SeededRandom(seed, 'value-files')
+  const isDrawn = random.chance(0.5)
+  const valueFiles = { valueBytesMin: random.wholeBetween(1, 32), fileBytes: 2 ** random.wholeBetween(9, 13) }
+  if (upgrade === true) return { ...plan, valueFiles }
+  if (!(hasValueFiles ?? isDrawn)) return plan
+  return { ...plan, valueFiles, settings: { ...plan.settings, initialLevel: VALUE_FILES_LEVEL } }
 }
 
 /** Returns the plan with an age, if the seed draws one or `isOld` is set. */

@@ -24,7 +24,7 @@ export interface SimArguments {
 export const usage = `usage: npm run sim -- --seed N [--schedule FILE] [--print-schedule] | --shrink N | --seeds A..B
                 [--time T] [--shards S] [--cache] [--moves] [--plans] [--slot-moves] [--near] [--large] [--upgrade]
                 [--prefix-token on|off] [--database D] [--standalone on|off] [--slow on|off] [--workload W]
-                [--grow] [--old on|off] [--faults F] [--jobs J] [--twice] [--out DIR]
+                [--grow] [--old on|off] [--value-files on|off] [--faults F] [--jobs J] [--twice] [--out DIR]
   --seed N          runs one seed and prints what happens, a column per node
   --schedule FILE   injects exactly these faults instead of random ones (docs/contributing/testing.md, "Schedules")
   --print-schedule  prints the faults of the run, and nothing else
@@ -48,6 +48,7 @@ export const usage = `usage: npm run sim -- --seed N [--schedule FILE] [--print-
   --standalone on|off  the Redis port is in standalone mode (default: a quarter of the runs of Redis workloads)
   --slow on|off     nodes stand in zones or regions, and have slow disks (default: half of the runs)
   --old on|off      counters and clocks start just below 2^31 or 2^32, and logs below segment 2^21 (default: half of the runs)
+  --value-files on|off  most values are in tiny value files (default: half of the runs; with --upgrade, once the level has risen)
   --faults F        adds these faults to every run: comma-separated names (disk-full,members)
   --workload W      adds these workloads to every run: comma-separated names or modules (./mine.mjs)
   --out DIR         directory for the files of a failing seed (default .)
@@ -80,6 +81,7 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
       standalone: { type: 'string' },
       slow: { type: 'string' },
       old: { type: 'string' },
+      'value-files': { type: 'string' },
       faults: { type: 'string' },
       workload: { type: 'string' },
       jobs: { type: 'string', default: '1' },
@@ -112,6 +114,7 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
     isStandalone: parseSwitch('--standalone', values.standalone),
     isSlow: parseSwitch('--slow', values.slow),
     isOld: parseSwitch('--old', values.old),
+    hasValueFiles: parseSwitch('--value-files', values['value-files']),
     faults: values.faults?.split(',').map(parseFault),
     workload: values.workload,
   }
@@ -140,6 +143,7 @@ export function replayCommand(job: SeedJob): string {
     job.isStandalone !== undefined && `--standalone ${job.isStandalone ? 'on' : 'off'}`,
     job.isSlow !== undefined && `--slow ${job.isSlow ? 'on' : 'off'}`,
     job.isOld !== undefined && `--old ${job.isOld ? 'on' : 'off'}`,
+    job.hasValueFiles !== undefined && `--value-files ${job.hasValueFiles ? 'on' : 'off'}`,
     job.faults !== undefined && `--faults ${job.faults.join(',')}`,
     job.workload !== undefined && `--workload ${job.workload}`,
   ]

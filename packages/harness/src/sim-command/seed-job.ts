@@ -14,6 +14,7 @@ export interface CommonSeedOptions extends Pick<
   | 'cache'
   | 'isSlow'
   | 'isOld'
+  | 'hasValueFiles'
   | 'faults'
   | 'relocations'
   | 'plans'

@@ -1,6 +1,7 @@
 // A cluster of real nodes in a simulated world, with queries for an outside observer.
 import type { NodeOptions, NodeSettings, NodeStatus } from '@quorate/node'
 import { areServed, isServingLeader, type SlotMove } from '@quorate/protocol'
+import type { ValueFileSizes } from '@quorate/storage'
 import { groupsThatDiffer } from './convergence.ts'
 import { SimulatedMachine } from './simulated-machine.ts'
 import type { World } from './world.ts'
@@ -13,6 +14,7 @@ export interface ClusterOptions {
   readonly maxBytes: number
   readonly memory?: number
   readonly turnMs?: number
+  readonly valueFiles?: ValueFileSizes
   /** The shortest time of a sync on each node that has a slow disk, in ms. */
   readonly syncMsByNode?: Readonly<Record<string, number>> | undefined
   readonly requiresTokens?: boolean

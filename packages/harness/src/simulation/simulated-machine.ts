@@ -17,9 +17,24 @@ import {
   directoryFormatOf,
   LEVEL,
   LEVEL_MIN,
+  VALUE_FILES_LEVEL,
 } from '@quorate/protocol'
-import { type BoundaryHook, createMemoryDisk, type MemoryDisk, type Timers } from '@quorate/runtime'
-import { createMemoryStateWorld, type MemoryStateWorld, openStorage, type Storage } from '@quorate/storage'
+import {
+  type BoundaryHook,
+  createMemoryDisk,
+  type DiskOperation,
+  type MemoryDisk,
+  type Timers,
+} from '@quorate/runtime'
+import {
+  createMemoryStateWorld,
+  type MemoryStateWorld,
+  openStorage,
+  type Storage,
+  type ValueFileSizes,
+} from '@quorate/storage'
+import { damageValueFile } from './damage-value-file.ts'
+import { damageHalt, describeCauses, diskHalt, removalHalt, summarizeCauses } from './halt-causes.ts'
 import { createProcessNetwork } from './process-network.ts'
 import { TurnWorkCheck } from '../check/turn-work.ts'
 import { SeededRandom } from '../seeded-random.ts'
@@ -31,6 +46,7 @@ const CLIENT_PORT = 7400
 const PEER_PORT = 7500
 export const DATA_DIRECTORY = '/data'
 const STATE_DIRECTORY = `${DATA_DIRECTORY}/state`
+const VALUES_DIRECTORY = `${STATE_DIRECTORY}/values/`
 const IDENTITY_FILE = `${DATA_DIRECTORY}/node.json`
 const LOG_DIRECTORY = `${DATA_DIRECTORY}/log/`
 const SYNC_LATENCY_MS = [0.2, 2] as const
@@ -42,19 +58,6 @@ const STORE_LATENCY_MS = { minMs: 0.05, maxMs: 1 }
 const SHARD_BYTES_MIN = 350
 /** The simulated supervisor restarts a halted node within this time. */
 const SUPERVISOR_MS_MAX = 2_000
-
-/**
- * Matches a node's error when it halts or refuses to start because its disk has failed or is full. Only injected faults cause these errors.
- */
-const diskHalt = /injected EIO|EIO: the write was made to fail|no space for/
-/**
- * Matches a node's error when its data directory is damaged or is an old copy. `REMOVED` occurs if the node was removed from the cluster
- * after the copy was taken.
- */
-const damageHalt = /REMOVED|DAMAGED|NEWER_FORMAT|WRONG_IDS|damaged|checksum|old copy|corrupt/i
-
-/** Matches the error of a node that an operator has removed from the cluster. */
-const removalHalt = /\[REMOVED\]/
 
 /** Contact with a node within this time shows that it is alive and that the link to it is open. */
 const RECENT_CONTACT_MS = 200
@@ -75,6 +78,7 @@ export interface MachineOptions {
   readonly maxBytes: number
   readonly memory?: number
   readonly turnMs?: number
+  readonly valueFiles?: ValueFileSizes
   /** The shortest time of a sync on a slow disk, in ms. Absent if the disk is quick. */
   readonly syncMs?: number | undefined
   readonly requiresTokens?: boolean
@@ -107,6 +111,8 @@ export class SimulatedMachine {
   readonly duringPartialApply = { turns: 0, crashes: 0 }
   /** Called at the start of each such turn. If it crashes the node, the turn does not run. */
   onPartlyApplied: (() => void) | null = null
+  /** The numbers of value files that were written and removed, across restarts. */
+  readonly valueFiles = { written: 0, removed: 0 }
   #syncs = 0
   #wiped = false
   readonly #world: World
@@ -164,7 +170,7 @@ export class SimulatedMachine {
 
   /** The format of the data directory, or 0 if the directory is empty or `node.json` is unreadable. */
   get directoryFormat(): number {
-    if (!this.#disk.paths().includes(IDENTITY_FILE)) return 0
+    if (!this.#disk.disk.exists(IDENTITY_FILE)) return 0
     return Number(
       /"format": (\d+)/.exec(Buffer.from(this.#disk.readFile(IDENTITY_FILE)).toString())?.[1] ?? 0,
     )
@@ -203,8 +209,10 @@ export class SimulatedMachine {
     return `bit rot in ${file} at ${position}`
   }
 
-  corruptStore(): string {
+  corruptStore(random: SeededRandom): string {
     this.#wiped = false
+    const damage = damageValueFile(this.#disk, VALUES_DIRECTORY, random)
+    if (damage !== null) return damage
     return this.#states.flipBit(STATE_DIRECTORY) ? 'bit rot in the state store' : 'no row to damage'
   }
 
@@ -408,12 +416,23 @@ export class SimulatedMachine {
   #watch(disk: MemoryDisk): MemoryDisk {
     disk.onBoundary = (operation, path) => {
       if (operation === 'sync') this.#syncs += 1
+      if (path.startsWith(VALUES_DIRECTORY)) this.#countValueFile(operation)
       for (const hook of this.hooks) hook(operation, path)
     }
     disk.onDurable = (path, bytes) => {
       if (path.startsWith(LOG_DIRECTORY)) this.#world.logSynced?.(this.name, bytes)
     }
     return disk
+  }
+
+  #countValueFile(operation: DiskOperation): void {
+    if (operation === 'unlink') this.valueFiles.removed += 1
+    if (operation !== 'create') return
+    this.valueFiles.written += 1
+    if (this.directoryFormat < directoryFormatOf(VALUE_FILES_LEVEL))
+      this.#world.fail(
+        `${this.name} wrote a value file in a directory of format ${this.directoryFormat} (rule 46)`,
+      )
   }
 
   #newDisk(): MemoryDisk {
@@ -424,7 +443,13 @@ export class SimulatedMachine {
 
   #newStates(): MemoryStateWorld {
     const random = new SeededRandom(this.#world.seed, `${this.name}/state/${this.#directories}`)
-    return createMemoryStateWorld({ timers: this.#timers, random })
+    const sizes = this.#options.valueFiles
+    const disk = (): MemoryDisk['disk'] => this.#disk.disk
+    return createMemoryStateWorld({
+      timers: this.#timers,
+      random,
+      ...(sizes && { valueFiles: { ...sizes, disk } }),
+    })
   }
 
   /** Replaces a node that was removed from the cluster with a new node on an empty directory. */
@@ -458,21 +483,4 @@ export class SimulatedMachine {
     if (byDamage) this.refused = true
     else this.#superviseStart()
   }
-}
-
-/** Returns the error with its causes, each with its code and its stack. */
-function describeCauses(error: unknown): string {
-  if (!(error instanceof Error)) return String(error)
-  const cause = error.cause === undefined ? '' : ` <- ${describeCauses(error.cause)}`
-  return `${error.message}${codeOf(error)}${cause} ${error.stack ?? ''}`
-}
-
-function summarizeCauses(error: unknown): string {
-  if (!(error instanceof Error)) return String(error)
-  const cause = error.cause === undefined ? '' : ` <- ${summarizeCauses(error.cause)}`
-  return `${error.message}${codeOf(error)}${cause}`
-}
-
-function codeOf(error: Error): string {
-  return 'code' in error ? ` [${String(error.code)}]` : ''
 }

@@ -98,7 +98,7 @@ export class VirtualDisks implements Disks {
     const machine = this.#cluster.machine(node)
     machine.damaged = true
     for (let flip = 0; flip < flips; flip++)
-      this.#cluster.world.note(node, store ? machine.corruptStore() : machine.corruptLog(random))
+      this.#cluster.world.note(node, store ? machine.corruptStore(random) : machine.corruptLog(random))
     return {
       evidence: () => {
         if (machine.refused) return 'the node refuses to start'

@@ -32,7 +32,14 @@ const trackingWithToken = {
 /** Workloads share a seed where they can, because the start of a cluster costs as much as seconds of load. */
 const groups: Readonly<Record<string, readonly Seed[]>> = {
   keys: [
-    { seed: 11, workload: 'register,cas,counter,deadlines,mixed', seconds: 4, shards: 2 },
+    {
+      seed: 11,
+      workload: 'register,cas,counter,deadlines,mixed',
+      seconds: 4,
+      shards: 2,
+      hasValueFiles: true,
+      counts: ['value files removed'],
+    },
     { seed: 12, workload: 'combined,readers,scan,large', seconds: 4, shards: 2, isSlow: false },
     { seed: 13, workload: 'windows,limits,fills,locks', seconds: 6, shards: 2 },
     { seed: 14, workload: 'set,transfers,watch', seconds: 4, shards: 2 },

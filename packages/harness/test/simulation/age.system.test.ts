@@ -11,9 +11,10 @@ const schedule = parseSchedule(`
 
 it('every counter and clock of an old cluster crosses 2^32 under faults', { timeout: 600_000 }, async () => {
   const failedCalls: string[] = []
-  const { plan, violations, crossed } = await runSeed(74, {
+  const { plan, violations, crossed } = await runSeed(90, {
     isOld: true,
     isSlow: false,
+    hasValueFiles: false,
     faults: ['members'],
     seconds: 5,
     shards: 1,

@@ -1,5 +1,11 @@
 // Nodes whose logs go beyond segment 2^21, at which releases up to 0.7.0 halt (decision 96).
-import { decodePeerFrame, LEVEL_MIN, PEER_LONG_LOGS, peerFrameTypes } from '@quorate/protocol'
+import {
+  decodePeerFrame,
+  LEVEL_MIN,
+  PEER_LONG_LOGS,
+  peerFrameTypes,
+  VALUE_FILES_LEVEL,
+} from '@quorate/protocol'
 import { beginLogAt } from '@quorate/storage'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { PeerHandshake } from '../../src/replication/links/handshake.ts'
@@ -60,7 +66,7 @@ it.each([
 ])(
   'a copy of a long log that was made %s gets RESTORED (rule 10)',
   async (_, segment, format, writes, bytes) => {
-    const cluster = new TestCluster()
+    const cluster = new TestCluster({ settings: { initialLevel: VALUE_FILES_LEVEL - 1 } })
     await cluster.formed()
     const n3 = cluster.machine('n3')
     await restart(cluster, [n3], segment)

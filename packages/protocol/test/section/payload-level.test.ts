@@ -4,7 +4,7 @@ import {
   decodeSections,
   encodeSection,
   joinParts,
-  LEVEL,
+  SPLICE_RANGES_LEVEL,
   levelOfPayload,
   limits,
   LONG_KEYS_LEVEL,
@@ -58,7 +58,8 @@ test('a new level teaches `levelOfPayload`, `levelOfRow` and `levelOfFrame` what
   const programs = [{ attempt: null, slot: 0, result, effects: [splice] }]
   const sections = [effectsOn(Buffer.from('k')), { kind: 'effects', group: 1, base: 1, programs }]
   for (const payload of [payloadOf(sections), joinParts(sections.map((one) => payloadOf([one])))])
-    for (const allowed of [0, LEVEL - 1]) expect(levelOfPayload(payload, allowed)).toBe(LEVEL)
+    for (const allowed of [0, SPLICE_RANGES_LEVEL - 1])
+      expect(levelOfPayload(payload, allowed)).toBe(SPLICE_RANGES_LEVEL)
 })
 
 test('an entry needs the level of long keys if and only if one of its keys is long', () => {

@@ -1,22 +1,24 @@
 // Implements the state store on top of any key-value engine, adding checksums, numbered atomic batches and validation
 // (docs/internals/storage.md, "The state store").
 import assert from 'node:assert/strict'
+import { DiskError } from '@quorate/runtime'
+import { StorageRefusedError } from '../failure.ts'
 import type { LogPosition } from '../log/log.ts'
 import { isLogPosition } from '../log/position.ts'
+import { BatchFiller, type ChangeSet } from './batch-filler.ts'
 import { encodeHead } from './head-row.ts'
 import { headKey, openRows, type OpenedRows, readFirstRows, readHeads } from './open-rows.ts'
 import { type RawRow, type RowBatch, type RowEngine, UnreadableRowError } from './row-engine.ts'
 import { generationRange, groupRange, rowKey, SYSTEM_GROUP } from './row-key.ts'
 import { appendChecksum, verifyChecksum } from './row-checksum.ts'
-import { RowEncoder } from './row-encoder.ts'
 import { RowSnapshot } from './row-snapshot.ts'
 import { walkRows } from './row-walk.ts'
 import {
+  type CollectionGoal,
   DamagedRowError,
   type ReplicaCheckpoint,
   type ReplicaHead,
   type RowWalk,
-  type StateChange,
   type StateRow,
   type StateSnapshot,
   type StateStore,
@@ -24,19 +26,14 @@ import {
   type WalkResult,
 } from './state-store.ts'
 import { type HeadChanges, StoredGroups } from './stored-groups.ts'
+import { openValues, type ValueFileOptions } from './open-values.ts'
+import { ValueCollector } from './value-collector.ts'
+import type { FileChanges, ValueFile, ValueFiles } from './value-files.ts'
+import { decodePointer, isPointer } from './value-pointer.ts'
+import { ValueWriter } from './value-writer.ts'
 import { putCheckpointRow, putWriteRow } from './write-chain.ts'
 
-/**
- * The number of bytes added to a write batch per event loop turn. That is about 240 small rows, and takes about half a millisecond. With
- * much less, a busy node would apply large values faster than it checkpoints them, and then refuse writes.
- */
-const SLICE_BYTES = 512 * 1024
-/** The fixed processing cost of a row, expressed as an equivalent number of bytes. */
-const ROW_COST_BYTES = 2_048
 const DROP_ROWS = 1_000
-/** Row kinds up to this value belong to the state machine. Higher kinds are reserved for the store. */
-const KIND_MAX = 250
-const SLOT_MAX = 16_383
 
 type RowId = Pick<StateRow, 'kind' | 'slot' | 'key'>
 
@@ -44,11 +41,24 @@ type RowId = Pick<StateRow, 'kind' | 'slot' | 'key'>
 interface Commit extends HeadChanges {
   readonly position?: LogPosition
   readonly lastGeneration?: number
+  readonly files?: FileChanges
 }
 
 /** Opens the store in `engine`. The caller closes the engine if this rejects. */
-export async function openCheckedStateStore(engine: RowEngine, dirId: string): Promise<CheckedStateStore> {
-  return new CheckedStateStore(engine, dirId, await openRows(engine, dirId))
+export async function openCheckedStateStore(
+  engine: RowEngine,
+  dirId: string,
+  values: ValueFileOptions,
+): Promise<CheckedStateStore> {
+  try {
+    const { rows, files } = await openValues(engine, await openRows(engine, dirId), values)
+    return new CheckedStateStore(engine, dirId, rows, files)
+  } catch (error) {
+    if (!(error instanceof UnreadableRowError)) throw error
+    throw new StorageRefusedError('DAMAGED', `the state store cannot be read: ${error.message}`, {
+      cause: error,
+    })
+  }
 }
 
 export class CheckedStateStore implements StateStore {
@@ -60,7 +70,10 @@ export class CheckedStateStore implements StateStore {
   #writeNumber: number
   #lastGeneration: number
   readonly #groups: StoredGroups
-  readonly #encoder: RowEncoder = new RowEncoder()
+  readonly #filler: BatchFiller
+  readonly #files: ValueFiles
+  readonly #collector: ValueCollector
+  #hasValueFiles = false
   /** Serializes batch writes, so that batches are numbered in the order they are written. */
   #lastWrite: Promise<void> = Promise.resolve()
   /** Maps each group in the current checkpoint to its generation. Null if no checkpoint is in progress. */
@@ -70,7 +83,7 @@ export class CheckedStateStore implements StateStore {
   #failure: StoreFailedError | null = null
   #closed = false
 
-  constructor(engine: RowEngine, dirId: string, opened: OpenedRows) {
+  constructor(engine: RowEngine, dirId: string, opened: OpenedRows, files: ValueFiles) {
     this.#engine = engine
     this.dirId = dirId
     this.damage = opened.damage
@@ -79,6 +92,14 @@ export class CheckedStateStore implements StateStore {
     this.#writeNumber = opened.write.writeNumber
     this.#lastGeneration = opened.write.lastGeneration
     this.#groups = new StoredGroups(opened)
+    this.#filler = new BatchFiller(engine, () => this.#assertWritable())
+    this.#files = files
+    this.#collector = new ValueCollector(engine, files, {
+      writeNumber: () => this.#writeNumber,
+      write: async (fill, complete) => {
+        await this.#batch(fill, async (batch) => ({ files: await complete(batch) }))
+      },
+    })
   }
 
   get damagedGroups(): readonly number[] {
@@ -100,15 +121,25 @@ export class CheckedStateStore implements StateStore {
     this.#assertUsable()
     if (keys.length === 0) return []
     const rawKeys = keys.map((key) => rowKey(group, generation, key))
-    const sealed = await this.#guardRead(group, this.#engine.getMany(rawKeys))
-    return rawKeys.map((key, at) => {
-      const row = sealed[at]
-      if (row === undefined) return undefined
-      const value = verifyChecksum(key, row)
-      if (value !== null) return value
-      this.#groups.damagedRows.add(group)
-      throw new DamagedRowError(group, `a row of group ${group}, generation ${generation} fails its checksum`)
-    })
+    const pin = this.#files.pinForLookup()
+    try {
+      const sealed = await this.#guardRead(group, this.#engine.getMany(rawKeys))
+      const stored = rawKeys.map((key, at) => {
+        const row = sealed[at]
+        if (row === undefined) return undefined
+        const value = verifyChecksum(key, row) ?? decodePointer(key, row)
+        if (value !== null) return value
+        this.#groups.damagedRows.add(group)
+        throw new DamagedRowError(
+          group,
+          `a row of group ${group}, generation ${generation} fails its checksum`,
+        )
+      })
+      if (stored.every((value): value is Uint8Array | undefined => !isPointer(value))) return stored
+      return await this.#guardRead(group, this.#files.reader.resolve(stored))
+    } finally {
+      this.#files.unpin(pin)
+    }
   }
 
   async scan(
@@ -163,9 +194,10 @@ export class CheckedStateStore implements StateStore {
     try {
       // Encode the heads now, because the caller may modify their `machine` bytes later.
       const encoded = replicas.map(({ head }) => encodeHead(head))
+      let added: readonly ValueFile[] = []
       const number = await this.#batch(
         async (batch) => {
-          await this.#fill(
+          added = await this.#fillCheckpoint(
             batch,
             replicas.map(({ head, changes }) => ({ ...head, changes })),
           )
@@ -174,12 +206,19 @@ export class CheckedStateStore implements StateStore {
             batch.put(key, appendChecksum(key, encoded[at] ?? new Uint8Array(0)))
           })
         },
-        { position, heads: replicas.map(({ head }) => head) },
+        () => ({ position, heads: replicas.map(({ head }) => head), files: { added, obsolete: [] } }),
       )
       return number
     } finally {
       this.#checkpointing = null
     }
+  }
+
+  /** Resolves with the value files that it has written. */
+  async #fillCheckpoint(batch: RowBatch, changeSets: readonly ChangeSet[]): Promise<readonly ValueFile[]> {
+    const values = this.#hasValueFiles ? new ValueWriter(this.#files, batch) : null
+    await this.#filler.fill(batch, changeSets, values)
+    return values?.finish() ?? []
   }
 
   openSnapshot(group: number, generation: number): StateSnapshot {
@@ -189,7 +228,7 @@ export class CheckedStateStore implements StateStore {
   }
 
   #view(group: number, generation: number, from: Uint8Array, to: Uint8Array): RowSnapshot {
-    return new RowSnapshot(this.#engine.openView(from, to), group, generation, (error) =>
+    return new RowSnapshot(this.#engine.openView(from, to), this.#files, group, generation, (error) =>
       this.#readFailed(error),
     )
   }
@@ -211,7 +250,7 @@ export class CheckedStateStore implements StateStore {
     this.#assertWritable()
     this.#assertGeneration(group, generation)
     this.#assertUnreferenced(group, generation)
-    await this.#batch((batch) => this.#fill(batch, [{ group, generation, changes: rows }]), {})
+    await this.#batch((batch) => this.#filler.fill(batch, [{ group, generation, changes: rows }], null), {})
   }
 
   async dropGeneration(group: number, generation: number): Promise<void> {
@@ -224,6 +263,7 @@ export class CheckedStateStore implements StateStore {
       await this.#dropRows(group, generation)
     } finally {
       this.#dropping.delete(name)
+      this.#collector.expireSample()
     }
   }
 
@@ -273,7 +313,25 @@ export class CheckedStateStore implements StateStore {
   }
 
   resizeWriteBuffer(bytes: number): void {
-    this.#engine.resizeWriteBuffer(bytes)
+    this.#engine.resizeWriteBuffer(bytes * this.#filler.engineFraction)
+  }
+
+  enableValueFiles(): void {
+    if (this.#hasValueFiles || this.damage !== null) return
+    this.#files.directory.create()
+    this.#hasValueFiles = true
+  }
+
+  async collectValues(goal: CollectionGoal): Promise<boolean> {
+    this.#assertUsable()
+    if (this.damage !== null) return true
+    return this.#collector.collect(goal).catch((error: unknown) => {
+      throw this.#closed ? error : this.#fail('a collection failed', error)
+    })
+  }
+
+  valueFileBytes(group: number): number {
+    return this.#collector.liveBytes(group)
   }
 
   async verifyFiles(): Promise<string | null> {
@@ -296,20 +354,28 @@ export class CheckedStateStore implements StateStore {
     if (this.#closed) return
     this.#closed = true
     await this.#lastWrite
+    await this.#files.directory.close()
     await this.#engine.close()
   }
 
-  /** Fills a batch and writes it after all earlier batches. Resolves with the latest checkpoint number. */
-  async #batch(fill: (batch: RowBatch) => Promise<void>, commit: Commit | (() => Commit)): Promise<number> {
+  /**
+   * Fills a batch and writes it after all earlier batches. If `commit` is a function, it is called when those are written, and may add rows.
+   * Resolves with the latest checkpoint number.
+   */
+  async #batch(
+    fill: (batch: RowBatch) => Promise<void>,
+    commit: Commit | ((batch: RowBatch) => Commit | Promise<Commit>),
+  ): Promise<number> {
     const batch = this.#engine.newBatch()
     try {
       await fill(batch)
+      this.#assertWritable()
     } catch (error) {
       await batch.discard()
-      throw error
+      throw error instanceof DiskError ? this.#fail('a write failed', error) : error
     }
-    const written = this.#lastWrite.then(() =>
-      this.#write(batch, typeof commit === 'function' ? commit() : commit),
+    const written = this.#lastWrite.then(async () =>
+      this.#write(batch, typeof commit === 'function' ? await commit(batch) : commit),
     )
     this.#lastWrite = settled(written)
     return written
@@ -327,6 +393,7 @@ export class CheckedStateStore implements StateStore {
     const headCount = this.#groups.headCountAfter(commit)
     putWriteRow(batch, { writeNumber, checkpointNumber, lastGeneration, headCount })
     if (commit.position !== undefined) putCheckpointRow(batch, { checkpointNumber, position })
+    if (commit.files !== undefined) this.#files.record(batch, commit.files)
     try {
       await batch.write()
     } catch (error) {
@@ -338,29 +405,8 @@ export class CheckedStateStore implements StateStore {
     this.#lastGeneration = lastGeneration
     // Update the in-memory state only after the write has succeeded, so that it never gets ahead of the disk (G9).
     this.#groups.apply(commit)
+    if (commit.files !== undefined) this.#files.apply(commit.files)
     return checkpointNumber
-  }
-
-  async #fill(
-    batch: RowBatch,
-    changeSets: readonly { group: number; generation: number; changes: Iterable<StateChange> }[],
-  ): Promise<void> {
-    let sliceBytes = 0
-    for (const { group, generation, changes } of changeSets) {
-      this.#encoder.setGeneration(group, generation)
-      for (const change of changes) {
-        const { kind, slot } = change
-        // `assert` would build its message for every row.
-        if (!(isWithin(kind, 1, KIND_MAX) && isWithin(slot, 0, SLOT_MAX)))
-          assert.fail(`invalid state machine row: kind ${kind}, slot ${slot}`)
-        sliceBytes += ROW_COST_BYTES + this.#encoder.add(batch, change)
-        if (sliceBytes < SLICE_BYTES) continue
-        sliceBytes = 0
-        await this.#engine.endOfTurn()
-        this.#assertWritable()
-        this.#encoder.setGeneration(group, generation)
-      }
-    }
   }
 
   async #guardRead<Result>(group: number, read: Promise<Result>): Promise<Result> {
@@ -417,10 +463,6 @@ export class CheckedStateStore implements StateStore {
       `the head row of group ${group} cannot be read, so its current generation is unknown`,
     )
   }
-}
-
-function isWithin(value: number, min: number, max: number): boolean {
-  return Number.isInteger(value) && value >= min && value <= max
 }
 
 function nameOf(group: number, generation: number): string {

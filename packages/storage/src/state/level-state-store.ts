@@ -2,14 +2,26 @@
 import { copyFile, mkdtemp, readdir, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { createRealDisk, openFilesMax } from '@quorate/runtime'
+import { diskLimitsFor } from '../disk-limits.ts'
 import { openCheckedStateStore } from './checked-state-store.ts'
 import { classifyDatabaseError, deleteDatabase } from './level-database.ts'
 import { type LevelEngineOptions, openLevelEngine } from './level-engine.ts'
 import { nullIfMissing, syncDirectory } from './level-files.ts'
 import { lockDataDirectory } from './level-lock.ts'
 import type { OpenStateStore, StateStore } from './state-store.ts'
+import { VALUES_DIRECTORY } from './value-directory.ts'
+import type { ValueFileSizes } from './value-files.ts'
 
-export type LevelStateStoreOptions = LevelEngineOptions
+export type LevelStateStoreOptions = LevelEngineOptions & Partial<ValueFileSizes>
+
+/** Smaller values stay in LevelDB (decision 124). */
+const VALUE_BYTES_MIN = 3_072
+/** The log's syncs wait behind the sync of a value file, so the files are small. */
+const VALUE_FILE_BYTES = 8 * 1024 * 1024
+/** Sockets and LevelDB may use nine tenths of the limit on open files, and value files half of the rest. */
+const OPEN_FILES_FRACTION = 1 / 20
+const OPEN_FILES_MAX = 1_024
 
 /** Returns an `OpenStateStore` with custom buffer sizes. The defaults are a resizable write buffer and a 32 MiB block cache. */
 export function createLevelStateStore(options: LevelStateStoreOptions = {}): OpenStateStore {
@@ -18,7 +30,7 @@ export function createLevelStateStore(options: LevelStateStoreOptions = {}): Ope
     {
       lockDirectory: lockDataDirectory,
       openCopy: (directory: string, dirId: string) =>
-        openCopyOf(directory, (copy) => open(copy, dirId, false, options)),
+        openCopyOf(directory, (copy) => open(copy, dirId, false, options, directory)),
     },
   )
 }
@@ -35,16 +47,26 @@ export function createLevelStateStore(options: LevelStateStoreOptions = {}): Ope
  */
 export const openLevelStateStore: OpenStateStore = createLevelStateStore()
 
+/** If `directory` is a copy, `original` has the value files. */
 async function open(
   directory: string,
   dirId: string,
   isFirst: boolean,
   options: LevelStateStoreOptions,
+  original: string = directory,
 ): Promise<StateStore> {
   if (isFirst) await deleteIncompleteStore(directory)
   const engine = await openLevelEngine(directory, options)
   try {
-    return await openCheckedStateStore(engine, dirId)
+    const disk = createRealDisk()
+    return await openCheckedStateStore(engine, dirId, {
+      disk,
+      directory: path.join(original, VALUES_DIRECTORY),
+      isReadOnly: original !== directory,
+      valueBytesMin: options.valueBytesMin ?? VALUE_BYTES_MIN,
+      fileBytes: options.fileBytes ?? diskLimitsFor(disk.totalBytes(directory)).tableScale * VALUE_FILE_BYTES,
+      openFilesMax: Math.min(OPEN_FILES_MAX, OPEN_FILES_FRACTION * openFilesMax()),
+    })
   } catch (error) {
     await engine.close()
     throw error

@@ -1,18 +1,23 @@
 // Simulated disks for the state stores of simulated nodes. They survive crashes and can reproduce LevelDB's faults.
 import path from 'node:path'
-import type { Random, Timers } from '@quorate/runtime'
+import { type AsyncDisk, createMemoryDisk, type Random, type Timers } from '@quorate/runtime'
 import { StorageRefusedError } from '../failure.ts'
 import { openCheckedStateStore } from './checked-state-store.ts'
 import { MemoryDirectory } from './memory-directory.ts'
 import { MemoryEngine } from './memory-engine.ts'
+import type { ValueFileOptions } from './open-values.ts'
 import type { RawRow } from './row-engine.ts'
 import type { DirectoryLock, OpenStateStore, StateStore } from './state-store.ts'
+import { VALUES_DIRECTORY } from './value-directory.ts'
+import type { ValueFileSizes } from './value-files.ts'
 
 export interface MemoryStateWorldOptions {
   readonly timers: Timers
   readonly random: Random
   /** The range from which each operation's latency is drawn uniformly. Default: 0.05 to 1 ms. */
   readonly latency?: MemoryLatency
+  /** `disk` returns the disk of the process that opens a store. The caller crashes it with the store. By default there are no value files. */
+  readonly valueFiles?: ValueFileSizes & { readonly disk: () => AsyncDisk }
 }
 
 export interface MemoryLatency {
@@ -47,6 +52,8 @@ export interface MemoryStateWorld {
 }
 
 const DEFAULT_LATENCY: MemoryLatency = { minMs: 0.05, maxMs: 1 }
+/** Few enough that tests close and reopen value files. */
+const OPEN_FILES_MAX = 4
 
 export function createMemoryStateWorld(options: MemoryStateWorldOptions): MemoryStateWorld {
   const { timers, random } = options
@@ -78,7 +85,7 @@ export function createMemoryStateWorld(options: MemoryStateWorldOptions): Memory
     directory.restart()
     const engine = new MemoryEngine(directory, { timers, random, latency: () => latency })
     try {
-      return await openCheckedStateStore(engine, dirId)
+      return await openCheckedStateStore(engine, dirId, valueFileOptions(options, name))
     } catch (error) {
       await engine.close()
       throw error
@@ -116,5 +123,15 @@ export function createMemoryStateWorld(options: MemoryStateWorldOptions): Memory
       if (sealed === null) at(name).rows.delete(key)
       else at(name).rows.set(key, new Uint8Array(sealed))
     },
+  }
+}
+
+function valueFileOptions({ valueFiles }: MemoryStateWorldOptions, directory: string): ValueFileOptions {
+  return {
+    disk: valueFiles?.disk() ?? createMemoryDisk().disk,
+    directory: path.join(directory, VALUES_DIRECTORY),
+    valueBytesMin: valueFiles?.valueBytesMin ?? Infinity,
+    fileBytes: valueFiles?.fileBytes ?? 0,
+    openFilesMax: OPEN_FILES_MAX,
   }
 }

@@ -15,6 +15,7 @@ import {
 } from './row-key.ts'
 import { appendChecksum, verifyChecksum } from './row-checksum.ts'
 import type { ReplicaHead } from './state-store.ts'
+import { decodePointer } from './value-pointer.ts'
 import { type CheckpointRow, putWriteRow, readChains, type WriteRow } from './write-chain.ts'
 
 /** The version of the store's disk format. A store with a higher version is refused. */
@@ -51,23 +52,16 @@ export interface FirstRow {
 }
 
 export async function openRows(engine: RowEngine, dirId: string): Promise<OpenedRows> {
-  try {
-    await checkIdentity(engine, dirId)
-    const { write, checkpoint, damage } = await readChains(engine)
-    const heads = await readHeads(engine)
-    const lost =
-      heads.rowCount === write.headCount && heads.groups.size === heads.rowCount
-        ? null
-        : `${heads.rowCount} heads of ${heads.groups.size} groups where the newest batch left ${write.headCount}`
-    const damagedRows = new Set<number>()
-    const misplaced = await checkFirstRows(engine, heads, damagedRows)
-    return { write, checkpoint, heads, damage: damage ?? lost ?? misplaced, damagedRows }
-  } catch (error) {
-    if (!(error instanceof UnreadableRowError)) throw error
-    throw new StorageRefusedError('DAMAGED', `the state store cannot be read: ${error.message}`, {
-      cause: error,
-    })
-  }
+  await checkIdentity(engine, dirId)
+  const { write, checkpoint, damage } = await readChains(engine)
+  const heads = await readHeads(engine)
+  const lost =
+    heads.rowCount === write.headCount && heads.groups.size === heads.rowCount
+      ? null
+      : `${heads.rowCount} heads of ${heads.groups.size} groups where the newest batch left ${write.headCount}`
+  const damagedRows = new Set<number>()
+  const misplaced = await checkFirstRows(engine, heads, damagedRows)
+  return { write, checkpoint, heads, damage: damage ?? lost ?? misplaced, damagedRows }
 }
 
 /** Reads all head rows. For a corrupt row, both the group in its key and the group in its value are marked as damaged. */
@@ -114,7 +108,7 @@ export async function readFirstRows(engine: RowEngine): Promise<FirstRow[]> {
         throw new UnreadableRowError('malformed row key')
       }
       const { group, generation } = place
-      found.push({ group, generation, isIntact: verifyChecksum(row[0], row[1]) !== null })
+      found.push({ group, generation, isIntact: (verifyChecksum(...row) ?? decodePointer(...row)) !== null })
       view.seek(rowKey(group, generation + 1, { kind: 0, slot: 0, key: new Uint8Array(0) }))
     }
   } finally {

@@ -26,6 +26,6 @@ export function verifyChecksum(key: Uint8Array, sealed: Uint8Array): Uint8Array 
   return checksumOf(key, value) === expected ? value : null
 }
 
-function checksumOf(key: Uint8Array, value: Uint8Array): number {
+export function checksumOf(key: Uint8Array, value: Uint8Array): number {
   return zlib.crc32(value, zlib.crc32(key))
 }

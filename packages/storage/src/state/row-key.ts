@@ -14,7 +14,7 @@ export const SYSTEM_GROUP = 0xffff_ffff
 /**
  * The kinds of the store's internal rows. They do not overlap with the state machine's kinds (1..250), so a misplaced row can be detected.
  */
-export const SYSTEM_KIND = { identity: 251, checkpoint: 252, write: 253, head: 254 } as const
+export const SYSTEM_KIND = { identity: 251, checkpoint: 252, write: 253, head: 254, valueFile: 255 } as const
 
 const KIND_MAX = 255
 const SLOT_MAX = 0xffff

@@ -1,8 +1,16 @@
 // A point-in-time view of one generation's rows, read page by page. Every row is verified.
+import assert from 'node:assert/strict'
 import { type RawRow, type RowView, UnreadableRowError } from './row-engine.ts'
 import { rowKey, parseKeyPrefix, userKey } from './row-key.ts'
 import { verifyChecksum } from './row-checksum.ts'
 import { DamagedRowError, type StateRow, type StateSnapshot } from './state-store.ts'
+import type { FilePin, ValueFiles } from './value-files.ts'
+import { decodePointer, isPointer, type ValuePointer } from './value-pointer.ts'
+
+/** A row as LevelDB holds it. Only the rows that a caller gets are worth reading from value files. */
+export interface StoredRow extends Omit<StateRow, 'value'> {
+  readonly value: Uint8Array | ValuePointer
+}
 
 /** The number of rows requested per read. The engine may return fewer because of its own byte limit. */
 const READ_ROWS = 256
@@ -11,32 +19,44 @@ const FIRST_ROWS = 16
 
 export class RowSnapshot implements StateSnapshot {
   readonly #view: RowView
+  readonly #files: ValueFiles
+  readonly #pin: FilePin
   readonly #group: number
   readonly #generation: number
   readonly #failed: (error: unknown) => Error
   /** Rows that were read from the view and not yet returned. */
-  #buffered: StateRow[] = []
+  #buffered: StoredRow[] = []
   #rowsToRead = READ_ROWS
   #previous: Uint8Array | null = null
   #ended = false
   #closed = false
+  /** Invariant: the files stay pinned while this is above 0. */
+  #valueReads = 0
 
-  constructor(view: RowView, group: number, generation: number, failed: (error: unknown) => Error) {
+  constructor(
+    view: RowView,
+    files: ValueFiles,
+    group: number,
+    generation: number,
+    failed: (error: unknown) => Error,
+  ) {
     this.#view = view
+    this.#files = files
+    this.#pin = files.pinForView()
     this.#group = group
     this.#generation = generation
     this.#failed = failed
   }
 
   async next(maxBytes: number): Promise<readonly StateRow[]> {
-    const page: StateRow[] = []
+    const page: StoredRow[] = []
     let bytes = 0
     for (;;) {
       if (this.#buffered.length === 0) await this.#read()
       const row = this.#buffered[0]
-      if (row === undefined) return page
+      if (row === undefined) return this.withValues(page)
       bytes += row.key.length + row.value.length
-      if (page.length > 0 && bytes > maxBytes) return page
+      if (page.length > 0 && bytes > maxBytes) return this.withValues(page)
       page.push(row)
       this.#buffered.shift()
     }
@@ -47,7 +67,7 @@ export class RowSnapshot implements StateSnapshot {
    * outlive the young generation, and keep their buffers until the next full garbage collection.
    */
   async take(count: number): Promise<readonly StateRow[]> {
-    const rows: StateRow[] = []
+    const rows: StoredRow[] = []
     while (rows.length < count) {
       this.#rowsToRead = count - rows.length
       const ready = await this.peek()
@@ -56,11 +76,46 @@ export class RowSnapshot implements StateSnapshot {
       rows.push(...taken)
       this.drop(taken.length)
     }
-    return rows
+    return this.withValues(rows)
+  }
+
+  /** Replaces the pointers of this view's rows with their values. A closed view has ended, so it returns no rows that need a read. */
+  withValues(rows: readonly StoredRow[]): readonly StateRow[] | Promise<readonly StateRow[]> {
+    if (rows.every((row): row is StateRow => !isPointer(row.value))) return rows
+    return this.#closed ? [] : this.#readValues(rows)
+  }
+
+  async #readValues(rows: readonly StoredRow[]): Promise<readonly StateRow[]> {
+    this.#valueReads += 1
+    try {
+      const values = await this.#files.reader.resolve(rows.map(({ value }) => value))
+      return rows.map(({ kind, slot, key }, at) => ({
+        kind,
+        slot,
+        key,
+        value: values[at] ?? assert.fail('a value was not read'),
+      }))
+    } catch (error) {
+      if (this.#closed) return []
+      throw this.#errorOf(error)
+    } finally {
+      this.#valueReads -= 1
+      this.#unpinIfDone()
+    }
+  }
+
+  #unpinIfDone(): void {
+    if (this.#closed && this.#valueReads === 0) this.#files.unpin(this.#pin)
+  }
+
+  #errorOf(error: unknown): Error {
+    return error instanceof UnreadableRowError
+      ? new DamagedRowError(this.#group, error.message)
+      : this.#failed(error)
   }
 
   /** Returns the next rows without consuming them, or an empty array at the end. Call `drop` to consume them. */
-  async peek(): Promise<readonly StateRow[]> {
+  async peek(): Promise<readonly StoredRow[]> {
     if (this.#buffered.length === 0) await this.#read()
     return this.#buffered
   }
@@ -81,6 +136,7 @@ export class RowSnapshot implements StateSnapshot {
   close(): Promise<void> {
     this.#ended = true
     this.#closed = true
+    this.#unpinIfDone()
     return this.#view.close()
   }
 
@@ -92,17 +148,16 @@ export class RowSnapshot implements StateSnapshot {
     } catch (error) {
       // An error caused by closing the view during the read is not a store failure.
       if (this.#closed) return
-      if (error instanceof UnreadableRowError) throw new DamagedRowError(this.#group, error.message)
-      throw this.#failed(error)
+      throw this.#errorOf(error)
     }
     this.#ended = rows.length === 0
     this.#rowsToRead = READ_ROWS
     this.#buffered = rows.map((row) => this.#check(row))
   }
 
-  #check([key, sealed]: RawRow): StateRow {
+  #check([key, sealed]: RawRow): StoredRow {
     const place = parseKeyPrefix(key)
-    const value = verifyChecksum(key, sealed)
+    const value = verifyChecksum(key, sealed) ?? decodePointer(key, sealed)
     const ordered = this.#previous === null || Buffer.compare(this.#previous, key) < 0
     this.#previous = key
     if (

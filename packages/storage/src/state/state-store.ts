@@ -64,8 +64,16 @@ export interface WalkResult {
   readonly isWhole: boolean
 }
 
+/** What the node knows about the garbage in value files. */
+export interface CollectionGoal {
+  /** The approximate size of all replicas, which the live values cannot exceed. */
+  readonly storedBytes: number
+  /** Present if the disk is low on space. Garbage is then collected from this amount on, or from a sixteenth of the files. */
+  readonly garbageBytesMax?: number
+}
+
 /**
- * The state of all replicas of a node, in one LevelDB.
+ * The state of all replicas of a node, in one LevelDB. Large values may be in value files, which no caller can tell from its reads.
  *
  * Every row carries a checksum over its generation, key and value. A read that finds a wrong checksum rejects with `DamagedRowError`. A
  * failed write rejects with `StoreFailedError`, after which the store accepts no more operations and the node halts.
@@ -109,7 +117,7 @@ export interface StateStore {
   openSnapshot(group: number, generation: number): StateSnapshot
   /** Allocates a generation number that has never been used in this directory. The allocation is synced before the promise resolves. */
   nextGeneration(): Promise<number>
-  /** Writes and syncs the rows of an incoming snapshot into a generation that no head references yet. */
+  /** Writes and syncs the rows of an incoming snapshot into a generation that no head references yet. It writes no value file. */
   stage(group: number, generation: number, rows: readonly StateRow[]): Promise<void>
   /** Incrementally deletes all rows of a generation that no head references, such as after installing a snapshot or removing a replica. */
   dropGeneration(group: number, generation: number): Promise<void>
@@ -127,7 +135,7 @@ export interface StateStore {
    * resurrect an older version, which row checksums cannot detect. Returns a description of the damage, or null if all files are intact.
    */
   verifyFiles(): Promise<string | null>
-  /** Returns the approximate disk usage of the group's rows, including deleted rows that have not been compacted away. */
+  /** Returns the approximate size of the group's rows in LevelDB, including deleted rows that have not been compacted away. */
   fileBytes(group: number): Promise<number>
   /**
    * Reclaims the space of the group's deleted rows by compacting its files, which needs little extra space. Stops early and returns false
@@ -135,10 +143,19 @@ export interface StateStore {
    */
   mergeFiles(group: number): Promise<boolean>
   /**
-   * Sets how many bytes of written rows the store collects in memory before it sorts them into a file, within 16 to 256 MiB. A larger
+   * Sets how many bytes of written rows the store collects in memory before it sorts them into a file, within 16 to 256 MiB. Values that go to value files count too, but need no memory. A larger
    * buffer makes compactions rewrite less. Rows are durable regardless of the buffer.
    */
   resizeWriteBuffer(bytes: number): void
+  /** Lets checkpoints write large values to value files. The directory must durably have `VALUE_FILES_FORMAT` (rule 46). */
+  enableValueFiles(): void
+  /**
+   * Frees the space of dead values in value files, if there are too many. Only one collection may run at a time. Returns false if an open
+   * view keeps space in use, in which case the caller must try again later.
+   */
+  collectValues(goal: CollectionGoal): Promise<boolean>
+  /** Returns the size of the group's live values in value files, as the latest collection estimated it. */
+  valueFileBytes(group: number): number
   close(): Promise<void>
 }
 

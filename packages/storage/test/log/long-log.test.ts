@@ -66,6 +66,11 @@ test("format 10 belongs to no level, and the format of the cluster's level rises
   rig.world.crash({ powerLoss: true })
   expect((await rig.open()).identity.format).toBe(8)
   expect(rig.nodeFile()).toMatchObject({ format: 10, levelFormat: 8 })
+  rig.world.crash({ powerLoss: true })
+  await (await rig.open()).raiseFormat(11)
+  rig.world.crash({ powerLoss: true })
+  expect((await rig.open()).identity.format).toBe(11)
+  expect(rig.nodeFile()).toMatchObject({ format: 11, levelFormat: 11 })
 
   rig.world.crash({ powerLoss: true })
   const file = `${DIRECTORY}/node.json`

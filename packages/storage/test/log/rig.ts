@@ -138,6 +138,7 @@ export class Rig {
       fileBytes: unused,
       mergeFiles: unused,
       resizeWriteBuffer: unused,
+      enableValueFiles: () => {},
       close: async () => {},
     }
   }

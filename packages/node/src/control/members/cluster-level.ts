@@ -15,7 +15,7 @@ import {
 import { asError } from '@quorate/runtime'
 import type { Storage } from '@quorate/storage'
 import type { NodeContext } from '../../base/context.ts'
-import { levelOfFrame } from './frame-level.ts'
+import { FRAME_LEVEL_MAX, levelOfFrame } from './frame-level.ts'
 
 export interface ClusterLevelDeps extends Pick<NodeContext, 'halt'> {
   readonly settings: Pick<NodeContext['settings'], 'supportedLevel'>
@@ -38,7 +38,7 @@ export class ClusterLevel {
     const [proved, allowed] = levelsOfFormat(deps.storage.identity.format)
     this.#known = proved > LEVEL_MIN ? proved : 0
     this.#stored = allowed
-    this.checksFrames = allowed < deps.settings.supportedLevel
+    this.checksFrames = allowed < Math.min(deps.settings.supportedLevel, FRAME_LEVEL_MAX)
   }
 
   /** The listener is called when the known level or the directory's format has risen. */
@@ -100,7 +100,7 @@ export class ClusterLevel {
     assert(allowed >= this.#stored, `the directory's level fell from ${this.#stored} to ${allowed}`)
     if (allowed === this.#stored) return
     this.#stored = allowed
-    this.checksFrames = allowed < this.#deps.settings.supportedLevel
+    this.checksFrames = allowed < Math.min(this.#deps.settings.supportedLevel, FRAME_LEVEL_MAX)
     this.#notify()
   }
 

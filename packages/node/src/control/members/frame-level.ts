@@ -1,6 +1,16 @@
 // Finds the level that the contents of a peer's frame need on disk.
-import { levelOfKeys, levelOfPayload, META_GROUP, type PeerFrame, type SlotAnswer } from '@quorate/protocol'
+import {
+  levelOfKeys,
+  levelOfPayload,
+  META_GROUP,
+  type PeerFrame,
+  type SlotAnswer,
+  SPLICE_RANGES_LEVEL,
+} from '@quorate/protocol'
 import { levelOfRow } from '@quorate/state-machine'
+
+/** The highest level that any frame needs. */
+export const FRAME_LEVEL_MAX: number = SPLICE_RANGES_LEVEL
 
 /**
  * Returns the highest level of the frame's log entries, snapshot rows or moved entries, or 0 if every supported release reads them. A level

@@ -1,15 +1,17 @@
 // Reclaims the space of deleted entries (docs/internals/storage.md, "Disk space and errors"). LevelDB keeps them in its files until new
 // writes trigger a compaction, but a flushed cache may get few writes, and a node with a full disk refuses them.
 //
-// After a checkpoint, the node therefore merges a shard's tables itself in two cases. In the first, the shard has lost over half of its
-// entries and has stopped shrinking, and its files exceed twice its entries. In the second, space is low and over 1/16 of the shard's
-// files is deleted; the scrubber then closes its view.
+// After a checkpoint, the node therefore lets the store collect its value files, and merges a shard's tables in two cases. In the first,
+// LevelDB has lost over half of the shard's bytes, to deletions or to value files, and the tables exceed twice the rest. In the second,
+// space is low and over 1/16 of the shard's files is deleted; the scrubber then closes its view.
 //
 // Views would hold the old tables, so each step waits for the open views. If one stays open for a second, as a snapshot's does, merging
 // resumes after a later checkpoint.
-import type { Storage } from '@quorate/storage'
+import { asError } from '@quorate/runtime'
+import type { CollectionGoal, Storage } from '@quorate/storage'
+import type { NodeContext } from '../../base/context.ts'
 
-export interface SpaceReclaimerDeps {
+export interface SpaceReclaimerDeps extends Pick<NodeContext, 'halt'> {
   readonly storage: Pick<Storage, 'lowOnSpace' | 'freeBytes' | 'sizes' | 'store'>
   /** `storedByShard` returns each local shard with the size of its entries in bytes. */
   readonly replicas: { storedByShard(): Iterable<{ readonly group: number; readonly bytes: number }> }
@@ -27,7 +29,10 @@ const SHRINKING_RATIO = 1 / 16
 /** While there is space, the node rewrites files only if that frees at least 16 MiB in all. */
 const RECLAIMED_BYTES_MIN = 16_777_216
 
-/** The size of a shard's entries in the past. */
+/** The bytes in value files are an estimate, so at least this fraction of a shard's entries counts as being in LevelDB. */
+const IN_TABLES_FRACTION_MIN = 1 / 16
+
+/** The size that a shard's entries had in LevelDB. */
 interface ShardSizes {
   /** At the previous checkpoint. */
   readonly lastBytes: number
@@ -87,8 +92,21 @@ export class SpaceReclaimer {
   async #pass(): Promise<boolean> {
     this.#wasLow = this.#deps.storage.lowOnSpace
     if (this.#wasLow) return this.#reclaimAll()
+    await this.#collectValues({})
     await this.#reclaimShrunk()
     return true
+  }
+
+  /** A collection writes, so its failure halts the node at once (rule 11). */
+  async #collectValues(goal: Omit<CollectionGoal, 'storedBytes'>): Promise<boolean> {
+    const { storage, replicas, halt } = this.#deps
+    const storedBytes = [...replicas.storedByShard()].reduce((sum, { bytes }) => sum + bytes, 0)
+    try {
+      return await storage.store.collectValues({ ...goal, storedBytes })
+    } catch (error) {
+      if (!this.#isClosed) halt(asError(error))
+      throw error
+    }
   }
 
   /** Processes every shard, even after some space is free. Otherwise writes would soon fill that space and be refused again. */
@@ -96,16 +114,16 @@ export class SpaceReclaimer {
     const { storage, replicas } = this.#deps
     const { lowBytes } = storage.sizes
     const isUrgent = storage.freeBytes() < lowBytes * (1 - RESERVE_FRACTION)
-    const shareBytes = isUrgent
-      ? (storage.freeBytes() * RESERVE_FRACTION) / [...replicas.storedByShard()].length
-      : Infinity
+    const garbageBytesMax = isUrgent ? storage.freeBytes() * RESERVE_FRACTION : Infinity
+    const shareBytes = garbageBytesMax / [...replicas.storedByShard()].length
+    const isCollected = await this.#collectValues({ garbageBytesMax })
     for (const { group, bytes } of replicas.storedByShard()) {
       if (this.#isClosed) return false
-      const inFiles = await storage.store.fileBytes(group)
+      const inFiles = (await storage.store.fileBytes(group)) + storage.store.valueFileBytes(group)
       const isWasteful = inFiles - bytes > Math.min(inFiles * DELETED_RATIO_MIN, shareBytes)
       if (isWasteful && !(await storage.store.mergeFiles(group))) return false
     }
-    return true
+    return isCollected
   }
 
   async #reclaimShrunk(): Promise<void> {
@@ -127,7 +145,7 @@ export class SpaceReclaimer {
   }
 
   /**
-   * Returns the shards that have lost over half of their entries and have stopped shrinking. The size of the files cannot decide this.
+   * Returns the shards that have lost over half of their bytes in LevelDB and have stopped shrinking. The size of the files cannot decide this.
    * Under churn they also grow to twice the entries, but then LevelDB's own compactions free that space at a lower cost.
    */
   async #shrunkShards(): Promise<Map<number, ShardSizes>> {
@@ -135,7 +153,8 @@ export class SpaceReclaimer {
     const before = this.#sizes
     const shrunk = new Map<number, ShardSizes>()
     this.#sizes = new Map()
-    for (const { group, bytes } of replicas.storedByShard()) {
+    for (const { group, bytes: stored } of replicas.storedByShard()) {
+      const bytes = Math.max(stored - storage.store.valueFileBytes(group), stored * IN_TABLES_FRACTION_MIN)
       const known = before.get(group)
       // After a start, only the files show how large the shard has been.
       const peakBytes = Math.max(bytes, known?.peakBytes ?? (await storage.store.fileBytes(group)) / 2)

@@ -281,5 +281,9 @@ it('only the write of a long key raises the level, and it is refused while a mem
   expect(codeOf(await cluster.wait(client.set(long, 'v')))).toBe('refused OVERLOADED')
   expect(lastIndex()).toBe(before)
   await cluster.until('the formats have risen', () => levels().every((one) => one === `${LONG_KEYS_LEVEL} 8`))
-  expect(codeOf(await cluster.wait(client.set(long, 'v')))).toBe('answers')
+  // The new format shows in `node.json` before it is durable, and the leader refuses until then.
+  let code = 'refused OVERLOADED'
+  for (let tries = 0; tries < 20 && code === 'refused OVERLOADED'; tries += 1)
+    code = codeOf(await cluster.wait(client.set(long, 'v')))
+  expect(code).toBe('answers')
 })

@@ -11,6 +11,8 @@ async function drain({ freeBytes, jobBytes, hasView = false }) {
   let [liveBytes, fileBytes] = [20_000 * MIB, 20_000 * MIB + (hasView ? 500 * MIB : 0)]
   const store = {
     fileBytes: async () => fileBytes,
+    collectValues: async () => true,
+    valueFileBytes: () => 0,
     mergeFiles: async () => {
       if (!hasView) [freeBytes, fileBytes] = [freeBytes + fileBytes - liveBytes, liveBytes]
       return !hasView

@@ -25,6 +25,10 @@ async function behind(keys = 10): Promise<Behind> {
   const [follower] = cluster.followers()
   if (follower === undefined) throw new Error('a follower')
   await leaveBehind(cluster, follower, client, keys)
+  // A disk that a test fills afterwards has no room for the value files of this checkpoint.
+  await cluster.until('the others have a checkpoint', () =>
+    cluster.machines.every((one) => one.shard(1)?.checkpointIndex === one.shard(1)?.lastIndex),
+  )
   return { cluster, follower, client }
 }
 

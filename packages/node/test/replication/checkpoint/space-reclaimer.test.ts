@@ -10,9 +10,26 @@ function worldOf(ttls: number[]) {
   const time = new VirtualTime()
   const inFiles = new Map(ttls.map((_, at) => [at + 1, 100]))
   const merged: number[] = []
-  const world = { time, merged, inFiles, isLow: true, missing: Infinity, hasView: false, freeBytes: 39 }
+  const world = {
+    time,
+    merged,
+    inFiles,
+    isLow: true,
+    missing: Infinity,
+    hasView: false,
+    freeBytes: 39,
+    goals: [],
+    collect: () => true,
+    inValueFiles: new Map(),
+    halts: [],
+  }
   const store = {
     fileBytes: async (group: number) => inFiles.get(group) ?? 0,
+    collectValues: async (goal) => {
+      world.goals.push(goal)
+      return world.collect()
+    },
+    valueFileBytes: (group: number) => world.inValueFiles.get(group) ?? 0,
     mergeFiles: async (group: number) => {
       if (world.hasView) return false
       merged.push(group)
@@ -31,7 +48,14 @@ function worldOf(ttls: number[]) {
     },
   }
   const replicas = { storedByShard: () => ttls.map((bytes, at) => ({ group: at + 1, bytes })) }
-  return { world, reclaimer: new SpaceReclaimer({ storage, replicas } as unknown as SpaceReclaimerDeps) }
+  return {
+    world,
+    reclaimer: new SpaceReclaimer({
+      storage,
+      replicas,
+      halt: (error) => world.halts.push(error.message),
+    } as unknown as SpaceReclaimerDeps),
+  }
 }
 
 it('the reclaimer merges the files of shards with many deleted rows, and only once', async () => {
@@ -116,4 +140,53 @@ it('the reclaimer tries again after a view has interrupted it', async () => {
   for (const megabytes of [100, 0, 0, 0]) expect(await checkpoint(megabytes, 100)).toEqual([])
   world.hasView = false
   expect(await checkpoint(0, 100)).toEqual([1])
+})
+
+it('each pass collects the value files, and allows less garbage as the disk fills', async () => {
+  const { world, reclaimer } = worldOf([100, 100])
+  for (const [isLow, freeBytes] of [
+    [false, 99],
+    [true, 39],
+    [true, 20],
+  ]) {
+    Object.assign(world, { isLow, freeBytes })
+    await reclaimer.reclaim()
+  }
+  expect(world.goals).toEqual([
+    { storedBytes: 200 },
+    { storedBytes: 200, garbageBytesMax: Infinity },
+    { storedBytes: 200, garbageBytesMax: 5 },
+  ])
+  world.collect = () => false
+  expect(await reclaimer.reclaim()).toBe(false)
+})
+
+it('a failed collection halts the node, unless it is stopping (rule 11)', async () => {
+  const { world, reclaimer } = worldOf([100])
+  world.collect = () => {
+    throw new Error('EIO')
+  }
+  await reclaimer.reclaim()
+  reclaimer.close()
+  await reclaimer.reclaim()
+  expect(world.halts).toEqual(['EIO'])
+})
+
+it('on a full disk, values in value files do not hide the deleted rows in LevelDB', async () => {
+  const { world, reclaimer } = worldOf([500, 600])
+  for (const group of [1, 2]) world.inValueFiles.set(group, 500)
+  await reclaimer.reclaim()
+  expect(world.merged).toEqual([1])
+})
+
+it('the tables of a shard are merged once most of its values have moved to value files', async () => {
+  const { world, reclaimer } = worldOf([100 * MIB])
+  world.isLow = false
+  world.inFiles.set(1, 100 * MIB)
+  const mergedAfter = async (mib: number) => {
+    world.inValueFiles.set(1, mib * MIB)
+    for (let pass = 0; pass < 2; pass += 1) await reclaimer.reclaim()
+    return [...world.merged]
+  }
+  expect([await mergedAfter(0), await mergedAfter(40), await mergedAfter(60)]).toEqual([[], [], [1]])
 })

@@ -1,5 +1,5 @@
 // Programs that count as deletions on a full disk (docs/internals/storage.md, "Deletions on a full disk").
-import { type ClientReply, encodeStoredReplyRequest } from '@quorate/protocol'
+import { type ClientReply, encodeStoredReplyRequest, VALUE_FILES_LEVEL } from '@quorate/protocol'
 import type { StateStore } from '@quorate/storage'
 import { expect, it, vi } from 'vitest'
 import { type Machine, STATE } from '../../support/machine.ts'
@@ -14,7 +14,7 @@ const JOB = 'j'.repeat(100_000)
 const jobs = Array.from({ length: 40 }, (_, at) => `{q}${at}`)
 
 /** Makes the store take space on the disk as LevelDB does: each row that was written stays until a merge, which takes a second. */
-function chargeStoreToDisk(machine: Machine): void {
+function chargeStoreToDisk(machine: Machine, level: number): void {
   const { states, disk } = machine
   const liveBytes = (): number => states.rows(STATE).reduce((sum, [, value]) => sum + value.length, 0)
   let fileBytes = liveBytes()
@@ -26,8 +26,11 @@ function chargeStoreToDisk(machine: Machine): void {
     const store = await states.open(directory, dirId)
     const checkpoint = store.checkpoint.bind(store)
     store.checkpoint = async (replicas, position) => {
-      for (const { value, tail } of replicas.flatMap(({ changes }) => [...changes]))
-        resize(fileBytes + (value?.length ?? 0) + (tail?.length ?? 0))
+      for (const { value, tail } of replicas.flatMap(({ changes }) => [...changes])) {
+        const length = (value?.length ?? 0) + (tail?.length ?? 0)
+        // Value files are on the disk already.
+        if (level < VALUE_FILES_LEVEL || length < 1_000) resize(fileBytes + length)
+      }
       if (disk.capacityBytes < disk.usedBytes) throw new Error('no space left on device')
       return checkpoint(replicas, position)
     }
@@ -45,16 +48,16 @@ function chargeStoreToDisk(machine: Machine): void {
 }
 
 /** Starts a cluster that holds the jobs, and then leaves each disk `freeBytes`. */
-async function startFull(freeBytes: number): Promise<ProgramWorld> {
+async function startFull(freeBytes: number, level = VALUE_FILES_LEVEL): Promise<ProgramWorld> {
   const log = { segmentBytes: 131_072, retainBytes: 131_072, checkpointMsMin: 20, checkpointMsMax: 100 }
-  const settings = { ...log, sessionReplyBytes: 8 }
+  const settings = { ...log, sessionReplyBytes: 8, initialLevel: level }
   const world = await ProgramWorld.start({ settings })
   const { cluster } = world
   for (const key of jobs) await world.wait(world.native.set(key, JOB))
   await cluster.run(500)
   for (const machine of cluster.machines) {
     machine.crash({ powerLoss: false })
-    chargeStoreToDisk(machine)
+    chargeStoreToDisk(machine, level)
     vi.spyOn(machine.disk.disk, 'totalBytes').mockReturnValue(DISK_BYTES)
   }
   cluster.start({ settings })
@@ -69,12 +72,13 @@ async function startFull(freeBytes: number): Promise<ProgramWorld> {
   return world
 }
 
-/** Repeats a request that is refused as `OVERLOADED`, as a client does. */
+/** Repeats a refused request, as a client does. The leader changes if the other nodes are the first to have space again. */
 async function retried(world: ProgramWorld, send: () => Promise<string>): Promise<string> {
   for (let tries = 0; ; tries += 1) {
     const outcome = await world.wait(send())
-    if (!outcome.includes('OVERLOADED') || tries === 50) return outcome
+    if (!/OVERLOADED|NOT_LEADER/.test(outcome) || tries === 50) return outcome
     await world.cluster.run(200)
+    if (outcome.includes('NOT_LEADER')) await world.connect()
   }
 }
 
@@ -83,7 +87,7 @@ async function takeLarge(world: ProgramWorld, program: TestProgram): Promise<str
   const outcome = await retried(world, async () => outcomeOf((reply = await world.large('{q}', program))))
   if (outcome !== 'replyInRows') return outcome
   const request = reply.answers[0].result.reply
-  const job = outcomeOf(await world.wait(world.large('{q}', request, null)))
+  const job = await retried(world, async () => outcomeOf(await world.large('{q}', request, null)))
   // A slow client releases its reply only after a checkpoint has written it.
   const release = encodeStoredReplyRequest({ action: 'release', id: request.subarray(2) })
   world.cluster.time.timers.after(150, () => void world.large('{q}', release))
@@ -101,10 +105,12 @@ const move =
 const halted = ({ cluster }: ProgramWorld) => cluster.machines.flatMap((machine) => machine.halted ?? [])
 
 it.each([
-  ['the reserve is whole', 2.9 * MIB],
-  ['other files have taken most of the reserve', 1.2 * MIB],
-])('large pops drain a queue on full disks without halting a node, if %s', async (_, freeBytes) => {
-  const world = await startFull(freeBytes)
+  ['the reserve is whole', 2.9 * MIB, VALUE_FILES_LEVEL],
+  ['other files have taken most of the reserve', 1.2 * MIB, VALUE_FILES_LEVEL],
+  ['there are no value files', 2.9 * MIB, VALUE_FILES_LEVEL - 1],
+  ['there are no value files, and most of the reserve is taken', 1.2 * MIB, VALUE_FILES_LEVEL - 1],
+])('large pops drain a queue on full disks without halting a node, if %s', async (_, freeBytes, level) => {
+  const world = await startFull(freeBytes, level)
   for (const key of jobs) expect((await takeLarge(world, pop(key))).replace(JOB, 'the job')).toBe('the job')
   await world.cluster.run(500)
   expect(halted(world)).toEqual([])

@@ -195,6 +195,10 @@ it('a renamed collection does not let a full database exceed its quota', async (
 it('full disks accept a trim that writes the remaining pages anew, but not a replacement of similar size', async () => {
   const world = await ProgramWorld.start()
   await write(world, 'c', () => collection('c', 1, 600))
+  // The value files of the first checkpoint would take a third of the space that is left.
+  await world.cluster.until('all is in a checkpoint', () =>
+    world.cluster.machines.every((one) => one.shard(1)?.checkpointIndex === world.leader.shard(1)?.lastIndex),
+  )
   await world.cluster.fill(...world.cluster.machines.map(({ disk }) => disk))
   await world.cluster.run(2_000)
   await world.connect()

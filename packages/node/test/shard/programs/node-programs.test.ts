@@ -80,7 +80,8 @@ it.each([
   const { time } = world.cluster
   const startedMs = time.nowMs
   await world.wait(Promise.all(times(10, () => world.write('n', increment('n', 20)))))
-  const eachMs = (time.nowMs - startedMs) / 10
+  // Ten programs can underestimate the time of one, which would shorten the timeout and raise the load.
+  const eachMs = Math.ceil((time.nowMs - startedMs) / 10)
   const timeoutMs = Math.round(20 * eachMs)
   let sequence = 10
   const send = async () => {

@@ -1,0 +1,86 @@
+// Compares the value files with their indexes when the store opens (docs/internals/storage.md, "Recovery").
+import type { AsyncDisk } from '@quorate/runtime'
+import type { OpenedRows } from './open-rows.ts'
+import type { RowEngine } from './row-engine.ts'
+import { parseKeyPrefix } from './row-key.ts'
+import {
+  decodeFileCount,
+  decodeIndex,
+  FILE_COUNT_KEY,
+  type FileIndex,
+  INDEX_RANGE,
+} from './value-file-index.ts'
+import { lookUpLiveness } from './value-liveness.ts'
+import { ValueDirectory } from './value-directory.ts'
+import { ValueFiles, type ValueFileSizes } from './value-files.ts'
+
+export interface ValueFileOptions extends ValueFileSizes {
+  readonly disk: AsyncDisk
+  readonly directory: string
+  /** At most this many files stay open between reads. */
+  readonly openFilesMax: number
+  /** True if another process may own the directory, so that no file may be removed. */
+  readonly isReadOnly?: boolean
+}
+
+const INDEX_ROWS = 16
+
+/** Returns the files, and `rows` with the damage that was found. Removes the files that no batch has added, or that are obsolete. */
+export async function openValues(
+  engine: RowEngine,
+  rows: OpenedRows,
+  options: ValueFileOptions,
+): Promise<{ files: ValueFiles; rows: OpenedRows }> {
+  const directory = new ValueDirectory(options.disk, options.directory, options.openFilesMax)
+  const onDisk = directory.list()
+  const current = new Map<number, number>()
+  const damagedRows = new Set(rows.damagedRows)
+  let damage = rows.damage
+  const view = engine.openView(INDEX_RANGE.from, INDEX_RANGE.to)
+  try {
+    for (let page = await view.next(INDEX_ROWS); page.length > 0; page = await view.next(INDEX_ROWS))
+      for (const [key, sealed] of page) {
+        const index = decodeIndex(key, sealed)
+        if (index === null) {
+          damage ??= 'the index of a value file fails its checksum'
+          continue
+        }
+        current.set(index.file, index.fileBytes)
+        const bytes = onDisk.get(index.file) ?? 0
+        if (bytes < index.fileBytes)
+          for (const group of await groupsBeyond(engine, rows, index, bytes)) damagedRows.add(group)
+      }
+  } finally {
+    await view.close()
+  }
+  const count = decodeFileCount((await engine.getMany([FILE_COUNT_KEY]))[0])
+  if (count !== current.size)
+    damage ??= `${current.size} indexes of value files where the newest batch left ${count ?? 'a damaged number'}`
+  // After damage, a file without an index may hold the only copy of a value.
+  if (damage === null && damagedRows.size === 0 && options.isReadOnly !== true)
+    for (const number of onDisk.keys()) if (!current.has(number)) await directory.remove(number)
+  const nextNumber =
+    1 + [...onDisk.keys(), ...current.keys()].reduce((max, number) => Math.max(max, number), 0)
+  return {
+    files: new ValueFiles(directory, options, current, nextNumber),
+    rows: { ...rows, damage, damagedRows },
+  }
+}
+
+/** Returns the groups whose current rows need bytes of a file that ends after `bytes`. */
+async function groupsBeyond(
+  engine: RowEngine,
+  { heads }: OpenedRows,
+  index: FileIndex,
+  bytes: number,
+): Promise<number[]> {
+  const lost = index.all().filter(({ offset, length }) => offset + length > bytes)
+  const liveness = await lookUpLiveness(engine, lost)
+  const generations = new Map(heads.heads.map(({ group, generation }) => [group, generation]))
+  return lost.flatMap(({ key }, at) => {
+    const place = parseKeyPrefix(key)
+    return place !== null && liveness[at] !== 'dead' && generations.get(place.group) === place.generation
+      ? place.group
+      : []
+  })
+}

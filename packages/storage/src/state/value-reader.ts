@@ -1,0 +1,100 @@
+// Reads the values that pointers name, and verifies them. Values that lie close together in a file share one read.
+import { ReadSemaphore } from './read-semaphore.ts'
+import { checksumOf } from './row-checksum.ts'
+import { UnreadableRowError } from './row-engine.ts'
+import type { ValueDirectory } from './value-directory.ts'
+import { isPointer, type ValuePointer } from './value-pointer.ts'
+
+/**
+ * A read takes at least one turn of the event loop, so this bounds the reads of a busy node's turn. It is higher than LevelDB's limit,
+ * because each of these reads is one system call, and a sync of the log waits only briefly for a thread behind them.
+ */
+const READS_IN_FLIGHT_MAX = 32
+/** Reading this many needless bytes takes less time than another read. */
+const GAP_BYTES_MAX = 32 * 1024
+/** A read ends after this many bytes, so that it holds a thread only briefly. */
+const READ_BYTES = 256 * 1024
+
+interface WantedValue {
+  readonly pointer: ValuePointer
+  /** Each value has its own memory, so that keeping one keeps no others (rule 55). */
+  readonly bytes: Uint8Array
+}
+
+interface FileRead {
+  readonly file: number
+  readonly start: number
+  end: number
+  readonly buffers: Uint8Array[]
+  readonly values: WantedValue[]
+}
+
+export class ValueReader {
+  readonly #directory: ValueDirectory
+  readonly #reads: ReadSemaphore = new ReadSemaphore(READS_IN_FLIGHT_MAX)
+  /** Receives the bytes between two values. Nothing reads it. */
+  readonly #gap: Uint8Array = new Uint8Array(GAP_BYTES_MAX)
+
+  constructor(directory: ValueDirectory) {
+    this.#directory = directory
+  }
+
+  /**
+   * Replaces each pointer with its value. Rejects with `UnreadableRowError` if a file is missing, short or damaged. It settles only
+   * after all its reads have ended, so the caller may then release the files.
+   */
+  async resolve(
+    stored: readonly (Uint8Array | ValuePointer | undefined)[],
+  ): Promise<(Uint8Array | undefined)[]> {
+    const wanted: WantedValue[] = []
+    const values = stored.map((pointer) => {
+      if (!isPointer(pointer)) return pointer
+      const bytes = allocate(pointer.length)
+      wanted.push({ pointer, bytes })
+      return bytes
+    })
+    const reads = this.#coalesce(wanted).map((read) => this.#reads.run(() => this.#readAndVerify(read)))
+    for (const result of await Promise.allSettled(reads))
+      if (result.status === 'rejected') throw result.reason
+    return values
+  }
+
+  #coalesce(wanted: readonly WantedValue[]): FileRead[] {
+    const reads: FileRead[] = []
+    for (const value of wanted.toSorted(inFileOrder)) {
+      const { file, offset, length } = value.pointer
+      let read = reads.at(-1)
+      const isNear = read?.file === file && offset >= read.end && offset - read.end <= GAP_BYTES_MAX
+      if (read === undefined || !isNear || read.end - read.start >= READ_BYTES) {
+        read = { file, start: offset, end: offset, buffers: [], values: [] }
+        reads.push(read)
+      }
+      if (offset > read.end) read.buffers.push(this.#gap.subarray(0, offset - read.end))
+      read.buffers.push(value.bytes)
+      read.values.push(value)
+      read.end = offset + length
+    }
+    return reads
+  }
+
+  async #readAndVerify({ file, start, buffers, values }: FileRead): Promise<void> {
+    const end = start + (await this.#directory.read(file, buffers, start))
+    for (const { pointer, bytes } of values) {
+      const isWhole = pointer.offset + pointer.length <= end
+      if (isWhole && checksumOf(pointer.key, bytes) === pointer.checksum) continue
+      const fault = isWhole ? 'fails its checksum' : 'is missing'
+      throw new UnreadableRowError(
+        `the value at byte ${pointer.offset} of ${this.#directory.pathOf(file)} ${fault}`,
+      )
+    }
+  }
+}
+
+function inFileOrder({ pointer: left }: WantedValue, { pointer: right }: WantedValue): number {
+  return left.file - right.file || left.offset - right.offset
+}
+
+/** Returns a plain `Uint8Array`, as for a value that LevelDB holds, but does not fill it with zeros. */
+function allocate(length: number): Uint8Array {
+  return new Uint8Array(Buffer.allocUnsafeSlow(length).buffer, 0, length)
+}

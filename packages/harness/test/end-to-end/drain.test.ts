@@ -31,7 +31,9 @@ describe('draining a node that is killed right afterwards', () => {
       expect(first.slowestMs).toBeLessThan(BACKOFF_MS_MIN)
       expect(load.slowestMs).toBeLessThan(slowestMs)
       // Only the new node can need a new connection. While it leads nothing, the seed decides whether the client tries it.
-      expect(drain.mapsOf('c2').welcomes - before.welcomes).toBe(1)
+      const { shards } = drain.cluster.machine('n4').status()
+      const leads = shards.some(({ group, role }) => group > 0 && role === 'leader')
+      expect(leads ? [1] : [0, 1]).toContain(drain.mapsOf('c2').welcomes - before.welcomes)
     },
     120_000,
   )

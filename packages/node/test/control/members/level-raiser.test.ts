@@ -9,6 +9,7 @@ import {
   LONG_KEYS_LEVEL,
 } from '@quorate/protocol'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { ClusterLevel } from '../../../src/control/members/cluster-level.ts'
 import { LevelRaiser } from '../../../src/control/members/level-raiser.ts'
 import { PeerHandshake } from '../../../src/replication/links/handshake.ts'
 import { TestCluster } from '../../support/cluster.ts'
@@ -277,13 +278,15 @@ it('only the write of a long key raises the level, and it is refused while a mem
   await cluster.run(1_000)
   expect(levels()).toEqual(Array(3).fill('12 7'))
 
+  const planChanged = vi.spyOn(ClusterLevel.prototype, 'planChanged')
+  onTestFinished(() => planChanged.mockRestore())
   const before = lastIndex()
   expect(codeOf(await cluster.wait(client.set(long, 'v')))).toBe('refused OVERLOADED')
   expect(lastIndex()).toBe(before)
   await cluster.until('the formats have risen', () => levels().every((one) => one === `${LONG_KEYS_LEVEL} 8`))
   // The new format shows in `node.json` before it is durable, and the leader refuses until then.
-  let code = 'refused OVERLOADED'
-  for (let tries = 0; tries < 20 && code === 'refused OVERLOADED'; tries += 1)
-    code = codeOf(await cluster.wait(client.set(long, 'v')))
-  expect(code).toBe('answers')
+  await cluster.until('the formats are durable', () =>
+    planChanged.mock.contexts.every((level) => level.has(LONG_KEYS_LEVEL)),
+  )
+  expect(codeOf(await cluster.wait(client.set(long, 'v')))).toBe('answers')
 })

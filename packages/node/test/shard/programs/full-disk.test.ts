@@ -72,13 +72,18 @@ async function startFull(freeBytes: number, level = VALUE_FILES_LEVEL): Promise<
   return world
 }
 
-/** Repeats a refused request, as a client does. The leader changes if the other nodes are the first to have space again. */
+/**
+ * Repeats a refused request, as a client does. A leader with a full disk transfers its leadership if the other nodes are the first to have
+ * space again. Any other change of leader is a failure.
+ */
 async function retried(world: ProgramWorld, send: () => Promise<string>): Promise<string> {
   for (let tries = 0; ; tries += 1) {
     const outcome = await world.wait(send())
     if (!/OVERLOADED|NOT_LEADER/.test(outcome) || tries === 50) return outcome
     await world.cluster.run(200)
-    if (outcome.includes('NOT_LEADER')) await world.connect()
+    if (!outcome.includes('NOT_LEADER')) continue
+    await world.connect()
+    expect(world.leader.node.measures().shards.find(({ group }) => group === 1).transfers).toBeGreaterThan(0)
   }
 }
 

@@ -38,22 +38,32 @@ export class LatePrograms {
     for (const program of waiting.slice(firstNew)) program.waitsSince = stamp
     const kept: Program[] = []
     const dropped: Program[] = []
+    const keptNames = new Set<string>()
     for (const program of waiting) {
       if (kept.length === count) break
-      if (this.#dropIfLate(program, stamp)) dropped.push(program)
+      if (this.#dropIfLate(program, stamp, keptNames)) dropped.push(program)
       else kept.push(program)
     }
     if (dropped.length > 0) waiting.splice(0, kept.length + dropped.length, ...kept)
     return dropped
   }
 
-  #dropIfLate({ attempt, requester, waitsSince }: BackloggedProgram, stamp: number): boolean {
+  #dropIfLate(
+    { attempt, requester, waitsSince }: BackloggedProgram,
+    stamp: number,
+    keptNames: Set<string>,
+  ): boolean {
     if (attempt === null || waitsSince === undefined) return false
+    const name = nameOf(attempt)
+    // A copy has less time left than the attempt before it had. If its own wait counted, it would be dropped and take that attempt with it.
+    if (keptNames.has(name)) return false
     const verdict = this.#rule.judge(stamp - waitsSince, attempt.notAfter - waitsSince)
     // An expired program stays in the batch, which does not run it. Apply then gives it the stored answer of an earlier attempt, or LATE.
     if (verdict === 'expired') return false
-    if (verdict === 'start' && (this.#dropped.size === 0 || !this.#dropped.has(nameOf(attempt)))) return false
-    const name = nameOf(attempt)
+    if (verdict === 'start' && !this.#dropped.has(name)) {
+      keptNames.add(name)
+      return false
+    }
     this.#dropped.add(name)
     // After an earlier refusal, the client would retry the program behind newer ones.
     this.#timers.after(attempt.notAfter - stamp + 1, () => {

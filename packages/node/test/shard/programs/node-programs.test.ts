@@ -80,15 +80,14 @@ it.each([
   const { time } = world.cluster
   const startedMs = time.nowMs
   await world.wait(Promise.all(times(10, () => world.write('n', increment('n', 20)))))
-  // Ten programs can underestimate the time of one, which would shorten the timeout and raise the load.
-  const eachMs = Math.ceil((time.nowMs - startedMs) / 10)
+  const eachMs = (time.nowMs - startedMs) / 10
   const timeoutMs = Math.round(20 * eachMs)
   let sequence = 10
   const send = async () => {
     const sentMs = time.nowMs
     const attempt = { sequence: (sequence += 1), notAfter: world.client.notAfter() - 30_000 + timeoutMs }
     const write = () => world.write('n', increment('n', 20), attempt).then(Number)
-    // A client sends a copy if it has had no answer for a part of its timeout.
+    // A client of 0.9.0 or older sends a copy if it has had no answer for a part of its timeout.
     const copy = new Promise((resolve) => time.timers.after(timeoutMs * 0.6, () => resolve(write())))
     const count = await write()
     return { isInTime: count > 0 && time.nowMs - sentMs <= timeoutMs, count: (await copy) || count }
@@ -103,6 +102,8 @@ it.each([
   expect(ends.filter(({ isInTime }) => isInTime).length).toBeGreaterThanOrEqual(Math.max(18, total / factor))
   const counts = ends.map(({ count }) => count).filter((count) => count > 0)
   expect(counts).toEqual(counts.toSorted((a, b) => a - b))
+  // Only the programs that start before the first one has missed its deadline may be answered late.
+  expect(ends.filter(({ isInTime, count }) => count > 0 && !isInTime).length).toBeLessThanOrEqual(3)
 })
 
 it('a batch of programs starts over if a configuration enters the log while the batch is suspended', async () => {

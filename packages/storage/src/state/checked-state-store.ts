@@ -9,7 +9,7 @@ import { BatchFiller, type ChangeSet } from './batch-filler.ts'
 import { encodeHead } from './head-row.ts'
 import { headKey, openRows, type OpenedRows, readFirstRows, readHeads } from './open-rows.ts'
 import { type RawRow, type RowBatch, type RowEngine, UnreadableRowError } from './row-engine.ts'
-import { generationRange, groupRange, rowKey, SYSTEM_GROUP } from './row-key.ts'
+import { generationRange, groupRange, parseKeyPrefix, rowKey, SYSTEM_GROUP } from './row-key.ts'
 import { appendChecksum, verifyChecksum } from './row-checksum.ts'
 import { RowSnapshot } from './row-snapshot.ts'
 import { walkRows } from './row-walk.ts'
@@ -30,6 +30,7 @@ import { openValues, type ValueFileOptions } from './open-values.ts'
 import { ValueCollector } from './value-collector.ts'
 import type { FileChanges, ValueFile, ValueFiles } from './value-files.ts'
 import { decodePointer, isPointer } from './value-pointer.ts'
+import type { UnreadableValueError } from './value-reader.ts'
 import { ValueWriter } from './value-writer.ts'
 import { putCheckpointRow, putWriteRow } from './write-chain.ts'
 
@@ -322,10 +323,17 @@ export class CheckedStateStore implements StateStore {
     this.#hasValueFiles = true
   }
 
-  async collectValues(goal: CollectionGoal): Promise<boolean> {
+  async collectValues(goal: CollectionGoal, onDamage: (error: DamagedRowError) => void): Promise<boolean> {
     this.#assertUsable()
     if (this.damage !== null) return true
-    return this.#collector.collect(goal).catch((error: unknown) => {
+    const report = ({ key, message }: UnreadableValueError): void => {
+      const place = parseKeyPrefix(key)
+      // No replica needs the rows of a generation that a snapshot has replaced.
+      if (place === null || this.#groups.generationOf(place.group) !== place.generation) return
+      this.#groups.damagedRows.add(place.group)
+      onDamage(new DamagedRowError(place.group, message))
+    }
+    return this.#collector.collect(goal, report).catch((error: unknown) => {
       throw this.#closed ? error : this.#fail('a collection failed', error)
     })
   }

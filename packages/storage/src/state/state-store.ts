@@ -143,17 +143,18 @@ export interface StateStore {
    */
   mergeFiles(group: number): Promise<boolean>
   /**
-   * Sets how many bytes of written rows the store collects in memory before it sorts them into a file, within 16 to 256 MiB. Values that go to value files count too, but need no memory. A larger
-   * buffer makes compactions rewrite less. Rows are durable regardless of the buffer.
+   * Sets how many bytes of written rows the store collects in memory before it sorts them into a file, within 16 to 256 MiB. Values that go
+   * to value files count too, but need no memory. A larger buffer makes compactions rewrite less. Rows are durable regardless of the
+   * buffer.
    */
   resizeWriteBuffer(bytes: number): void
   /** Lets checkpoints write large values to value files. The directory must durably have `VALUE_FILES_FORMAT` (rule 46). */
   enableValueFiles(): void
   /**
    * Frees the space of dead values in value files, if there are too many. Only one collection may run at a time. Returns false if an open
-   * view keeps space in use, in which case the caller must try again later.
+   * view keeps space in use, in which case the caller must try again later. Calls `onDamage` if it finds a replica's value damaged.
    */
-  collectValues(goal: CollectionGoal): Promise<boolean>
+  collectValues(goal: CollectionGoal, onDamage: (error: DamagedRowError) => void): Promise<boolean>
   /** Returns the size of the group's live values in value files, as the latest collection estimated it. */
   valueFileBytes(group: number): number
   close(): Promise<void>

@@ -5,6 +5,7 @@ import type { RowEngine } from './row-engine.ts'
 import type { CollectionGoal } from './state-store.ts'
 import { chooseFiles, chooseSmallFiles, isCollectionDue, type SampledFile } from './value-collection-plan.ts'
 import { type BatchChain, Relocation } from './value-relocation.ts'
+import type { UnreadableValueError } from './value-reader.ts'
 import { type Sample, sampleFiles } from './value-sample.ts'
 import type { ValueFiles } from './value-files.ts'
 
@@ -41,7 +42,7 @@ export class ValueCollector {
   }
 
   /** See `StateStore.collectValues`. */
-  async collect(goal: CollectionGoal): Promise<boolean> {
+  async collect(goal: CollectionGoal, onDamage: (error: UnreadableValueError) => void): Promise<boolean> {
     assert(!this.#isRunning, 'another collection is in progress')
     this.#isRunning = true
     try {
@@ -50,7 +51,7 @@ export class ValueCollector {
       const chosen = await this.#choose(goal)
       const numbers = new Set(chosen.map(({ number }) => number))
       const small = chooseSmallFiles(current, sizes.fileBytes).filter(({ number }) => !numbers.has(number))
-      const isComplete = await new Relocation(this.#engine, this.#files, this.#chain).run([
+      const isComplete = await new Relocation(this.#engine, this.#files, this.#chain, onDamage).run([
         ...chosen,
         ...small,
       ])

@@ -15,6 +15,16 @@ const GAP_BYTES_MAX = 32 * 1024
 /** A read ends after this many bytes, so that it holds a thread only briefly. */
 const READ_BYTES = 256 * 1024
 
+/** A value whose file is missing, short or damaged. */
+export class UnreadableValueError extends UnreadableRowError {
+  /** The whole key of the value's row. */
+  readonly key: Uint8Array
+  constructor(key: Uint8Array, message: string) {
+    super(message)
+    this.key = key
+  }
+}
+
 interface WantedValue {
   readonly pointer: ValuePointer
   /** Each value has its own memory, so that keeping one keeps no others (rule 55). */
@@ -40,7 +50,7 @@ export class ValueReader {
   }
 
   /**
-   * Replaces each pointer with its value. Rejects with `UnreadableRowError` if a file is missing, short or damaged. It settles only
+   * Replaces each pointer with its value. Rejects with `UnreadableValueError` if one cannot be read. It settles only
    * after all its reads have ended, so the caller may then release the files.
    */
   async resolve(
@@ -83,7 +93,8 @@ export class ValueReader {
       const isWhole = pointer.offset + pointer.length <= end
       if (isWhole && checksumOf(pointer.key, bytes) === pointer.checksum) continue
       const fault = isWhole ? 'fails its checksum' : 'is missing'
-      throw new UnreadableRowError(
+      throw new UnreadableValueError(
+        pointer.key,
         `the value at byte ${pointer.offset} of ${this.#directory.pathOf(file)} ${fault}`,
       )
     }

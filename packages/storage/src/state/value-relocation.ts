@@ -1,12 +1,13 @@
 // Makes value files obsolete: it copies their live values to new files, and moves the pointers (rule 57).
 import assert from 'node:assert/strict'
 import { isDiskFullError } from '../failure.ts'
-import { type RowBatch, type RowEngine, UnreadableRowError } from './row-engine.ts'
+import type { RowBatch, RowEngine } from './row-engine.ts'
 import type { SampledFile } from './value-collection-plan.ts'
 import { lookUpLiveness } from './value-liveness.ts'
 import { readIndexes } from './value-sample.ts'
 import type { FileChanges, ValueFiles } from './value-files.ts'
 import { encodePointer, type ValuePointer } from './value-pointer.ts'
+import { UnreadableValueError } from './value-reader.ts'
 import { ValueWriter } from './value-writer.ts'
 
 /** The store's chain of batches. */
@@ -38,6 +39,7 @@ export class Relocation {
   readonly #engine: RowEngine
   readonly #files: ValueFiles
   readonly #chain: BatchChain
+  readonly #onDamage: (error: UnreadableValueError) => void
   /** The files without live values that await their batch. They need no space, so they never share a batch with copies. */
   #dead: number[] = []
   /** The other files that await their batch. Their live values fit into about one new file. */
@@ -46,7 +48,13 @@ export class Relocation {
   #bytes = 0
   #hasSpace = true
 
-  constructor(engine: RowEngine, files: ValueFiles, chain: BatchChain) {
+  constructor(
+    engine: RowEngine,
+    files: ValueFiles,
+    chain: BatchChain,
+    onDamage: (error: UnreadableValueError) => void,
+  ) {
+    this.#onDamage = onDamage
     this.#engine = engine
     this.#files = files
     this.#chain = chain
@@ -93,7 +101,7 @@ export class Relocation {
     return liveness.includes('unknown') ? null : liveness.filter((found) => typeof found !== 'string')
   }
 
-  /** Returns null if a value is damaged. Its pointer then stays, so that a read or the scrubber reports the damage. */
+  /** Returns null if a value is damaged. Its pointer then stays, so that a read fails and is no miss. */
   async #read(pointers: readonly ValuePointer[]): Promise<LiveValue[] | null> {
     const values: LiveValue[] = []
     try {
@@ -104,8 +112,9 @@ export class Relocation {
         )
       }
     } catch (error) {
-      if (error instanceof UnreadableRowError) return null
-      throw error
+      if (!(error instanceof UnreadableValueError)) throw error
+      this.#onDamage(error)
+      return null
     }
     return values
   }

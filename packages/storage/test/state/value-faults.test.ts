@@ -166,12 +166,13 @@ it.each([
 )
 
 it.each(Object.keys(damages))(
-  'after %s, a collection keeps the damaged rows, and frees the file once their replica is dropped',
+  'after %s, a collection reports and keeps the damaged rows, and frees the file once their replica is dropped',
   async (damage) => {
     const rig = await twoGroupsInOneFile()
     damages[damage](rig, rig.disk.paths()[0])
     await rig.delete(keysOf(4), 1)
     await rig.collectAll()
+    expect([[...rig.reported], rig.store.damagedGroups]).toEqual([[2], [2]])
     await expect(valueOf(rig.store, 2, rig.generation, 'k0003')).rejects.toThrow(DamagedRowError)
     await rig.store.forget(2, 9)
     await rig.restart()
@@ -179,6 +180,8 @@ it.each(Object.keys(damages))(
       [],
       [{ group: 2, generation: rig.generation }],
     ])
+    await rig.collectAll()
+    expect(rig.store.damagedGroups).toEqual([])
     await rig.store.dropGeneration(2, rig.generation)
     await rig.collectAll()
     await rig.restart()

@@ -20,6 +20,8 @@ export class Rig {
   /** Called before each step of the disk or the engine completes. */
   onStep = () => {}
   bytesWritten = 0
+  /** The groups whose damage a collection has reported. */
+  readonly reported = new Set<number>()
   store: StateStore
   generation = 0
   version = 0
@@ -99,12 +101,14 @@ export class Rig {
   }
 
   collect(): Promise<boolean> {
-    return this.store.collectValues({ storedBytes: this.liveBytes })
+    return this.store.collectValues({ storedBytes: this.liveBytes }, ({ group }) => this.reported.add(group))
   }
 
   /** Collects as on a full disk, which takes every file in which garbage is found. */
   collectAll(): Promise<boolean> {
-    return this.store.collectValues({ storedBytes: 0, garbageBytesMax: 0 })
+    return this.store.collectValues({ storedBytes: 0, garbageBytesMax: 0 }, ({ group }) =>
+      this.reported.add(group),
+    )
   }
 
   contents(group = 1): Promise<string[]> {

@@ -10,11 +10,15 @@
 import { asError } from '@quorate/runtime'
 import type { CollectionGoal, Storage } from '@quorate/storage'
 import type { NodeContext } from '../../base/context.ts'
+import type { Replica } from '../group/replica.ts'
 
 export interface SpaceReclaimerDeps extends Pick<NodeContext, 'halt'> {
   readonly storage: Pick<Storage, 'lowOnSpace' | 'freeBytes' | 'sizes' | 'store'>
-  /** `storedByShard` returns each local shard with the size of its entries in bytes. */
-  readonly replicas: { storedByShard(): Iterable<{ readonly group: number; readonly bytes: number }> }
+  readonly replicas: {
+    get(group: number): { readonly replica: Pick<Replica, 'quarantine'> } | undefined
+    /** Returns each local shard with the size of its entries in bytes. */
+    storedByShard(): Iterable<{ readonly group: number; readonly bytes: number }>
+  }
 }
 
 /** On a full disk, a shard's files are rewritten once this fraction of their data is deleted. */
@@ -102,7 +106,9 @@ export class SpaceReclaimer {
     const { storage, replicas, halt } = this.#deps
     const storedBytes = [...replicas.storedByShard()].reduce((sum, { bytes }) => sum + bytes, 0)
     try {
-      return await storage.store.collectValues({ ...goal, storedBytes })
+      return await storage.store.collectValues({ ...goal, storedBytes }, ({ group, message }) =>
+        replicas.get(group)?.replica.quarantine(message),
+      )
     } catch (error) {
       if (!this.#isClosed) halt(asError(error))
       throw error

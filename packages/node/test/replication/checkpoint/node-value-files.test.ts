@@ -1,10 +1,14 @@
 // Value files in whole nodes: when they begin, how their space comes back, and what damage to them does (rule 57).
 import { VALUE_FILES_LEVEL } from '@quorate/protocol'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { SnapshotThrottle } from '../../../src/replication/checkpoint/snapshot-throttle.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { type Machine, STATE } from '../../support/machine.ts'
 import { settled } from '../../support/members.ts'
 import { valueIn, written } from '../../support/test-client.ts'
+
+// Virtual time costs real time, more of it on a busy machine.
+vi.setConfig({ testTimeout: 60_000 })
 
 const keys = Array.from({ length: 40 }, (_, at) => `k${at}`)
 const valueOf = (key: string, version: number): string => `${key}@${version}`.padEnd(8_000, '.')
@@ -83,6 +87,49 @@ it('a backup that outlasts collections has the values of its beginning', async (
   await cluster.until(
     'the leader has removed them too',
     () => before.filter((file) => filesOf(leader).includes(file)).length < before.length / 2,
+  )
+})
+
+it('a snapshot that outlasts collections is whole', async () => {
+  const { cluster, leader, write } = await started({ snapshotChunkBytes: 8_192 })
+  const throttle = vi.spyOn(SnapshotThrottle.prototype, 'throttle').mockReturnValue(500)
+  onTestFinished(() => throttle.mockRestore())
+  const away = cluster.followers().find((one) => one !== cluster.leader(0))
+  const others = cluster.machines.filter((one) => one !== away)
+  const { lastIndex } = away.shard(1)
+  away.crash({ powerLoss: false })
+  await write(1, others)
+  await cluster.until('the log was compacted', () => leader.shard(1).firstIndex > lastIndex + 1)
+  const before = filesOf(leader)
+  away.start()
+  await cluster.until('rows are staged', () => away.states.rows(STATE).some(([, row]) => row.length > 8_000))
+  for (let version = 2; version < 5; version += 1) await write(version, others)
+  const follower = others.find((one) => one !== leader)
+  await cluster.until('the follower has collected them', () => bytesOf(follower) < 2 * keys.length * 8_000)
+  expect([away.saw('snapshot_installed'), filesOf(leader)]).toEqual([
+    [],
+    expect.arrayContaining(before.slice(-4)),
+  ])
+  throttle.mockReturnValue(0)
+  await cluster.until('it is installed', () => away.saw('snapshot_installed').length === 1)
+  await cluster.converged()
+  await cluster.until('the leader has collected them too', () => bytesOf(leader) < 2 * keys.length * 8_000)
+  expect(cluster.machines.flatMap((one) => one.saw('replica_condemned'))).toEqual([])
+})
+
+it('a collection that finds a damaged value quarantines its replica', async () => {
+  const { cluster, client, write } = await started()
+  await write(1)
+  const machine = cluster.followers().find((one) => one !== cluster.leader(0))
+  for (const file of filesOf(machine)) machine.disk.flipBits(file, 100, 1)
+  // Every file keeps the value that the flipped bit is in, so a collection must copy it.
+  const firstKeys = filesOf(machine).map(
+    (file) => /k\d+(?=@)/.exec(Buffer.from(machine.disk.readFile(file)).toString())?.[0],
+  )
+  for (const key of keys) if (!firstKeys.includes(key)) await cluster.wait(client.del(key))
+  await cluster.until('it is found', () => machine.saw('replica_condemned').length > 0)
+  expect(machine.saw('replica_condemned')[0].reason).toMatch(
+    /^the value at byte 0 of .*\.val fails its checksum$/,
   )
 })
 

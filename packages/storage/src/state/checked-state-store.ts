@@ -310,6 +310,8 @@ export class CheckedStateStore implements StateStore {
   async mergeFiles(group: number): Promise<boolean> {
     this.#assertUsable()
     const { from, to } = groupRange(group)
+    // The caller may have taken dead values for deleted rows, and would then ask for the same merge again.
+    this.#collector.expireSample()
     return this.#engine.mergeFiles(from, to)
   }
 

@@ -56,8 +56,8 @@ export async function openValues(
   const count = decodeFileCount((await engine.getMany([FILE_COUNT_KEY]))[0])
   if (count !== current.size)
     damage ??= `${current.size} indexes of value files where the newest batch left ${count ?? 'a damaged number'}`
-  // After damage, a file without an index may hold the only copy of a value.
-  if (damage === null && damagedRows.size === 0 && options.isReadOnly !== true)
+  // If an index is lost, a file without one may hold the only copy of a value.
+  if (damage === null && options.isReadOnly !== true)
     for (const number of onDisk.keys()) if (!current.has(number)) await directory.remove(number)
   const nextNumber =
     1 + [...onDisk.keys(), ...current.keys()].reduce((max, number) => Math.max(max, number), 0)

@@ -51,11 +51,12 @@ export class ValueCollector {
       const chosen = await this.#choose(goal)
       const numbers = new Set(chosen.map(({ number }) => number))
       const small = chooseSmallFiles(current, sizes.fileBytes).filter(({ number }) => !numbers.has(number))
-      const isComplete = await new Relocation(this.#engine, this.#files, this.#chain, onDamage).run([
-        ...chosen,
-        ...small,
-      ])
-      this.#postponed = chosen.filter(({ number }) => current.has(number))
+      const relocation = new Relocation(this.#engine, this.#files, this.#chain, onDamage)
+      const isComplete = await relocation.run([...chosen, ...small])
+      // A file that only seemed dead would otherwise have all its keys looked up again by each call.
+      this.#postponed = chosen
+        .filter(({ number }) => current.has(number))
+        .map((file) => ({ ...file, liveBytes: relocation.liveBytes.get(file.number) ?? file.liveBytes }))
       return isComplete
     } finally {
       this.#isRunning = false

@@ -36,6 +36,8 @@ const SLICE_BYTES = 1024 * 1024
 
 /** One run over a list of files. */
 export class Relocation {
+  /** The exact live bytes of each file whose keys were looked up. */
+  readonly liveBytes: Map<number, number> = new Map()
   readonly #engine: RowEngine
   readonly #files: ValueFiles
   readonly #chain: BatchChain
@@ -81,6 +83,7 @@ export class Relocation {
     const pointers = await this.#livePointers(number)
     if (pointers === null) return
     const bytes = pointers.reduce((sum, { length }) => sum + length, 0)
+    this.liveBytes.set(number, bytes)
     const isFull =
       this.#dead.length + this.#sources.length === FILES_PER_BATCH ||
       (bytes > 0 && this.#bytes + bytes > Math.min(this.#files.sizes.fileBytes, this.#roomBytes()))

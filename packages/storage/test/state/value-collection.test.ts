@@ -298,6 +298,38 @@ it('a collection begins with small copies if the disk has no room for a whole fi
   expect(rig.disk.usedBytes).toBe(rig.liveBytes)
 })
 
+it('files that seem dead but cannot be copied are looked up once, and collected when there is room', async () => {
+  const rig = await Rig.start(1, 16 * FILE_BYTES)
+  const keys = keysOf(5_000)
+  await rig.set(keys)
+  await rig.delete(keys.filter((_, at) => at % 100 > 0))
+  rig.disk.capacityBytes = rig.disk.usedBytes
+  await rig.collect()
+  let steps = 0
+  rig.onStep = () => (steps += 1)
+  await rig.collect()
+  // The collection tries only the first few of the 35 files, until it finds that their copies do not fit.
+  expect(steps).toBeLessThan(10)
+  expect(rig.disk.usedBytes).toBe(rig.disk.capacityBytes)
+  rig.disk.capacityBytes *= 2
+  await rig.collect()
+  expect(rig.disk.usedBytes).toBeLessThan(0.1 * 500_000)
+  expect(await rig.contents()).toEqual(rig.expected())
+})
+
+it('after a merge of tables, the next collection renews its estimate of the live values', async () => {
+  const rig = await Rig.start()
+  await rig.set(keysOf(1_000))
+  await rig.set(keysOf(40), 2)
+  await rig.collect()
+  await rig.delete(keysOf(40), 2)
+  await rig.collect()
+  expect(rig.store.valueFileBytes(2)).toBeGreaterThan(0)
+  await rig.store.mergeFiles(2)
+  await rig.collect()
+  expect(rig.store.valueFileBytes(2)).toBe(0)
+})
+
 it('a quota stops the copies of a collection, but neither the store nor the removal of dead files', async () => {
   const rig = await Rig.start()
   await rig.set(keysOf(8))

@@ -189,6 +189,18 @@ it.each(Object.keys(damages))(
   },
 )
 
+it('a start removes obsolete files also if another file is short', async () => {
+  const rig = await twoGroupsInOneFile()
+  await rig.set(['dead'])
+  rig.store.openSnapshot(1, rig.generation)
+  await rig.delete(['dead'])
+  await rig.collectAll()
+  expect(rig.disk.paths()).toHaveLength(2)
+  damages['a truncated file'](rig, FIRST_FILE)
+  await rig.restart()
+  expect([rig.store.damagedGroups, rig.disk.paths()]).toEqual([[2], [FIRST_FILE]])
+})
+
 it.each(['a flipped bit', 'a truncated file'])('%s among dead values harms nothing', async (damage) => {
   const rig = await twoGroupsInOneFile()
   await rig.delete(['k0003'], 2)

@@ -45,6 +45,7 @@ export function drawChart(results: readonly Result[]): string {
     throw new HarnessUsageError(
       `a chart needs valid results of 1 to ${COLOURS.length} systems, not ${series.length}; choose with --systems and --nodes`,
     )
+  groupBy(valid, (result) => `${result.workload.row} ${seriesOf(result)}`).forEach(requireOneState)
   const colourOf = (result: Result): string => COLOURS[series.map(seriesOf).indexOf(seriesOf(result))] ?? GREY
   const top = Math.ceil(series.length / LEGEND.columns) * LEGEND.lineHeight + 38
   let bottom = top
@@ -73,6 +74,15 @@ export function drawChart(results: readonly Result[]): string {
     text(WIDTH / 2, height - 6, FOOTNOTE),
     '</svg>\n',
   ].join('\n')
+}
+
+/** A median of a growing and a full cache would describe neither. */
+function requireOneState(group: Group): void {
+  const states = new Set(group.map(({ state = 'unknown' }) => state))
+  if (states.size > 1)
+    throw new HarnessUsageError(
+      `row ${group[0].workload.row} of ${seriesOf(group[0])} was measured in different states (${[...states].join(', ')}); chart the results of one`,
+    )
 }
 
 function legendEntry({ system, version, cores, nodes }: Result, at: number, colour: string): string {

@@ -91,3 +91,11 @@ it('the chart shows the served share, p99 and lost calls, and credits the table'
   ])
   expect(chart).toMatch(/generated .* Yang, Yue and Rashmi/)
 })
+
+it('a chart takes no median of different states of a cache', () => {
+  const growing = resultOf({ state: 'growing' })
+  expect(() => drawChart([resultOf(), growing])).toThrow(
+    /^row 4 of .* different states \(expiring, growing\)/,
+  )
+  expect(drawChart([resultOf({ system: 'etcd' }), growing])).toContain('row 4')
+})

@@ -13,7 +13,7 @@ describe('draining a node that is killed right afterwards', () => {
   ])(
     'if %s during a drain, no operation fails or waits for a map',
     async (_, nodes, slowestMs) => {
-      const drain = new DrainScenario(SHARDS, 2)
+      const drain = new DrainScenario(SHARDS, 5)
       await drain.start()
       const { time } = drain.world
       const [busy, idle] = [await drain.connect('c1'), await drain.connect('c2')]
@@ -31,9 +31,7 @@ describe('draining a node that is killed right afterwards', () => {
       expect(first.slowestMs).toBeLessThan(BACKOFF_MS_MIN)
       expect(load.slowestMs).toBeLessThan(slowestMs)
       // Only the new node can need a new connection. While it leads nothing, the seed decides whether the client tries it.
-      const { shards } = drain.cluster.machine('n4').status()
-      const leads = shards.some(({ group, role }) => group > 0 && role === 'leader')
-      expect(leads ? [1] : [0, 1]).toContain(drain.mapsOf('c2').welcomes - before.welcomes)
+      expect(drain.mapsOf('c2').welcomes - before.welcomes).toBe(1)
     },
     120_000,
   )

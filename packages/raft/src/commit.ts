@@ -1,6 +1,6 @@
 // Implements commitment (dissertation 3.6.2, paper 5.4.2): a leader commits by counting replicas only for entries of its own term.
 import { leaderIsRemoved, leaveJointWhenCommitted } from './configuration-change.ts'
-import { quorumValue } from './quorum.ts'
+import { quorumIndex } from './quorum.ts'
 import { releaseReads } from './read-index.ts'
 import { becomeFollower, setCommitIndex } from './replica.ts'
 import type { Replica } from './replica.ts'
@@ -13,7 +13,7 @@ import type { LeaderState } from './role.ts'
 export function advanceCommitIndex(replica: Replica, leader: LeaderState): void {
   const { log, durability } = replica
   // The leader contributes to the quorum like any other replica: only if it is a voter, and only up to its durable index.
-  const index = quorumValue(log.configuration, (voter) =>
+  const index = quorumIndex(log.configuration, (voter) =>
     voter === replica.self ? durability.durableIndex : (leader.progress.get(voter)?.matchIndex ?? 0),
   )
   if (index <= replica.commitIndex || log.termAt(index) !== replica.currentTerm) return

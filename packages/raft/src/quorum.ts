@@ -13,6 +13,14 @@ export function quorumValue(configuration: Configuration, valueOf: (voter: Repli
   return Math.min(incoming, majorityValue(configuration.outgoing, valueOf))
 }
 
+/**
+ * Like `quorumValue`, for log indexes and read rounds. The sort also handles times, so V8 returns its result as a double. Rounding makes it
+ * a small integer again. A double in a replica's state would deoptimize the whole core, just when its node begins to lead.
+ */
+export function quorumIndex(configuration: Configuration, indexOf: (voter: ReplicaId) => number): number {
+  return Math.floor(quorumValue(configuration, indexOf))
+}
+
 /** Returns whether the voters for which `holds` is true are a quorum. */
 export function isQuorum(configuration: Configuration, holds: (voter: ReplicaId) => boolean): boolean {
   return quorumValue(configuration, (voter) => (holds(voter) ? 1 : 0)) === 1

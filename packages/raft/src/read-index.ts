@@ -2,7 +2,7 @@
 // (docs/internals/node.md).
 import type { ReplicaId } from './configuration.ts'
 import { recordContact } from './progress.ts'
-import { quorumValue } from './quorum.ts'
+import { quorumIndex } from './quorum.ts'
 import { servesReads } from './replica.ts'
 import type { Replica } from './replica.ts'
 import type { LeaderState } from './role.ts'
@@ -51,7 +51,7 @@ export function releaseReads(replica: Replica, leader: LeaderState): void {
 
 /** Returns the newest round that a quorum has confirmed. The leader confirms every round itself, if it is a voter. */
 function confirmedRound(replica: Replica, leader: LeaderState): number {
-  return quorumValue(replica.log.configuration, (voter) =>
+  return quorumIndex(replica.log.configuration, (voter) =>
     voter === replica.self ? Infinity : (leader.progress.get(voter)?.confirmedRound ?? 0),
   )
 }

@@ -54,9 +54,10 @@ export class ValueCollector {
       const relocation = new Relocation(this.#engine, this.#files, this.#chain, onDamage)
       const isComplete = await relocation.run([...chosen, ...small])
       // A file that only seemed dead would otherwise have all its keys looked up again by each call.
-      this.#postponed = chosen
-        .filter(({ number }) => current.has(number))
-        .map((file) => ({ ...file, liveBytes: relocation.liveBytes.get(file.number) ?? file.liveBytes }))
+      const corrected = (files: readonly SampledFile[]): SampledFile[] =>
+        files.map((file) => ({ ...file, liveBytes: relocation.liveBytes.get(file.number) ?? file.liveBytes }))
+      this.#postponed = corrected(chosen.filter(({ number }) => current.has(number)))
+      this.#sample = { ...this.#sample, files: corrected(this.#sample.files) }
       return isComplete
     } finally {
       this.#isRunning = false

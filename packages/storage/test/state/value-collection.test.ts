@@ -298,24 +298,30 @@ it('a collection begins with small copies if the disk has no room for a whole fi
   expect(rig.disk.usedBytes).toBe(rig.liveBytes)
 })
 
-it('files that seem dead but cannot be copied are looked up once, and collected when there is room', async () => {
-  const rig = await Rig.start(1, 16 * FILE_BYTES)
-  const keys = keysOf(5_000)
-  await rig.set(keys)
-  await rig.delete(keys.filter((_, at) => at % 100 > 0))
-  rig.disk.capacityBytes = rig.disk.usedBytes
-  await rig.collect()
-  let steps = 0
-  rig.onStep = () => (steps += 1)
-  await rig.collect()
-  // The collection tries only the first few of the 35 files, until it finds that their copies do not fit.
-  expect(steps).toBeLessThan(10)
-  expect(rig.disk.usedBytes).toBe(rig.disk.capacityBytes)
-  rig.disk.capacityBytes *= 2
-  await rig.collect()
-  expect(rig.disk.usedBytes).toBeLessThan(0.1 * 500_000)
-  expect(await rig.contents()).toEqual(rig.expected())
-})
+it.each([
+  ['an ordinary collection', {}],
+  ['a node that is low on space', { garbageBytesMax: Infinity }],
+])(
+  'for %s, files that seem dead but cannot be copied are looked up once, and collected when there is room',
+  async (_, goal) => {
+    const rig = await Rig.start(1, 16 * FILE_BYTES)
+    const keys = keysOf(5_000)
+    await rig.set(keys)
+    await rig.delete(keys.filter((_, at) => at % 100 > 0))
+    rig.disk.capacityBytes = rig.disk.usedBytes
+    await rig.collect(goal)
+    let steps = 0
+    rig.onStep = () => (steps += 1)
+    await rig.collect(goal)
+    // The collection tries only the first few of the 35 files, until it finds that their copies do not fit.
+    expect(steps).toBeLessThan(10)
+    expect(rig.disk.usedBytes).toBe(rig.disk.capacityBytes)
+    rig.disk.capacityBytes *= 2
+    await rig.collect(goal)
+    expect(rig.disk.usedBytes).toBeLessThan(0.1 * 500_000)
+    expect(await rig.contents()).toEqual(rig.expected())
+  },
+)
 
 it('after a merge of tables, the next collection renews its estimate of the live values', async () => {
   const rig = await Rig.start()

@@ -100,8 +100,10 @@ export class Rig {
     return [...this.models.values()].flatMap((model) => [...model.values()]).join('').length
   }
 
-  collect(): Promise<boolean> {
-    return this.store.collectValues({ storedBytes: this.liveBytes }, ({ group }) => this.reported.add(group))
+  collect(goal = {}): Promise<boolean> {
+    return this.store.collectValues({ storedBytes: this.liveBytes, ...goal }, ({ group }) =>
+      this.reported.add(group),
+    )
   }
 
   /** Collects as on a full disk, which takes every file in which garbage is found. */

@@ -303,7 +303,7 @@ it.each([
   ['a node that is low on space', { garbageBytesMax: Infinity }],
 ])(
   'for %s, files that seem dead but cannot be copied are looked up once, and collected when there is room',
-  async (_, goal) => {
+  async (_title, goal) => {
     const rig = await Rig.start(1, 16 * FILE_BYTES)
     const keys = keysOf(5_000)
     await rig.set(keys)

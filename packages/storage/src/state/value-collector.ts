@@ -53,11 +53,14 @@ export class ValueCollector {
       const small = chooseSmallFiles(current, sizes.fileBytes).filter(({ number }) => !numbers.has(number))
       const relocation = new Relocation(this.#engine, this.#files, this.#chain, onDamage)
       const isComplete = await relocation.run([...chosen, ...small])
-      // A file that only seemed dead would otherwise have all its keys looked up again by each call.
-      const corrected = (files: readonly SampledFile[]): SampledFile[] =>
-        files.map((file) => ({ ...file, liveBytes: relocation.liveBytes.get(file.number) ?? file.liveBytes }))
-      this.#postponed = corrected(chosen.filter(({ number }) => current.has(number)))
-      this.#sample = { ...this.#sample, files: corrected(this.#sample.files) }
+      // A file that only seemed dead would otherwise have all its keys looked up again by each call. A freed file keeps its estimate, which
+      // is too low by about as much as those of the files that were not chosen are too high.
+      const corrected = (file: SampledFile): SampledFile =>
+        current.has(file.number)
+          ? { ...file, liveBytes: relocation.liveBytes.get(file.number) ?? file.liveBytes }
+          : file
+      this.#postponed = chosen.filter(({ number }) => current.has(number)).map(corrected)
+      this.#sample = { ...this.#sample, files: this.#sample.files.map(corrected) }
       return isComplete
     } finally {
       this.#isRunning = false

@@ -323,6 +323,22 @@ it.each([
   },
 )
 
+it('a full disk goes on collecting the thinly spread garbage that a sample has missed', async () => {
+  const rig = await Rig.start(1, 4 * FILE_BYTES)
+  const keys = keysOf(8_000)
+  await rig.set(keys)
+  await rig.delete(keys.filter((_, at) => at % 40 === 0))
+  // Small values hide the deletions from the size of the replicas.
+  const goal = { storedBytes: 10 * rig.liveBytes, garbageBytesMax: 2_000 }
+  await rig.collect(goal)
+  const missedBytes = rig.disk.usedBytes - rig.liveBytes
+  expect(missedBytes).toBeGreaterThan(goal.garbageBytesMax)
+  // A regular sample of 200 files is not due yet.
+  await rig.collect(goal)
+  expect(rig.disk.usedBytes - rig.liveBytes).toBeLessThan(missedBytes)
+  expect(await rig.contents()).toEqual(rig.expected())
+})
+
 it('after a merge of tables, the next collection renews its estimate of the live values', async () => {
   const rig = await Rig.start()
   await rig.set(keysOf(1_000))

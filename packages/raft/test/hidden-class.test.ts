@@ -3,12 +3,14 @@ import { setFlagsFromString } from 'node:v8'
 import { runInThisContext } from 'node:vm'
 import { expect, it } from 'vitest'
 import { createRaft, type Raft } from '../src/index.ts'
+import { quorumIndex, quorumValue } from '../src/quorum.ts'
 
 setFlagsFromString('--allow-natives-syntax')
 const haveOneClass = runInThisContext('(a, b) => %HaveSameMap(a, b) && %HasFastProperties(a)') as (
   a: object,
   b: object,
 ) => boolean
+const isSmallInteger = runInThisContext('(value) => %IsSmi(value)') as (value: number) => boolean
 
 const replica = (startedAt: number): Raft =>
   createRaft({
@@ -37,4 +39,12 @@ it('all replicas share one V8 hidden class, and so do their images', () => {
   expect(haveOneClass(one.image(), other.image())).toBe(true)
   // Proves that the check can fail.
   expect(haveOneClass({ now: 1.5 }, { later: 1.5 })).toBe(false)
+})
+
+it('the index of a quorum stays a small integer after the sort has handled times', () => {
+  const configuration = { voters: [1, 2, 3], outgoing: [], learners: [], learnersNext: [] }
+  for (let warm = 0; warm < 200; warm += 1) quorumValue(configuration, (voter) => voter + 0.5)
+  expect(isSmallInteger(quorumIndex(configuration, (voter) => voter))).toBe(true)
+  // Proves that the check can fail.
+  expect(isSmallInteger(quorumValue(configuration, (voter) => voter))).toBe(false)
 })

@@ -274,6 +274,7 @@ export {
   fillsItsBuffer,
   concatParts,
   lengthOfParts,
+  ON_HEAP_BYTES_MAX,
   ownedCopy,
   retained,
   retainedPayload,

@@ -66,6 +66,7 @@ const paths: Record<string, (space: Keyspace, values: ArrayBufferView[]) => Prom
 describe.each([
   ['a codec of the user', floats, floatsOf, 100],
   ['raw', 'raw', bytesOf, 100],
+  ['raw with short values', 'raw', bytesOf, 64],
   ['a compressed codec of the user', compressed(floats), floatsOf, 1_024],
   ['compressed raw', compressed('raw'), bytesOf, 1_024],
 ] as const)('%s', (name, codec, valueOf, bytes) => {

@@ -2,6 +2,7 @@
 import { messageOf } from '@quorate/runtime'
 import {
   isPlaceholder,
+  ON_HEAP_BYTES_MAX,
   STORED_VALUE_BYTES_MAX,
   decodeCollectionHeader,
   decodeLimitValue,
@@ -49,7 +50,9 @@ const rawCodec: Codec = {
  * slice may be misaligned, its `buffer` shows other values, and a program that keeps the slice keeps all of them alive.
  */
 function ownBytes(bytes: Uint8Array): Uint8Array {
-  return bytes.length === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes)
+  // A short array is always copied, which costs less than asking for its `buffer`.
+  const isWhole = bytes.length > ON_HEAP_BYTES_MAX && bytes.length === bytes.buffer.byteLength
+  return isWhole ? bytes : new Uint8Array(bytes)
 }
 
 /** Wraps a codec of the user, so that its `decode` gets the bytes that `Codec` promises. Other codecs decode without that copy. */

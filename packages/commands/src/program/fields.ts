@@ -1,5 +1,5 @@
 // The fields from which the encodings of programs and their replies are built. Bytes and lists begin with their length as a u32.
-import { ByteReader, type ByteWriter } from '@quorate/protocol'
+import { ByteReader, type ByteWriter, ON_HEAP_BYTES_MAX } from '@quorate/protocol'
 import { viewOf } from '../formats/byte-ranges.ts'
 
 /**
@@ -7,9 +7,6 @@ import { viewOf } from '../formats/byte-ranges.ts'
  * sessions store replies.
  */
 export const FORMAT = 1
-
-/** V8 keeps an array up to this length on its heap. A view would move it off the heap, which takes ten times as long as a copy. */
-const ON_HEAP_BYTES_MAX = 64
 
 /** Reads the fields that follow the format. */
 export class ProgramReader extends ByteReader {

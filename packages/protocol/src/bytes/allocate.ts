@@ -2,10 +2,10 @@
 // slab (docs/correctness.md, rule 55).
 
 /**
- * The smallest allocation that comes from a pool. V8 keeps arrays of up to 64 bytes on its own heap. A larger array takes 1 us or more to
- * allocate separately, but only 0.2 us to slice from a pool.
+ * V8 keeps typed arrays up to this length on its own heap. Asking for the `buffer` or a view of such an array moves it off the heap, which
+ * takes ten times as long as a copy. A larger array takes 1 us or more to allocate separately, but only 0.2 us to slice from a pool.
  */
-const POOLED_BYTES_MIN = 65
+export const ON_HEAP_BYTES_MAX = 64
 /** Largest allocation served from Node's buffer pool, whose slabs are 8 KiB, or 64 KiB in later versions of Node 24. */
 const POOLED_BYTES_MAX = 1_024
 /** Largest allocation served from this module's slabs. The unused end of a slab is shorter than this. */
@@ -44,7 +44,7 @@ const payloadSlabs = new Slabs()
  * keep it for long needs `unpooled`.
  */
 export function allocOwned(length: number): Uint8Array {
-  if (length < POOLED_BYTES_MIN) return new Uint8Array(length)
+  if (length <= ON_HEAP_BYTES_MAX) return new Uint8Array(length)
   const bytes = length > POOLED_BYTES_MAX ? Buffer.allocUnsafeSlow(length) : Buffer.allocUnsafe(length)
   return new Uint8Array(bytes.buffer, bytes.byteOffset, length)
 }
@@ -75,8 +75,7 @@ export function fillsItsBuffer({ length, buffer }: Uint8Array): boolean {
 
 /** Returns bytes that keep no slab alive: the same array, or else a copy. */
 export function unpooled(bytes: Uint8Array): Uint8Array {
-  // Asking for the `buffer` of a short array would move it off V8's heap, which costs more than the copy.
-  return bytes.length < POOLED_BYTES_MIN || !fillsItsBuffer(bytes) ? new Uint8Array(bytes) : bytes
+  return bytes.length <= ON_HEAP_BYTES_MAX || !fillsItsBuffer(bytes) ? new Uint8Array(bytes) : bytes
 }
 
 const mayKeep = (view: Uint8Array): boolean => view.length >= SHARED_BYTES_MIN && fillsItsBuffer(view)
@@ -94,7 +93,7 @@ export function retainedPayload(parts: readonly Uint8Array[]): Uint8Array {
   const [first] = parts
   if (parts.length === 1 && first !== undefined && mayKeep(first)) return first
   const length = lengthOfParts(parts)
-  const isSliced = length >= POOLED_BYTES_MIN && length <= SLICE_BYTES_MAX
+  const isSliced = length > ON_HEAP_BYTES_MAX && length <= SLICE_BYTES_MAX
   return concatParts(parts, isSliced ? payloadSlabs.slice(length) : allocOwned(length))
 }
 

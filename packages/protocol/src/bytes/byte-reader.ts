@@ -1,11 +1,9 @@
 // Reads the little-endian fields of the wire format from untrusted bytes. Throws only BadFrameError.
 import { BadFrameError } from '../bad-frame-error.ts'
 import { isInteger, isLogPosition, isMilliseconds, isNatural } from './numbers.ts'
-import { ownedCopy } from './allocate.ts'
+import { ON_HEAP_BYTES_MAX, ownedCopy } from './allocate.ts'
 import { hexOf, IDENTITY_BYTES, decodeUtf8 } from './text.ts'
 
-/** V8 keeps arrays up to this length on its heap, where they are cheap to make. */
-const ON_HEAP_BYTES_MAX = 64
 const SMALL_BYTES_MAX = 1_024
 const COPIED_BYTES_MAX = 8_192
 const noBuffer = new ArrayBuffer(0)

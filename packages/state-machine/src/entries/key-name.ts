@@ -1,8 +1,7 @@
 // A key's *name* is the key as a string, for use in maps. Latin-1 has one character per byte, so two names are equal exactly when their
 // keys are.
+import { ON_HEAP_BYTES_MAX } from '@quorate/protocol'
 
-/** V8 keeps typed arrays up to this size on its heap. Asking for the `buffer` of such an array moves it off the heap, which is slow. */
-const ON_HEAP_BYTES_MAX = 64
 const scratch = Buffer.allocUnsafeSlow(ON_HEAP_BYTES_MAX)
 
 export function keyName(key: Uint8Array): string {

@@ -1,6 +1,13 @@
 // Builds the result of reading one key. A small value gets exactly one typed array, with no intermediate views, because a typed array costs
 // more to create than all other objects of a read combined.
-import { decodeValue, ownedCopy, type Result, TAG_BYTES, type Value } from '@quorate/protocol'
+import {
+  decodeValue,
+  ON_HEAP_BYTES_MAX,
+  ownedCopy,
+  type Result,
+  TAG_BYTES,
+  type Value,
+} from '@quorate/protocol'
 import { entryValue, type MaybeEntry } from '../entries/entry.ts'
 import type { RecordArena } from '../entries/record-arena.ts'
 import type { RecordChunk } from '../entries/record-chunk.ts'
@@ -13,8 +20,6 @@ export const absent: ReadResult = { type: 'absent' }
 const SLAB_BYTES = 8_192
 /** Up to this length a loop copies faster than `subarray` and `set`. */
 const LOOPED_BYTES_MAX = 256
-/** V8 allocates typed arrays up to this length on its own heap, so they keep no slab alive. */
-const ON_HEAP_BYTES_MAX = 64
 
 let slab = new ArrayBuffer(0)
 let slabWords = new Int32Array(slab)

@@ -43,7 +43,8 @@ it('all replicas share one V8 hidden class, and so do their images', () => {
 
 it('the index of a quorum stays a small integer after the sort has handled times', () => {
   const configuration = { voters: [1, 2, 3], outgoing: [], learners: [], learnersNext: [] }
-  for (let warm = 0; warm < 200; warm += 1) quorumValue(configuration, (voter) => voter + 0.5)
+  // These calls are too few for optimized code, which may return a whole double as a small integer.
+  for (let warm = 0; warm < 30; warm += 1) quorumValue(configuration, (voter) => voter + 0.5)
   expect(isSmallInteger(quorumIndex(configuration, (voter) => voter))).toBe(true)
   // Proves that the check can fail.
   expect(isSmallInteger(quorumValue(configuration, (voter) => voter))).toBe(false)

@@ -1,16 +1,15 @@
 // Speed that no other test measures: hosts ask each of their replicas many times for every entry.
+import { execFileSync } from 'node:child_process'
 import { setFlagsFromString } from 'node:v8'
 import { runInThisContext } from 'node:vm'
 import { expect, it } from 'vitest'
 import { createRaft, type Raft } from '../src/index.ts'
-import { quorumIndex, quorumValue } from '../src/quorum.ts'
 
 setFlagsFromString('--allow-natives-syntax')
 const haveOneClass = runInThisContext('(a, b) => %HaveSameMap(a, b) && %HasFastProperties(a)') as (
   a: object,
   b: object,
 ) => boolean
-const isSmallInteger = runInThisContext('(value) => %IsSmi(value)') as (value: number) => boolean
 
 const replica = (startedAt: number): Raft =>
   createRaft({
@@ -42,10 +41,15 @@ it('all replicas share one V8 hidden class, and so do their images', () => {
 })
 
 it('the index of a quorum stays a small integer after the sort has handled times', () => {
-  const configuration = { voters: [1, 2, 3], outgoing: [], learners: [], learnersNext: [] }
-  // These calls are too few for optimized code, which may return a whole double as a small integer.
-  for (let warm = 0; warm < 30; warm += 1) quorumValue(configuration, (voter) => voter + 0.5)
-  expect(isSmallInteger(quorumIndex(configuration, (voter) => voter))).toBe(true)
-  // Proves that the check can fail.
-  expect(isSmallInteger(quorumValue(configuration, (voter) => voter))).toBe(false)
+  // Optimized code may return any whole double as a small integer, and other tests of this process have optimized the sort.
+  const program = `
+    import { quorumIndex, quorumValue } from '${new URL('../dist/quorum.js', import.meta.url).href}'
+    const configuration = { voters: [1, 2, 3], outgoing: [], learners: [], learnersNext: [] }
+    for (let warm = 0; warm < 200; warm += 1) quorumValue(configuration, (voter) => voter + 0.5)
+    const isSmallInteger = (quorum) => %IsSmi(quorum(configuration, (voter) => voter))
+    console.log(JSON.stringify({ index: isSmallInteger(quorumIndex), value: isSmallInteger(quorumValue) }))`
+  const flags = ['--allow-natives-syntax', '--jitless', '--input-type=module']
+  const output = execFileSync(process.execPath, [...flags, '--eval', program], { stdio: 'pipe' })
+  // The unrounded value proves that the check can fail.
+  expect(JSON.parse(output.toString())).toEqual({ index: true, value: false })
 })

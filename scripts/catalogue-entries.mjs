@@ -60,6 +60,7 @@ export const catalogue = [
   ],
   ['A17', 'a campaign before a committed change of members is applied', 'etcd#7280'],
   ['A18', 'a leader or candidate votes for somebody else in its own term', 'DaosRaft, WRaft'],
+  ['A19', "two pre-candidates grant each other's pre-votes, and then split the vote", 'raft-rs#420'],
   ['B1', 'entries of an earlier term are committed by counting (Figure 8)', 'LogCabin#44, CCF#5674'],
   ['B2', 'truncating before looking for a conflict loses committed entries', 'CCF#5991'],
   ['B3', 'acknowledging more than the append carried', 'CCF#6001, PySyncObj'],

@@ -24,13 +24,23 @@ export function handleVoteRequest(replica: Replica, from: ReplicaId, message: Vo
   else handleVote(replica, from, message)
 }
 
-/** Handles a pre-vote. The reply is not binding, so nothing is persisted and no timer is reset (9.6). */
+/** Handles a pre-vote. The reply is not binding, so nothing is persisted and a follower's timer is not reset (9.6). */
 function handlePreVote(replica: Replica, from: ReplicaId, message: VoteRequest): void {
   if (message.term > replica.currentTerm && isUpToDate(replica, message)) {
+    if (yieldsTo(replica, from)) becomeFollower(replica, replica.currentTerm, null)
     send(replica, from, { type: 'voteReply', term: message.term, preVote: true, granted: true })
   } else {
     refuse(replica, from, message)
   }
+}
+
+/**
+ * Two pre-candidates that grant each other's requests would both win, and then split the vote (A19). The one with the higher id therefore
+ * ends its campaign. It does so only shortly after it has lost a leader, because a rival that can never win would otherwise end every
+ * campaign (A14). The first campaigns begin within one timeout, and their requests get another to arrive.
+ */
+function yieldsTo({ role, self, now, leaderHeardAt, limits }: Replica, rival: ReplicaId): boolean {
+  return role.name === 'preCandidate' && rival < self && now - leaderHeardAt < 2 * limits.electionTimeoutMsMax
 }
 
 function handleVote(replica: Replica, from: ReplicaId, message: VoteRequest): void {

@@ -37,7 +37,7 @@ test('the two survivors of three voters elect a leader in one term, however thei
       cluster.exchange()
       expect(cluster.leaders.map(({ raft }) => raft?.currentTerm)).toEqual([2])
     }),
-    { seed: 1, numRuns: 500 },
+    { numRuns: 500 },
   )
 })
 

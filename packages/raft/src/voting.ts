@@ -37,7 +37,7 @@ function handlePreVote(replica: Replica, from: ReplicaId, message: VoteRequest):
 /**
  * Two pre-candidates that grant each other's requests would both win, and then split the vote (A19). The one with the higher id therefore
  * ends its campaign. It does so only shortly after it has lost a leader, because a rival that can never win would otherwise end every
- * campaign (A14). The first campaigns begin within one timeout, and their requests get another to arrive.
+ * campaign (A14). The first campaigns usually begin within one timeout, and their requests get another to arrive.
  */
 function yieldsTo({ role, self, now, leaderHeardAt, limits }: Replica, rival: ReplicaId): boolean {
   return role.name === 'preCandidate' && rival < self && now - leaderHeardAt < 2 * limits.electionTimeoutMsMax

@@ -24,7 +24,7 @@ function afterCrashOf(leader: number, ahead: readonly number[]): RaftTestCluster
 const deliverFrom = (cluster: RaftTestCluster, id: number): void =>
   cluster.deliver(cluster.packets.findIndex(({ from }) => from === id))
 
-test('the two survivors of three voters elect a leader in one term, however their campaigns overlap', () => {
+test('the two survivors of three voters elect a leader in one term, however their first campaigns interleave', () => {
   const voter = fc.constantFrom(1, 2, 3)
   const step = fc.tuple(fc.constantFrom('tick', 'sync', 'deliver'), voter)
   fc.assert(
@@ -41,7 +41,7 @@ test('the two survivors of three voters elect a leader in one term, however thei
   )
 })
 
-test('A14: a pre-candidate that hears no reply delays the election by only one timeout', () => {
+test('A14: a pre-candidate that hears no reply delays the election, but does not block it', () => {
   const cluster = afterCrashOf(3, [1, 2])
   cluster.host(3).start(cluster.now - TIMEOUT_MS, 0.5)
   const leadersAfterTimeout = (): number[] => {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { type Cache, connect, type ConnectOptions } from '@quorate/client'
 import { createNode, type QuorateNode } from '@quorate/node'
-import { openRedisServer, redisCodec } from '@quorate/redis'
+import { createSharedState, openRedisServer, redisCodec } from '@quorate/redis'
 import { Redis } from 'ioredis'
 import { startMemoryNode } from '../../../testing/src/memory-node.ts'
 import { TestTime } from '../../../testing/src/test-time.ts'
@@ -67,9 +67,12 @@ async function serve(
   through = (cache: Cache): Cache => cache,
 ): Promise<TestRedisServer> {
   let port = 0
+  // A test's clock leaves out the stalls of the process. With `Date`, the port would shift each absolute deadline by their sum.
+  const clock = options.runtime?.clock
   const server = await openRedisServer({
     host: '127.0.0.1',
     port: 0,
+    ...(clock !== undefined && { shared: createSharedState(undefined, { now: () => clock.wallMs() }) }),
     connect: async () => through(await connect(node.clientAddress, options)),
     openMessages: (token, listener) => node.openMessages(token, listener),
     openShare: (address, resume) => node.openShare(address, resume),

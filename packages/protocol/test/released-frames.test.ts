@@ -202,5 +202,5 @@ test('a shard map with packed slots has the bytes that it had in the last releas
 test('the last release accepts a hello that offers later versions, and chooses its own (decision 118)', () => {
   const hello = { type: 'hello', protocolMin: 1, protocolMax: 1_000, clusterId: null, features: 0 } as const
   expect(released.decodeClientFrame(current.encodeClientFrame(hello))).toEqual(hello)
-  expect(released.negotiateProtocol(current.PROTOCOL_VERSION_MIN, hello.protocolMax)).toBe(1)
+  expect(released.negotiateProtocol(current.PROTOCOL_VERSION_MIN, hello.protocolMax)).toBe(2)
 })

@@ -7,7 +7,7 @@ import { checkout as root } from '../install/package.ts'
 import { UnsupportedEnvironmentError } from '../os/errors.ts'
 import { progress } from './report.ts'
 
-/** The commits of the releases that have archived builds: 0.1.0 to 0.9.0. */
+/** The commits of the releases that have archived builds: 0.1.0 to 0.10.0. */
 export const packedReleases = [
   '507e88b',
   '02fa112',
@@ -18,9 +18,10 @@ export const packedReleases = [
   '81f21308',
   '0030a26e',
   'cbdb6d64',
+  '8d0eb5393',
 ] as const
 export type PackedRelease = (typeof packedReleases)[number]
-export const lastRelease: PackedRelease = 'cbdb6d64'
+export const lastRelease: PackedRelease = '8d0eb5393'
 
 export interface ReleasedBuild {
   readonly name: string

@@ -7,3 +7,4 @@ testUpgrade({ version: '0.5.0', commit: 'b404f5d9', level: LEVEL_MIN, steps: 'n1
 testUpgrade({ version: '0.6.0', commit: 'c4ab187b', level: LONG_KEYS_LEVEL, steps: 'n1,n2,n3,n1,n1' })
 testUpgrade({ version: '0.7.0', commit: '81f21308', level: SPLICE_RANGES_LEVEL, steps: 'n1,n2,n3,n1,n1' })
 testUpgrade({ version: '0.8.0', commit: '0030a26e', level: SPLICE_RANGES_LEVEL, steps: 'n1,n2,n3,n1,n1' })
+testUpgrade({ version: '0.9.0', commit: 'cbdb6d64', level: SPLICE_RANGES_LEVEL, steps: 'n1,n2,n3,n1,n1' })

@@ -8,6 +8,7 @@ import {
   decodeClientFrame,
   decodeServerFrame,
   LEVEL_MIN,
+  VALUE_FILES_LEVEL,
 } from '@quorate/protocol'
 import { createRealRuntime, type Network } from '@quorate/runtime'
 import { openLevelStateStore, openStorage } from '@quorate/storage'
@@ -127,6 +128,27 @@ describe.each(releases)('data directories of release %s', (release) => {
         .toEqual(cluster.nodes.map(() => contents.level ?? LEVEL_MIN))
     },
   )
+
+  test('the stored nodes have value files with their large values, from the level of those files on', async () => {
+    const { level = LEVEL_MIN, inValueFiles = [] } = (await import(
+      path.join(data, 'contents.mjs')
+    )) as Contents
+    expect(inValueFiles.length > 0).toBe(level >= VALUE_FILES_LEVEL)
+    if (inValueFiles.length === 0) return
+    for (const [name] of clusters) {
+      const directory = mkdtempSync(path.join(tmpdir(), 'quorate-left-'))
+      for (const node of unpack(archivesOf(name), directory)) {
+        const values = path.join(directory, node, 'state/values')
+        const files = readdirSync(values).map((file) => readFileSync(path.join(values, file)))
+        const missing = inValueFiles.filter((text) => !files.some((file) => file.includes(text)))
+        expect(
+          missing.map(({ length }) => length),
+          `${name}, ${node}`,
+        ).toEqual([])
+      }
+      rmSync(directory, { recursive: true })
+    }
+  })
 
   test('the stored terms and votes are read back unchanged', async () => {
     for (const [name, { nodes }] of clusters) {

@@ -76,6 +76,8 @@ export interface Contents {
   }
   /** From c4ab187b on: the cluster's level, which opening the data must not raise. */
   readonly level?: number
+  /** From 8d0eb5393 on: texts that each node keeps in its value files. `features.check` reads their entries. */
+  readonly inValueFiles?: readonly string[]
 }
 
 /** The nodes of a cluster, which go on where they were killed, at a later time of their wall clocks. */

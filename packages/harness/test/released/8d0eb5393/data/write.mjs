@@ -1,0 +1,60 @@
+// A start of the nodes between those of `../../b404f5d9/data/write.mjs` and `../../507e88b/data/write.mjs`, with the same arguments. It
+// writes what is new from c4ab187b to this release, and dies, as in a crash, once all is acknowledged.
+import assert from 'node:assert/strict'
+import path from 'node:path'
+import process from 'node:process'
+import { connect } from '@quorate/client'
+import { createNode } from '@quorate/node'
+import { openRedisServer, redisCodec } from '@quorate/redis'
+import { createRealRuntime } from '@quorate/runtime'
+import { beginLogAt } from '@quorate/storage'
+import { createMemoryNetwork } from '@quorate/transport'
+import { Redis } from 'ioredis'
+import { writeAll as writeEarlier } from '../../c4ab187b/data/features.mjs'
+import { change, preferLeaders, writeAll } from './features.mjs'
+
+const [, , cluster, directory, when] = process.argv
+const real = createRealRuntime({ network: null })
+// As in 0030a26e, recovery needs the entries of n1 on both sides of segment 2^21.
+if (when === 'late') beginLogAt(real.disk, path.join(directory, 'n1'), 2 ** 21)
+const hub = createMemoryNetwork(real)
+const began = real.clock.monotonicMs()
+const startedAt = Date.UTC(2026, 0, 1, 0, when === 'early' ? 0 : 1) - 2_000
+const clock = { ...real.clock, wallMs: () => startedAt + real.clock.monotonicMs() - began }
+const on = (host) => ({ ...real, clock, network: hub.networkFor(host) })
+
+const names = cluster === 'alone' ? ['n1'] : ['n1', 'n2', 'n3']
+const nodes = names.map((name) =>
+  createNode({
+    name,
+    dataDirectory: path.join(directory, name),
+    listen: `${name}:7400`,
+    peerListen: `${name}:7500`,
+    allowAdmin: true,
+    runtime: on(name),
+  }),
+)
+await Promise.all(nodes.map((node) => node.start()))
+const open = (options) =>
+  connect(
+    names.map((name) => `${name}:7400`),
+    { runtime: on('client'), timeout: 60_000, ...options },
+  )
+// This port does not follow the cluster's settings, so its database 0 stays that of Quorate's client.
+const server = await openRedisServer({
+  host: '127.0.0.1',
+  port: 0,
+  connect: () => open({ codec: redisCodec }),
+  openMessages: (token, listener) => nodes[0].openMessages(token, listener),
+  openShare: (address, resume) => nodes[0].openShare(address, resume),
+  ownAddress: 'n1:7400',
+  endpointOf: () => null,
+  failed: assert.ifError,
+})
+const cache = await open()
+const redis = new Redis(`redis://${server.address}`)
+await writeEarlier(when, { cache, redis })
+await writeAll(when, { cache, redis })
+await change(when, { cache })
+await cache.admin.apply({ preferLeaders: preferLeaders[when] })
+process.kill(process.pid, 'SIGKILL')

@@ -1,0 +1,26 @@
+// Makes the backup and the export beside it: `node make.mjs` where the packages of the release and `ioredis` are found, with the release's
+// `quorate` in PATH, and an empty `quorate dev` in QUORATE_ENDPOINTS.
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { gzipSync } from 'node:zlib'
+import { Redis } from 'ioredis'
+import { connect } from 'quorate'
+import { answerOf } from '../../507e88b/quorate.mjs'
+import { address } from '../../66dfe779/ports.mjs'
+import { writeAll as writeEarlier } from '../../c4ab187b/data/features.mjs'
+import { writeAll } from '../data/features.mjs'
+
+const cache = await connect(process.env.QUORATE_ENDPOINTS, { timeout: 60_000 })
+const redis = new Redis(`redis://${address('redis')}`)
+await writeEarlier('kept', { cache, redis })
+await writeAll('kept', { cache, redis })
+redis.disconnect()
+await cache.close()
+
+const file = (name) => path.join(import.meta.dirname, name)
+await answerOf(['backup', file('quorate.bak')])
+await answerOf(['export', file('entries.jsonl'), '--prefix', 'kept:'])
+for (const name of ['quorate.bak', 'entries.jsonl']) {
+  writeFileSync(file(`${name}.gz`), gzipSync(readFileSync(file(name)), { level: 9 }))
+  rmSync(file(name))
+}

@@ -2,6 +2,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { type AsyncDisk, DiskError, type DiskFile, type ReadableFile } from '../disk.ts'
+import { FileReadQueue } from './file-read-queue.ts'
 import { freeBytesOf, totalBytesOf } from './file-system-size.ts'
 import { takeLock } from './lock-file.ts'
 import { chownToParent } from './owner.ts'
@@ -128,22 +129,49 @@ async function writeNewFile(file: string, bytes: Uint8Array): Promise<void> {
   }
 }
 
+/** All disks share one queue, as they share libuv's pool. */
+let readQueue: FileReadQueue | undefined
+
 async function openForReading(file: string): Promise<ReadableFile> {
-  const descriptor = await openInPool(file, 'r')
+  const queue = (readQueue ??= new FileReadQueue())
+  const descriptor = Number(await queue.run(file, () => openInPool(file, 'r')))
   return {
-    read: (buffers, position) =>
-      new Promise((resolve, reject) => {
-        const readRest = (filled: number, rest: readonly Uint8Array[]): void =>
-          fs.readv(descriptor, rest, position + filled, (error, count) => {
-            if (error) return reject(diskError('read', file, error))
-            const unfilled = withoutFirstBytes(rest, count)
-            if (count === 0 || unfilled.length === 0) resolve(filled + count)
-            else readRest(filled + count, unfilled)
-          })
-        readRest(0, buffers)
-      }),
+    read: async (buffers, position) => {
+      const length = buffers.reduce((sum, buffer) => sum + buffer.length, 0)
+      const inPool = (): Promise<number> => readInPool(descriptor, file, buffers, position)
+      const answer = await queue.run({ descriptor, position, length }, inPool)
+      return typeof answer === 'number' ? answer : scatter(answer, buffers)
+    },
     close: () => completed('close', file, (done) => fs.close(descriptor, done)),
   }
+}
+
+function readInPool(
+  descriptor: number,
+  file: string,
+  buffers: readonly Uint8Array[],
+  position: number,
+): Promise<number> {
+  return new Promise((resolve, reject) => {
+    const readRest = (filled: number, rest: readonly Uint8Array[]): void =>
+      fs.readv(descriptor, rest, position + filled, (error, count) => {
+        if (error) return reject(diskError('read', file, error))
+        const unfilled = withoutFirstBytes(rest, count)
+        if (count === 0 || unfilled.length === 0) resolve(filled + count)
+        else readRest(filled + count, unfilled)
+      })
+    readRest(0, buffers)
+  })
+}
+
+/** Fills the buffers in order, and returns the number of bytes. */
+function scatter(bytes: ArrayBuffer, buffers: readonly Uint8Array[]): number {
+  let at = 0
+  for (const buffer of buffers) {
+    buffer.set(new Uint8Array(bytes, at, buffer.length))
+    at += buffer.length
+  }
+  return at
 }
 
 function withoutFirstBytes(buffers: readonly Uint8Array[], count: number): Uint8Array[] {

@@ -5,10 +5,7 @@ import { UnreadableRowError } from './row-engine.ts'
 import type { ValueDirectory } from './value-directory.ts'
 import { isPointer, type ValuePointer } from './value-pointer.ts'
 
-/**
- * A read takes at least one turn of the event loop, so this bounds the reads of a busy node's turn. It is higher than LevelDB's limit,
- * because each of these reads is one system call, and a sync of the log waits only briefly for a thread behind them.
- */
+/** A read takes at least one turn of the event loop, so this bounds the reads of a busy node's turn. The disk keeps threads free for syncs. */
 const READS_IN_FLIGHT_MAX = 32
 /** Reading this many needless bytes takes less time than another read. */
 const GAP_BYTES_MAX = 32 * 1024

@@ -35,7 +35,10 @@ export const hasCurrentMajority = (voters: readonly ReplicaState[]): boolean =>
 
 /** A node declines entries below half of its reserve. The distance to this multiple keeps replicas from moving back and forth. */
 const RESERVES_KEPT = 2
-/** An allowance for the rows that LevelDB keeps until it compacts them. In a large shard, they would outweigh the reserve. */
+/**
+ * An allowance for the rows that LevelDB keeps until it compacts them. In a large shard, they would outweigh the reserve. It also suffices
+ * for value files, whose garbage takes only half of the space above the reserve (docs/internals/storage.md, "Value files").
+ */
 const DISK_BYTES_PER_BYTE = 1.25
 
 /** Returns the free bytes that a disk needs before it takes replicas with this many bytes of entries. */

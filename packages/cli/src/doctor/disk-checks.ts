@@ -13,7 +13,10 @@ import { isDispensable } from './voters.ts'
 const MEAN_WRITE_SPAN_MS = 60_000
 /** A disk is reported as slow at this latency, because every acknowledgement waits for a disk write. Suitable disks take 1 to 10 ms. */
 const SLOW_WRITE_MS = 100
-/** A node should have room to grow by this fraction of its entries' size. The reserve alone would warn too late on a large disk. */
+/**
+ * A node should have room to grow by this fraction of its entries' size. The reserve alone would warn too late on a large disk. With less
+ * room, value files stay below 1.25 times their live bytes, which costs more copies (docs/internals/storage.md, "Value files").
+ */
 const GROWTH_FRACTION = 0.25
 /** The advice asks for this much more than ends the finding, so that the next few writes do not bring it back. */
 const FREE_FACTOR = 1.25

@@ -68,6 +68,8 @@ export interface WalkResult {
 export interface CollectionGoal {
   /** The approximate size of all replicas, which the live values cannot exceed. */
   readonly storedBytes: number
+  /** The free bytes above the disk's reserve, by default plenty. The fewer there are, the less garbage may stay. */
+  readonly spareBytes?: number
   /** Present if the disk is low on space. Garbage is then collected from this amount on, or from a sixteenth of the files. */
   readonly garbageBytesMax?: number
 }

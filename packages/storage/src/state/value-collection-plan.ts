@@ -14,7 +14,14 @@ const SPACE_RATIO_MAX = 1.5
 const SPACE_RATIO_GOAL = 1.4
 /** This many full files may be garbage however little is live, so that a small store is not collected after every checkpoint. */
 const SLACK_FILES = 2
-/** On a full disk, files are rewritten once this fraction of them is garbage. */
+/**
+ * Garbage may take this fraction of the space that it shares with the free bytes above the reserve. The rest is for the writes that arrive
+ * during a collection.
+ */
+const SPARE_FRACTION = 1 / 2
+/** A collection for lack of space ends at this fraction of the garbage that is allowed, as it does between the two ratios. */
+const SPARE_GOAL_FRACTION = (SPACE_RATIO_GOAL - 1) / (SPACE_RATIO_MAX - 1)
+/** This fraction of the files may be garbage until the reserve runs out, because freeing less would copy over 15 bytes for each. */
 const GARBAGE_FRACTION_MIN = 1 / 16
 /** A slow writer makes a file with each checkpoint. Files below this fraction of a full one are merged once there are `SMALL_FILES_MAX`. */
 const SMALL_FRACTION = 1 / 16
@@ -24,12 +31,38 @@ const SMALL_FILES_MAX = 64
 export function isCollectionDue(
   bytes: number,
   liveBytes: number,
-  { garbageBytesMax }: CollectionGoal,
+  goal: CollectionGoal,
   fileBytes: number,
 ): boolean {
-  return garbageBytesMax === undefined
-    ? bytes > SPACE_RATIO_MAX * liveBytes + SLACK_FILES * fileBytes
-    : bytes - liveBytes > Math.min(garbageBytesMax, GARBAGE_FRACTION_MIN * bytes)
+  const garbageBytes = bytes - liveBytes
+  if (goal.garbageBytesMax !== undefined)
+    return garbageBytes > Math.min(goal.garbageBytesMax, GARBAGE_FRACTION_MIN * bytes)
+  return (
+    bytes > SPACE_RATIO_MAX * liveBytes + SLACK_FILES * fileBytes ||
+    garbageBytes > garbageThatFits(bytes, garbageBytes, goal)
+  )
+}
+
+/** Returns how much garbage the disk has room for. Collecting does not change that room, because it turns garbage into free bytes. */
+function garbageThatFits(
+  bytes: number,
+  garbageBytes: number,
+  { spareBytes = Infinity }: CollectionGoal,
+): number {
+  return Math.max(GARBAGE_FRACTION_MIN * bytes, SPARE_FRACTION * (spareBytes + garbageBytes))
+}
+
+/** Returns the size of all files at which a collection ends. */
+function goalBytes(bytes: number, liveBytes: number, goal: CollectionGoal, fileBytes: number): number {
+  // A full disk gets all garbage back at once, or writes would soon fill it again.
+  if (goal.garbageBytesMax !== undefined)
+    return isCollectionDue(bytes, liveBytes, goal, fileBytes) ? 0 : Infinity
+  const garbageBytes = bytes - liveBytes
+  const isTolerated = garbageBytes <= GARBAGE_FRACTION_MIN * bytes
+  return Math.min(
+    SPACE_RATIO_GOAL * liveBytes + (SLACK_FILES * fileBytes) / 2,
+    isTolerated ? Infinity : liveBytes + SPARE_GOAL_FRACTION * garbageThatFits(bytes, garbageBytes, goal),
+  )
 }
 
 /**
@@ -43,10 +76,7 @@ export function chooseFiles(
 ): SampledFile[] {
   const liveBytes = files.reduce((sum, file) => sum + file.liveBytes, 0)
   let bytes = files.reduce((sum, file) => sum + file.bytes, 0)
-  let bytesMax = SPACE_RATIO_GOAL * liveBytes + (SLACK_FILES * fileBytes) / 2
-  // A full disk gets all garbage back at once, or writes would soon fill it again.
-  if (goal.garbageBytesMax !== undefined)
-    bytesMax = isCollectionDue(bytes, liveBytes, goal, fileBytes) ? 0 : Infinity
+  const bytesMax = goalBytes(bytes, liveBytes, goal, fileBytes)
   const withGarbage = files.filter((file) => file.liveBytes < file.bytes)
   const chosen: SampledFile[] = []
   for (const file of withGarbage.toSorted(

@@ -2,6 +2,7 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { head, row, valueOf } from '../../src/state/conformance/world.ts'
+import { chooseFiles, isCollectionDue } from '../../src/state/value-collection-plan.ts'
 import { FILE_BYTES, keysOf, linesOf, Rig, valueFor } from './value-rig.ts'
 
 const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString()
@@ -206,6 +207,49 @@ it.each([
     expect(await rig.contents()).toEqual(rig.expected())
   },
 )
+
+/** Overwrites random keys of 1,600. `room` is the space above the reserve without garbage, as a fraction of the live bytes. */
+async function overwrite(room: number) {
+  const rig = await Rig.start(1, 2 * FILE_BYTES)
+  const keys = keysOf(1_600)
+  await rig.set(keys)
+  const { liveBytes } = rig
+  const spareBytes = (): number => (1 + room) * liveBytes - rig.disk.usedBytes
+  let peakBytes = 0
+  for (let round = 0; round < 70; round += 1) {
+    await rig.set([...new Set(keysOf(16).map(() => keys[rig.below(keys.length)]))])
+    peakBytes = Math.max(peakBytes, rig.disk.usedBytes)
+    await rig.collect({ spareBytes: spareBytes() })
+  }
+  expect(await rig.contents()).toEqual(rig.expected())
+  return { garbage: peakBytes / liveBytes - 1, bytesWritten: rig.bytesWritten }
+}
+
+// Placement leaves a node at least a quarter.
+it.each([0.6, 0.25])(
+  'with room for %f of the live bytes above the reserve, garbage takes about half of that room',
+  async (room) => {
+    const { garbage } = await overwrite(room)
+    expect(garbage).toBeGreaterThan(0.4 * room)
+    expect(garbage).toBeLessThan(0.7 * room)
+  },
+)
+
+it('with room for twice the usual garbage, a collection copies no more than on an endless disk', async () => {
+  expect(await overwrite(1.1)).toEqual(await overwrite(Infinity))
+})
+
+it('just above the reserve, garbage stays until it is a sixteenth of the files', () => {
+  const chosen = (liveBytes: number) => {
+    const files = [1, 2].map((number) => ({ number, bytes: 1_600, liveBytes }))
+    const goal = { storedBytes: 2 * liveBytes, spareBytes: 0 }
+    return [isCollectionDue(3_200, 2 * liveBytes, goal, 1_600), chooseFiles(files, goal, 1_600).length]
+  }
+  expect([chosen(1_500), chosen(1_499)]).toEqual([
+    [false, 0],
+    [true, 1],
+  ])
+})
 
 it('the small files of a slow writer are merged', async () => {
   const rig = await Rig.start(1, 64 * FILE_BYTES)

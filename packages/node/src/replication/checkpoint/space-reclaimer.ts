@@ -94,9 +94,10 @@ export class SpaceReclaimer {
   }
 
   async #pass(): Promise<boolean> {
-    this.#wasLow = this.#deps.storage.lowOnSpace
+    const { storage } = this.#deps
+    this.#wasLow = storage.lowOnSpace
     if (this.#wasLow) return this.#reclaimAll()
-    await this.#collectValues({})
+    await this.#collectValues({ spareBytes: storage.freeBytes() - storage.sizes.lowBytes })
     await this.#reclaimShrunk()
     return true
   }

@@ -153,7 +153,7 @@ it('each pass collects the value files, and allows less garbage as the disk fill
     await reclaimer.reclaim()
   }
   expect(world.goals).toEqual([
-    { storedBytes: 200 },
+    { storedBytes: 200, spareBytes: 59 },
     { storedBytes: 200, garbageBytesMax: Infinity },
     { storedBytes: 200, garbageBytesMax: 5 },
   ])

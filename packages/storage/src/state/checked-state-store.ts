@@ -6,9 +6,10 @@ import { StorageRefusedError } from '../failure.ts'
 import type { LogPosition } from '../log/log.ts'
 import { isLogPosition } from '../log/position.ts'
 import { BatchFiller, type ChangeSet } from './batch-filler.ts'
+import { DroppedRows } from './dropped-rows.ts'
 import { encodeHead } from './head-row.ts'
 import { headKey, openRows, type OpenedRows, readFirstRows, readHeads } from './open-rows.ts'
-import { type RawRow, type RowBatch, type RowEngine, UnreadableRowError } from './row-engine.ts'
+import { type RowBatch, type RowEngine, UnreadableRowError } from './row-engine.ts'
 import { generationRange, groupRange, parseKeyPrefix, rowKey, SYSTEM_GROUP } from './row-key.ts'
 import { appendChecksum, verifyChecksum } from './row-checksum.ts'
 import { RowSnapshot } from './row-snapshot.ts'
@@ -34,8 +35,6 @@ import type { UnreadableValueError } from './value-reader.ts'
 import { ValueWriter } from './value-writer.ts'
 import { putCheckpointRow, putWriteRow } from './write-chain.ts'
 
-const DROP_ROWS = 1_000
-
 type RowId = Pick<StateRow, 'kind' | 'slot' | 'key'>
 
 /** The updates to the store's own metadata that take effect once a batch is written. */
@@ -53,7 +52,7 @@ export async function openCheckedStateStore(
 ): Promise<CheckedStateStore> {
   try {
     const { rows, files } = await openValues(engine, await openRows(engine, dirId), values)
-    return new CheckedStateStore(engine, dirId, rows, files)
+    return new CheckedStateStore(engine, dirId, rows, files, await DroppedRows.open(engine, rows.heads.heads))
   } catch (error) {
     if (!(error instanceof UnreadableRowError)) throw error
     throw new StorageRefusedError('DAMAGED', `the state store cannot be read: ${error.message}`, {
@@ -79,12 +78,11 @@ export class CheckedStateStore implements StateStore {
   #lastWrite: Promise<void> = Promise.resolve()
   /** Maps each group in the current checkpoint to its generation. Null if no checkpoint is in progress. */
   #checkpointing: ReadonlyMap<number, number> | null = null
-  /** The generations whose rows are being deleted incrementally. They must not be referenced by a checkpoint or receive new rows. */
-  readonly #dropping: Set<string> = new Set()
+  readonly #dropped: DroppedRows
   #failure: StoreFailedError | null = null
   #closed = false
 
-  constructor(engine: RowEngine, dirId: string, opened: OpenedRows, files: ValueFiles) {
+  constructor(engine: RowEngine, dirId: string, opened: OpenedRows, files: ValueFiles, dropped: DroppedRows) {
     this.#engine = engine
     this.dirId = dirId
     this.damage = opened.damage
@@ -94,6 +92,7 @@ export class CheckedStateStore implements StateStore {
     this.#lastGeneration = opened.write.lastGeneration
     this.#groups = new StoredGroups(opened)
     this.#filler = new BatchFiller(engine, () => this.#assertWritable())
+    this.#dropped = dropped
     this.#files = files
     this.#collector = new ValueCollector(engine, files, {
       writeNumber: () => this.#writeNumber,
@@ -257,33 +256,22 @@ export class CheckedStateStore implements StateStore {
   async dropGeneration(group: number, generation: number): Promise<void> {
     this.#assertWritable()
     this.#assertUnreferenced(group, generation)
-    const name = nameOf(group, generation)
-    assert(!this.#dropping.has(name), `${name} is being dropped already`)
-    this.#dropping.add(name)
     try {
-      await this.#dropRows(group, generation)
+      await this.#dropped.drop(group, generation, {
+        read: (rows) => {
+          this.#assertWritable()
+          return this.#guardRead(group, rows())
+        },
+        write: (fill) => this.#batch(fill, {}),
+      })
     } finally {
-      this.#dropping.delete(name)
       this.#collector.expireSample()
     }
   }
 
-  async #dropRows(group: number, generation: number): Promise<void> {
-    const { from, to } = generationRange(group, generation)
-    for (;;) {
-      this.#assertWritable()
-      const view = this.#engine.openView(from, to)
-      let rows: readonly RawRow[]
-      try {
-        rows = await this.#guardRead(group, view.next(DROP_ROWS))
-      } finally {
-        await view.close()
-      }
-      if (rows.length === 0) return
-      await this.#batch(async (batch) => {
-        for (const [key] of rows) batch.del(key)
-      }, {})
-    }
+  async mergeDropped(): Promise<boolean> {
+    this.#assertUsable()
+    return this.damage !== null || this.#dropped.merge()
   }
 
   async strayGenerations(): Promise<readonly { readonly group: number; readonly generation: number }[]> {
@@ -457,8 +445,7 @@ export class CheckedStateStore implements StateStore {
       generation >= 1 && generation <= this.#lastGeneration,
       `generation ${generation} was never allocated (newest ${this.#lastGeneration})`,
     )
-    const name = nameOf(group, generation)
-    assert(!this.#dropping.has(name), `${name} is being dropped`)
+    this.#dropped.assertNotDropping(group, generation)
   }
 
   #assertUnreferenced(group: number, generation: number): void {
@@ -473,10 +460,6 @@ export class CheckedStateStore implements StateStore {
       `the head row of group ${group} cannot be read, so its current generation is unknown`,
     )
   }
-}
-
-function nameOf(group: number, generation: number): string {
-  return `generation ${generation} of group ${group}`
 }
 
 function assertPosition(position: LogPosition): void {

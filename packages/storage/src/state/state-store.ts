@@ -144,6 +144,8 @@ export interface StateStore {
    * if a view stays open, in which case the caller must try again later.
    */
   mergeFiles(group: number): Promise<boolean>
+  /** Like `mergeFiles`, for the generations that were dropped, also before this start. Only one call may run at a time. */
+  mergeDropped(): Promise<boolean>
   /**
    * Sets how many bytes of written rows the store collects in memory before it sorts them into a file, within 16 to 256 MiB. Values that go
    * to value files count too, but need no memory. A larger buffer makes compactions rewrite less. Rows are durable regardless of the

@@ -1,9 +1,9 @@
 // Reclaims the space of deleted entries (docs/internals/storage.md, "Disk space and errors"). LevelDB keeps them in its files until new
 // writes trigger a compaction, but a flushed cache may get few writes, and a node with a full disk refuses them.
 //
-// After a checkpoint, the node therefore lets the store collect its value files, and merges a shard's tables in two cases. In the first,
-// LevelDB has lost over half of the shard's bytes, to deletions or to value files, and the tables exceed twice the rest. In the second,
-// space is low and over 1/16 of the shard's files is deleted; the scrubber then closes its view.
+// After a checkpoint, the node therefore lets the store collect its value files and merge the tables of dropped replicas. It merges a hosted
+// shard's tables in two cases. In the first, LevelDB has lost over half of the shard's bytes, to deletions or to value files, and the tables
+// exceed twice the rest. In the second, space is low and over 1/16 of the shard's files is deleted; the scrubber then closes its view.
 //
 // Views would hold the old tables, so each step waits for the open views. If one stays open for a second, as a snapshot's does, merging
 // resumes after a later checkpoint.
@@ -98,7 +98,7 @@ export class SpaceReclaimer {
     this.#wasLow = storage.lowOnSpace
     if (this.#wasLow) return this.#reclaimAll()
     await this.#collectValues({ spareBytes: storage.freeBytes() - storage.sizes.lowBytes })
-    await this.#reclaimShrunk()
+    if (await storage.store.mergeDropped()) await this.#reclaimShrunk()
     return true
   }
 
@@ -124,6 +124,7 @@ export class SpaceReclaimer {
     const garbageBytesMax = isUrgent ? storage.freeBytes() * RESERVE_FRACTION : Infinity
     const shareBytes = garbageBytesMax / [...replicas.storedByShard()].length
     const isCollected = await this.#collectValues({ garbageBytesMax })
+    if (!(await storage.store.mergeDropped())) return false
     for (const { group, bytes } of replicas.storedByShard()) {
       if (this.#isClosed) return false
       const inFiles = (await storage.store.fileBytes(group)) + storage.store.valueFileBytes(group)

@@ -13,6 +13,7 @@ async function drain({ freeBytes, jobBytes, hasView = false }) {
     fileBytes: async () => fileBytes,
     collectValues: async () => true,
     valueFileBytes: () => 0,
+    mergeDropped: async () => true,
     mergeFiles: async () => {
       if (!hasView) [freeBytes, fileBytes] = [freeBytes + fileBytes - liveBytes, liveBytes]
       return !hasView

@@ -18,6 +18,7 @@ function worldOf(ttls: number[]) {
     missing: Infinity,
     hasView: false,
     freeBytes: 39,
+    droppedBytes: 100,
     goals: [],
     collect: () => true,
     inValueFiles: new Map(),
@@ -30,6 +31,10 @@ function worldOf(ttls: number[]) {
       return world.collect()
     },
     valueFileBytes: (group: number) => world.inValueFiles.get(group) ?? 0,
+    mergeDropped: async () => {
+      world.droppedBytes = 0
+      return true
+    },
     mergeFiles: async (group: number) => {
       if (world.hasView) return false
       merged.push(group)
@@ -90,6 +95,16 @@ it('the reclaimer does nothing while there is space, and merges the files of all
   await world.time.run(10)
   expect(world.merged).toEqual([1, 2, 3])
 })
+
+it.each([false, true])(
+  'a node that hosts no shard any more frees their space (low on space: %s)',
+  async (isLow) => {
+    const { world, reclaimer } = worldOf([])
+    world.isLow = isLow
+    await reclaimer.reclaim()
+    expect(world.droppedBytes).toBe(0)
+  },
+)
 
 const MIB = 1_048_576
 

@@ -44,6 +44,10 @@ export class Budget {
     return this.isOuterSpent ? 0 : Math.max(0, this.#times.awayAfterMs - this.usedMs)
   }
 
+  get isNested(): boolean {
+    return this.#outer !== null
+  }
+
   get isOuterSpent(): boolean {
     return this.#outer !== null && this.#times.loadsIfUnavailable && this.#outer.isSpent
   }

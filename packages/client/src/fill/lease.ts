@@ -23,6 +23,8 @@ import { renewedUntil } from './load-id.ts'
 export interface Fence {
   /** Whether the entry is a stale value, and not a placeholder. */
   readonly isValue: boolean
+  /** Whether a lease that is gone may have expired. Otherwise a deletion or a write has removed it. */
+  readonly mayHaveExpired: boolean
   /** Stops any renewals, and resolves with the entry's final version. */
   end(): Promise<Pick<KeyState, 'version'>>
   /** Stops any renewals, and keeps the entry for at least `ms` if it still exists. Never rejects. */
@@ -44,6 +46,7 @@ export interface Fence {
  */
 export class ExistingEntry implements Fence {
   readonly isValue: boolean
+  readonly mayHaveExpired = false
   readonly #access: KeyHandle
   readonly #version: number
   readonly #lease: FillLease | undefined
@@ -83,7 +86,7 @@ export class FillLease implements Fence {
   readonly firstUntil: number
   readonly #access: KeyHandle
   readonly #times: FillTimes
-  readonly #timers: ClientRuntime['timers']
+  readonly #runtime: Pick<ClientRuntime, 'clock' | 'timers'>
   /** The version of the lease's entry. Writes under this lease may replace only this version. */
   #version: number
   /**
@@ -91,6 +94,8 @@ export class FillLease implements Fence {
    * unknown.
    */
   #expiryTimes: readonly number[]
+  /** The entry does not expire before this time, in monotonic ms. Infinity once a renewal has found it removed before then. */
+  #livesUntil: number
   #timer: Timer | null = null
   /** The renewal in flight, or null. */
   #renewal: Promise<void> | null = null
@@ -98,17 +103,22 @@ export class FillLease implements Fence {
 
   constructor(
     access: KeyHandle,
-    { version, leaseUntil }: { readonly version: number; readonly leaseUntil: number },
+    { version, leaseUntil, requestedAt }: Readonly<Record<'version' | 'leaseUntil' | 'requestedAt', number>>,
     times: FillTimes,
-    timers: ClientRuntime['timers'],
+    runtime: Pick<ClientRuntime, 'clock' | 'timers'>,
   ) {
     this.#access = access
     this.firstUntil = leaseUntil
     this.#version = version
     this.#expiryTimes = [leaseUntil]
     this.#times = times
-    this.#timers = timers
+    this.#runtime = runtime
+    this.#livesUntil = requestedAt + times.leaseMs
     if (times.isRenewed) this.#scheduleRenewal()
+  }
+
+  get mayHaveExpired(): boolean {
+    return this.#runtime.clock.monotonicMs() >= this.#livesUntil
   }
 
   /** Stops renewing the lease. Resolves with the version of its entry after any renewal in flight has finished. */
@@ -155,7 +165,7 @@ export class FillLease implements Fence {
 
   #scheduleRenewal(): void {
     if (this.#isOver) return
-    this.#timer = this.#timers.after(this.#times.leaseMs / FILL_RENEWALS, () => {
+    this.#timer = this.#runtime.timers.after(this.#times.leaseMs / FILL_RENEWALS, () => {
       this.#renewal = this.#renew(this.#times.leaseMs).finally(() => {
         this.#renewal = null
       })
@@ -171,18 +181,24 @@ export class FillLease implements Fence {
       // Time out after the lease duration, because a later answer would be useless.
       const seen = await this.#access.read({ timeout: leaseMs })
       // Stop renewing if the key was deleted or overwritten, or another client now holds the lease.
-      if (!this.#isOwn(seen)) return
+      if (!this.#isOwn(seen)) return this.#noteLoss()
       const known = leaseUntilOf(seen)
       const leaseUntil = renewedUntil(known, seen.t, leaseMs)
       this.#expiryTimes = [known, leaseUntil]
+      const requestedAt = this.#runtime.clock.monotonicMs()
       const held = await this.#access.writeLease(seen, { leaseMs, leaseUntil }, { timeout: leaseMs })
-      if (!held.applied) return
+      if (!held.applied) return this.#noteLoss()
+      this.#livesUntil = requestedAt + leaseMs
       this.#version = held.version
       this.#expiryTimes = [leaseUntil]
     } catch {
       // Ignore the error. The next renewal finds out whether this write was applied after all.
     }
     this.#scheduleRenewal()
+  }
+
+  #noteLoss(): void {
+    if (!this.mayHaveExpired) this.#livesUntil = Infinity
   }
 
   #isOwn(seen: KeyState): boolean {
@@ -198,12 +214,15 @@ export async function acquireLease(
   access: KeyHandle,
   seen: Pick<KeyState, 'version' | 't'>,
   { times, timeout }: { readonly times: FillTimes; readonly timeout: number },
-  { timers, random }: Pick<ClientRuntime, 'timers' | 'random'>,
+  runtime: Pick<ClientRuntime, 'clock' | 'timers' | 'random'>,
 ): Promise<FillLease | null> {
   const { leaseMs } = times
-  const leaseUntil = seen.t + leaseMs + random.next()
+  const leaseUntil = seen.t + leaseMs + runtime.random.next()
+  const requestedAt = runtime.clock.monotonicMs()
   const held = await access.writeLease(seen, { leaseMs, leaseUntil }, { timeout })
-  return held.applied ? new FillLease(access, { version: held.version, leaseUntil }, times, timers) : null
+  return held.applied
+    ? new FillLease(access, { version: held.version, leaseUntil, requestedAt }, times, runtime)
+    : null
 }
 
 /**

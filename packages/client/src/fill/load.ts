@@ -11,6 +11,7 @@ import type { Budget } from './budget.ts'
 import { callLoader } from './call-loader.ts'
 import type { Fill, FillResult, Observation } from './fill.ts'
 import { acquireLease, ExistingEntry, type Fence, type FillLease } from './lease.ts'
+import type { Place } from './lease-queue.ts'
 import { LoadMetadata } from './load-metadata.ts'
 import { type LoadState, NEXT_STATES } from './load-state.ts'
 import { whileLoading } from './recursion-guard.ts'
@@ -27,7 +28,7 @@ export interface LoadDeps<V> extends Fill<V> {
 }
 
 /** Why a load ran no loader: it `lost` the lease to another client, the stale entry was `outdated`, or the cluster is `away`. */
-type NoLease = 'lost' | 'outdated' | 'away'
+export type NoLease = 'lost' | 'outdated' | 'away'
 
 export class Load<V> implements RunningLoad {
   /** The write or deletion after the loader, which may outlast the load. Never rejects. */
@@ -40,6 +41,8 @@ export class Load<V> implements RunningLoad {
   readonly #controller = new AbortController()
   /** The timeout timer for the loader, and then for the write of its value. */
   #limit: Timer | null = null
+  /** The load's place in the lease queue. It is freed when the loader starts, so that loaders that wait run side by side. */
+  #place: Place | null = null
 
   constructor(deps: LoadDeps<V>) {
     this.#deps = deps
@@ -61,7 +64,8 @@ export class Load<V> implements RunningLoad {
   }
 
   /** Acquires the lease that `seen` found free, and runs the loader. `timeoutMs` is that of each request for the lease. */
-  withLease(seen: Observation<V>, timeoutMs: number): Promise<FillResult<V> | NoLease> {
+  withLease(seen: Observation<V>, timeoutMs: number, place: Place): Promise<FillResult<V> | NoLease> {
+    this.#place = place
     this.#become({ name: 'acquiring' })
     return this.#track(this.#withLease(seen, timeoutMs))
   }
@@ -158,6 +162,7 @@ export class Load<V> implements RunningLoad {
     const { waiter, budget, codec } = this.#deps
     try {
       if (moment !== null) await budget.within(moment)
+      this.#place?.leave()
       const value = await this.#runLoader()
       if (value !== undefined && fence !== null) return await this.#store(fence, value)
       waiter.ended(this.#number, shareValue(value, codec))
@@ -212,6 +217,7 @@ export class Load<V> implements RunningLoad {
       this.#wakeAfter(fence.afterWrite(isTouched))
       if (stored?.applied === true) return { outcome: 'loaded', value }
       if (stored?.value !== undefined) return { outcome: 'not-stored', value: stored.value as V }
+      if (stored !== null && fence.mayHaveExpired) this.#deps.waiters.lateLoads.report(this.#deps, 'lease')
     } catch (error) {
       this.#writeFailure = { error }
       this.#wakeAfter(fence.release())

@@ -11,11 +11,12 @@ import type { Prefetched } from '../tags/tag-scope.ts'
 import { Budget } from './budget.ts'
 import { type Fill, type FillResult, isServable, type Observation, observationOf } from './fill.ts'
 import { isMarkedUncacheable, leaseUntilOf } from './lease.ts'
-import { Load } from './load.ts'
+import { Load, type NoLease } from './load.ts'
 import { afterRead, nextStep, NO_LEASES, type SeenLeases, type Situation } from './next-step.ts'
 import { outerBudget } from './recursion-guard.ts'
 import { serve } from './revalidate.ts'
 import { loaderTimeout, waiterTimeout } from './timeout-errors.ts'
+import { redated, waitForPlace } from './wait-for-place.ts'
 import type { Waiter } from './waiter.ts'
 
 export class Miss<V> {
@@ -71,11 +72,9 @@ export class Miss<V> {
         case 'load-beside-lease':
           return this.#loadBesideLease(required(seen))
         case 'acquire': {
-          const { timeout } = this.#scope.callOptions(this.#fill.times.requestTimeoutMs)
-          const end = await this.#run(this.#newLoad().withLease(required(seen), timeout))
+          const end = await this.#acquire(required(seen))
           if (typeof end !== 'string') return end
-          this.#leases = { ...this.#leases, lostRaces: this.#leases.lostRaces + 1 }
-          seen = end === 'away' ? null : await this.#pause(required(seen))
+          if (end !== 'reconsider') seen = end === 'away' ? null : await this.#pause(required(seen))
           break
         }
         case 'wait-for-lease':
@@ -113,6 +112,27 @@ export class Miss<V> {
     // Both times are on the log clock, so lease expiry never depends on a client's clock.
     if (leaseUntilOf(seen.lease) > seen.lease.t) return 'lease'
     return isMarkedUncacheable(seen.entry) ? 'marker' : 'nothing'
+  }
+
+  /** Loads with a lease, once the call has a place in the lease queue. Another caller of the key may have made that needless meanwhile. */
+  async #acquire(seen: Observation<V>): Promise<FillResult<V> | NoLease | 'reconsider'> {
+    const place = this.#fill.waiters.leaseQueue.enter(this.#budget.isNested)
+    try {
+      if (place.granted !== null) {
+        this.#prefetched = undefined
+        if (!(await waitForPlace(this.#fill, place.granted, this.#scope, this.#budget))) return 'away'
+        if (nextStep(this.#situation(seen)).name !== 'acquire') return 'reconsider'
+        seen = redated(seen, this.#scope.now)
+      }
+      const { timeout } = this.#scope.callOptions(this.#fill.times.requestTimeoutMs)
+      const end = await this.#run(this.#newLoad().withLease(seen, timeout, place))
+      // After a wait in the queue, the entry of the read may simply have expired, which is no race.
+      if (typeof end === 'string' && place.granted === null)
+        this.#leases = { ...this.#leases, lostRaces: this.#leases.lostRaces + 1 }
+      return end
+    } finally {
+      place.leave()
+    }
   }
 
   /** Only this wait does not count against the budget. */

@@ -6,8 +6,10 @@ import type { KeyState } from '../compound/key-handle.ts'
 import { REVALIDATE_PAUSE_MS } from '../limits.ts'
 import { Budget } from './budget.ts'
 import { type Fill, type FillResult, isStale, observationOf } from './fill.ts'
+import type { Place } from './lease-queue.ts'
 import { Load } from './load.ts'
 import { loaderTimeout } from './timeout-errors.ts'
+import { redated, waitForPlace } from './wait-for-place.ts'
 import type { Waiter } from './waiter.ts'
 
 /** Returns a servable value. A client runs at most one revalidation of a key, however many reads find the value stale. */
@@ -26,7 +28,9 @@ function revalidate<V>(fill: Fill<V>, seen: KeyState<V>, leaseKey: Uint8Array): 
   const waiter = waiters.join(leaseKey, timeoutMs, waiters.loads)
   const leave = (): void => waiter.leave(undefined)
   void scopes.run({ timeoutMs, signal: undefined, cause }, async (scope) => {
-    const isDone = await reload(fill, seen, waiter, scope).catch(() => true)
+    const place = waiters.leaseQueue.enter(false)
+    const isDone = await reload(fill, seen, waiter, scope, place).catch(() => true)
+    place.leave()
     const pauseMs = isDone ? 0 : Math.min(REVALIDATE_PAUSE_MS, scope.remainingMs)
     if (pauseMs <= 0) return leave()
     // Without a pause, every read would try again at once. The pause is no work, so neither `settled` nor the process waits for it.
@@ -40,7 +44,16 @@ async function reload<V>(
   seen: KeyState<V>,
   waiter: Waiter,
   scope: DeadlineScope,
+  place: Place,
 ): Promise<boolean> {
+  const { timers } = fill.waiters.runtime
+  let observation = observationOf(fill, seen, null, scope.now)
+  if (place.granted !== null) {
+    // The call's own `awayAfter` limits this wait, so that the loader keeps its share of the timeout.
+    if (!(await waitForPlace(fill, place.granted, scope, new Budget(scope, fill.times, timers, null))))
+      return false
+    observation = redated(observation, scope.now)
+  }
   const { timeout } = scope.callOptions(fill.times.timeoutMs)
   // A value that cannot be stored is useless here, so the load waits for the cluster as with `whenAway: 'fail'`.
   const times = {
@@ -50,9 +63,9 @@ async function reload<V>(
     requestTimeoutMs: fill.times.timeoutMs,
   }
   // An enclosing loader does not wait for a revalidation, so the two share no budget.
-  const budget = new Budget(scope, times, fill.waiters.runtime.timers, null)
+  const budget = new Budget(scope, times, timers, null)
   const load = new Load({ ...fill, times, prefetched: undefined, waiter, budget, scope })
-  const loading = load.withLease(observationOf(fill, seen, null, scope.now), timeout)
+  const loading = load.withLease(observation, timeout, place)
   scope.race(loading, () => loaderTimeout(waiter.maxMs)).catch((error: unknown) => load.abort(error))
   const end = await loading.catch((error: unknown) => ({ outcome: 'failed', error }) as const)
   if (typeof end === 'string') return end === 'outdated'

@@ -4,11 +4,15 @@ import { keyName } from '../api/key.ts'
 import type { Generation, PendingWork } from '../calls/pending-work.ts'
 import { FILL_SEEN_LOADS_MAX } from '../limits.ts'
 import type { ClientRuntime } from '../runtime.ts'
+import { LateLoads } from './late-loads.ts'
+import { LeaseQueue } from './lease-queue.ts'
 import { type SeenLoad, whileUnwatched } from './load-id.ts'
 import { type WaitedKey, type WaitedKeys, Waiter } from './waiter.ts'
 
 export class Waiters implements WaitedKeys {
   readonly runtime: Pick<ClientRuntime, 'clock' | 'timers' | 'random'>
+  readonly leaseQueue: LeaseQueue
+  readonly lateLoads: LateLoads
   /** Whether a loader has added a tag when none was expected. From then on, every load of this client takes a moment first. */
   hasUnexpectedTags = false
   readonly #work: PendingWork
@@ -25,6 +29,8 @@ export class Waiters implements WaitedKeys {
 
   constructor(runtime: Pick<ClientRuntime, 'clock' | 'timers' | 'random'>, work: PendingWork) {
     this.runtime = runtime
+    this.leaseQueue = new LeaseQueue(runtime.timers)
+    this.lateLoads = new LateLoads(runtime.clock)
     this.#work = work
   }
 

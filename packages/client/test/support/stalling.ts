@@ -1,5 +1,5 @@
 // A runtime for a client whose process can be stopped, while the cluster runs on.
-import type { Network } from '@quorate/runtime'
+import type { Network, Timer } from '@quorate/runtime'
 import type { ConnectOptions } from '../../src/index.ts'
 import { createFakeCluster, type FakeCluster } from './fake-cluster.ts'
 
@@ -8,6 +8,8 @@ interface Stalling {
   readonly runtime: NonNullable<ConnectOptions['runtime']>
   /** Stops the client's process for `ms`. Afterwards the timers that became due run first, and then what has arrived is read. */
   readonly stall: (ms: number) => Promise<void>
+  /** Imitates a computation of `ms` while the cluster's time runs. The client's clock advances at once, and further calls add up. */
+  readonly stallFor: (ms: number) => void
 }
 
 /** Creates a cluster and a runtime whose arrivals wait for the end of a stall, as in sockets. */
@@ -15,6 +17,7 @@ export async function createStalling(latencyMs = 1): Promise<Stalling> {
   const cluster = await createFakeCluster({ shards: 1, latencyMs })
   const { clock, timers, network, random } = cluster.runtime
   let isStalled = false
+  let busyUntil = 0
   let due: (() => void)[] = []
   let arrived: (() => void)[] = []
   const later =
@@ -33,13 +36,15 @@ export async function createStalling(latencyMs = 1): Promise<Stalling> {
       closed: (reason) => onArrival(() => handlers.closed(reason)),
     })
   const runtime = {
-    clock,
+    clock: { ...clock, monotonicMs: () => clock.monotonicMs() + Math.max(0, busyUntil - cluster.time.nowMs) },
     random,
     network: { ...network, dial },
     timers: {
       after: (ms: number, run: () => void) => {
         let isCancelled = false
-        const timer = timers.after(ms, () => onTime(() => isCancelled || run()))
+        const timer = timers.after(ms + Math.max(0, busyUntil - cluster.time.nowMs), () =>
+          onTime(() => isCancelled || run()),
+        )
         return {
           cancel: () => {
             isCancelled = true
@@ -50,9 +55,7 @@ export async function createStalling(latencyMs = 1): Promise<Stalling> {
       endOfTurn: (run: () => void) => timers.endOfTurn(() => onTime(run)),
     },
   }
-  const stall = async (ms: number): Promise<void> => {
-    isStalled = true
-    await cluster.time.run(ms)
+  const resume = (): void => {
     isStalled = false
     const [timersDue, readable] = [due, arrived]
     due = []
@@ -60,5 +63,17 @@ export async function createStalling(latencyMs = 1): Promise<Stalling> {
     for (const run of timersDue) run()
     for (const run of readable) run()
   }
-  return { cluster, runtime, stall }
+  const stall = async (ms: number): Promise<void> => {
+    isStalled = true
+    await cluster.time.run(ms)
+    resume()
+  }
+  let end: Timer | null = null
+  const stallFor = (ms: number): void => {
+    isStalled = true
+    busyUntil = Math.max(busyUntil, cluster.time.nowMs) + ms
+    end?.cancel()
+    end = timers.after(busyUntil - cluster.time.nowMs, resume)
+  }
+  return { cluster, runtime, stall, stallFor }
 }

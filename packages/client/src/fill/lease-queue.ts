@@ -1,0 +1,87 @@
+// Limits how many fill leases a client requests at once (docs/internals/loads.md, "The lease queue").
+//
+// The loaders of all leases that arrive together start in one turn of the event loop, during which nothing is written or renewed. Without
+// a limit, the leases of a large burst would expire behind the client's own work.
+import type { Timer } from '@quorate/runtime'
+import { FILL_PLACE_CHECK_MS, FILL_PLACES } from '../limits.ts'
+import type { ClientRuntime } from '../runtime.ts'
+
+/** The right to request one lease. */
+export interface Place {
+  /** Resolves when the request may be sent, or at `leave`. Null if it may be sent at once. */
+  readonly granted: Promise<void> | null
+  /** Frees the place, or stops waiting for it. Idempotent. */
+  leave(): void
+}
+
+interface Ticket {
+  /** Resolves `granted`. Null once the call has left. */
+  grant: (() => void) | null
+  /** Whether the ticket had its place at the last check. */
+  wasChecked: boolean
+}
+
+export class LeaseQueue {
+  readonly #timers: ClientRuntime['timers']
+  /** Invariant: at most `FILL_PLACES`, and exactly that many while a call waits. */
+  readonly #holders = new Set<Ticket>()
+  /** The waiting tickets, as two stacks: `#front` ends with the next one, and `#back` with the newest. */
+  #front: Ticket[] = []
+  #back: Ticket[] = []
+  /** Invariant: set while a call waits. */
+  #timer: Timer | null = null
+
+  constructor(timers: ClientRuntime['timers']) {
+    this.#timers = timers
+  }
+
+  /** A call inside a loader goes first. Otherwise a burst would start all its loaders, and renew all their leases, before one could end. */
+  enter(isNested: boolean): Place {
+    const ticket: Ticket = { grant: null, wasChecked: false }
+    const leave = (): void => {
+      // A wait that never ended would keep its timer, and with it the process, until the call's deadline.
+      ticket.grant?.()
+      ticket.grant = null
+      if (this.#holders.delete(ticket)) this.#grantFreePlaces()
+    }
+    if (this.#holders.size < FILL_PLACES) {
+      this.#holders.add(ticket)
+      return { granted: null, leave }
+    }
+    ;(isNested ? this.#front : this.#back).push(ticket)
+    if (this.#timer === null) this.#scheduleCheck()
+    return { granted: new Promise((resolve) => (ticket.grant = resolve)), leave }
+  }
+
+  #grantFreePlaces(): void {
+    while (this.#holders.size < FILL_PLACES && this.#hasTickets) {
+      if (this.#front.length === 0) this.#front = this.#back.splice(0).toReversed()
+      const ticket = this.#front.pop()
+      if (!ticket?.grant) continue
+      this.#holders.add(ticket)
+      ticket.grant()
+    }
+  }
+
+  get #hasTickets(): boolean {
+    return this.#front.length + this.#back.length > 0
+  }
+
+  #scheduleCheck(): void {
+    this.#timer = this.#timers.after(FILL_PLACE_CHECK_MS, () => this.#check())
+    this.#timer.keepAlive?.(false)
+  }
+
+  /**
+   * Frees the places that were held at the last check too, so that a shard without a leader does not hold up the misses of other shards.
+   * A limit in ms would also free the places of requests that a long turn has kept from being sent.
+   */
+  #check(): void {
+    for (const ticket of this.#holders)
+      if (ticket.wasChecked) this.#holders.delete(ticket)
+      else ticket.wasChecked = true
+    this.#grantFreePlaces()
+    this.#timer = null
+    if (this.#hasTickets) this.#scheduleCheck()
+  }
+}

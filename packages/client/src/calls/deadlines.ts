@@ -76,9 +76,12 @@ export class Deadlines {
 
   /** Returns all calls that are not done. */
   calls(): Call[] {
-    return this.#wheel
-      .alarms()
-      .flatMap((alarm) => (alarm instanceof PauseAlarm ? alarm.call : waitingIn(alarm)))
+    // A large `setMany` causes long turns, after each of which this runs. `flatMap` takes several times as long as this loop.
+    const calls: Call[] = []
+    for (const alarm of this.#wheel.alarms())
+      if (alarm instanceof PauseAlarm) calls.push(alarm.call)
+      else calls.push(...waitingIn(alarm))
+    return calls
   }
 
   stop(): void {

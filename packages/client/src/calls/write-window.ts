@@ -26,7 +26,7 @@ export interface WindowOwner<Write> {
   /** Gives the write a sequence number of this shard. If it returns false, the owner must call `startWaiting` once it may have one. */
   assignSequence(write: Write, group: GroupId): boolean
   /** Continues a write that has waited. */
-  admitted(write: Write): void
+  admitted(write: Write, now: number): void
 }
 
 /** A member of a circular list, whose head has no write. A `Set` would take linear time to find its first member after many deletions. */
@@ -48,7 +48,17 @@ export class QueueEntry<Write> {
 
   /** Inserts the write before this entry, which for the head is the end of the list. */
   append(write: Write): QueueEntry<Write> {
-    const entry = new QueueEntry(write)
+    return this.#insert(new QueueEntry(write))
+  }
+
+  /** Moves the entry from its lane to the end of this list. */
+  takeFromLane(entry: QueueEntry<Write>): void {
+    entry.remove()
+    entry.isInLane = false
+    this.#insert(entry)
+  }
+
+  #insert(entry: QueueEntry<Write>): QueueEntry<Write> {
     entry.previous = this.previous
     entry.next = this
     this.previous.next = entry
@@ -140,8 +150,8 @@ export class WriteWindow<Write extends WindowedWrite<Write>> {
 
   #waitsInLane(write: Write): boolean {
     if (write.batch === null) return false
-    const lane = this.#lanes.get(write.batch.id) ?? new Lane<Write>()
-    this.#lanes.set(write.batch.id, lane)
+    let lane = this.#lanes.get(write.batch.id)
+    if (lane === undefined) this.#lanes.set(write.batch.id, (lane = new Lane<Write>()))
     if (lane.bytes < BATCH_BYTES_MAX) {
       lane.bytes += write.batch.bytes
       return false
@@ -169,8 +179,9 @@ export class WriteWindow<Write extends WindowedWrite<Write>> {
     ended.window = ended.queueEntry = null
     if (batch !== null && queueEntry?.isInLane !== true) this.#advanceLane(batch)
     if (this.#isStarting || this.#waiting.next.write === null) return
-    if (!this.#lacksSession && this.#owner.now >= ended.deadlineAt) this.#lateRule.missed(ended.timeoutMs)
-    this.startWaiting()
+    const { now } = this.#owner
+    if (!this.#lacksSession && now >= ended.deadlineAt) this.#lateRule.missed(ended.timeoutMs)
+    this.startWaiting(now)
   }
 
   /** Queues the writes of the batch that fit into its lane after one of them has ended. */
@@ -182,16 +193,14 @@ export class WriteWindow<Write extends WindowedWrite<Write>> {
       next.write !== null && lane.bytes < BATCH_BYTES_MAX;
       next = lane.waiting.next
     ) {
-      next.remove()
       lane.bytes += next.write.batch?.bytes ?? 0
-      next.write.queueEntry = this.#waiting.append(next.write)
+      this.#waiting.takeFromLane(next)
     }
   }
 
   /** Starts the queued writes for which there are room and sequence numbers. */
-  startWaiting(): void {
+  startWaiting(now: number = this.#owner.now): void {
     if (this.#isStarting) return
-    const { now } = this.#owner
     const hasLackedSession = this.#lacksSession
     this.#isStarting = true
     try {
@@ -205,7 +214,7 @@ export class WriteWindow<Write extends WindowedWrite<Write>> {
         if (next === this.#lastAhead) this.#lastAhead = null
         if (isDropped) continue
         write.queueEntry = null
-        this.#owner.admitted(write)
+        this.#owner.admitted(write, now)
       }
     } finally {
       this.#isStarting = false

@@ -201,8 +201,8 @@ export class CallDispatcher
     return false
   }
 
-  admitted(call: Call): void {
-    this.#attempt(call)
+  admitted(call: Call, now: number): void {
+    this.#attempt(call, now)
   }
 
   /** Releases an answered or abandoned call's sequence number and its place in the window. The shard may then discard the answer. */

@@ -2,6 +2,7 @@
 import { QuorateError } from '@quorate/protocol'
 import { namedError } from '../api/named-error.ts'
 import type { Key } from '../api/options.ts'
+import { promiseTry } from '../api/promise-try.ts'
 import type { UserOperations } from './user-operations.ts'
 
 export interface ManyOperations<Item, Result> {
@@ -67,12 +68,15 @@ export async function writeMany<K extends Key, Result>(
   entries: readonly (readonly [K, unknown])[],
   write: (key: K, value: unknown) => Promise<Result>,
 ): Promise<Map<K, Result | QuorateError>> {
-  const results = await runMany<readonly [K, unknown], [K, Result | QuorateError]>(operations, entries, {
-    start: async ([key, value]) => [key, await write(key, value)],
-    recover: (error, [key]) => [key, namedError(failureOfKey(error), 'setMany', key)],
+  const results = await runMany<readonly [K, unknown], Result | QuorateError>(operations, entries, {
+    // An async function would keep a further promise and its frame in memory for each waiting entry.
+    start: ([key, value]) => promiseTry(() => write(key, value)),
+    recover: (error, [key]) => namedError(failureOfKey(error), 'setMany', key),
     isQueued: true,
   })
-  return new Map(results)
+  const byKey = new Map<K, Result | QuorateError>()
+  entries.forEach(([key], index) => byKey.set(key, results[index] as Result | QuorateError))
+  return byKey
 }
 
 /** Returns a `QuorateError` as the result for its key. Any other exception is a programming error, and rejects the whole call. */

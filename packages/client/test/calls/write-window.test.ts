@@ -124,6 +124,19 @@ test('a write that has waited long for a session is sent, although another has t
   expect(await time.until(second)).toHaveProperty('ok')
 })
 
+test('a timeout during the wait for a session does not drop a write that then waits for room', async () => {
+  const cluster = await createFakeCluster({ shards: 1 })
+  const { time, runtime } = cluster
+  const cache = await time.until(connect(cluster.addresses, { runtime, timeout: 2_000 }))
+  cluster.script = () => refused('NO_LEADER')
+  const first = ending(cache.set('key', 1))
+  await time.run(400)
+  const later = Array.from({ length: 6 }, () => ending(cache.set('key', new Uint8Array(1_000_000))))
+  await time.until(first)
+  cluster.script = () => 'serve'
+  for (const end of await time.until(Promise.all(later))) expect(end).toHaveProperty('ok')
+})
+
 test('a large value waits for its turn behind earlier writes', async () => {
   const { cluster, cache } = await createScripted({ latencyMs: 100 })
   const earlier = Array.from({ length: 100 }, () => cache.set('key', VALUE))

@@ -40,7 +40,14 @@ export class QuorateSessionStore extends session.Store {
     this.#sessions = new Sessions(cache, prefix, Math.ceil(durationMs(ttl, 'ttl')))
   }
 
+  /**
+   * `@fastify/session` has its own type for a session, to which `SessionData` is not assignable under `exactOptionalPropertyTypes`, or if
+   * the application declares a required field. This overload comes first, because `promisify` takes the types of the last one.
+   * @hidden
+   */
+  override get<Data extends session.SessionData>(id: string, callback: Callback<Data | null>): void
   /** Reads a session. The callback gets null if the session does not exist. */
+  override get(id: string, callback: Callback<session.SessionData | null>): void
   override get(id: string, callback: Callback<session.SessionData | null>): void {
     callbackify(() => this.#sessions.read(id))(callback)
   }

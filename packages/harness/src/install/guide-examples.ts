@@ -16,12 +16,12 @@ export function blockOf(text: string, language: string): string {
 /** JavaScript cannot annotate a parameter, so the examples need not. */
 const UNTYPED_PARAMETER = /: error TS(?:7006|7019|7031):/
 
-/** Compiles files of the project under `strict`, as a reader who pastes examples into a TypeScript module would. */
+/** Compiles files of the project with the checks of `tsc --init`, as a reader who pastes examples into a TypeScript module would. */
 export function typeErrorsOf(project: string, files: readonly string[]): string[] {
   const tsc = path.join(checkout, 'node_modules/typescript/bin/tsc')
-  const flags = '--strict --skipLibCheck --module nodenext --target es2023 --types node --pretty false'.split(
-    ' ',
-  )
+  const checks =
+    '--strict --exactOptionalPropertyTypes --noUncheckedIndexedAccess --verbatimModuleSyntax --skipLibCheck'
+  const flags = `${checks} --module nodenext --target es2023 --types node --pretty false`.split(' ')
   const { status, stdout, stderr } = spawnSync(process.execPath, [tsc, ...flags, ...files], {
     cwd: project,
     encoding: 'utf8',

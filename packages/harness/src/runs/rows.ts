@@ -1,7 +1,7 @@
 // Caches the results of real database libraries: the examples of the guide (docs/guide/rows.md), with their own queries and with those of
 // packages/client/suite/recipes, and the results in packages/client/suite/rows.mjs.
 //
-// The run installs the libraries, generates Prisma's client, and compiles each example under `strict`. The other queries have a
+// The run installs the libraries, generates Prisma's client, and compiles each example. The other queries have a
 // projection, defaults, getters or their nearest equivalent, and an association. Each hit must equal its miss, and writing either back
 // must leave the same data in the database. No hit may show a hidden field, and no change may skip a hook. The ways that the guide warns
 // of must fail these checks.
@@ -116,7 +116,7 @@ async function generatePrismaClient(guide: string, project: string): Promise<voi
   await outputOf(process.execPath, ['node_modules/.bin/prisma', 'generate', '--no-hints'], options)
 }
 
-/** Compiles the examples under `strict`, as a reader who pastes them into a TypeScript module would, and Prisma's client with them. */
+/** Compiles the examples, as a reader who pastes them into a TypeScript module would, and Prisma's client with them. */
 function checkTypes(guide: string, project: string): string[] {
   for (const title of EXAMPLES) writeFileSync(path.join(project, `${title}.mts`), exampleOf(guide, title))
   return typeErrorsOf(

@@ -2,7 +2,7 @@
 import { connect } from 'quorate'
 
 const endpoints = process.env.QUORATE_ENDPOINTS ?? '127.0.0.1:7400'
-const cache = await connect(endpoints)
+const cache = await connect(endpoints, { retryInvalidations: true })
 // A client in another process would also wait for the running loader, as long as the cluster answers.
 const another = await connect(endpoints)
 
@@ -16,13 +16,17 @@ async function fromDatabase({ signal }) {
 await cache.del('example:ada')
 const users = await Promise.all(
   [cache, another, cache, another].map((client) =>
-    client.getOrSet('example:ada', fromDatabase, { ttl: 60_000, staleWhileRevalidate: 600_000 }),
+    client.getOrSet('example:ada', fromDatabase, {
+      ttl: 60_000,
+      staleWhileRevalidate: 600_000,
+      tags: ['example:ada'],
+    }),
   ),
 )
 console.log(`${users.length} answers, ${queries} query:`, users[3].name)
 
-// The row has changed. Deleting the key drops the cached value, and the result of any load in progress.
-await cache.del('example:ada')
+// The row has changed. This drops the cached value, and the result of any load in progress. Unlike a `del`, it is repeated after an outage.
+await cache.invalidate('example:ada')
 console.log('after the change:', await another.get('example:ada'))
 
 await cache.close()

@@ -5,7 +5,7 @@ import { connect } from 'quorate'
 import { QuorateSessionStore } from 'quorate/express-session'
 import session from 'express-session'
 
-const cache = await connect(process.env.QUORATE_ENDPOINTS ?? '127.0.0.1:7400')
+const cache = await connect(process.env.QUORATE_ENDPOINTS ?? '127.0.0.1:7400', { lazy: true })
 
 async function startServer() {
   const withSession = session({
@@ -16,7 +16,14 @@ async function startServer() {
     cookie: { maxAge: 600_000 },
   })
   const server = createServer((request, response) =>
-    withSession(request, response, () => {
+    withSession(request, response, (error) => {
+      // While the cluster is away, the request has no session.
+      if (error) {
+        console.error(error)
+        response.statusCode = 503
+        response.end()
+        return
+      }
       request.session.visits = (request.session.visits ?? 0) + 1
       response.end(`visit ${request.session.visits}`)
     }),

@@ -10,7 +10,7 @@ async function answer(request, response) {
   response.end(headlines.get(request.url) ?? 'No news yet')
 }
 
-createServer((request, response) => void answer(request, response)).listen(
+createServer((request, response) => void answer(request, response).catch(() => response.destroy())).listen(
   process.env.CMS_PORT ?? 4000,
   '127.0.0.1',
 )

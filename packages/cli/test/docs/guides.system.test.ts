@@ -243,20 +243,67 @@ test.each(
   expect(fences).toHaveLength(2 * ofPage.length)
 })
 
-test('the web server in docs/guide/adapters.md recognizes the session of a visitor on the second request', async () => {
+test('the web server in docs/guide/adapters.md starts in an outage, survives it, and knows its visitors afterwards', async () => {
   const block = blocks.find(({ text }) => text.includes('new QuorateSessionStore('))
-  const file = await programFile('js', block?.text ?? '')
+  const file = await programFile('js', (block?.text ?? '').replace('lazy: true', '$&, timeout: 1_000'))
+  const place = await startDevCluster(undefined, undefined, 1, 1)
+  onTestFinished(() => place.stop())
   const port = await freePort()
-  const env = { ...process.env, QUORATE_ENDPOINTS: cluster.endpoints.join(','), WEB_PORT: String(port) }
-  const server = spawn(process.execPath, [file], { cwd: directory, env, stdio: 'inherit' })
-  try {
-    const url = `http://127.0.0.1:${port}/`
-    const first = await vi.waitFor(() => fetch(url), { timeout: 60_000 })
+  const visit = (cookie = ''): Promise<Response> =>
+    fetch(`http://127.0.0.1:${port}/`, { headers: { cookie } })
+  const eventually = { timeout: 60_000, interval: 100 }
+
+  await place.whileStopped(async () => {
+    const env = { ...process.env, QUORATE_ENDPOINTS: place.endpoints.join(','), WEB_PORT: String(port) }
+    const server = spawn(process.execPath, [file], { cwd: directory, env, stdio: 'ignore' })
+    onTestFinished(() => void server.kill('SIGKILL'))
+    // The save fails after the response has begun.
+    await (await vi.waitFor(() => visit(), eventually)).text()
+  })
+  const cookie = await vi.waitFor(async () => {
+    const first = await visit()
     expect(await first.text()).toBe('visit 1\n')
-    const cookie = first.headers.get('set-cookie')?.split(';')[0] ?? ''
-    const second = await fetch(url, { headers: { cookie } })
-    expect(await second.text()).toBe('visit 2\n')
-  } finally {
-    server.kill('SIGKILL')
-  }
+    const known = first.headers.get('set-cookie')?.split(';')[0]
+    expect(await (await visit(known)).text()).toBe('visit 2\n')
+    return known
+  }, eventually)
+
+  await place.whileStopped(async () => expect((await visit(cookie)).status).toBe(503))
+  await vi.waitFor(async () => expect(await (await visit(cookie)).text()).toMatch(/^visit [3-9]/), eventually)
+})
+
+test('the recipes that lead or watch start in an outage, outlast their timeout, and go on after it', async () => {
+  const place = await startDevCluster(undefined, undefined, 1, 1)
+  onTestFinished(() => place.stop())
+  await place.cache.set('app:settings', { poolSize: 8 })
+  await place.cache.set('flag:checkout', true)
+  const recipes = blocks.filter(
+    ({ name, text }) => name.startsWith('docs/guide/recipes.md') && /\.(?:lead|watch)\(/.test(text),
+  )
+  expect(recipes).toHaveLength(3)
+  // The probe makes the client emit `away` once calls have failed for a whole timeout. The recipes' own writes are made above.
+  const lazy = `import { connect } from 'quorate'
+const cache = await connect({ lazy: true, timeout: 1_000 })
+cache.on('away', () => console.log('away'))
+void (async () => { while (await cache.has('probe').then(() => false, () => true)) await new Promise((next) => setTimeout(next, 100)) })()
+`
+  const env = { ...process.env, QUORATE_ENDPOINTS: place.endpoints.join(',') }
+  const exits = await place.whileStopped(() =>
+    Promise.all(
+      recipes.map(async ({ text }) => {
+        const program =
+          prelude + programOf(`${lazy}${text.replace(/^await cache\.set\(.*$/m, '')}\nprocess.exit()`)
+        const child = spawn(process.execPath, ['--input-type=module', '-e', program], {
+          cwd: directory,
+          env,
+          stdio: ['ignore', 'pipe', 'inherit'],
+        })
+        onTestFinished(() => void child.kill('SIGKILL'))
+        const exit = once(child, 'exit')
+        await Promise.race([once(child.stdout, 'data'), exit])
+        return { exit }
+      }),
+    ),
+  )
+  for (const { exit } of exits) expect(await exit).toEqual([0, null])
 })

@@ -22,16 +22,22 @@ export interface Recipe {
   /** The packages that the page installs. */
   readonly packages: readonly string[]
   readonly program: string
+  /** The compiler's settings that the recipe needs beside those of all recipes. */
+  readonly compilerOptions: object
 }
 
-/** Returns the recipes in the order of the page, where each has its `npm install` and then its program. */
+/** Returns the recipes in the order of the page, where each has its `npm install`, its program, and perhaps its settings. */
 export function readRecipes(): Recipe[] {
   const blocks = blocksOf(FRAMEWORKS_PAGE)
-  return blocks.flatMap(({ language, text }, at) =>
-    language === 'sh'
-      ? [{ packages: text.trim().split(' ').slice(2), program: blocks[at + 1]?.text ?? '' }]
-      : [],
-  )
+  return blocks.flatMap(({ language, text }, at) => {
+    if (language !== 'sh') return []
+    const [program, settings] = blocks.slice(at + 1)
+    return {
+      packages: text.trim().split(' ').slice(2),
+      program: program?.text ?? '',
+      compilerOptions: settings?.language === 'json' ? (JSON.parse(settings.text) as object) : {},
+    }
+  })
 }
 
 /** A folder with the packed package and the current compiler, and the projects below it. */
@@ -56,6 +62,7 @@ export class RecipeFolder {
     const packed = await this.#run('', 'npm', 'pack', '--ignore-scripts', '--silent', root)
     this.#tarball = path.join(this.#directory, packed.trim())
     const versions = await this.#install('', ['typescript', '@types/node@24'])
+    await this.#tsc('', '--init')
     return `Node ${(await this.#run('', 'node', '--version')).trim()}, ${versions}`
   }
 
@@ -65,13 +72,16 @@ export class RecipeFolder {
     return this.#install(project, packages, this.#tarball)
   }
 
-  /** Writes the files into the project, and compiles them under `strict`. */
-  async compile(project: string, files: Readonly<Record<string, string>>, options: object): Promise<void> {
-    const compilerOptions = { strict: true, module: 'nodenext', target: 'es2023', ...options }
-    const config = JSON.stringify({ compilerOptions, files: Object.keys(files) })
+  /** Writes the files into the project, and compiles them with the settings of `tsc --init` and these options. */
+  async compile(
+    project: string,
+    files: Readonly<Record<string, string>>,
+    compilerOptions: object,
+  ): Promise<void> {
+    const config = JSON.stringify({ extends: '../tsconfig.json', compilerOptions, files: Object.keys(files) })
     for (const [name, text] of Object.entries({ ...files, 'tsconfig.json': config }))
       writeFileSync(path.join(this.#directory, project, name), text)
-    await this.#run(project, 'node', path.join(this.#directory, 'node_modules/typescript/bin/tsc'))
+    await this.#tsc(project)
   }
 
   /** Starts the project's `server.js` until the end of the test. Resolves with its URL once it answers. */
@@ -87,12 +97,16 @@ export class RecipeFolder {
       server.kill('SIGKILL')
       await closed
     })
-    const url = `http://localhost:${port}`
+    const url = `http://127.0.0.1:${port}`
     await Promise.race([
       vi.waitFor(() => fetch(`${url}/unknown`), { timeout: 60_000, interval: 100 }),
       closed.then(([code]) => Promise.reject(new Error(`the server of ${project} exited with ${code}`))),
     ])
     return url
+  }
+
+  #tsc(project: string, ...args: readonly string[]): Promise<string> {
+    return this.#run(project, 'node', path.join(this.#directory, 'node_modules/typescript/bin/tsc'), ...args)
   }
 
   async #install(project: string, packages: readonly string[], ...files: readonly string[]): Promise<string> {

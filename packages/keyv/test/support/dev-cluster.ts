@@ -18,6 +18,8 @@ const PORT_TRIES = 64
 export interface DevCluster {
   readonly cache: Cache
   readonly endpoints: readonly string[]
+  /** Stops all nodes, calls `during`, and starts the nodes again with their data. */
+  whileStopped<Result>(during: () => Promise<Result>): Promise<Result>
   stop(): Promise<void>
 }
 
@@ -43,28 +45,27 @@ export async function startDevCluster(
     '--data',
     directory,
   ]
-  const child = spawn(program, args, { cwd, stdio: ['ignore', 'pipe', 'inherit'] })
-  const exit = once(child, 'close')
+  let dev = spawnDev(program, args, cwd)
   const stop = async (): Promise<void> => {
-    child.kill('SIGTERM')
-    await exit
+    await dev.stop()
     rmSync(directory, { recursive: true, force: true })
   }
   try {
-    await new Promise<void>((resolve, reject) => {
-      const timer = setTimeout(() => reject(new Error('dev did not start in time')), START_MS_MAX)
-      child.once('close', (code) => reject(new Error(`dev ended with ${code}`)))
-      child.stdout.setEncoding('utf8').on('data', (text: string) => {
-        if (!text.includes('ready ')) return
-        clearTimeout(timer)
-        resolve()
-      })
-    })
+    await dev.ready
     const endpoints = Array.from({ length: nodes }, (_, index) => `127.0.0.1:${port + index}`)
     const cache = await connect(endpoints, { timeout: OPERATION_MS_MAX })
     return {
       cache,
       endpoints,
+      whileStopped: async (during) => {
+        await dev.stop()
+        try {
+          return await during()
+        } finally {
+          dev = spawnDev(program, args, cwd)
+          await dev.ready
+        }
+      },
       stop: async () => {
         await cache.close()
         await stop()
@@ -73,6 +74,31 @@ export async function startDevCluster(
   } catch (error) {
     await stop()
     throw error
+  }
+}
+
+function spawnDev(
+  program: string,
+  args: readonly string[],
+  cwd: string,
+): { ready: Promise<void>; stop(): Promise<void> } {
+  const child = spawn(program, args, { cwd, stdio: ['ignore', 'pipe', 'inherit'] })
+  const exit = once(child, 'close')
+  const ready = new Promise<void>((resolve, reject) => {
+    const timer = setTimeout(() => reject(new Error('dev did not start in time')), START_MS_MAX)
+    child.once('close', (code) => reject(new Error(`dev ended with ${code}`)))
+    child.stdout.setEncoding('utf8').on('data', (text: string) => {
+      if (!text.includes('ready ')) return
+      clearTimeout(timer)
+      resolve()
+    })
+  })
+  return {
+    ready,
+    stop: async () => {
+      child.kill('SIGTERM')
+      await exit
+    },
   }
 }
 

@@ -1,26 +1,31 @@
 // Cross-checks the log against the state store (docs/internals/storage.md, "Recovery" and "The state store").
-import type { RecoveredLog } from './log/recover.ts'
+import path from 'node:path'
+import type { ReplicaKey } from './log/record.ts'
+import type { MissingData, RecoveredLog } from './log/recover.ts'
+import type { ReplicaTable } from './log/replica-table.ts'
 import type { ReplicaHead, StateStore } from './state/state-store.ts'
 
-/** Quarantines every replica that has lost data in either the log or the state store. */
+export interface StoreCheck {
+  /** These replicas are not quarantined yet, because a quarantine is final. */
+  readonly missing: readonly MissingData[]
+  /** True if the store has every batch that the log relies on. Otherwise a value file without an index may still be needed. */
+  readonly hasAllBatches: boolean
+}
+
+/** Quarantines every replica whose data is damaged or contradicts the other store. `directory` is that of the store. */
 export function checkAgainstStore(
   { table }: RecoveredLog,
   store: StateStore,
   heads: readonly ReplicaHead[],
-): void {
-  const quarantineAll = (reason: string): void => {
-    for (const { group, incarnation } of table.all()) table.quarantine({ group, incarnation }, reason)
-  }
-  if (store.damage !== null) quarantineAll(`the state store is damaged: ${store.damage}`)
-  const newest = Math.max(0, ...table.all().map(({ compacted }) => compacted?.checkpoint ?? 0))
-  if (newest > store.checkpointNumber) {
-    quarantineAll(
-      `the log relies on checkpoint ${newest}, the newest in the state store is ${store.checkpointNumber}`,
-    )
-  }
+  directory: string,
+): StoreCheck {
+  if (store.damage !== null)
+    for (const replica of table.all())
+      table.quarantine(replica, `the state store in ${directory} is damaged: ${store.damage}`)
   for (const group of store.damagedGroups) {
     const replica = table.get(group)
-    if (replica !== undefined) table.quarantine(replica, 'rows of the state store fail their checksum')
+    if (replica !== undefined)
+      table.quarantine(replica, `rows of the state store in ${directory} fail their checksum`)
   }
   // Every replica with a checkpoint head in the store must also appear in the log. This holds because a head is written only after the log
   // record that creates the replica is synced, and a removed replica's tombstone stays in the log until the head is deleted.
@@ -30,6 +35,32 @@ export function checkAgainstStore(
       table.quarantine(head, 'the state store has a checkpoint of it, the log has nothing')
     }
   }
+  const newest = Math.max(0, ...table.all().map(({ compacted }) => compacted?.checkpoint ?? 0))
+  if (newest > store.checkpointNumber) {
+    // LevelDB drops the end of its log without an error, and opens at an older checkpoint.
+    const reason =
+      `${path.join(directory, '*.log')} is short or damaged: ` +
+      `the log relies on checkpoint ${newest}, the newest in the state store is ${store.checkpointNumber}`
+    return { missing: missingOf(reason, liveReplicas(table)), hasAllBatches: false }
+  }
+  const coversLog = checkCompactionPoints(table, heads)
+  const missing = store.shortFiles.flatMap(({ reason, groups }) =>
+    missingOf(
+      reason,
+      liveReplicas(table).filter(({ group }) => groups.includes(group)),
+    ),
+  )
+  return { missing, hasAllBatches: coversLog && store.damage === null }
+}
+
+/** Gives up the replicas that lack data. */
+export function quarantineMissing({ table }: RecoveredLog, missing: readonly MissingData[]): void {
+  for (const { reason, replicas } of missing) for (const key of replicas) table.quarantine(key, reason)
+}
+
+/** Quarantines the live replicas whose log begins after their checkpoint. Returns true if there is none. */
+function checkCompactionPoints(table: ReplicaTable, heads: readonly ReplicaHead[]): boolean {
+  let isCovered = true
   for (const replica of table.all()) {
     const { compacted, state, group, incarnation } = replica
     if (state !== 'live' || compacted === null || compacted.index === 0) continue
@@ -37,5 +68,15 @@ export function checkAgainstStore(
     if (head !== undefined && head.appliedIndex >= compacted.index) continue
     const reached = head === undefined ? 'none' : `index ${head.appliedIndex}`
     table.quarantine(replica, `the log begins behind ${compacted.index}, its checkpoint reaches ${reached}`)
+    isCovered = false
   }
+  return isCovered
+}
+
+function liveReplicas(table: ReplicaTable): ReplicaKey[] {
+  return table.all().filter(({ state }) => state === 'live')
+}
+
+function missingOf(reason: string, replicas: readonly ReplicaKey[]): MissingData[] {
+  return replicas.length === 0 ? [] : [{ reason, replicas }]
 }

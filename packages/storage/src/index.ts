@@ -1,4 +1,5 @@
 export { openStorage } from './open-storage.ts'
+export { ACCEPT_LOSS_FILE } from './accept-loss.ts'
 export { failureCode, isDiskFullError, StorageRefusedError } from './failure.ts'
 export { type InspectedStorage, inspectStorage, peekFile } from './inspect-storage.ts'
 export {

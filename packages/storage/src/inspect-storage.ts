@@ -3,7 +3,7 @@
 // LevelDB writes when it opens, so it gets a temporary directory with links to its tables. A link to `LOCK` keeps a node from starting
 // meanwhile. Files that root creates go to the directory's owner, so that `sudo` does not lock the service out.
 import path from 'node:path'
-import { checkAgainstStore } from './check-stores.ts'
+import { checkAgainstStore, quarantineMissing } from './check-stores.ts'
 import { classifyDiskError, StorageRefusedError } from './failure.ts'
 import { type NodeFile, readNodeFile, checkNodeName } from './identity.ts'
 import { seedOf } from './log/checksum.ts'
@@ -21,7 +21,8 @@ export interface InspectedStorage {
 type InspectOptions = Pick<StorageOptions, 'disk' | 'directory' | 'name' | 'openStateStore'>
 
 /**
- * Resolves with null if no node has used the directory. Rejects with the same errors as `openStorage`. Closes all files before it settles.
+ * Resolves with null if no node has used the directory. Rejects with the same errors as `openStorage`, but shows a replica with
+ * missing data as quarantined. Closes all files before it settles.
  */
 export async function inspectStorage(options: InspectOptions): Promise<InspectedStorage | null> {
   const { disk, directory, name } = options
@@ -59,7 +60,8 @@ async function readReplicas(
   { disk, directory, openStateStore }: InspectOptions,
   { dirId, logPosition }: NodeFile,
 ): Promise<RecoveredReplica[]> {
-  const store = await (openStateStore.openCopy ?? openStateStore)(path.join(directory, 'state'), dirId)
+  const storeDirectory = path.join(directory, 'state')
+  const store = await (openStateStore.openCopy ?? openStateStore)(storeDirectory, dirId)
   try {
     if (store.dirId !== dirId)
       throw new StorageRefusedError('WRONG_IDS', `the state store belongs to directory ${store.dirId}`)
@@ -72,7 +74,8 @@ async function readReplicas(
       syncedPositions,
     )
     try {
-      checkAgainstStore(recovered, store, await store.heads())
+      const { missing } = checkAgainstStore(recovered, store, await store.heads(), storeDirectory)
+      quarantineMissing(recovered, missing)
       return recovered.table.all().map(describeReplica)
     } finally {
       closeLog(recovered)

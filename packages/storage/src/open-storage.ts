@@ -5,7 +5,8 @@
 // blocks nobody.
 import path from 'node:path'
 import { asError, type DiskLock } from '@quorate/runtime'
-import { checkAgainstStore } from './check-stores.ts'
+import { endAcceptance, refuseUnlessAccepted } from './accept-loss.ts'
+import { checkAgainstStore, quarantineMissing } from './check-stores.ts'
 import { DISK_BYTES_MIN, diskLimitsFor } from './disk-limits.ts'
 import { isDiskFullError, classifyDiskError, StorageRefusedError } from './failure.ts'
 import {
@@ -24,15 +25,15 @@ import { startLog } from './log/start-log.ts'
 import type { SegmentedLog } from './log/write-ahead-log.ts'
 import { openedStorage } from './opened-storage.ts'
 import { releaseBallast, DiskSpaceMonitor } from './disk-space.ts'
-import type { DirectoryLock, StateStore } from './state/state-store.ts'
+import type { DirectoryLock, ReplicaHead, StateStore } from './state/state-store.ts'
 import type { Storage, StorageOptions } from './storage.ts'
 
 const DIR_ID_BYTES = 16
 
 /**
  * Locks and opens a data directory, creating it if necessary. All returned state is durable, so the node may act on it immediately. On
- * failure, closes everything and rejects with `StorageRefusedError` or the disk's error. A partial loss of the log or the store is reported
- * through quarantined replicas and `damage` instead.
+ * failure, closes everything and rejects with `StorageRefusedError` or the disk's error. Damage to a part of the log or the store is
+ * reported through quarantined replicas and `damage` instead, and so are missing files once the operator has accepted their loss.
  */
 export async function openStorage(options: StorageOptions): Promise<Storage> {
   const segmentBytes = options.segmentBytes ?? SEGMENT_BYTES
@@ -103,10 +104,13 @@ async function open(options: StorageOptions, wantedBytes: number, opened: Opened
   const recovered = recoverLog(disk, logDirectory, { dirId, seed: seedOf(dirId) }, syncedPositions)
   opened.recovered = recovered
   if (recovered.files.all.length === 0 && recovered.table.nodeDamage !== null) {
-    throw new StorageRefusedError('DAMAGED', `the log is lost: ${recovered.table.nodeDamage}`)
+    throw new StorageRefusedError(
+      'DAMAGED',
+      `the log in ${logDirectory} is lost: ${recovered.table.nodeDamage}`,
+    )
   }
   const heads = await store.heads()
-  checkAgainstStore(recovered, store, heads)
+  await reconcile(options, recovered, store, heads)
 
   // Record the log position before startup advances it by adding a segment. Peers use the position to detect an old copy of the directory,
   // which would otherwise appear newer after each restart without peer contact.
@@ -137,8 +141,23 @@ async function open(options: StorageOptions, wantedBytes: number, opened: Opened
   })
   opened.log = log
   await nodeFile.change({ logPosition: log.syncedPosition })
+  if (options.isLogOnly !== true) await endAcceptance(disk, directory)
   await space.ensureBallast(dirId)
   return openedStorage({ disk, directory, guard, lock, nodeFile, store, log, recovered, heads, space, sizes })
+}
+
+/** Refuses a directory with missing data before anything is given up, and otherwise acts on the check of the store against the log. */
+async function reconcile(
+  { disk, directory, isLogOnly = false }: StorageOptions,
+  recovered: RecoveredLog,
+  store: StateStore,
+  heads: readonly ReplicaHead[],
+): Promise<void> {
+  const check = checkAgainstStore(recovered, store, heads, path.join(directory, 'state'))
+  const missing = [...recovered.missing, ...(isLogOnly ? [] : check.missing)]
+  refuseUnlessAccepted(disk, directory, missing)
+  quarantineMissing(recovered, missing)
+  if (check.hasAllBatches && !isLogOnly) await store.removeStrayFiles()
 }
 
 /** Refuses to create a node on a disk that is too small. Existing directories are exempt, as are tests with tiny segments. */

@@ -93,13 +93,20 @@ export function openedStorage(deps: OpenedStorageDeps): Storage {
     hasHeadroomAfter: (bytes) => space.hasHeadroomAfter(bytes),
     close: async () => {
       await lastWrite
-      await log.close()
-      await nodeFile.settled()
+      await closeAndRecordEnd(log, nodeFile)
       await store.close()
       lock.release()
       await guard?.release()
     },
   }
+}
+
+/** Without the recorded end, a copy that lacks the end of the newest segment would pass for a log with a torn tail. */
+async function closeAndRecordEnd(log: SegmentedLog, nodeFile: NodeFileWriter): Promise<void> {
+  await log.close()
+  // If the write fails, the file keeps an older position, which is safe.
+  if (!log.hasFailed) await nodeFile.change({ logPosition: log.syncedPosition }).catch(() => {})
+  await nodeFile.settled()
 }
 
 function withHead(

@@ -2,11 +2,20 @@
 import path from 'node:path'
 import zlib from 'node:zlib'
 import type { Disk } from '@quorate/runtime'
+import { ACCEPT_LOSS_FILE } from './accept-loss.ts'
 import { DamageError } from './log/log.ts'
 
 const TEMPORARY = '.new'
 /** File names in the data directory that are reserved for other purposes. */
-const RESERVED: readonly string[] = ['node.json', 'lock', 'guard', 'log', 'state', 'ballast']
+const RESERVED: readonly string[] = [
+  'node.json',
+  'lock',
+  'guard',
+  'log',
+  'state',
+  'ballast',
+  ACCEPT_LOSS_FILE,
+]
 const CHECKSUM_BYTES = 4
 
 /**

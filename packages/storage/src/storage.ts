@@ -39,6 +39,11 @@ export interface StorageOptions {
    * segments.
    */
   readonly retainBytes?: number
+  /**
+   * For a tool that only appends to the log. The directory then opens although the state store lacks data, and no replica is given up for
+   * that, so the next start of the node decides.
+   */
+  readonly isLogOnly?: boolean
   readonly onSynced: (ticket: number, position: LogPosition) => void
   /** Called at most once, when a write or sync fails. Nothing more is written, and the node halts. */
   readonly onFailure: (error: Error) => void

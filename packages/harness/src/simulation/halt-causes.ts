@@ -1,4 +1,5 @@
 // Tells from a simulated node's error why the node has halted, or has refused to start.
+import { ACCEPT_LOSS_FILE } from '@quorate/storage'
 
 /**
  * Matches a node's error when it halts or refuses to start because its disk has failed or is full. Only injected faults cause these errors.
@@ -9,6 +10,9 @@ export const diskHalt: RegExp = /injected EIO|EIO: the write was made to fail|no
  * after the copy was taken.
  */
 export const damageHalt: RegExp = /REMOVED|DAMAGED|NEWER_FORMAT|WRONG_IDS|damaged|checksum|old copy|corrupt/i
+
+/** Matches the error of a node that starts only if an operator accepts the loss of missing files. */
+export const missingDataHalt: RegExp = new RegExp(`create the empty file \\S+/${ACCEPT_LOSS_FILE} `)
 
 /** Matches the error of a node that an operator has removed from the cluster. */
 export const removalHalt: RegExp = /\[REMOVED\]/

@@ -27,6 +27,7 @@ import {
   type Timers,
 } from '@quorate/runtime'
 import {
+  ACCEPT_LOSS_FILE,
   createMemoryStateWorld,
   type MemoryStateWorld,
   openStorage,
@@ -34,7 +35,14 @@ import {
   type ValueFileSizes,
 } from '@quorate/storage'
 import { damageValueFile } from './damage-value-file.ts'
-import { damageHalt, describeCauses, diskHalt, removalHalt, summarizeCauses } from './halt-causes.ts'
+import {
+  damageHalt,
+  describeCauses,
+  diskHalt,
+  missingDataHalt,
+  removalHalt,
+  summarizeCauses,
+} from './halt-causes.ts'
 import { createProcessNetwork } from './process-network.ts'
 import { TurnWorkCheck } from '../check/turn-work.ts'
 import { SeededRandom } from '../seeded-random.ts'
@@ -479,8 +487,11 @@ export class SimulatedMachine {
     this.#world.note(this.name, `${what} as expected: ${summarizeCauses(error)}`)
     if (byDisk) this.haltsByDisk.add(process)
     this.crash(false)
-    // A damaged directory needs an operator, so the node stays down. A disk error may be transient, so the node is restarted.
-    if (byDamage) this.refused = true
+    // A disk error may be transient, so the node is restarted. Damage needs an operator, who gives up the replicas of missing files, and
+    // otherwise leaves the node down.
+    const lacksData = missingDataHalt.test(text)
+    if (lacksData) this.#disk.disk.create(`${DATA_DIRECTORY}/${ACCEPT_LOSS_FILE}`).close()
+    if (byDamage && !lacksData) this.refused = true
     else this.#superviseStart()
   }
 }

@@ -116,8 +116,10 @@ function readOwner(file: string): Owner | null {
     text = fs.readFileSync(file, 'utf8')
     inode = fs.statSync(file).ino
   } catch (error) {
-    if (isError(error) && 'code' in error && error.code === 'ENOENT') return null
-    throw error
+    const code = systemErrorCode(error)
+    if (code === 'ENOENT') return null
+    // The error of a failed `read` has no path.
+    throw code === null ? error : new DiskError(code, `read ${file}: ${String(error)}`, { cause: error })
   }
   return parseOwner(text) ?? { pid: 0, started: null, machineBoot: 'unreadable', nonce: inode.toString(16) }
 }

@@ -8,7 +8,7 @@ import { DamageError } from './log.ts'
 import type { LogEntry } from './record.ts'
 import type { ReplicaLog } from './replica-log.ts'
 import type { EntryRun } from './entry-run.ts'
-import type { SegmentFiles } from './segment-files.ts'
+import { type SegmentFiles, segmentName } from './segment-files.ts'
 
 export class EntryReader {
   readonly #identity: LogIdentity
@@ -59,7 +59,7 @@ export class EntryReader {
     const segment = location === null ? undefined : this.#files.get(location.segment)
     if (location === null || segment === undefined)
       throw new DamageError(`entry ${firstIndex} is not in any log segment`)
-    const where = `segment ${location.segment} offset ${location.offset}`
+    const where = `${segmentName(location.segment)} at offset ${location.offset}`
     const bytes = tryRead(segment.file, location.offset, location.bytes)
     if (bytes === null)
       throw new DamageError(

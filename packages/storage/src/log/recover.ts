@@ -2,6 +2,7 @@
 //
 // The next batch proves that a batch was synced. An idle log therefore writes an empty batch after 10 ms, and when it closes. If the
 // node crashes within those 10 ms, damage to the last batch looks like a torn tail, and only peers can notice the loss.
+import path from 'node:path'
 import type { Disk } from '@quorate/runtime'
 import type { LogIdentity } from './batch.ts'
 import { TAIL_BYTES_MAX } from './limits.ts'
@@ -14,8 +15,15 @@ import { Replayer, type TailRecord } from './replay.ts'
 import type { EntryRun } from './entry-run.ts'
 import { SegmentFiles } from './segment-files.ts'
 import { SegmentPreamble } from './segment-preamble.ts'
-import { findChain, scanLog, type ScannedSegment } from './scan-log.ts'
+import { findChain, scanLog, type ScannedSegment, shortSegments } from './scan-log.ts'
 import { TailCache } from './tail-cache.ts'
+
+/** Data of replicas that is not in the directory. Unlike damage, this may end, for example when a copy of the directory is complete. */
+export interface MissingData {
+  /** Names the file. */
+  readonly reason: string
+  readonly replicas: readonly ReplicaKey[]
+}
 
 /** The result of reading the log. The records in `tail` may not be durable yet, so `startLog` rewrites them. */
 export interface RecoveredLog {
@@ -36,6 +44,8 @@ export interface RecoveredLog {
   readonly discarded: readonly ScannedSegment[]
   /** Replicas whose quarantine is already recorded in the log. Only newly quarantined replicas need a new record. */
   readonly quarantinedBefore: ReadonlySet<ReplicaLog>
+  /** The missing or short segments whose loss no earlier start has recorded. `table` already shows their replicas as quarantined. */
+  readonly missing: readonly MissingData[]
   readonly hasSegments: boolean
   readonly nextSegment: number
   /** Holds the callback for runs that are dropped from a replica's log. The write-ahead log sets the callback when it starts. */
@@ -56,11 +66,19 @@ export function recoverLog(
   const scan = scanLog(disk, directory, identity, syncedPositions)
   const chain = findChain(scan)
   table.recovering = true
-  const { tail, quarantined } = new Replayer(scan, identity, table, rows).replay(chain)
+  const { tail, quarantined, wasDamaged } = new Replayer(scan, identity, table, rows).replay(chain)
   table.recovering = false
   const quarantinedBefore = new Set(table.all().filter((replica) => replica.state === 'condemned'))
   for (const { key, reason } of quarantined) table.quarantine(key, reason)
   for (const replica of table.all()) quarantineOnGap(table, replica)
+  const replicas = table.all().filter(({ state }) => state !== 'removed')
+  const missing = (wasDamaged ? [] : shortSegments(scan, chain)).map((reason) => ({
+    reason: `${directory}${path.sep}${reason}`,
+    replicas,
+  }))
+  // The segment after the newest one was preallocated. If it is missing, its number stays unused: otherwise the blank file could arrive
+  // later with a copy of the directory, and replace a segment with records.
+  const preallocated = scan.syncedUpTo === 0 ? 0 : segmentOf(scan.syncedUpTo) + 1
 
   const files = new SegmentFiles(disk, directory)
   for (const { segment, end } of chain.links) {
@@ -81,8 +99,9 @@ export function recoverLog(
     readUpTo: scan.readUpTo,
     discarded: scan.segments.filter(({ number }) => files.get(number) === undefined),
     quarantinedBefore,
+    missing,
     hasSegments: scan.segments.length > 0,
-    nextSegment: Math.max(0, ...scan.segments.map(({ number }) => number), segmentOf(scan.syncedUpTo)) + 1,
+    nextSegment: Math.max(0, ...scan.segments.map(({ number }) => number), preallocated) + 1,
     droppedRuns,
   }
 }

@@ -6,6 +6,7 @@ import type { LogRecord, ReplicaKey } from './record.ts'
 import type { InternalRecord, StoredRecord } from './record-codec.ts'
 import type { ReplicaTable } from './replica-table.ts'
 import { copyEntry, type EntryRun } from './entry-run.ts'
+import { segmentName } from './segment-files.ts'
 import { SegmentReader } from './segment-reader.ts'
 import type { SegmentPreamble } from './segment-preamble.ts'
 import type { SegmentChain, SegmentLink, LogScan } from './scan-log.ts'
@@ -20,6 +21,8 @@ export interface ReplayResult {
   readonly tail: readonly TailRecord[]
   /** The replicas that have lost synced records, each with a reason. */
   readonly quarantined: readonly { readonly key: ReplicaKey; readonly reason: string }[]
+  /** True if an earlier start has recorded damage to the whole log. */
+  readonly wasDamaged: boolean
 }
 
 type Batch = { readonly header: BatchHeader; readonly records: readonly LocatedRecord[] | null }
@@ -33,6 +36,7 @@ export class Replayer {
   readonly #tail: TailRecord[] = []
   readonly #quarantined: { key: ReplicaKey; reason: string }[] = []
   #rowsLoaded = false
+  #wasDamaged = false
   /**
    * Set to the reason when a batch header is unreadable. Every replica that exists by the start of the next segment may then have lost
    * records.
@@ -54,7 +58,7 @@ export class Replayer {
     this.#unreadable ??= chain.gapAtEnd
     this.#loadRows()
     this.#quarantineAll()
-    return { tail: this.#tail, quarantined: this.#quarantined }
+    return { tail: this.#tail, quarantined: this.#quarantined, wasDamaged: this.#wasDamaged }
   }
 
   #replaySegment({ segment: { number, file }, end }: SegmentLink): void {
@@ -80,7 +84,7 @@ export class Replayer {
   }
 
   #replayBatch({ header, records }: Batch): void {
-    const where = `segment ${header.segment} offset ${header.offset}`
+    const where = `${segmentName(header.segment)} at offset ${header.offset}`
     const isTail = positionOf(header.segment, header.offset) >= this.#syncedUpTo
     if (records === null) {
       const reason = `synced records are damaged in ${where}`
@@ -90,6 +94,7 @@ export class Replayer {
       // Preamble records describe the state at the start of their segment. They are never part of the tail, even if they lie past the last
       // known sync.
       const isRow = record.kind === 'replica' || record.kind === 'nodeDamaged'
+      this.#wasDamaged ||= record.kind === 'nodeDamaged'
       const location = { segment: header.segment, offset, bytes }
       const refused =
         isTail && !isRow ? this.#replayTail(record) : this.#table.apply(record, location).refused
@@ -118,7 +123,7 @@ export class Replayer {
   }
 
   #unreadableAt(segment: number, offset: number): void {
-    this.#unreadable ??= `synced bytes of segment ${segment} cannot be read from offset ${offset}`
+    this.#unreadable ??= `synced bytes of ${segmentName(segment)} cannot be read from offset ${offset}`
   }
 
   /**

@@ -92,7 +92,7 @@ export function findChain(scan: LogScan): SegmentChain {
     ({ number, openingIntact, openingUnreadable }) =>
       openingIntact || openingUnreadable || number === claimed,
   )
-  const gapAtEnd = claimed > (newest?.number ?? 0) ? `segment ${claimed} is missing` : null
+  const gapAtEnd = claimed > (newest?.number ?? 0) ? `${segmentName(claimed)} is missing` : null
   if (newest === undefined) return { links: [], gapAtEnd }
   const links: SegmentLink[] = []
   let oldestNeeded = newest.opening?.firstSegment ?? 1
@@ -103,7 +103,9 @@ export function findChain(scan: LogScan): SegmentChain {
     const first = number <= oldestNeeded || opening?.syncedUpTo === 0
     const before = first ? undefined : predecessor(segments, current)
     const named = opening !== null && before?.number === segmentOf(opening.syncedUpTo)
-    links.unshift({ segment: current, end, gapBefore: first || named ? null : gapBefore(current) })
+    // Without the newest segment's first header, a segment that was deleted on purpose would be blamed.
+    const gap = first || named ? null : gapBefore(newest.opening === null ? newest : current)
+    links.unshift({ segment: current, end, gapBefore: gap })
     if (before === undefined) return { links, gapAtEnd }
     assert(before.number < number, `segment ${number} follows segment ${before.number}`)
     end = named ? offsetOf(opening.syncedUpTo) : null
@@ -112,6 +114,23 @@ export function findChain(scan: LogScan): SegmentChain {
     if (newest.opening === null) oldestNeeded = Math.max(oldestNeeded, before.opening?.firstSegment ?? 1)
     current = before
   }
+}
+
+/** Describes each segment that is missing, or that ends before bytes which were synced. Each description begins with the file's name. */
+export function shortSegments({ syncedUpTo }: LogScan, { links, gapAtEnd }: SegmentChain): string[] {
+  // Only the newest segment tells for certain which older segments are still needed.
+  const knowsOldest = links.at(-1)?.segment.opening !== null
+  const found = links.flatMap(({ segment: { number, file, opening }, end, gapBefore: gap }) => {
+    const [bytes, synced] = [
+      file.size(),
+      end ?? (segmentOf(syncedUpTo) === number ? offsetOf(syncedUpTo) : 0),
+    ]
+    return [
+      knowsOldest && opening !== null ? gap : null,
+      bytes < synced ? `${segmentName(number)} has only ${bytes} of at least ${synced} bytes` : null,
+    ]
+  })
+  return [...found, gapAtEnd].filter((reason) => reason !== null)
 }
 
 /** Returns the predecessor recorded in `segment`, or failing that, the nearest older segment that is readable. */
@@ -127,6 +146,6 @@ function predecessor(
 }
 
 function gapBefore({ number, opening }: ScannedSegment): string {
-  if (opening === null) return `the beginning of segment ${number} cannot be read`
-  return `segment ${segmentOf(opening.syncedUpTo)} is missing`
+  if (opening === null) return `the beginning of ${segmentName(number)} cannot be read`
+  return `${segmentName(segmentOf(opening.syncedUpTo))} is missing`
 }

@@ -146,6 +146,10 @@ export class SegmentedLog implements WriteAheadLog {
     return this.#durations.read()
   }
 
+  get hasFailed(): boolean {
+    return this.#failed
+  }
+
   async close(): Promise<void> {
     if (this.#closing) return
     this.#closing = true

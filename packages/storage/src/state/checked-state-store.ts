@@ -8,7 +8,7 @@ import { isLogPosition } from '../log/position.ts'
 import { BatchFiller, type ChangeSet } from './batch-filler.ts'
 import { DroppedRows } from './dropped-rows.ts'
 import { encodeHead } from './head-row.ts'
-import { headKey, openRows, type OpenedRows, readFirstRows, readHeads } from './open-rows.ts'
+import { headKey, openRows, readFirstRows, readHeads } from './open-rows.ts'
 import { type RowBatch, type RowEngine, UnreadableRowError } from './row-engine.ts'
 import { generationRange, groupRange, parseKeyPrefix, rowKey, SYSTEM_GROUP } from './row-key.ts'
 import { appendChecksum, verifyChecksum } from './row-checksum.ts'
@@ -20,6 +20,7 @@ import {
   type ReplicaCheckpoint,
   type ReplicaHead,
   type RowWalk,
+  type ShortFile,
   type StateRow,
   type StateSnapshot,
   type StateStore,
@@ -27,7 +28,7 @@ import {
   type WalkResult,
 } from './state-store.ts'
 import { type HeadChanges, StoredGroups } from './stored-groups.ts'
-import { openValues, type ValueFileOptions } from './open-values.ts'
+import { type OpenedValues, openValues, type ValueFileOptions } from './open-values.ts'
 import { ValueCollector } from './value-collector.ts'
 import type { FileChanges, ValueFile, ValueFiles } from './value-files.ts'
 import { decodePointer, isPointer } from './value-pointer.ts'
@@ -51,8 +52,13 @@ export async function openCheckedStateStore(
   values: ValueFileOptions,
 ): Promise<CheckedStateStore> {
   try {
-    const { rows, files } = await openValues(engine, await openRows(engine, dirId), values)
-    return new CheckedStateStore(engine, dirId, rows, files, await DroppedRows.open(engine, rows.heads.heads))
+    const opened = await openValues(engine, await openRows(engine, dirId), values)
+    return new CheckedStateStore(
+      engine,
+      dirId,
+      opened,
+      await DroppedRows.open(engine, opened.rows.heads.heads),
+    )
   } catch (error) {
     if (!(error instanceof UnreadableRowError)) throw error
     throw new StorageRefusedError('DAMAGED', `the state store cannot be read: ${error.message}`, {
@@ -64,6 +70,7 @@ export async function openCheckedStateStore(
 export class CheckedStateStore implements StateStore {
   readonly dirId: string
   readonly damage: string | null
+  readonly shortFiles: readonly ShortFile[]
   checkpointNumber: number
   checkpointPosition: LogPosition
   readonly #engine: RowEngine
@@ -72,17 +79,19 @@ export class CheckedStateStore implements StateStore {
   readonly #groups: StoredGroups
   readonly #filler: BatchFiller
   readonly #files: ValueFiles
+  readonly #strayFiles: readonly number[]
   readonly #collector: ValueCollector
   #hasValueFiles = false
   /** Serializes batch writes, so that batches are numbered in the order they are written. */
-  #lastWrite: Promise<void> = Promise.resolve()
+  #lastWrite: Promise<unknown> = Promise.resolve()
   /** Maps each group in the current checkpoint to its generation. Null if no checkpoint is in progress. */
   #checkpointing: ReadonlyMap<number, number> | null = null
   readonly #dropped: DroppedRows
   #failure: StoreFailedError | null = null
   #closed = false
 
-  constructor(engine: RowEngine, dirId: string, opened: OpenedRows, files: ValueFiles, dropped: DroppedRows) {
+  constructor(engine: RowEngine, dirId: string, values: OpenedValues, dropped: DroppedRows) {
+    const { rows: opened, files, shortFiles, strayFiles } = values
     this.#engine = engine
     this.dirId = dirId
     this.damage = opened.damage
@@ -94,6 +103,8 @@ export class CheckedStateStore implements StateStore {
     this.#filler = new BatchFiller(engine, () => this.#assertWritable())
     this.#dropped = dropped
     this.#files = files
+    this.shortFiles = shortFiles
+    this.#strayFiles = strayFiles
     this.#collector = new ValueCollector(engine, files, {
       writeNumber: () => this.#writeNumber,
       write: async (fill, complete) => {
@@ -313,6 +324,11 @@ export class CheckedStateStore implements StateStore {
     this.#hasValueFiles = true
   }
 
+  async removeStrayFiles(): Promise<void> {
+    this.#assertWritable()
+    for (const number of this.#strayFiles) await this.#files.directory.remove(number)
+  }
+
   async collectValues(goal: CollectionGoal, onDamage: (error: DamagedRowError) => void): Promise<boolean> {
     this.#assertUsable()
     if (this.damage !== null) return true
@@ -375,7 +391,8 @@ export class CheckedStateStore implements StateStore {
     const written = this.#lastWrite.then(async () =>
       this.#write(batch, typeof commit === 'function' ? await commit(batch) : commit),
     )
-    this.#lastWrite = settled(written)
+    // Only the caller that started the write receives its error.
+    this.#lastWrite = Promise.allSettled([written])
     return written
   }
 
@@ -464,9 +481,4 @@ export class CheckedStateStore implements StateStore {
 
 function assertPosition(position: LogPosition): void {
   assert(isLogPosition(position), `not a log position: ${position}`)
-}
-
-/** Resolves when the write settles, even if it fails. The caller that started the write receives the error. */
-async function settled(write: Promise<unknown>): Promise<void> {
-  await Promise.allSettled([write])
 }

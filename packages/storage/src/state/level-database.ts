@@ -1,5 +1,5 @@
 // Opens, closes and deletes LevelDB databases, and translates their errors for operators. No other module does so directly.
-import { chownAllToParent, isError, messageOf } from '@quorate/runtime'
+import { chownAllToParent, DiskError, isError, messageOf } from '@quorate/runtime'
 import type { Level as LevelClass } from 'level'
 import { mkdir, stat } from 'node:fs/promises'
 import { classifyDiskError, StorageRefusedError } from '../failure.ts'
@@ -107,7 +107,8 @@ async function markOpen(directory: string): Promise<string> {
 /** Classifies a failure to open or delete a database. The failure is reported as `DAMAGED` only if no system error explains it. */
 export function classifyDatabaseError(what: string, error: unknown): unknown {
   if (error instanceof StorageRefusedError || error instanceof LevelLoadError) return error
-  const cause = isError(error) && error.cause !== undefined ? error.cause : error
+  // LevelDB's wrapper has the reason in its cause, whereas a `DiskError` adds the path to its cause.
+  const cause = isError(error) && !(error instanceof DiskError) ? (error.cause ?? error) : error
   const message = `${what}: ${String(cause)}`
   const refusal = classifyDiskError(cause, message)
   return refusal === cause ? new StorageRefusedError('DAMAGED', message, { cause }) : refusal

@@ -13,6 +13,7 @@ import {
   errorCode,
   checkDatabaseFiles,
   readManifest,
+  suspectManifest,
   syncDirectory,
   verifyTables,
 } from './level-files.ts'
@@ -126,7 +127,9 @@ export async function openLevelEngine(
       throw error
     }
   } catch (error) {
-    throw classifyDatabaseError(`the state store in ${directory} cannot be opened`, error)
+    const manifest = await suspectManifest(directory).catch(() => null)
+    const hint = manifest === null ? '' : ` (${manifest} is short or damaged)`
+    throw classifyDatabaseError(`the state store in ${directory} cannot be opened${hint}`, error)
   }
 }
 

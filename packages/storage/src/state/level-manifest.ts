@@ -11,9 +11,9 @@ const BLOCK_BYTES = 32 * 1024
 const SLICE_BYTES = 2 * BLOCK_BYTES
 const HEADER_BYTES = 7
 const FRAGMENT = { full: 1, first: 2, last: 4 } as const
-const TAG = { comparator: 1, compactPointer: 5, deletedFile: 6, newFile: 7 } as const
-/** The tags that are followed by a single number: log number, next file number, last sequence and previous log number. */
-const NUMBER_TAGS: ReadonlySet<number> = new Set([2, 3, 4, 9])
+const TAG = { comparator: 1, logNumber: 2, compactPointer: 5, deletedFile: 6, newFile: 7 } as const
+/** The other tags that are followed by a single number: next file number, last sequence and previous log number. */
+const NUMBER_TAGS: ReadonlySet<number> = new Set([3, 4, 9])
 
 /** The size of the sequence number and type that LevelDB appends to each key internally. */
 const KEY_TRAILER_BYTES = 8
@@ -30,6 +30,8 @@ export interface LiveTable {
 export interface Manifest {
   /** Sorted by number. */
   readonly tables: readonly LiveTable[]
+  /** The number of the oldest log whose rows are in no table yet, or 0 if the database has never had a log. */
+  readonly logNumber: number
   /** False if a torn or corrupt record has ended the parsing. LevelDB itself rejects a corrupt manifest when it opens. */
   readonly isIntact: boolean
 }
@@ -51,9 +53,15 @@ export async function parseManifest(path: string): Promise<Manifest> {
   return parser.finish()
 }
 
+/** The result of the edits so far. */
+interface Version {
+  readonly live: Map<string, LiveTable>
+  logNumber: number
+}
+
 class ManifestParser {
   isIntact = true
-  readonly #live = new Map<string, LiveTable>()
+  readonly #version: Version = { live: new Map(), logNumber: 0 }
   /** The fragments of a record whose last fragment has not been read yet. */
   #fragments: Buffer[] = []
 
@@ -64,8 +72,9 @@ class ManifestParser {
   }
 
   finish(): Manifest {
-    const tables = [...this.#live.values()].toSorted((one, other) => one.number - other.number)
-    return { tables, isIntact: this.isIntact && this.#fragments.length === 0 }
+    const { live, logNumber } = this.#version
+    const tables = [...live.values()].toSorted((one, other) => one.number - other.number)
+    return { tables, logNumber, isIntact: this.isIntact && this.#fragments.length === 0 }
   }
 
   #parseBlock(block: Buffer): boolean {
@@ -78,7 +87,7 @@ class ManifestParser {
       if (type === FRAGMENT.full || type === FRAGMENT.first) this.#fragments = []
       this.#fragments.push(block.subarray(at + HEADER_BYTES, end))
       const endsRecord = type === FRAGMENT.full || type === FRAGMENT.last
-      if (endsRecord && !applyEdit(Buffer.concat(this.#fragments.splice(0)), this.#live)) return false
+      if (endsRecord && !applyEdit(Buffer.concat(this.#fragments.splice(0)), this.#version)) return false
       at = end
     }
     // Only a full block ends with padding.
@@ -86,12 +95,14 @@ class ManifestParser {
   }
 }
 
-function applyEdit(record: Buffer, live: Map<string, LiveTable>): boolean {
+function applyEdit(record: Buffer, version: Version): boolean {
+  const { live } = version
   const reader = new VarintReader(record)
   const added: LiveTable[] = []
   while (!reader.ended) {
     const tag = reader.number()
     if (NUMBER_TAGS.has(tag)) reader.number()
+    else if (tag === TAG.logNumber) version.logNumber = reader.number()
     else if (tag === TAG.comparator) reader.skip(reader.number())
     else if (tag === TAG.compactPointer) {
       reader.number()

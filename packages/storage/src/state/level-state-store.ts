@@ -43,7 +43,7 @@ export function createLevelStateStore(options: LevelStateStoreOptions = {}): Ope
  * - `DAMAGED`: the database or its identity is unreadable.
  * - `NEWER_FORMAT`, `READ_ONLY`, `NO_SPACE` or `NO_LOCKS`.
  *
- * Any other damage is reported in the opened store's `damage` and `damagedGroups`.
+ * Any other damage is reported in the opened store's `damage`, `damagedGroups` and `shortFiles`.
  */
 export const openLevelStateStore: OpenStateStore = createLevelStateStore()
 
@@ -62,7 +62,6 @@ async function open(
     return await openCheckedStateStore(engine, dirId, {
       disk,
       directory: path.join(original, VALUES_DIRECTORY),
-      isReadOnly: original !== directory,
       valueBytesMin: options.valueBytesMin ?? VALUE_BYTES_MIN,
       fileBytes: options.fileBytes ?? diskLimitsFor(disk.totalBytes(directory)).tableScale * VALUE_FILE_BYTES,
       openFilesMax: Math.min(OPEN_FILES_MAX, OPEN_FILES_FRACTION * openFilesMax()),

@@ -1,8 +1,8 @@
 // Ensures that LevelDB's tables hold only one version of each row. They may hold two if another release has had the database open
 // (docs/internals/storage.md, "One version of each row").
-import { readFile, rename, statfs, writeFile } from 'node:fs/promises'
+import { rename, statfs, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { currentManifest, nullIfMissing, readManifest, syncDirectory } from './level-files.ts'
+import { currentManifest, readManifest, readText, syncDirectory } from './level-files.ts'
 import type { LiveTable } from './level-manifest.ts'
 import { frozenIterator, type IterableDatabase } from './level-views.ts'
 
@@ -28,7 +28,7 @@ export interface CompactableDatabase extends IterableDatabase {
 /** Returns true if the database in `directory` is new or is marked as holding one version of each row. The database must be closed. */
 export async function hasOneVersion(directory: string): Promise<boolean> {
   const manifest = await currentManifest(directory)
-  return manifest === null || manifest === (await nullIfMissing(readFile(join(directory, MARK_FILE), 'utf8')))
+  return manifest === null || manifest === (await readText(join(directory, MARK_FILE)))
 }
 
 /** Marks the open database as holding one version of each row. Its current manifest's name must already be durable. */

@@ -3,6 +3,7 @@ import type { AsyncDisk } from '@quorate/runtime'
 import type { OpenedRows } from './open-rows.ts'
 import type { RowEngine } from './row-engine.ts'
 import { parseKeyPrefix } from './row-key.ts'
+import type { ShortFile } from './state-store.ts'
 import {
   decodeFileCount,
   decodeIndex,
@@ -19,22 +20,29 @@ export interface ValueFileOptions extends ValueFileSizes {
   readonly directory: string
   /** At most this many files stay open between reads. */
   readonly openFilesMax: number
-  /** True if another process may own the directory, so that no file may be removed. */
-  readonly isReadOnly?: boolean
+}
+
+export interface OpenedValues {
+  readonly files: ValueFiles
+  /** The rows, with the damage that the indexes show. */
+  readonly rows: OpenedRows
+  readonly shortFiles: readonly ShortFile[]
+  /** The files that no batch has added, or that are obsolete. */
+  readonly strayFiles: readonly number[]
 }
 
 const INDEX_ROWS = 16
 
-/** Returns the files, and `rows` with the damage that was found. Removes the files that no batch has added, or that are obsolete. */
+/** Changes nothing on the disk, because only the log can tell whether the store is complete. */
 export async function openValues(
   engine: RowEngine,
   rows: OpenedRows,
   options: ValueFileOptions,
-): Promise<{ files: ValueFiles; rows: OpenedRows }> {
+): Promise<OpenedValues> {
   const directory = new ValueDirectory(options.disk, options.directory, options.openFilesMax)
   const onDisk = directory.list()
   const current = new Map<number, number>()
-  const damagedRows = new Set(rows.damagedRows)
+  const shortFiles: ShortFile[] = []
   let damage = rows.damage
   const view = engine.openView(INDEX_RANGE.from, INDEX_RANGE.to)
   try {
@@ -47,8 +55,10 @@ export async function openValues(
         }
         current.set(index.file, index.fileBytes)
         const bytes = onDisk.get(index.file) ?? 0
-        if (bytes < index.fileBytes)
-          for (const group of await groupsBeyond(engine, rows, index, bytes)) damagedRows.add(group)
+        if (bytes >= index.fileBytes) continue
+        const fault = onDisk.has(index.file) ? `has only ${bytes} of ${index.fileBytes} bytes` : 'is missing'
+        const groups = await groupsBeyond(engine, rows, index, bytes)
+        shortFiles.push({ reason: `${directory.pathOf(index.file)} ${fault}`, groups })
       }
   } finally {
     await view.close()
@@ -56,14 +66,13 @@ export async function openValues(
   const count = decodeFileCount((await engine.getMany([FILE_COUNT_KEY]))[0])
   if (count !== current.size)
     damage ??= `${current.size} indexes of value files where the newest batch left ${count ?? 'a damaged number'}`
-  // If an index is lost, a file without one may hold the only copy of a value.
-  if (damage === null && options.isReadOnly !== true)
-    for (const number of onDisk.keys()) if (!current.has(number)) await directory.remove(number)
   const nextNumber =
     1 + [...onDisk.keys(), ...current.keys()].reduce((max, number) => Math.max(max, number), 0)
   return {
     files: new ValueFiles(directory, options, current, nextNumber),
-    rows: { ...rows, damage, damagedRows },
+    rows: { ...rows, damage },
+    shortFiles,
+    strayFiles: [...onDisk.keys()].filter((number) => !current.has(number)),
   }
 }
 
@@ -77,10 +86,11 @@ async function groupsBeyond(
   const lost = index.all().filter(({ offset, length }) => offset + length > bytes)
   const liveness = await lookUpLiveness(engine, lost)
   const generations = new Map(heads.heads.map(({ group, generation }) => [group, generation]))
-  return lost.flatMap(({ key }, at) => {
+  const groups = lost.flatMap(({ key }, at) => {
     const place = parseKeyPrefix(key)
     return place !== null && liveness[at] !== 'dead' && generations.get(place.group) === place.generation
       ? place.group
       : []
   })
+  return [...new Set(groups)]
 }

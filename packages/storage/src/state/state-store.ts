@@ -64,6 +64,14 @@ export interface WalkResult {
   readonly isWhole: boolean
 }
 
+/** A value file that is missing, or ends too early. */
+export interface ShortFile {
+  /** Names the file. */
+  readonly reason: string
+  /** The groups whose current rows need the absent bytes. Empty if these held only garbage. */
+  readonly groups: readonly number[]
+}
+
 /** What the node knows about the garbage in value files. */
 export interface CollectionGoal {
   /** The approximate size of all replicas, which the live values cannot exceed. */
@@ -92,6 +100,13 @@ export interface StateStore {
   readonly damage: string | null
   /** The groups whose head or rows have failed a checksum so far, in ascending order. `heads` omits groups whose head is unreadable. */
   readonly damagedGroups: readonly number[]
+  /** The value files that were missing or short while opening. */
+  readonly shortFiles: readonly ShortFile[]
+  /**
+   * Removes the value files that had no index while opening, which a crash can leave. The caller must know that the store has lost no
+   * batch, because the files of a lost batch have no index either (rule 57).
+   */
+  removeStrayFiles(): Promise<void>
   /** Returns the head of each replica's newest checkpoint. */
   heads(): Promise<readonly ReplicaHead[]>
   /** Returns values in the order of the keys; undefined for a missing row. */

@@ -6,6 +6,7 @@ import { StorageRefusedError } from '../../src/failure.ts'
 import type { Storage } from '../../src/storage.ts'
 import { foundIn } from './model.ts'
 import {
+  acceptLoss,
   compacted,
   created,
   DIRECTORY,
@@ -227,7 +228,7 @@ test('reading entries that were corrupted while the log is open throws DamageErr
   expect(() => second.log.entries(1, 1, 3, 1000)).toThrow(DamageError)
 })
 
-test('a lost segment quarantines the replicas, and storage refuses to open if all segments are lost', async () => {
+test('a missing segment stops the start until its loss is accepted, and the loss of all segments always does', async () => {
   const rig = new Rig()
   const storage = await rig.open()
   await rig.put(storage, created(1), created(2))
@@ -240,7 +241,12 @@ test('a lost segment quarantines the replicas, and storage refuses to open if al
   expect(segments.length).toBeGreaterThan(3)
   const used = segments.filter((file) => rig.world.readFile(file).some((byte) => byte !== 0))
   for (const file of used) {
-    const corrupted = await openCorrupted(rig, (world) => world.lose(file))
+    const stopped = await openCorrupted(rig, (world) => world.lose(file))
+    expect(stopped).toMatchObject({ code: 'DAMAGED', message: expect.stringContaining(`${file} is missing`) })
+    const corrupted = await openCorrupted(rig, (world) => {
+      world.lose(file)
+      acceptLoss(world)
+    })
     if (corrupted instanceof StorageRefusedError) throw corrupted
     expect(corrupted.replicas.map(({ log }) => log.state)).not.toContain('live')
     expect(corrupted.damage).not.toBeNull()
@@ -279,7 +285,6 @@ test('C5: a replica is quarantined if the state store does not cover its compact
   const states = async (change: (rig: Rig) => void): Promise<string[]> =>
     (await open(change)).replicas.map(({ log }) => log.state)
   expect(await states(() => {})).toEqual(['live', 'live'])
-  expect(await states((rig) => void (rig.content.checkpointNumber = 1))).toEqual(['condemned', 'condemned'])
   expect(await states((rig) => void (rig.content.heads = [head(1, 3)]))).toEqual(['condemned', 'live'])
   expect(await states((rig) => void (rig.content.heads = []))).toEqual(['condemned', 'live'])
   expect(await states((rig) => void (rig.content.damage = 'a gap'))).toEqual(['condemned', 'condemned'])

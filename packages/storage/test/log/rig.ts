@@ -1,9 +1,10 @@
 // A data directory on a memory disk, under virtual time, with a state store whose content the test writes.
 import { createMemoryDisk, createSeededRandom, type MemoryDisk, VirtualTime } from '@quorate/runtime'
+import { ACCEPT_LOSS_FILE } from '../../src/accept-loss.ts'
 import { beginLogAt } from '../../src/log/begin-log-at.ts'
 import { openStorage } from '../../src/open-storage.ts'
 import type { LogEntry, LogRecord } from '../../src/log/record.ts'
-import type { ReplicaHead, StateStore } from '../../src/state/state-store.ts'
+import type { ReplicaHead, ShortFile, StateStore } from '../../src/state/state-store.ts'
 import type { Storage } from '../../src/storage.ts'
 
 export const DIRECTORY = '/data/n1'
@@ -15,6 +16,11 @@ export function settle(): Promise<void> {
   })
 }
 
+/** Lets the next start give up the replicas whose files are missing, as an operator does. */
+export function acceptLoss({ disk }: MemoryDisk): void {
+  disk.create(`${DIRECTORY}/${ACCEPT_LOSS_FILE}`).close()
+}
+
 /** The durable content of the state store; a test writes it. */
 export interface StoreContent {
   dirId: string | null
@@ -22,6 +28,8 @@ export interface StoreContent {
   checkpointPosition: number
   damage: string | null
   damagedGroups: number[]
+  shortFiles: ShortFile[]
+  hasStrayFiles: boolean
   heads: ReplicaHead[]
 }
 
@@ -44,6 +52,8 @@ export class Rig {
     checkpointPosition: 0,
     damage: null,
     damagedGroups: [],
+    shortFiles: [],
+    hasStrayFiles: false,
     heads: [],
   }
   syncedTicket = 0
@@ -120,6 +130,8 @@ export class Rig {
       dirId: content.dirId ?? dirId,
       damage: content.damage,
       damagedGroups: content.damagedGroups,
+      shortFiles: content.shortFiles,
+      removeStrayFiles: async () => void (content.hasStrayFiles = false),
       checkpointNumber: content.checkpointNumber,
       checkpointPosition: content.checkpointPosition,
       heads: async () => content.heads,

@@ -119,6 +119,8 @@ async function twoGroupsInOneFile(): Promise<Rig> {
   return rig
 }
 
+const groupsWithShortFiles = (rig: Rig): number[] => rig.store.shortFiles.flatMap(({ groups }) => groups)
+
 const damages = {
   'a flipped bit': (rig: Rig, file: string) => rig.disk.flipBits(file, 750, 4),
   'a truncated file': (rig: Rig, file: string) => rig.disk.truncate(file, 799),
@@ -136,7 +138,11 @@ it.each([
     await rig.store.close()
     damages[damage](rig, rig.disk.paths()[0])
     await rig.open()
-    expect([rig.store.damage, rig.store.damagedGroups]).toEqual([null, atStart])
+    expect([rig.store.damage, rig.store.damagedGroups, groupsWithShortFiles(rig)]).toEqual([
+      null,
+      [],
+      atStart,
+    ])
     const walk = {
       kind: 1,
       slots: [7],
@@ -189,7 +195,7 @@ it.each(Object.keys(damages))(
   },
 )
 
-it('a start removes obsolete files also if another file is short', async () => {
+it('a short file is no stray file, and does not keep obsolete files', async () => {
   const rig = await twoGroupsInOneFile()
   await rig.set(['dead'])
   rig.store.openSnapshot(1, rig.generation)
@@ -198,7 +204,7 @@ it('a start removes obsolete files also if another file is short', async () => {
   expect(rig.disk.paths()).toHaveLength(2)
   damages['a truncated file'](rig, FIRST_FILE)
   await rig.restart()
-  expect([rig.store.damagedGroups, rig.disk.paths()]).toEqual([[2], [FIRST_FILE]])
+  expect([groupsWithShortFiles(rig), rig.disk.paths()]).toEqual([[2], [FIRST_FILE]])
 })
 
 it.each(['a flipped bit', 'a truncated file'])('%s among dead values harms nothing', async (damage) => {
@@ -206,7 +212,7 @@ it.each(['a flipped bit', 'a truncated file'])('%s among dead values harms nothi
   await rig.delete(['k0003'], 2)
   damages[damage](rig, rig.disk.paths()[0])
   await rig.restart()
-  expect(rig.store.damagedGroups).toEqual([])
+  expect([rig.store.damagedGroups, groupsWithShortFiles(rig)]).toEqual([[], []])
   await rig.collectAll()
   expect([await rig.contents(1), await rig.contents(2), rig.disk.usedBytes]).toEqual([
     rig.expected(1),
@@ -256,6 +262,7 @@ it('a store that has lost an index or the number of its files is damaged, and re
       rig.world.tamper(STATE, key, isLost ? null : flipped(sealedOf(rig, key), 3))
       await rig.restart()
       expect(rig.store.damage).toMatch(/value file/)
+      await expect(rig.store.removeStrayFiles()).rejects.toThrow(StoreFailedError)
       await rig.collectAll()
       expect([rig.disk.paths(), await rig.contents()]).toEqual([files, rig.expected()])
     }

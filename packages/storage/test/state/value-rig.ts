@@ -61,6 +61,7 @@ export class Rig {
 
   async open(): Promise<void> {
     this.store = await this.world.open(STATE, 'directory')
+    if (this.store.damage === null) await this.store.removeStrayFiles()
     this.store.enableValueFiles()
   }
 

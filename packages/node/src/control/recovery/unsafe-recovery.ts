@@ -133,6 +133,7 @@ export class UnsafeRecovery {
     let failure: Error | null = null
     const storage = await openStorage({
       ...this.#storageOptions,
+      isLogOnly: true,
       onSynced: () => {},
       onFailure: (error) => {
         failure = error

@@ -258,7 +258,7 @@ export class PeerAcceptor {
     if (hello.dirId === own.dirId) return ['WRONG_NODE', 'a node cannot connect to itself']
     if (hello.to !== null && hello.to !== own.dirId)
       return ['WRONG_NODE', `connected to the wrong node: its directory id is ${own.dirId}`]
-    if (known !== undefined && isOldCopy(hello, known)) return ['RESTORED', oldCopyMessage(known.boot)]
+    if (known !== undefined && isOldCopy(hello, known)) return ['RESTORED', oldCopyMessage(hello, known)]
     return null
   }
 
@@ -386,5 +386,10 @@ const VERSIONS = `this node supports protocol versions ${PROTOCOL_VERSION_MIN} t
 const REMOVED =
   'this directory was removed from the cluster: to rejoin, start the node with an empty data directory'
 
-const oldCopyMessage = (boot: number): string =>
-  `this data directory is an old copy: it lacks state that a peer saw during boot ${boot} of this node`
+function oldCopyMessage(hello: PeerHello, { boot }: KnownPeer): string {
+  const message = `this data directory is an old copy: it lacks state that a peer saw during boot ${boot} of this node`
+  const lacksRuns = hello.boot > boot && hello.earlierRuns.every(([earlier]) => earlier > boot)
+  return lacksRuns
+    ? `${message}. If only its file "lives" was missing, put that file back and start again`
+    : message
+}

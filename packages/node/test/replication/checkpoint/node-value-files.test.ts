@@ -1,10 +1,12 @@
 // Value files in whole nodes: when they begin, how their space comes back, and what damage to them does (rule 57).
 import { VALUE_FILES_LEVEL } from '@quorate/protocol'
+import { ACCEPT_LOSS_FILE } from '@quorate/storage'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { SnapshotThrottle } from '../../../src/replication/checkpoint/snapshot-throttle.ts'
 import { TestCluster } from '../../support/cluster.ts'
-import { type Machine, STATE } from '../../support/machine.ts'
+import { DATA, type Machine, STATE } from '../../support/machine.ts'
 import { settled } from '../../support/members.ts'
+import { openDirectory } from '../../support/recovery.ts'
 import { valueIn, written } from '../../support/test-client.ts'
 
 // Virtual time costs real time, more of it on a busy machine.
@@ -137,14 +139,24 @@ it.each([
   ['a flipped bit', (machine: Machine, file: string) => machine.disk.flipBits(file, 100, 1)],
   ['a truncated file', (machine: Machine, file: string) => machine.disk.truncate(file, 100)],
   ['a missing file', (machine: Machine, file: string) => machine.disk.lose(file)],
-])('%s quarantines its replica, and the cluster replaces that by itself', async (_, damage) => {
+])('after %s, the cluster replaces the quarantined replica by itself', async (name, damage) => {
   const { cluster, write, expectValues } = await started({ replaceAfterMs: 5_000 })
   await write(1)
   const machine = cluster.followers().find((one) => one !== cluster.leader(0))
   const before = machine.shard(1).incarnation
   machine.crash({ powerLoss: false })
-  damage(machine, filesOf(machine)[0])
+  const [file] = filesOf(machine)
+  damage(machine, file)
   machine.start()
+  if (name !== 'a flipped bit') {
+    await cluster.until(
+      'the start is refused for that file',
+      () => machine.refused?.message.startsWith(file) === true,
+    )
+    machine.crash({ powerLoss: false })
+    machine.disk.disk.create(`${DATA}/${ACCEPT_LOSS_FILE}`).close()
+    machine.start()
+  }
   await cluster.until('it is found', () => machine.shard(1)?.state === 'condemned')
   await cluster.until(
     'it is another replica',
@@ -155,4 +167,25 @@ it.each([
   await cluster.converged()
   await expectValues(1)
   await cluster.until('the old files are gone', () => bytesOf(machine) <= 2 * 65_536)
+})
+
+it('an unsafe recovery opens a directory that lacks a value file, and does not give up the replica that needs it', async () => {
+  const { cluster, write } = await started()
+  await write(1)
+  await cluster.converged(0)
+  for (const machine of cluster.machines) machine.crash({ powerLoss: false })
+  const [last] = cluster.machines
+  const [file] = filesOf(last)
+  last.disk.disk.rename(file, `${DATA}/late`)
+  const early = await openDirectory(cluster, last, ['n2', 'n3'])
+  expect(early.groups.map(({ obstacle }) => obstacle)).toEqual([
+    null,
+    expect.stringContaining(`${file} is missing`),
+  ])
+  await cluster.wait(early.carryOut([0]))
+  last.crash({ powerLoss: false })
+  last.disk.disk.rename(`${DATA}/late`, file)
+  last.start()
+  await cluster.until('it has started', () => last.started)
+  expect(last.saw('replica_condemned')).toEqual([])
 })

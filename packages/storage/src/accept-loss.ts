@@ -1,0 +1,35 @@
+// A start refuses a directory with missing or short files, because they may still arrive and a quarantine is final. The operator gives the
+// replicas up by creating a file (docs/operations/tasks.md, "When a file is missing"). Unlike a flag, the file lasts for one start, so it
+// cannot stay behind in a service's settings.
+import path from 'node:path'
+import type { Disk } from '@quorate/runtime'
+import { StorageRefusedError } from './failure.ts'
+import type { MissingData } from './log/recover.ts'
+
+export const ACCEPT_LOSS_FILE = 'accept-loss'
+/** A whole folder may be missing, with thousands of files. */
+const NAMED_FILES_MAX = 3
+
+/** Throws a `StorageRefusedError` if data is missing, unless the operator has accepted the loss. */
+export function refuseUnlessAccepted(disk: Disk, directory: string, missing: readonly MissingData[]): void {
+  const file = path.join(directory, ACCEPT_LOSS_FILE)
+  if (missing.length === 0 || disk.exists(file)) return
+  const reasons = missing.slice(0, NAMED_FILES_MAX).map(({ reason }) => reason)
+  if (missing.length > reasons.length) reasons.push(`and ${missing.length - reasons.length} more`)
+  const groups = new Set(missing.flatMap(({ replicas }) => replicas.map(({ group }) => group)))
+  const shards = [...groups].toSorted((a, b) => a - b).map((group) => (group === 0 ? 'meta' : group))
+  throw new StorageRefusedError(
+    'DAMAGED',
+    `${reasons.join('; ')}. Complete the directory and start again: no replica has been given up. ` +
+      `If the data is really lost, create the empty file ${file} and start again. That quarantines this node's replicas ` +
+      `of these shards for good: ${shards.join(', ')}. A shard without another copy then stays down`,
+  )
+}
+
+/** Removes the operator's file durably, so that it does not cover a later loss. The quarantines must be durable first. */
+export async function endAcceptance(disk: Disk, directory: string): Promise<void> {
+  const file = path.join(directory, ACCEPT_LOSS_FILE)
+  if (!disk.exists(file)) return
+  disk.unlink(file)
+  await disk.syncDirectory(directory)
+}

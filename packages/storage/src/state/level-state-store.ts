@@ -2,7 +2,7 @@
 import { copyFile, mkdtemp, readdir, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { createRealDisk, openFilesMax } from '@quorate/runtime'
+import { createRealDisk, createRealTimers, openFilesMax } from '@quorate/runtime'
 import { diskLimitsFor } from '../disk-limits.ts'
 import { openCheckedStateStore } from './checked-state-store.ts'
 import { classifyDatabaseError, deleteDatabase } from './level-database.ts'
@@ -61,6 +61,7 @@ async function open(
     const disk = createRealDisk()
     return await openCheckedStateStore(engine, dirId, {
       disk,
+      timers: createRealTimers(),
       directory: path.join(original, VALUES_DIRECTORY),
       valueBytesMin: options.valueBytesMin ?? VALUE_BYTES_MIN,
       fileBytes: options.fileBytes ?? diskLimitsFor(disk.totalBytes(directory)).tableScale * VALUE_FILE_BYTES,

@@ -126,9 +126,13 @@ export function createMemoryStateWorld(options: MemoryStateWorldOptions): Memory
   }
 }
 
-function valueFileOptions({ valueFiles }: MemoryStateWorldOptions, directory: string): ValueFileOptions {
+function valueFileOptions(
+  { valueFiles, timers }: MemoryStateWorldOptions,
+  directory: string,
+): ValueFileOptions {
   return {
     disk: valueFiles?.disk() ?? createMemoryDisk().disk,
+    timers,
     directory: path.join(directory, VALUES_DIRECTORY),
     valueBytesMin: valueFiles?.valueBytesMin ?? Infinity,
     fileBytes: valueFiles?.fileBytes ?? 0,

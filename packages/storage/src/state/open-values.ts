@@ -1,5 +1,5 @@
 // Compares the value files with their indexes when the store opens (docs/internals/storage.md, "Recovery").
-import type { AsyncDisk } from '@quorate/runtime'
+import type { AsyncDisk, Timers } from '@quorate/runtime'
 import type { OpenedRows } from './open-rows.ts'
 import type { RowEngine } from './row-engine.ts'
 import { parseKeyPrefix } from './row-key.ts'
@@ -17,6 +17,7 @@ import { ValueFiles, type ValueFileSizes } from './value-files.ts'
 
 export interface ValueFileOptions extends ValueFileSizes {
   readonly disk: AsyncDisk
+  readonly timers: Timers
   readonly directory: string
   /** At most this many files stay open between reads. */
   readonly openFilesMax: number
@@ -69,7 +70,7 @@ export async function openValues(
   const nextNumber =
     1 + [...onDisk.keys(), ...current.keys()].reduce((max, number) => Math.max(max, number), 0)
   return {
-    files: new ValueFiles(directory, options, current, nextNumber),
+    files: new ValueFiles(directory, options, current, nextNumber, options.timers),
     rows: { ...rows, damage },
     shortFiles,
     strayFiles: [...onDisk.keys()].filter((number) => !current.has(number)),

@@ -69,7 +69,7 @@ export class ValueDirectory {
   /** Fills the buffers, and resolves with the number of bytes read. A missing file has no bytes. */
   read(file: number, buffers: readonly Uint8Array[], position: number): Promise<number> {
     return this.#track(async () => {
-      const open = this.#open.get(file) ?? { handle: this.#disk.openForReading(this.pathOf(file)), reads: 0 }
+      const open = this.#open.get(file) ?? this.#beginOpening(file)
       this.#open.delete(file)
       this.#open.set(file, open)
       open.reads += 1
@@ -99,6 +99,15 @@ export class ValueDirectory {
     this.#isClosed = true
     await Promise.allSettled(this.#pending)
     await Promise.all([...this.#open.keys()].map((file) => this.#close(file)))
+  }
+
+  /** A failure is not kept, so that the next read opens the file again. */
+  #beginOpening(file: number): OpenFile {
+    const open = { handle: this.#disk.openForReading(this.pathOf(file)), reads: 0 }
+    open.handle.catch(() => {
+      if (this.#open.get(file) === open) this.#open.delete(file)
+    })
+    return open
   }
 
   #closeLeastRecent(): void {

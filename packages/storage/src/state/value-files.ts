@@ -1,7 +1,9 @@
 // Knows which value files the store has, and removes a file once neither a row nor a reader needs it (docs/internals/storage.md, "Value
 // files").
 import assert from 'node:assert/strict'
+import type { Timers } from '@quorate/runtime'
 import type { RowBatch } from './row-engine.ts'
+import { BadSectors } from './value-bad-sectors.ts'
 import { indexKey, putFileCount } from './value-file-index.ts'
 import type { ValueDirectory } from './value-directory.ts'
 import { ValueReader } from './value-reader.ts'
@@ -58,10 +60,11 @@ export class ValueFiles {
     sizes: ValueFileSizes,
     current: Map<number, number>,
     nextNumber: number,
+    timers: Timers,
   ) {
     assert(sizes.valueBytesMin >= 1, 'an empty value has no place in a file')
     this.directory = directory
-    this.reader = new ValueReader(directory)
+    this.reader = new ValueReader(directory, new BadSectors(this, timers))
     this.sizes = sizes
     this.current = current
     this.#nextNumber = nextNumber

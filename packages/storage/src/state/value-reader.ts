@@ -2,6 +2,7 @@
 import { ReadSemaphore } from './read-semaphore.ts'
 import { checksumOf } from './row-checksum.ts'
 import { UnreadableRowError } from './row-engine.ts'
+import { type BadSectors, isIoError } from './value-bad-sectors.ts'
 import type { ValueDirectory } from './value-directory.ts'
 import { isPointer, type ValuePointer } from './value-pointer.ts'
 
@@ -11,8 +12,9 @@ const READS_IN_FLIGHT_MAX = 32
 const GAP_BYTES_MAX = 32 * 1024
 /** A read ends after this many bytes, so that it holds a thread only briefly. */
 const READ_BYTES = 256 * 1024
+const LOST = 'cannot be read (EIO), although the device works'
 
-/** A value whose file is missing, short or damaged. */
+/** A value whose file is missing, short, damaged or unreadable. */
 export class UnreadableValueError extends UnreadableRowError {
   /** The whole key of the value's row. */
   readonly key: Uint8Array
@@ -38,11 +40,13 @@ interface FileRead {
 
 export class ValueReader {
   readonly #directory: ValueDirectory
+  readonly #badSectors: BadSectors
   readonly #reads: ReadSemaphore = new ReadSemaphore(READS_IN_FLIGHT_MAX)
   /** Receives the bytes between two values. Nothing reads it. */
   readonly #gap: Uint8Array = new Uint8Array(GAP_BYTES_MAX)
 
-  constructor(directory: ValueDirectory) {
+  constructor(directory: ValueDirectory, badSectors: BadSectors) {
+    this.#badSectors = badSectors
     this.#directory = directory
   }
 
@@ -60,7 +64,7 @@ export class ValueReader {
       wanted.push({ pointer, bytes })
       return bytes
     })
-    const reads = this.#coalesce(wanted).map((read) => this.#reads.run(() => this.#readAndVerify(read)))
+    const reads = this.#coalesce(wanted).map((read) => this.#readAndVerify(read))
     for (const result of await Promise.allSettled(reads))
       if (result.status === 'rejected') throw result.reason
     return values
@@ -85,16 +89,44 @@ export class ValueReader {
   }
 
   async #readAndVerify({ file, start, buffers, values }: FileRead): Promise<void> {
-    const end = start + (await this.#directory.read(file, buffers, start))
-    for (const { pointer, bytes } of values) {
-      const isWhole = pointer.offset + pointer.length <= end
-      if (isWhole && checksumOf(pointer.key, bytes) === pointer.checksum) continue
-      const fault = isWhole ? 'fails its checksum' : 'is missing'
-      throw new UnreadableValueError(
-        pointer.key,
-        `the value at byte ${pointer.offset} of ${this.#directory.pathOf(file)} ${fault}`,
-      )
+    for (const { pointer } of values) if (this.#badSectors.isLost(pointer)) throw this.#errorOf(pointer, LOST)
+    let end: number
+    try {
+      end = start + (await this.#read(file, buffers, start))
+    } catch (error) {
+      if (!isIoError(error)) throw error
+      // The bad sector may lie between the values, and hold only garbage.
+      for (const value of values) await this.#readAlone(value)
+      return
     }
+    for (const value of values) this.#verify(value, end)
+  }
+
+  async #readAlone(value: WantedValue): Promise<void> {
+    const { pointer, bytes } = value
+    const count = await this.#badSectors.readAlone(pointer, () =>
+      this.#read(pointer.file, [bytes], pointer.offset),
+    )
+    if (count === null) throw this.#errorOf(pointer, LOST)
+    this.#verify(value, pointer.offset + count)
+  }
+
+  #read(file: number, buffers: readonly Uint8Array[], position: number): Promise<number> {
+    return this.#reads.run(() => this.#directory.read(file, buffers, position))
+  }
+
+  /** `end` is the position in the file at which the read has ended. */
+  #verify({ pointer, bytes }: WantedValue, end: number): void {
+    const isWhole = pointer.offset + pointer.length <= end
+    if (isWhole && checksumOf(pointer.key, bytes) === pointer.checksum) return
+    throw this.#errorOf(pointer, isWhole ? 'fails its checksum' : 'is missing')
+  }
+
+  #errorOf({ key, file, offset }: ValuePointer, fault: string): UnreadableValueError {
+    return new UnreadableValueError(
+      key,
+      `the value at byte ${offset} of ${this.#directory.pathOf(file)} ${fault}`,
+    )
   }
 }
 

@@ -151,9 +151,9 @@ export class CallDispatcher
     call.phase = 'attempt'
     const settles = call.openAttempts > 0 && (group !== wanted || call.lastFailure?.code === 'MOVED')
     const link = this.links.to(address)
-    if (!link.isReady || link.isPaused) this.elections.awaitsHandshake(call, group, now)
+    if (link.state !== 'ready') this.elections.awaitsHandshake(call, group, now)
     const request = link.enqueue(call, group, settles, now)
-    const attemptMs = link.isUnresponsive ? Math.min(call.attemptMs, WELCOME_TIMEOUT_MS) : call.attemptMs
+    const attemptMs = link.state === 'overdue' ? Math.min(call.attemptMs, WELCOME_TIMEOUT_MS) : call.attemptMs
     this.deadlines.awaitAttempt(call, request, Math.min(now + attemptMs, call.deadlineAt))
   }
 

@@ -19,6 +19,6 @@ export interface LinkEvents<Link> {
   silent(link: Link, silentMs: number): boolean
   /** The call has waited long for its shard at a node that is not silent. */
   slow(link: Link, call: Call, group: GroupId): void
-  /** The link accepts no more work. `standby` is the dial that takes its place, if any. Called once, before the link's calls are reported. */
-  retired(link: Link, failure: Failure, standby: Link | null): void
+  /** The link accepts no more work. `failure` is null if no work has needed the link. Called before the link's calls are reported. */
+  retired(link: Link, failure: Failure | null, isUnresponsive: boolean): void
 }

@@ -25,6 +25,7 @@ import type { ClientRuntime } from '../runtime.ts'
 import type { AttemptEvents } from './attempt-events.ts'
 import type { DirectRequest } from './direct-requests.ts'
 import type { LinkEvents } from './link-events.ts'
+import { LinkPair } from './link-pair.ts'
 import { NodeLink } from './node-link.ts'
 
 /** The part of `CallDispatcher` that links report to. */
@@ -52,9 +53,8 @@ export class Links implements LinkEvents<NodeLink> {
   readonly #deps: LinksDeps & { readonly dialler: NodeDialler }
   readonly #replacement: ReplacementDetector
   readonly #search: LeaderSearch
-  readonly #links = new Map<string, NodeLink>()
-  /** The links that have left `#links`, and may still have something to hand over to the next link to their node. */
-  #retired: NodeLink[] = []
+  /** By address, in the order in which their links entered service. */
+  readonly #pairs = new Map<string, LinkPair>()
   /** The nodes that have denied access since the last successful handshake, each with the monotonic time in ms of its first denial. */
   readonly #refusedBy = new Map<string, number>()
   /** The number of connection failures since the last successful handshake. */
@@ -74,11 +74,11 @@ export class Links implements LinkEvents<NodeLink> {
   }
 
   get #ready(): NodeLink[] {
-    return [...this.#links.values()].filter(({ isReady }) => isReady)
+    return [...this.#pairs.values()].flatMap(({ current }) => (current?.isReady === true ? current : []))
   }
 
   flushEarly(): void {
-    for (const link of this.#links.values()) link.flushEarly()
+    for (const { current } of this.#pairs.values()) current?.flushEarly()
   }
 
   /** The average number of failed connections per known node since the last successful handshake; 0 while any node is ready. */
@@ -107,30 +107,40 @@ export class Links implements LinkEvents<NodeLink> {
 
   /** Returns the link to a node, and connects if there is none. */
   to(address: string): NodeLink {
-    const link = this.#links.get(address) ?? this.#dial(address)
-    link.isNeeded = true
+    const link = this.#open(address)
+    link.markNeeded()
     return link
   }
 
   probe(address: string, requests: readonly DirectRequest[]): void {
-    const link = this.#links.get(address) ?? this.#dial(address)
-    link.direct.submit(requests)
+    this.#open(address).direct.submit(requests)
   }
 
   isDialingForProbe(address: string): boolean {
-    const link = this.#links.get(address)
-    return link?.isNeeded === false && !link.isUnresponsive
+    const link = this.#pairs.get(address)?.current
+    return link?.state === 'opening' && !link.isNeeded
   }
 
-  #dial(address: string): NodeLink {
-    const link = new NodeLink(address, this.#deps, this, this.#fastestRoundTripMs())
-    this.#links.set(address, link)
-    return link
+  #open(address: string): NodeLink {
+    const known = this.#pairs.get(address)
+    if (known !== undefined && known.current !== null) return known.current
+    // The addresses of a cluster may change for years.
+    for (const [other, { isEmpty }] of this.#pairs)
+      if (isEmpty || other === address) this.#pairs.delete(other)
+    const pair =
+      known ??
+      new LinkPair(
+        (owner, roundTripMs = this.#fastestRoundTripMs()) =>
+          new NodeLink(address, this.#deps, this, owner, roundTripMs),
+      )
+    this.#pairs.set(address, pair)
+    return pair.open()
   }
 
   /** Redirects the shard's lock requests at other nodes to its new leader. */
   followLeader(shard: number, address: string): void {
-    for (const link of this.#links.values()) if (link.address !== address) link.locks.redirect(shard, address)
+    for (const [other, { current }] of this.#pairs)
+      if (other !== address) current?.locks.redirect(shard, address)
   }
 
   /** Sends proofs of session ownership (grants) to all ready nodes. */
@@ -151,8 +161,7 @@ export class Links implements LinkEvents<NodeLink> {
         if (finished) return
         finished = true
         timer.cancel()
-        // The loop also reaches a standby, which takes the place of its closed link.
-        for (const link of this.#links.values()) link.close(clientClosed.code, clientClosed.message)
+        for (const pair of this.#pairs.values()) pair.close(clientClosed.code, clientClosed.message)
         resolve()
       }
       const timer = this.#deps.runtime.timers.after(CLOSE_STEP_MS, finish)
@@ -181,7 +190,7 @@ export class Links implements LinkEvents<NodeLink> {
     }
     for (const { group, sessions } of this.#deps.sessions.pools) {
       const address = this.#deps.topology.addressFor(group)
-      const link = address === null ? undefined : this.#links.get(address)
+      const link = address === null ? null : this.#pairs.get(address)?.current
       if (link?.isReady !== true) continue
       for (const { id } of sessions) {
         waiting += 1
@@ -233,7 +242,7 @@ export class Links implements LinkEvents<NodeLink> {
     link.claim(this.#deps.sessions.grants)
     this.#failures = 0
     this.#refusedBy.clear()
-    for (const old of this.#retired) if (old.address === link.address) old.handOver(link)
+    this.#pairs.get(link.address)?.succeed(link)
     this.#deps.events.emit('ready', { address: link.address })
     this.refresh.answered()
   }
@@ -255,12 +264,12 @@ export class Links implements LinkEvents<NodeLink> {
   }
 
   /** Removes the link. No events are emitted once the client itself is closed. */
-  retired(link: NodeLink, failure: Failure, standby: NodeLink | null): void {
-    if (this.#links.get(link.address) !== link) return
-    this.#links.delete(link.address)
-    if (standby !== null) this.#links.set(link.address, standby)
-    this.#retired = [...this.#retired, link].filter(({ needsSuccessor }) => needsSuccessor)
-    if (!link.isNeeded) return
+  retired(link: NodeLink, failure: Failure | null, isUnresponsive: boolean): void {
+    const pair = this.#pairs.get(link.address)
+    if (pair?.retire(link) !== true) return
+    this.#pairs.delete(link.address)
+    this.#pairs.set(link.address, pair)
+    if (failure === null) return
     this.lastFailure = failure
     this.#failures += 1
     if (failure.code === 'NOT_ALLOWED' && !this.#refusedBy.has(link.address))
@@ -268,7 +277,7 @@ export class Links implements LinkEvents<NodeLink> {
     if (this.#deps.calls.isClosed) return
     const { topology, events } = this.#deps
     const { code, message } = failure
-    if (link.isUnresponsive) topology.avoidEverywhere(link.address)
+    if (isUnresponsive) topology.avoidEverywhere(link.address)
     events.emit('reconnecting', { address: link.address, code, message })
     if (code === 'WRONG_CLUSTER') this.refresh.request()
     // Emit an error for failures that reconnecting cannot fix: an operator has to check the node, or the user has to check the address.

@@ -1,7 +1,5 @@
 // A client's connection to one node. It performs the handshake, sends one frame per event loop turn, and matches replies to requests.
-//
-// A link that may be dead dials a standby, and holds its calls back. If the node speaks, the standby is closed. If the standby's handshake
-// ends first, the link drains (docs/internals/sessions.md, "A silent connection").
+import assert from 'node:assert/strict'
 import {
   type ClientReply,
   type ErrorCode,
@@ -47,6 +45,7 @@ import { DirectRequests } from './direct-requests.ts'
 import { FragmentLink } from './fragment-link.ts'
 import { claimFrames, Grants } from './grants.ts'
 import type { LinkEvents } from './link-events.ts'
+import { type LinkState, NEXT_STATES, type Retirement } from './link-state.ts'
 import { LockChannel } from './lock-channel.ts'
 import { RequestBatcher } from './request-batcher.ts'
 import { bytesMaxOf, correctionFrame, frameOf, packFrames } from './pack.ts'
@@ -66,9 +65,19 @@ export interface NodeLinkDeps {
   readonly near: NearCache | null
 }
 
+/** The part of `LinkPair` that links report to. */
+export interface StandbyOwner {
+  /** The link may be dead, and needs a standby. */
+  paused(link: NodeLink): void
+  /** The link works after all. */
+  resumed(link: NodeLink): void
+  /** The link's handshake has completed, failed or become overdue. */
+  handshakeEnded(link: NodeLink): void
+}
+
 const FRAGMENT = serverFrameTypes.fragment
 const UNANSWERED = 'the node did not answer in time'
-const SILENT = 'the node stopped responding'
+const SILENT: Retirement = { code: 'TIMEOUT', reason: 'the node stopped responding' }
 
 export class NodeLink implements Destination {
   readonly address: string
@@ -80,12 +89,12 @@ export class NodeLink implements Destination {
     mapEpoch: () => this.#topology.epoch,
     send: (frame) => this.#ask(frame),
   })
-  readonly #deps: NodeLinkDeps
   readonly #runtime: ClientRuntime
   readonly #topology: Topology
   readonly #deadlines: Deadlines
   readonly #calls: AttemptEvents
   readonly #links: LinkEvents<NodeLink>
+  readonly #pair: StandbyOwner
   readonly #connection: Connection
   #welcomeTimer: Timer
   /** Requests that were sent and not answered, by id. */
@@ -97,20 +106,11 @@ export class NodeLink implements Destination {
   /** Null until a large program needs fragments. */
   #fragments: FragmentLink | null = null
   /** The ids of the near cache leases that the link held when it retired, until the next link to the node releases them. */
-  #formerHolders: readonly number[] = []
-  /** The second link to the node while this one is paused; else null. Invariant: `standby.#paused` is this link. */
-  #standby: NodeLink | null = null
-  /** The link that this standby may replace; null for every other link. */
-  #paused: NodeLink | null = null
-  /** True if the node failed to respond in time, so that the link was closed or calls no longer wait for its handshake. */
-  isUnresponsive = false
-  /** False until the handshake completes or an operation of the application waits for it. Only then does a failure count. */
-  isNeeded = false
+  #formerHolders: number[] = []
   supportsMoves = false
   /** When the node's last bytes arrived, in monotonic ms. */
   lastContactAt: number = Number.NEGATIVE_INFINITY
-  /** A `draining` link takes no new work, and closes when its sent requests have ended. */
-  #state: 'opening' | 'ready' | 'draining' | 'closing' | 'closed' = 'opening'
+  #state: LinkState = { name: 'opening', isNeeded: false }
   #flushArmed = false
   /** When the pending flush was scheduled, in monotonic ms. */
   #armedAt = 0
@@ -123,12 +123,15 @@ export class NodeLink implements Destination {
   #features = 0
   readonly #supports = (feature: number): boolean => (this.#features & feature) !== 0
   #confirmsUploads = false
-  /** Why the link takes no new work; null while it does. */
-  #retired: { readonly code: ErrorCode; readonly reason: string } | null = null
 
-  constructor(address: string, deps: NodeLinkDeps, links: LinkEvents<NodeLink>, roundTripMs: number) {
+  constructor(
+    address: string,
+    deps: NodeLinkDeps,
+    links: LinkEvents<NodeLink>,
+    pair: StandbyOwner,
+    roundTripMs: number,
+  ) {
     const { runtime, topology, dialler, deadlines, calls, near } = deps
-    this.#deps = deps
     this.address = address
     this.#runtime = runtime
     this.#lastRequestId = runtime.counterStart ?? 0
@@ -136,6 +139,7 @@ export class NodeLink implements Destination {
     this.#deadlines = deadlines
     this.#calls = calls
     this.#links = links
+    this.#pair = pair
     this.silence = new SilenceDetector(runtime, roundTripMs, {
       hasPendingRequests: () => this.#pending.size > 0,
       hasWatches: () => !this.watches.isEmpty,
@@ -152,28 +156,48 @@ export class NodeLink implements Destination {
     this.#connection = dialler.dial(address, {
       frame: (bytes) => this.#receive(bytes),
       receiving: () => {
-        if (this.#state !== 'opening') this.#noteContact()
+        if (!this.#isOpening) this.#noteContact()
       },
       closed: (reason) => this.#closed(reason),
     })
     this.#near = near === null ? null : new NearLink(runtime, near, this.#connection, this)
   }
 
+  get state(): LinkState['name'] {
+    return this.#state.name
+  }
+
+  /** Whether the link is in service, and its handshake has completed. */
   get isReady(): boolean {
-    return this.#state === 'ready'
+    return this.state === 'ready' || this.state === 'paused'
   }
 
-  get isPaused(): boolean {
-    return this.#standby !== null
+  get #isOpening(): boolean {
+    return 'isNeeded' in this.#state
   }
 
-  /** Whether the next link to the node has to call `handOver`. */
+  /** False while only a probe or a paused link waits for the handshake. */
+  get isNeeded(): boolean {
+    return !('isNeeded' in this.#state) || this.#state.isNeeded
+  }
+
+  markNeeded(): void {
+    if ('isNeeded' in this.#state) this.#state.isNeeded = true
+  }
+
+  /** Whether the next link to the node has to take over from this one. */
   get needsSuccessor(): boolean {
-    return this.#state === 'draining' || this.#formerHolders.length > 0
+    return this.state === 'draining' || this.#formerHolders.length > 0
   }
 
   get isClosed(): boolean {
-    return this.#state === 'closing' || this.#state === 'closed'
+    return this.state === 'closing' || this.state === 'closed'
+  }
+
+  #become(next: LinkState): void {
+    if (!NEXT_STATES[this.state].includes(next.name))
+      assert.fail(`a link cannot go from ${this.state} to ${next.name}`)
+    this.#state = next
   }
 
   /** The requests that are unanswered or unsent, oldest first. */
@@ -193,7 +217,7 @@ export class NodeLink implements Destination {
 
   /** Sends an admin, status or copy request. Returns a cancel function, which in turn returns whether the request had already been sent. */
   requestAdmin<T extends AdminRequest>(request: T, answered: (answer: AnswerTo<T>) => void): () => boolean {
-    if (this.isUnresponsive && this.#state === 'opening') {
+    if (this.state === 'overdue') {
       answered({ failure: new QuorateError('CANNOT_CONNECT', 'not-done', `${this.address}: ${UNANSWERED}`) })
       return () => false
     }
@@ -222,7 +246,7 @@ export class NodeLink implements Destination {
   }
 
   /** Notifies the node that the near cache has dropped the leases with these holder ids, so that writes need not wait for them. */
-  #release(holders: readonly number[]): void {
+  release(holders: readonly number[]): void {
     if (this.#supports(FEATURE_NEAR_CACHES)) this.#near?.release(holders)
   }
 
@@ -242,7 +266,7 @@ export class NodeLink implements Destination {
     const hasHeard = now - this.lastContactAt < call.attemptMs
     if (!hasHeard) this.silence.suspect()
     // A call that left during the second dial would return behind newer calls.
-    if (this.isSilent(now)) return !hasHeard && !this.isPaused
+    if (this.isSilent(now)) return !hasHeard && this.state !== 'paused'
     this.#links.slow(this, call, group)
     return false
   }
@@ -269,49 +293,41 @@ export class NodeLink implements Destination {
   }
 
   #pause(): void {
-    if (!this.#maySend) return
-    this.#standby = new NodeLink(this.address, this.#deps, this.#links, this.silence.roundTripMs)
-    this.#standby.#paused = this
+    if (this.state !== 'ready') return
+    this.#become({ name: 'paused' })
+    this.#pair.paused(this)
     // Client tracking must learn now that it may miss changes, and not only after the standby's handshake.
     this.watches.closed('TIMEOUT')
-  }
-
-  /** Ends the pause, and returns the standby, which is an ordinary link from now on. */
-  #takeStandby(): NodeLink | null {
-    const standby = this.#standby
-    if (standby !== null) this.#standby = standby.#paused = null
-    return standby
   }
 
   /**
    * Ends everything on a paused link except its calls, whose answers still count, because the connection may only be slow. The unsent calls
    * wait for `handOver` if the standby is ready.
    */
-  #drain(): void {
-    this.#state = 'draining'
-    this.isUnresponsive = this.#standby?.isReady !== true
-    this.#retire('TIMEOUT', SILENT)
-    if (this.isUnresponsive) this.#reportUnsent(this.#endQueued(), 'TIMEOUT', SILENT)
+  drain(isStandbyReady: boolean): void {
+    this.#retire('draining', SILENT, !isStandbyReady)
+    if (!isStandbyReady) this.#reportUnsent(this.#endQueued(), SILENT)
     this.#closeIfDrained()
   }
 
-  /** Lets a new link to the node release this one's leases, and carry the calls that have no prospect here. */
-  handOver(successor: NodeLink): void {
-    successor.#release(this.#formerHolders)
-    this.#formerHolders = []
+  takeFormerHolders(): readonly number[] {
+    return this.#formerHolders.splice(0)
+  }
+
+  /** Sends the calls that have no prospect here to the new link to the node. */
+  handOver(): void {
     const isSilent = this.isSilent(this.#runtime.clock.monotonicMs())
     for (const request of this.requests.filter(({ state }) => isSilent || state === 'queued'))
       for (const call of Array.from(request.calls)) this.#calls.superseded(call, request, 'TIMEOUT')
   }
 
   #closeIfDrained(): void {
-    if (this.#state === 'draining' && this.#pending.size === 0) this.close('TIMEOUT', SILENT)
+    if (this.state === 'draining' && this.#pending.size === 0) this.close(SILENT.code, SILENT.reason)
   }
 
-  close(code: ErrorCode, reason: string): void {
+  close(code: ErrorCode, reason: string, isUnresponsive: boolean = this.state === 'overdue'): void {
     if (this.isClosed) return
-    this.#state = 'closing'
-    this.#retire(code, reason)
+    this.#retire('closing', { code, reason }, isUnresponsive)
     this.#stop()
     this.#connection.close()
   }
@@ -322,47 +338,51 @@ export class NodeLink implements Destination {
     this.#fragments?.close()
   }
 
-  /** Takes the link out of use, and ends all its work but the calls. Only the first call has an effect. Returns that call's arguments. */
-  #retire(code: ErrorCode, reason: string): { readonly code: ErrorCode; readonly reason: string } {
-    if (this.#retired !== null) return this.#retired
-    this.#retired = { code, reason }
+  /** Enters a state that takes no new work. The first such step ends all work but the calls, and its reason holds. Returns that reason. */
+  #retire(name: 'draining' | 'closing' | 'closed', given: Retirement, isUnresponsive: boolean): Retirement {
+    const { isNeeded } = this
+    const before = this.#state
+    const why = 'why' in before ? before.why : given
+    this.#become({ name, why })
+    if ('why' in before) return why
+    const { code, reason } = why
     this.#formerHolders = this.#near?.close() ?? []
-    this.#release(this.#formerHolders)
+    this.release(this.#formerHolders)
     const message = `${this.address}: ${reason}`
     // A node refuses a whole connection with `OVERLOADED` only when it is at its connection limit.
     const overload = code === 'OVERLOADED' ? { reason: 'connection_limit' as const } : {}
-    const standby = this.#takeStandby()
-    this.#links.retired(this, { code, ...overload, message }, standby?.isClosed === false ? standby : null)
-    if (this.#paused !== null) this.#paused.#drain()
+    this.#links.retired(this, isNeeded ? { code, ...overload, message } : null, isUnresponsive)
+    this.#pair.handshakeEnded(this)
     this.locks.closed(code)
     this.watches.closed(code)
     this.#adminRequests.closed(code, message)
     this.direct.closed()
-    return this.#retired
+    return why
   }
 
   readonly #handshakeDelayed = (): void => {
-    if (this.#state !== 'opening') return
+    if (!this.#isOpening) return
     // A client without a map redials instead of waiting, because the same host name may resolve to other nodes.
-    const mayStay = this.#connection.isReached === true && this.#topology.map !== null
-    const isOver = this.isUnresponsive || !mayStay
-    this.isUnresponsive = true
-    if (isOver) return this.close('CANNOT_CONNECT', this.#connection.dnsProblem ?? UNANSWERED)
+    const mayStay =
+      this.state === 'opening' && this.#connection.isReached === true && this.#topology.map !== null
+    if (!mayStay) return this.close('CANNOT_CONNECT', this.#connection.dnsProblem ?? UNANSWERED, true)
+    this.#become({ name: 'overdue', isNeeded: this.isNeeded })
     const remainingMs = HANDSHAKE_TIMEOUT_MS - WELCOME_TIMEOUT_MS
     this.#welcomeTimer = startHandshakeTimer(this.#runtime.timers, remainingMs, this.#handshakeDelayed)
     const message = `${this.address}: ${UNANSWERED}`
     if (this.isNeeded) this.#links.handshakeDelayed(this, { code: 'CANNOT_CONNECT', message })
-    if (this.#paused !== null) this.#paused.#drain()
+    this.#pair.handshakeEnded(this)
     this.watches.closed('CANNOT_CONNECT')
     this.#adminRequests.closed('CANNOT_CONNECT', message)
-    this.#reportUnsent(this.#endQueued(), 'CANNOT_CONNECT', UNANSWERED)
+    this.#reportUnsent(this.#endQueued(), { code: 'CANNOT_CONNECT', reason: UNANSWERED })
   }
 
   #noteContact(): void {
     const now = (this.lastContactAt = this.#readAt = this.#runtime.clock.monotonicMs())
     this.silence.received(now)
-    if (!this.isPaused) return
-    this.#takeStandby()?.close('CLOSED', 'the earlier connection works')
+    if (this.state !== 'paused') return
+    this.#become({ name: 'ready' })
+    this.#pair.resumed(this)
     this.#deadlines.failAborted(this.#batcher.requests)
     this.#armFlush(now)
   }
@@ -433,11 +453,10 @@ export class NodeLink implements Destination {
   }
 
   #welcomed(features: number, nodeName: string): void {
+    if (!this.#isOpening) return
     this.#welcomeTimer.cancel()
-    this.#state = 'ready'
-    this.isUnresponsive = false
-    this.isNeeded = true
-    if (this.#paused !== null) this.#paused.#drain()
+    this.#become({ name: 'ready' })
+    this.#pair.handshakeEnded(this)
     this.#adminRequests.welcomed(features, `${this.address}: ${nodeName}`)
     this.locks.welcomed(features)
     this.watches.welcomed(features)
@@ -447,12 +466,8 @@ export class NodeLink implements Destination {
     this.#armFlush(this.#runtime.clock.monotonicMs())
   }
 
-  get #maySend(): boolean {
-    return this.#state === 'ready' && !this.isPaused
-  }
-
   #armFlush(now: number): void {
-    if (this.#flushArmed || !this.#maySend || this.#batcher.isEmpty) return
+    if (this.#flushArmed || this.state !== 'ready' || this.#batcher.isEmpty) return
     this.#flushArmed = true
     this.#armedAt = now
     this.#runtime.timers.endOfTurn(this.#endOfTurn)
@@ -460,7 +475,7 @@ export class NodeLink implements Destination {
 
   /** Sends the queued calls before the end of the turn, unless they have to wait as `#endOfTurn` describes. */
   flushEarly(): void {
-    if (!this.#flushArmed || this.#hasWaited || !this.#maySend) return
+    if (!this.#flushArmed || this.#hasWaited || this.state !== 'ready') return
     const now = this.#runtime.clock.monotonicMs()
     if (!this.#isUnread(now) && this.#connection.isEnding !== true) this.#flush(now)
   }
@@ -485,7 +500,7 @@ export class NodeLink implements Destination {
       return timers.endOfTurn(this.#endOfTurn)
     }
     this.#flushArmed = false
-    if (!this.#maySend) return
+    if (this.state !== 'ready') return
     if (this.#connection.isEnding === true) this.close('CANNOT_CONNECT', 'the node has closed the connection')
     else this.#flush(now)
   }
@@ -582,23 +597,22 @@ export class NodeLink implements Destination {
 
   #reportUnsent(
     queued: readonly (readonly [Request, readonly Call[]])[],
-    code: ErrorCode,
-    reason: string,
+    { code, reason }: Retirement,
   ): void {
     for (const [request, calls] of queued)
       for (const call of calls) if (call.awaits(request)) this.#calls.unsent(call, request, code, reason)
   }
 
   #closed(given: string): void {
-    if (this.#state === 'closed') return
-    this.#state = 'closed'
+    if (this.state === 'closed') return
     this.#stop()
-    const { code, reason } = this.#retire('CANNOT_CONNECT', given)
+    const why = this.#retire('closed', { code: 'CANNOT_CONNECT', reason: given }, this.state === 'overdue')
     // End all requests before reporting any, because a notified call may start its next attempt synchronously.
     const sent = [...this.#pending.values()].map((request) => [request, this.end(request)] as const)
     const queued = this.#endQueued()
     for (const [request, calls] of sent)
-      for (const call of calls) if (call.awaits(request)) this.#calls.indeterminate(call, request, code, null)
-    this.#reportUnsent(queued, code, reason)
+      for (const call of calls)
+        if (call.awaits(request)) this.#calls.indeterminate(call, request, why.code, null)
+    this.#reportUnsent(queued, why)
   }
 }

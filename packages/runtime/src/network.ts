@@ -57,6 +57,8 @@ export interface Connection {
   /** Like `send`, for one frame in consecutive parts, which nobody may change afterwards. Without this method, the caller joins them. */
   sendParts?(parts: readonly Uint8Array[]): void
   close(): void
+  /** Ends the connection at once, also after `close`, and discards the bytes that are still on their way in either direction. */
+  abort?(reason: string): void
 }
 
 /** How close a port is to its limit of connections. */

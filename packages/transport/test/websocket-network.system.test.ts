@@ -24,6 +24,26 @@ const record = (closed: (reason: string) => void) => ({
   closed,
 })
 
+test('an abort after a close discards the frames that are still buffered', async () => {
+  let [received, isClosed] = [0, false]
+  const listener = await createWebSocketNetwork().listen('127.0.0.1:0', () => ({
+    frame: () => (received += 1),
+    closed: () => (isClosed = true),
+  }))
+  const connection = createWebSocketNetwork().dial(listener.address, {
+    opened: () => {
+      for (let count = 0; count < 100; count += 1) connection.send(new Uint8Array(1_000_000))
+      connection.close()
+      connection.abort?.('nobody waits')
+    },
+    frame: () => undefined,
+    closed: () => undefined,
+  })
+  await vi.waitFor(() => expect(isClosed).toBe(true), 10_000)
+  expect(received).toBeLessThan(50)
+  await listener.close()
+})
+
 test('both sides hear of a frame that arrives in parts, and not of one that arrives whole', async () => {
   const heard: string[] = []
   const listener = await createWebSocketNetwork().listen('127.0.0.1:0', (accepted) => ({

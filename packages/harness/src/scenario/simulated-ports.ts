@@ -147,6 +147,7 @@ export class SimulatedPorts implements RedisPorts {
         process,
         world.hub.networkFor(portHostOf(name), token ?? undefined),
         {
+          bottlenecks: world.bottlenecks,
           conditions: world.conditions,
           machineAt: world.machineAt,
           frameArrived: null,

@@ -7,6 +7,7 @@ import type { Connection, ConnectionHandlers, Network } from '@quorate/runtime'
 import assert from 'node:assert/strict'
 import { crc32 } from 'node:zlib'
 import { poison } from '../poison.ts'
+import { withBottlenecks } from './bottleneck.ts'
 import type { SimulatedProcess } from './simulated-process.ts'
 import type { NetworkConditions } from './network-conditions.ts'
 import type { World } from './world.ts'
@@ -15,13 +16,18 @@ import type { World } from './world.ts'
 const KEPT_MS = 1_000
 
 /** The members of `World` on which a process's network depends. */
-export type ProcessNetworkDeps = Pick<World, 'conditions' | 'frameArrived' | 'machineAt'>
+export type ProcessNetworkDeps = Pick<World, 'bottlenecks' | 'conditions' | 'frameArrived' | 'machineAt'>
 
 export function createProcessNetwork(
   process: SimulatedProcess,
-  network: Network,
+  hub: Network,
   world: ProcessNetworkDeps,
 ): Network {
+  const network = withBottlenecks(
+    hub,
+    process.timers,
+    (address) => world.bottlenecks.get(process.name)?.up ?? world.bottlenecks.get(hostOf(address))?.down,
+  )
   return {
     dial: (address, handlers) =>
       wrapConnection(
@@ -67,6 +73,7 @@ function wrapConnection(
       expectUnchanged(process, parts, 'a part of a frame has changed after it was sent')
     },
     close: () => connection.close(),
+    abort: (reason) => connection.abort?.(reason),
   }
 }
 
@@ -104,6 +111,7 @@ function wrapHandlers(
       }
       process.receive('frame', checksum, handle, handlers)
     },
+    receiving: () => process.receive('receiving', 0, () => handlers.receiving?.(), handlers),
     closed: (reason) => process.receiveLater('closed', 0, () => handlers.closed(reason), handlers),
   }
 }

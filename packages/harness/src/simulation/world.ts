@@ -5,6 +5,7 @@ import type { Violation } from '../check/violation.ts'
 import type { FaultHandle, Impairment, Link } from '../lab/network.ts'
 import { SeededRandom } from '../seeded-random.ts'
 import { type Age, drawClientAge, drawNodeAge } from './age.ts'
+import type { Bottleneck } from './bottleneck.ts'
 import { nodeOfPort } from './client-home.ts'
 import { SimulatedProcess } from './simulated-process.ts'
 import type { Trace } from './trace.ts'
@@ -31,6 +32,8 @@ export class World {
   machineAt: (host: string) => string = (host) => host
   /** The distances between the machines. Clients are close to every machine. */
   linkDelays: LinkDelays | null = null
+  /** The slow links of clients, by host. They affect the connections that are dialled afterwards. */
+  readonly bottlenecks: Map<string, { readonly up: Bottleneck; readonly down: Bottleneck }> = new Map()
   /** While set, every process starts old, also after a crash. */
   age: Age | null = null
   readonly agedProcesses: SimulatedProcess[] = []

@@ -18,6 +18,7 @@ import {
   NODE_FEATURES,
   isIncompatibleHello,
   type OverloadReason,
+  PROTOCOL_UPLOAD_KEEPALIVES,
   PROTOCOL_VERSION_MAX,
   PROTOCOL_VERSION_MIN,
   type Right,
@@ -131,6 +132,8 @@ export class ClientConnection {
   #slotForm: SlotEncoding = 'runs'
   /** The bits of the client's hello. */
   #features = 0
+  /** The negotiated version; 0 until the client has completed the handshake. */
+  #protocol = 0
   readonly #sessions = new SessionOwnership()
   /** Null until the client requests a shard copy, which most clients never do. */
   #copies: CopyRequests | null = null
@@ -244,10 +247,11 @@ export class ClientConnection {
 
   /**
    * Sends a keepalive if nothing was sent since `before`, and the client waits for an answer or its frame is still arriving. The client
-   * would otherwise take a busy node or a slow uplink for a dead connection, and send its requests again on a new one.
+   * would otherwise take a busy node or a slow uplink for a dead connection, and send its requests again on a new one. An older client resends on
+   * the same connection, and only its closing of a silent connection ends that backlog.
    */
   sendKeepalive(before: number, isReceiving: boolean = false): void {
-    const isAwaited = isReceiving ? this.#caller !== null : !this.#budget.idle
+    const isAwaited = isReceiving ? this.#protocol >= PROTOCOL_UPLOAD_KEEPALIVES : !this.#budget.idle
     if (isAwaited && this.#outbox.lastSentAt <= before) this.#outbox.sendReplies([])
   }
 
@@ -306,6 +310,7 @@ export class ClientConnection {
     if ((hello.features & FEATURE_PACKED_MAPS) !== 0) this.#slotForm = 'packed'
     if ((hello.features & FEATURE_SLOT_MOVES) !== 0) this.#hints = new SlotHints(this.#deps.service)
     this.#features = hello.features
+    this.#protocol = protocol
     this.#refusals.readsReasons = (hello.features & FEATURE_OVERLOAD_REASONS) !== 0
     this.#watches.readsLongKeys = (hello.features & FEATURE_LONG_KEYS) !== 0
     const features = NODE_FEATURES

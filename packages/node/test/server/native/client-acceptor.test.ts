@@ -100,27 +100,39 @@ it('a client that waits for a slow answer gets keep-alives, and their timer stop
   expect(time.armed()).toBe(atRest)
 })
 
-it('a client whose frame is still arriving gets a keep-alive every 200 ms, but none before its hello', async () => {
-  const time = new VirtualTime()
-  const heard: string[] = []
-  const send = (bytes: Uint8Array): void => void heard.push(decodeServerFrame(bytes).type)
-  const client = acceptorOf(time, null).accept({
-    remote: 'a client',
-    bufferedBytes: 0,
-    send,
-    close: () => {},
-  })
-  await time.run(300)
-  client.receiving?.()
-  client.frame(
-    encodeClientFrame({ type: 'hello', protocolMin: 1, protocolMax: 1, clusterId: null, features: 0 }),
-  )
-  for (let step = 0; step < 13; step += 1) {
-    await time.run(50)
+it.each([
+  [2, 3],
+  [1, 0],
+])(
+  'a client of version %i whose frame arrives for 650 ms gets %i keep-alives, and none before its hello',
+  async (version, keepalives) => {
+    const time = new VirtualTime()
+    const heard: string[] = []
+    const send = (bytes: Uint8Array): void => void heard.push(decodeServerFrame(bytes).type)
+    const client = acceptorOf(time, null).accept({
+      remote: 'a client',
+      bufferedBytes: 0,
+      send,
+      close: () => {},
+    })
+    await time.run(300)
     client.receiving?.()
-  }
-  expect(heard).toEqual(['welcome', 'replies', 'replies', 'replies'])
-})
+    client.frame(
+      encodeClientFrame({
+        type: 'hello',
+        protocolMin: 1,
+        protocolMax: version,
+        clusterId: null,
+        features: 0,
+      }),
+    )
+    for (let step = 0; step < 13; step += 1) {
+      await time.run(50)
+      client.receiving?.()
+    }
+    expect(heard).toEqual(['welcome', ...Array.from({ length: keepalives }, () => 'replies')])
+  },
+)
 
 it('the connection after the 10,000th is refused with its reason, and counted', async () => {
   const overloads = new OverloadCounts()

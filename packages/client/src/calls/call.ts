@@ -269,8 +269,8 @@ export interface Destination {
   readonly lastContactAt: number
   /** Returns the proof of ownership (grant) that the node sent along with a newly opened session, or null. */
   takeGrant(session: SessionId): SessionGrant | null
-  /** Ends a request that is no longer needed, and returns its calls. */
-  end(request: Request): readonly Call[]
+  /** Ends a request for which no call waits any more. */
+  abandon(request: Request): void
   /** Whether the node owes this client a frame, and even its keepalive is overdue. */
   isSilent(now: number): boolean
   /** Called when a call has waited for `attemptMs` in a request that was sent. Returns true if the call should try another node. */
@@ -397,10 +397,10 @@ export class Request implements Alarm<CallAlarm> {
       this.calls.splice(this.calls.indexOf(call), 1)
       this.draftBytes -= call.length
       this.commands -= call.commands
-      if (this.calls.length === 0) this.destination.end(this)
+      if (this.calls.length === 0) this.destination.abandon(this)
     } else {
       this.#waiting -= 1
-      if (this.state === 'sent' && this.#waiting === 0) this.destination.end(this)
+      if (this.state === 'sent' && this.#waiting === 0) this.destination.abandon(this)
     }
   }
 }

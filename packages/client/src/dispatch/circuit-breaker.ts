@@ -212,6 +212,8 @@ class ProbeCall extends Call {
 
   constructor(group: GroupId, key: Uint8Array, now: number, timeoutMs: number, outages: CircuitBreaker) {
     super('get', now, timeoutMs)
+    // The value may be too large for the link, and no probe would ever succeed.
+    this.isHeaderRead = true
     this.group = group
     this.key = key
     this.#outages = outages

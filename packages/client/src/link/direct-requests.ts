@@ -2,7 +2,8 @@
 import { type ClientReply, type ClientRequest, encodeClientFrame } from '@quorate/protocol'
 
 export interface DirectRequest {
-  build(requestId: number): ClientRequest
+  /** `features` are the node's feature bits. */
+  build(requestId: number, features: number): ClientRequest
   /** Called once, with null if the link has closed first. */
   answered(reply: ClientReply | null): void
 }
@@ -17,8 +18,8 @@ export class DirectRequests {
   readonly #wire: DirectWire
   /** The unanswered requests, by id. */
   readonly #pending = new Map<number, DirectRequest>()
-  /** The requests that wait for the handshake; null once it has completed. */
-  #unsent: ClientRequest[] | null = []
+  /** The node's feature bits; null until the handshake completes. */
+  #features: number | null = null
 
   constructor(wire: DirectWire) {
     this.#wire = wire
@@ -26,19 +27,14 @@ export class DirectRequests {
 
   /** Sends the requests in one frame, as soon as the link is ready. */
   submit(requests: readonly DirectRequest[]): void {
-    const built = requests.map((request) => {
-      const requestId = this.#wire.nextRequestId()
-      this.#pending.set(requestId, request)
-      return request.build(requestId)
-    })
-    if (this.#unsent === null) this.#send(built)
-    else this.#unsent.push(...built)
+    const numbered = requests.map((request) => [this.#wire.nextRequestId(), request] as const)
+    for (const [requestId, request] of numbered) this.#pending.set(requestId, request)
+    if (this.#features !== null) this.#send(numbered, this.#features)
   }
 
-  welcomed(): void {
-    const unsent = this.#unsent ?? []
-    this.#unsent = null
-    if (unsent.length > 0) this.#send(unsent)
+  welcomed(features: number): void {
+    if (this.#features === null && this.#pending.size > 0) this.#send([...this.#pending], features)
+    this.#features = features
   }
 
   /** Ignores the reply unless it belongs to one of these requests. */
@@ -54,7 +50,8 @@ export class DirectRequests {
     for (const request of requests) request.answered(null)
   }
 
-  #send(requests: readonly ClientRequest[]): void {
+  #send(numbered: readonly (readonly [number, DirectRequest])[], features: number): void {
+    const requests = numbered.map(([requestId, request]) => request.build(requestId, features))
     this.#wire.send(encodeClientFrame({ type: 'requests', mapEpoch: this.#wire.mapEpoch(), requests }))
   }
 }

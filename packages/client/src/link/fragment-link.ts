@@ -22,6 +22,10 @@ export class FragmentLink {
     this.#sender = new FragmentSender({ frameType, fragmentBytes: FRAGMENT_BYTES, connection, timers })
   }
 
+  get isReceiving(): boolean {
+    return this.#receiver.isReceiving
+  }
+
   /** Stops as soon as the request is over: the node may refuse it after the first fragment, and the caller may then reuse the body. */
   send(request: Request, head: Uint8Array, body: Uint8Array): void {
     this.#sender.add({ head, payload: body, isAbandoned: () => request.state === 'over' })

@@ -1,6 +1,12 @@
 // Asks other nodes who leads the shards for which calls, locks or watches wait at a silent node (docs/internals/sessions.md, "A silent
 // leader"). The search moves and closes nothing until another node has itself answered as the leader.
-import { type ClientReply, type ClientRequest, encodeSection, type GroupId } from '@quorate/protocol'
+import {
+  type ClientReply,
+  type ClientRequest,
+  encodeSection,
+  FEATURE_HEADER_READS,
+  type GroupId,
+} from '@quorate/protocol'
 import type { Clock, Random } from '@quorate/runtime'
 import type { Call, Request } from '../calls/call.ts'
 import { isStaleRead } from '../calls/operation-body.ts'
@@ -141,7 +147,7 @@ export class LeaderSearch {
       if (followsHint && leader !== null && leader !== silent.address && !asked.has(leader))
         this.#links.probe(leader, [this.#ask(leader, probe, false)])
     }
-    return { build: (requestId) => requestOf(probe, requestId), answered }
+    return { build: (requestId, features) => requestOf(probe, requestId, features), answered }
   }
 
   #found({ group, silent, lastContactAt }: Probe, leader: string): void {
@@ -174,8 +180,10 @@ export class LeaderSearch {
 const keyFor = (call: Call): Uint8Array | null => (call.kind === 'read' ? probeKeyOf(call) : null)
 
 /** Neither request changes anything: a leader refuses a session whose deadline has passed, before it appends it. */
-function requestOf({ group, key }: Probe, requestId: number): ClientRequest {
-  if (key !== null) return { type: 'read', requestId, section: { group, keys: [key] } }
+function requestOf({ group, key }: Probe, requestId: number, features: number): ClientRequest {
+  // The key's value may be what has made the link slow.
+  const header = (features & FEATURE_HEADER_READS) === 0 ? {} : { isHeaderRead: true as const }
+  if (key !== null) return { type: 'read', requestId, section: { group, keys: [key] }, ...header }
   const section = encodeSection({ kind: 'openSession', group, notAfter: 0 })
   return { type: 'write', requestId, group, section }
 }

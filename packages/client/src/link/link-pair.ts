@@ -7,13 +7,13 @@ import type { NodeLink, StandbyOwner } from './node-link.ts'
 export class LinkPair implements StandbyOwner {
   /** The link that takes new work. Null between the end of one link and the next dial. */
   current: NodeLink | null = null
-  readonly #dial: (owner: StandbyOwner, roundTripMs?: number) => NodeLink
+  readonly #dial: (owner: LinkPair, roundTripMs?: number) => NodeLink
   /** Invariant: there is a standby only while `current` is paused. */
   #standby: NodeLink | null = null
   /** The links that are out of service, and may still have something to hand over to the next one. */
   #retired: NodeLink[] = []
 
-  constructor(dial: (owner: StandbyOwner, roundTripMs?: number) => NodeLink) {
+  constructor(dial: (owner: LinkPair, roundTripMs?: number) => NodeLink) {
     this.#dial = dial
   }
 
@@ -31,12 +31,15 @@ export class LinkPair implements StandbyOwner {
     this.#standby = this.#dial(this, link.silence.roundTripMs)
   }
 
-  resumed(): void {
-    this.#takeStandby()?.close('CLOSED', 'the earlier connection works')
+  resumed(link: NodeLink): void {
+    const dial = this.#takeStandby() ?? this.current
+    this.current = link
+    this.#retired = this.#retired.filter((other) => other !== link)
+    if (dial !== link) dial?.close('CANNOT_CONNECT', 'the earlier connection works')
   }
 
   handshakeEnded(link: NodeLink): void {
-    if (link === this.#standby) this.current?.drain(link.isReady)
+    if (link === this.#standby) this.current?.suspend(link.isReady)
   }
 
   /** Puts the standby in the place of a link that takes no new work. Returns false if that link was not in service. */

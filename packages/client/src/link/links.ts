@@ -53,7 +53,6 @@ export class Links implements LinkEvents<NodeLink> {
   readonly #deps: LinksDeps & { readonly dialler: NodeDialler }
   readonly #replacement: ReplacementDetector
   readonly #search: LeaderSearch
-  /** By address, in the order in which their links entered service. */
   readonly #pairs = new Map<string, LinkPair>()
   /** The nodes that have denied access since the last successful handshake, each with the monotonic time in ms of its first denial. */
   readonly #refusedBy = new Map<string, number>()
@@ -107,13 +106,13 @@ export class Links implements LinkEvents<NodeLink> {
 
   /** Returns the link to a node, and connects if there is none. */
   to(address: string): NodeLink {
-    const link = this.#open(address)
+    const link = this.#pairOf(address).open()
     link.markNeeded()
     return link
   }
 
   probe(address: string, requests: readonly DirectRequest[]): void {
-    this.#open(address).direct.submit(requests)
+    this.#pairOf(address).open().direct.submit(requests)
   }
 
   isDialingForProbe(address: string): boolean {
@@ -121,20 +120,16 @@ export class Links implements LinkEvents<NodeLink> {
     return link?.state === 'opening' && !link.isNeeded
   }
 
-  #open(address: string): NodeLink {
+  #pairOf(address: string): LinkPair {
     const known = this.#pairs.get(address)
-    if (known !== undefined && known.current !== null) return known.current
+    if (known !== undefined) return known
     // The addresses of a cluster may change for years.
-    for (const [other, { isEmpty }] of this.#pairs)
-      if (isEmpty || other === address) this.#pairs.delete(other)
-    const pair =
-      known ??
-      new LinkPair(
-        (owner, roundTripMs = this.#fastestRoundTripMs()) =>
-          new NodeLink(address, this.#deps, this, owner, roundTripMs),
-      )
+    for (const [other, { isEmpty }] of this.#pairs) if (isEmpty) this.#pairs.delete(other)
+    const dial = (owner: LinkPair, roundTripMs: number = this.#fastestRoundTripMs()): NodeLink =>
+      new NodeLink(address, this.#deps, this, owner, roundTripMs)
+    const pair = new LinkPair(dial)
     this.#pairs.set(address, pair)
-    return pair.open()
+    return pair
   }
 
   /** Redirects the shard's lock requests at other nodes to its new leader. */
@@ -265,11 +260,7 @@ export class Links implements LinkEvents<NodeLink> {
 
   /** Removes the link. No events are emitted once the client itself is closed. */
   retired(link: NodeLink, failure: Failure | null, isUnresponsive: boolean): void {
-    const pair = this.#pairs.get(link.address)
-    if (pair?.retire(link) !== true) return
-    this.#pairs.delete(link.address)
-    this.#pairs.set(link.address, pair)
-    if (failure === null) return
+    if (this.#pairs.get(link.address)?.retire(link) !== true || failure === null) return
     this.lastFailure = failure
     this.#failures += 1
     if (failure.code === 'NOT_ALLOWED' && !this.#refusedBy.has(link.address))

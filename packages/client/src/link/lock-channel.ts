@@ -18,12 +18,17 @@ interface PendingLockRequest {
   readonly answered: (outcome: LockOutcome) => void
 }
 
+interface LockWire {
+  /** Sends a frame that the node has to answer. */
+  ask(frame: Uint8Array): void
+  ping(): void
+}
+
 export class LockChannel {
   /** When the last lock frame arrived from the node, in monotonic ms. */
   lastContactAt: number = Number.NEGATIVE_INFINITY
   readonly #runtime: ClientRuntime
-  /** Sends a frame that the node has to answer. */
-  readonly #ask: (frame: Uint8Array) => void
+  readonly #wire: LockWire
   /** Both maps are keyed by request number. `#open` has all requests that await an answer, and `#unsent` has the subset not yet sent. */
   readonly #open = new Map<number, PendingLockRequest>()
   readonly #unsent = new Map<number, LockRequest>()
@@ -32,9 +37,9 @@ export class LockChannel {
   #isFlushDue = false
   #pingTimer: Timer | null = null
 
-  constructor(runtime: ClientRuntime, ask: (frame: Uint8Array) => void) {
+  constructor(runtime: ClientRuntime, wire: LockWire) {
     this.#runtime = runtime
-    this.#ask = ask
+    this.#wire = wire
   }
 
   /** The shards of the requests that await an answer or their turn. */
@@ -73,6 +78,7 @@ export class LockChannel {
   closed(code: ErrorCode): void {
     this.#features = null
     this.#pingTimer?.cancel()
+    this.#pingTimer = null
     for (const number of Array.from(this.#open.keys()))
       this.#answer(number, { type: 'refused', code, leader: null })
   }
@@ -103,11 +109,8 @@ export class LockChannel {
       return
     }
     this.#schedulePing()
-    while (questions.length > 0) this.#send(questions.splice(0, limits.lockRequests))
-  }
-
-  #send(requests: readonly LockRequest[]): void {
-    this.#ask(encodeClientFrame({ type: 'locks', requests }))
+    while (questions.length > 0)
+      this.#wire.ask(encodeClientFrame({ type: 'locks', requests: questions.splice(0, limits.lockRequests) }))
   }
 
   /** A stalled leader cannot notify its waiters, so a ping makes it owe a frame. The pings also keep the connection from going idle. */
@@ -115,7 +118,7 @@ export class LockChannel {
     this.#pingTimer ??= this.#runtime.timers.after(LOCK_PING_MS, () => {
       this.#pingTimer = null
       if (this.#open.size === 0) return
-      this.#send([])
+      this.#wire.ping()
       this.#schedulePing()
     })
   }

@@ -7,6 +7,8 @@ import {
   type ServerFrame,
   type SessionGrant,
   type SessionId,
+  encodeClientFrame,
+  FEATURE_LOCKS,
   FEATURE_NEAR_CACHES,
   FEATURE_READ_CORRECTIONS,
   FEATURE_RELAXED_READS,
@@ -41,6 +43,7 @@ import type { ClientRuntime } from '../runtime.ts'
 import type { LogTime } from '../time/not-after.ts'
 import { STALL_THRESHOLD_MS } from '../time/stall-tolerant-timers.ts'
 import type { AttemptEvents } from './attempt-events.ts'
+import { BacklogDetector } from './backlog-detector.ts'
 import { DirectRequests } from './direct-requests.ts'
 import { FragmentLink } from './fragment-link.ts'
 import { claimFrames, Grants } from './grants.ts'
@@ -67,9 +70,9 @@ export interface NodeLinkDeps {
 
 /** The part of `LinkPair` that links report to. */
 export interface StandbyOwner {
-  /** The link may be dead, and needs a standby. */
+  /** The link may be dead or is blocked, and needs a standby. */
   paused(link: NodeLink): void
-  /** The link works after all. */
+  /** The link works after all, and no other link to the node has completed its handshake. */
   resumed(link: NodeLink): void
   /** The link's handshake has completed, failed or become overdue. */
   handshakeEnded(link: NodeLink): void
@@ -78,6 +81,10 @@ export interface StandbyOwner {
 const FRAGMENT = serverFrameTypes.fragment
 const UNANSWERED = 'the node did not answer in time'
 const SILENT: Retirement = { code: 'TIMEOUT', reason: 'the node stopped responding' }
+const BLOCKED: Retirement = {
+  code: 'TIMEOUT',
+  reason: 'the connection is too slow for the calls that have timed out on it',
+}
 
 export class NodeLink implements Destination {
   readonly address: string
@@ -102,11 +109,15 @@ export class NodeLink implements Destination {
   readonly #adminRequests = new PendingAdminRequests((frame) => this.#connection.send(frame))
   readonly #batcher = new RequestBatcher(this)
   readonly #grants = new Grants()
+  readonly #backlog = new BacklogDetector()
   readonly #near: NearLink | null
   /** Null until a large program needs fragments. */
   #fragments: FragmentLink | null = null
   /** The ids of the near cache leases that the link held when it retired, until the next link to the node releases them. */
   #formerHolders: number[] = []
+  /** The last request id when the link last left service. The near cache leases that these requests were granted may have been released. */
+  #retiredAtId = 0
+  #nodeName = ''
   supportsMoves = false
   /** When the node's last bytes arrived, in monotonic ms. */
   lastContactAt: number = Number.NEGATIVE_INFINITY
@@ -144,11 +155,14 @@ export class NodeLink implements Destination {
       hasPendingRequests: () => this.#pending.size > 0,
       hasWatches: () => !this.watches.isEmpty,
       uploadMs: () => this.#uploadMs(),
-      unresponsive: () => this.#pause(),
+      unresponsive: () => {
+        // Client tracking must learn now that it may miss changes, and not only after the standby's handshake.
+        if (this.#pause(SILENT)) this.watches.closed('TIMEOUT')
+      },
       silent: (silentMs) => links.silent(this, silentMs),
     })
-    this.locks = new LockChannel(runtime, (frame) => this.#ask(frame))
-    this.watches = new WatchLink(runtime.timers, {
+    this.locks = new LockChannel(runtime, { ask: (frame) => this.#ask(frame), ping: () => this.ping() })
+    this.watches = new WatchLink(runtime, {
       send: (frame) => this.#connection.send(frame),
       ask: (frame) => this.#ask(frame),
     })
@@ -157,6 +171,7 @@ export class NodeLink implements Destination {
       frame: (bytes) => this.#receive(bytes),
       receiving: () => {
         if (!this.#isOpening) this.#noteContact()
+        this.#checkService()
       },
       closed: (reason) => this.#closed(reason),
     })
@@ -187,7 +202,7 @@ export class NodeLink implements Destination {
 
   /** Whether the next link to the node has to take over from this one. */
   get needsSuccessor(): boolean {
-    return this.state === 'draining' || this.#formerHolders.length > 0
+    return this.state === 'suspended' || this.state === 'draining' || this.#formerHolders.length > 0
   }
 
   get isClosed(): boolean {
@@ -231,6 +246,12 @@ export class NodeLink implements Destination {
     this.#connection.send(frame)
   }
 
+  /** Asks for a frame that neither a shard nor fair queuing delays. An empty list of lock requests does that since 0.3.0. */
+  ping(): void {
+    if (this.#supports(FEATURE_LOCKS) && this.#backlog.tryPing(this.#runtime.clock.monotonicMs()))
+      this.#ask(encodeClientFrame({ type: 'locks', requests: [] }))
+  }
+
   takeGrant(session: SessionId): SessionGrant | null {
     return this.#grants.take(session)
   }
@@ -250,8 +271,13 @@ export class NodeLink implements Destination {
     if (this.#supports(FEATURE_NEAR_CACHES)) this.#near?.release(holders)
   }
 
-  /** Ends a request that has completed or was abandoned by all its calls, and returns its calls. */
-  end(request: Request): readonly Call[] {
+  abandon(request: Request): void {
+    if (request.state === 'sent') this.#backlog.abandoned(request)
+    this.#end(request)
+  }
+
+  /** Ends a request, and returns its calls. */
+  #end(request: Request): readonly Call[] {
     this.#pending.delete(request.id)
     this.#deadlines.cancel(request)
     this.#closeIfDrained()
@@ -265,6 +291,7 @@ export class NodeLink implements Destination {
   attemptTimedOut(call: Call, { group }: Request, now: number): boolean {
     const hasHeard = now - this.lastContactAt < call.attemptMs
     if (!hasHeard) this.silence.suspect()
+    this.#backlog.callWaited(call.attemptMs)
     // A call that left during the second dial would return behind newer calls.
     if (this.isSilent(now)) return !hasHeard && this.state !== 'paused'
     this.#links.slow(this, call, group)
@@ -292,22 +319,37 @@ export class NodeLink implements Destination {
     return Math.max(0, Math.min(bytes / UPLOAD_BYTES_PER_MS_MIN, maxMs))
   }
 
-  #pause(): void {
-    if (this.state !== 'ready') return
-    this.#become({ name: 'paused' })
+  /**
+   * When the oldest request or watch was sent whose bytes somebody waits for. A backlog behind those bytes is no reason to discard them, or
+   * a large value would never arrive beside calls with short timeouts.
+   */
+  #awaitedSince(): number {
+    const { waitingSince } = this.watches
+    for (const request of this.#pending.values())
+      if (!mayBlock(request)) return Math.min(request.sentAt, waitingSince)
+    return waitingSince
+  }
+
+  get #isBlocked(): boolean {
+    return 'why' in this.#state && this.#state.why === BLOCKED
+  }
+
+  /** Returns false unless the link was ready. */
+  #pause(why: Retirement): boolean {
+    if (this.state !== 'ready') return false
+    this.#become({ name: 'paused', why })
     this.#pair.paused(this)
-    // Client tracking must learn now that it may miss changes, and not only after the standby's handshake.
-    this.watches.closed('TIMEOUT')
+    return true
   }
 
   /**
    * Ends everything on a paused link except its calls, whose answers still count, because the connection may only be slow. The unsent calls
    * wait for `handOver` if the standby is ready.
    */
-  drain(isStandbyReady: boolean): void {
-    this.#retire('draining', SILENT, !isStandbyReady)
-    if (!isStandbyReady) this.#reportUnsent(this.#endQueued(), SILENT)
-    this.#closeIfDrained()
+  suspend(isStandbyReady: boolean): void {
+    const why = this.#isBlocked ? BLOCKED : SILENT
+    this.#retire('suspended', why, !isStandbyReady)
+    if (!isStandbyReady) this.#reportUnsent(this.#endQueued(), why)
   }
 
   takeFormerHolders(): readonly number[] {
@@ -316,13 +358,22 @@ export class NodeLink implements Destination {
 
   /** Sends the calls that have no prospect here to the new link to the node. */
   handOver(): void {
-    const isSilent = this.isSilent(this.#runtime.clock.monotonicMs())
-    for (const request of this.requests.filter(({ state }) => isSilent || state === 'queued'))
-      for (const call of Array.from(request.calls)) this.#calls.superseded(call, request, 'TIMEOUT')
+    if (this.state === 'suspended') this.#retire('draining', SILENT, false)
+    const isBlocked = this.#isBlocked
+    const takesAll = isBlocked || this.isSilent(this.#runtime.clock.monotonicMs())
+    for (const request of this.requests.filter(({ state }) => takesAll || state === 'queued')) {
+      // No answer will come through a blocked connection, so nothing is left to drain.
+      const calls = isBlocked && request.state === 'sent' ? this.#end(request) : Array.from(request.calls)
+      for (const call of calls) this.#calls.superseded(call, request, 'TIMEOUT')
+    }
+    this.#closeIfDrained()
   }
 
+  /** A mere close would let the backlog compete with the successor for the bandwidth. */
   #closeIfDrained(): void {
-    if (this.state === 'draining' && this.#pending.size === 0) this.close(SILENT.code, SILENT.reason)
+    if (this.state !== 'draining' || this.#pending.size > 0) return
+    this.close(SILENT.code, SILENT.reason)
+    this.#connection.abort?.(SILENT.reason)
   }
 
   close(code: ErrorCode, reason: string, isUnresponsive: boolean = this.state === 'overdue'): void {
@@ -339,13 +390,19 @@ export class NodeLink implements Destination {
   }
 
   /** Enters a state that takes no new work. The first such step ends all work but the calls, and its reason holds. Returns that reason. */
-  #retire(name: 'draining' | 'closing' | 'closed', given: Retirement, isUnresponsive: boolean): Retirement {
+  #retire(
+    name: Extract<LinkState, { why: Retirement }>['name'],
+    given: Retirement,
+    isUnresponsive: boolean,
+  ): Retirement {
     const { isNeeded } = this
     const before = this.#state
-    const why = 'why' in before ? before.why : given
+    const wasRetired = 'why' in before && before.name !== 'paused'
+    const why = wasRetired ? before.why : given
     this.#become({ name, why })
-    if ('why' in before) return why
+    if (wasRetired) return why
     const { code, reason } = why
+    this.#retiredAtId = this.#lastRequestId
     this.#formerHolders = this.#near?.close() ?? []
     this.release(this.#formerHolders)
     const message = `${this.address}: ${reason}`
@@ -380,11 +437,20 @@ export class NodeLink implements Destination {
   #noteContact(): void {
     const now = (this.lastContactAt = this.#readAt = this.#runtime.clock.monotonicMs())
     this.silence.received(now)
-    if (this.state !== 'paused') return
+  }
+
+  /** Decides whether a link whose node has just spoken is fit for service. */
+  #checkService(): void {
+    if (!this.isReady && this.state !== 'suspended') return
+    if (this.#backlog.needsPing) this.ping()
+    const isLate = this.#backlog.isLate(this.lastContactAt, this.silence.roundTripMs)
+    if (isLate && this.#backlog.beginsBefore(this.#awaitedSince())) this.#pause(BLOCKED)
+    if (this.state === 'ready' || (isLate && this.#isBlocked)) return
+    const wasSuspended = this.state === 'suspended'
     this.#become({ name: 'ready' })
     this.#pair.resumed(this)
-    this.#deadlines.failAborted(this.#batcher.requests)
-    this.#armFlush(now)
+    if (wasSuspended) this.#beginService()
+    else this.#sendQueued()
   }
 
   #receive(bytes: Uint8Array): void {
@@ -398,6 +464,7 @@ export class NodeLink implements Destination {
       const code = error instanceof QuorateError ? error.code : 'BAD_FRAME'
       this.close(code, messageOf(error))
     }
+    this.#checkService()
   }
 
   #fragmentLink(): FragmentLink {
@@ -416,7 +483,8 @@ export class NodeLink implements Destination {
         this.#confirmsUploads = frame.protocol >= PROTOCOL_UPLOAD_KEEPALIVES
         this.supportsMoves = (frame.features & FEATURE_SLOT_MOVES) !== 0
         this.#links.map(frame.map)
-        return this.#welcomed(frame.features, frame.node)
+        this.#nodeName = frame.node
+        return this.#welcomed()
       case 'unwelcome':
         return this.close(frame.code, frame.message)
       case 'map':
@@ -430,6 +498,7 @@ export class NodeLink implements Destination {
         // the node learned of this client's token late.
         return this.#grants.add(frame.grants.filter((grant) => !this.#links.granted(grant)))
       case 'locks':
+        if (frame.answers.length === 0) this.#backlog.pong(this.#fragments?.isReceiving === true)
         return this.locks.receive(frame.answers)
       case 'status':
       case 'operated':
@@ -452,16 +521,25 @@ export class NodeLink implements Destination {
     }
   }
 
-  #welcomed(features: number, nodeName: string): void {
+  #welcomed(): void {
     if (!this.#isOpening) return
     this.#welcomeTimer.cancel()
     this.#become({ name: 'ready' })
     this.#pair.handshakeEnded(this)
-    this.#adminRequests.welcomed(features, `${this.address}: ${nodeName}`)
+    this.#beginService()
+  }
+
+  #beginService(): void {
+    const features = this.#features
+    this.#adminRequests.welcomed(features, `${this.address}: ${this.#nodeName}`)
     this.locks.welcomed(features)
     this.watches.welcomed(features)
-    this.#links.welcomed(this, nodeName)
-    this.direct.welcomed()
+    this.#links.welcomed(this, this.#nodeName)
+    this.direct.welcomed(features)
+    this.#sendQueued()
+  }
+
+  #sendQueued(): void {
     this.#deadlines.failAborted(this.#batcher.requests)
     this.#armFlush(this.#runtime.clock.monotonicMs())
   }
@@ -525,7 +603,7 @@ export class NodeLink implements Destination {
       request.isMarked = request.settles && this.supportsMoves
       request.markSent(this.#lastRequestId, now, mapEpoch)
       const call = request.calls[0]
-      this.silence.sent(now, call instanceof ProgramCall && call.program.mayBlock === true)
+      this.silence.sent(now, mayBlock(request))
       this.#pending.set(request.id, request)
       if (!(call instanceof ProgramCall) || !call.needsFragments) continue
       const head = frameOf([request], mapEpoch, this.#topology, this.#features)
@@ -542,7 +620,7 @@ export class NodeLink implements Destination {
   readonly #keepIfSupported = (request: Request): boolean => {
     const unsupported = unsupportedBy(this.#features, request)
     if (unsupported === null) return true
-    for (const call of this.end(request))
+    for (const call of this.#end(request))
       this.#calls.unsent(call, request, unsupported.code, unsupported.message)
     return false
   }
@@ -553,12 +631,15 @@ export class NodeLink implements Destination {
    */
   #reply(reply: ClientReply): void {
     const request = this.#pending.get(reply.requestId)
-    if (request === undefined) return this.direct.receive(reply)
+    if (request === undefined) {
+      this.#backlog.answered(reply.requestId)
+      return this.direct.receive(reply)
+    }
     const { sentAt } = request
     if (reply.type !== 'answers') {
       const leaderTime = reply.type === 'refused' ? reply.leaderTime : undefined
       const time = leaderTime === undefined ? null : { leaderTime, sentAt, receivedAt: this.lastContactAt }
-      for (const call of this.end(request)) {
+      for (const call of this.#end(request)) {
         if (!call.awaits(request)) continue
         if (reply.type === 'refused') this.#calls.refused(call, request, reply, reply.leader, time)
         else this.#calls.indeterminate(call, request, reply.code, reply.leader)
@@ -568,12 +649,11 @@ export class NodeLink implements Destination {
     const stale = isStaleRead(request.how)
     const fault = validateReply(reply, request, stale)
     if (fault !== null) throw new QuorateError('BAD_FRAME', 'unknown', fault)
-    const calls = this.end(request)
+    const calls = this.#end(request)
     const time: LogTime = { leaderTime: reply.leaderTime, sentAt, receivedAt: this.lastContactAt }
     if (stale) this.#calls.staleReadReplied(this.address, this.lastContactAt - sentAt)
     else this.#calls.leaderReplied(request, time)
-    // Ignore a near cache lease granted on a closing link, because its invalidations would never be read.
-    const near = this.isReady ? this.#near : null
+    const near = request.id > this.#retiredAtId ? this.#near : null
     const nearLease = near?.granted(reply, request) ?? null
     let index = -1
     for (const call of calls) {
@@ -592,7 +672,7 @@ export class NodeLink implements Destination {
 
   /** Ends the unsent requests, and returns each with its calls. */
   #endQueued(): readonly (readonly [Request, readonly Call[]])[] {
-    return this.#batcher.take().map((request) => [request, this.end(request)] as const)
+    return this.#batcher.take().map((request) => [request, this.#end(request)] as const)
   }
 
   #reportUnsent(
@@ -608,7 +688,7 @@ export class NodeLink implements Destination {
     this.#stop()
     const why = this.#retire('closed', { code: 'CANNOT_CONNECT', reason: given }, this.state === 'overdue')
     // End all requests before reporting any, because a notified call may start its next attempt synchronously.
-    const sent = [...this.#pending.values()].map((request) => [request, this.end(request)] as const)
+    const sent = [...this.#pending.values()].map((request) => [request, this.#end(request)] as const)
     const queued = this.#endQueued()
     for (const [request, calls] of sent)
       for (const call of calls)
@@ -616,3 +696,6 @@ export class NodeLink implements Destination {
     this.#reportUnsent(queued, why)
   }
 }
+
+const mayBlock = ({ calls: [call] }: Request): boolean =>
+  call instanceof ProgramCall && call.program.mayBlock === true

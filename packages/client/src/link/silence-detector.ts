@@ -44,8 +44,8 @@ export class SilenceDetector {
   #watchedAt: number = Number.POSITIVE_INFINITY
   #hasSentSinceFrame = true
   #isOpening = true
-  /** Whether a caller has run short of time since the node's last bytes. */
-  #isSuspected = false
+  /** From when a shorter silence suffices, because a caller has run short of time since the node's last bytes; else Infinity. */
+  #suspectedAt = Number.POSITIVE_INFINITY
   /** Invariant: it is due within `OVERDUE_MS_MIN` unless the node is silent already, so a new request never has to move it. */
   #timer: Timer | null = null
   #isStopped = false
@@ -71,8 +71,8 @@ export class SilenceDetector {
     const waitedMs = now - this.#askedAt
     if (this.#isOpening) this.roundTripMs = Math.min(waitedMs / HANDSHAKE_ROUND_TRIPS, KEEPALIVE_OVERDUE_MS)
     else if (waitedMs >= 0) this.roundTripMs += SMOOTHING * (this.#limited(waitedMs) - this.roundTripMs)
-    this.#isOpening = this.#hasSentSinceFrame = this.#isSuspected = false
-    this.#askedAt = Number.POSITIVE_INFINITY
+    this.#isOpening = this.#hasSentSinceFrame = false
+    this.#askedAt = this.#suspectedAt = Number.POSITIVE_INFINITY
     this.#quietSince = now
     this.#watchedAt = this.#owner.hasWatches() ? now : Number.POSITIVE_INFINITY
   }
@@ -84,11 +84,12 @@ export class SilenceDetector {
 
   /**
    * Shortens the silence after which the link counts as unresponsive. Without a caller that is short of time, every client of a node would
-   * dial again after each pause of half a second.
+   * dial again after each pause of half a second. With `hasPinged`, the node first gets the time to answer that ping.
    */
-  suspect(): void {
-    this.#isSuspected = true
-    if (this.isSilent(this.#runtime.clock.monotonicMs())) this.#owner.unresponsive()
+  suspect(hasPinged: boolean = false): void {
+    const now = this.#runtime.clock.monotonicMs()
+    this.#suspectedAt = Math.min(this.#suspectedAt, hasPinged ? now + this.#overdueAfterMs() : now)
+    if (this.#suspectedAt <= now && this.isSilent(now)) this.#owner.unresponsive()
   }
 
   stop(): void {
@@ -139,7 +140,8 @@ export class SilenceDetector {
   }
 
   #checkSilence(now: number): void {
-    const leftMs = this.#silentUntil(this.#isSuspected ? KEEPALIVE_OVERDUE_MS : SILENCE_MS_MAX) - now
+    const suspectedAt = Math.max(this.#suspectedAt, this.#silentUntil(KEEPALIVE_OVERDUE_MS))
+    const leftMs = Math.min(suspectedAt, this.#silentUntil(SILENCE_MS_MAX)) - now
     const isAwaited = this.#owner.silent(now - this.#quietSince) || this.#isOpening
     if (leftMs <= 0) this.#owner.unresponsive()
     // The jitter keeps the clients of one leader from asking together.

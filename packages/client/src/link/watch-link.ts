@@ -37,23 +37,33 @@ interface OpenStream {
   readonly spec: StreamSpec
   readonly listener: StreamListener
   hasBegun: boolean
+  /** When the stream was opened, in monotonic ms; Infinity once it has had changes or progress. */
+  waitingSince: number
 }
 
 export class WatchLink {
-  readonly #timers: ClientRuntime['timers']
+  readonly #runtime: ClientRuntime
   readonly #owner: WatchLinkOwner
   readonly #streams = new Map<number, OpenStream>()
   #lastStream = 0
   /** The node's feature bits; null while the connection is not ready. */
   #features: number | null = null
 
-  constructor(timers: ClientRuntime['timers'], owner: WatchLinkOwner) {
-    this.#timers = timers
+  constructor(runtime: ClientRuntime, owner: WatchLinkOwner) {
+    this.#runtime = runtime
     this.#owner = owner
   }
 
   get isEmpty(): boolean {
     return this.#streams.size === 0
+  }
+
+  /** When the oldest stream was opened that has not advanced on this connection, in monotonic ms; else Infinity. */
+  get waitingSince(): number {
+    return (
+      [...this.#streams.values()].find(({ waitingSince }) => waitingSince < Infinity)?.waitingSince ??
+      Infinity
+    )
   }
 
   get specs(): StreamSpec[] {
@@ -67,7 +77,12 @@ export class WatchLink {
   open(spec: StreamSpec, listener: StreamListener): () => void {
     this.#lastStream += 1
     const stream = this.#lastStream
-    this.#streams.set(stream, { spec, listener, hasBegun: false })
+    this.#streams.set(stream, {
+      spec,
+      listener,
+      hasBegun: false,
+      waitingSince: this.#runtime.clock.monotonicMs(),
+    })
     if (this.#features !== null) this.#sendWatch(stream, spec)
     return () => void this.#unwatch(stream)
   }
@@ -88,6 +103,7 @@ export class WatchLink {
     if (notice.type === 'ended') return this.#take(notice.stream)?.listener.ended(notice.why, notice.leader)
     const opened = this.#streams.get(notice.stream)
     if (opened === undefined) return
+    if (notice.type === 'changes') opened.waitingSince = Infinity
     if (notice.type === 'changes') return opened.listener.changes(notice)
     opened.hasBegun = true
     opened.listener.begun(notice.head, notice.served)
@@ -106,7 +122,7 @@ export class WatchLink {
   #sendWatch(stream: number, spec: StreamSpec): void {
     if (!this.#supports(spec)) {
       // Defer the callback, because the listener must not be called before `open` has returned.
-      this.#timers.endOfTurn(() => this.#take(stream)?.listener.ended('MIXED_VERSIONS', null))
+      this.#runtime.timers.endOfTurn(() => this.#take(stream)?.listener.ended('MIXED_VERSIONS', null))
       return
     }
     // An older node sends the values too, which the watch ignores.
@@ -125,9 +141,11 @@ export class WatchLink {
 
   #progress(shards: readonly (WatchProgress & { readonly group: GroupId })[]): void {
     const byGroup = new Map(shards.map((shard) => [shard.group, shard]))
-    for (const { spec, listener, hasBegun } of this.#streams.values()) {
-      const upTo = byGroup.get(spec.group)
-      if (hasBegun && upTo !== undefined) listener.progress(upTo)
+    for (const stream of this.#streams.values()) {
+      const upTo = byGroup.get(stream.spec.group)
+      if (!stream.hasBegun || upTo === undefined) continue
+      stream.waitingSince = Infinity
+      stream.listener.progress(upTo)
     }
   }
 

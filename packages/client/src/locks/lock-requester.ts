@@ -117,10 +117,20 @@ export class LockRequester {
       if (attempt.link.locks.lastContactAt > since && rounds > 1)
         return this.#await(attempt, runtime.clock.monotonicMs(), rounds - 1)
       this.lastFailure = { code: 'TIMEOUT', message: `${attempt.address} did not answer in time` }
-      if (attempt.link.lastContactAt <= since) attempt.link.silence.suspect()
+      if (attempt.link.lastContactAt <= since) this.#suspect(attempt.link)
       topology.avoid(attempt.group, attempt.address)
       this.send()
     })
+  }
+
+  /**
+   * A node sends no keepalives while it syncs the grant or the release of a lock, so only a ping tells a slow disk from a dead connection.
+   * A renewal needs no sync, and has no time for a ping.
+   */
+  #suspect(link: NodeLink): void {
+    const needsPing = this.#owner.buildRequest().type !== 'renew'
+    if (needsPing) link.ping()
+    link.silence.suspect(needsPing)
   }
 
   #answered(attempt: Attempt, outcome: LockOutcome): void {

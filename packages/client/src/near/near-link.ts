@@ -135,6 +135,7 @@ export class NearLink {
     const holders = [...this.#nearLeases.keys()]
     for (const nearLease of this.#nearLeases.values()) this.#end(nearLease)
     this.#timer?.cancel()
+    this.#timer = null
     return holders
   }
 

@@ -79,6 +79,11 @@ export class EndpointFallback implements Connection {
     last.close()
   }
 
+  abort(reason: string): void {
+    this.close()
+    this.#chosen?.abort?.(reason)
+  }
+
   #dialEndpoints(): void {
     for (const endpoint of this.#untried) this.#dial(endpoint)
     this.#untried = []

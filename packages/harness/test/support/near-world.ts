@@ -23,11 +23,11 @@ export class NearWorld {
   readonly cluster: SimulatedCluster
   #programs = 0
 
-  private constructor({ seed = 1, shards = 1, maxBytes = 0 }) {
+  private constructor({ seed = 1, nodes = 3, shards = 1, maxBytes = 0 }) {
     this.world = new World(seed, new Trace(), (host) => host.startsWith('n'))
     const settings = { ...smallSegments, balanceLeadersMs: 0 }
     this.cluster = new SimulatedCluster(this.world, {
-      nodes: 3,
+      nodes,
       spares: 0,
       shards,
       settings,
@@ -37,7 +37,7 @@ export class NearWorld {
   }
 
   static async start(
-    options: { seed?: number; shards?: number; maxBytes?: number } = {},
+    options: { seed?: number; nodes?: number; shards?: number; maxBytes?: number } = {},
   ): Promise<NearWorld> {
     const near = new NearWorld(options)
     for (const { name } of near.cluster.machines) near.cluster.startNode(name)
@@ -50,11 +50,16 @@ export class NearWorld {
     return this.program({ nearCacheBytes: 1_000_000, consistency: 'lease', ...options })
   }
 
+  /** The host of the program that will start next. */
+  get nextProgram(): string {
+    return `c${this.#programs + 1}`
+  }
+
   /** Pass `open` to use the client of a release. */
   async program(options: ConnectOptions = {}, open: typeof connect = connect): Promise<Program> {
     const { world, cluster } = this
+    const name = this.nextProgram
     this.#programs += 1
-    const name = `c${this.#programs}`
     const process = new SimulatedProcess(name, world.time)
     const network = createProcessNetwork(process, world.hub.networkFor(name), world)
     const runtime = {

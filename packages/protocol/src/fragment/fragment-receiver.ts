@@ -34,6 +34,11 @@ export class FragmentReceiver<Head> {
     this.#begin = begin
   }
 
+  /** Whether a payload has begun to arrive, and is not complete. */
+  get isReceiving(): boolean {
+    return this.#incoming !== null
+  }
+
   /** @throws BadFrameError for a fragment that no correct sender would send, even over a link that loses or repeats frames */
   receive(frame: Uint8Array): FragmentOutcome<Head> {
     const { transfer, totalBytes, offset, head, bytes } = decodeFragment(frame, this.#totalBytesMax)

@@ -1,0 +1,213 @@
+// Scripted cases of rule 56, with real clients and nodes in virtual time. `link-recovery.test.ts` has the property.
+import { clientFrameTypes, decodeClientFrame } from '@quorate/protocol'
+import { expect, test } from 'vitest'
+import { NearWorld } from '../support/near-world.ts'
+import { releasedConnect } from '../support/released-client.ts'
+import { behindSlowLink, kBPerSecond } from '../support/slow-link.ts'
+
+const bytes = (length: number) => new Uint8Array(length)
+const isOk = (call: Promise<unknown>) =>
+  call.then(
+    () => true,
+    () => false,
+  )
+
+/** Starts one node, and a client whose link carries `rate` kB/s each way. `nearby` has a fast link. */
+async function start(
+  rate: number,
+  ...given: [Parameters<typeof behindSlowLink>[1]?, Parameters<typeof behindSlowLink>[2]?]
+) {
+  const near = await NearWorld.start({ nodes: 1 })
+  const { cache: nearby } = await near.program()
+  const slow = await behindSlowLink(near, ...given)
+  await near.wait(slow.cache.set('small', 1))
+  slow.link.limit({ up: kBPerSecond(rate), down: kBPerSecond(rate) }, 2)
+  slow.link.dials = 0
+  /** Starts a small read with a short timeout every 100 ms, until the promise has settled. */
+  const besideImpatientReads = async <T>(promise: Promise<T>): Promise<T> => {
+    const call = { isSettled: false }
+    void isOk(promise).then(() => (call.isSettled = true))
+    for (let reads = 0; reads < 200 && !call.isSettled; reads += 1) {
+      void isOk(slow.cache.get('small', { timeout: 300 }))
+      await near.pass(100)
+    }
+    return near.world.time.until(promise, 1)
+  }
+  return { ...slow, near, nearby, besideImpatientReads }
+}
+
+test.each(['set', 'get'])('the first small read after a burst of %s has timed out succeeds', async (kind) => {
+  const { near, nearby, cache, link } = await start(100, { timeout: 2_000 })
+  await near.wait(nearby.set('page', bytes(50_000)))
+  const call = () => isOk(kind === 'set' ? cache.set('page', bytes(50_000)) : cache.get('page'))
+  expect(await near.wait(Promise.all(Array.from({ length: 60 }, call)))).toContain(false)
+  expect(await near.wait(cache.get('small'))).toBe(1)
+  expect(link.reconnects).toEqual([expect.stringContaining('too slow for the calls that have timed out')])
+  // The old connection does not compete with the new one.
+  const before = link.carriedBytes()
+  await near.pass(1_000)
+  expect(link.carriedBytes() - before).toBeLessThan(1_000)
+})
+
+test('a write that waits behind the bytes of ended calls moves to the new connection, and is applied once', async () => {
+  const { near, nearby, cache } = await start(100)
+  void isOk(cache.set('page', bytes(900_000), { timeout: 500 }))
+  await near.pass(100)
+  expect(await near.wait(cache.incr('n', 1, { timeout: 3_000 }))).toBe(1)
+  await near.pass(10_000)
+  expect(await near.wait(nearby.get('n'))).toBe(1)
+})
+
+test('patient writes between those that have ended do not keep a blocked connection', async () => {
+  const { near, cache } = await start(100)
+  const writes = []
+  for (let count = 0; count < 200; count += 1) {
+    const isPatient = count % 10 === 9
+    const write = cache.set('page', bytes(isPatient ? 10 : 5_000), { timeout: isPatient ? 30_000 : 500 })
+    writes.push(isPatient ? write : isOk(write))
+    await near.pass(1)
+  }
+  await near.pass(500)
+  expect(await near.wait(cache.get('small', { timeout: 3_000 }))).toBe(1)
+  await near.wait(Promise.all(writes))
+})
+
+test('an idle client stops downloading a large value whose read has timed out, although pings overtake its fragments', async () => {
+  const { near, nearby, cache, link } = await start(1_500)
+  await near.wait(nearby.set('large', bytes(12_000_000), { timeout: 30_000 }))
+  expect(await near.wait(isOk(cache.get('large', { timeout: 500 })))).toBe(false)
+  await near.pass(10_000)
+  expect(link.carriedBytes()).toBeLessThan(8_000_000)
+})
+
+test.each(['set', 'get'])(
+  'a patient %s keeps its connection beside reads that time out behind it',
+  async (kind) => {
+    const { near, nearby, cache, link, besideImpatientReads } = await start(100, { timeout: 20_000 })
+    await near.wait(nearby.set('page', bytes(500_000)))
+    await besideImpatientReads(kind === 'set' ? cache.set('page', bytes(500_000)) : cache.get('page'))
+    expect([link.reconnects, link.carriedBytes() < 550_000]).toEqual([[], true])
+    expect(link.dials).toBeLessThanOrEqual(1)
+  },
+)
+
+test('a watch gets a large change beside reads that time out behind it', async () => {
+  const { near, nearby, cache, besideImpatientReads } = await start(100)
+  const watch = cache.watch({ key: 'page' })
+  await near.wait(watch.ready)
+  await near.wait(nearby.set('page', bytes(500_000)))
+  expect((await besideImpatientReads(watch.next())).value).toMatchObject({ type: 'set', key: 'page' })
+})
+
+test('calls that time out at a slow disk cause no dial, and a few pings', async () => {
+  const { near, cache, link } = await start(1_000, { timeout: 600 })
+  let pings = 0
+  near.world.frameArrived = (from, _, frame) =>
+    void (from === 'c2' && frame[0] === clientFrameTypes.locks && (pings += 1))
+  near.leader().setDiskLatency(4_000, 4_000, 1)
+  for (let count = 0; count < 6; count += 1) expect(await near.wait(isOk(cache.set('small', 2)))).toBe(false)
+  expect(link.dials).toBe(0)
+  expect(pings).toBeGreaterThan(0)
+  expect(pings).toBeLessThan(20)
+})
+
+test('with syncs of 700 ms, turns at a lock cause no dial', async () => {
+  const { near, nearby, cache, link } = await start(1_000, { timeout: 30_000 })
+  near.leader().setDiskLatency(700, 700, 1)
+  const turns = [cache, nearby, cache, nearby, cache, cache].map((client) => client.lock('job', () => 1))
+  await near.wait(Promise.all(turns))
+  expect(link.dials).toBe(0)
+})
+
+test('the renewal of a lock replaces a dead connection after half a second, without waiting for a ping', async () => {
+  const { near, cache, link } = await start(1_000)
+  await near.wait(cache.lock('job', { ttl: 6_000 }))
+  link.down.stall('open')
+  const before = link.carriedBytes()
+  await near.until(() => link.carriedBytes() > before)
+  const renewedAt = near.world.time.nowMs
+  await near.until(() => link.dials > 0)
+  expect(near.world.time.nowMs - renewedAt).toBeLessThan(600)
+})
+
+test('the probes of an outage and of a silent leader read no value', async () => {
+  const near = await NearWorld.start()
+  const { cache, link } = await behindSlowLink(near, { timeout: 1_000 })
+  await near.wait(cache.set('page', bytes(500_000)))
+  const reads: [string, boolean][] = []
+  near.world.frameArrived = (from, to, frame) => {
+    const sent = from === 'c1' ? decodeClientFrame(frame) : null
+    for (const request of sent?.type === 'requests' ? sent.requests : [])
+      if (request.type === 'read') reads.push([to, request.isHeaderRead === true])
+  }
+  link.limit({ up: kBPerSecond(100), down: kBPerSecond(100) })
+  link.down.stall('open')
+  near.world.process.timers.after(400, () => link.down.stall('none'))
+  expect(await near.wait(isOk(cache.get('page')))).toBe(false)
+  await near.pass(10_000)
+  const leader = near.leader().name
+  expect(reads.filter(([, isHeaderRead]) => !isHeaderRead)).toEqual([[leader, false]])
+  expect(new Set(reads.slice(1).map(([to]) => to === leader))).toEqual(new Set([true, false]))
+  expect(await near.wait(cache.has('page'))).toBe(true)
+})
+
+test.each([800, 20_000])(
+  'a connection returns to service after a stall of %i ms during which dials are refused',
+  async (stallMs) => {
+    const { near, nearby, ...slow } = await start(1_000, {
+      timeout: 1_000,
+      nearCacheBytes: 100_000,
+      consistency: 'lease',
+    })
+    const { cache, link } = slow
+    const held = await near.wait(nearby.lock('job', { ttl: 60_000 }))
+    const waiter = cache.lock('job', { timeout: 60_000 })
+    const watch = cache.watch({ key: 'watched' })
+    await near.remember(slow, 'small')
+    link.refusesDials = true
+    link.stall('all')
+    void isOk(cache.get('other'))
+    await near.pass(stallMs)
+    expect(link.reconnects).not.toEqual([])
+    link.stall('none')
+    await near.pass(2_000)
+    expect(await near.wait(cache.incr('n'))).toBe(1)
+    // The near cache renews its new lease, and the waiter and the watch go on.
+    await near.remember(slow, 'small')
+    await near.pass(1_000)
+    expect(await near.read(slow, 'small')).toEqual([1, 'memory'])
+    await near.wait(Promise.all([held.release(), waiter, nearby.set('watched', 1), watch.next()]))
+  },
+)
+
+test('a connection that returns to service trusts no near cache lease that it has released', async () => {
+  const { near, nearby, ...slow } = await start(1_000, {
+    timeout: 1_000,
+    nearCacheBytes: 100_000,
+    consistency: 'lease',
+  })
+  const { cache, link } = slow
+  await near.remember(slow, 'small')
+  link.refusesDials = true
+  link.down.stall('all')
+  const keys: string[] = []
+  while (link.reconnects.length === 0) {
+    const key = `key:${keys.length}`
+    keys.push(key)
+    void isOk(cache.get(key))
+    await near.pass(20)
+  }
+  // These reads were granted the lease just before its release.
+  const latest = keys.slice(-3)
+  await near.wait(nearby.setMany(latest.map((key) => [key, 'new'])))
+  link.down.stall('none')
+  await near.pass(10)
+  expect(await near.wait(Promise.all(latest.map((key) => cache.get(key))))).toEqual(['new', 'new', 'new'])
+})
+
+test('a client of 0.9.0 recovers from a burst of writes, because it gets no keepalives during its upload', async () => {
+  const { near, cache } = await start(500, { timeout: 5_000 }, releasedConnect('cbdb6d64'))
+  await near.wait(Promise.all(Array.from({ length: 200 }, () => isOk(cache.set('page', bytes(100_000))))))
+  await near.pass(10_000)
+  expect(await near.wait(cache.get('small'))).toBe(1)
+})

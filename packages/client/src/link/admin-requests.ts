@@ -10,6 +10,7 @@ import {
   encodeClientFrame,
 } from '@quorate/protocol'
 import type { NodeAnswer } from '../observe/status.ts'
+import type { Wire } from './wire.ts'
 
 export type AdminRequest =
   | { readonly type: 'status' }
@@ -28,23 +29,28 @@ interface PendingRequest {
 
 /** The unanswered requests to one node. They are sent as soon as the handshake completes. */
 export class PendingAdminRequests {
-  readonly #send: (frame: Uint8Array) => void
+  readonly #wire: Wire
   readonly #pending = new Map<number, PendingRequest>()
   /** The node's feature bits; null until the handshake completes. */
   #features: number | null = null
   /** The node's address and name, for messages. */
   #node = ''
 
-  constructor(send: (frame: Uint8Array) => void) {
-    this.#send = send
+  constructor(wire: Wire) {
+    this.#wire = wire
+  }
+
+  /** Infinity if no request is unanswered. */
+  get oldestId(): number {
+    return Math.min(...this.#pending.keys())
   }
 
   /** Returns a cancel function, which in turn returns whether the request had already been sent. */
   submit<Asked extends AdminRequest>(
-    requestId: number,
     request: Asked,
     answered: (answer: AnswerTo<Asked>) => void,
   ): () => boolean {
+    const requestId = (this.#wire.lastRequestId += 1)
     const pending = { request, answered: answered as PendingRequest['answered'], isSent: false }
     this.#pending.set(requestId, pending)
     if (this.#features !== null) this.#transmit(requestId, pending, this.#features)
@@ -57,7 +63,8 @@ export class PendingAdminRequests {
   welcomed(features: number, node: string): void {
     this.#node = node
     this.#features = features
-    for (const [requestId, pending] of this.#pending) this.#transmit(requestId, pending, features)
+    for (const [requestId, pending] of this.#pending)
+      if (!pending.isSent) this.#transmit(requestId, pending, features)
   }
 
   answered(frame: Extract<ServerFrame, { type: 'status' | 'operated' | 'copied' }>): void {
@@ -93,6 +100,6 @@ export class PendingAdminRequests {
       return answered({ failure: new QuorateError('MIXED_VERSIONS', 'not-done', message) })
     }
     pending.isSent = true
-    this.#send(encodeClientFrame({ ...request, requestId }))
+    this.#wire.send(encodeClientFrame({ ...request, requestId }))
   }
 }

@@ -1,70 +1,78 @@
-// Notices that a live connection is busy with the bytes of calls that have ended (docs/internals/sessions.md, "A blocked connection").
+// Notices that a live connection has a backlog in which calls have timed out (docs/internals/sessions.md, "A blocked connection").
 //
 // An unanswered request proves nothing, because a slow shard may hold it, and `bufferedBytes` misses the kernel and proxies. A node answers
-// a ping at once, so a late ping shows a queue on the way there or back. The oldest unanswered request shows whose bytes are at its head.
+// a ping at once, so a late ping shows a queue on the way there or back.
 import type { Request } from '../calls/call.ts'
 import { ProgramCall } from '../calls/program-call.ts'
 import { OVERDUE_MS_MIN, SILENCE_MS_MAX } from '../limits.ts'
 
 export class BacklogDetector {
-  /** The unanswered requests for which no call waits, by id. A read may still cause a large reply after it has reached the node. */
-  readonly #abandoned = new Map<number, { readonly sentAt: number; readonly isRead: boolean }>()
-  /** When the unanswered pings were sent, oldest first. All times are monotonic ms. */
+  /** The ids of the unanswered requests for which no call waits, each with whether a large reply may follow its arrival at the node. */
+  readonly #abandoned = new Map<number, boolean>()
+  /** For each unanswered ping, the id of the last request before it. */
   readonly #pings: number[] = []
   #pingedAt = Number.NEGATIVE_INFINITY
-  /** When the first ping was sent that has not shown the connection to be clear; Infinity if there is none. */
+  /** Since when other bytes arrive in place of the answer to a ping, in monotonic ms; else Infinity. A silent node has no backlog. */
   #busySince = Number.POSITIVE_INFINITY
   /** How late a ping may be. A call that waits behind abandoned requests lowers it. */
   #delayMsMax = SILENCE_MS_MAX
 
-  abandoned({ id, sentAt, calls: [call] }: Request): void {
+  abandoned({ id, calls: [call] }: Request): void {
     // The node never answers a body that was cut short, and holds a blocking read on purpose.
     const isOpenEnded = call instanceof ProgramCall && (call.needsFragments || call.program.mayBlock === true)
-    this.#abandoned.set(id, { sentAt, isRead: call?.kind === 'read' && !isOpenEnded })
+    if (this.#abandoned.size === 0) this.clear()
+    this.#abandoned.set(id, call?.kind === 'read' && !isOpenEnded)
   }
 
   answered(requestId: number): void {
-    if (this.#abandoned.delete(requestId) && this.#abandoned.size === 0) this.#clear()
+    this.#abandoned.delete(requestId)
   }
 
-  get needsPing(): boolean {
-    return this.#abandoned.size > 0 && this.#pings.length === 0
+  /** No byte of a reply to a later request can have arrived. Infinity if all pings are answered. */
+  get lastIdBeforePing(): number {
+    return this.#pings[0] ?? Number.POSITIVE_INFINITY
   }
 
-  /** Records a ping. Returns false instead if the last one is so recent that it serves as well. */
-  tryPing(now: number): boolean {
-    if (now - this.#pingedAt < OVERDUE_MS_MIN) return false
-    this.#pings.push((this.#pingedAt = now))
-    this.#busySince = Math.min(this.#busySince, now)
+  /** Whether a ping is due, because requests are abandoned and the last ping was answered some time ago. */
+  needsPing(now: number): boolean {
+    return this.#abandoned.size > 0 && this.#pings.length === 0 && now - this.#pingedAt >= OVERDUE_MS_MIN
+  }
+
+  /** Records a ping. Returns false instead if an unanswered one is so recent that it serves as well. */
+  tryPing(lastRequestId: number, now: number): boolean {
+    if (this.#pings.length > 0 && now - this.#pingedAt < OVERDUE_MS_MIN) return false
+    this.#pings.push(lastRequestId)
+    this.#pingedAt = now
     return true
   }
 
   /** Records the answer to a ping. It overtakes the fragments of a large reply, so it clears nothing while those arrive. */
   pong(isInLargeReply: boolean): void {
-    const pingedAt = this.#pings.shift() ?? Number.NEGATIVE_INFINITY
-    for (const [id, { sentAt, isRead }] of this.#abandoned)
-      if (!isRead && sentAt < pingedAt) this.#abandoned.delete(id)
-    if (!isInLargeReply) this.#clear()
+    const lastId = this.#pings.shift() ?? 0
+    for (const [id, isRead] of this.#abandoned) if (!isRead && id <= lastId) this.#abandoned.delete(id)
+    if (!isInLargeReply) this.clear()
   }
 
   /** Records that a call has waited for this long, which is as long as it can afford. */
   callWaited(waitedMs: number): void {
-    if (this.#abandoned.size > 0)
-      this.#delayMsMax = Math.min(this.#delayMsMax, Math.max(waitedMs, OVERDUE_MS_MIN))
+    this.#delayMsMax = Math.min(this.#delayMsMax, Math.max(waitedMs, OVERDUE_MS_MIN))
   }
 
-  /** Whether abandoned requests are unanswered, and a ping is late. */
-  isLate(now: number, roundTripMs: number): boolean {
-    return this.#abandoned.size > 0 && now - this.#busySince >= this.#delayMsMax + roundTripMs
+  /** Records the arrival of bytes. Returns true if requests are abandoned, and a ping is late. */
+  received(now: number, roundTripMs: number): boolean {
+    if (this.#abandoned.size === 0) return false
+    if (this.#pings.length > 0) this.#busySince = Math.min(this.#busySince, now)
+    return now - this.#busySince >= this.#delayMsMax + roundTripMs
   }
 
-  /** Whether an abandoned request was sent before this time. */
-  beginsBefore(time: number): boolean {
-    return [...this.#abandoned.values()].some(({ sentAt }) => sentAt < time)
+  hasAbandonedUpTo(lastId: number): boolean {
+    for (const id of this.#abandoned.keys()) if (id <= lastId) return true
+    return false
   }
 
-  #clear(): void {
-    this.#busySince = this.#pings[0] ?? Number.POSITIVE_INFINITY
+  /** Starts the wait for a late ping anew. */
+  clear(): void {
+    this.#busySince = Number.POSITIVE_INFINITY
     this.#delayMsMax = SILENCE_MS_MAX
   }
 }

@@ -1,5 +1,6 @@
 // Requests that belong to no call, and are sent once to one node: the closing of a session, and the probe for a shard's leader.
 import { type ClientReply, type ClientRequest, encodeClientFrame } from '@quorate/protocol'
+import type { Wire } from './wire.ts'
 
 export interface DirectRequest {
   /** `features` are the node's feature bits. */
@@ -8,26 +9,22 @@ export interface DirectRequest {
   answered(reply: ClientReply | null): void
 }
 
-export interface DirectWire {
-  nextRequestId(): number
-  mapEpoch(): number
-  send(frame: Uint8Array): void
-}
-
 export class DirectRequests {
-  readonly #wire: DirectWire
+  readonly #wire: Wire
+  readonly #mapEpoch: () => number
   /** The unanswered requests, by id. */
   readonly #pending = new Map<number, DirectRequest>()
   /** The node's feature bits; null until the handshake completes. */
   #features: number | null = null
 
-  constructor(wire: DirectWire) {
+  constructor(wire: Wire, mapEpoch: () => number) {
     this.#wire = wire
+    this.#mapEpoch = mapEpoch
   }
 
   /** Sends the requests in one frame, as soon as the link is ready. */
   submit(requests: readonly DirectRequest[]): void {
-    const numbered = requests.map((request) => [this.#wire.nextRequestId(), request] as const)
+    const numbered = requests.map((request) => [(this.#wire.lastRequestId += 1), request] as const)
     for (const [requestId, request] of numbered) this.#pending.set(requestId, request)
     if (this.#features !== null) this.#send(numbered, this.#features)
   }
@@ -52,6 +49,6 @@ export class DirectRequests {
 
   #send(numbered: readonly (readonly [number, DirectRequest])[], features: number): void {
     const requests = numbered.map(([requestId, request]) => request.build(requestId, features))
-    this.#wire.send(encodeClientFrame({ type: 'requests', mapEpoch: this.#wire.mapEpoch(), requests }))
+    this.#wire.ask(encodeClientFrame({ type: 'requests', mapEpoch: this.#mapEpoch(), requests }))
   }
 }

@@ -39,7 +39,7 @@ export class LinkPair implements StandbyOwner {
   }
 
   handshakeEnded(link: NodeLink): void {
-    if (link === this.#standby) this.current?.suspend(link.isReady)
+    if (link === this.#standby) this.current?.standbyEnded(link)
   }
 
   /** Puts the standby in the place of a link that takes no new work. Returns false if that link was not in service. */

@@ -12,23 +12,18 @@ import {
 import type { Timer } from '@quorate/runtime'
 import { LOCK_PING_MS } from '../limits.ts'
 import type { ClientRuntime } from '../runtime.ts'
+import type { Wire } from './wire.ts'
 
 interface PendingLockRequest {
   readonly group: GroupId
   readonly answered: (outcome: LockOutcome) => void
 }
 
-interface LockWire {
-  /** Sends a frame that the node has to answer. */
-  ask(frame: Uint8Array): void
-  ping(): void
-}
-
 export class LockChannel {
   /** When the last lock frame arrived from the node, in monotonic ms. */
   lastContactAt: number = Number.NEGATIVE_INFINITY
   readonly #runtime: ClientRuntime
-  readonly #wire: LockWire
+  readonly #wire: Wire
   /** Both maps are keyed by request number. `#open` has all requests that await an answer, and `#unsent` has the subset not yet sent. */
   readonly #open = new Map<number, PendingLockRequest>()
   readonly #unsent = new Map<number, LockRequest>()
@@ -37,7 +32,7 @@ export class LockChannel {
   #isFlushDue = false
   #pingTimer: Timer | null = null
 
-  constructor(runtime: ClientRuntime, wire: LockWire) {
+  constructor(runtime: ClientRuntime, wire: Wire) {
     this.#runtime = runtime
     this.#wire = wire
   }

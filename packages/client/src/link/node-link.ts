@@ -57,6 +57,7 @@ import { SilenceDetector } from './silence-detector.ts'
 import { unsupportedBy } from './unsupported.ts'
 import { validateReply } from './validate-reply.ts'
 import { WatchLink } from './watch-link.ts'
+import type { Wire } from './wire.ts'
 
 export interface NodeLinkDeps {
   readonly runtime: ClientRuntime
@@ -78,6 +79,8 @@ export interface StandbyOwner {
   handshakeEnded(link: NodeLink): void
 }
 
+type EndedRequests = readonly (readonly [Request, readonly Call[]])[]
+
 const FRAGMENT = serverFrameTypes.fragment
 const UNANSWERED = 'the node did not answer in time'
 const SILENT: Retirement = { code: 'TIMEOUT', reason: 'the node stopped responding' }
@@ -86,16 +89,12 @@ const BLOCKED: Retirement = {
   reason: 'the connection is too slow for the calls that have timed out on it',
 }
 
-export class NodeLink implements Destination {
+export class NodeLink implements Destination, Wire {
   readonly address: string
   readonly locks: LockChannel
   readonly watches: WatchLink
   readonly silence: SilenceDetector
-  readonly direct: DirectRequests = new DirectRequests({
-    nextRequestId: () => (this.#lastRequestId += 1),
-    mapEpoch: () => this.#topology.epoch,
-    send: (frame) => this.#ask(frame),
-  })
+  readonly direct: DirectRequests = new DirectRequests(this, () => this.#topology.epoch)
   readonly #runtime: ClientRuntime
   readonly #topology: Topology
   readonly #deadlines: Deadlines
@@ -106,7 +105,7 @@ export class NodeLink implements Destination {
   #welcomeTimer: Timer
   /** Requests that were sent and not answered, by id. */
   readonly #pending = new Map<number, Request>()
-  readonly #adminRequests = new PendingAdminRequests((frame) => this.#connection.send(frame))
+  readonly #adminRequests = new PendingAdminRequests(this)
   readonly #batcher = new RequestBatcher(this)
   readonly #grants = new Grants()
   readonly #backlog = new BacklogDetector()
@@ -119,6 +118,7 @@ export class NodeLink implements Destination {
   #retiredAtId = 0
   #nodeName = ''
   supportsMoves = false
+  lastRequestId: number
   /** When the node's last bytes arrived, in monotonic ms. */
   lastContactAt: number = Number.NEGATIVE_INFINITY
   #state: LinkState = { name: 'opening', isNeeded: false }
@@ -129,7 +129,6 @@ export class NodeLink implements Destination {
   #readAt = Number.NEGATIVE_INFINITY
   /** Whether the pending flush has already been deferred by one event loop turn, to read from the connection first. */
   #hasWaited = false
-  #lastRequestId: number
   /** The feature bits that the node announced. */
   #features = 0
   readonly #supports = (feature: number): boolean => (this.#features & feature) !== 0
@@ -145,7 +144,7 @@ export class NodeLink implements Destination {
     const { runtime, topology, dialler, deadlines, calls, near } = deps
     this.address = address
     this.#runtime = runtime
-    this.#lastRequestId = runtime.counterStart ?? 0
+    this.lastRequestId = runtime.counterStart ?? 0
     this.#topology = topology
     this.#deadlines = deadlines
     this.#calls = calls
@@ -161,11 +160,8 @@ export class NodeLink implements Destination {
       },
       silent: (silentMs) => links.silent(this, silentMs),
     })
-    this.locks = new LockChannel(runtime, { ask: (frame) => this.#ask(frame), ping: () => this.ping() })
-    this.watches = new WatchLink(runtime, {
-      send: (frame) => this.#connection.send(frame),
-      ask: (frame) => this.#ask(frame),
-    })
+    this.locks = new LockChannel(runtime, this)
+    this.watches = new WatchLink(runtime.timers, this)
     this.#welcomeTimer = startHandshakeTimer(runtime.timers, WELCOME_TIMEOUT_MS, this.#handshakeDelayed)
     this.#connection = dialler.dial(address, {
       frame: (bytes) => this.#receive(bytes),
@@ -236,20 +232,25 @@ export class NodeLink implements Destination {
       answered({ failure: new QuorateError('CANNOT_CONNECT', 'not-done', `${this.address}: ${UNANSWERED}`) })
       return () => false
     }
-    this.#lastRequestId += 1
-    return this.#adminRequests.submit(this.#lastRequestId, request, answered)
+    return this.#adminRequests.submit(request, answered)
   }
 
-  /** Sends a frame that the node should answer at once. */
-  #ask(frame: Uint8Array): void {
+  send(frame: Uint8Array): void {
+    this.#connection.send(frame)
+  }
+
+  ask(frame: Uint8Array): void {
     this.silence.sent(this.#runtime.clock.monotonicMs(), false)
     this.#connection.send(frame)
   }
 
   /** Asks for a frame that neither a shard nor fair queuing delays. An empty list of lock requests does that since 0.3.0. */
   ping(): void {
-    if (this.#supports(FEATURE_LOCKS) && this.#backlog.tryPing(this.#runtime.clock.monotonicMs()))
-      this.#ask(encodeClientFrame({ type: 'locks', requests: [] }))
+    if (
+      this.#supports(FEATURE_LOCKS) &&
+      this.#backlog.tryPing(this.lastRequestId, this.#runtime.clock.monotonicMs())
+    )
+      this.ask(encodeClientFrame({ type: 'locks', requests: [] }))
   }
 
   takeGrant(session: SessionId): SessionGrant | null {
@@ -272,7 +273,11 @@ export class NodeLink implements Destination {
   }
 
   abandon(request: Request): void {
-    if (request.state === 'sent') this.#backlog.abandoned(request)
+    if (request.state === 'sent') {
+      this.#backlog.abandoned(request)
+      // The calls that start from now on must be behind a ping, or they could not move to a new connection.
+      if (this.isReady && this.#backlog.lastIdBeforePing === Number.POSITIVE_INFINITY) this.ping()
+    }
     this.#end(request)
   }
 
@@ -319,17 +324,6 @@ export class NodeLink implements Destination {
     return Math.max(0, Math.min(bytes / UPLOAD_BYTES_PER_MS_MIN, maxMs))
   }
 
-  /**
-   * When the oldest request or watch was sent whose bytes somebody waits for. A backlog behind those bytes is no reason to discard them, or
-   * a large value would never arrive beside calls with short timeouts.
-   */
-  #awaitedSince(): number {
-    const { waitingSince } = this.watches
-    for (const request of this.#pending.values())
-      if (!mayBlock(request)) return Math.min(request.sentAt, waitingSince)
-    return waitingSince
-  }
-
   get #isBlocked(): boolean {
     return 'why' in this.#state && this.#state.why === BLOCKED
   }
@@ -344,12 +338,16 @@ export class NodeLink implements Destination {
 
   /**
    * Ends everything on a paused link except its calls, whose answers still count, because the connection may only be slow. The unsent calls
-   * wait for `handOver` if the standby is ready.
+   * wait for `handOver` if the standby is ready. A blocked link is better than none, so it goes on, and tries another standby later.
    */
-  suspend(isStandbyReady: boolean): void {
+  standbyEnded({ isReady, isClosed }: Pick<NodeLink, 'isReady' | 'isClosed'>): void {
+    if (this.#isBlocked && isClosed) {
+      this.#backlog.clear()
+      return this.#resume()
+    }
     const why = this.#isBlocked ? BLOCKED : SILENT
-    this.#retire('suspended', why, !isStandbyReady)
-    if (!isStandbyReady) this.#reportUnsent(this.#endQueued(), why)
+    this.#retire('suspended', why, !isReady)
+    if (!isReady) this.#reportUnsent(why)
   }
 
   takeFormerHolders(): readonly number[] {
@@ -359,12 +357,13 @@ export class NodeLink implements Destination {
   /** Sends the calls that have no prospect here to the new link to the node. */
   handOver(): void {
     if (this.state === 'suspended') this.#retire('draining', SILENT, false)
-    const isBlocked = this.#isBlocked
-    const takesAll = isBlocked || this.isSilent(this.#runtime.clock.monotonicMs())
-    for (const request of this.requests.filter(({ state }) => takesAll || state === 'queued')) {
-      // No answer will come through a blocked connection, so nothing is left to drain.
-      const calls = isBlocked && request.state === 'sent' ? this.#end(request) : Array.from(request.calls)
-      for (const call of calls) this.#calls.superseded(call, request, 'TIMEOUT')
+    const isSilent = this.isSilent(this.#runtime.clock.monotonicMs())
+    for (const request of this.requests) {
+      // A request before the late ping stays, because it may be the large transfer that fills the connection.
+      const leaves = this.#isBlocked && (request.id > this.#backlog.lastIdBeforePing || mayBlock(request))
+      if (!leaves && !isSilent && request.state !== 'queued') continue
+      for (const call of leaves && request.state === 'sent' ? this.#end(request) : Array.from(request.calls))
+        this.#calls.superseded(call, request, 'TIMEOUT')
     }
     this.#closeIfDrained()
   }
@@ -379,14 +378,7 @@ export class NodeLink implements Destination {
   close(code: ErrorCode, reason: string, isUnresponsive: boolean = this.state === 'overdue'): void {
     if (this.isClosed) return
     this.#retire('closing', { code, reason }, isUnresponsive)
-    this.#stop()
     this.#connection.close()
-  }
-
-  #stop(): void {
-    this.silence.stop()
-    this.#welcomeTimer.cancel()
-    this.#fragments?.close()
   }
 
   /** Enters a state that takes no new work. The first such step ends all work but the calls, and its reason holds. Returns that reason. */
@@ -400,9 +392,14 @@ export class NodeLink implements Destination {
     const wasRetired = 'why' in before && before.name !== 'paused'
     const why = wasRetired ? before.why : given
     this.#become({ name, why })
+    if (this.isClosed) {
+      this.silence.stop()
+      this.#welcomeTimer.cancel()
+      this.#fragments?.close()
+    }
     if (wasRetired) return why
     const { code, reason } = why
-    this.#retiredAtId = this.#lastRequestId
+    this.#retiredAtId = this.lastRequestId
     this.#formerHolders = this.#near?.close() ?? []
     this.release(this.#formerHolders)
     const message = `${this.address}: ${reason}`
@@ -431,7 +428,7 @@ export class NodeLink implements Destination {
     this.#pair.handshakeEnded(this)
     this.watches.closed('CANNOT_CONNECT')
     this.#adminRequests.closed('CANNOT_CONNECT', message)
-    this.#reportUnsent(this.#endQueued(), { code: 'CANNOT_CONNECT', reason: UNANSWERED })
+    this.#reportUnsent({ code: 'CANNOT_CONNECT', reason: UNANSWERED })
   }
 
   #noteContact(): void {
@@ -442,10 +439,18 @@ export class NodeLink implements Destination {
   /** Decides whether a link whose node has just spoken is fit for service. */
   #checkService(): void {
     if (!this.isReady && this.state !== 'suspended') return
-    if (this.#backlog.needsPing) this.ping()
-    const isLate = this.#backlog.isLate(this.lastContactAt, this.silence.roundTripMs)
-    if (isLate && this.#backlog.beginsBefore(this.#awaitedSince())) this.#pause(BLOCKED)
-    if (this.state === 'ready' || (isLate && this.#isBlocked)) return
+    const isLate = this.#backlog.received(this.lastContactAt, this.silence.roundTripMs)
+    if (this.#backlog.needsPing(this.lastContactAt)) this.ping()
+    // Watches and admin requests end with the link. If they came first, the backlog may be theirs, and would begin anew on each connection.
+    if (
+      isLate &&
+      this.#backlog.hasAbandonedUpTo(Math.min(this.watches.waitingAfterId, this.#adminRequests.oldestId))
+    )
+      this.#pause(BLOCKED)
+    if (this.state !== 'ready' && !(isLate && this.#isBlocked)) this.#resume()
+  }
+
+  #resume(): void {
     const wasSuspended = this.state === 'suspended'
     this.#become({ name: 'ready' })
     this.#pair.resumed(this)
@@ -596,12 +601,12 @@ export class NodeLink implements Destination {
     const requests = this.#batcher.take().filter(this.#keepIfSupported)
     let packed = requests
     for (const request of requests) {
-      this.#lastRequestId += 1
+      this.lastRequestId += 1
       if (!this.#supports(FEATURE_RELAXED_READS)) request.how = null
       if (request.near !== null) request.sentAtWall = this.#runtime.clock.wallMs()
       if (!this.#supports(FEATURE_NEAR_CACHES)) request.near = null
       request.isMarked = request.settles && this.supportsMoves
-      request.markSent(this.#lastRequestId, now, mapEpoch)
+      request.markSent(this.lastRequestId, now, mapEpoch)
       const call = request.calls[0]
       this.silence.sent(now, mayBlock(request))
       this.#pending.set(request.id, request)
@@ -670,14 +675,14 @@ export class NodeLink implements Destination {
     }
   }
 
-  /** Ends the unsent requests, and returns each with its calls. */
-  #endQueued(): readonly (readonly [Request, readonly Call[]])[] {
-    return this.#batcher.take().map((request) => [request, this.#end(request)] as const)
+  /** Ends all these requests before any is reported, because a notified call may start its next attempt synchronously. */
+  #endAll(requests: readonly Request[]): EndedRequests {
+    return requests.map((request) => [request, this.#end(request)])
   }
 
   #reportUnsent(
-    queued: readonly (readonly [Request, readonly Call[]])[],
     { code, reason }: Retirement,
+    queued: EndedRequests = this.#endAll(this.#batcher.take()),
   ): void {
     for (const [request, calls] of queued)
       for (const call of calls) if (call.awaits(request)) this.#calls.unsent(call, request, code, reason)
@@ -685,15 +690,13 @@ export class NodeLink implements Destination {
 
   #closed(given: string): void {
     if (this.state === 'closed') return
-    this.#stop()
     const why = this.#retire('closed', { code: 'CANNOT_CONNECT', reason: given }, this.state === 'overdue')
-    // End all requests before reporting any, because a notified call may start its next attempt synchronously.
-    const sent = [...this.#pending.values()].map((request) => [request, this.#end(request)] as const)
-    const queued = this.#endQueued()
+    const sent = this.#endAll([...this.#pending.values()])
+    const queued = this.#endAll(this.#batcher.take())
     for (const [request, calls] of sent)
       for (const call of calls)
         if (call.awaits(request)) this.#calls.indeterminate(call, request, why.code, null)
-    this.#reportUnsent(queued, why)
+    this.#reportUnsent(why, queued)
   }
 }
 

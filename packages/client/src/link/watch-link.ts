@@ -16,6 +16,7 @@ import {
   isLongKey,
 } from '@quorate/protocol'
 import type { ClientRuntime } from '../runtime.ts'
+import type { Wire } from './wire.ts'
 
 export type StreamSpec = Omit<Extract<WatchRequest, { type: 'watch' }>, 'type' | 'stream'>
 
@@ -27,43 +28,33 @@ export interface StreamListener {
   ended(why: StreamEnd, leader: string | null): void
 }
 
-export interface WatchLinkOwner {
-  send(frame: Uint8Array): void
-  /** Sends a frame that the node has to answer. */
-  ask(frame: Uint8Array): void
-}
-
 interface OpenStream {
   readonly spec: StreamSpec
   readonly listener: StreamListener
   hasBegun: boolean
-  /** When the stream was opened, in monotonic ms; Infinity once it has had changes or progress. */
-  waitingSince: number
+  /** The link's last request id when the stream was opened; Infinity once the stream has had changes or progress. */
+  waitingAfterId: number
 }
 
 export class WatchLink {
-  readonly #runtime: ClientRuntime
-  readonly #owner: WatchLinkOwner
+  readonly #timers: ClientRuntime['timers']
+  readonly #wire: Wire
   readonly #streams = new Map<number, OpenStream>()
   #lastStream = 0
   /** The node's feature bits; null while the connection is not ready. */
   #features: number | null = null
 
-  constructor(runtime: ClientRuntime, owner: WatchLinkOwner) {
-    this.#runtime = runtime
-    this.#owner = owner
+  constructor(timers: ClientRuntime['timers'], wire: Wire) {
+    this.#timers = timers
+    this.#wire = wire
   }
 
   get isEmpty(): boolean {
     return this.#streams.size === 0
   }
 
-  /** When the oldest stream was opened that has not advanced on this connection, in monotonic ms; else Infinity. */
-  get waitingSince(): number {
-    return (
-      [...this.#streams.values()].find(({ waitingSince }) => waitingSince < Infinity)?.waitingSince ??
-      Infinity
-    )
+  get waitingAfterId(): number {
+    return [...this.#streams.values()].reduce((id, stream) => Math.min(id, stream.waitingAfterId), Infinity)
   }
 
   get specs(): StreamSpec[] {
@@ -81,7 +72,7 @@ export class WatchLink {
       spec,
       listener,
       hasBegun: false,
-      waitingSince: this.#runtime.clock.monotonicMs(),
+      waitingAfterId: this.#wire.lastRequestId,
     })
     if (this.#features !== null) this.#sendWatch(stream, spec)
     return () => void this.#unwatch(stream)
@@ -94,6 +85,8 @@ export class WatchLink {
   }
 
   welcomed(features: number): void {
+    // A link that returns to service has sent its new streams already.
+    if (this.#features !== null) return
     this.#features = features
     for (const [stream, { spec }] of this.#streams) this.#sendWatch(stream, spec)
   }
@@ -103,7 +96,7 @@ export class WatchLink {
     if (notice.type === 'ended') return this.#take(notice.stream)?.listener.ended(notice.why, notice.leader)
     const opened = this.#streams.get(notice.stream)
     if (opened === undefined) return
-    if (notice.type === 'changes') opened.waitingSince = Infinity
+    if (notice.type === 'changes') opened.waitingAfterId = Infinity
     if (notice.type === 'changes') return opened.listener.changes(notice)
     opened.hasBegun = true
     opened.listener.begun(notice.head, notice.served)
@@ -122,12 +115,12 @@ export class WatchLink {
   #sendWatch(stream: number, spec: StreamSpec): void {
     if (!this.#supports(spec)) {
       // Defer the callback, because the listener must not be called before `open` has returned.
-      this.#runtime.timers.endOfTurn(() => this.#take(stream)?.listener.ended('MIXED_VERSIONS', null))
+      this.#timers.endOfTurn(() => this.#take(stream)?.listener.ended('MIXED_VERSIONS', null))
       return
     }
     // An older node sends the values too, which the watch ignores.
     const keysOnly = spec.filter.keysOnly === true && ((this.#features ?? 0) & FEATURE_CLIENT_TRACKING) !== 0
-    this.#owner.ask(
+    this.#wire.ask(
       encodeClientFrame({ type: 'watch', stream, ...spec, filter: { ...spec.filter, keysOnly } }),
     )
   }
@@ -135,7 +128,7 @@ export class WatchLink {
   #unwatch(stream: number): OpenStream | undefined {
     const opened = this.#take(stream)
     if (opened !== undefined && this.#supports(opened.spec))
-      this.#owner.send(encodeClientFrame({ type: 'unwatch', stream }))
+      this.#wire.send(encodeClientFrame({ type: 'unwatch', stream }))
     return opened
   }
 
@@ -144,7 +137,7 @@ export class WatchLink {
     for (const stream of this.#streams.values()) {
       const upTo = byGroup.get(stream.spec.group)
       if (!stream.hasBegun || upTo === undefined) continue
-      stream.waitingSince = Infinity
+      stream.waitingAfterId = Infinity
       stream.listener.progress(upTo)
     }
   }

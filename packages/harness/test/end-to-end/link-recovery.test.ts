@@ -48,6 +48,8 @@ function start(cache: Cache, call: Call, at: number): Promise<unknown> {
       return cache.scan('scan:', options).next()
     case 'getOrSet':
       return cache.getOrSet(`loaded:${at}`, () => value(), { ...options, ttl: '1m' })
+    case 'incr':
+      return cache.incr('count', 1, options)
     case 'lock':
       return cache.lock('job', options, () => undefined)
   }
@@ -88,10 +90,12 @@ test.each(seeds)('a client recovers from a burst on a slow link, seed %i', async
     set(false)
   }
   let slowestShare = 0
+  const counts = { done: 0, failed: 0 }
   const run = async (call: Call, at: number) => {
     await sleep(call.atMs)
     const startedAt = time.nowMs
     const isOk = await start(cache, call, at).then(() => true, failed)
+    if (call.kind === 'incr') counts[isOk ? 'done' : 'failed'] += 1
     // `getOrSet` and a stale read give up a request after a third of their timeout.
     const parts = call.kind === 'getOrSet' || call.kind === 'stale get' ? 3 : 1
     slowestShare = Math.max(slowestShare, isOk ? (parts * (time.nowMs - startedAt)) / call.timeoutMs : 1)
@@ -100,19 +104,27 @@ test.each(seeds)('a client recovers from a burst on a slow link, seed %i', async
     for (const machine of near.cluster.machines)
       machine.setDiskLatency(...(isOn ? [drawn.syncMs, drawn.syncMs, 1] : []))
   }
+  const written: number[] = []
+  const write = async () => {
+    for (let count = 0; count < 10; count += 1) {
+      await sleep(timeoutMs / 2)
+      await nearby.set('watched', count, { timeout: 60_000 })
+      written.push(count)
+    }
+  }
+  const writing = write()
+  const ends = burst.map(run)
+  // Small calls must not depend on a few patient calls that are still under way.
+  const isAwaited = (_: unknown, at: number) => drawn.idlesFirst || burst[at]?.timeoutMs === timeoutMs
   await time.until(
     Promise.all([
-      ...burst.map(run),
+      ...ends.filter(isAwaited),
       during(stall, (isOn) => link.stall(isOn ? drawn.stalls : 'none')),
       during(refusal, (isOn) => (link.refusesDials = isOn)),
       during(slowSyncs, slowDisks),
     ]),
     300_000,
   )
-  // A refused dial to a node that the client had no link to replaces nothing.
-  const replaced = link.reconnects.filter((message) => !message.includes('ECONNREFUSED'))
-  const hasKeptUp = slowestShare < 1 && stall === null
-  expect(hasKeptUp ? replaced : [], `a link that keeps up was replaced: ${about}`).toEqual([])
 
   const expectIdle = async () => {
     await near.pass(IDLE_AFTER_MS)
@@ -131,11 +143,24 @@ test.each(seeds)('a client recovers from a burst on a slow link, seed %i', async
   }
   const tookMs = await near.time(Promise.all(SMALL_KEYS.map(repeat)))
   expect(tookMs / timeoutMs, `small calls still fail: ${about}`).toBeLessThanOrEqual(3)
+  await time.until(Promise.all(ends), 300_000)
   if (!drawn.idlesFirst) await expectIdle()
+  // A refused dial to a node that the client had no link to replaces nothing.
+  const replaced = link.reconnects.filter((message) => !message.includes('ECONNREFUSED'))
+  const hasKeptUp = slowestShare < 1 && tookMs < timeoutMs && stall === null
+  expect(hasKeptUp ? replaced : [], `a link that keeps up was replaced: ${about}`).toEqual([])
 
-  await near.wait(nearby.set('watched', seed))
-  const change = watch === null ? { value: seed } : (await time.until(watch.next(), 3_000)).value
-  expect(change, `the watch stands still: ${about}`).toMatchObject({ value: seed })
+  await time.until(writing, 300_000)
+  const seen = []
+  for (const _ of watch === null ? [] : written) seen.push((await time.until(watch?.next(), 3_000)).value)
+  expect(seen, `the watch is wrong: ${about}`).toMatchObject(
+    watch === null ? [] : written.map((value) => ({ value })),
+  )
+  const applied = (await near.wait(nearby.get<number>('count'))) ?? 0
+  expect(
+    applied >= counts.done && applied <= counts.done + counts.failed,
+    `${applied} increments: ${about}`,
+  ).toBe(true)
   await near.wait(cache.close())
   expect(near.world.violations).toEqual([])
 })

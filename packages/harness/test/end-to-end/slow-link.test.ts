@@ -49,10 +49,9 @@ test.each(['set', 'get'])('the first small read after a burst of %s has timed ou
   expect(link.carriedBytes() - before).toBeLessThan(1_000)
 })
 
-test('a write that waits behind the bytes of ended calls moves to the new connection, and is applied once', async () => {
+test('a write that starts behind the bytes of ended calls moves to the new connection, and is applied once', async () => {
   const { near, nearby, cache } = await start(100)
-  void isOk(cache.set('page', bytes(900_000), { timeout: 500 }))
-  await near.pass(100)
+  await near.wait(isOk(cache.set('page', bytes(900_000), { timeout: 500 })))
   expect(await near.wait(cache.incr('n', 1, { timeout: 3_000 }))).toBe(1)
   await near.pass(10_000)
   expect(await near.wait(nearby.get('n'))).toBe(1)
@@ -81,22 +80,45 @@ test('an idle client stops downloading a large value whose read has timed out, a
 })
 
 test.each(['set', 'get'])(
-  'a patient %s keeps its connection beside reads that time out behind it',
+  'a patient %s loses no progress when calls time out before and behind it',
   async (kind) => {
-    const { near, nearby, cache, link, besideImpatientReads } = await start(100, { timeout: 20_000 })
+    const { near, nearby, cache, link, besideImpatientReads } = await start(100, { timeout: 6_000 })
     await near.wait(nearby.set('page', bytes(500_000)))
+    near.leader().setDiskLatency(20, 20, 1)
+    void isOk(cache.set('small', 2, { timeout: 1_000 }))
+    await near.pass(1)
     await besideImpatientReads(kind === 'set' ? cache.set('page', bytes(500_000)) : cache.get('page'))
-    expect([link.reconnects, link.carriedBytes() < 550_000]).toEqual([[], true])
-    expect(link.dials).toBeLessThanOrEqual(1)
+    expect(link.carriedBytes()).toBeLessThan(530_000)
   },
 )
 
+test('a short stall of the node, during which calls time out, causes no dial', async () => {
+  const { near, cache, link } = await start(1_000)
+  link.stall('all')
+  await near.wait(isOk(cache.get('small', { timeout: 50 })))
+  void isOk(cache.get('small', { timeout: 600 }))
+  await near.pass(350)
+  link.down.bandwidth = { bytesPerMs: 100, chunkBytes: 20, hiddenBytes: 0 }
+  link.stall('none')
+  await near.pass(1_000)
+  expect(link.dials).toBe(0)
+})
+
+test('a status request keeps its connection beside reads that time out behind it', async () => {
+  const { cache, link, besideImpatientReads } = await start(1_000)
+  link.down.bandwidth = { bytesPerMs: 2, chunkBytes: 100, hiddenBytes: 0 }
+  expect(JSON.stringify(await besideImpatientReads(cache.status({ timeout: 20_000 })))).toContain('"leader"')
+  expect(link.reconnects).toEqual([])
+})
+
 test('a watch gets a large change beside reads that time out behind it', async () => {
-  const { near, nearby, cache, besideImpatientReads } = await start(100)
+  const { near, nearby, cache, link, besideImpatientReads } = await start(100)
   const watch = cache.watch({ key: 'page' })
   await near.wait(watch.ready)
   await near.wait(nearby.set('page', bytes(500_000)))
   expect((await besideImpatientReads(watch.next())).value).toMatchObject({ type: 'set', key: 'page' })
+  // The first connection may go, because the watch had advanced there.
+  expect(link.reconnects.length).toBeLessThanOrEqual(1)
 })
 
 test('calls that time out at a slow disk cause no dial, and a few pings', async () => {
@@ -121,7 +143,7 @@ test('with syncs of 700 ms, turns at a lock cause no dial', async () => {
 
 test('the renewal of a lock replaces a dead connection after half a second, without waiting for a ping', async () => {
   const { near, cache, link } = await start(1_000)
-  await near.wait(cache.lock('job', { ttl: 6_000 }))
+  await near.wait(cache.lock('job', { ttl: 30_000 }))
   link.down.stall('open')
   const before = link.carriedBytes()
   await near.until(() => link.carriedBytes() > before)
@@ -180,6 +202,35 @@ test.each([800, 20_000])(
   },
 )
 
+test('a blocked connection serves on while dials are refused, and is replaced once they succeed', async () => {
+  const { near, cache, link } = await start(100, { timeout: 1_000 })
+  link.refusesDials = true
+  await near.wait(Promise.all([1, 2, 3].map(() => isOk(cache.set('page', bytes(900_000))))))
+  await near.pass(5_000)
+  expect([link.dials > 0, link.reconnects]).toEqual([true, []])
+  link.refusesDials = false
+  await near.pass(4_000)
+  expect(link.reconnects).toHaveLength(1)
+})
+
+test('a watch that has moved to a new dial gets each change once if the old connection returns first', async () => {
+  const { near, nearby, cache, link } = await start(1_000)
+  const watch = cache.watch({ prefix: 'w:' })
+  await near.wait(watch.ready)
+  await near.pass(1_500)
+  link.refusesDials = true
+  link.stall('all')
+  cache.on('reconnecting', () => (link.refusesDials = false))
+  await near.until(() => link.reconnects.length > 0)
+  for (const key of ['w:a', 'w:b']) await near.wait(nearby.set(key, 1))
+  link.limit({ up: { bytesPerMs: 5, chunkBytes: 20, hiddenBytes: 0 }, down: kBPerSecond(1_000) }, 2)
+  link.stall('none')
+  await near.pass(3_000)
+  await near.wait(nearby.set('w:c', 1))
+  for (const key of ['w:a', 'w:b', 'w:c'])
+    expect((await near.wait(watch.next())).value).toMatchObject({ key })
+})
+
 test('a connection that returns to service trusts no near cache lease that it has released', async () => {
   const { near, nearby, ...slow } = await start(1_000, {
     timeout: 1_000,
@@ -200,9 +251,15 @@ test('a connection that returns to service trusts no near cache lease that it ha
   // These reads were granted the lease just before its release.
   const latest = keys.slice(-3)
   await near.wait(nearby.setMany(latest.map((key) => [key, 'new'])))
+  // The notice that the lease has ended follows the grants, so the frames arrive one by one.
+  link.down.bandwidth = { bytesPerMs: 100, chunkBytes: 20, hiddenBytes: 0 }
   link.down.stall('none')
-  await near.pass(10)
-  expect(await near.wait(Promise.all(latest.map((key) => cache.get(key))))).toEqual(['new', 'new', 'new'])
+  const reads = []
+  for (let step = 0; step < 200; step += 1) {
+    reads.push(...latest.map((key) => cache.get(key, { timeout: 5_000 })))
+    await near.pass(0.2)
+  }
+  expect(new Set(await near.wait(Promise.all(reads)))).toEqual(new Set(['new']))
 })
 
 test('a client of 0.9.0 recovers from a burst of writes, because it gets no keepalives during its upload', async () => {

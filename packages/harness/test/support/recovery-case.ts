@@ -2,7 +2,7 @@
 import { SeededRandom } from '../../src/seeded-random.ts'
 import { kBPerSecond } from './slow-link.ts'
 
-const KINDS = ['set', 'setMany', 'get', 'getMany', 'stale get', 'scan', 'getOrSet', 'lock'] as const
+const KINDS = ['set', 'setMany', 'get', 'getMany', 'stale get', 'scan', 'getOrSet', 'lock', 'incr'] as const
 /** Keeps a seed quick. */
 const BURST_BYTES_MAX = 12_000_000
 const BURST_CALLS_MAX = 300
@@ -27,7 +27,7 @@ export function drawRecoveryCase(seed: number) {
     const bytes = Math.ceil(
       Math.min(total, Math.max(total / BURST_CALLS_MAX, random.wholeOfAnyScale(1_000, 5_000_000))),
     )
-    return Array.from({ length: kind === 'lock' ? 4 : Math.round(total / bytes) }, () => ({
+    return Array.from({ length: kind === 'lock' || kind === 'incr' ? 4 : Math.round(total / bytes) }, () => ({
       kind,
       bytes,
       atMs: random.between(0, spreadMs),

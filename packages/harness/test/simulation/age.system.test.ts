@@ -11,7 +11,7 @@ const schedule = parseSchedule(`
 
 it('every counter and clock of an old cluster crosses 2^32 under faults', { timeout: 600_000 }, async () => {
   const failedCalls: string[] = []
-  const { plan, violations, crossed } = await runSeed(90, {
+  const { plan, violations, crossed } = await runSeed(92, {
     isOld: true,
     isSlow: false,
     hasValueFiles: false,

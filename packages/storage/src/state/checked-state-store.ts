@@ -282,7 +282,7 @@ export class CheckedStateStore implements StateStore {
 
   async mergeDropped(): Promise<boolean> {
     this.#assertUsable()
-    return this.damage !== null || this.#dropped.merge()
+    return this.damage !== null || this.#dropped.merge((fill) => this.#batch(fill, {}))
   }
 
   async strayGenerations(): Promise<readonly { readonly group: number; readonly generation: number }[]> {

@@ -70,11 +70,16 @@ export class DroppedRows {
   }
 
   /** See `StateStore.mergeDropped`. */
-  async merge(): Promise<boolean> {
+  async merge(write: DropSteps['write']): Promise<boolean> {
     for (const range of this.#unmerged) {
-      // A merge skips the rows that are only in the write buffer, and ends by flushing them to a table.
-      for (let pass = 0; pass < 2; pass += 1)
-        if (!(await this.#engine.mergeFiles(range.from, range.to))) return false
+      const { from, to } = range
+      if (!(await this.#engine.mergeFiles(from, to))) return false
+      // Rows that were still in the write buffer are now in one table with their deletions. If that table is in the range's last level,
+      // LevelDB rewrites it only for a newer key. No row has the key `from`, because its kind is 0.
+      if ((await this.#engine.fileBytes(from, to)) >= LEFTOVER_BYTES_MIN) {
+        await write(async (batch) => batch.del(from))
+        if (!(await this.#engine.mergeFiles(from, to))) return false
+      }
       this.#unmerged.delete(range)
     }
     return true

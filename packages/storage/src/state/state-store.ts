@@ -159,7 +159,7 @@ export interface StateStore {
    * if a view stays open, in which case the caller must try again later.
    */
   mergeFiles(group: number): Promise<boolean>
-  /** Like `mergeFiles`, for the generations that were dropped, also before this start. Only one call may run at a time. */
+  /** Like `mergeFiles`, for the generations that were dropped, also before this start. It may write. Only one call may run at a time. */
   mergeDropped(): Promise<boolean>
   /**
    * Sets how many bytes of written rows the store collects in memory before it sorts them into a file, within 16 to 256 MiB. Values that go

@@ -55,6 +55,16 @@ it.each([
   for (const group of [1, 3]) expect(await contents(store, group, group)).toHaveLength(ROWS.length)
 })
 
+it('the space of a replica returns if its rows and their deletions are in the first table of a store', async () => {
+  await store.close()
+  rmSync(directory, { recursive: true })
+  await open()
+  await write(1)
+  await remove(2, await write(2))
+  expect([await store.mergeDropped(), generationsOnDisk()]).toEqual([true, 1])
+  expect(await contents(store, 1, 1)).toHaveLength(ROWS.length)
+})
+
 it('a merge of dropped rows that a view has stopped is made by the next call', async () => {
   await remove(2, 2)
   const view = store.openSnapshot(1, 1)

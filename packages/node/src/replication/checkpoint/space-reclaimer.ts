@@ -98,20 +98,26 @@ export class SpaceReclaimer {
     this.#wasLow = storage.lowOnSpace
     if (this.#wasLow) return this.#reclaimAll()
     await this.#collectValues({ spareBytes: storage.freeBytes() - storage.sizes.lowBytes })
-    if (await storage.store.mergeDropped()) await this.#reclaimShrunk()
+    if (await this.#haltOnFailure(() => storage.store.mergeDropped())) await this.#reclaimShrunk()
     return true
   }
 
-  /** A collection writes, so its failure halts the node at once (rule 11). */
-  async #collectValues(goal: Omit<CollectionGoal, 'storedBytes'>): Promise<boolean> {
-    const { storage, replicas, halt } = this.#deps
+  #collectValues(goal: Omit<CollectionGoal, 'storedBytes'>): Promise<boolean> {
+    const { storage, replicas } = this.#deps
     const storedBytes = [...replicas.storedByShard()].reduce((sum, { bytes }) => sum + bytes, 0)
-    try {
-      return await storage.store.collectValues({ ...goal, storedBytes }, ({ group, message }) =>
+    return this.#haltOnFailure(() =>
+      storage.store.collectValues({ ...goal, storedBytes }, ({ group, message }) =>
         replicas.get(group)?.replica.quarantine(message),
-      )
+      ),
+    )
+  }
+
+  /** Runs a step that writes, because a failed write halts the node at once (rule 11). */
+  async #haltOnFailure(step: () => Promise<boolean>): Promise<boolean> {
+    try {
+      return await step()
     } catch (error) {
-      if (!this.#isClosed) halt(asError(error))
+      if (!this.#isClosed) this.#deps.halt(asError(error))
       throw error
     }
   }
@@ -124,7 +130,7 @@ export class SpaceReclaimer {
     const garbageBytesMax = isUrgent ? storage.freeBytes() * RESERVE_FRACTION : Infinity
     const shareBytes = garbageBytesMax / [...replicas.storedByShard()].length
     const isCollected = await this.#collectValues({ garbageBytesMax })
-    if (!(await storage.store.mergeDropped())) return false
+    if (!(await this.#haltOnFailure(() => storage.store.mergeDropped()))) return false
     for (const { group, bytes } of replicas.storedByShard()) {
       if (this.#isClosed) return false
       const inFiles = (await storage.store.fileBytes(group)) + storage.store.valueFileBytes(group)

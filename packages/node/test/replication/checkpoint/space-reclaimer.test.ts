@@ -21,6 +21,7 @@ function worldOf(ttls: number[]) {
     droppedBytes: 100,
     goals: [],
     collect: () => true,
+    mergeDropped: () => true,
     inValueFiles: new Map(),
     halts: [],
   }
@@ -33,7 +34,7 @@ function worldOf(ttls: number[]) {
     valueFileBytes: (group: number) => world.inValueFiles.get(group) ?? 0,
     mergeDropped: async () => {
       world.droppedBytes = 0
-      return true
+      return world.mergeDropped()
     },
     mergeFiles: async (group: number) => {
       if (world.hasView) return false
@@ -174,6 +175,18 @@ it('each pass collects the value files, and allows less garbage as the disk fill
   ])
   world.collect = () => false
   expect(await reclaimer.reclaim()).toBe(false)
+})
+
+it('a failed merge of dropped rows halts the node (rule 11)', async () => {
+  const { world, reclaimer } = worldOf([100])
+  world.mergeDropped = () => {
+    throw new Error('EIO')
+  }
+  for (const isLow of [false, true]) {
+    world.isLow = isLow
+    await reclaimer.reclaim()
+  }
+  expect(world.halts).toEqual(['EIO', 'EIO'])
 })
 
 it('a failed collection halts the node, unless it is stopping (rule 11)', async () => {

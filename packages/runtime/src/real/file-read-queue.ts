@@ -62,8 +62,13 @@ export class FileReadQueue {
   #worker: { readonly thread: Worker; readonly idleTimer: NodeJS.Timeout } | null = null
   /** False once a worker has failed, as under Node's permission model. The pool then makes all calls. */
   #canUseWorker = true
+  readonly #workerIdleMs: number
 
-  /** Resolves with the result of `inPool`, or with the worker's answer to `request`. */
+  constructor(workerIdleMs: number = WORKER_IDLE_MS) {
+    this.#workerIdleMs = workerIdleMs
+  }
+
+  /** Resolves with the result of `inPool`, or with the worker's answer to `request`. A descriptor must stay open until the call settles. */
   run(request: Request, inPool: () => Promise<number>): Promise<Answer> {
     return new Promise((resolve, reject) => this.#add(request, { inPool, resolve, reject }))
   }
@@ -137,7 +142,7 @@ export class FileReadQueue {
       this.#worker = null
       void thread.terminate()
     }
-    return { thread, idleTimer: setTimeout(stopIfIdle, WORKER_IDLE_MS).unref() }
+    return { thread, idleTimer: setTimeout(stopIfIdle, this.#workerIdleMs).unref() }
   }
 
   #answered(ticket: number, answer: Answer | null): void {

@@ -1,5 +1,6 @@
 // Opening a FIFO blocks its thread until the FIFO has a writer, so it stands for a call that a slow disk keeps waiting.
 import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
 import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
@@ -109,6 +110,38 @@ test('if the worker ends, the pool makes the waiting calls and all later ones', 
   const ended = started.then((worker) => worker.terminate())
   const run = () => Promise.all(times(SHARE + 2, (at) => queue.run('', () => ended.then(() => at))))
   expect([await run(), await run()]).toEqual(times(2, () => times(SHARE + 2, (at) => at)))
+})
+
+/** Reads one byte while the queue has no free thread in the pool. Resolves with the worker that this has started. */
+async function readInNewWorker(queue: FileReadQueue, whileWaiting = () => {}): Promise<Worker> {
+  const started = new Promise<Worker>((resolve) => process.once('worker', resolve))
+  const descriptor = fs.openSync(values, 'r')
+  let free: (count: number) => void
+  const freed = new Promise<number>((resolve) => (free = resolve))
+  const blocked = times(SHARE, () => queue.run('', () => freed))
+  const read = queue.run({ descriptor, position: 7, length: 1 }, () => freed)
+  whileWaiting()
+  expect(await read.finally(() => (free(0), fs.closeSync(descriptor)))).toEqual(Uint8Array.of(7).buffer)
+  await Promise.all(blocked)
+  return started
+}
+
+test('the worker keeps the process alive only while a call waits', async () => {
+  const ports = () => process.getActiveResourcesInfo().filter((name) => name === 'MessagePort').length
+  const before = ports()
+  const worker = await readInNewWorker(new FileReadQueue(), () => expect(ports()).toBeGreaterThan(before))
+  expect(ports()).toBe(before)
+  await worker.terminate()
+})
+
+test('an idle worker ends, and the next waiting call starts another one', async () => {
+  const queue = new FileReadQueue(1)
+  const readUntilIdle = async (): Promise<Worker> => {
+    const worker = await readInNewWorker(queue)
+    await once(worker, 'exit')
+    return worker
+  }
+  expect(await readUntilIdle()).not.toBe(await readUntilIdle())
 })
 
 test('reads leave two threads of the pool free, but always get one', () => {

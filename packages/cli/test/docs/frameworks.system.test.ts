@@ -17,7 +17,7 @@ vi.setConfig({ testTimeout: 600_000, hookTimeout: 600_000 })
 /** The reader's `./app.js`, for the recipes with products. Its database is in this test. */
 const SHOP = `const url = String(process.env.DATABASE_URL)
 export const findOffers = () => fetch(url).then((response) => response.json() as Promise<object>)
-export const findProduct = async (id: string) => (id === '1' ? findOffers() : undefined)
+export const findProduct = async (id: string) => (Number(id) === 1 ? findOffers() : undefined)
 export const saveProduct = (_id: string, row: object) => fetch(url, { method: 'PUT', body: JSON.stringify(row) })`
 
 /** The same for Better Auth. Its mail goes to the test's database. */
@@ -213,6 +213,17 @@ test.each(['nestjs', 'hono'] as const)(
   'the recipe for %s answers 404 for a product that does not exist',
   async (name) => {
     expect((await get(`${await start(name)}/products/2`)).status).toBe(404)
+  },
+)
+
+test.each(['nestjs', 'hono'] as const)(
+  'the recipe for %s refuses another spelling of an id, which would miss the invalidations',
+  async (name) => {
+    const url = await start(name)
+    for (const id of ['01', '1.0', '%201']) {
+      expect((await get(`${url}/products/${id}`)).status).toBe(404)
+      expect((await send('PUT', `${url}/products/${id}`, { price: 1 })).status).toBe(404)
+    }
   },
 )
 

@@ -105,5 +105,9 @@ export const hostsWith = (
     .filter(({ shards }) => shards.some((one) => groups.includes(one.group) && one.state === state))
     .map(({ id }) => id)
 
+/** The step for a quarantined replica in a cluster of one node, where no recovery has another copy to use. */
+export const BUILD_NEW_CLUSTER =
+  'there is no other copy, so build a new cluster: see docs/operations/tasks.md, "When the whole cluster is gone"'
+
 export const unreachableNames = ({ nodes }: ClusterInfo): string[] =>
   nodes.filter(({ state }) => state === 'unreachable').map(({ id }) => id)

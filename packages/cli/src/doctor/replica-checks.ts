@@ -6,6 +6,7 @@ import { nodesOf } from '../ring.ts'
 import { freeSpace } from './disk-checks.ts'
 import { type Check, type ClusterInfo, type Finding, formatShards } from './finding.ts'
 import {
+  BUILD_NEW_CLUSTER,
   comingMoves,
   FOLLOW_COPIES,
   hasSpaceForShard,
@@ -45,6 +46,7 @@ function repairOfStopped(group: number, info: ClusterInfo): Repair | null {
 }
 
 function repairOfQuarantined(group: number, info: ClusterInfo): Repair {
+  if (info.map.nodes.length === 1) return { means: 'a quarantine is final', do: BUILD_NEW_CLUSTER }
   const [name = ''] = hostsWith('condemned', [group], info)
   const moves = typeof info.view === 'string' ? [] : comingMoves(info.view)
   return moves.some((move) => move.group === group && move.going.includes(name))

@@ -9,6 +9,7 @@ import { humanBytes, humanDuration, pluralize } from '../operator/sizes.ts'
 import { listDatabases, nameOfDatabase } from '../pinned-databases.ts'
 import { type Check, type ClusterInfo, formatShards, withPlan } from './finding.ts'
 import {
+  BUILD_NEW_CLUSTER,
   openNetworkTo,
   placeCopies,
   hostsWith,
@@ -54,6 +55,12 @@ function repairOfAnswering(groups: readonly number[], hosts: readonly string[], 
   const stopped = hostsWith('stopped', groups, info)
   if (stopped.length > 0)
     return `${restart(stopped)}; if the replicas stop again, see docs/operations/tasks.md, "When a shard has stopped"`
+  const lacksMajority = (group: number): boolean =>
+    2 * hostsWith('condemned', [group], info).length >= nodesOf(info.map, group).length
+  if (groups.some(lacksMajority))
+    return info.map.nodes.length === 1
+      ? BUILD_NEW_CLUSTER
+      : 'too many copies are quarantined: see docs/operations/tasks.md, "When most copies are lost"'
   const full = info.nodes.filter(
     (node) => node.state !== 'unreachable' && node.lowOnSpace && hosts.includes(node.id),
   )

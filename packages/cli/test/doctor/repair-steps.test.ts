@@ -6,7 +6,7 @@ import { failureToleranceOf } from '../../src/doctor/failure-tolerance.ts'
 import { healthOf } from '../../src/health.ts'
 import { infoWith, names, reports, viewOf, withNode } from '../support/cluster-info.ts'
 import { moveView } from '../support/fake-admin.ts'
-import { shardStatus, unanswered } from '../support/fake-cache.ts'
+import { answered, nodeStatus, shardMap, shardStatus, unanswered } from '../support/fake-cache.ts'
 
 test('doctor advises waiting while the cluster rebuilds a quarantined replica by itself', () => {
   const nodes = withNode(1, {
@@ -24,6 +24,24 @@ test('doctor advises no empty data directory while a shard needs the node for it
   const advice = runChecks(infoWith({ nodes, ...viewOf({ state: 'silent' }) })).map((finding) => finding.do)
   expect(advice).toContainEqual(expect.stringContaining('leave n2 running with its data directory'))
   expect(advice.join()).not.toMatch(/empty data directory|node drain|node remove/)
+})
+
+test.each([
+  [['n1'], 1, 'When the whole cluster is gone'],
+  [names, 2, 'When most copies are lost'],
+])('doctor blames no network if the nodes %j have quarantined %i copies of a shard', (hosts, count, page) => {
+  const statuses = hosts.map((name, at) =>
+    nodeStatus(name, [
+      shardStatus(0, at === 0 ? 'leader' : 'follower', { voters: hosts }),
+      shardStatus(1, 'follower', {
+        voters: hosts,
+        ...(at < count && { state: 'condemned', reason: 'lost' }),
+      }),
+    ]),
+  )
+  const info = infoWith({ nodes: listNodes(statuses.map(answered)), map: shardMap([hosts], hosts) })
+  const advice = runChecks(info).filter(({ what }) => /^shard 1(?::| has no leader)/.test(what))
+  expect(advice.map((finding) => finding.do)).toEqual([page, page].map((one) => expect.stringContaining(one)))
 })
 
 test.each([

@@ -68,7 +68,8 @@ export class BadSectors {
     await directory.write(probe, new Uint8Array(1))
     const pin = this.#files.pinForLookup()
     try {
-      const others = [...current.keys()].filter((file) => file !== failed).slice(-OTHER_FILES_MAX)
+      // The oldest files are the least likely to be in the page cache.
+      const others = [...current.keys()].filter((file) => file !== failed).slice(0, OTHER_FILES_MAX)
       await this.#readAny(others.length > 0 ? others : [probe])
     } finally {
       this.#files.unpin(pin)

@@ -96,6 +96,10 @@ it('a device fails the store also if the page cache still has the other files', 
   await expectFailedStore(rig)
 })
 
+it('a device that only fails reads fails the store, although the page cache has the newest files', async () => {
+  await expectFailedStore(await started(({ file }) => /[1-5]\.val$/.test(file) && 'EIO', 8))
+})
+
 it.each([
   ['ends', (reads: number) => reads < 3],
   ['begins again', (reads: number) => reads >= 3],

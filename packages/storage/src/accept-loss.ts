@@ -10,10 +10,22 @@ export const ACCEPT_LOSS_FILE = 'accept-loss'
 /** A whole folder may be missing, with thousands of files. */
 const NAMED_FILES_MAX = 3
 
-/** Throws a `StorageRefusedError` if data is missing, unless the operator has accepted the loss. */
-export function refuseUnlessAccepted(disk: Disk, directory: string, missing: readonly MissingData[]): void {
+/**
+ * Removes the operator's file durably, and returns true if it was there. A start calls this first. If a failed start left the file, it
+ * would cover a later loss, such as the files that a new copy of the directory has not delivered yet.
+ */
+export async function takeAcceptance(disk: Disk, directory: string): Promise<boolean> {
   const file = path.join(directory, ACCEPT_LOSS_FILE)
-  if (missing.length === 0 || disk.exists(file)) return
+  if (!disk.exists(file)) return false
+  disk.unlink(file)
+  await disk.syncDirectory(directory)
+  return true
+}
+
+/** Throws a `StorageRefusedError` if data is missing. */
+export function refuseIfMissing(directory: string, missing: readonly MissingData[]): void {
+  if (missing.length === 0) return
+  const file = path.join(directory, ACCEPT_LOSS_FILE)
   const reasons = missing.slice(0, NAMED_FILES_MAX).map(({ reason }) => reason)
   if (missing.length > reasons.length) reasons.push(`and ${missing.length - reasons.length} more`)
   const groups = new Set(missing.flatMap(({ replicas }) => replicas.map(({ group }) => group)))
@@ -24,12 +36,4 @@ export function refuseUnlessAccepted(disk: Disk, directory: string, missing: rea
       `If the data is really lost, create the empty file ${file} and start again. That quarantines this node's replicas ` +
       `of these shards for good: ${shards.join(', ')}. A shard without another copy then stays down`,
   )
-}
-
-/** Removes the operator's file durably, so that it does not cover a later loss. The quarantines must be durable first. */
-export async function endAcceptance(disk: Disk, directory: string): Promise<void> {
-  const file = path.join(directory, ACCEPT_LOSS_FILE)
-  if (!disk.exists(file)) return
-  disk.unlink(file)
-  await disk.syncDirectory(directory)
 }

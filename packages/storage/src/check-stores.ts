@@ -2,6 +2,7 @@
 import path from 'node:path'
 import type { ReplicaKey } from './log/record.ts'
 import type { MissingData, RecoveredLog } from './log/recover.ts'
+import type { ReplicaLog } from './log/replica-log.ts'
 import type { ReplicaTable } from './log/replica-table.ts'
 import type { ReplicaHead, StateStore } from './state/state-store.ts'
 
@@ -35,11 +36,12 @@ export function checkAgainstStore(
       table.quarantine(head, 'the state store has a checkpoint of it, the log has nothing')
     }
   }
-  const newest = Math.max(0, ...table.all().map(({ compacted }) => compacted?.checkpoint ?? 0))
+  // Only live replicas count. After an accepted loss, the log still names the lost checkpoint for the replicas that were given up.
+  const newest = newestCheckpointOf(liveReplicas(table))
   if (newest > store.checkpointNumber) {
-    // LevelDB drops the end of its log without an error, and opens at an older checkpoint.
+    // LevelDB drops the end of its log without an error, opens at an older checkpoint, and ignores that log ever after.
     const reason =
-      `${path.join(directory, '*.log')} is short or damaged: ` +
+      `${path.join(directory, '*.log')} was missing, short or damaged, and only a new copy of all of ${directory} can replace it: ` +
       `the log relies on checkpoint ${newest}, the newest in the state store is ${store.checkpointNumber}`
     return { missing: missingOf(reason, liveReplicas(table)), hasAllBatches: false }
   }
@@ -50,7 +52,8 @@ export function checkAgainstStore(
       liveReplicas(table).filter(({ group }) => groups.includes(group)),
     ),
   )
-  return { missing, hasAllBatches: coversLog && store.damage === null }
+  const hasAllCheckpoints = newestCheckpointOf(table.all()) <= store.checkpointNumber
+  return { missing, hasAllBatches: hasAllCheckpoints && coversLog && store.damage === null }
 }
 
 /** Gives up the replicas that lack data. */
@@ -73,7 +76,11 @@ function checkCompactionPoints(table: ReplicaTable, heads: readonly ReplicaHead[
   return isCovered
 }
 
-function liveReplicas(table: ReplicaTable): ReplicaKey[] {
+function newestCheckpointOf(replicas: readonly ReplicaLog[]): number {
+  return Math.max(0, ...replicas.map(({ compacted }) => compacted?.checkpoint ?? 0))
+}
+
+function liveReplicas(table: ReplicaTable): ReplicaLog[] {
   return table.all().filter(({ state }) => state === 'live')
 }
 

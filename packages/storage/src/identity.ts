@@ -83,6 +83,11 @@ export class NodeFileWriter {
     return done
   }
 
+  /** False if somebody has deleted the file while the node runs. */
+  exists(): boolean {
+    return this.#disk.exists(this.#file)
+  }
+
   settled(): Promise<void> {
     return this.#last
   }

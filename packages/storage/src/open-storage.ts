@@ -5,7 +5,7 @@
 // blocks nobody.
 import path from 'node:path'
 import { asError, type DiskLock } from '@quorate/runtime'
-import { endAcceptance, refuseUnlessAccepted } from './accept-loss.ts'
+import { refuseIfMissing, takeAcceptance } from './accept-loss.ts'
 import { checkAgainstStore, quarantineMissing } from './check-stores.ts'
 import { DISK_BYTES_MIN, diskLimitsFor } from './disk-limits.ts'
 import { isDiskFullError, classifyDiskError, StorageRefusedError } from './failure.ts'
@@ -84,6 +84,7 @@ async function open(options: StorageOptions, wantedBytes: number, opened: Opened
   // Take the lock before writing or deleting anything in the directory.
   const guard = (await options.openStateStore.lockDirectory?.(directory)) ?? null
   opened.guard = guard
+  const isLossAccepted = options.isLogOnly !== true && (await takeAcceptance(disk, directory))
   // Use the disk's total size rather than its free space, so that a large but full disk does not get the limits of a small disk.
   const sizes = diskLimitsFor(disk.totalBytes(directory))
   const segmentBytes = Math.min(wantedBytes, sizes.segmentBytesMax)
@@ -110,7 +111,7 @@ async function open(options: StorageOptions, wantedBytes: number, opened: Opened
     )
   }
   const heads = await store.heads()
-  await reconcile(options, recovered, store, heads)
+  await reconcile(options, recovered, store, heads, isLossAccepted)
 
   // Record the log position before startup advances it by adding a segment. Peers use the position to detect an old copy of the directory,
   // which would otherwise appear newer after each restart without peer contact.
@@ -141,21 +142,21 @@ async function open(options: StorageOptions, wantedBytes: number, opened: Opened
   })
   opened.log = log
   await nodeFile.change({ logPosition: log.syncedPosition })
-  if (options.isLogOnly !== true) await endAcceptance(disk, directory)
   await space.ensureBallast(dirId)
   return openedStorage({ disk, directory, guard, lock, nodeFile, store, log, recovered, heads, space, sizes })
 }
 
 /** Refuses a directory with missing data before anything is given up, and otherwise acts on the check of the store against the log. */
 async function reconcile(
-  { disk, directory, isLogOnly = false }: StorageOptions,
+  { directory, isLogOnly = false }: StorageOptions,
   recovered: RecoveredLog,
   store: StateStore,
   heads: readonly ReplicaHead[],
+  isLossAccepted: boolean,
 ): Promise<void> {
   const check = checkAgainstStore(recovered, store, heads, path.join(directory, 'state'))
   const missing = [...recovered.missing, ...(isLogOnly ? [] : check.missing)]
-  refuseUnlessAccepted(disk, directory, missing)
+  if (!isLossAccepted) refuseIfMissing(directory, missing)
   quarantineMissing(recovered, missing)
   if (check.hasAllBatches && !isLogOnly) await store.removeStrayFiles()
 }

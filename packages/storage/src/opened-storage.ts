@@ -104,8 +104,12 @@ export function openedStorage(deps: OpenedStorageDeps): Storage {
 /** Without the recorded end, a copy that lacks the end of the newest segment would pass for a log with a torn tail. */
 async function closeAndRecordEnd(log: SegmentedLog, nodeFile: NodeFileWriter): Promise<void> {
   await log.close()
-  // If the write fails, the file keeps an older position, which is safe.
-  if (!log.hasFailed) await nodeFile.change({ logPosition: log.syncedPosition }).catch(() => {})
+  try {
+    // An operator may empty the directory before the stop. With only this file in it, the next start would be refused.
+    if (!log.hasFailed && nodeFile.exists()) await nodeFile.change({ logPosition: log.syncedPosition })
+  } catch {
+    // The file keeps an older position, which is safe.
+  }
   await nodeFile.settled()
 }
 

@@ -26,7 +26,11 @@ async function restart(rig: Rig): Promise<string[]> {
 
 test.each([
   ['a missing value file', { shortFiles: [shortFile([2, 3])] }, /^1.val is missing.* for good: 2\./],
-  ['an older checkpoint', { checkpointNumber: 1 }, /^\/data\/n1\/state\/\*.log is short.* for good: 1, 2\./],
+  [
+    'an older checkpoint',
+    { checkpointNumber: 1 },
+    /^\/data\/n1\/state\/\*.log was .* all of \/data\/n1\/state .* for good: 1, 2\./,
+  ],
 ])('%s stops the start, which records no quarantine and removes no file', async (_, fault, message) => {
   const rig = await stopped()
   const complete = rig.content
@@ -60,6 +64,38 @@ test('an accepted loss quarantines only the replicas that need the file, and cov
   expect(await restart(rig)).toEqual(['live', 'condemned'])
   rig.content.shortFiles = [shortFile([1])]
   await expect(rig.open()).rejects.toThrow(`${DIRECTORY}/${ACCEPT_LOSS_FILE}`)
+})
+
+test('a start that fails for another reason uses up the consent too', async () => {
+  const rig = await stopped()
+  const complete = rig.content
+  acceptLoss(rig.world)
+  rig.content = { ...complete, dirId: 'another' }
+  await expect(rig.open()).rejects.toMatchObject({ code: 'WRONG_IDS' })
+  rig.content = { ...complete, shortFiles: [shortFile([1])] }
+  await expect(rig.open()).rejects.toThrow('1.val is missing')
+})
+
+test.each(['condemned', 'removed'])(
+  'after an accepted loss, the checkpoint that a %s replica relied on does not stop later starts',
+  async (state) => {
+    const rig = await stopped()
+    rig.content.checkpointNumber = 1
+    acceptLoss(rig.world)
+    const storage = await rig.open()
+    if (state === 'removed') await rig.put(storage, { kind: 'removed', ...key(1) })
+    await rig.put(storage, { kind: 'removed', ...key(2) }, created(2, 2))
+    await storage.close()
+    expect([await restart(rig), rig.content.hasStrayFiles]).toEqual([[state, 'live'], true])
+  },
+)
+
+test('a directory that is emptied before its node stops stays empty, so that it can start as a new one', async () => {
+  const rig = await stopped()
+  const storage = await rig.open()
+  for (const file of rig.world.paths()) rig.world.disk.unlink(file)
+  await storage.close()
+  expect(rig.world.paths()).toEqual([])
 })
 
 test.each([

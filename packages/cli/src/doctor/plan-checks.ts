@@ -7,6 +7,7 @@ import { type Check, type ClusterInfo, type Finding, withPlan } from './finding.
 import {
   isAbsent,
   isFormerDirectory,
+  isMostlyQuarantined,
   receiversOf,
   startAgain,
   startNewNodes,
@@ -33,6 +34,9 @@ export const unreadablePlan: Check = (info) => {
   // Only the meta group's leader can return the plan. During an outage, advice about access rights would mislead the operator.
   const hasMetaLeader = shards.some(({ group, leader }) => group === META_GROUP && leader !== null)
   const missing = unreachableNames(info)
+  const repair = isMostlyQuarantined(META_GROUP, info)
+    ? 'follow the advice about the quarantined replicas'
+    : 'repair the network between the nodes'
   return [
     {
       level: 'advice',
@@ -40,7 +44,7 @@ export const unreadablePlan: Check = (info) => {
       means: `the plan checks were skipped: ${view}`,
       do: hasMetaLeader
         ? "use an admin token; if tokens are disabled, run this on a node's machine with its address in --endpoints"
-        : `${missing.length === 0 ? 'repair the network between the nodes' : `${startAgain(missing)}, and leave the others running`}: the plan can be read once the meta group has a leader`,
+        : `${missing.length === 0 ? repair : `${startAgain(missing)}, and leave the others running`}: the plan can be read once the meta group has a leader`,
     },
   ]
 }

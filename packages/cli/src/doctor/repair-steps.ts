@@ -105,6 +105,10 @@ export const hostsWith = (
     .filter(({ shards }) => shards.some((one) => groups.includes(one.group) && one.state === state))
     .map(({ id }) => id)
 
+/** Whether the group's other replicas are too few for a majority. */
+export const isMostlyQuarantined = (group: number, info: ClusterInfo): boolean =>
+  2 * hostsWith('condemned', [group], info).length >= nodesOf(info.map, group).length
+
 /** The step for a quarantined replica in a cluster of one node, where no recovery has another copy to use. */
 export const BUILD_NEW_CLUSTER =
   'there is no other copy, so build a new cluster: see docs/operations/tasks.md, "When the whole cluster is gone"'

@@ -13,6 +13,7 @@ import {
   openNetworkTo,
   placeCopies,
   hostsWith,
+  isMostlyQuarantined,
   receiversOf,
   restart,
   startAgain,
@@ -55,9 +56,7 @@ function repairOfAnswering(groups: readonly number[], hosts: readonly string[], 
   const stopped = hostsWith('stopped', groups, info)
   if (stopped.length > 0)
     return `${restart(stopped)}; if the replicas stop again, see docs/operations/tasks.md, "When a shard has stopped"`
-  const lacksMajority = (group: number): boolean =>
-    2 * hostsWith('condemned', [group], info).length >= nodesOf(info.map, group).length
-  if (groups.some(lacksMajority))
+  if (groups.some((group) => isMostlyQuarantined(group, info)))
     return info.map.nodes.length === 1
       ? BUILD_NEW_CLUSTER
       : 'too many copies are quarantined: see docs/operations/tasks.md, "When most copies are lost"'

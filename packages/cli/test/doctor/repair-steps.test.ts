@@ -44,6 +44,16 @@ test.each([
   expect(advice.map((finding) => finding.do)).toEqual([page, page].map((one) => expect.stringContaining(one)))
 })
 
+test('doctor blames no network if it cannot read the plan of a quarantined meta group', () => {
+  const status = nodeStatus('n1', [shardStatus(0, 'follower', { state: 'condemned', reason: 'lost' })])
+  const info = infoWith({
+    nodes: listNodes([answered(status)]),
+    map: shardMap([['n1']], ['n1']),
+    view: 'no answer',
+  })
+  expect(runChecks(info).find(({ what }) => what.includes('cluster plan')).do).toContain('quarantined')
+})
+
 test.each([
   [2e9, 0, []],
   [1.9e9, 0, ['advice']],

@@ -52,6 +52,8 @@ export const UNREAD_MS_MAX = 1_000
 export const SILENCE_MS_MAX = 3_000
 /** The slowest uplink for which the client allows when a node up to 0.9.0 is silent, which is 100 kB/s. */
 export const UPLOAD_BYTES_PER_MS_MIN = 100
+/** A patient write of up to this size does not keep a blocked connection, because even a slow link sends it again in a moment. */
+export const RESENT_WRITE_BYTES_MAX = 16_384
 /** A running node sends a waiting client a keepalive within 400 ms. After this many ms and a round trip, the keepalive is overdue. */
 export const KEEPALIVE_OVERDUE_MS = 500
 /**

@@ -21,6 +21,10 @@ export class LinkPair implements StandbyOwner {
     return this.current === null && !this.#retired.some(({ needsSuccessor }) => needsSuccessor)
   }
 
+  get isDraining(): boolean {
+    return this.#retired.some(({ state }) => state === 'draining')
+  }
+
   /** Returns the link in service, and dials if there is none. */
   open(): NodeLink {
     return (this.current ??= this.#dial(this))

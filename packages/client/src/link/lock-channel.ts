@@ -29,6 +29,9 @@ export class LockChannel {
   readonly #unsent = new Map<number, LockRequest>()
   /** The node's feature bits; null while the connection is not ready. */
   #features: number | null = null
+  /** The highest numbers of a sent `acquire` and of an answer. The node gets the requests in the order of their numbers. */
+  #lastAcquire = 0
+  #lastAnswered = 0
   #isFlushDue = false
   #pingTimer: Timer | null = null
 
@@ -40,6 +43,10 @@ export class LockChannel {
   /** The shards of the requests that await an answer or their turn. */
   get groups(): Set<GroupId> {
     return new Set([...this.#open.values()].map(({ group }) => group))
+  }
+
+  get isAcquireInTransit(): boolean {
+    return this.#lastAcquire > this.#lastAnswered
   }
 
   /** Queues the request, to be sent in a batch at the end of the event loop turn. `answered` is never called synchronously. */
@@ -61,6 +68,7 @@ export class LockChannel {
 
   receive(answers: readonly LockAnswer[]): void {
     this.lastContactAt = this.#runtime.clock.monotonicMs()
+    for (const { number } of answers) this.#lastAnswered = Math.max(this.#lastAnswered, number)
     for (const answer of answers) this.#answer(answer.number, answer)
   }
 
@@ -103,6 +111,7 @@ export class LockChannel {
         this.#answer(number, { type: 'failed', code: 'MIXED_VERSIONS', message })
       return
     }
+    this.#lastAcquire = questions.findLast(({ type }) => type === 'acquire')?.number ?? this.#lastAcquire
     this.#schedulePing()
     while (questions.length > 0)
       this.#wire.ask(encodeClientFrame({ type: 'locks', requests: questions.splice(0, limits.lockRequests) }))

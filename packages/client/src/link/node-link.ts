@@ -31,6 +31,7 @@ import {
   ATTEMPTS_PER_DEADLINE,
   HANDSHAKE_TIMEOUT_MS,
   KEEPALIVE_OVERDUE_MS,
+  RESENT_WRITE_BYTES_MAX,
   UNREAD_MS_MAX,
   UPLOAD_BYTES_PER_MS_MIN,
   WELCOME_TIMEOUT_MS,
@@ -71,6 +72,8 @@ export interface NodeLinkDeps {
 
 /** The part of `LinkPair` that links report to. */
 export interface StandbyOwner {
+  /** Whether an earlier link to the node still waits for answers. */
+  readonly isDraining: boolean
   /** The link may be dead or is blocked, and needs a standby. */
   paused(link: NodeLink): void
   /** The link works after all, and no other link to the node has completed its handshake. */
@@ -314,8 +317,7 @@ export class NodeLink implements Destination, Wire {
     let largest = { bytes: 0, timeoutMs: 0 }
     for (const request of this.#pending.values()) {
       if (request.sentAt !== oldest?.sentAt) break
-      const [call] = request.calls
-      const size = call instanceof ProgramCall && call.needsFragments ? FRAGMENT_BYTES : bytesMaxOf(request)
+      const size = uploadBytesOf(request)
       bytes += size
       if (size > largest.bytes) largest = { bytes: size, timeoutMs: request.timeoutMs }
     }
@@ -359,13 +361,35 @@ export class NodeLink implements Destination, Wire {
     if (this.state === 'suspended') this.#retire('draining', SILENT, false)
     const isSilent = this.isSilent(this.#runtime.clock.monotonicMs())
     for (const request of this.requests) {
-      // A request before the late ping stays, because it may be the large transfer that fills the connection.
-      const leaves = this.#isBlocked && (request.id > this.#backlog.lastIdBeforePing || mayBlock(request))
+      const leaves = this.#isBlocked && !this.#mayStay(request)
       if (!leaves && !isSilent && request.state !== 'queued') continue
       for (const call of leaves && request.state === 'sent' ? this.#end(request) : Array.from(request.calls))
         this.#calls.superseded(call, request, 'TIMEOUT')
     }
     this.#closeIfDrained()
+  }
+
+  /**
+   * Whether the request stays on a blocked link, because its reply may be the large value that is arriving. A write that stayed would undo
+   * newer ones. A late request for a lock would take it again after its release, so the connection must then not stay open at all.
+   */
+  #mayStay(request: Request): boolean {
+    const isPlainRead = request.session === null && !mayBlock(request)
+    return isPlainRead && request.id <= this.#backlog.lastIdBeforePing && !this.locks.isAcquireInTransit
+  }
+
+  /**
+   * Whether a new connection would help. It would not if the backlog begins with something large that cannot stay here, because that would
+   * start over on each connection. One link at a time drains, or a lasting overload would open dozens.
+   */
+  #isWorthReplacing(): boolean {
+    const large = [...this.#pending.values()].find(
+      (request) =>
+        (request.session === null ? !mayBlock(request) : uploadBytesOf(request) > RESENT_WRITE_BYTES_MAX) &&
+        !this.#mayStay(request),
+    )
+    const firstId = Math.min(large?.id ?? Infinity, this.watches.waitingAfterId, this.#adminRequests.oldestId)
+    return this.#backlog.hasAbandonedUpTo(firstId) && !this.#pair.isDraining
   }
 
   /** A mere close would let the backlog compete with the successor for the bandwidth. */
@@ -441,12 +465,7 @@ export class NodeLink implements Destination, Wire {
     if (!this.isReady && this.state !== 'suspended') return
     const isLate = this.#backlog.received(this.lastContactAt, this.silence.roundTripMs)
     if (this.#backlog.needsPing(this.lastContactAt)) this.ping()
-    // Watches and admin requests end with the link. If they came first, the backlog may be theirs, and would begin anew on each connection.
-    if (
-      isLate &&
-      this.#backlog.hasAbandonedUpTo(Math.min(this.watches.waitingAfterId, this.#adminRequests.oldestId))
-    )
-      this.#pause(BLOCKED)
+    if (isLate && this.state === 'ready' && this.#isWorthReplacing()) this.#pause(BLOCKED)
     if (this.state !== 'ready' && !(isLate && this.#isBlocked)) this.#resume()
   }
 
@@ -699,6 +718,12 @@ export class NodeLink implements Destination, Wire {
     this.#reportUnsent(why, queued)
   }
 }
+
+/** The size of the request's first frame. */
+const uploadBytesOf = (request: Request): number =>
+  request.calls[0] instanceof ProgramCall && request.calls[0].needsFragments
+    ? FRAGMENT_BYTES
+    : bytesMaxOf(request)
 
 const mayBlock = ({ calls: [call] }: Request): boolean =>
   call instanceof ProgramCall && call.program.mayBlock === true

@@ -92,6 +92,63 @@ test.each(['set', 'get'])(
   },
 )
 
+test.each([10, 100_000])(
+  'a patient write of %i bytes behind a backlog does not undo a later delete',
+  async (size) => {
+    const { near, nearby, cache, link } = await start(100)
+    const ended = isOk(cache.set('page', bytes(500_000), { timeout: 500 }))
+    await near.pass(1)
+    const older = cache.set('key', bytes(size), { timeout: 30_000 })
+    await near.wait(Promise.all([ended, isOk(cache.get('small', { timeout: 900 }))]))
+    await near.wait(Promise.all([cache.del('key'), older]))
+    expect([await near.wait(nearby.has('key')), link.reconnects.length]).toEqual([false, 1])
+  },
+)
+
+test.each([
+  [16_000, 1],
+  [17_000, 0],
+])(
+  'with a patient write of %i bytes ahead of reads that time out, the link is replaced %i times',
+  async (size, count) => {
+    const { near, nearby, cache, link } = await start(100, { timeout: 1_000 })
+    await near.wait(nearby.set('page', bytes(500_000)))
+    near.leader().setDiskLatency(100, 100, 1)
+    const write = cache.set('key', bytes(size), { timeout: 30_000 })
+    await near.pass(1)
+    await near.wait(isOk(cache.get('page')))
+    await near.wait(isOk(cache.get('small')))
+    await near.wait(write)
+    expect(link.reconnects).toHaveLength(count)
+  },
+)
+
+test('a lock is not taken again by a request that a replaced connection delivers late', async () => {
+  const { near, nearby, cache } = await start(100, { timeout: 1_000 })
+  const ended = isOk(cache.set('page', bytes(500_000), { timeout: 500 }))
+  await near.pass(1)
+  const turn = cache.lock('job', { timeout: 30_000 }, () => 1)
+  await near.pass(1)
+  const patient = cache.get('small', { timeout: 30_000 })
+  await near.wait(Promise.all([ended, isOk(cache.get('small')), turn, patient]))
+  await near.pass(100)
+  expect(await near.time(nearby.lock('job', { timeout: 30_000 }))).toBeLessThan(100)
+})
+
+test('a lasting overload with patient reads keeps at most two connections and a standby open', async () => {
+  const { near, nearby, cache, link } = await start(100, { timeout: 1_000 })
+  await near.wait(nearby.set('page', bytes(50_000)))
+  let most = 0
+  for (let step = 0; step < 200; step += 1) {
+    void isOk(cache.get('page'))
+    await near.pass(25)
+    void isOk(cache.get('small', { timeout: 60_000 }))
+    await near.pass(25)
+    most = Math.max(most, link.open)
+  }
+  expect([most <= 3, link.reconnects.length > 0]).toEqual([true, true])
+})
+
 test('a short stall of the node, during which calls time out, causes no dial', async () => {
   const { near, cache, link } = await start(1_000)
   link.stall('all')

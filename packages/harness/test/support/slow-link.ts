@@ -14,6 +14,8 @@ export async function behindSlowLink(near: NearWorld, options: ConnectOptions = 
     down,
     refusesDials: false,
     dials: 0,
+    /** The connections that have not reported their close. */
+    open: 0,
     /** The reasons of the client's `reconnecting` events. */
     reconnects: [] as string[],
     carriedBytes: () => up.carriedBytes + down.carriedBytes,
@@ -36,9 +38,17 @@ export async function behindSlowLink(near: NearWorld, options: ConnectOptions = 
     assert(runtime !== undefined)
     const dial: Network['dial'] = (address, handlers) => {
       link.dials += 1
+      link.open += 1
+      const closed = (reason: string): void => {
+        link.open -= 1
+        handlers.closed(reason)
+      }
       const isRefused = link.refusesDials
       // Nothing listens at port 1.
-      const connection = runtime.network.dial(isRefused ? address.replace(/\d+$/, '1') : address, handlers)
+      const connection = runtime.network.dial(isRefused ? address.replace(/\d+$/, '1') : address, {
+        ...handlers,
+        closed,
+      })
       return Object.assign(connection, { isReached: !isRefused })
     }
     return open(endpoints, { ...given, runtime: { ...runtime, network: { ...runtime.network, dial } } })

@@ -155,9 +155,13 @@ export const FILL_HIT_FRACTION = 0.05
 export const FILL_HIT_MS_MAX = 100
 /** A call that may load without a lease waits for at most this many leases, and tries to acquire one at most this often in a row. */
 export const FILL_LEASES_MAX = 2
-/** How many fill leases a client requests at once. This many loaders that each compute for 5 ms still end within `FILL_LEASE_MS`. */
+/** How many fill leases a client requests at once at first. This many loaders that each compute for 5 ms still end within `FILL_LEASE_MS`. */
 export const FILL_PLACES = 256
-/** An unanswered lease request stops counting after one to two times this many ms, so a slow cluster still gets 1,000 a second. */
+/** A client that proves to be faster requests as many leases at once as it starts loaders in this many ms. */
+export const FILL_PLACES_WORK_MS: number = FILL_LEASE_MS / 4
+/** The most leases that it requests at once, because slower loaders may follow in the same burst. */
+export const FILL_PLACES_MAX = 1_024
+/** An unanswered lease request stops counting after one to two times this many ms, so that a slow shard holds up no other. */
 export const FILL_PLACE_CHECK_MS = 125
 /** The least time between two `error` events for values that came too late to be stored, in ms. */
 export const FILL_REPORT_PAUSE_MS = 1_000

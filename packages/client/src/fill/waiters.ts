@@ -29,7 +29,7 @@ export class Waiters implements WaitedKeys {
 
   constructor(runtime: Pick<ClientRuntime, 'clock' | 'timers' | 'random'>, work: PendingWork) {
     this.runtime = runtime
-    this.leaseQueue = new LeaseQueue(runtime.timers)
+    this.leaseQueue = new LeaseQueue(runtime, this)
     this.lateLoads = new LateLoads(runtime.clock)
     this.#work = work
   }

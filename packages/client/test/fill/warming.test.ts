@@ -2,7 +2,8 @@
 import { slotOf } from '@quorate/protocol'
 import { expect, test, vi } from 'vitest'
 import { type Client, connect, type OperationEvent, type QuorateError } from '../../src/index.ts'
-import { FILL_PLACES } from '../../src/limits.ts'
+import { LeaseQueue } from '../../src/fill/lease-queue.ts'
+import { FILL_PLACE_CHECK_MS, FILL_PLACES, FILL_PLACES_MAX } from '../../src/limits.ts'
 import { createFakeCluster } from '../support/fake-cluster.ts'
 import { inVirtualTime, setRoundTrip, sleep, slow, timed } from '../support/loaders.ts'
 import { createStalling } from '../support/stalling.ts'
@@ -139,11 +140,48 @@ test('a shard that answers no write does not hold up the misses of another shard
   await cluster.time.until(stuck)
 })
 
+test.each([100, 250])('a cluster that is %i ms away stores a steady 4,000 misses a second', (roundTripMs) =>
+  inVirtualTime(async ({ cluster, cache }) => {
+    await cache.set('opens a session', 0)
+    setRoundTrip(cluster, roundTripMs)
+    const keys = keysOf(3_000)
+    const calls = []
+    for (const [at, key] of keys.entries()) {
+      calls.push(cache.getOrSet(key, () => 'row', { timeout: 10 * roundTripMs - 200 }))
+      if (at % 100 === 99) await sleep(cluster, 25)
+    }
+    await Promise.all(calls)
+    expect((await cache.getMany(keys)).size).toBe(keys.length)
+  }),
+)
+
+test('a burst of loaders that compute stores every value after a burst of quick loaders', async () => {
+  const { cluster, cache, loader, run, keys } = await withComputingLoader()
+  setRoundTrip(cluster, 100)
+  await run(Promise.all(keys.map((key) => cache.getOrSet(`quick ${key}`, () => 'row'))))
+  await run(Promise.all(keys.map((key) => cache.getOrSet(key, loader))))
+  expect((await run(cache.getMany(keys))).size).toBe(keys.length)
+})
+
+test('after quick loads, a cluster that stops answering gets a limited number of further requests', async () => {
+  const { runtime, time } = await createFakeCluster({ shards: 1 })
+  const client = { loads: 0 }
+  const queue = new LeaseQueue(runtime, client)
+  let requests = 0
+  for (let at = 0; at < 3 * FILL_PLACES_MAX; at++)
+    void Promise.resolve(queue.enter(false).granted).then(() => (requests += 1))
+  client.loads = 10_000
+  await time.run(1.5 * FILL_PLACE_CHECK_MS)
+  expect(requests).toBe(FILL_PLACES_MAX)
+  await time.run(3 * FILL_PLACE_CHECK_MS)
+  expect(requests).toBe(FILL_PLACES_MAX + 2 * FILL_PLACES)
+})
+
 test('calls that spend their budget in the queue get their values in time, emit one error, and leave no timers', () =>
   inVirtualTime(async ({ cluster, cache }) => {
     const errors = errorsOf(cache)
-    setRoundTrip(cluster, 100)
-    const ahead = keysOf(6 * FILL_PLACES).map((key) => cache.getOrSet(key, () => 'row', { timeout: '60s' }))
+    setRoundTrip(cluster, 250)
+    const ahead = keysOf(3 * FILL_PLACES).map((key) => cache.getOrSet(key, () => 'row', { timeout: '60s' }))
     const { loader } = slow(cluster, 'row', 500)
     const late = (options: object) => keysOf(20).map((key) => cache.getOrSet(`late ${key}`, loader, options))
     const calls = [...late({ timeout: 1_000 }), ...late({ timeout: '60s', awayAfter: 450 })]

@@ -374,8 +374,9 @@ export class NodeLink implements Destination, Wire {
    * newer ones. A late request for a lock would take it again after its release, so the connection must then not stay open at all.
    */
   #mayStay(request: Request): boolean {
-    const isPlainRead = request.session === null && !mayBlock(request)
-    return isPlainRead && request.id <= this.#backlog.lastIdBeforePing && !this.locks.isAcquireInTransit
+    return (
+      readsValues(request) && request.id <= this.#backlog.lastIdBeforePing && !this.locks.isAcquireInTransit
+    )
   }
 
   /**
@@ -383,11 +384,9 @@ export class NodeLink implements Destination, Wire {
    * start over on each connection. One link at a time drains, or a lasting overload would open dozens.
    */
   #isWorthReplacing(): boolean {
-    const large = [...this.#pending.values()].find(
-      (request) =>
-        (request.session === null ? !mayBlock(request) : uploadBytesOf(request) > RESENT_WRITE_BYTES_MAX) &&
-        !this.#mayStay(request),
-    )
+    const isLarge = (request: Request): boolean =>
+      readsValues(request) || uploadBytesOf(request) > RESENT_WRITE_BYTES_MAX
+    const large = [...this.#pending.values()].find((request) => isLarge(request) && !this.#mayStay(request))
     const firstId = Math.min(large?.id ?? Infinity, this.watches.waitingAfterId, this.#adminRequests.oldestId)
     return this.#backlog.hasAbandonedUpTo(firstId) && !this.#pair.isDraining
   }
@@ -724,6 +723,10 @@ const uploadBytesOf = (request: Request): number =>
   request.calls[0] instanceof ProgramCall && request.calls[0].needsFragments
     ? FRAGMENT_BYTES
     : bytesMaxOf(request)
+
+/** Whether a reply of any size may be on its way. Other calls wait for a probe or a new session, so those must never stay behind a backlog. */
+const readsValues = (request: Request): boolean =>
+  request.calls[0]?.kind === 'read' && !request.calls[0].isHeaderRead && !mayBlock(request)
 
 const mayBlock = ({ calls: [call] }: Request): boolean =>
   call instanceof ProgramCall && call.program.mayBlock === true

@@ -49,6 +49,17 @@ test.each(['set', 'get'])('the first small read after a burst of %s has timed ou
   expect(link.carriedBytes() - before).toBeLessThan(1_000)
 })
 
+test('the probe of an outage leaves a blocked connection, although it was sent before the ping', async () => {
+  const { near, cache } = await start(100, { timeout: 4_000 })
+  await near.pass(10)
+  // The first timeout starts the probe, and only the second one ends their common request.
+  await near.wait(
+    Promise.all([4_000, 4_050].map((timeout) => isOk(cache.set('page', bytes(500_000), { timeout })))),
+  )
+  await near.pass(2_500)
+  expect(await near.wait(cache.get('small'))).toBe(1)
+})
+
 test('a write that starts behind the bytes of ended calls moves to the new connection, and is applied once', async () => {
   const { near, nearby, cache } = await start(100)
   await near.wait(isOk(cache.set('page', bytes(900_000), { timeout: 500 })))

@@ -22,7 +22,7 @@ export class LinkPair implements StandbyOwner {
   }
 
   get isDraining(): boolean {
-    return this.#retired.some(({ state }) => state === 'draining')
+    return this.#retired.some(({ state, isBlocked }) => state === 'draining' && isBlocked)
   }
 
   /** Returns the link in service, and dials if there is none. */

@@ -72,7 +72,7 @@ export interface NodeLinkDeps {
 
 /** The part of `LinkPair` that links report to. */
 export interface StandbyOwner {
-  /** Whether an earlier link to the node still waits for answers. */
+  /** Whether reads have stayed on an earlier link to the node, which was blocked. */
   readonly isDraining: boolean
   /** The link may be dead or is blocked, and needs a standby. */
   paused(link: NodeLink): void
@@ -326,7 +326,7 @@ export class NodeLink implements Destination, Wire {
     return Math.max(0, Math.min(bytes / UPLOAD_BYTES_PER_MS_MIN, maxMs))
   }
 
-  get #isBlocked(): boolean {
+  get isBlocked(): boolean {
     return 'why' in this.#state && this.#state.why === BLOCKED
   }
 
@@ -343,11 +343,11 @@ export class NodeLink implements Destination, Wire {
    * wait for `handOver` if the standby is ready. A blocked link is better than none, so it goes on, and tries another standby later.
    */
   standbyEnded({ isReady, isClosed }: Pick<NodeLink, 'isReady' | 'isClosed'>): void {
-    if (this.#isBlocked && isClosed) {
+    if (this.isBlocked && isClosed) {
       this.#backlog.clear()
       return this.#resume()
     }
-    const why = this.#isBlocked ? BLOCKED : SILENT
+    const why = this.isBlocked ? BLOCKED : SILENT
     this.#retire('suspended', why, !isReady)
     if (!isReady) this.#reportUnsent(why)
   }
@@ -361,7 +361,7 @@ export class NodeLink implements Destination, Wire {
     if (this.state === 'suspended') this.#retire('draining', SILENT, false)
     const isSilent = this.isSilent(this.#runtime.clock.monotonicMs())
     for (const request of this.requests) {
-      const leaves = this.#isBlocked && !this.#mayStay(request)
+      const leaves = this.isBlocked && !this.#mayStay(request)
       if (!leaves && !isSilent && request.state !== 'queued') continue
       for (const call of leaves && request.state === 'sent' ? this.#end(request) : Array.from(request.calls))
         this.#calls.superseded(call, request, 'TIMEOUT')
@@ -381,11 +381,9 @@ export class NodeLink implements Destination, Wire {
 
   /**
    * Whether a new connection would help. It would not if the backlog begins with something large that cannot stay here, because that would
-   * start over on each connection. One link at a time drains, or a lasting overload would open dozens.
+   * start over on each connection. One blocked link at a time drains, or a lasting overload would open dozens.
    */
   #isWorthReplacing(): boolean {
-    const isLarge = (request: Request): boolean =>
-      readsValues(request) || uploadBytesOf(request) > RESENT_WRITE_BYTES_MAX
     const large = [...this.#pending.values()].find((request) => isLarge(request) && !this.#mayStay(request))
     const firstId = Math.min(large?.id ?? Infinity, this.watches.waitingAfterId, this.#adminRequests.oldestId)
     return this.#backlog.hasAbandonedUpTo(firstId) && !this.#pair.isDraining
@@ -465,7 +463,7 @@ export class NodeLink implements Destination, Wire {
     const isLate = this.#backlog.received(this.lastContactAt, this.silence.roundTripMs)
     if (this.#backlog.needsPing(this.lastContactAt)) this.ping()
     if (isLate && this.state === 'ready' && this.#isWorthReplacing()) this.#pause(BLOCKED)
-    if (this.state !== 'ready' && !(isLate && this.#isBlocked)) this.#resume()
+    if (this.state !== 'ready' && !(isLate && this.isBlocked)) this.#resume()
   }
 
   #resume(): void {
@@ -727,6 +725,9 @@ const uploadBytesOf = (request: Request): number =>
 /** Whether a reply of any size may be on its way. Other calls wait for a probe or a new session, so those must never stay behind a backlog. */
 const readsValues = (request: Request): boolean =>
   request.calls[0]?.kind === 'read' && !request.calls[0].isHeaderRead && !mayBlock(request)
+
+const isLarge = (request: Request): boolean =>
+  readsValues(request) || uploadBytesOf(request) > RESENT_WRITE_BYTES_MAX
 
 const mayBlock = ({ calls: [call] }: Request): boolean =>
   call instanceof ProgramCall && call.program.mayBlock === true

@@ -60,6 +60,16 @@ test('the probe of an outage leaves a blocked connection, although it was sent b
   expect(await near.wait(cache.get('small'))).toBe(1)
 })
 
+test('a blocked connection is replaced although a dead one before it still waits for a patient call', async () => {
+  const { near, cache, link } = await start(100, { timeout: 2_000 })
+  link.stall('open')
+  const ended = isOk(cache.set('page', bytes(900_000)))
+  await near.pass(1)
+  void isOk(cache.get('small', { timeout: 60_000 }))
+  await near.wait(ended)
+  expect(await near.wait(cache.get('small'))).toBe(1)
+})
+
 test('a write that starts behind the bytes of ended calls moves to the new connection, and is applied once', async () => {
   const { near, nearby, cache } = await start(100)
   await near.wait(isOk(cache.set('page', bytes(900_000), { timeout: 500 })))

@@ -21,6 +21,8 @@ export async function connectQuorate(
   tally: BatchTally = {},
 ): Promise<QuorateWorkload> {
   const cache = await connect(endpoints, options)
+  // Under faults, leases expire before their writes. Without a listener, every client would print a warning.
+  cache.on('error', () => undefined)
   const { timers = createRealTimers(), clock = createRealClock() } = options.runtime ?? {}
   const pacing = { timers, idleMs: (): number => idleMsOf(clock) }
   const batcher = createBatcher(cache as unknown as RawClient, pacing, tally)

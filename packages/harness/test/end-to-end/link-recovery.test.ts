@@ -114,8 +114,11 @@ test.each(seeds)('a client recovers from a burst on a slow link, seed %i', async
   }
   const writing = write()
   const ends = burst.map(run)
-  // Small calls must not depend on a few patient calls that are still under way.
-  const isAwaited = (_: unknown, at: number) => drawn.idlesFirst || burst[at]?.timeoutMs === timeoutMs
+  // Small calls need not wait for patient reads that stay on the old connection. Any other patient call may rightly keep the link.
+  const mayStay = ({ kind, atMs, timeoutMs: own }: Call) =>
+    own > timeoutMs && atMs === 0 && /get$|getMany|scan/.test(kind)
+  const awaitsAll = drawn.idlesFirst || burst.some(({ kind }) => kind === 'lock')
+  const isAwaited = (_: unknown, at: number) => awaitsAll || burst[at] === undefined || !mayStay(burst[at])
   await time.until(
     Promise.all([
       ...ends.filter(isAwaited),

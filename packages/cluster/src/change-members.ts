@@ -13,14 +13,14 @@ export const META_REPLICAS_MAX = 5
 
 /**
  * Returns how many of a cluster's nodes should host the meta group. The count jumps from three to five, because a fourth member adds no
- * fault tolerance (decision 22).
+ * fault tolerance.
  */
 export const metaReplicas = (nodes: number): number =>
   nodes >= META_REPLICAS_MAX ? META_REPLICAS_MAX : Math.min(nodes, 3)
 
 /**
  * Returns the planner's target size for the meta group. On three or four machines the size is three, however many nodes there are, because
- * with five members two would share a machine (decision 22).
+ * with five members two would share a machine.
  */
 export const desiredMetaReplicas = (nodes: number, machines: number): number =>
   Math.max(3, metaReplicas(machines >= 3 ? machines : nodes))

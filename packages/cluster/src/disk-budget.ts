@@ -1,4 +1,7 @@
 // Estimates whether a node has the disk space for another replica, after all running and planned copies (docs/correctness.md, rule 52).
+//
+// Balancing checks the reported space instead of remembering the nodes that were too full, which a new leader would forget. Repairs and
+// drains do not wait for twice the reserve, because a missing copy is worse.
 import { type DirId, type GroupId, hasSpaceFor, type MapGroup, spaceNeededFor } from '@quorate/protocol'
 import type { PlacementViews } from './placement-plan.ts'
 

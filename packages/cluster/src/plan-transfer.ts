@@ -4,6 +4,10 @@
 // Under a steady load the transfers of `auto` end (decision 29). Shedding lowers the sum of the squares of the nodes' work, and colocating
 // raises the sum of the squares of their leader counts. Neither undoes the other: nodes colocate for lack of load only while no node is
 // busy, and only if the receiver stays far from busy, and a node sheds nothing within a machine on which nodes colocate for lack of CPU.
+//
+// Utilization decides when a node sheds, and the shards' rates of operations decide which leader moves to which node. Utilization does not
+// add up: a node with a third of the work is nearly as busy, because its batches are smaller. A slow machine therefore still gets up to an
+// equal share. Each transfer must help by itself, so the planner misses a placement that needs a swap or a chain of transfers.
 import type { DirId, LeaderPolicy, NodeUtilization } from '@quorate/protocol'
 
 /** The load that a node reports for itself. */

@@ -1,5 +1,8 @@
 // Describes an open membership change: which nodes it copies to, how far the copies are, and why it runs. Nothing here depends on who
 // started the change, so every leader of the meta group gives the same description (docs/internals/shards.md, "Members of a group").
+//
+// The map records a change's target, but neither its reason nor its new replicas. Recording them would need a new level, and the meta
+// leader's memory would be lost with its leadership. Both are therefore derived, and a move's reason can change while it runs.
 import {
   type ClusterPlan,
   type DirId,

@@ -7,6 +7,13 @@
 //
 // A missing key costs only work, because a queue deletes five missing keys with each job. A program must have the same reply and effects
 // at both sizes, so `XREAD` without `COUNT` returns as much in a large program as in an ordinary one.
+//
+// One budget decides which programs are large, for reads and writes alike, because a list of costly commands is never complete. It is no
+// lower than heartbeats need, since a read in the worker holds its shard's writes, and waits for the large programs of other shards. It
+// counts work and not changes, because a replica applies the 16,384 changes of an ordinary program in one turn.
+//
+// The sender asks for the budget, and drops it if the worker cannot take the program: on a node with little memory, a long turn is better
+// than a call that always fails.
 import { scriptLimits } from '@quorate/lua'
 import { TooLarge } from './errors.ts'
 import { limitError, programLimitError } from './limit-errors.ts'

@@ -8,10 +8,10 @@
 // If the cluster evicts a page that was regenerated because of its age, the build's page is served as stale until the next render ends.
 //
 // During `next build`, the handler writes `quorate-build.json` into the build, with a random ID and the time. After a miss, it stores the
-// build's page with `ifAbsent` and reads it back, which checks the tags (decision 72). The process that creates the scope's `head`
-// records that moment with the time 0, because no invalidation precedes it. A page from the build also has the tag `quorate-built:PATH`,
-// which `res.revalidate()` invalidates. The empty shell of a dynamic route is always read from the build, with its data removed, because
-// Next.js cannot render it at run time.
+// build's page with `ifAbsent` and reads it back, which checks the tags. The process that creates the scope's `head` records that moment
+// with the time 0, because no invalidation precedes it. A page from the build also has the tag `quorate-built:PATH`, which
+// `res.revalidate()` invalidates. The empty shell of a dynamic route is always read from the build, with its data removed, because Next.js
+// cannot render it at run time.
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Build } from './build.ts'

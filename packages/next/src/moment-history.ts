@@ -1,5 +1,9 @@
 // Records in the cluster when moments were known. A build may run without the cluster, so its pages have only a time, and need a moment
 // from before that time (docs/internals/adapters.md, "Next.js").
+//
+// Serving the build's page until a process sees an invalidation would let a later process bring the old page back. Invalidations cannot
+// store a time themselves, because older clients would not. The rule trusts clocks to within a minute, and takes an empty prefix for a new
+// one.
 import type { Cache, Keyspace, Moment, Tagging } from '@quorate/client'
 import { tagStatePrefix } from '@quorate/protocol'
 

@@ -1,4 +1,12 @@
 // The work that clients cause, as nodes, their Redis ports and the command line account for it (docs/internals/node.md, "Clients' work").
+//
+// Decisions use counted work, which keeps the simulator deterministic. Reports use the clock, because a count can be several times too low,
+// and an operator looks for exactly the command that it has missed. As in Redis, a pause of the process counts for the command that it
+// interrupts.
+//
+// Only a Redis port's own clients get the times, so other clients' frames do not grow. Any client could claim to be one: it would move to
+// the end of `quorate clients` and out of the summaries, but gain no right. A full thread is only advice in `doctor`, because a bulk job
+// fills one on purpose.
 
 /** The time that one unit of a request's cost stands for, where reading the clock would slow the request down. */
 export const COST_UNIT_US = 4

@@ -10,7 +10,7 @@ import { INTEGER_LENGTH, type Value } from './value.ts'
 export type CommandBody =
   | KeyCommandBody
   | { readonly op: 'incr'; readonly by: number }
-  /** Counts `cost` for `windowMs`, unless the key's total would exceed `max` (decision 53). */
+  /** Counts `cost` for `windowMs`, unless the key's total would exceed `max`. */
   | { readonly op: 'limit'; readonly max: number; readonly windowMs: number; readonly cost: number }
   /** Applies all of the changes, or none of them if any condition fails. */
   | { readonly op: 'transact'; readonly changes: readonly Change[] }

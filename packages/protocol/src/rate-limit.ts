@@ -1,5 +1,5 @@
-// The value of a rate limit's entry (decision 53). It is the MessagePack of `{ quorateLimit: [[expiresAt, cost], ...] }` in one fixed
-// layout, so that clients of every release can read it, and replicas agree on its bytes whatever library they run.
+// The value of a rate limit's entry. It is the MessagePack of `{ quorateLimit: [[expiresAt, cost], ...] }` in one fixed layout, so that
+// clients of every release can read it, and replicas agree on its bytes whatever library they run.
 import { transientCopy } from './bytes/allocate.ts'
 import { utf8 } from './bytes/text.ts'
 

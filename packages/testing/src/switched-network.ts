@@ -1,4 +1,7 @@
 // The network of a test cache's clients, which the test can cut.
+//
+// The test cache also tells its clients of the outage. They would need a whole `timeout` to notice it, and skipping that time would expire
+// entries and locks that the test did not mean to lose.
 import type { Network } from '@quorate/runtime'
 import type { MemoryHub } from '@quorate/transport'
 

@@ -1,4 +1,8 @@
-// Advances the time of a node and its clients, without breaking their locks, watches and near caches (decision 55).
+// Advances the time of a node and its clients, without breaking their locks, watches and near caches.
+//
+// The clocks show real time plus an offset, so neither node nor client has a test mode. A plain jump would look like a paused process, and
+// end every lock. If a client has timers, the clocks therefore step through them for a minute, and then only the log clock moves. As a
+// result, a test cannot check the last millisecond of an entry, and one call does not reach a timeout of more than a minute.
 import { limits } from '@quorate/protocol'
 import { type Clock, SkippableTime, type Timers } from '@quorate/runtime'
 

@@ -2,6 +2,8 @@
 // an export holds").
 //
 // The file gets its name only when it is complete, and only its owner can read it.
+//
+// A scan shows no single moment, as a backup does. In return, an export reads only one prefix, and works with a token for that prefix.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { QuorateError } from '@quorate/protocol'
 import type { Destination } from '../backup/destination.ts'

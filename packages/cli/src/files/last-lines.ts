@@ -1,4 +1,5 @@
-// Finds the last line for each key in a file without holding all keys in memory, so that an import writes each key only once (decision 43).
+// Finds the last line for each key in a file without holding all keys in memory, so that an import writes each key only once. Its writes
+// may then be in flight in any order.
 import { mapKeyOf } from '@quorate/protocol'
 import { HintedError } from '../exit-code.ts'
 

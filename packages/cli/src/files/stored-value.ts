@@ -1,5 +1,5 @@
 // Converts between values in a file and the bytes stored in the cluster. An export writes a decoded value only if importing it would
-// reproduce the same bytes (decision 43).
+// reproduce the same bytes, because JSON cannot tell a BigInt from a string, or one codec from another.
 //
 // A second member with the bytes beside a readable value would make an import ignore edits of the value. A `Date`, `Map` or `Set` is
 // written as bytes too. A notation such as `{"date":"..."}` would change the meaning of existing files, and an older import would store

@@ -1,4 +1,7 @@
 // Warns of misspelled names, and of other libraries' options. They are not errors, because programs that pass them must keep working.
+//
+// `connect` and `keyspace` warn of every field that they ignore, because a lost setting affects all later calls. Other calls warn only of
+// names that resemble an option, because programs pass them shared objects with fields of their own.
 import { closestMatch } from '@quorate/protocol'
 import { isBytes } from '../values/realm.ts'
 import { intendedOption } from './intended-option.ts'

@@ -35,7 +35,11 @@ export function checkTagTypes(tags: readonly string[]): void {
     if (typeof tag !== 'string') throw argumentInvalid(`a tag must be a string, got ${typeof tag}`)
 }
 
-/** Returns a copy of the list. One string is one tag. @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
+/**
+ * Returns a copy of the list. One string is one tag. The type of the option `tags` stays an array, because a wider type would break
+ * programs that read the field, as in `options.tags?.map(...)`.
+ * @throws QuorateError `ARGUMENT_INVALID`, `not-done`.
+ */
 export function checkedTags(given: string | readonly string[]): string[] {
   const tags = typeof given === 'string' ? [given] : given
   checkTagTypes(tags)

@@ -1,4 +1,8 @@
 // Counts a client's unfinished work, in the foreground and the background, for `settled` and for `close` with a timeout.
+//
+// A process that serves overlapping requests is never idle, so `settled` cannot wait for idleness as `close` does. It waits for counters of
+// the earlier work, which cost an operation no promise. It does not know the calls that an application or adapter makes later, such as the
+// remaining chunks of a large page that Next.js no longer waits for. Losing these causes a miss.
 import assert from 'node:assert/strict'
 
 /** The work that began between two calls of `settled`, and the work that follows from it. A counter costs an operation no allocation. */

@@ -1,5 +1,8 @@
 // The one queue in which a client's writes to a shard wait for room and for a sequence number (docs/internals/backpressure.md, "Writes that
 // wait in the client").
+//
+// The window adapts, because 4 MiB take longer than a timeout at a slow node. Each `setMany` has its own lane. In a shared lane, a batch
+// would wait for the whole of a larger one, and concurrent batches would be slower across a distance.
 import assert from 'node:assert/strict'
 import type { GroupId } from '@quorate/protocol'
 import { LateRule } from '@quorate/runtime'

@@ -1,4 +1,8 @@
 // Limits how long a `getOrSet` waits for the cluster, so that its loader has the rest of the timeout (the option `awayAfter`).
+//
+// The budget ends only the wait, not the requests. A lease that is confirmed after the loader has started is released, because a deletion
+// may have come in between. A cluster whose two round trips exceed `awayAfter` therefore caches nothing, which is why the default is 45 %
+// of the timeout and not a third.
 import type { Timer } from '@quorate/runtime'
 import type { FillTimes } from '../api/get-or-set-options.ts'
 import { isUnavailable } from '../api/unavailable.ts'

@@ -3,6 +3,8 @@
 // A moment before every load would make applications without tags pay a round trip, depend on one more shard, and leave their token's
 // prefix. A load takes a moment if its call or the old entry has tags, or if the loader's source contains the word `tag`. That is only a
 // hint. If it misses, the value is not stored, and the client takes a moment before every later load.
+//
+// A call with tags that gets no moment releases its lease before it loads, so that nobody waits for a value that cannot be stored.
 import { QuorateError } from '@quorate/protocol'
 import { type Duration, durationMs } from '../api/duration.ts'
 import type { FillTimes, LoadContext } from '../api/get-or-set-options.ts'

@@ -1,4 +1,12 @@
 // Limits how long the `getOrSet` calls inside one loader wait for a slow cluster together (docs/internals/loads.md, "Nested calls").
+//
+// An inherited deadline would turn off the cache for the late calls of a long loader, and a sum of all waits would do the same after some
+// hundred calls to a healthy cluster. Only slow waits therefore count, at the price that enough quick ones can still exceed the timeout.
+// Hits count too if they are very slow, or ten hits on an overloaded cluster could fail the outer call. Inner calls always get some time,
+// because the outer call may have spent its budget on another load while the cluster was healthy.
+//
+// A stall of the application says nothing about the cluster, so each wait leaves out its longest stall. If it left out all stalls, a busy
+// process would not give up on a slow cluster in time.
 import type { FillTimes } from '../api/get-or-set-options.ts'
 import type { DeadlineScope } from '../compound/deadline-scope.ts'
 import {

@@ -1,4 +1,11 @@
 // Decides whether a `getOrSet` that missed serves, waits, loads or gives up on the cluster (docs/internals/loads.md). All of it is pure.
+//
+// After a load without a value, the holder's own callers take the next lease at once, so other processes would wait until they time out. A
+// call that sees a lease go before its expiry therefore waits for no other. That costs one loader per process, also after a deletion during
+// a load, which looks the same. A marker would tell the two apart, but it suspends leases for every caller, and makes `ifAbsent` fail.
+//
+// A load beside a hung one takes no lease, and its caller keeps reading, because the first load may only be slow and must still fill the
+// cache. The price is that a hung load keeps its key out of the cache for up to `FILL_LOAD_MS`.
 import type { FillTimes } from '../api/get-or-set-options.ts'
 import { FILL_LEASES_MAX, FILL_LOADS_MAX, FILL_SLOWDOWN } from '../limits.ts'
 import { shortIdOf } from './load-id.ts'
@@ -13,7 +20,7 @@ export interface SeenLeases {
   readonly expired: number
   /** How often the call has failed to acquire the lease since it last saw one. */
   readonly lostRaces: number
-  /** Whether the call no longer expects a value from the holder of a lease (decision 88). */
+  /** Whether the call no longer expects a value from the holder of a lease. */
   readonly hasWaitedInVain: boolean
 }
 

@@ -1,4 +1,7 @@
 // Turns the outages of single shards into one `away` and one `back` event for the client (docs/guide/observing.md, "Away and back").
+//
+// One silent shard is enough, because the calls for its keys already fail, and an event for each shard would be many alerts for one dead
+// cluster. An idle client does not poll, because thousands of them would load a cluster that nobody uses.
 import type { GroupId } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { codeForUser, errorOf } from '../calls/failures.ts'

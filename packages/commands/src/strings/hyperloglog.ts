@@ -1,7 +1,8 @@
 // PFADD, PFCOUNT and PFMERGE. A HyperLogLog is a string in Redis's format (docs/guide/from-redis.md, "HyperLogLog").
 //
 // A value takes up to 3,000 bytes until about 1,600 distinct elements, and then 12 KiB. A PFADD that changes no register writes nothing,
-// unless a script calls it or it shares a commit with other writes. A PFADD that changes a register waits for a read and a write.
+// unless a script calls it or it shares a commit with other writes. It first runs as a read, because a writing program logs its reply even
+// without effects. A PFADD that changes a register therefore waits for a read and a write.
 import { EMPTY_BUFFER } from '../arguments.ts'
 import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
 import { CommandError, TooLarge } from '../errors.ts'
@@ -41,7 +42,10 @@ function pfadd([name = EMPTY_BUFFER, ...elements]: readonly Buffer[], context: C
   return 1
 }
 
-/** Redis would store the count in the header. Here that would turn a read into a commit (decision 74). */
+/**
+ * Redis would store the count in the header. Here that would turn a read into a commit, which needs the right to write and wakes watchers.
+ * Storing it in PFADD would slow every change, and give other bytes than Redis. Redis's test of the stored count therefore fails.
+ */
 function pfcount(names: readonly Buffer[], context: CommandContext): Reply {
   const registers = new Uint8Array(REGISTERS)
   for (const name of names) {

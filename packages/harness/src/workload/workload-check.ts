@@ -1,5 +1,7 @@
 // Judges one workload, and notes which of its operations have passed the linearizability check. Reports take their claims from here, and
 // not from what a workload says of itself (docs/contributing/harness.md, "The verdict").
+//
+// Not every history can be checked, because workloads such as `locks` record only some of their calls.
 import { checkOperations } from '../check/judge.ts'
 import type { LinearizableOptions } from '../check/linearizable.ts'
 import type { Violation } from '../check/violation.ts'

@@ -1,4 +1,4 @@
-// A program with an embedded node, written as in the guide: its clients reach the node by calls (decision 39).
+// A program with an embedded node, written as in the guide: its clients reach the node by calls.
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { Socket } from 'node:net'

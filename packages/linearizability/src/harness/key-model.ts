@@ -1,4 +1,5 @@
-// Chooses the model of a key from the operations that the harness recorded on it.
+// Chooses the model of a key from the operations that the harness recorded on it, because users name their keys freely. A key that fits no
+// model is `unknown`, never `ok`.
 import { ExactNumber } from '../history/json-value.ts'
 import { type Model, REFUSED, UNKNOWN } from '../history/model.ts'
 import { counter } from '../models/counter.ts'

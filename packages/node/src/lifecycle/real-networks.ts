@@ -1,5 +1,5 @@
 // A node's default networks: WebSocket, with TLS if certificates are configured. Clients in the node's own thread are served by direct
-// function calls (decision 39).
+// function calls (packages/transport/README.md).
 import type { Network, TlsOptions } from '@quorate/runtime'
 import {
   createWebSocketNetwork,

@@ -35,7 +35,10 @@ class Slabs {
 const transientSlabs = new Slabs()
 /**
  * Holds nothing but the payloads of log entries. The log's tail keeps the newest payloads and drops the oldest, so it keeps hardly more
- * memory alive than the lengths that it counts.
+ * memory alive than the lengths that it counts. If payloads shared slabs with frames, a load of mostly reads would leave one payload in
+ * each slab, and 4 MiB of entries would keep hundreds of MiB alive. Only a leader's entry with one small section takes a further copy for
+ * this. Counting whole slabs instead would shorten the tail under writes, and a buffer for each payload takes five times as long to
+ * allocate.
  */
 const payloadSlabs = new Slabs()
 

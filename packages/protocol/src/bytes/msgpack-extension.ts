@@ -1,5 +1,10 @@
-// The stored form of `Date`, `Map`, `Set` and `-0` (decision 52). On its own, msgpackr would return a `Map` as an object, a `Set` as an
-// array and `-0` as 0.
+// The stored form of `Date`, `Map`, `Set` and `-0`. On its own, msgpackr would return a `Map` as an object, a `Set` as an array and `-0` as
+// 0.
+//
+// A `Date` is MessagePack's timestamp and `-0` is a float, which every release decodes. A `Map` or `Set` begins with extension 109, at
+// which releases up to 0.3.0 and other MessagePack libraries fail instead of reading a wrong value. With `v8.serialize` or a header, an
+// older client could read no row with a `Date`. msgpackr reserves extension 109 for itself but does not use it, so check that when you
+// update the pinned version.
 import { types } from 'node:util'
 import { addExtension } from 'msgpackr'
 import { INSTANCE_HEADER, registerInstanceExtension } from './msgpack-instance.ts'

@@ -1,4 +1,7 @@
 // Decides when a call ends that carries the writes of several connections, and cannot leave out one of them (docs/correctness.md, rule 53).
+//
+// A shared write with an open attempt goes on while one of its clients waits, because ending it would give that client an unknown outcome
+// in an ordinary failover.
 import type { AbortCheck } from '@quorate/protocol'
 
 /**

@@ -2,6 +2,9 @@
 //
 // ioredis and node-redis load the slot map over a separate connection, often from another node. This node therefore cannot see which map
 // a client holds, and counts every map as possible until the connection's keys rule it out.
+//
+// A MOVED does not prove that the client has the new map, because redis-py corrects only one slot. Listings therefore include the former
+// slots, and may repeat keys. Counts use the current slots, because nobody can remove duplicates from a sum.
 import { isDeepStrictEqual } from 'node:util'
 import type { FormerSlots, SlotHistory } from './slot-history.ts'
 import { hasSlot, rangesWithin, type SlotRange, slotsIn, type Topology, unionOf } from './topology.ts'

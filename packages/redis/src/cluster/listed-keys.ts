@@ -1,7 +1,8 @@
 // Remembers the keys of other nodes' slots that one connection has listed (docs/internals/redis-port.md, "Cluster clients").
 //
 // A program may use these keys on the same connection, where its library follows no MOVED. A client with an outdated map sends the same
-// keys, and needs a MOVED in the end. The two differ in that a program moves on through its list, and ordinary traffic repeats its keys.
+// keys, and needs a MOVED in the end. The two differ in that a program moves on through its list, and ordinary traffic repeats its keys. A
+// time limit alone would either fail a long list, or keep an outdated client from reloading for as long.
 
 /** For this long after a listing, any number of commands may use a listed slot. */
 const UNCOUNTED_MS = 3_000

@@ -135,9 +135,10 @@ const sections: Readonly<Record<string, Section>> = {
     Object.fromEntries(
       [...server.commandStats.errors].map(([code, count]) => [`errorstat_${code}`, `count=${count}`]),
     ),
-  // Outside standalone mode, the plain port serves cluster clients too, and some of them check this field (decision 76).
-  // A cluster client knows only database 0, so a tool that has selected another one must not turn into one.
-  // A plain INFO does not take its 1 back, because `quorate copy` of 0.6.0 asks again after SELECT, and would assume standalone mode.
+  // Outside standalone mode, the plain port serves cluster clients too, and the cluster client of redis-py 4.3 to 5.0.4 and `redis-cli
+  // --cluster` refuse a server without `cluster_enabled:1`. `redis_mode` still says `standalone`, or StackExchange.Redis would refuse
+  // databases and MGET across slots. A cluster client knows only database 0, so a tool that has selected another one must not turn into
+  // one. A plain INFO does not take its 1 back, because `quorate copy` of 0.6.0 asks again after SELECT, and would assume standalone mode.
   Cluster: ({ client }, _, hasNames) => {
     const isEnabled =
       !client.settings.isStandalone && (client.database === 0 || (client.hasSeenCluster && !hasNames))

@@ -1,5 +1,5 @@
 // The native operations of the most common commands on strings. Unlike a program, one needs no old value before it is logged, and so holds
-// up no other write of its shard (decision 80).
+// up no other write of its shard.
 import {
   EMPTY_BUFFER,
   futureTtlOf,

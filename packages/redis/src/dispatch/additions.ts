@@ -1,5 +1,9 @@
 // Groups the commands with which several connections add to one collection in the same batch. They share a program, so the leader reads
-// and encodes the collection's head once (decision 65).
+// and encodes the collection's head once.
+//
+// Other commands of different connections share only a bundle. A program logs only its last change of each key, so if one client created a
+// key and another deleted it, watchers would see neither. Commands such as HSET and LPUSH never delete their collection or change its
+// deadline.
 import assert from 'node:assert/strict'
 import { mapKeyOf, UNHASHED_LENGTH } from '@quorate/protocol'
 import type { Batcher } from '../batch/batcher.ts'

@@ -53,7 +53,7 @@ function alternates(jobs: CallJobs, { tracking }: Context): boolean {
   return calls >= ALTERNATIONS_MIN
 }
 
-/** No effect of a program gives the notification `incrby` (decision 80). */
+/** No effect of a program gives the notification `incrby`. */
 const isNativeCount = (job: Job): boolean => isNativeWrite(job) && job.request.definition?.counts === true
 
 /** Returns the jobs before the first later one that begins a call of its own. */

@@ -1,4 +1,7 @@
-// Asks the nodes whether a client has subscribed to sharded channels at the node that has their slots (decision 101).
+// Asks the nodes whether a client has subscribed to sharded channels at the node that has their slots.
+//
+// Neither the time since the change nor an SSUBSCRIBE at the old node proves that, and a busy client needs hundreds of milliseconds to
+// subscribe again. Until the answer is yes, the old node repeats messages rather than lose them.
 import type { Peers } from './peers.ts'
 
 /** Resolves with the number of subscriptions of the origin for each channel, or with null if the port has none. Names are in Latin-1. */

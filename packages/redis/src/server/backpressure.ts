@@ -2,7 +2,8 @@
 //
 // The socket is paused while commands wait, so a client that reads its replies cannot get far ahead. A client without an event loop writes
 // a whole pipeline before it reads, and the two sides would then wait for each other. The port therefore reads on while a client is
-// *stalled*: replies wait for it, and it has taken none of them for `STALL_MS`.
+// *stalled*: replies wait for it, and it has taken none of them for `STALL_MS`. The port keeps that input unparsed, because its replies
+// could be far larger. Redis reads all input and buffers all replies, so a bulk load has no backpressure there.
 //
 // It also reads on while the commands wait for an election, because a paused socket would not report that their client has left. After
 // a stall of the process it reads on too, because the replies wait for the end of the old input.

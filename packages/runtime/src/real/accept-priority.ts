@@ -1,5 +1,8 @@
 // Keeps the turns of the event loop short while connections wait in the kernel, because Node accepts only one for each port and turn
 // (docs/internals/backpressure.md, "New connections").
+//
+// Turns that are always short would make batches smaller for everybody, so requests are deferred only while connections keep arriving. The
+// thread never idles meanwhile, so only the order of its work changes.
 import { now, setImmediate } from './native-timers.ts'
 
 /** The backlog of `listen`, and the most that Linux allows by default. A client that finds it full tries again only after a second. */

@@ -2,7 +2,8 @@
 //
 // The pool serves calls in their order, so a sync of the log would wait behind the reads of a slow disk. Reads therefore get only a part of
 // the pool. That alone would slow fast reads down, because each thread would get only one read in each turn of the event loop. The waiting
-// calls are therefore also offered to a worker thread, which takes the next one without waiting for a turn.
+// calls are therefore also offered to a worker thread, which takes the next one without waiting for a turn. A thread only for the sync
+// would leave new segments and checkpoints waiting.
 import assert from 'node:assert/strict'
 import process from 'node:process'
 import { Worker } from 'node:worker_threads'

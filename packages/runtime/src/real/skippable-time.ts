@@ -1,4 +1,8 @@
-// Time that passes like real time and can also skip ahead. Unlike `VirtualTime`, it suits tests that wait for real I/O (decision 55).
+// Time that passes like real time and can also skip ahead. Unlike `VirtualTime`, it suits tests that wait for real I/O.
+//
+// Under virtual time, a client that pauses would hang, or a loader would time out while it waits for a real database. A stall of the
+// process is left out while a client waits for something, because it would look like a slow cluster. With idle clients all time counts,
+// because a test may be sleeping until an entry expires.
 import { performance } from 'node:perf_hooks'
 import type { Clock } from '../clock.ts'
 import { clearTimeout, now, setImmediate, setTimeout } from './native-timers.ts'

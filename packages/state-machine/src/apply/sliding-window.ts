@@ -1,5 +1,9 @@
-// The arithmetic of `limit`: a log of allowed calls whose neighbours merge into buckets (decision 53). A merged bucket takes the later
-// expiry, so a call may count for too long but never for too short a time (docs/correctness.md, rule 35).
+// The arithmetic of `limit`: a log of allowed calls whose neighbours merge into buckets. A merged bucket takes the later expiry, so a call
+// may count for too long but never for too short a time (docs/correctness.md, rule 35).
+//
+// Two weighted counters or a token bucket would let twice `max` pass in one window, and an exact log would grow with `max`. The buckets
+// hold expiries and not the times of the calls, because processes may disagree on the window during a deployment. A cost above `max` is
+// refused and is no error, because many applications let a request pass after an error.
 import { type CommandBody, LIMIT_BUCKETS_MAX, type LimitBucket, type Result } from '@quorate/protocol'
 import { assert } from '../assert.ts'
 

@@ -1,6 +1,10 @@
 // Finds a page of a key scan among the entries in memory, without the store (docs/internals/memory.md, "Searching for keys").
 //
 // Each step visits one range of hashes in all tables. Records move between tables and chunks meanwhile, but their hashes stay.
+//
+// A sorted index would cost every key memory and every write time, for commands that most applications never send. A search costs only
+// while it runs, but needs the pattern at the leader to be quick. Very large shards, and patterns that match most keys, still read the
+// store.
 import {
   decodeValue,
   Glob,

@@ -1,4 +1,5 @@
-// Positions in the log: segment number and offset in one float64 (decision 96).
+// Positions in the log: segment number and offset in one float64. Segments are never renumbered, because peers take a smaller position for
+// an old copy.
 //
 // A position has 64 bits, but lies on a block boundary. Its lowest 12 bits are therefore 0, and a float64 holds the other 52 exactly.
 // Compare positions, but never add to one. A record may start anywhere in a block, so it has a `RecordLocation` instead.

@@ -1,4 +1,9 @@
 // Reads the values that pointers name, and verifies them. Values that lie close together in a file share one read.
+//
+// Node cannot hand several reads to one thread of the pool, so each wakes its own. Random reads of 4 kB values beyond the node's memory
+// therefore take 1.4 times as long as from LevelDB if the page cache has them, and otherwise 0.8 times, because nothing is read ahead. That
+// is with 50 reads in flight, at one node on two cores with 512 MiB and `--memory 64MiB`. A comparison must also evict the tables that
+// LevelDB has mapped, which dropping the page cache leaves in memory.
 import { ReadSemaphore } from './read-semaphore.ts'
 import { checksumOf } from './row-checksum.ts'
 import { UnreadableRowError } from './row-engine.ts'

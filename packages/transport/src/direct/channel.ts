@@ -1,8 +1,11 @@
-// A direct channel delivers frames by function calls instead of a socket, when both ends of a connection are in the same thread (decision
-// 39).
+// A direct channel delivers frames by function calls instead of a socket, when both ends of a connection are in the same thread.
 //
 // Frames are delivered in order, and never inside `send`. One delivery ends after 1 MiB. The socket stays open and carries only the close.
 // Connections between nodes never use calls.
+//
+// The connection still opens on a socket, which costs a handshake and two idle sockets. Skipping that would mean imitating names,
+// certificates and the client's address, on which the `admin` right depends. Frames are still encoded, because objects would need a second
+// path through the node, which the simulator would not test.
 import { AsyncResource } from 'node:async_hooks'
 import { concatParts, lengthOfParts, SHARED_BYTES_MIN } from '@quorate/protocol'
 import { createRealTimers } from '@quorate/runtime'

@@ -1,5 +1,8 @@
-// Detects that a connection was dialled and accepted in the same thread (decision 39). Both ends of a TCP connection see the same unique
-// pair of socket addresses, so host names, wildcards and advertised addresses need no special handling.
+// Detects that a connection was dialled and accepted in the same thread. Both ends of a TCP connection see the same unique pair of socket
+// addresses, so host names, wildcards and advertised addresses need no special handling.
+//
+// A worker thread, a second copy of the package, and a client that reaches the node through a proxy or NAT find no pair, and keep using the
+// socket.
 import type { Socket } from 'node:net'
 import { DirectEnd } from './channel.ts'
 

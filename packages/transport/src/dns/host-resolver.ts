@@ -2,6 +2,9 @@
 //
 // libuv runs only two queries at once by default, and an unanswered query takes ten seconds or more. With a query for each dial, the
 // redials of one silent name would block all other names of the process.
+//
+// A cache with a time to live would delay a node's new address, so the last answer serves only while DNS is slow. The cost of sharing is
+// that a dial can get the answer to a query that began just before the address changed.
 import {
   asError,
   type Clock,

@@ -1,5 +1,6 @@
 // The open connections between this node and others, with the certificates that they showed. TLS checks a certificate only in the
-// handshake, so a connection would outlast the authority that admitted it.
+// handshake, so a connection would outlast the authority that admitted it. Accepted connections are included, because a node whose
+// authority was dropped would not dial anew by itself.
 import { X509Certificate } from 'node:crypto'
 import { type DetailedPeerCertificate, TLSSocket } from 'node:tls'
 import type { TlsContextSource } from '@quorate/runtime'

@@ -1,5 +1,9 @@
 // A network for clients that run beside a node. They reach each node at its peer port, because a container may be unable to reach the
-// addresses that are advertised to clients (decision 94).
+// addresses that are advertised to clients.
+//
+// These clients announce themselves with a header in the WebSocket handshake. They show the node's certificate, and still have only the
+// rights of their token. The address for clients is tried only if a peer port does not confirm the header, as in 0.6.0. Trying it first
+// could reach the wrong node. Nodes without `--advertise` keep using the ports for clients.
 import type { Connection, ConnectionHandlers, Network } from '@quorate/runtime'
 import { CLIENT_UNCONFIRMED, deadConnection } from './dial.ts'
 import { createWebSocketNetwork } from './network.ts'

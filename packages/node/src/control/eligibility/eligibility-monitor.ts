@@ -1,5 +1,8 @@
 // Decides whether this node is eligible to lead, based on its disk, its certificates and its groups' commit progress, and transfers
 // leadership away if it is not.
+//
+// An expired certificate moves leaders, but no replicas. The node reports it apart from its disk, because an `unfit` node would lose its
+// replicas.
 import assert from 'node:assert/strict'
 import type { LeaderEligibility } from '@quorate/protocol'
 import { isQuorum } from '@quorate/raft'

@@ -73,7 +73,8 @@ export async function hostReplica(
 
 /**
  * Returns the replica that should first lead one of a cluster's initial shards: the one on the first node of the map. Their leaders thus
- * begin together, as the balancer would place them ten seconds later (decision 29).
+ * begin together, as the balancer would place them ten seconds later (decision 29). Gathering them then would mean ten seconds of small
+ * batches, and transfers that make V8 discard compiled code.
  */
 function firstCandidateOf({ map: { map }, settings }: ReplicaHost, group: GroupId): number | undefined {
   // Without the balancer, the first node would keep all leaders however busy it became.

@@ -1,4 +1,6 @@
 // Measures the work of the shards that this node leads, for leader placement. It samples counters that exist anyway, so requests pay nothing.
+//
+// Timing each shard would cost every request, so a costly script or a large value weighs no more than a small operation.
 import type { ShardState } from '@quorate/state-machine'
 
 type Counters = Pick<ShardState, 'counts' | 'lastVersion'>

@@ -1,4 +1,6 @@
 // Reports this node's disk space and declining replicas to the members of the meta group, any of which may have to plan moves (rule 52).
+//
+// Only a follower knows that it declines entries, so it also counts for how long. A restart begins that count again.
 import { type DirId, limits, META_GROUP, PEER_SPACE_REPORTS, type SpaceReport } from '@quorate/protocol'
 import { DiskError } from '@quorate/runtime'
 import type { Storage } from '@quorate/storage'

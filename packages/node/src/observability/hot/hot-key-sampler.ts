@@ -1,4 +1,8 @@
 // Finds the busiest and the largest keys, and the busiest slots, of the shards that this node leads. It has no cost between samples.
+//
+// `rebalance plan` and `doctor` must tell one busy slot from many. Permanent counters would slow every request, and `/hot` needs an
+// operator port and the right to read all keys. A client's status request therefore starts a sample of the slots, and the next request
+// returns the result. That sample skips most requests of a busy node, because the dashboard keeps it running.
 import { META_GROUP } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { keyFromName } from '@quorate/state-machine'

@@ -1,4 +1,7 @@
 // Renews a node's links one at a time, so that its other links keep carrying heartbeats and entries during each handshake.
+//
+// The node dials beside the old link, because closing a link drops published messages, and the peer takes this node's leaders for lost. It
+// keeps the link if the dial fails, because the peer's certificate may only have expired.
 import type { PeerLink } from './peer-link.ts'
 
 type Link = Pick<PeerLink, 'renew' | 'isRenewing'>

@@ -90,7 +90,9 @@ export class RequestThrottle {
 
   /**
    * True once about half of a large batch of reads is answered. Sending those replies now lets the client process them while this node
-   * answers the rest. Writes are excluded, because each half would need its own log entries and syncs (decision 50).
+   * answers the rest. With all replies in one frame, client and leader would work in turns. The price is twice as many requests and read
+   * rounds. The client cannot split its frames instead, because it could separate keys that must be read at one moment. Writes are
+   * excluded, because each half would need its own log entries and syncs.
    */
   get shouldSendEarly(): boolean {
     return (

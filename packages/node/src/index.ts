@@ -2,6 +2,7 @@ export { createNode } from './create-node.ts'
 export type { NodeEvent } from './event.ts'
 export type { SlotOwner } from '@quorate/state-machine'
 export type { NamedAddress, NodeOptions, NodeTls, QuorateNode } from './node.ts'
+export type { ObservedBatch, ObservedRun, ProgramObserver } from './observer.ts'
 export type { NodeMeasures, ShardMeasures } from './measures.ts'
 export type {
   ClientReport,

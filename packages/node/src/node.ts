@@ -19,6 +19,7 @@ import type { Network, PemSource, Runtime, TlsContextSource, TlsOptions, TurnBud
 import type { Removal, SlotOwner } from '@quorate/state-machine'
 import type { OpenStateStore } from '@quorate/storage'
 import type { NodeEvent } from './event.ts'
+import type { ProgramObserver } from './observer.ts'
 import type { NodeSettings } from './base/settings.ts'
 import type { NodeMeasures } from './measures.ts'
 import type { ClientReport, HotReport, NodeStatus, PortStatus, ReadinessCheck } from './status.ts'
@@ -102,6 +103,8 @@ export interface NodeOptions {
   readonly settings?: Partial<NodeSettings>
   /** Returns the address of the node's operator port, for the status. `quorate serve` sets it. Default: null. @internal */
   readonly httpAddress?: () => string | null
+  /** Default: none. @internal */
+  readonly observer?: ProgramObserver | undefined
   /** Called for each event of the node's log. */
   readonly log?: (event: NodeEvent) => void
   /**

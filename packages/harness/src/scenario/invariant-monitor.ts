@@ -13,6 +13,7 @@
 //   clock moves the log clock an hour ahead. Replicas agree on evictions, and a shard holds no more than its leader may admit.
 // - Fills. A key has at most one fill lease, and none while it has a value. A load is stored only under its own lease, and a failed loader
 //   releases the lease.
+// - Programs. Each has read the entries that the shard held directly before it in the log.
 // - Resends. A client's connection carries no two unanswered copies of a write.
 // - Levels. With `--upgrade`, a release that lacks a level meets no data of it, and no format rises before the level does.
 // - Placement. Only one cluster forms, and each epoch of a slot has one owner. A move completes or gives the slot back. The replicas of a
@@ -22,6 +23,7 @@ import { DurableQuorumChecker } from '../check/durable-quorum.ts'
 import type { Evictions } from '../check/evictions.ts'
 import { BarrierWaitCounter } from '../check/barrier-waits.ts'
 import { LevelChecker } from '../check/levels.ts'
+import { ProgramReadChecker } from '../check/program-reads.ts'
 import { ReplicaProgress } from '../check/replica-progress.ts'
 import { SlotOwners } from '../check/slot-owners.ts'
 import { StateHashChecker } from '../check/state-hashes.ts'
@@ -50,6 +52,7 @@ const MOVE_CHECK_INTERVAL_MS = 20
 export class InvariantMonitor {
   readonly barrierWaits: BarrierWaitCounter = new BarrierWaitCounter()
   readonly levels: LevelChecker = new LevelChecker()
+  readonly programs: ProgramReadChecker = new ProgramReadChecker()
   readonly #world: World
   readonly #cluster: SimulatedCluster
   readonly #hashes = new StateHashChecker()
@@ -86,6 +89,7 @@ export class InvariantMonitor {
         : [...new Set([...slotsOf(keysOf(registerShape)), ...cluster.programSlots])]
     this.#changing = plan.faults.includes('members') || plan.operatorPauseMsMean !== undefined
     this.#storesReplies = plan.largeProgramShare !== undefined
+    world.programObserver = this.programs
     // Check a restarted node's recovered state before any peer message can update it.
     world.nodeStarted = (name) => {
       this.#progress.started(name)
@@ -126,9 +130,16 @@ export class InvariantMonitor {
   }
 
   get violations(): Violation[] {
-    return [this.#hashes, this.#progress, this.#wire, this.#durable, this.#owners, this.levels].flatMap(
-      ({ violations }) => violations.slice(0, SHOWN_MAX),
-    )
+    const checkers = [
+      this.programs,
+      this.#hashes,
+      this.#progress,
+      this.#wire,
+      this.#durable,
+      this.#owners,
+      this.levels,
+    ]
+    return checkers.flatMap(({ violations }) => violations.slice(0, SHOWN_MAX))
   }
 
   /** Checks an answer that a client has just received. */

@@ -268,6 +268,7 @@ class SeedRun {
       linearizable: this.#clients.linearizable(),
       tally: {
         ...this.#clients.tally(),
+        ...this.#invariants.programs.tally,
         ...this.#largeTally(),
         ...this.#upgradeTally(),
         ...this.#valueFileTally(),

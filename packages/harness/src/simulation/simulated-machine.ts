@@ -318,6 +318,7 @@ export class SimulatedMachine {
       maxBytes: this.#options.maxBytes,
       ...(memory === undefined ? {} : { memory }),
       removed: this.#options.removed,
+      observer: world.programObserver,
       ...(this.#options.requiresTokens === true && { tokens: {} }),
       // The cluster begins like an upgraded one, so that the first long key raises its level.
       settings: { initialLevel: LEVEL_MIN, ...settings, supportedLevel, shardBytesMin: SHARD_BYTES_MIN },

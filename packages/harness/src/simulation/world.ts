@@ -1,4 +1,5 @@
 // The shared state of one simulated run: virtual time, the trace, the network and its conditions, and the list of violations.
+import type { ProgramObserver } from '@quorate/node'
 import { VirtualTime } from '@quorate/runtime'
 import { createMemoryNetwork, type MemoryHub } from '@quorate/transport'
 import type { Violation } from '../check/violation.ts'
@@ -43,6 +44,8 @@ export class World {
   nodeStarted: ((machine: string) => void) | null = null
   /** Called just before a machine's process exits, regardless of the cause. */
   nodeDying: ((machine: string) => void) | null = null
+  /** Every node that starts gets this observer. */
+  programObserver: ProgramObserver | undefined
   /** Called with the bytes of a machine's log that have just become durable. */
   logSynced: ((machine: string, bytes: Uint8Array) => void) | null = null
 

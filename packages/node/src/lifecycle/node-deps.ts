@@ -416,6 +416,7 @@ export class NodeDeps implements NodeContext {
       draw: () => this.random.next(),
       leadershipChanged: (group) => this.#leadershipChanged(group),
       event: this.event,
+      observer: this.options.observer,
       removed: (group, removals) => this.options.removed?.(group, removals),
       halt: this.halt,
     }

@@ -202,6 +202,7 @@ export class ApplyLoop {
   #apply(entry: LogEntry, state: ReplicatedState, rows: readonly (Uint8Array | undefined)[]): void {
     const target = this.#target
     const { lastVersion } = state
+    this.#host.observer?.applying(target.group, entry, state)
     const answers = state.apply(entry, rows, target.isAwaited(entry.index), target.wantsChanges())
     this.#host.turn.applyBudget.charge(applyUs(state.lastVersion - lastVersion, entry.payload.byteLength))
     // Keep the entry for its next part. It is too large for the log's cache.

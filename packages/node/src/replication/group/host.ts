@@ -5,6 +5,7 @@ import type { Removal, ReplicatedState } from '@quorate/state-machine'
 import type { StateStore } from '@quorate/storage'
 import type { BudgetQueue, Timers } from '@quorate/runtime'
 import type { NodeEvent } from '../../event.ts'
+import type { ProgramObserver } from '../../observer.ts'
 import type { NodeSettings } from '../../base/settings.ts'
 import type { Rejection } from '../../base/overloads.ts'
 import type { PeerHealth } from '../heartbeat/peer-health.ts'
@@ -136,6 +137,8 @@ export interface ReplicaHost {
     /** Transfers leadership to another voter. Called by a leader that has stopped applying entries. */
     resign(replica: NodeReplica): void
   }
+  /** Set only in the simulator. */
+  readonly observer?: ProgramObserver | undefined
   /** Returns true if the cluster has this feature level. Until then, nothing that requires the level may enter a log. */
   hasLevel(level: number): boolean
   /** Returns null if the cluster has the level. Otherwise asks for a raise, and returns the refusal for the write that needs it. */

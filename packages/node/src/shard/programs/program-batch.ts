@@ -77,6 +77,8 @@ export interface ProgramBatchDeps {
 export interface AdmittedRun extends LoggedRun {
   /** Frees the space that was reserved for the effects. It must be called once. */
   readonly release: () => void
+  /** The view from which `changes` were computed, for the simulator's check. */
+  readonly view?: ProgramView
 }
 
 /** The batch's decision about one program or bundle. */
@@ -210,7 +212,7 @@ export class ProgramBatch {
     const logged = this.#loggedOf(null, view.slot, replied(outcome.reply), changes)
     if (excessOf(view, logged) !== null) return this.#withoutEffects(program, null, [view])
     if (!this.#fits(loggedProgramBytes(logged))) return null
-    return { logged: [this.#record({ logged, changes, release: nothingReserved })], views: [view] }
+    return { logged: [this.#record({ logged, changes, release: nothingReserved, view })], views: [view] }
   }
 
   *#runAlone(program: SessionProgram, policy: MissPolicy): Steps<ProgramRun | null> {
@@ -229,7 +231,7 @@ export class ProgramBatch {
     const admission = this.#admit(view.slot, changes, outcome)
     if (typeof admission === 'function')
       return {
-        logged: [this.#record({ logged, changes, release: admission, reportsVersions })],
+        logged: [this.#record({ logged, changes, release: admission, reportsVersions, view })],
         views: [view],
       }
     if (isFullQuota(admission)) return this.#withoutEffects(program, withoutReply(admission), [view])
@@ -270,7 +272,7 @@ export class ProgramBatch {
         this.#sessions.mayStore(attempt, replyBytes)
       const admission = fits ? this.#admit(one.slot, changes, outcome) : null
       if (typeof admission === 'function') {
-        if (changes.length > 0) this.#record({ logged, changes, release: admission })
+        if (changes.length > 0) this.#record({ logged, changes, release: admission, view })
         results.add(replied(outcome.reply), outcome.isComplete === true)
       } else results.add(isFullQuota(admission) ? withoutReply(admission) : null, false)
     }

@@ -37,7 +37,15 @@ const MOVE_GROWTH_MAX = 4_096
 export interface ProgramQueueDeps {
   readonly host: Pick<
     ReplicaHost,
-    'store' | 'turn' | 'timers' | 'memory' | 'reserve' | 'eligibility' | 'hasLevel' | 'requireLevel'
+    | 'store'
+    | 'turn'
+    | 'timers'
+    | 'memory'
+    | 'reserve'
+    | 'eligibility'
+    | 'hasLevel'
+    | 'requireLevel'
+    | 'observer'
   >
   readonly replica: Replica<ShardState>
   readonly executor: ProgramExecutor
@@ -55,6 +63,7 @@ interface RunningBatch {
   readonly steps: BatchSteps
   /** The last index of the log, all of which was applied when the batch began. */
   readonly base: number
+  readonly appliedAtStart: number
   readonly stamp: number
   /** The number of programs that waited when the batch began. */
   readonly waiting: number
@@ -174,6 +183,7 @@ export class ProgramQueue {
       batch,
       steps: batch.run(),
       base: state.appliedIndex,
+      appliedAtStart: state.appliedIndex,
       stamp,
       waiting: this.#waiting.length,
       wasSuspended: false,
@@ -250,8 +260,8 @@ export class ProgramQueue {
     return taken
   }
 
-  #propose({ batch: { runs }, base, stamp, waiting, wasSuspended }: RunningBatch): void {
-    const { replica, barriers, blocked } = this.#deps
+  #propose({ batch: { runs }, base, appliedAtStart, stamp, waiting, wasSuspended }: RunningBatch): void {
+    const { host, replica, barriers, blocked } = this.#deps
     const barrier = barriers.current ?? assert.fail('a leader has no invalidation barrier')
     this.#running = null
     this.#runsAlone = runs.length === 0
@@ -272,14 +282,17 @@ export class ProgramQueue {
         requesters.set(accepted.length - 1, barrier.program(keys, requester))
       }
     }
-    const programs = coalesce(accepted, this.#deps.host)
+    const programs = coalesce(accepted, host)
     if (programs.length > 0) {
       const requester = combine(requesters, () => {
         for (const { release } of accepted) release()
         blocked.applied(programs)
       })
+      const { group } = replica
+      const section = encodeSection({ kind: 'effects', group, base, programs })
+      host.observer?.proposed({ group, term: replica.raft.currentTerm, appliedAtStart, section, runs })
       replica.proposals.prepend({
-        bytes: encodeSection({ kind: 'effects', group: replica.group, base, programs }),
+        bytes: section,
         requester: reportsVersions ? withVersions(requester, accepted, replica.state.lastVersion) : requester,
         stamp,
         // A write that arrived during the batch must not get the batch's stamp, or its time to live would end early.

@@ -10,16 +10,26 @@ export const ACCEPT_LOSS_FILE = 'accept-loss'
 /** A whole folder may be missing, with thousands of files. */
 const NAMED_FILES_MAX = 3
 
-/**
- * Removes the operator's file durably, and returns true if it was there. A start calls this first. If a failed start left the file, it
- * would cover a later loss, such as the files that a new copy of the directory has not delivered yet.
- */
-export async function takeAcceptance(disk: Disk, directory: string): Promise<boolean> {
-  const file = path.join(directory, ACCEPT_LOSS_FILE)
-  if (!disk.exists(file)) return false
-  disk.unlink(file)
-  await disk.syncDirectory(directory)
-  return true
+/** The operator's consent for one start. A start that finds the disk full tries twice, and only its first try sees the file. */
+export class LossConsent {
+  #isGiven = false
+
+  get isGiven(): boolean {
+    return this.#isGiven
+  }
+
+  /**
+   * Removes the operator's file durably, if it is there. A start calls this first. If a failed start left the file, it would cover a later
+   * loss, such as the files that a new copy of the directory has not delivered yet.
+   */
+  async take(disk: Disk, directory: string): Promise<void> {
+    const file = path.join(directory, ACCEPT_LOSS_FILE)
+    if (!disk.exists(file)) return
+    disk.unlink(file)
+    // The sync may be the call that finds the disk full.
+    this.#isGiven = true
+    await disk.syncDirectory(directory)
+  }
 }
 
 /** Throws a `StorageRefusedError` if data is missing. */

@@ -5,7 +5,7 @@
 // blocks nobody.
 import path from 'node:path'
 import { asError, type DiskLock } from '@quorate/runtime'
-import { refuseIfMissing, takeAcceptance } from './accept-loss.ts'
+import { LossConsent, refuseIfMissing } from './accept-loss.ts'
 import { checkAgainstStore, quarantineMissing } from './check-stores.ts'
 import { DISK_BYTES_MIN, diskLimitsFor } from './disk-limits.ts'
 import { isDiskFullError, classifyDiskError, StorageRefusedError } from './failure.ts'
@@ -42,15 +42,16 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
       `segmentBytes must be an integer of at least ${SEGMENT_BYTES_MIN}, got ${segmentBytes}`,
     )
   }
+  const consent = new LossConsent()
   try {
-    return await tryToOpen(options, segmentBytes)
+    return await tryToOpen(options, segmentBytes, consent)
   } catch (error) {
     // If the disk is full, delete the ballast file and retry. An exhausted quota does not show in the free space, so this failure is the
     // only sign of it.
     if (!isDiskFullError(error) || !releaseBallast(options.disk, options.directory))
       throw classifyDiskError(error)
   }
-  return tryToOpen(options, segmentBytes).catch((error: unknown) => {
+  return tryToOpen(options, segmentBytes, consent).catch((error: unknown) => {
     throw classifyDiskError(error)
   })
 }
@@ -64,10 +65,14 @@ interface Opened {
   log: SegmentedLog | null
 }
 
-async function tryToOpen(options: StorageOptions, segmentBytes: number): Promise<Storage> {
+async function tryToOpen(
+  options: StorageOptions,
+  segmentBytes: number,
+  consent: LossConsent,
+): Promise<Storage> {
   const opened: Opened = { guard: null, lock: null, store: null, log: null, recovered: null }
   try {
-    return await open(options, segmentBytes, opened)
+    return await open(options, segmentBytes, consent, opened)
   } catch (error) {
     await opened.log?.close().catch(() => {})
     if (opened.log === null && opened.recovered !== null) closeLog(opened.recovered)
@@ -78,13 +83,14 @@ async function tryToOpen(options: StorageOptions, segmentBytes: number): Promise
   }
 }
 
-async function open(options: StorageOptions, wantedBytes: number, opened: Opened): Promise<Storage> {
+async function open(
+  options: StorageOptions,
+  wantedBytes: number,
+  consent: LossConsent,
+  opened: Opened,
+): Promise<Storage> {
   const { disk, clock, timers, directory } = options
-  disk.makeDirectory(directory)
-  // Take the lock before writing or deleting anything in the directory.
-  const guard = (await options.openStateStore.lockDirectory?.(directory)) ?? null
-  opened.guard = guard
-  const isLossAccepted = options.isLogOnly !== true && (await takeAcceptance(disk, directory))
+  const guard = await enterDirectory(options, consent, opened)
   // Use the disk's total size rather than its free space, so that a large but full disk does not get the limits of a small disk.
   const sizes = diskLimitsFor(disk.totalBytes(directory))
   const segmentBytes = Math.min(wantedBytes, sizes.segmentBytesMax)
@@ -111,7 +117,7 @@ async function open(options: StorageOptions, wantedBytes: number, opened: Opened
     )
   }
   const heads = await store.heads()
-  await reconcile(options, recovered, store, heads, isLossAccepted)
+  await reconcile(options, recovered, store, heads, consent.isGiven)
 
   // Record the log position before startup advances it by adding a segment. Peers use the position to detect an old copy of the directory,
   // which would otherwise appear newer after each restart without peer contact.
@@ -144,6 +150,20 @@ async function open(options: StorageOptions, wantedBytes: number, opened: Opened
   await nodeFile.change({ logPosition: log.syncedPosition })
   await space.ensureBallast(dirId)
   return openedStorage({ disk, directory, guard, lock, nodeFile, store, log, recovered, heads, space, sizes })
+}
+
+/** Creates and locks the directory, and takes the operator's consent to a loss from it. */
+async function enterDirectory(
+  { disk, directory, openStateStore, isLogOnly = false }: StorageOptions,
+  consent: LossConsent,
+  opened: Opened,
+): Promise<DirectoryLock | null> {
+  disk.makeDirectory(directory)
+  // Take the lock before writing or deleting anything in the directory.
+  const guard = (await openStateStore.lockDirectory?.(directory)) ?? null
+  opened.guard = guard
+  if (!isLogOnly) await consent.take(disk, directory)
+  return guard
 }
 
 /** Refuses a directory with missing data before anything is given up, and otherwise acts on the check of the store against the log. */

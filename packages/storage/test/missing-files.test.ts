@@ -76,6 +76,19 @@ test('a start that fails for another reason uses up the consent too', async () =
   await expect(rig.open()).rejects.toThrow('1.val is missing')
 })
 
+test.each(['syncDirectory', 'create'] as const)(
+  'the consent holds for the second try of a start whose first %s finds the disk full',
+  async (operation) => {
+    const rig = await stopped()
+    rig.content.shortFiles = [shortFile([2])]
+    acceptLoss(rig.world)
+    rig.world.failNext(operation, 1, 'ENOSPC')
+    expect(await restart(rig)).toEqual(['live', 'condemned'])
+    rig.content.shortFiles = [shortFile([1])]
+    await expect(rig.open()).rejects.toThrow('1.val is missing')
+  },
+)
+
 test.each(['condemned', 'removed'])(
   'after an accepted loss, the checkpoint that a %s replica relied on does not stop later starts',
   async (state) => {

@@ -13,7 +13,7 @@ export const META_REPLICAS_MAX = 5
 
 /**
  * Returns how many of a cluster's nodes should host the meta group. The count jumps from three to five, because a fourth member adds no
- * fault tolerance.
+ * fault tolerance (docs/internals/shards.md, "Placement of replicas").
  */
 export const metaReplicas = (nodes: number): number =>
   nodes >= META_REPLICAS_MAX ? META_REPLICAS_MAX : Math.min(nodes, 3)

@@ -2,6 +2,8 @@
 //
 // A node without shards can be removed: it leaves the meta group, ahead of other changes there, and then the map. The map remembers the
 // last 1,024 removed nodes. If one calls again, it gets `REMOVED` and halts, leaving its data to the operator.
+//
+// A node with a damaged directory is not asked to join the meta group, because it would never answer.
 import { type ClusterPlan, type DirId, META_GROUP, type ShardMap } from '@quorate/protocol'
 import { desiredMetaReplicas } from './change-members.ts'
 import { spreadShards } from './plan-balance.ts'

@@ -65,7 +65,7 @@ export interface ReasonInputs {
 
 /**
  * Returns the reason for which the planner would make this move, in the order of `planPlacement`. Returns `unknown` if it would not make
- * the move, because the order was withdrawn or the fault is over.
+ * the move, because the order was withdrawn or the fault is over. `rebalance cancel` undoes only such moves and ordered ones.
  */
 export function reasonOf(
   { group }: Pick<MapGroup, 'group'>,

@@ -1,4 +1,4 @@
-// Finds the nodes to which the planner leaves out moves, and says why (docs/internals/shards.md, "Members of a group").
+// Finds the nodes to which the planner leaves out moves, and says why.
 //
 // The real plan is compared with the plan for a cluster whose nodes are all ready and have space, so no rule of the planner is repeated.
 import { type ClusterPlan, type DirId, META_GROUP, type NodeView, type ShardMap } from '@quorate/protocol'

@@ -6,7 +6,11 @@
 export const LEVEL: number = 15
 /** Nodes write value files from this level on. It adds nothing to logs or frames, and only its directory format matters. */
 export const VALUE_FILES_LEVEL: number = 15
-/** A splice with several ranges needs this level. No write asks for it: until the upgrade is finalized, a leader logs one range. */
+/**
+ * A splice with several ranges needs this level. No write asks for it: until the upgrade is finalized, a leader logs one range. Both ways
+ * without a level are worse. Clients of 0.4.0 cannot read a short string that has pages, and several splices of one key would each copy
+ * the row, and show watchers half of a change.
+ */
 export const SPLICE_RANGES_LEVEL: number = 14
 /** Nodes below this level store `preferLeaders` in the plan, but ignore it. The cluster itself need not have the level. */
 export const PREFER_LEADERS_LEVEL: number = 14

@@ -1,5 +1,5 @@
 // Detects nodes that have been silent for long enough to be replaced. The meta group's leader decides, and reports the downtimes to the
-// other members so that its successor can continue from them (docs/internals/shards.md).
+// other members so that its successor can continue from them (docs/internals/shards.md, "Replacing lost nodes").
 import { type DirId, isSuperseded, limits, type MapNode } from '@quorate/protocol'
 import { REPORT_VALIDITY_TICKS, REPORT_INTERVAL_TICKS } from './failure-report-table.ts'
 

@@ -1,4 +1,7 @@
 // Finds the level that the contents of a peer's frame need on disk.
+//
+// A level in each frame would spare this inspection, but leaders of 0.6.0 would not send it. A node inspects nothing once its directory has
+// the format of every level that adds to logs, as in a new or finalized cluster.
 import {
   levelOfKeys,
   levelOfPayload,

@@ -1,4 +1,7 @@
 // Decides which nodes the plan prefers as leaders, and when a leadership may return to one (docs/internals/shards.md, "Placement of leaders").
+//
+// As with CockroachDB's lease preferences, no replica moves for a preference. The operator names the nodes, because they know their
+// distance from each other, but not from the applications.
 import { type DirId, hasLabels, type Labels, PREFER_LEADERS_LEVEL, type ShardMap } from '@quorate/protocol'
 import type { LevelRaiser } from './level-raiser.ts'
 import type { PlanHolder } from './plan-holder.ts'
@@ -17,7 +20,8 @@ export function preferredNodes({
 }: LeaderPreferenceDeps): ((node: DirId) => boolean) | null {
   const { preferLeaders, labels, level } = plan.record.plan
   if (preferLeaders === null || map.map === null) return null
-  // An older node balances without the preference, and would hand back the leaders that return to it.
+  // An older node balances without the preference, and would hand back the leaders that return to it. Suspending the
+  // preference beside such a node needs no raise of the level, which would end the way back.
   if (level < PREFER_LEADERS_LEVEL && levelRaiser.membersBelow(PREFER_LEADERS_LEVEL, map.map).length > 0)
     return null
   return (node) => hasLabels(labels[node], preferLeaders)

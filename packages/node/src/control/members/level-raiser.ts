@@ -5,6 +5,10 @@
 //
 // A member that was refused as too old blocks the raise, and every other change of the plan, until it returns upgraded or is removed. A
 // member that stays away does not, and is refused if it returns too old.
+//
+// Below level 12, a leader refuses transactions, rate limits, writing programs, locks and watches as `not_ready`, so clients retry them. No
+// slots move, and near caches remember nothing. The one exception is the offline `quorate recover`, which fences the slots of a replica
+// that it has made the only member of its shard.
 import {
   type DirId,
   LEVEL_MIN,

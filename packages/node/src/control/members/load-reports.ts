@@ -16,8 +16,8 @@ const EXPIRY_CHECKS = 2
  */
 const STEADY_CHECKS = 20
 /**
- * Under load, V8 needs about this long to compile a new process's hot code, and the node is several times slower meanwhile
- * (docs/internals/shards.md, "Placement of leaders").
+ * Under load, V8 needs about this long to compile a new process's hot code, and the node is several times slower meanwhile, so
+ * balancing avoids it as a leader.
  */
 export const COLD_MS = 30_000
 

@@ -10,7 +10,7 @@ export type MoveQuery =
   | { readonly target: readonly number[] }
   | { readonly move: number; readonly slots: readonly number[] }
 
-/** The reports that arrived in time, by the id of the membership change or slot move. */
+/** The reports that arrived in time, by the id of the membership change or slot move. Without a report, the view shows no bytes. */
 export interface MoveReports {
   readonly changes: ReadonlyMap<number, ChangeReport>
   readonly slotMoves: ReadonlyMap<number, SlotMoveReport>

@@ -2,7 +2,11 @@
 // has space, so nothing else would stop the entries.
 //
 // The follower begins only at half of its reserve. Disks that fill together reach their reserves at about the same time, and each of them
-// must then get the deletions that free it.
+// must then get the deletions that free it. The follower decides, because its heartbeats tell the leader only whether the reserve is
+// reached.
+//
+// The follower declines only if the group can commit without it. That needs a majority of replicas on other nodes that have space, and that
+// the follower hears from.
 import { type DirId, type GroupId, limits, type MapGroup, META_GROUP } from '@quorate/protocol'
 import type { AppendRequest, Raft } from '@quorate/raft'
 import type { Storage } from '@quorate/storage'
@@ -11,7 +15,11 @@ import type { PeerHealth } from '../heartbeat/peer-health.ts'
 
 /** After a start, entries can arrive before the peers' first answers. For this long, such a peer counts as having space. */
 const FIRST_CONTACT_MS = 2 * limits.electionTimeoutMsMax
-/** An entry that stays uncommitted for this long needs this follower. Its leader would give up after half as long again. */
+/**
+ * An entry that stays uncommitted for this long needs this follower. Its leader would give up after half as long again. While the group
+ * needs a declining follower, each write takes this long. A follower that is far behind is offered an entry only by the next
+ * leader, so the group then stalls for about four seconds.
+ */
 const STALL_MS = 2 * limits.electionTimeoutMsMax
 
 /** An entry that the leader of `term` has shown to this follower at the time `at`, and has not reported as committed since. */

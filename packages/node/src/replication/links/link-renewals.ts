@@ -1,4 +1,5 @@
-// Renews a node's links one at a time, so that its other links keep carrying heartbeats and entries during each handshake.
+// Renews a node's links after its peer certificate or CA file has changed. They take turns, so that the other links keep carrying
+// heartbeats and entries during each handshake.
 //
 // The node dials beside the old link, because closing a link drops published messages, and the peer takes this node's leaders for lost. It
 // keeps the link if the dial fails, because the peer's certificate may only have expired.

@@ -2,7 +2,8 @@
 //
 // An idle connection is probed every 2 s. If one connection delivers nothing for an election timeout, the link is silent. It still takes
 // frames, because TCP may only be repeating a lost packet. If the silence lasts, the node dials beside the link, and replaces it once the
-// new connections are open. Silence is counted in timer ticks, so a process that was paused does not blame its peers.
+// new connections are open. A hello ends the old link at a peer of any release, so it is sent only then. Silence is counted in timer ticks,
+// so a process that was paused does not blame its peers.
 //
 // At most 64 MiB of appends (the credit) may be sent but not yet synced by the receiver. Another 16 MiB wait in a queue in which groups
 // take turns.

@@ -36,6 +36,9 @@ export async function openDatabase<Database>(
   const database = new Level<Uint8Array, Uint8Array>(directory, {
     keyEncoding: 'view',
     valueEncoding: 'view',
+    // Snappy would also compress a table's index, which the check of tables in earlier releases cannot read, and so prevent a rollback.
+    // Blocks keep their default size: 64 KiB would save a fifth to a third of a flush's CPU time, but a store that is larger than memory
+    // would read more for each look-up.
     compression: false,
     ...options,
   })

@@ -2,6 +2,8 @@
 //
 // LevelDB 1.20 appends each flush and compaction to its MANIFEST and its LOG, here called its history, and begins new files only when it
 // opens. While it opens, it holds every table that the manifest has ever listed in memory.
+//
+// A long view, a full disk or a damaged manifest postpones the reopening.
 import { stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { diskLimitsFor } from '../disk-limits.ts'

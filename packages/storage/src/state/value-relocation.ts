@@ -1,4 +1,6 @@
 // Makes value files obsolete: it copies their live values to new files, and moves the pointers (rule 57).
+//
+// A damaged live value quarantines its replica, and its file stays until the replica is dropped.
 import assert from 'node:assert/strict'
 import { isDiskFullError } from '../failure.ts'
 import type { RowBatch, RowEngine } from './row-engine.ts'

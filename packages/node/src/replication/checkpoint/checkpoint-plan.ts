@@ -3,6 +3,9 @@
 //
 // A checkpoint at full speed takes the CPU and the disk from requests, and at the same moment on all replicas. The steps spread that work,
 // as PostgreSQL's `checkpoint_completion_target` does. Each step freezes its own replicas, so waiting keeps no old changes in memory.
+//
+// All replicas are written at once if a caller such as a snapshot waits, if memory or disk is full, or if the next checkpoint is already
+// due.
 import type { NodeSettings } from '../../base/settings.ts'
 
 type Settings = Pick<NodeSettings, 'checkpointLogBytes' | 'checkpointMsMax'>

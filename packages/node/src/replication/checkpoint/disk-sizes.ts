@@ -7,6 +7,10 @@
 //
 // Keys are spread evenly, so each round of compaction rewrites most of the store. The write buffer therefore grows with the data, from
 // 16 to 256 MiB. On a disk below 4 GiB it does not grow.
+//
+// Rarer checkpoints would also save compactions, but would hold each byte in memory three times, and keep the log from reusing its
+// segments. The costs of a large buffer are that two can be in memory, that the tables which wait for a compaction take as much disk as the
+// data, and that a stop can take some seconds longer, because its flush waits for a running compaction.
 import { type Storage, WRITE_BUFFER_BYTES_MIN } from '@quorate/storage'
 import { SNAPSHOT_RETENTION_BYTES } from './log-retention.ts'
 

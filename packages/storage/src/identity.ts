@@ -10,7 +10,7 @@ import { directoryFormats, type DirectoryIdentity } from './storage.ts'
 
 /**
  * A directory with a long log states at least this format, which keeps out the releases up to 0.7.0. The format says nothing about the
- * cluster's level, so such a directory stores the format of its level as `levelFormat`.
+ * cluster's level, so such a directory stores the format of its level as `levelFormat` (docs/internals/storage-formats.md, "node.json").
  */
 const LONG_LOG_FORMAT = 10
 /** The newest directory format that this release supports. */

@@ -1,4 +1,4 @@
-// Nodes whose logs go beyond segment 2^21, at which releases up to 0.7.0 halt.
+// Nodes whose logs go beyond segment 2^21, at which releases up to 0.7.0 halt (docs/internals/storage-formats.md, "node.json").
 import {
   decodePeerFrame,
   LEVEL_MIN,

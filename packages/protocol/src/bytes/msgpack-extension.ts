@@ -1,10 +1,6 @@
-// The stored form of `Date`, `Map`, `Set` and `-0`. On its own, msgpackr would return a `Map` as an object, a `Set` as an array and `-0` as
-// 0.
-//
-// A `Date` is MessagePack's timestamp and `-0` is a float, which every release decodes. A `Map` or `Set` begins with extension 109, at
-// which releases up to 0.3.0 and other MessagePack libraries fail instead of reading a wrong value. With `v8.serialize` or a header, an
-// older client could read no row with a `Date`. msgpackr reserves extension 109 for itself but does not use it, so check that when you
-// update the pinned version.
+// The stored form of `Date`, `Map`, `Set` and `-0` (packages/protocol/README.md, "Share values with the Node.js client"). On its own,
+// msgpackr would return a `Map` as an object, a `Set` as an array and `-0` as 0. With `v8.serialize` or a header instead, an older client
+// could read no row that contains a `Date`.
 import { types } from 'node:util'
 import { addExtension } from 'msgpackr'
 import { INSTANCE_HEADER, registerInstanceExtension } from './msgpack-instance.ts'
@@ -12,6 +8,7 @@ import { INSTANCE_HEADER, registerInstanceExtension } from './msgpack-instance.t
 /**
  * The extension type of a `Map` or `Set`. All users of msgpackr in a process share its extensions, so the number lies outside the range
  * that msgpackr gives to applications (1 to 100). Older clients must not know it: they then fail instead of returning another value.
+ * msgpackr reserves this number for itself but does not use it, so check that when you update the pinned version.
  */
 const COLLECTION = 0x6d
 /** An array follows these bytes. It holds `MAP` and then keys and values in turns, or `SET` and then the members. */

@@ -147,7 +147,8 @@ export class PeerAcceptor {
 
   /**
    * Returns the synced position to report to a peer. A release without long logs gets at most the highest position that it can decode, so
-   * that a rolling upgrade can finish. That peer still recognises every old copy whose hello it can decode.
+   * that a rolling upgrade can finish. That peer still recognises every old copy whose hello it can decode. A hello's position is never
+   * capped, because that would hide an old copy.
    */
   syncedLogFor(dirId: DirId, synced: LogPosition): LogPosition {
     if (Number.isSafeInteger(synced) || supportsLongLogs(this.helloOf(dirId)?.features ?? 0)) return synced

@@ -1,5 +1,8 @@
 // Finds the shards whose log clocks are ahead of the wall clock. Files hold deadlines on the wall clock, because other programs write them
 // and other clusters read them (docs/internals/time.md, "Absolute times").
+//
+// A command reads the leads once, when it starts. A lead shrinks by a tenth of the elapsed time, so a deadline that the command writes
+// later is early by that much. A leader that does not answer in time counts as having no lead.
 import type { ShardStatus } from '@quorate/node'
 import { assessGroups, type GroupId, META_GROUP, slotOf } from '@quorate/protocol'
 import { type ListedNode, listNodes } from './cluster-status.ts'

@@ -6,7 +6,8 @@ export interface ProgramHost {
   readonly now: number
   /**
    * How far the log clock is ahead of the wall clock, in whole ms; 0 unless the nodes' clocks were wrong. Stored times are on the log
-   * clock, and absolute times in arguments and replies on the wall clock (docs/internals/time.md, "Absolute times").
+   * clock, and absolute times in arguments and replies on the wall clock (docs/internals/time.md, "Absolute times"). Only a program's
+   * effects are logged, so followers need no lead. A leader of 0.5.0 applies none.
    */
   readonly clockLeadMs?: number
   readonly slot: number

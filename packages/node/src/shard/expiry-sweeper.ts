@@ -2,7 +2,9 @@
  * Removes expired entries, even if they are never read (docs/internals/time.md). The leader keeps one timer, for the earliest deadline. A
  * shard without deadlines has no timer, and each check costs one comparison.
  *
- * A sweep in a log entry of its own costs a sync on every replica, so on a busy node it waits for the next entry of any shard.
+ * A sweep in a log entry of its own costs a sync on every replica, so on a busy node it waits for the next entry of any shard. A read of
+ * an expired key needs a tick meanwhile. Locks have their own timers, and the waiters of `getOrSet` read the placeholder, so neither
+ * depends on sweeps. A count of keys ends the wait with `flush`. So does eviction, because expired entries should go before live ones.
  */
 import { encodeSection } from '@quorate/protocol'
 import { asError, type Timer } from '@quorate/runtime'
@@ -47,7 +49,7 @@ export class ExpirySweeper {
   /** The callers that wait for the sweep in progress. Null unless a sweep that has waited is in progress. */
   #afterSweep: (() => void)[] | null = null
 
-  /** No sweep waits while `needsSpace` returns true. */
+  /** No sweep waits while `needsSpace` returns true, because an expired pinned entry could make a write fail for good at its quota. */
   constructor(host: ReplicaHost, replica: Replica<ShardState>, needsSpace: () => boolean) {
     this.#host = host
     this.#replica = replica

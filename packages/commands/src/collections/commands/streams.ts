@@ -47,6 +47,7 @@ function nextId(lastId: StreamId, ids: AddOptions['ids'], now: number): StreamId
   if (ids !== null && ids.max <= lastId)
     refuse('ERR The ID specified in XADD is equal or smaller than the target stream top item')
   const min = ids?.min ?? BigInt(Math.floor(now)) << 64n
+  // The last id is ahead of the wall clock after the nodes' clocks were set back. Ids must still ascend.
   return min > lastId ? min : lastId + 1n
 }
 

@@ -19,6 +19,7 @@ const CLOCK_DRIFT_MS_MAX = 50
  * Every read checks for both, because after a stall a read may run before any timer does.
  *
  * A hypervisor that stops both clocks at once is undetectable (docs/internals/time.md, "A virtual machine whose clocks stand still").
+ * The age of a stale read then omits the pause until a fresh heartbeat is answered, or until `maxAge` has passed again.
  */
 export class ClockMonitor {
   readonly #clock: Clock

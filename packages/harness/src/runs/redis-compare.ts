@@ -1,4 +1,7 @@
 // Compares a node with redis-server on generated commands of the five types of collections, and of HyperLogLogs.
+//
+// Some commands are malformed. The rounds cover pipelines, MULTI, scripts, RESP2, RESP3, prefix tokens, all databases, and the stored bytes
+// of HyperLogLogs.
 import { DATABASES } from '@quorate/commands'
 import { ROUND_COMMANDS } from '../answers/compare-collections.ts'
 import { compareRounds } from '../answers/compare-rounds.ts'

@@ -1,4 +1,4 @@
-// Replies with a long range of members, without an object for each (docs/internals/collections.md, "Many members").
+// Replies with a long range of members, without an object for each. It encodes an ascending range of short members straight from its pages.
 import { heightOf, type ItemCursor, UNREADABLE_PAGE } from '../../formats/page.ts'
 import { COPIED_BYTES_MAX, ReplyPacker } from '../../formats/reply-packer.ts'
 import type { PackedReply } from '../../reply.ts'

@@ -2,6 +2,8 @@
 //
 // A group's counts are differences of ranks, and destroying it removes one range and its name. A change of a group counts as a removal,
 // so consumers may exceed the size limit of a collection or database by a quarter. Otherwise they could not drain a full stream.
+//
+// A read that finds nothing does not refresh its consumer's `idle`, because each poll would then be a write.
 import { checkNameSize } from '../limits.ts'
 import { ID_MAX, idBytesOf, type Stream, type StreamId } from '../stream.ts'
 import { readAll } from '../tree/page-store.ts'

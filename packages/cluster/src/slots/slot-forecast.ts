@@ -1,4 +1,4 @@
-// Forecasts how much each shard evicts when slots move (docs/internals/eviction.md, "Forecasts"). Every slot carries the same part of the
+// Forecasts how much each shard evicts when slots move (docs/internals/eviction.md, "The limit"). Every slot carries the same part of the
 // size limit with it, however many bytes it holds.
 import { type GroupId, limits, quotaOf } from '@quorate/protocol'
 

@@ -8,6 +8,9 @@
 //
 // If no key can be evicted, the database's key counts usually show that. If the counts include locks, or are still loading, the leader
 // learns it only from a whole revolution of the hand that finds no evictable key. That result holds until such a key is written.
+//
+// The victims are removed by `evict`, because a program's deletions would look like DEL to watches and metrics, and would hold the shard's
+// proposals. The keys with a deadline have no stored index, which would slow every write.
 import { limits } from '@quorate/protocol'
 import {
   type CopyStep,

@@ -1,4 +1,7 @@
-// Asks the shards' leaders what they hold, and adds up how much a change of the plan would evict (docs/internals/eviction.md, "Forecasts").
+// Asks the shards' leaders what they hold, and adds up how much a change of the plan would evict (docs/internals/eviction.md, "The limit").
+//
+// A forecast counts no later writes. A shard that gives no sizes in time is listed in `unknownShards`, and the change goes ahead. Only a
+// lower limit needs every answer, because the pinned entries must still fit.
 import { forecastSlotMoves, type ShardExcess, type SlotForecastInput } from '@quorate/cluster'
 import {
   type GroupId,

@@ -21,7 +21,10 @@ export interface ProcessMemory {
 /** This much of a container (32 MiB) stays free for what the process allocates meanwhile. */
 const RESERVE_BYTES = 33_554_432
 
-/** Returns false if the process would come close to its container's limit by allocating `bytes`, even after a garbage collection. */
+/**
+ * Returns false if the process would come close to its container's limit by allocating `bytes`, even after a garbage collection. Calls in
+ * quick succession share one collection, so the next script or large program can still fail for new garbage.
+ */
 export function hasRoomInContainer(
   memory: Pick<ProcessMemory, 'containerBytes' | 'usedBytes' | 'collectNow'>,
   bytes: number,

@@ -1,10 +1,15 @@
-// Finds a page of a key scan among the entries in memory, without the store (docs/internals/memory.md, "Searching for keys").
+// Finds a page of a key scan among the entries in memory, and leaves out the keys that do not match the pattern. The store lists keys in
+// order, but it must read and check their values too. Both ways have the same order and cursors, so the shard chooses anew for each page.
 //
-// Each step visits one range of hashes in all tables. Records move between tables and chunks meanwhile, but their hashes stay.
+// The store serves the page if the shard has cold keys or gets one meanwhile, if it has too many records for the caller's budget, or if a
+// sample says that the store is cheaper. Each search visits all records, so the store is cheaper for tens of thousands of matches, for a
+// few slots, and for a rare prefix within one slot.
+//
+// Each step visits one range of hashes in all tables. Records move between tables and chunks meanwhile, but their hashes stay. The overlay
+// collects the keys that are created meanwhile, and the last step looks up the keys again, so the page shows one moment.
 //
 // A sorted index would cost every key memory and every write time, for commands that most applications never send. A search costs only
-// while it runs, but needs the pattern at the leader to be quick. Very large shards, and patterns that match most keys, still read the
-// store.
+// while it runs, but needs the pattern at the leader to be quick.
 import {
   decodeValue,
   Glob,

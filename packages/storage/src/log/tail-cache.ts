@@ -61,7 +61,7 @@ export class TailCache {
   }
 }
 
-/** The lengths suffice, because `retainedPayload` keeps payloads apart from other bytes (docs/internals/buffers.md, "Slabs"). */
+/** The lengths suffice, because `retainedPayload` keeps payloads apart from other bytes (docs/internals/memory.md, "Slabs"). */
 function memoryBytes(run: EntryRun): number {
   let bytes = 0
   for (const entry of run.entries ?? []) bytes += ENTRY_COST_BYTES + entry.payload.byteLength

@@ -2,6 +2,10 @@
 //
 // Work is estimated from counts, and not timed, so a seed of the simulator repeats its run. Raft's messages, checkpoints and
 // small requests never ask a budget (docs/correctness.md, rule 20).
+//
+// Work begins at once while the budget lasts and no lane waits. Otherwise it waits in the lane of its kind. Two cheap kinds overtake the
+// lanes while the budget lasts: long input of the Redis port, whose socket is then paused for the turn, and the refusal of a request for
+// another leader, which then passes through the fair queue.
 import assert from 'node:assert/strict'
 import type { Timers } from './timers.ts'
 

@@ -3,6 +3,9 @@
 //
 // No timer delays the first batch. Further commands collect while it is in flight and the thread is busy, so batches grow with the load
 // ("Pacing" on that page).
+//
+// The budgets are renewed in phases of the turn, because a callback of their own would cost each sequential `HSET` one more turn of the
+// event loop.
 import { asError, type Timers, TURN_BUDGET_US, TurnBudget } from '@quorate/runtime'
 
 /**
@@ -14,7 +17,10 @@ import { asError, type Timers, TURN_BUDGET_US, TurnBudget } from '@quorate/runti
 const phases = ['admit', 'propose', 'read', 'budget', 'peers', 'log', 'apply', 'backlog', 'clients'] as const
 type Phase = (typeof phases)[number]
 
-/** The budget of apply is this many times that of the clients. */
+/**
+ * The budget of apply is this many times that of the clients. It is separate, because a node whose clients took the time of apply or of
+ * checkpoints would refuse writes.
+ */
 const APPLY_SHARE = 4
 
 /**

@@ -5,6 +5,9 @@
 // to its last star, so no match takes exponential time.
 import type { NodeContext } from '../base/context.ts'
 
+/**
+ * This is no lane of the turn's budget. Writes cause notifications without asking that budget, so a smaller share would drop more of them.
+ */
 const SLICE_MS = 4
 
 /** Work that may be interrupted at each `yield`. */

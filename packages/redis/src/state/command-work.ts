@@ -1,5 +1,8 @@
 // Accounts for the work of commands, without their waiting, for SLOWLOG, INFO and `quorate clients` (docs/internals/node.md, "Clients'
 // work").
+//
+// A large program counts for the time for which it holds the worker, and a retry that gets a stored reply reports no work. Until a command
+// has its answer, the connection's meter takes its work to equal that of the previous command; SLOWLOG and INFO do not.
 import {
   type ClientIdentity,
   COST_UNIT_US,

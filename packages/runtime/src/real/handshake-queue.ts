@@ -2,6 +2,7 @@
 // cause an election (docs/correctness.md, rule 20).
 import { realTurns, type TurnDeps } from './accept-priority.ts'
 
+/** Each port has this slice instead of a lane of the turn's budget, because peers need handshakes too, and must not wait for clients. */
 const SLICE_MS = 10
 
 /** The subset of `Socket` from `node:net` that this module needs. */

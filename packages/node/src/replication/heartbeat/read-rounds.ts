@@ -11,6 +11,10 @@
 // Every heartbeat is a round too, and its answer says which groups it confirms. The node therefore sends heartbeats instead after a
 // change of leaders or members, after an idle period, and when a lease has run out. It sends them to all peers if the answers do not
 // confirm every read, or take over twice as long as last time plus 2 ms.
+//
+// The answer to a `readRound` frame does not count for CheckQuorum, because it returns on the leader's own link, which may work while the
+// followers' links fail. Nor does it renew a follower's age, so `stale` reads with a `maxAge` below the heartbeat interval often go to the
+// leader. Writes have no such rounds, because each write would wait for other shards or for the leader's disk.
 import { Pacer, type PacerDeps } from '@quorate/runtime'
 
 /** A round in flight that reads wait for. */

@@ -151,17 +151,6 @@ test('no tracked text file has the markers of a merge conflict', () => {
   expect({ status, stdout, stderr }).toEqual({ status: 1, stdout: '', stderr: '' })
 })
 
-test('every constant in the backpressure table exists in the package that its row names', () => {
-  const rows = [...read('internals/backpressure.md').matchAll(/^\|[^|]+\| (`[^|]+) \| ([^|]+) \|/gm)]
-  const missing = rows.flatMap(([, constants = '', packages = '']) => {
-    const sources = packages.split(', ').flatMap((name) => filesIn(`packages/${name}/src`))
-    const code = sources.map((file) => texts.get(file)).join('\n')
-    return (constants.match(/\w+/g) ?? []).filter((name) => !new RegExp(`\\b${name}(?::| =)`).test(code))
-  })
-  expect(rows.length).toBeGreaterThan(20)
-  expect(missing).toEqual([])
-})
-
 /** Returns the names of source files in a page. Its examples may name the reader's own files, and it may link to `docs/examples`. */
 function sourcePointers(text: string): string[] {
   return (

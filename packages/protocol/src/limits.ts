@@ -69,7 +69,7 @@ export const limits = {
   /** The pattern of a key scan, which the leader compiles for each page. */
   scanPatternBytes: 255,
   storedAnswerBytes: 1024,
-  /** 64 MiB. */
+  /** While a shard stores 64 MiB of answers, it refuses writes as `stored_answers`. */
   storedAnswersBytesPerShard: 67_108_864,
   operationTimeoutMsDefault: 5_000,
   operationTimeoutMsMax: 60_000,

@@ -3,6 +3,10 @@
 //
 // The window adapts, because 4 MiB take longer than a timeout at a slow node. Each `setMany` has its own lane. In a shared lane, a batch
 // would wait for the whole of a larger one, and concurrent batches would be slower across a distance.
+//
+// Deletes wait like other writes; reads and lock requests do not wait. Large values and the writes of the Redis port have limits of their
+// own and take no room, but a large value still waits for its turn. A write that times out here while its shard was answering gets an
+// error for which `isWriteRefused` is true.
 import assert from 'node:assert/strict'
 import type { GroupId } from '@quorate/protocol'
 import { LateRule } from '@quorate/runtime'

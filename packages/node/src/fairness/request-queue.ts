@@ -7,7 +7,10 @@ import { type PortQueue, Flow } from './flow.ts'
  * longer wait both copies would be queued and served.
  */
 export const WAIT_MS_MAX: number = limits.operationTimeoutMsDefault / 4
-/** While the node's queued requests total more than this (64 MiB), each connection may only queue its fair fraction of this amount. */
+/**
+ * While the node's queued requests total more than this (64 MiB), each connection may only queue its fair fraction of this amount. Its
+ * further requests are refused as `fair_share`.
+ */
 export const BACKLOG_BYTES = 67_108_864
 
 /** A request that has to wait. Exactly one of its methods is called, once (rule 19). */

@@ -1,7 +1,10 @@
 // Limits how many of a shard's reads use the store at once. The others wait here, because the store cannot take back a request.
 import { ReadBacklog, type WaitingRead } from './read-backlog.ts'
 
-/** Reads that fetch few rows each need this many fetches in flight to keep the store's threads busy between two turns. */
+/**
+ * Reads that fetch few rows each need this many fetches in flight to keep the store's threads busy between two turns. Further fetches for
+ * reads wait; those for writes pass them.
+ */
 export const FETCHED_ROWS_MAX = 1_024
 /** Four fetches of any size may run together, one for each thread in libuv's default pool. */
 export const fetchWeightOf = (rows: number): number => Math.min(rows, FETCHED_ROWS_MAX / 4)

@@ -51,10 +51,10 @@ import { ShardWatch } from './watch/shard-watch.ts'
 import type { Watches } from './watch/watches.ts'
 import type { Rejection } from '../base/overloads.ts'
 
-/** Limit on one group's encoded commands that are queued in memory for the next log entry (16 MiB). */
+/** Limit on one group's encoded commands that wait for the next log entry (16 MiB). Further ones are refused as `write_queue`. */
 const QUEUED_BYTES = 16_777_216
 const HEADROOM_FACTOR = 8
-/** Maximum number of pending reads per group. */
+/** Maximum number of pending reads per group. Further reads are refused as `node_requests`. */
 const READS_WAITING_MAX = 4_096
 
 /**

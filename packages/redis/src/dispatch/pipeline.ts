@@ -5,7 +5,10 @@ import type { PortReply } from '../protocol/reply.ts'
 import { Dependencies, unchain } from './dependencies.ts'
 import type { Job, JobState, PipelineJob, Route } from './job.ts'
 
-/** The initial and maximum number of commands in flight per connection. The limit grows as long as the replies are small. */
+/**
+ * The initial and maximum number of commands in flight per connection. The limit grows as long as the replies are small. Further commands
+ * wait.
+ */
 const IN_FLIGHT_INITIAL = 16
 const IN_FLIGHT_MAX = 256
 /** The budget for the replies to all commands in flight, estimated from the size of the last reply. */

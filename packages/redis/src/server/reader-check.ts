@@ -1,4 +1,8 @@
 // Decides whether anybody still reads the replies of a connection (docs/correctness.md, rule 54).
+//
+// Once nobody does, a read ends wherever it waits: in the pipeline, in its batch, for memory, or between two attempts, runs or pages.
+// `EVAL_RO` counts as a read even if it publishes, and a `MULTI` only if all its commands do. The port's clients share its connection to a
+// leader, so a read that the port has already sent can still start there until its deadline.
 import type { Socket } from 'node:net'
 import { limits } from '@quorate/protocol'
 import type { Pipeline } from '../dispatch/pipeline.ts'

@@ -1,5 +1,8 @@
 // Bounds the memory that a node holds for clients that take no replies, as Valkey's `maxmemory-clients` does
 // (docs/internals/backpressure.md, "Redis clients that do not read").
+//
+// The bound covers the input and the replies of these clients, the input behind blocking commands, and the commands of clients that have
+// left. A client that keeps reading is not counted, because its commands in flight bound its replies.
 import assert from 'node:assert/strict'
 
 /**

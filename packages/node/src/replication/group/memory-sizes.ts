@@ -10,7 +10,7 @@ export interface MemorySizes {
   readonly shardEntryBytesMax: number
   /** True if the cache may exceed `shardEntryBytesMax` for each shard while the machine has memory to spare. */
   readonly grows: boolean
-  /** Maximum bytes of dirty entries waiting for a checkpoint. */
+  /** Maximum bytes of dirty entries waiting for a checkpoint. Beyond it, writes are refused as `checkpoint_lag`, and apply waits. */
   readonly changedBytesMax: number
   /** The largest body of a large program that this node accepts. */
   readonly largeProgramBytes: number

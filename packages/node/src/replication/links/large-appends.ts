@@ -14,7 +14,10 @@ import {
 import type { Timers } from '@quorate/runtime'
 import type { OutboundChannel } from './outbound-channel.ts'
 
-/** The entries that may wait for one peer. Each may have been read from disk for this peer alone. */
+/**
+ * The entries that may wait for one peer. Each may have been read from disk for this peer alone. At the limit, a group's appends are
+ * dropped until an entry has left.
+ */
 const QUEUED_BYTES_MAX = 2 * largeProgramLimits.entryBytes
 /** An entry that exceeds a frame fills Raft's window, so few appends follow it. More are dropped, and Raft resends them. */
 const HELD_APPENDS_MAX = 8

@@ -19,7 +19,10 @@ const CLIENT_IDLE_MS = 600_000
 const CLIENT_SWEEP_MS = 60_000
 /** A client waiting for an answer receives a keepalive after one to two of these intervals. Clients tolerate half a second of silence. */
 const KEEPALIVE_MS = 200
-/** Node-wide limit on unanswered requests, and on the size of their sections and keys (256 MiB). */
+/**
+ * Node-wide limit on unanswered requests, and on the size of their sections and keys (256 MiB). Further requests are refused as
+ * `node_requests`.
+ */
 const NODE_REQUESTS = { requests: 262_144, bytes: 268_435_456 }
 /** Node-wide limit on requests that are waiting to acquire a lock. */
 const NODE_WAITERS = { requests: 262_144, bytes: 268_435_456 }

@@ -1,4 +1,8 @@
 // Receives the bodies of one connection's large programs, and sends their replies, in fragments (packages/protocol/README.md#fragments).
+//
+// The node's `largeProgramBytes` bounds both directions. A body that does not fit beside the unanswered ones is refused at its first
+// fragment, as `node_requests`. If the unsent replies of the connection or the node are at the bound, a read-only program is refused as
+// `slow_client`, and the client has to repeat a writing program to get its stored reply.
 import { encodeLimitError, limitError } from '@quorate/commands'
 import {
   BadFrameError,
@@ -19,7 +23,10 @@ import type { Service } from '../service.ts'
 import type { Outbox, OutboxOwner } from './outbox.ts'
 import { RequestBudget } from './request-budget.ts'
 
-/** After this long in one direction, the client's deadline has passed, and the transfer only keeps memory from other clients. */
+/**
+ * After this long in one direction, the client's deadline has passed, and the transfer only keeps memory from other clients. A body is then
+ * refused as `slow_client`; for a reply, the connection is closed.
+ */
 const TRANSFER_MS_MAX = limits.operationTimeoutMsMax
 const REPLY_BYTES_PER_BODY_BYTE = largeProgramLimits.replyBytes / largeProgramLimits.bodyBytes
 

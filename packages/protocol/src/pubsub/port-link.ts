@@ -44,7 +44,7 @@ export type PortRefusal = { readonly by: string | null; readonly from: string } 
   | { readonly code: 'right_refused'; readonly right: 'read' | 'write'; readonly command: string }
 )
 
-/** How a node's Redis ports check tokens (docs/internals/redis-port.md, "Tokens"). */
+/** How a node's Redis ports check tokens. */
 export interface PortAccess {
   /** Returns why the node refuses the token. Returns null if it accepts the token, or has not yet heard the plan from the cluster. */
   refusalOf(token: string): string | null

@@ -5,6 +5,9 @@
 // show that it routes by slot.
 //
 // WATCH and the commands inside MULTI are never redirected, and EXEC only behind a redirected command on its slot.
+//
+// A plain client can pass the test of `MAP_READER_CHANCE` by luck. It then fails on up to five slots for a second each, and counts as plain
+// once it sends one of these slots again.
 import { ErrorReply } from '@quorate/commands'
 import { limits } from '@quorate/protocol'
 import { ExpectedSlots, REDIRECTS_TO_RELOAD } from './expected-slots.ts'

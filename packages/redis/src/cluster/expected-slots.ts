@@ -1,7 +1,8 @@
 // Tracks which slots the client of one connection may believe this node has (docs/internals/redis-port.md, "Cluster clients").
 //
-// ioredis and node-redis load the slot map over a separate connection, often from another node. This node therefore cannot see which map
-// a client holds, and counts every map as possible until the connection's keys rule it out.
+// ioredis and node-redis load the slot map over a separate connection, often from another node. redis-py loads it over a connection that
+// it then closes, and go-redis over any connection of its pool. This node therefore cannot see which map a client holds, and counts every
+// map as possible until the connection's keys rule it out.
 //
 // A MOVED does not prove that the client has the new map, because redis-py corrects only one slot. Listings therefore include the former
 // slots, and may repeat keys. Counts use the current slots, because nobody can remove duplicates from a sum.

@@ -1,4 +1,8 @@
-// Decides what becomes of the jobs that a call has not run (docs/internals/redis-port.md, "The end of a call").
+// Decides what becomes of the jobs that a call has not run.
+//
+// Only this file returns jobs to the pipeline. They start again if the leader has not come to them, and start again as programs if a native
+// operation could not serve one. If their shared program was refused, or aborted without effect, the first job of each connection starts
+// again alone. If the call has failed, they get its error.
 import type { ErrorReply } from '@quorate/commands'
 import { failureOfSome, isAbortedWithoutEffect } from '../protocol/failure-of.ts'
 import type { PortReply } from '../protocol/reply.ts'

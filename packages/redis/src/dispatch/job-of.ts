@@ -1,4 +1,6 @@
 // Decides what a command has to wait for (docs/internals/redis-port.md, "Order").
+//
+// A script without keys is a barrier, except in the databases 16 to 31, where it takes the slot of its database.
 import { EMPTY_BUFFER, isPinnedDatabase, prefixOf, storedKey } from '@quorate/commands'
 import { limits, slotOf } from '@quorate/protocol'
 import { commonSlotOf, groupBySlot } from '../cluster/slots.ts'

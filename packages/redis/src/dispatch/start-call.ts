@@ -1,5 +1,8 @@
 // Chooses the jobs of a call, and whether they leave as native operations or as programs. A connection has no other call in flight for
 // their key or slot meanwhile, because a retry could overtake it (docs/internals/redis-port.md, "Calls").
+//
+// If native writes and reads of a key take turns, they leave as one bundle, with a program for each write. A GET is also a program if its
+// key is long or its value large.
 import { limits } from '@quorate/protocol'
 import type { Context } from '../context.ts'
 import type { JobOwner } from './end-call.ts'

@@ -1,5 +1,9 @@
 // Starts commands as native operations. Consecutive GETs become one read, and consecutive writes become one *series* that commits
 // together (docs/internals/redis-port.md, "Calls").
+//
+// The port does not know how full a database is. A leader refuses native SETs that may not fit, and the port repeats them as programs,
+// which are admitted by their real growth. `SET NX` is always a program, because only a program treats a placeholder as missing, and
+// reports a full quota of locks at once.
 import assert from 'node:assert/strict'
 import {
   CommandError,

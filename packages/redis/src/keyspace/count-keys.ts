@@ -3,6 +3,14 @@
 // The replicas neither store nor hash their counts: new rows would need a level and a directory format, and the loader reads every entry
 // after a start anyway. They count for each slot, because slots move and the cluster port reports only its own. That takes up to 128 KiB
 // for each shard and database in use.
+//
+// DBSIZE and INFO read the counts linearizably, except in these cases. An estimate extrapolates this node's shards.
+//
+// - A shard is still loading: DBSIZE and `INFO keyspace` list the keys, and a plain INFO estimates.
+// - The token may not read all keys: DBSIZE is refused, and INFO estimates.
+// - Expired keys await the sweep: DBSIZE lists a small database. Otherwise the counts include those keys.
+// - Inside MULTI, DBSIZE lists the slots of later commands, and INFO runs last.
+// - A shard does not answer: DBSIZE fails, and INFO estimates.
 import { QuorateError } from '@quorate/client'
 import { EMPTY_BUFFER, prefixOf } from '@quorate/commands'
 import { type DatabaseCount, databaseOfKey, isDataKind, slotOf } from '@quorate/protocol'

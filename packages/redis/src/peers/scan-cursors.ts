@@ -2,6 +2,9 @@
 // passed in that slot. The cursor's node remembers the key, and other nodes ask for it (docs/internals/redis-port.md, "Whole databases").
 //
 // A cursor has a hash only within a very large slot.
+//
+// It holds a hash and not a count of keys, because deletions would shift a count. A lost or unknown cursor repeats keys, and no cursor
+// passes a slot that is not listed.
 import { createHash } from 'node:crypto'
 import { EMPTY_BUFFER } from '@quorate/commands'
 import { limits, type ScanCursor } from '@quorate/protocol'

@@ -3,6 +3,9 @@
 //
 // A node that lacks a script asks the others before it answers NOSCRIPT. Each node keeps loaded scripts in its data directory, or only in
 // memory while its disk is full. A node also copies the loaded scripts of each peer that it meets, so that they outlast the first nodes.
+//
+// A node that misses a SCRIPT FLUSH keeps its scripts, and passes them on. Any token may load and flush scripts, because applications rely
+// on that, and a script runs with its caller's rights.
 import { ErrorReply, type Script, shaOf } from '@quorate/commands'
 import type { ClusterMember } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'

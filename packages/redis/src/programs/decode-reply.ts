@@ -1,5 +1,7 @@
-// Decodes the end of a program into the union on which the port chooses its route. No later step reads the text of an error
-// (docs/internals/redis-port.md, "Refusals").
+// Decodes the end of a program into the union on which the port chooses its route. No later step reads the text of an error.
+//
+// Leaders send errors as text, so this file also reads the limit of a refusal and the cause of an error, such as `notAllowed`. A script can
+// return any error, so its reply never gets a cause.
 import assert from 'node:assert/strict'
 import {
   decodeLimitError,

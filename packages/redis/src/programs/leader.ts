@@ -1,4 +1,4 @@
-// Sends programs to their slot's leader, in a batch or as a large one (docs/internals/redis-port.md, "Programs").
+// Sends programs to their slot's leader, in a batch or as a large one (docs/internals/redis-port.md, "Routes").
 import assert from 'node:assert/strict'
 import {
   encodeProgram,

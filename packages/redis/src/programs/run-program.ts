@@ -1,4 +1,4 @@
-// Runs a program to completion, wherever it fits (docs/internals/redis-port.md, "Programs").
+// Runs a program to completion, wherever it fits (docs/internals/redis-port.md, "Routes").
 //
 // Scripts travel as their SHA-1, and as texts if the leader lacks one. A script whose first key is in another slot is sent there. While a
 // node asks its peers for a script, the connection starts no later command.

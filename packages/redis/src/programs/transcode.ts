@@ -1,5 +1,5 @@
 // Turns a long reply of a leader straight into RESP, in time slices. Decoding a million members first would make a million Buffers, and
-// hold up the node for a second (docs/internals/redis-port.md, "Large calls").
+// hold up the node for a second.
 import {
   type AggregateKind,
   bufferOf,

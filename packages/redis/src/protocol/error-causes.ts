@@ -1,4 +1,4 @@
-// The causes of errors on which the port acts (docs/internals/redis-port.md, "Refusals").
+// The causes of errors on which the port acts.
 import { crossSlot, ErrorReply } from '@quorate/commands'
 
 export type ErrorCause = 'notAllowed' | 'crossSlot' | 'wrongType' | 'noGroup'

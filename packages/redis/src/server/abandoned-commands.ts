@@ -1,5 +1,16 @@
 // Decides which commands of a connection must not run any more, because their client may have given up on them and written newer values
 // through another connection (docs/correctness.md, rule 53), and which reads have lost their reader (rule 54).
+//
+// After a stall, each waiting write without an open attempt fails, in order. That includes unread and half-read input, and connections that
+// are not yet accepted. A transaction that has not started fails whole. Reads, subscribers, and blocked or idle connections go on, and open
+// pops get their replies. No stall extends the deadline of a write, and a planned close excuses neither a stall nor a deadline.
+//
+// Until the old input has ended, the port reads on and holds back its replies. Fresh writes can therefore fail, and a read that was in
+// flight may time out. The port answers sooner if a push or a large reply is due, or if half of the memory for clients is in use.
+//
+// After an election, a bundle skips abandoned programs. A call with the SETs or additions of several clients cannot skip one, so the
+// commands of the remaining clients start again, with a new deadline. If an attempt is open, the call is repeated until all its clients
+// have left.
 import type { Socket } from 'node:net'
 import { ErrorReply } from '@quorate/commands'
 import { type AbortCheck, slotOf } from '@quorate/protocol'

@@ -1,4 +1,4 @@
-// What one connection holds of its node's memory for large commands and replies (docs/internals/redis-port.md, "Large calls").
+// What one connection holds of its node's memory for large commands and replies.
 import type { LargeMemory } from '../state/large-memory.ts'
 import type { Reservation } from '../state/byte-semaphore.ts'
 

@@ -1,4 +1,8 @@
-// Follows the cluster's tokens for one port (docs/internals/redis-port.md, "Tokens").
+// Follows the cluster's tokens for one port.
+//
+// Commands such as SCRIPT FLUSH reach no shard, so the port checks tokens against its node's plan: at AUTH, and for all connections when
+// the plan changes. It also closes the pooled client of a revoked token. Until the node has heard the plan from the cluster, the port
+// refuses no token itself, and AUTH waits for the pooled client to connect.
 import { type PortAccess, QuorateError } from '@quorate/protocol'
 
 export interface PortTokensDeps {

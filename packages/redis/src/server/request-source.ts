@@ -1,4 +1,4 @@
-// Turns the input of one connection into requests, and reserves memory for large ones (docs/internals/redis-port.md, "Large calls").
+// Turns the input of one connection into requests, and reserves memory for large ones.
 import type { ClientState, Request } from '../context.ts'
 import {
   QUEUED_BYTES_MAX,

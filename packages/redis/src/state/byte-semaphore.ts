@@ -1,4 +1,4 @@
-// A number of bytes that connections reserve in the order of their arrival (docs/internals/redis-port.md, "Large calls").
+// A number of bytes that connections reserve in the order of their arrival.
 import assert from 'node:assert/strict'
 
 export interface Reservation {

@@ -1,4 +1,4 @@
-// Bounds the memory of large commands and large replies (docs/internals/redis-port.md, "Large calls").
+// Bounds the memory of large commands and large replies.
 //
 // The ports of a node share two budgets, whose unit is the largest body that the node accepts. Input has 4 units, and holds a command or
 // MULTI from its first 4 MiB until its reply. Output has 6 units, and holds 3 for each large program in flight, and each unread reply of

@@ -1,6 +1,9 @@
 // Watches all keys that one token may read, for the tracking connections of that token at this node.
 //
 // After the watch has ended, leaders keep their recent changes for five more minutes.
+//
+// The watch asks for keys without values, because the values of one transaction may not fit into a frame. Neither that request nor the one
+// for the versions of a program is logged, so a feature bit suffices: an older leader sends values, and names no versions.
 import { QuorateError } from '@quorate/client'
 import { bufferOf } from '@quorate/commands'
 import { isTagStateKey, type KeyWatch, type RawClient, startsWith } from '@quorate/protocol'

@@ -1,4 +1,4 @@
-// What the port sends for idle and blocked consumers (docs/internals/redis-port.md, "Programs").
+// What the port sends for idle and blocked consumers (docs/internals/redis-port.md, "Routes").
 import type { RawClient } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { ClientPool } from '../../src/state/client-pool.ts'

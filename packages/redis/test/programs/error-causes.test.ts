@@ -1,4 +1,4 @@
-// The words in a script's error or in a value choose no route (docs/internals/redis-port.md, "Refusals").
+// The words in a script's error or in a value choose no route.
 import { crossSlot, defaultSettings, ErrorReply, limitError } from '@quorate/commands'
 import type { Program } from '@quorate/protocol'
 import { describe, expect, it, vi } from 'vitest'

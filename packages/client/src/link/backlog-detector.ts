@@ -2,6 +2,14 @@
 //
 // An unanswered request proves nothing, because a slow shard may hold it, and `bufferedBytes` misses the kernel and proxies. A node answers
 // a ping at once, so a late ping shows a queue on the way there or back.
+//
+// A link is blocked if other bytes arrive in place of the answer for a third of a waiting call's timeout, or for three seconds. It returns
+// to service if the backlog ends before its standby is ready, or if the dial fails. If the handshake takes over 1.5 s, calls that began
+// meanwhile can reach the new connection before the older ones.
+//
+// A request is abandoned only when all its calls have ended, so one patient call keeps its whole batch. A large write, a watch or an admin
+// request would have to start over. If it is older than the abandoned requests, the backlog may be its own, so the link is not replaced
+// before it has made progress.
 import type { Request } from '../calls/call.ts'
 import { ProgramCall } from '../calls/program-call.ts'
 import { OVERDUE_MS_MIN, SILENCE_MS_MAX } from '../limits.ts'

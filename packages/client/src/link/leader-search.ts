@@ -1,5 +1,8 @@
 // Asks other nodes who leads the shards for which calls, locks or watches wait at a silent node (docs/internals/sessions.md, "A silent
 // leader"). The search moves and closes nothing until another node has itself answered as the leader.
+//
+// A probe reads the header of a waiting operation's value, or opens a session with a deadline in the past, because every release
+// understands these requests. Replies carry no term, so a deposed leader that has not noticed yet can attract one needless attempt.
 import {
   type ClientReply,
   type ClientRequest,

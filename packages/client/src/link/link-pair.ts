@@ -1,5 +1,9 @@
 // Owns a client's connections to one node: the link in service, and the standby that may replace it (docs/internals/sessions.md, "A silent
 // connection"). No link refers to another.
+//
+// A pause ends the link's watch streams. If a byte arrives before the standby is ready, the link returns to service and the standby is
+// closed. If the standby fails or takes 1.5 s, the link is suspended, and its unsent calls try other nodes. When a suspended link returns
+// to service, its near cache leases and lock requests begin anew.
 import assert from 'node:assert/strict'
 import type { ErrorCode } from '@quorate/protocol'
 import type { NodeLink, StandbyOwner } from './node-link.ts'

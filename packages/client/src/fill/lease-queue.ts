@@ -2,6 +2,11 @@
 //
 // The loaders of all leases that arrive together start in one turn of the event loop, during which nothing is written or renewed. Without
 // a limit, the leases of a large burst would expire behind the client's own work.
+//
+// Revalidations take places too. A client thus stores at most about 10,000 misses a second if a write takes 100 ms, and 2,000 if it takes a
+// second. While misses come faster, calls spend their budgets here, few values are stored, and the client emits `error`. A lease can still
+// expire if the loaders of all places together compute for longer than it lasts, if many loaders first wait and then compute, or if slow
+// loaders follow quick ones in one burst.
 import type { Timer } from '@quorate/runtime'
 import { FILL_PLACE_CHECK_MS, FILL_PLACES, FILL_PLACES_MAX, FILL_PLACES_WORK_MS } from '../limits.ts'
 import type { ClientRuntime } from '../runtime.ts'

@@ -1,6 +1,13 @@
-// Tells one load from the next by the expiry time of its lease (docs/internals/loads.md, "The id of a load").
+// Tells one load from the next by the expiry time of its lease.
 //
 // A placeholder has no room for anything else, because nodes and clients of all releases recognize it by its length.
+//
+// The fraction of the expiry time is random, and a renewal moves the time by a multiple of `FILL_ID_PERIOD_MS`. The remainder, which is the
+// long id, has about 260,000 values. A client that last saw a lease with the same id can take a new load for a hung one, and runs needless
+// loaders until that load ends.
+//
+// Holders up to 0.9.0, and holders of a lease below 256 ms, keep only the fraction. A waiting client notices that at the first renewal, and
+// then compares only fractions. Readers up to 0.9.0 ignore the rest of the id.
 import { FILL_ID_PERIOD_MS, FILL_ID_PERIODS_MIN } from '../limits.ts'
 
 /** The load whose lease a caller saw last. */

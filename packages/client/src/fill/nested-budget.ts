@@ -7,6 +7,9 @@
 //
 // A stall of the application says nothing about the cluster, so each wait leaves out its longest stall. If it left out all stalls, a busy
 // process would not give up on a slow cluster in time.
+//
+// Inner calls find the budget through the async context, whichever client they use. Each wait may take the time that all enclosing loaders
+// have left at its start. Once a budget is spent, inner calls do not even read, because hundreds of misses would use up the timeout.
 import type { FillTimes } from '../api/get-or-set-options.ts'
 import type { DeadlineScope } from '../compound/deadline-scope.ts'
 import {

@@ -6,6 +6,9 @@
 //
 // A load beside a hung one takes no lease, and its caller keeps reading, because the first load may only be slow and must still fill the
 // cache. The price is that a hung load keeps its key out of the cache for up to `FILL_LOAD_MS`.
+//
+// After a wait for another load, the requests of a call have the whole `awayAfter` again, and a load that it shares takes the place of its
+// own.
 import type { FillTimes } from '../api/get-or-set-options.ts'
 import { FILL_LEASES_MAX, FILL_LOADS_MAX, FILL_SLOWDOWN } from '../limits.ts'
 import { shortIdOf } from './load-id.ts'

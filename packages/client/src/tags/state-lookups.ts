@@ -3,6 +3,10 @@
 // A refill writes a placeholder if the key is absent, learns the parent's number, and writes that number if the placeholder still has its
 // version. A client that cannot write uses the parent's number. A client that finds that a key would expire before its entry extends it to
 // twice the entry's time to live, and at least ten minutes.
+//
+// A refill learns its parents' numbers from conditional writes behind its placeholder, because reads would overtake it. A transaction that
+// checked the parent's version would fail whenever any tag of a busy scope is invalidated, and the repeated refill would end entries that
+// are still valid.
 import { KeyMap, limits } from '@quorate/protocol'
 import type { ReadBody } from '../calls/operation-body.ts'
 import { runMany } from '../dispatch/run-many.ts'

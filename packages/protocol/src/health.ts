@@ -6,7 +6,7 @@ import { type ReplicaState, replicaState } from './replica-state.ts'
 /** The fields of a node's status document that determine whether a replica serves its group. */
 export interface ReplicaStatus {
   readonly group: GroupId
-  /** `live`, `stopped`, `condemned` or `removed`. */
+  /** `live`, `stopped`, `condemned` (the public spelling of quarantined) or `removed`. */
   readonly state: string
   readonly role: string
   readonly term: number

@@ -13,6 +13,7 @@ export const overloadReasons = {
     cause: 'this client has too many operations in flight',
     advice: 'wait for answers before you start more operations',
   },
+  /** Public names say *share* for a client's quota in fair queuing, and *held* or *held back* for throttled. */
   fair_share: {
     cause: 'the node is busy, and this client has exceeded its fair share',
     advice: 'keep at most a few thousand operations in flight, or use a longer timeout',

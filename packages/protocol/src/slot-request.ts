@@ -85,6 +85,7 @@ export type SlotAnswer =
       readonly code: 'NOT_LEADER' | 'NOT_HERE' | 'OVERLOADED'
       readonly leader: DirId | null
     }
+  /** A shard's report of its slots in a reconciliation. */
   | { readonly type: 'told'; readonly reported: readonly ReportedSlots[] }
   /** `clock` is the source leader's reading of the log clock (L), in ms. */
   | { readonly type: 'sizes'; readonly clock: number; readonly bytes: readonly number[] }

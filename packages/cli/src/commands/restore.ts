@@ -116,6 +116,7 @@ async function check(
   const { cluster, createdAt, quorate } = header
   await printOne(context, options, {
     record: {
+      // The backup is complete.
       whole: true,
       cluster,
       createdAt,

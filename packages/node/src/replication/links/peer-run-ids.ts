@@ -9,7 +9,7 @@ import { DamageError, isDiskFullError, type Storage } from '@quorate/storage'
 import type { NodeContext } from '../../base/context.ts'
 import { decodeRunFile, encodeRunFile } from './run-ids.ts'
 
-/** Name of the file in the data directory. */
+/** Name of the file in the data directory that holds the newest run seen of each peer. */
 const PEER_RUN_IDS_FILE = 'met'
 
 export type PeerRunId = readonly [dirId: DirId, boot: number, life: number]

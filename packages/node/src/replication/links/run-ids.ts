@@ -7,7 +7,7 @@ import { BadFrameError, type RunRecord, limits } from '@quorate/protocol'
 import type { Storage } from '@quorate/storage'
 import { Packr } from 'msgpackr'
 
-/** Name of the file in the data directory. */
+/** Name of the file in the data directory that holds the node's own run ids. */
 const RUN_IDS_FILE = 'lives'
 const FORMAT = 1
 const packr = new Packr({ useRecords: false, structuredClone: false })

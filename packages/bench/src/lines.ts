@@ -1,4 +1,4 @@
-// Parses and formats the names of lines. A line is a benchmark workload, such as `write-256` (docs/contributing/performance.md, "Lines").
+// Parses and formats the names of lines. A line is a benchmark workload, such as `write-256`; `npm run bench -- --help` lists the kinds.
 //
 // At a fixed rate, operations start at random times (a Poisson process), whether or not earlier ones have ended, and latency counts from
 // the actual start. The mix draws keys by Zipf's law with the exponent 0.99. etcd and the ceiling run several clients only with one

@@ -29,6 +29,18 @@ const PROFILE_LINES = 25
 const USAGE = `Usage: npm run bench -- [options]
 
 compare Quorate with other systems or builds; see docs/contributing/performance.md for the options
+
+Loads for --lines:
+  write-256, read-256, lease-1  one client with so many operations in flight, on evenly drawn keys
+  mix-256                       90 % reads and 10 % writes, on skewed keys
+  write-16x64                   16 clients of one process, with 64 in flight each
+  mix-20@2000                   20 clients that start 2,000 operations a second together
+  redis-pipeline-1024           SET through ioredis with automatic pipelining
+  redis-set-50, redis-get-50    redis-benchmark -c 50 -d 128 -r 10000; 50x16 adds -P 16
+  redis-incr-50                 redis-benchmark -c 50 on one key
+  redis-mixed-50                GET, SET, HSET and a limiter's script at once
+  redis-multi-50                50 transactions of INCR and EXPIRE in flight on one ioredis connection
+  redis                         the Redis lines except the pipeline
 `
 
 async function main(options: BenchOptions): Promise<number> {

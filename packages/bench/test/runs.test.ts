@@ -15,11 +15,9 @@ function start(name: 'bench' | 'harness', ...args: string[]) {
   return { status, stdout, stderr }
 }
 
-it('the help and the guide list each named benchmark run', () => {
+it('the help lists each named benchmark run', () => {
   const help = start('bench', '--help').stdout
-  const guide = read('docs/contributing/performance.md')
   expect(names.filter((name) => !help.includes(`\n  ${name} `))).toEqual([])
-  expect(names.filter((name) => !guide.includes(`\n| \`${name}\` |`))).toEqual([])
 })
 
 it('each npm script and each alias in the harness starts a run that exists', () => {

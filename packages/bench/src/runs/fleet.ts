@@ -4,6 +4,8 @@
 // while Node compiles. The systems then take turns for five rounds of 2 s, without the light client. All clients of a system share one
 // process, and each client of etcd or the ceiling uses one connection. The last table divides Quorate's figures by those of each other
 // system.
+//
+// Only in these lines does the ceiling confirm its reads with a follower.
 import {
   checkRun,
   count,

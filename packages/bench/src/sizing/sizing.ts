@@ -1,6 +1,9 @@
 // `--sizing` measures a node's resource usage for various key counts, value sizes and shard counts, and fits formulas to the results
 // (docs/operations/sizing.md). Each data point has its own cluster. Only one cluster is under load at a time, but all keep running, so that
 // their waits for leader placement and their idle periods overlap.
+//
+// Nodes run with `MALLOC_ARENA_MAX=2`, and neither TCP headers nor file pages count. The manual takes its formulas for the network from
+// this fit. Those for memory and disk are upper bounds of the runs in ../runs/full.
 import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { UnsupportedEnvironmentError, printLine, progress } from '@quorate/harness'

@@ -4,6 +4,8 @@
 // values are as large as `--entries` of them need to fill it. It runs with all entries in memory, and with an eighth. S3-FIFO appears
 // twice, because implementations promote a key after one hit or after two. libfaketime makes Valkey's clock 500 times as fast, so the
 // result of `allkeys-lfu` depends on the speed of the replay.
+//
+// A trace has one key on each line, as UTF-8 or UTF-16, plain or compressed with gzip.
 import {
   checkRun,
   count,

@@ -1,6 +1,8 @@
 // Measures calls beyond the ordinary limits: their time beside Redis, the nodes' memory, and how long they hold up other shards.
 //
 // The run fails if a measured step fails, or if a call that exceeds a limit fails without naming that limit.
+//
+// Just after a restart, BullMQ's `drain()` takes longer, which `--restart` measures.
 import { JobBacklog, checkRun, count, type NamedRun, optional, text, toggle } from '@quorate/harness'
 import { Redis } from 'ioredis'
 import { thisBuild } from '../../quorate/build.ts'

@@ -1,6 +1,20 @@
 // Measures the rate of 3, 6 and 12 machines on emulated cores (docs/contributing/performance.md, "More machines").
 //
-// The run fails if a row is invalid, for example because the real cores were the limit. A missed target is only printed.
+// The run fails if a row is invalid, because the real cores or the load generator were the limit, the emulation did not take effect, or an
+// operation failed. A missed target is only printed.
+//
+// The run picks a factor for the clocks that leaves a quarter of the real cores idle. Each node sees an idle machine of its own. Clients
+// and a node's other threads are not slowed. A thread that has slept has cold CPU caches, so absolute rates are low.
+//
+// The part `policies` compares `auto` with the better of `even` and `together`; its target is 0.9, settled within 30 s. `auto` starts from
+// the placement of an idle cluster, and gets the mix and then writes, each until no leader has moved for `--still-seconds`. The run then
+// restores each policy's placement in turns, for short rounds. Raise `--rounds` if a ratio's quartiles lie on both sides of its target. A
+// node keeps a new leadership for 10 s, so raise `--watch-seconds` well above that to see whether leaders move back and forth.
+//
+// The part `shards` compares eight shards on one leader with one shard, and `control` compares two separate clusters of three with twice
+// one of them; both targets are 0.85. Separate clusters share nothing, so the control's distance from 1 is the error of a comparison
+// between sizes. The sizes run one after the other, and shared virtual cores often change their speed, so `--chart` refuses rows between
+// which the load generator's CPU time for an operation differs by over a quarter.
 import { appendFileSync, writeFileSync } from 'node:fs'
 import {
   amount,

@@ -1,4 +1,8 @@
 // One system during one round. It starts its processes when it first needs them, and again after they were stopped.
+//
+// Quorate's nodes serve all rows of a round, so that only the first row needs `--settle` seconds in which Node compiles. Between rows, the
+// run deletes all keys and waits for idle nodes, whose heartbeats go on during the other systems' turns. LevelDB still holds remains of
+// earlier rows; `--fresh` starts new nodes instead, as Redis and etcd always do.
 import { progress } from '@quorate/harness'
 import { becomeIdle } from '../../host.ts'
 import type { Loader } from '../../load/loader.ts'

@@ -1,6 +1,10 @@
 // Measures whether a cluster carries the load of a production cache (docs/contributing/performance.md, "Production loads").
 //
 // The run fails if a process fails or an emulated result is invalid. A row that is not carried is only printed.
+//
+// `--emulated` uses the checks of `more-machines`, but failed calls do not make a result invalid. It spreads the leaders evenly, because
+// only the last 2 s of a warm-up are throttled, which is too short for `auto`. For the same reason, the first seconds are not reported.
+// etcd cannot run there.
 import { appendFileSync, writeFileSync } from 'node:fs'
 import process from 'node:process'
 import {

@@ -1,4 +1,9 @@
 // The results of `run production`: whether they are valid and carried, and how they are printed.
+//
+// `warmSeconds` is the whole time before the timed seconds. A second table, and the field `first`, report the calls that ended in the first
+// 15 s of each load, or in the whole warm-up if that is shorter. They do not decide whether a row is carried. That table says `cold` for
+// new processes, which have only received the popular keys. Tables and chart leave out invalid results, and `--chart` refuses rounds of one
+// row and system that differ in their state.
 import { formatTable } from '@quorate/harness'
 import type { LeaderPolicy } from '@quorate/protocol'
 import type { Report } from '../../load/loader.ts'

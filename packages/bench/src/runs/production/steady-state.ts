@@ -1,5 +1,9 @@
 // Decides when a cache has reached its steady state, in which it loses keys as fast as it gets them. A cache spends its life in that state,
 // and is slower there than while it grows.
+//
+// Rows 37, 15 and 4 expire keys after 20, 30 and 60 s. Rows 12 and 13 are full after about two minutes, row 50 after about 600 s, and row
+// 52 after about 2,000 s. Row 8 gets no new keys. etcd evicts nothing, so it waits 300 s for the expiry in rows 12 and 13. With
+// `--short-ttl`, as many keys expire in a second, but the cache holds fewer.
 import { preloadedKeysOf, type Workload } from '../../load/workloads.ts'
 import { ENTRY_BYTES } from '../../sizing/metrics.ts'
 

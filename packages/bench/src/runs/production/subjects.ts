@@ -1,4 +1,9 @@
 // The systems that `run production` measures, and their settings.
+//
+// Quorate has `--max-bytes 512MiB`, and 8 shards or two for each node. Redis is a primary of 512 MiB with two replicas. All sync each
+// write, but the primary does not wait for the replicas, and its CPU time lacks the processes that rewrite the log. etcd has three members
+// with a quota of 8 GiB, because it evicts nothing. They compact every 10 s, and take a snapshot every 10,000 entries. A new lease is
+// requested every 100 ms, and after every 256 writes.
 import { ensurePackages, HarnessUsageError, missingPackages, progress, redis } from '@quorate/harness'
 import type { LeaderPolicy } from '@quorate/protocol'
 import { etcdPackages } from '../../load/etcd-loader.ts'

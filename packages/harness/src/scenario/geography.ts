@@ -1,5 +1,7 @@
-// Where the nodes of a seed stand. Far apart and on slow disks, a leader has many entries and read rounds in flight when a fault strikes
-// (docs/contributing/testing.md, "Zones and regions").
+// Where the nodes of a seed stand. Far apart and on slow disks, a leader has many entries and read rounds in flight when a fault strikes.
+//
+// In a third of the slow seeds, one node or all nodes stand in other regions, up to 50 ms away. Many slow seeds also lose, duplicate or
+// reorder frames until the faults are healed.
 import type { Violation } from '../check/violation.ts'
 import type { SeededRandom } from '../seeded-random.ts'
 import type { LinkDelays } from '../simulation/network-conditions.ts'

@@ -1,4 +1,7 @@
 // The operator of a run with `--grow`, who fills the shards unevenly, adds three nodes amid the faults, and then drains three nodes.
+//
+// In half of the seeds, a new node dies during its copy. The faults destroy no disk. A run fails unless the moves of each step end, and the
+// summary counts the runs that have completed each step.
 import { type ClusterView, META_GROUP } from '@quorate/protocol'
 import { SeededRandom } from '../seeded-random.ts'
 import type { SimulatedCluster } from '../simulation/simulated-cluster.ts'

@@ -40,7 +40,11 @@ export interface RunPlan {
   readonly geography?: Geography
   /** Absent if the cluster starts new, as in half of the runs. */
   readonly age?: Age
-  /** Absent if the cluster has no value files, as in half of the runs without an upgrade. */
+  /**
+   * Absent if the cluster has no value files, as in half of the runs without an upgrade. Otherwise values of a few bytes go to files of a
+   * few values. Disk faults strike these files too, and bit rot can flip, truncate or remove one. If the node then refuses to start, the
+   * simulator accepts the loss.
+   */
   readonly valueFiles?: ValueFileSizes
   readonly durationMs: number
   /** The cluster's size limit in bytes, or 0 for no limit. */

@@ -1,5 +1,7 @@
-// The age at which a simulated cluster starts: its counters and clocks stand just below a power of two, and pass it during the load
-// (docs/contributing/testing.md, "Old clusters").
+// The age at which a simulated cluster starts: its counters and clocks stand just below a power of two, and pass it during the load.
+//
+// The new cluster stops, and the simulator advances the numbers in its directories. Logs begin below segment 2^21, except with `--upgrade`.
+// The run prints its `age`, and which counters really `crossed` under faults.
 import type { SeededRandom } from '../seeded-random.ts'
 
 export interface Age {

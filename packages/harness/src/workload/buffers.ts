@@ -1,5 +1,7 @@
 // Values of up to 200 kB pass through a full cache, many with a short time to live, and readers check every byte. The simulator
 // overwrites released buffers, so a view that outlives its buffer gives a wrong value (docs/contributing/testing.md, "Released buffers").
+//
+// The readers are Quorate's clients and Redis clients, and the former also overwrite their own arrays after each call.
 import type { WorkloadShape } from '../history/plan.ts'
 import type { SeededRandom } from '../seeded-random.ts'
 import { poison } from '../poison.ts'

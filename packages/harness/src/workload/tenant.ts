@@ -1,5 +1,9 @@
-// How the Redis workloads of a run connect: with which token, to which database, and in which mode of the port
-// (docs/contributing/testing.md, "Tokens and databases").
+// How the Redis workloads of a run connect: with which token, to which database, and in which mode of the port. Each round of
+// `redis-compare` draws such a tenant too.
+//
+// The token covers only the workloads' `keyPrefixes`, and the run fails unless it is refused another key. Queues, streams and long strings
+// stay in their pinned databases. Only `tracking`, `resends` and `buffers` open the port's sockets; the other workloads send programs
+// through its batches.
 import { defaultSettings, prefixOf, storedDatabase } from '@quorate/commands'
 import type { SeededRandom } from '../seeded-random.ts'
 

@@ -1,4 +1,5 @@
-// Recovery as a property (rule 56): a real client and real nodes in virtual time, over drawn links, bursts, timeouts and faults.
+// Recovery as a property (rule 56): a real client and real nodes in virtual time, over drawn links, bursts, timeouts and faults. Small
+// calls must succeed within three timeouts afterwards, a link that keeps up must not be replaced, and an idle client must fall quiet.
 //
 // RECOVERY_SEEDS=300 runs more seeds, from PROPERTY_SEED on. RECOVERY_CLIENT=8d0eb5393 runs the client of that release.
 import { type Cache, connect, QuorateError } from '@quorate/client'

@@ -1,5 +1,12 @@
 // Applies docs/deploy/kubernetes.yaml to a real control plane, and runs the commands of docs/operations/kubernetes.md under write load.
 // Writes may fail only while pods are missing by mistake, and no acknowledged write may be lost.
+//
+// Kubernetes 1.34's API server (with that page's feature gate), scheduler, controllers and `kubectl` are real. Each pod is a real node with
+// the pod's arguments and variables, and an address of its own. Quorate's client and ioredis write through the Service. The workers, the
+// kubelet with its startup and readiness probes, `kubectl exec`, the volumes, DNS and kube-proxy are imitated.
+//
+// The run does not cover the image in a pod, the liveness probe, resource limits or the eviction of pods. The profile `restricted` admits
+// the security context, but nothing enforces it.
 import { strict as assert } from 'node:assert'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'

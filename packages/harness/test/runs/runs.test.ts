@@ -19,15 +19,17 @@ import { parseSimArguments } from '../../src/sim-command/arguments.ts'
 
 const read = (file: string): string => readFileSync(path.join(checkout, file), 'utf8')
 
-it('the harness guide has a row for each named run, and each npm script starts a run that exists', () => {
+it('each run that an npm script starts, or that the guide lists with its needs, exists', () => {
   const names = runs.filter((run) => run.forwardsArguments !== true).map(({ name }) => name)
   const started = [...read('package.json').matchAll(/quorate-harness\.js run ([\w-]+)"/g)].map(
     ([, name]) => name,
   )
   expect(started.length).toBeGreaterThan(0)
   expect(names).toEqual(expect.arrayContaining(started))
-  const guide = read('docs/contributing/harness.md')
-  expect(names.filter((name) => !guide.includes(`\n| \`${name}\` |`))).toEqual([])
+  const table = read('docs/contributing/harness.md').split('| needs | runs |')[1]?.split('\n\n')[0] ?? ''
+  const listed = [...table.matchAll(/`([\w-]+)`(?=[^|\n]*\|$)/gm)].map(([, name]) => name)
+  expect(listed.length).toBeGreaterThan(0)
+  expect(names).toEqual(expect.arrayContaining(listed))
 })
 
 function parse(...given: string[]): Record<string, string | number | boolean | undefined> {

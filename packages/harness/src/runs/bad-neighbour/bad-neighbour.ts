@@ -1,6 +1,10 @@
 // One client overloads a cluster in one way after another, while a well-behaved client of each port has its history checked. The run fails
 // for an election, for an overload that outlasts its cause, and if `quorate clients` does not name the client. It only prints latencies
 // and rates, which depend on the machine.
+//
+// The overloading client is killed after each cause. The others have recovered once all operations of two seconds take at most 100 ms, or
+// twice their earlier p99 up to 200 ms. Three causes also offer three times the best rate that the nodes reach, and print how much of that
+// rate is left. Their client then stops, but stays connected.
 import { messageOf } from '@quorate/runtime'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { count, duration, location, optional, text, toggle } from '../../command/flags.ts'

@@ -1,5 +1,7 @@
 // A life of the nodes before that of `../../507e88b/data/write.mjs`, with the same arguments: writes what the release knows since, and
 // dies, as by a crash, once all is acknowledged.
+//
+// New in this release are transactions, expiring counters, slot moves, labels and tokens.
 import path from 'node:path'
 import process from 'node:process'
 import { connect } from '@quorate/client'

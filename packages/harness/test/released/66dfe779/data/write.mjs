@@ -1,5 +1,7 @@
 // A start of the nodes between those of `../../02fa112/data/write.mjs` and `../../507e88b/data/write.mjs`, with the same arguments. It
 // writes what is new in this release, and dies, as in a crash, once all is acknowledged.
+//
+// It leaves held locks, watched and near-cached keys, a changed size limit and keys in Redis databases.
 import assert from 'node:assert/strict'
 import path from 'node:path'
 import process from 'node:process'

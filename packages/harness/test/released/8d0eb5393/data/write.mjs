@@ -1,5 +1,8 @@
 // A start of the nodes between those of `../../b404f5d9/data/write.mjs` and `../../507e88b/data/write.mjs`, with the same arguments. It
 // writes what is new from c4ab187b to this release, and dies, as in a crash, once all is acknowledged.
+//
+// The directories have format 11. The log overwrites one large value and deletes another, so a start must replay both changes over the
+// value files.
 import assert from 'node:assert/strict'
 import path from 'node:path'
 import process from 'node:process'

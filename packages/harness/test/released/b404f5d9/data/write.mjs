@@ -1,5 +1,7 @@
 // A start of the nodes between those of `../../fe3f977b/data/write.mjs` and `../../507e88b/data/write.mjs`, with the same arguments. It
 // writes what is new in this release, and dies, as in a crash, once all is acknowledged.
+//
+// Besides the data of `features.mjs`, it writes the settings of the Redis port.
 import assert from 'node:assert/strict'
 import path from 'node:path'
 import process from 'node:process'

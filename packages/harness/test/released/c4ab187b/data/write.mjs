@@ -1,5 +1,7 @@
 // A start of the nodes between those of `../../b404f5d9/data/write.mjs` and `../../507e88b/data/write.mjs`, with the same arguments. It
 // writes what is new in this release, and dies, as in a crash, once all is acknowledged.
+//
+// The directories have format 8.
 import assert from 'node:assert/strict'
 import path from 'node:path'
 import process from 'node:process'

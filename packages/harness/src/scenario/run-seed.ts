@@ -27,8 +27,10 @@ import { poison } from '../poison.ts'
 import { Growth } from './growth.ts'
 import { Nemesis } from './nemesis.ts'
 import type { ObservedMessage } from '../simulation/observed-message.ts'
+import type { OtherBuild } from '../simulation/other-build.ts'
+import { SeededRandom } from '../seeded-random.ts'
 import { waitForPlan, waitForConvergence, heal, outliveStoredReplies, waitForSlotMoves } from './recovery.ts'
-import { SimulatedCluster } from '../simulation/simulated-cluster.ts'
+import { nodeNames, SimulatedCluster } from '../simulation/simulated-cluster.ts'
 import { wallMsAt } from '../simulation/simulated-process.ts'
 import { drawWorkloads, EXTENDED_MS, hasOwnLoad, planRun, type RunPlan, type RunOverrides } from './swarm.ts'
 import { isDemandedBetweenRegions } from './geography.ts'
@@ -103,6 +105,8 @@ export interface RunOptions extends RunOverrides {
    * The exact faults to inject instead of faults drawn from the seed. Such a run is exempt from the checks for a minimum amount of work.
    */
   readonly schedule?: readonly ScheduledFault[] | undefined
+  /** If set, one or two of the first three nodes run this build. */
+  readonly otherBuild?: OtherBuild | undefined
 }
 
 /** Runs a seed with the determinism guards installed. It never rejects, because every failure is reported as a violation. */
@@ -111,6 +115,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
   const cpuBefore = process.cpuUsage()
   const removeGuards = installGuards((error) => world.fail(error.stack ?? error.message))
   const stopPoisoning = replace(releasedMemory, 'poison', poison)
+  const stopObserving = options.otherBuild?.observe(() => world.programObserver)
   const onRejection = (error: unknown): void => world.failWith('unhandled rejection', error)
   process.on('unhandledRejection', onRejection)
   const workloads = [...(options.workloads ?? []), ...(options.upgrade === true ? [longKeys] : [])]
@@ -121,6 +126,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
     world.failWith('the run was aborted', error)
   } finally {
     process.off('unhandledRejection', onRejection)
+    stopObserving?.()
     stopPoisoning()
     removeGuards()
   }
@@ -155,6 +161,7 @@ class SeedRun {
       ...plan,
       syncMsByNode: plan.geography?.syncMs,
       removed: this.#evictions.reported,
+      otherMachines: drawOtherMachines(world, options.otherBuild),
       relocations: plan.faults.includes('move') || schedule?.some(({ kind }) => kind === 'move') === true,
       shardsChange: plan.slotPauseMsMean !== undefined,
       requiresTokens: plan.tenant?.hasPrefixToken === true,
@@ -422,6 +429,14 @@ class SeedRun {
       ...this.#checkUpgradeFloor(),
     ]
   }
+}
+
+function drawOtherMachines(world: World, build: OtherBuild | undefined): Map<string, OtherBuild['Machine']> {
+  if (build === undefined) return new Map()
+  const random = new SeededRandom(world.seed, 'other-build')
+  const names = random.shuffle(nodeNames(3)).slice(0, random.wholeBetween(1, 2))
+  for (const name of names) world.note(name, 'runs the other build')
+  return new Map(names.map((name) => [name, build.Machine]))
 }
 
 /** Excludes the synthetic reads that are derived from a scan page, because they are not separate client calls. */

@@ -24,7 +24,7 @@ export interface SimArguments {
 export const usage = `usage: npm run sim -- --seed N [--schedule FILE] [--print-schedule] | --shrink N | --seeds A..B
                 [--time T] [--shards S] [--cache] [--moves] [--plans] [--slot-moves] [--near] [--large] [--upgrade]
                 [--prefix-token on|off] [--database D] [--standalone on|off] [--slow on|off] [--workload W]
-                [--grow] [--old on|off] [--value-files on|off] [--faults F] [--jobs J] [--twice] [--out DIR]
+                [--grow] [--old on|off] [--value-files on|off] [--faults F] [--checkout DIR] [--jobs J] [--twice] [--out DIR]
   --seed N          runs one seed and prints what happens, a column per node
   --schedule FILE   injects exactly these faults instead of random ones (docs/contributing/testing.md, "Schedules")
   --print-schedule  prints the faults of the run, and nothing else
@@ -51,6 +51,7 @@ export const usage = `usage: npm run sim -- --seed N [--schedule FILE] [--print-
   --value-files on|off  most values are in tiny value files (default: half of the runs; with --upgrade, once the level has risen)
   --faults F        adds these faults to every run: comma-separated names (disk-full,members)
   --workload W      adds these workloads to every run: comma-separated names or modules (./mine.mjs)
+  --checkout DIR    one or two nodes run this built checkout, for example of the last release (default: none)
   --out DIR         directory for the files of a failing seed (default .)
   --jobs J          worker processes (default 1)
   --twice           runs each seed in two processes with different time zones, stack and heap sizes; the traces must match`
@@ -83,6 +84,7 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
       old: { type: 'string' },
       'value-files': { type: 'string' },
       faults: { type: 'string' },
+      checkout: { type: 'string' },
       workload: { type: 'string' },
       jobs: { type: 'string', default: '1' },
       twice: { type: 'boolean', default: false },
@@ -117,6 +119,7 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
     hasValueFiles: parseSwitch('--value-files', values['value-files']),
     faults: values.faults?.split(',').map(parseFault),
     workload: values.workload,
+    checkout: values.checkout,
   }
   const always = { common, scheduleFile, out, jobs: positive('--jobs', values.jobs), twice }
   if (shrink !== undefined) return { ...always, mode: 'shrink', seeds: [positive('--shrink', shrink)] }
@@ -146,6 +149,7 @@ export function replayCommand(job: SeedJob): string {
     job.hasValueFiles !== undefined && `--value-files ${job.hasValueFiles ? 'on' : 'off'}`,
     job.faults !== undefined && `--faults ${job.faults.join(',')}`,
     job.workload !== undefined && `--workload ${job.workload}`,
+    job.checkout !== undefined && `--checkout ${job.checkout}`,
   ]
   return ['node packages/harness/dist/main-sim.js', ...flags.filter(Boolean), `--seed ${job.seed}`].join(' ')
 }

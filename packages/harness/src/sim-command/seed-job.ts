@@ -2,6 +2,7 @@
 import { resolvePlugins } from '../command/resolve-plugin.ts'
 import { parseSchedule } from '../nemesis/schedule.ts'
 import { runSeed, type RunOptions, type SeedResult } from '../scenario/run-seed.ts'
+import { loadBuild } from '../simulation/other-build.ts'
 import type { Tenant } from '../workload/tenant.ts'
 import type { Workload } from '../workload/workload.ts'
 import { workloads } from '../workload/workloads.ts'
@@ -27,6 +28,8 @@ export interface CommonSeedOptions extends Pick<
 > {
   /** A comma-separated list of workload names and module paths. */
   readonly workload?: string | undefined
+  /** The directory of another build, which some nodes run. */
+  readonly checkout?: string | undefined
 }
 
 export interface SeedJob extends CommonSeedOptions {
@@ -39,7 +42,7 @@ export type RunObservers = Pick<RunOptions, 'sink' | 'message'>
 
 /** Runs a seed. Rejects before starting if the schedule or the workloads are invalid. */
 export async function runSeedJob(
-  { seed, schedule, workload, ...common }: SeedJob,
+  { seed, schedule, workload, checkout, ...common }: SeedJob,
   observers: RunObservers = {},
 ): Promise<SeedResult> {
   const faults = schedule === undefined ? undefined : parseSchedule(schedule)
@@ -47,6 +50,7 @@ export async function runSeedJob(
     ...common,
     schedule: faults,
     workloads: await findWorkloads(workload),
+    otherBuild: checkout === undefined ? undefined : await loadBuild(checkout),
     ...observers,
   })
 }

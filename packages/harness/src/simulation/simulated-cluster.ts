@@ -24,6 +24,8 @@ export interface ClusterOptions {
   readonly relocations?: boolean
   /** Whether operators may add and remove shards. */
   readonly shardsChange?: boolean
+  /** The machines that run another build, by name. Default: none. */
+  readonly otherMachines?: ReadonlyMap<string, typeof SimulatedMachine>
 }
 
 export class SimulatedCluster {
@@ -47,7 +49,7 @@ export class SimulatedCluster {
     const hostOf = (name: string): string => this.machine(name).host
     this.machines = all.map(
       (name) =>
-        new SimulatedMachine(name, world, {
+        new (options.otherMachines?.get(name) ?? SimulatedMachine)(name, world, {
           ...options,
           bootstrap,
           hostOf,

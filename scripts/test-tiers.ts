@@ -248,6 +248,7 @@ export const longSystemTests: readonly string[] = [
   'harness/test/runs/first-start.system.test.ts',
   'harness/test/runs/machines.system.test.ts',
   'harness/test/runs/network.system.test.ts',
+  'harness/test/sim-command/contention-seeds.system.test.ts',
   'harness/test/sim-command/full-seeds.system.test.ts',
   'harness/test/sim-command/replay.system.test.ts',
   'harness/test/workload/buffers.system.test.ts',

@@ -43,6 +43,10 @@ export const workloadWeights: Readonly<Record<string, WeightedWorkload>> = {
   'consumer-groups': { weight: 10, flagSets: programs },
   'evicting-database': { weight: 10, flagSets: programs },
   'long-strings': { weight: 4, flagSets: [...programs, ...upgrades] },
+  contention: {
+    weight: 30,
+    flagSets: [...dense, ['--time', '4', '--shards', '1', '--faults', 'transfer,members']],
+  },
   tracking: { weight: 10, flagSets: dense },
   resends: { weight: 4, flagSets: brief },
   buffers: { weight: 10, flagSets: dense },

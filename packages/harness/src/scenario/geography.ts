@@ -27,11 +27,16 @@ const RATE_DEPENDENT = new Set(['limits', 'loads', 'locks', 'tags', 'tracking', 
 /** Whether a missed minimum also fails a run between regions, in which calls are few. */
 export const isDemandedBetweenRegions = ({ checker }: Violation): boolean => !RATE_DEPENDENT.has(checker)
 
-export function drawGeography(random: SeededRandom, nodes: readonly string[]): Geography {
-  const kind = random.chance(REGIONS_PROBABILITY) ? 'regions' : 'zones'
+export function drawGeography(
+  random: SeededRandom,
+  nodes: readonly string[],
+  areAllRemote = false,
+): Geography {
+  const kind = random.chance(REGIONS_PROBABILITY) || areAllRemote ? 'regions' : 'zones'
   const [zoneMs, regionMs] = [random.between(...ZONE_MS), random.between(...REGION_MS)]
   // With one remote node, the others form a quick majority, unless the remote node leads. The first three nodes are never spares.
-  const remote = kind === 'zones' ? [] : random.chance(0.5) ? nodes : [random.pick(nodes.slice(0, 3))]
+  const remote =
+    kind === 'zones' ? [] : random.chance(0.5) || areAllRemote ? nodes : [random.pick(nodes.slice(0, 3))]
   const delayMs = (from: string, to: string): number => {
     const usualMs = remote.includes(from) || remote.includes(to) ? regionMs : zoneMs
     return rounded(usualMs * random.between(...ASYMMETRY))

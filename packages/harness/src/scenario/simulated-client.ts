@@ -53,7 +53,14 @@ export function createSimulatedClient(
   world: World,
   cluster: SimulatedCluster,
   pinnedNode?: string,
-  { isNear = false, hasHost = false, isLazy, batches, token }: Partial<SimulatedClientOptions> = {},
+  {
+    isNear = false,
+    hasHost = false,
+    isLazy,
+    timeoutMs = null,
+    batches,
+    token,
+  }: Partial<SimulatedClientOptions> = {},
 ): SimulatedClient {
   const process = world.startProcess('client', name)
   const network = withNameResolution(
@@ -72,7 +79,8 @@ export function createSimulatedClient(
   const endpoints = endpointsOf(cluster, pinnedNode)
   const host = isNear || hasHost ? new ClientHost(name, runtime) : null
   const common = host === null ? { runtime } : optionsOn(host, isNear, isLazy)
-  const options = pinnedNode === undefined ? common : { ...common, timeout: PINNED_TIMEOUT_MS }
+  const timeout = pinnedNode === undefined ? timeoutMs : PINNED_TIMEOUT_MS
+  const options = timeout === null ? common : { ...common, timeout }
   const clock = host === null ? clockOf(process, world) : clockOn(host, clockOf(process, world))
   // The workload uses a separate random stream from the client code.
   const random = new SeededRandom(world.seed, `${name}/workload`)

@@ -305,12 +305,18 @@ function withGrowth(plan: RunPlan, random: SeededRandom): RunPlan {
   }
 }
 
-/** Returns the plan with distances and slow disks, if it has drawn a degraded network or `isSlow` is set. */
-function withGeography(plan: RunPlan, seed: number, { isSlow }: RunOverrides): RunPlan {
-  if (!(isSlow ?? plan.climate !== healthyProfile)) return { ...plan, climate: healthyProfile }
+/** Returns the plan with distances and slow disks, if it has drawn a degraded network, a workload needs them, or `isSlow` is set. */
+function withGeography(
+  plan: RunPlan,
+  seed: number,
+  { isSlow, workloads: requested = [] }: RunOverrides,
+): RunPlan {
+  const needsDistance = requested.some(({ simulated }) => simulated?.needsDistance === true)
+  if (!(isSlow ?? (needsDistance || plan.climate !== healthyProfile)))
+    return { ...plan, climate: healthyProfile }
   const random = new SeededRandom(seed, 'geography')
   const climate = random.chance(RELIABLE_PROBABILITY) ? healthyProfile : plan.climate
-  return { ...plan, climate, geography: drawGeography(random, NODE_NAMES) }
+  return { ...plan, climate, geography: drawGeography(random, NODE_NAMES, needsDistance) }
 }
 
 function withFirstLeaders(plan: RunPlan, seed: number): RunPlan {

@@ -28,6 +28,8 @@ export interface ClientsOptions {
   readonly hasHosts?: boolean
   /** Connects with `lazy`, so that the steps begin before any node has answered. Needs `hasHosts`. Default false. */
   readonly isLazy?: boolean
+  /** The timeout of the clients' calls. Only the simulator sets it. Default: null, for the client's own default. */
+  readonly timeoutMs?: number | null
   /** Wraps each connected client before the steps use it. Default: no wrapper. */
   readonly wrap?: (client: WorkloadClient) => WorkloadClient
   /** Extra reads that clients with a near cache make alongside their steps. They are recorded in `history`. Default: none. */
@@ -64,6 +66,7 @@ export interface ClientKind {
   /** A client with a near cache always has a host, regardless of this flag. */
   readonly hasHost?: boolean
   readonly isLazy?: boolean
+  readonly timeoutMs?: number | null
   /** If true, the client's token has no prefixes, even if that of its workload has. */
   readonly needsAllKeys?: boolean
 }
@@ -124,6 +127,7 @@ export class ClientGroup implements Clients {
       isLoyal: false,
       hasHosts: false,
       isLazy: false,
+      timeoutMs: null,
       wrap: (client) => client,
       bursts: null,
       ...options,
@@ -176,8 +180,14 @@ export class ClientGroup implements Clients {
     this.#spawned += 1
     const isNear = this.#world.near !== undefined && this.#nearSurplus <= 0
     this.#nearSurplus += isNear ? 1 : -1
-    const { isLoyal, hasHosts, isLazy } = this.options
-    return this.#world.spawn(`${this.#name}-${this.#spawned}`, { isLoyal, isNear, hasHost: hasHosts, isLazy })
+    const { isLoyal, hasHosts, isLazy, timeoutMs } = this.options
+    return this.#world.spawn(`${this.#name}-${this.#spawned}`, {
+      isLoyal,
+      isNear,
+      hasHost: hasHosts,
+      isLazy,
+      timeoutMs,
+    })
   }
 
   async #connect(process: ClientProcess): Promise<RunningClient | null> {

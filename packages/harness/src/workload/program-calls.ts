@@ -34,6 +34,8 @@ export interface ProgramCall {
   readonly isReadOnly?: boolean
   /** If true, the program is always sent as a large one. */
   readonly isLarge?: boolean
+  /** If true, any error is an ordinary reply. Default false. */
+  readonly mayFail?: boolean
   /** Nothing runs unless the operation's key has this version. */
   readonly watchedVersion?: number
 }
@@ -95,10 +97,12 @@ export function callProgram(worker: Worker, spec: OperationSpec, call: ProgramCa
   const isLarge = call.isLarge === true || (largeProgramShare > 0 && random.chance(largeProgramShare))
   const program = programOf(tenant, spec.key, call)
   return recorded(worker, recordedAs(tenant, spec, call), async () => {
-    const replies = isLarge ? 'tooLarge' : repliesOf((await batcherOf(client).run([program]))[0])
+    const replies = isLarge
+      ? 'tooLarge'
+      : repliesOf((await batcherOf(client).run([program]))[0], call.mayFail)
     if (replies !== 'tooLarge') return replies
     const cache = cacheOf(client) as unknown as RawClient
-    return repliesOf(await cache.runProgram({ ...program, isLarge: true }))
+    return repliesOf(await cache.runProgram({ ...program, isLarge: true }), call.mayFail)
   })
 }
 
@@ -192,7 +196,7 @@ export function stringsIn(reply: Reply): string[] {
   throw new Error(`unexpected reply ${JSON.stringify(reply)}`)
 }
 
-function programOf(
+export function programOf(
   tenant: Tenant,
   name: string,
   { commands, database = storedDatabaseOf(tenant), isReadOnly = false, watchedVersion }: ProgramCall,
@@ -208,7 +212,7 @@ function programOf(
 }
 
 /** Returns the replies, or the reason why the program changed nothing. */
-function repliesOf(result: ProgramResult | Error | undefined): readonly Reply[] | string {
+function repliesOf(result: ProgramResult | Error | undefined, mayFail = false): readonly Reply[] | string {
   if (result instanceof Error) throw result
   if (result === undefined) return 'NOT_RUN'
   if (result.status === 'replyInRows' || result.status === 'replyDropped')
@@ -219,7 +223,7 @@ function repliesOf(result: ProgramResult | Error | undefined): readonly Reply[] 
   if (reply.type === 'tooLarge') return 'tooLarge'
   if (reply.type !== 'ran') throw new Error(`a program did not run: ${JSON.stringify(reply)}`)
   const error = reply.replies.find((one) => one instanceof ErrorReply)
-  if (error === undefined) return reply.replies
+  if (error === undefined || mayFail) return reply.replies
   const expected = [PLANNED_ERROR, 'OOM'].find((word) => error.text.includes(word))
   if (expected === undefined) throw new Error(`a program failed: ${error.text}`)
   return expected

@@ -43,6 +43,8 @@ export interface SimulatedLoad {
   readonly judgesEvictions?: boolean
   /** A run that requests this workload draws no others besides a small `combined`, so that it is cheaper. Default false. */
   readonly isExclusive?: boolean
+  /** If true, all nodes of a run that requests this workload stand in regions of their own. Default false. */
+  readonly needsDistance?: boolean
   /** If set, a run that requests this workload has a size limit that a few values of this size fill, and omits `combined`. */
   readonly valueBytesMax?: number
   /** Raises the size limit of each shard in a run that requests this workload. Default 0. */

@@ -3,6 +3,7 @@ import { mixedShape } from '../history/plan.ts'
 import { buffers } from './buffers.ts'
 import { combined } from './combined.ts'
 import { consumerGroups } from './consumer-groups.ts'
+import { contention } from './contention.ts'
 import { fills } from './fills.ts'
 import { keyedWorkload } from './keyed.ts'
 import { large } from './large.ts'
@@ -80,6 +81,7 @@ export const workloads: readonly Workload[] = [
   consumerGroups,
   evictingDatabase,
   longStrings,
+  contention,
   locks,
   watch,
   large,

@@ -103,6 +103,17 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
     },
     { seed: 14, workload: 'scripts,queues', seconds: 1, shards: 2, isSlow: true },
     {
+      seed: 6,
+      workload: 'contention',
+      seconds: 4,
+      shards: 2,
+      slotMoves: true,
+      cache: true,
+      database: 3,
+      isStandalone: false,
+      counts: ['program reads compared', 'reads of expired entries', 'evictions', 'expiries', 'slotsMoved'],
+    },
+    {
       seed: 4,
       workload: 'consumer-groups',
       seconds: 2,

@@ -172,6 +172,7 @@ const names = workloads
         'evicting-database',
         'consumer-groups',
         'long-strings',
+        'contention',
         'limits',
         'large-calls',
         'tracking',

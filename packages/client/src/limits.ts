@@ -3,7 +3,7 @@ import { limits } from '@quorate/protocol'
 
 /** The maximum number of operations in flight per client. Further ones fail with `OVERLOADED`, `not-done`. */
 export const OUTSTANDING_OPERATIONS_MAX = 100_000
-/** The maximum size of the keys and values in flight, 256 MiB. Bounds the client's memory while no node responds. */
+/** The same for the size of the keys and values in flight, 256 MiB. It bounds the client's memory while no node responds. */
 export const OUTSTANDING_BYTES_MAX = 268_435_456
 /** The most that one `setMany` has in a shard's write window: half a log entry. Another write waits behind no more than this. */
 export const BATCH_BYTES_MAX = 524_288

@@ -22,7 +22,7 @@ export const limits = {
   entryBytes: 1_048_576,
   /** 4 MiB. */
   frameBytes: 4_194_304,
-  /** At most 64 MiB of appends may be in flight to a node: sent, but not yet synced to its log. */
+  /** At most 64 MiB of appends may be in flight to a node: sent, but not yet synced to its log. Further appends wait. */
   appendCreditBytes: 67_108_864,
   /** Out-of-order snapshot chunks that the receiver buffers while it waits for the next one. */
   snapshotChunksAhead: 16,
@@ -52,6 +52,7 @@ export const limits = {
   watchProgressMs: 1000,
   /** Watch streams per node. A prefix watch uses one stream per shard. */
   watchStreams: 262_144,
+  /** The unacknowledged writes of a session. The client sends no more in that session, and a shard would answer `SESSION_WINDOW`. */
   sessionWindow: 1024,
   /** Ten minutes, measured on the log clock. */
   sessionIdleMs: 600_000,

@@ -8,7 +8,7 @@ export interface RaftLimits {
   readonly electionTimeoutMsMax: number
   /** A leader that has had no contact with a quorum for this long steps down. Default 600. */
   readonly checkQuorumMs: number
-  /** The maximum number of appends in flight to one peer. Default 64. */
+  /** The maximum number of appends in flight to one peer. At this limit or the next, the leader waits for an acknowledgement. Default 64. */
   readonly inflightAppends: number
   /** The maximum payload bytes in flight to one peer. The first append is allowed regardless of its size. Default 1 MiB. */
   readonly inflightBytes: number
@@ -18,7 +18,7 @@ export interface RaftLimits {
    * The maximum payload bytes that are appended but not yet committed. The first entry is allowed regardless of its size.
    *
    * Default 4 MiB, four times `inflightBytes`, which is enough to keep a peer's disk busy. A higher limit would only queue more entries in
-   * the log, where they can no longer be cancelled.
+   * the log, where they can no longer be cancelled. At the limit, the leader accepts no proposal.
    */
   readonly uncommittedBytes: number
 }

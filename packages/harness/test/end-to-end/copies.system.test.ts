@@ -1,4 +1,5 @@
 // How often real nodes copy a value of 20 kB, so that no copy is added unnoticed. A failure lists the functions that have copied.
+// The test counts JavaScript's copying functions, and so sees neither loops nor native code.
 import { randomBytes } from 'node:crypto'
 import { readFileSync, rmSync } from 'node:fs'
 import path from 'node:path'

@@ -3,9 +3,6 @@
 // A write with very many arguments or values starts in the worker, unless it is a script or is probed. A read-only program that exceeds the
 // leader's budget is routed by the work that it had done before its last command. With less than 5 ms, that one command is too large, and
 // the program goes to the worker. Otherwise it may only read many strings, and tries the port first.
-//
-// The reply of a read enters the log in only two cases: the read shares its call with writes of its pipeline, or it needs several turns as
-// a `fallback`.
 import { isLiftedWhenLarge, type LimitName } from '@quorate/commands'
 import { limits, mapKeyOf, programLimits } from '@quorate/protocol'
 import { isDivisible, onlyReads, type PortProgram, type PreparedCommand } from './prepare.ts'
@@ -48,7 +45,7 @@ export function routeOf(program: PortProgram, refusals: readonly Refusal[] = [])
   if (!worker && isLiftedWhenLarge(first.limit)) return to(program, 'worker', 'it exceeds the main thread')
   const mayFit =
     first === worker ? !storesTooManyKeys(commands) : isLongRead || first.limit === 'command_work'
-  // Only a writing program can pause, so this is the one case in which a read logs its reply.
+  // Only a writing program can pause, so this is the one route on which a read by itself logs its reply.
   const isReadOnly = onlyReads(program) && !isLongRead
   if (mayFit && WORKER_LIMITS.has(worker?.limit ?? '') && at('fallback')?.isReadOnly !== isReadOnly)
     return to(program, 'fallback', 'the worker lacks room', isReadOnly)

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict'
 
 /**
  * The bound, in units of the largest command that the node accepts, which follows the node's memory. That makes 3/16 of the memory, up to
- * 384 MiB, and leaves room for the largest reply.
+ * 384 MiB, and leaves room for the largest reply. At the bound, the connection that holds most is closed.
  */
 export const CLIENT_MEMORY_UNITS = 16
 

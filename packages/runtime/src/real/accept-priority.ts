@@ -5,7 +5,10 @@
 // thread never idles meanwhile, so only the order of its work changes.
 import { now, setImmediate } from './native-timers.ts'
 
-/** The backlog of `listen`, and the most that Linux allows by default. A client that finds it full tries again only after a second. */
+/**
+ * The backlog of `listen`, and the most that Linux allows by default (`net.core.somaxconn`). A client that finds it full tries again only
+ * after a second.
+ */
 export const LISTEN_BACKLOG = 4_096
 
 /** A shorter turn has done little else than accept its connection, so deferring requests would gain nothing. */

@@ -1,4 +1,7 @@
 // Resolves host names with getaddrinfo, and probes the name server with c-ares.
+//
+// Dials share one query, so a lost packet or a name that returns would cost all of them five seconds. c-ares needs no thread, and can tell
+// sooner that a second query would succeed. It does not supply the address, because it skips `/etc/hosts` and the system's other sources.
 import dns from 'node:dns'
 import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'

@@ -1,5 +1,7 @@
 // Measures the cost of a second node per machine (docs/operations/sizing.md, "More cores"). It alternately benchmarks two clusters of three
 // machines, with one and with two nodes per machine. Finally it kills a machine of the second cluster.
+//
+// The machines are network namespaces that share the host's cores. On few cores, the run therefore shows only the cost of more nodes.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cache } from '@quorate/client'
 import type { NodeStatus } from '@quorate/node'

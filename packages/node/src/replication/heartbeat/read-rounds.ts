@@ -100,7 +100,10 @@ export class ReadRounds {
     return round
   }
 
-  /** Starts a round that contacts all peers. It also confirms the reads of earlier rounds, which therefore delay no other round any more. */
+  /**
+   * Starts a round that contacts all peers, as each regular heartbeat does. It also confirms the reads of earlier rounds, so the count of
+   * rounds in flight starts anew, and they delay no other round any more.
+   */
   beginFull(): number {
     this.#inFlight = []
     if (this.#waitingForNext <= 0) this.#pacer.drained()

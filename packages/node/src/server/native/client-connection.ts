@@ -81,7 +81,7 @@ import { ProgramRights } from './program-rights.ts'
 
 /**
  * Per-connection limit on unanswered requests, and on the size of their sections and keys (64 MiB). Further requests are refused as
- * OVERLOADED.
+ * `client_requests`.
  */
 const CONNECTION_REQUESTS = { requests: 65_536, bytes: 67_108_864 }
 

@@ -1,5 +1,5 @@
-// Runs Redis's own test suite against a node, except for the tests listed in packages/redis/suite/skip.txt. The tests run in database
-// 16, without their settings for Redis's encodings.
+// Runs Redis's own test suite against a node, except for the tests listed in packages/redis/suite/skip.txt. The tests of collections,
+// transactions and scripts run in database 16, without their settings for Redis's encodings.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs'

@@ -311,7 +311,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
 
   /**
    * Stops the replica until the node restarts. The replica keeps its log and its vote, but no longer applies entries or serves requests. If
-   * it is the leader, it stays leader only until a successor has caught up (docs/internals/storage.md).
+   * it is the leader, it stays leader only until a successor has caught up (docs/internals/architecture.md, "State and recovery").
    */
   stop(reason: string): void {
     if (this.condition !== 'live') return

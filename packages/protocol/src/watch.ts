@@ -30,7 +30,7 @@ export interface WatchFilter {
   readonly renewals: boolean
   /**
    * Reports every change as `deleted`, and so without its value. A frame may then end within a transaction. It requires a node with
-   * `FEATURE_CLIENT_TRACKING`. A watch enters no log, so that bit suffices without a level: an older leader just sends the values.
+   * `FEATURE_CLIENT_TRACKING`.
    */
   readonly keysOnly?: boolean
 }

@@ -173,7 +173,10 @@ export async function raiseVersions(
 
 type Raised = Extract<CopyAnswer, { type: 'raised' }>
 
-/** Raises one shard's version counter. Returns null if the shard is currently unable to do so. */
+/**
+ * Raises one shard's version counter. Returns null if the shard is currently unable to do so. The request goes directly to the leader: the
+ * log's command raises the counter by an amount, which only the leader can compute, and a forwarded operation could run twice.
+ */
 async function raise(
   requests: ShardRequests,
   group: GroupId,

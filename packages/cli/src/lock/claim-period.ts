@@ -1,4 +1,5 @@
-// Decides which of several hosts runs a periodic command (decision 41).
+// Decides which of several hosts runs a periodic command (decision 41). The last start is recorded in a second key, because each election
+// would prolong a lock that is kept for the whole period.
 //
 // A command that never started does not use up the period, unless its host crashed or lost the cluster while it waited. The record is an
 // `evict: false` entry, and cannot use the reserve for locks. While such entries fill their tenth of `--max-bytes`, the command does not

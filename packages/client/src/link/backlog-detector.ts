@@ -1,7 +1,8 @@
 // Notices that a live connection has a backlog in which calls have timed out (docs/internals/sessions.md, "A blocked connection").
 //
 // An unanswered request proves nothing, because a slow shard may hold it, and `bufferedBytes` misses the kernel and proxies. A node answers
-// a ping at once, so a late ping shows a queue on the way there or back.
+// a ping at once, so a late ping shows a queue on the way there or back, including replies whose size the client cannot know. It does not
+// show whose bytes are late, because replies leave in another order than requests.
 //
 // A link is blocked if other bytes arrive in place of the answer for a third of a waiting call's timeout, or for three seconds. It returns
 // to service if the backlog ends before its standby is ready, or if the dial fails. If the handshake takes over 1.5 s, calls that began

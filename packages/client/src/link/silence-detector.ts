@@ -3,12 +3,6 @@
 // A silence proves nothing, so it only starts a search for the leader, and later a second connection. The detector reads no clock and sets
 // no timer for a request: one timer checks the link five times a second while it is in use.
 //
-// A frame is overdue after these times:
-//
-// - A handshake, or the answer to a new request or to the ping of a lock's waiter: twice the usual time, and at least `OVERDUE_MS_MIN`.
-// - A blocking program, or a request that is older than the node's last frame: `KEEPALIVE_OVERDUE_MS` and a round trip.
-// - Only the changes of watches: 2 s and a round trip, because a running node reports its progress every second.
-//
 // The link pauses after `SILENCE_MS_MAX` and a round trip. Half a second suffices if a call has heard nothing for a third of its timeout,
 // or if the renewal of a lock has timed out. Any other lock request may wait for a slow sync, so it first pings the node. Parts of a frame
 // count as contact.

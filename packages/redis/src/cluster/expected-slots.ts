@@ -5,7 +5,7 @@
 // map as possible until the connection's keys rule it out.
 //
 // A MOVED does not prove that the client has the new map, because redis-py corrects only one slot. Listings therefore include the former
-// slots, and may repeat keys. Counts use the current slots, because nobody can remove duplicates from a sum.
+// slots, and may repeat keys.
 import { isDeepStrictEqual } from 'node:util'
 import type { FormerSlots, SlotHistory } from './slot-history.ts'
 import { hasSlot, rangesWithin, type SlotRange, slotsIn, type Topology, unionOf } from './topology.ts'

@@ -2,8 +2,9 @@
 // together (docs/internals/redis-port.md, "Calls").
 //
 // The port does not know how full a database is. A leader refuses native SETs that may not fit, and the port repeats them as programs,
-// which are admitted by their real growth. `SET NX` is always a program, because only a program treats a placeholder as missing, and
-// reports a full quota of locks at once.
+// which are admitted by their real growth. In the databases 16 to 31, only a plain SET is native, because all connections share one call,
+// which the leader admits without reading old values. `SET NX` is always a program, because only a program treats a placeholder as
+// missing, and reports a full quota of locks at once.
 import assert from 'node:assert/strict'
 import {
   CommandError,

@@ -10,7 +10,7 @@
 // - The token may not read all keys: DBSIZE is refused, and INFO estimates.
 // - Expired keys await the sweep: DBSIZE lists a small database. Otherwise the counts include those keys.
 // - Inside MULTI, DBSIZE lists the slots of later commands, and INFO runs last.
-// - A shard does not answer: DBSIZE fails, and INFO estimates.
+// - A shard does not answer: DBSIZE fails, and INFO estimates, so a plain INFO never fails.
 import { QuorateError } from '@quorate/client'
 import { EMPTY_BUFFER, prefixOf } from '@quorate/commands'
 import { type DatabaseCount, databaseOfKey, isDataKind, slotOf } from '@quorate/protocol'

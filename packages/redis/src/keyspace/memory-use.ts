@@ -24,7 +24,7 @@ export const memoryMeasureOf = (context: Context): MemoryMeasure =>
 /** The smallest quota with native writes (32 MiB), of which a call of 1 MiB takes no more than a round of eviction frees. */
 const NATIVE_QUOTA_BYTES_MIN = 33_554_432
 
-/** A leader charges a native write its whole size, even for an overwrite, so it would evict needlessly from a small database (decision 73). */
+/** A leader charges a native write its whole size, even for an overwrite, so it would evict needlessly from a small database. */
 export function allowsNativeSets({ cache }: Context): boolean {
   const quota = (cache.shardMap?.().bytesMax ?? 0) * PINNED_DATABASE_FRACTION
   return quota === 0 || quota >= NATIVE_QUOTA_BYTES_MIN

@@ -1,5 +1,8 @@
 // The placeholders that give a version to watched keys that are missing (decision 34). Reads do not see them. Without one, WATCH could not
 // detect that the key was created and deleted again.
+//
+// The end of a watch deletes the placeholder before its reply, because the client's next WATCH may come through any node. A closed
+// connection leaves its placeholder, so that no deletion races with the reconnected client.
 import { OK } from '@quorate/commands'
 import { isPlaceholder, PLACEHOLDER_MARK, VACANT } from '@quorate/protocol'
 import { type KeyRead, nameOf, readKey } from '../keyspace/key-read.ts'

@@ -1,10 +1,8 @@
 // Turns a position of SCAN into a number, and back. A cursor is a slot plus 16,384 times the hash of the last key that the scan has
 // passed in that slot. The cursor's node remembers the key, and other nodes ask for it (docs/internals/redis-port.md, "Whole databases").
 //
-// A cursor has a hash only within a very large slot.
-//
-// It holds a hash and not a count of keys, because deletions would shift a count. A lost or unknown cursor repeats keys, and no cursor
-// passes a slot that is not listed.
+// A cursor has a hash only within a very large slot. A count of keys would not do, because deletions would shift it. A lost or unknown
+// cursor repeats keys, and no cursor passes a slot that is not listed.
 import { createHash } from 'node:crypto'
 import { EMPTY_BUFFER } from '@quorate/commands'
 import { limits, type ScanCursor } from '@quorate/protocol'

@@ -9,8 +9,7 @@
 // flight may time out. The port answers sooner if a push or a large reply is due, or if half of the memory for clients is in use.
 //
 // After an election, a bundle skips abandoned programs. A call with the SETs or additions of several clients cannot skip one, so the
-// commands of the remaining clients start again, with a new deadline. If an attempt is open, the call is repeated until all its clients
-// have left.
+// commands of the remaining clients start again, with a new deadline. If an attempt is open, the call goes on (../batch/shared-abort.ts).
 import type { Socket } from 'node:net'
 import { ErrorReply } from '@quorate/commands'
 import { type AbortCheck, slotOf } from '@quorate/protocol'

@@ -1,7 +1,7 @@
 // The rows that describe value files: one index for each file, and the number of files (docs/internals/storage-formats.md, "Value files").
 //
 // An index is in LevelDB and not in its file, so that it is written atomically with the pointers, and damage to a file cannot hide a live
-// value from the garbage collector.
+// value from the garbage collector. The collector also finds the live values without reading the dead ones.
 import { appendChecksum, verifyChecksum } from './row-checksum.ts'
 import type { RowBatch } from './row-engine.ts'
 import {

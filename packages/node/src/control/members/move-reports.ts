@@ -1,5 +1,5 @@
 // Asks the leaders of the groups that take part in a move how far it is, and answers that question on such a leader. The leader of the meta
-// group asks only while it builds a cluster view (docs/internals/shards.md, "Progress of moves").
+// group asks only while it builds a cluster view (docs/internals/shards.md, "Members of a group").
 import type { ChangeReport, MetaState, SlotMoveReport } from '@quorate/cluster'
 import { type GroupId, limits } from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'

@@ -3,6 +3,10 @@
 // Each group paces its own entries, so at a busy leader of many groups one of them is due in almost every turn. Each such turn costs a
 // frame to every follower and a sync on every node, however small the entries are. A due entry is therefore delayed by a turn while more
 // writes keep arriving. The thread never sleeps for this, so a group that cannot commit holds up no other.
+//
+// Without this, several shards cause about 50 % more syncs than one. If all shards proposed in lockstep instead, each would wait for the
+// slowest. A limit on the shards in flight would give larger entries but more syncs. Waiting for more writes while nothing is in flight
+// would leave the leader idle afterwards.
 import assert from 'node:assert/strict'
 import type { Turn } from '../../base/turn.ts'
 

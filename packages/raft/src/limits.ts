@@ -8,7 +8,7 @@ export interface RaftLimits {
   readonly electionTimeoutMsMax: number
   /** A leader that has had no contact with a quorum for this long steps down. Default 600. */
   readonly checkQuorumMs: number
-  /** The maximum number of appends in flight to one peer. At this limit or the next, the leader waits for an acknowledgement. Default 64. */
+  /** The maximum number of appends in flight to one peer. At the limit, the leader waits for an acknowledgement. Default 64. */
   readonly inflightAppends: number
   /** The maximum payload bytes in flight to one peer. The first append is allowed regardless of its size. Default 1 MiB. */
   readonly inflightBytes: number

@@ -1,4 +1,4 @@
-// The route of a SET in the databases 16 to 31 depends on no estimate of their sizes (decision 73).
+// The route of a SET in the databases 16 to 31 depends on no estimate of their sizes.
 import { expect, it, vi } from 'vitest'
 import { startNodes } from '../support/node-ports.ts'
 

@@ -38,6 +38,7 @@ export type {
 export { type ShardCounts, zeroShardCounts } from './shard-counts.ts'
 export { keyName, keyFromName } from './entries/key-name.ts'
 export type { LockChange } from './apply/lock-change.ts'
+export { PendingAttempts } from './programs/pending-attempts.ts'
 export type { ProgramRows } from './programs/program-rows.ts'
 export type { ProgramSessions } from './programs/program-sessions.ts'
 export type { GarbageCandidate } from './apply/collection-change.ts'

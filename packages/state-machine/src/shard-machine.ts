@@ -20,6 +20,7 @@ import { hashOf, hashToHex } from './hash.ts'
 import { InMemoryEntries } from './entries/in-memory-entries.ts'
 import { LookedUpKeys } from './entries/looked-up-keys.ts'
 import { decodeMachineHeader, encodeMachineHeader, type MachineHeader } from './machine-header.ts'
+import type { PendingAttempts } from './programs/pending-attempts.ts'
 import { ProgramRows } from './programs/program-rows.ts'
 import { ProgramSessions } from './programs/program-sessions.ts'
 import { PageReads } from './reads/page-reads.ts'
@@ -70,6 +71,7 @@ export class ShardMachine implements ShardState {
   hasHadPages = false
   isPartlyApplied = false
   pageChanges: readonly EntryChange[] = noChanges
+  versionBeforeEntry = 0
   #appliedIndex = 0
   #appliedTerm = 0
   #clock = 0
@@ -323,6 +325,7 @@ export class ShardMachine implements ShardState {
 
   #finishEntry({ index, term }: AppliedEntry, context: ApplyContext): void {
     const { removals } = context
+    this.versionBeforeEntry = this.#lastVersion
     this.#lastVersion = context.lastVersion
     this.#isTracked = context.isTracked
     this.#isWatched = context.isWatched
@@ -379,8 +382,8 @@ export class ShardMachine implements ShardState {
     return new ProgramRows(this, this.#known, this.#policy)
   }
 
-  programSessions(stamp: number): ProgramSessions {
-    return new ProgramSessions(this.#sessions, this.#slots, stamp, Math.max(stamp, this.#clock))
+  programSessions(stamp: number, unapplied: () => PendingAttempts[] = () => []): ProgramSessions {
+    return new ProgramSessions(this.#sessions, this.#slots, stamp, Math.max(stamp, this.#clock), unapplied)
   }
 
   beginScan(section: ScanSection, t: number, budget?: SearchBudget): ScanStep {

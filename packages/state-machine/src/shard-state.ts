@@ -6,6 +6,7 @@ import type { ChunkPool } from './entries/chunk-pool.ts'
 import type { VictimSearch } from './eviction/victim-search.ts'
 import type { ShardCache } from './shard-cache.ts'
 import type { KeySeed } from './entries/key-hash.ts'
+import type { PendingAttempts } from './programs/pending-attempts.ts'
 import type { ProgramRows } from './programs/program-rows.ts'
 import type { ProgramSessions } from './programs/program-sessions.ts'
 import type { ReadStep, ReadTicket } from './reads/shard-read.ts'
@@ -23,6 +24,8 @@ export interface ShardState extends ReplicatedState {
    * The version of the latest change. Each change to an entry increments it, and a slot arriving from another shard may raise it further.
    */
   readonly lastVersion: number
+  /** `lastVersion` before the log entry that was applied last. */
+  readonly versionBeforeEntry: number
   /**
    * The total encoded size of all stored answers. The leader stops admitting writes when it reaches `limits.storedAnswersBytesPerShard`.
    */
@@ -85,8 +88,8 @@ export interface ShardState extends ReplicatedState {
   completeScan(ticket: ScanTicket, walked: WalkedEntries): ScanStep
   /** Starts the reads of one read-only program, or of one batch of programs. */
   programRows(): ProgramRows
-  /** Starts checking the attempts of programs for the next log entry, which will have this stamp. */
-  programSessions(stamp: number): ProgramSessions
+  /** Starts checking the attempts of programs for the next log entry, which will have this stamp and follow the `unapplied` attempts. */
+  programSessions(stamp: number, unapplied?: () => PendingAttempts[]): ProgramSessions
   /** Returns the slot's ownership state according to this shard's log, as of `appliedIndex`. */
   slotOwner(slot: number): SlotOwner
   /** Returns the digest and size of a slot's entries, whether or not the slot is served. `bytes` is computed as in `stats`. */

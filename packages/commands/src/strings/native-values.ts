@@ -1,5 +1,7 @@
 // The two commands with which a native client reads and writes a large value. They pass stored bytes through unchanged, and give
 // conditions their native meaning: a placeholder of `getOrSet` is an entry, with a version (docs/internals/collections.md, "Large values").
+//
+// They return and compare versions, which an unapplied change lacks. Clients send them as large programs, which see only applied state.
 import {
   type Condition,
   conditionHolds,

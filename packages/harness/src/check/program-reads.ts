@@ -130,9 +130,10 @@ export class ProgramReadChecker implements ProgramObserver {
         const actual = entryOf(name)
         counts['program reads compared'] += 1
         if (actual !== null && actual.version > appliedVersion) counts['reads of unapplied changes'] += 1
-        if (actual !== null && actual.expiresAt !== 0 && actual.expiresAt <= clock)
-          counts['reads of expired entries'] += 1
-        if (!isPredicted(seen, actual, appliedVersion))
+        const isExpired = actual !== null && actual.expiresAt !== 0 && actual.expiresAt <= clock
+        if (isExpired) counts['reads of expired entries'] += 1
+        // A program that takes an expired entry for absent logs a whole value, which fits either way.
+        if (!(isExpired && seen === null) && !isPredicted(seen, actual, appliedVersion))
           violate(
             `program ${at} read ${JSON.stringify(name)} as ${describe(seen)}, but it is ${describe(actual)}`,
           )

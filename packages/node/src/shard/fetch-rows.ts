@@ -43,7 +43,8 @@ async function fetchAll(
   const existing: Uint8Array[] = []
   for (let [at, count] = [0, ROWS_PER_READ.first]; at < keys.length;) {
     if (rows.fetchedBytes > bytesMax) return null
-    const some = keys.slice(at, at + count)
+    // A key that a suspended program has guessed may have been swept since, and the store may still have its row.
+    const some = keys.slice(at, at + count).filter((key) => rows.needsFetch(key))
     const found = await store.getMany(group, generation, rows.rowKeys(some))
     if (replica.condition !== 'live' || replica.state !== state) return null
     rows.complete(some, found)

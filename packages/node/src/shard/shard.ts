@@ -257,6 +257,10 @@ export class Shard implements ReplicaBehaviour {
     return this.#programs.holdsProposals
   }
 
+  proposalsHeld(): void {
+    this.#programs.proposalsHeld()
+  }
+
   /** Answers a linearizable read exactly once, after leadership is confirmed by a read round that started after this call. */
   read(read: ReadRequest, nearRequester: NearCaller | null = null): void {
     // Key counts include expired entries until these are swept.

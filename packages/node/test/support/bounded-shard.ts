@@ -150,7 +150,7 @@ export class BoundedShard {
     if (batch.length === 0) return
     const payload = new Uint8Array(Buffer.concat(batch.map(({ bytes }) => bytes)))
     this.#log.push({ index: this.#log.length + 1, term: 1, type: 'commands', stamp: 1, payload })
-    this.proposals.appended(this.#log.length, 1, batch)
+    this.proposals.appended(this.#log.length, 1, batch, payload)
   }
 
   apply(): void {

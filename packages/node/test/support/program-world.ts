@@ -189,9 +189,21 @@ export class ProgramWorld {
     return outcomeOf(await this.#request(key, program, attempt, false))
   }
 
-  #request(key: string, program: TestProgram | Uint8Array, attempt: ProgramAttempt | null, isLarge: boolean) {
+  /** Like `write`, but resolves with the versions of the program's changes. */
+  async versionsOf(key: string, program: TestProgram): Promise<{ after: number; upTo: number }> {
+    const { answers } = await this.#request(key, program, this.#attemptWith({}), false, true)
+    return answers[0].result.versions
+  }
+
+  #request(
+    key: string,
+    program: TestProgram | Uint8Array,
+    attempt: ProgramAttempt | null,
+    isLarge: boolean,
+    reportsVersions = false,
+  ) {
     const body = typeof program === 'function' ? this.#bodyOf(program) : program
-    const section = { group: 1, raisesLevel: false, attempt, key: bytes(key), body, isLarge }
+    const section = { group: 1, raisesLevel: false, attempt, key: bytes(key), body, isLarge, reportsVersions }
     const remainingMs = attempt === null ? this.remainingMs : undefined
     return this.client.request((requestId) => ({ type: 'program', requestId, section, remainingMs }))
   }

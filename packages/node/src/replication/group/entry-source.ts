@@ -89,8 +89,8 @@ export class EntrySource {
     }
     const batch = bytes === 0 ? null : this.takeProposed()
     if (batch === null) return { index, term, type: 'noop', stamp, payload: new Uint8Array(0) }
-    this.#deps.proposals.appended(index, term, batch)
     const payload = retainedPayload(batch.map((section) => section.bytes))
+    this.#deps.proposals.appended(index, term, batch, payload)
     return { index, term, type: 'commands', stamp: batch[0]?.stamp ?? stamp, payload }
   }
 

@@ -13,8 +13,10 @@ export interface QueuedSection {
   readonly stamp?: number
 }
 
-interface Appended {
+export interface Appended {
   readonly term: number
+  /** The payload of the log entry, which holds the sections of the requesters in their order. */
+  readonly payload: Uint8Array
   readonly requesters: readonly Requester[]
 }
 
@@ -87,8 +89,13 @@ export class Proposals {
   }
 
   /** Records that this leader appended the batch to its log. */
-  appended(index: number, term: number, batch: readonly QueuedSection[]): void {
-    this.#appended.set(index, { term, requesters: batch.map((section) => section.requester) })
+  appended(index: number, term: number, batch: readonly QueuedSection[], payload: Uint8Array): void {
+    this.#appended.set(index, { term, payload, requesters: batch.map((section) => section.requester) })
+  }
+
+  /** Returns the unapplied entry at `index`, if this leader has made it of proposals in its current term. */
+  appendedAt(index: number): Appended | undefined {
+    return this.#appended.get(index)
   }
 
   /** True if requesters on this node are waiting for the entry at `index`. */

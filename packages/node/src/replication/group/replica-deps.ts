@@ -17,6 +17,8 @@ export interface ReplicaBehaviour {
   readonly wantsChanges?: boolean
   /** While this is true, queued sections wait for `Replica.proposeAll`. */
   readonly holdsProposals?: boolean
+  /** Called in place of proposing while proposals are held, and so also when the pacer may allow the next entry. */
+  proposalsHeld?(): void
   /** Called after a committed entry is applied. */
   applied(entry: LogEntry): void
   /** Called when the replica stops serving. All pending requests must be refused. */

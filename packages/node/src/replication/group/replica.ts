@@ -252,6 +252,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   /** Proposes queued sections as log entries, as far as their pacing allows. */
   readonly proposeQueued = (): void => {
     if (this.behaviour?.holdsProposals !== true) this.#propose('whenDue')
+    else this.behaviour.proposalsHeld?.()
   }
 
   /** Proposes all queued sections that the Raft core has capacity for, even if proposals are held or an entry is in flight. */
@@ -279,9 +280,14 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
 
   /** Returns true if the next entry should be proposed now. It is asked again whenever an entry commits. */
   #isDue(): boolean {
-    const { raft, proposals, apply } = this
+    const { proposals } = this
     // Clients are blocked on a slot move, so its sections never wait.
-    if (proposals.queuedBytes >= PIPELINED_BYTES || proposals.hasUnbatchable) return true
+    return proposals.queuedBytes >= PIPELINED_BYTES || proposals.hasUnbatchable || this.pacingAllows()
+  }
+
+  /** Returns true if a further entry may be sent now. Otherwise `proposeQueued` is called when time alone has changed that. */
+  pacingAllows(): boolean {
+    const { raft, apply } = this
     const inFlight = raft.lastIndex - raft.commitIndex
     // The thread is idle while apply reads rows, but it reads them for one entry at a time, so more entries would only queue up.
     if (inFlight > 0 && apply.isHeldUpByStore) return false

@@ -1,5 +1,5 @@
 // Drops late writing programs from a backlog, so that an overloaded shard runs those that can still be answered in time
-// (docs/internals/backpressure.md, "Late requests").
+// (docs/internals/backpressure.md, "Late requests"). A dropped program is refused as `write_queue` at its deadline.
 import type { ProgramAttempt } from '@quorate/protocol'
 import { LateRule, type Timers } from '@quorate/runtime'
 import type { Requester } from '../../base/requests.ts'

@@ -1,5 +1,5 @@
-// Runs waiting programs in order against the applied state and each other's effects, and decides what the next log entry holds. It does
-// no I/O and never changes the state (docs/internals/programs.md, "A batch").
+// Runs waiting programs in order against the predicted state and each other's effects, and decides what the next log entry holds. It
+// does no I/O and never changes the state (docs/internals/programs.md, "A batch").
 //
 // No further program begins after 5 ms of work, 1 MiB of log or 4 MiB of rewritten values.
 import assert from 'node:assert/strict'
@@ -18,14 +18,7 @@ import {
   UNHASHED_LENGTH,
   valueLength,
 } from '@quorate/protocol'
-import {
-  isExpired,
-  isServed,
-  keyName,
-  type ProgramRows,
-  type ProgramSessions,
-  type ShardState,
-} from '@quorate/state-machine'
+import { isExpired, isServed, keyName, type ProgramSessions, type ShardState } from '@quorate/state-machine'
 import type { Rejection } from '../../base/overloads.ts'
 import type { ClientProgram, ProgramCaller, ProgramOfBundle, ProgramRequest } from '../../base/requests.ts'
 import { timedStep } from '../../base/stopwatch.ts'
@@ -33,10 +26,13 @@ import type { ProgramAdmission } from '../write-admission.ts'
 import { BundleProgress } from './bundle-progress.ts'
 import type { LoggedRun } from './coalesce.ts'
 import { type BatchEffort, givesUp, mayWait, type MissPolicy, missPolicyOf } from './miss-policy.ts'
+import type { BatchEffects } from './predict-entry.ts'
+import { PredictedRows } from './predicted-rows.ts'
 import { SLICE_WORK } from './program-executor.ts'
 import { changesOf, type KeyChange, type ProgramWrites, writesOf } from './program-growth.ts'
 import { type ProgramSettings, ProgramView, tooLarge, type ViewSource, withoutReply } from './program-view.ts'
 import { type ClusterLevel, spliced } from './splice.ts'
+import { attemptsOf, type UnappliedEntry } from './unapplied-entries.ts'
 
 /** No further program begins once this many bytes of values are rewritten (4 MiB). Apply copies and hashes them all, even for a splice. */
 const REWRITTEN_BYTES = 4_194_304
@@ -67,6 +63,8 @@ const leaderRights: ProgramCaller = { may: () => true, receivers: () => null }
 
 export interface ProgramBatchDeps {
   readonly state: ShardState
+  /** All log entries after the applied index. Each leaves the array when it is applied. */
+  readonly unapplied: readonly UnappliedEntry[]
   readonly runner: Pick<ProgramRunner, 'run'>
   readonly settings: ProgramSettings
   readonly cluster: ClusterLevel
@@ -98,7 +96,7 @@ export const nothingReserved = (): void => {}
 export class ProgramBatch {
   /** Invariant: run i belongs to program i. The programs beyond the last run wait for the next batch. */
   readonly runs: ProgramRun[] = []
-  readonly rows: ProgramRows
+  readonly rows: PredictedRows
   /** The work of all finished runs, including those that were undone. */
   work = 0
   readonly #deps: ProgramBatchDeps
@@ -118,21 +116,26 @@ export class ProgramBatch {
   #bytes = EFFECTS_HEADER_BYTES
   #rewrittenBytes = 0
 
-  /** The state must not change until the batch has ended, and its log entry must have this stamp. */
+  /** The log must not grow until the batch has ended, and its log entry must have this stamp. */
   constructor(deps: ProgramBatchDeps, programs: readonly BatchedProgram[], stamp: number) {
     this.#deps = deps
     this.#programs = programs
     this.#stamp = stamp
-    this.rows = deps.state.programRows()
     // A slot that moves to this shard can advance the log clock beyond the leader's stamps.
     const now = Math.max(stamp, deps.state.clock)
+    this.rows = new PredictedRows(deps.state, deps.unapplied, now)
     this.#source = { rows: this.rows, now, pending: this.#pending, settings: deps.settings }
-    this.#sessions = deps.state.programSessions(stamp)
+    this.#sessions = this.#newSessions()
+  }
+
+  /** What later batches may build on, once the runs are in the log. */
+  get effects(): BatchEffects {
+    return { changes: this.#pending, attempts: this.#sessions.attempts, valueBytes: this.#rewrittenBytes }
   }
 
   /**
    * Runs the batch. At least the first program gets a result, unless the programs together exceed the limits of fetching. In that case the
-   * caller must run the first program alone.
+   * caller must run the first program alone. The caller must discard the batch at the first step after which `rows` has a conflict.
    */
   *run(): BatchSteps {
     for (;;) {
@@ -146,7 +149,7 @@ export class ProgramBatch {
       })
       if (guessed.size === 0) return
       yield [...guessed.values()]
-      const wrong = yield* this.#visitGuesses(confirmed, (key) => this.rows.isAbsent(keyName(key)))
+      const wrong = yield* this.#visitGuesses(confirmed, (key) => this.rows.applied.isAbsent(keyName(key)))
       if (wrong < 0) return
       this.undoFrom(wrong)
       this.#restarts += 1
@@ -163,10 +166,15 @@ export class ProgramBatch {
     const kept = this.runs.flatMap(({ logged }) => (typeof logged === 'string' ? [] : logged))
     for (const { release } of this.#logged.splice(0).slice(kept.length)) release()
     this.#pending.clear()
-    this.#sessions = this.#deps.state.programSessions(this.#stamp)
+    this.#sessions = this.#newSessions()
     this.#bytes = EFFECTS_HEADER_BYTES
     this.#rewrittenBytes = 0
     for (const one of kept) this.#record(one)
+  }
+
+  #newSessions(): ProgramSessions {
+    const { state, unapplied } = this.#deps
+    return state.programSessions(this.#stamp, () => attemptsOf(unapplied))
   }
 
   get #effort(): BatchEffort {
@@ -174,7 +182,7 @@ export class ProgramBatch {
       restarts: this.#restarts,
       waits: this.#waits,
       work: this.work,
-      fetchedBytes: this.rows.fetchedBytes,
+      fetchedBytes: this.rows.applied.fetchedBytes,
     }
   }
 
@@ -193,7 +201,7 @@ export class ProgramBatch {
 
   *#runMore(policy: MissPolicy): BatchSteps {
     for (const program of this.#programs.slice(this.runs.length)) {
-      if (this.runs.length > 0 && (this.work >= SLICE_WORK || !this.#hasSpace)) return
+      if (this.runs.length > 0 && (this.work >= SLICE_WORK || !this.#mayGrow)) return
       let run: ProgramRun | null
       if (!this.#mayRun(program)) run = this.#withoutEffects(program, null, [])
       else if (program.attempt === null) run = yield* this.#runOwn(program, policy)
@@ -256,7 +264,7 @@ export class ProgramBatch {
     // After a wrong guess, the undone work does not count. The bundle then runs as far as before, but no further, so that the guesses end.
     const reached = this.#reached.get(program)
     const workMax = SLICE_WORK + (reached === undefined ? 0 : this.work)
-    const mayGoOn = (): boolean => this.work < workMax && this.#hasSpace && views.length !== reached
+    const mayGoOn = (): boolean => this.work < workMax && this.#mayGrow && views.length !== reached
     for (let one = results.next(); one !== null; one = mayGoOn() ? results.next() : null) {
       const view = this.#viewFor(one, one.caller, policy)
       views.push(view)
@@ -326,8 +334,9 @@ export class ProgramBatch {
     return { attempt, slot, result, effects }
   }
 
-  get #hasSpace(): boolean {
+  get #mayGrow(): boolean {
     return (
+      this.rows.conflictIndex === 0 &&
       this.#bytes < limits.entryBytes &&
       this.#rewrittenBytes < REWRITTEN_BYTES &&
       this.#logged.length < LOGGED_MAX

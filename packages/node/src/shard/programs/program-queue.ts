@@ -25,8 +25,9 @@ import { type ProgramExecutor, SLICE_WORK } from './program-executor.ts'
 import type { ProgramWrites } from './program-growth.ts'
 import { withVersions } from './program-versions.ts'
 import type { ProgramSettings } from './program-view.ts'
+import { UnappliedEntries } from './unapplied-entries.ts'
 
-/** 16 MiB of programs may wait in one shard, each counted with its overhead in memory. */
+/** 16 MiB of programs may wait in one shard, each counted with its overhead in memory. Further ones are refused as `write_queue`. */
 const WAITING_BYTES_MAX = 16_777_216
 const OVERHEAD_BYTES = 1_024
 /** A script that yields continues after a timer, so that other shards get several turns in between. */
@@ -61,7 +62,7 @@ type WaitingProgram = BatchedProgram & BackloggedProgram
 interface RunningBatch {
   readonly batch: ProgramBatch
   readonly steps: BatchSteps
-  /** The last index of the log, all of which was applied when the batch began. */
+  /** The last index of the log when the batch began. */
   readonly base: number
   readonly appliedAtStart: number
   readonly stamp: number
@@ -84,6 +85,7 @@ export class ProgramQueue {
   /** True if the previous batch finished no program, so that the next batch must run only the first one. */
   #runsAlone = false
   readonly #late: LatePrograms
+  readonly #unapplied: UnappliedEntries
   /** The large program that holds the node's worker. It runs instead of a batch, and is not among `#waiting`. */
   #large: LargeProgram | null = null
   /** True if a large program ran last. Waiting programs then go first, so that a stream of large ones cannot starve them. */
@@ -92,6 +94,7 @@ export class ProgramQueue {
   constructor(deps: ProgramQueueDeps) {
     this.#deps = deps
     this.#late = new LatePrograms(deps.host.timers)
+    this.#unapplied = new UnappliedEntries(deps.replica)
   }
 
   get isEmpty(): boolean {
@@ -136,9 +139,24 @@ export class ProgramQueue {
     },
   }
 
-  /** Starts a batch at the end of this turn, if programs wait and the log is fully applied. */
+  /** Calls `startIfDue` at the end of this turn, when all of the turn's programs have arrived. */
   maybeStart(): void {
-    if (this.#mayStart) this.#deps.host.turn.at('propose', this.#schedule)
+    if (this.#hasWork) this.#deps.host.turn.at('propose', this.startIfDue)
+  }
+
+  readonly startIfDue = (): void => {
+    if (this.#hasWork && (this.#isLogApplied || this.#isDueAhead())) this.#deps.executor.schedule(this.#start)
+  }
+
+  /** Must be called after each log entry is applied. */
+  applied(index: number): void {
+    this.#unapplied.applied(index)
+  }
+
+  /** Called when the replica stops leading. */
+  stop(code: Rejection): void {
+    this.refuseAll(code)
+    this.#unapplied.clear()
   }
 
   /** Refuses the waiting programs, including those of the running batch. None of them is in the log. */
@@ -150,22 +168,35 @@ export class ProgramQueue {
     for (const { requester } of this.#take(this.#waiting.length)) requester.refused(code)
   }
 
-  get #mayStart(): boolean {
-    const { state, raft, isLeader } = this.#deps.replica
+  /** True if programs wait, and none runs. */
+  get #hasWork(): boolean {
     if (this.#large?.isRunning === true) return false
-    return !this.isEmpty && this.#running === null && isLeader && state.appliedIndex === raft.lastIndex
+    return !this.isEmpty && this.#running === null && this.#deps.replica.isLeader
   }
 
-  readonly #schedule = (): void => this.#deps.executor.schedule(this.#start)
+  get #isLogApplied(): boolean {
+    const { state, raft } = this.#deps.replica
+    return state.appliedIndex === raft.lastIndex
+  }
+
+  /** A log that is committed will be applied in a moment, which spares predicting it. */
+  #isDueAhead(): boolean {
+    const { replica } = this.#deps
+    return replica.raft.commitIndex < replica.raft.lastIndex && replica.pacingAllows()
+  }
 
   readonly #start = (): number => {
-    if (!this.#mayStart) return 0
+    if (!this.#hasWork) return 0
     if (this.#large !== null && (!this.#isBatchDue || this.#waiting.length === 0)) {
-      this.#large.start(this.#largeOwner)
+      // The worker reads only applied state.
+      if (this.#isLogApplied) this.#large.start(this.#largeOwner)
       return 0
     }
-    this.#isBatchDue = false
     const { host, replica, executor } = this.#deps
+    if (!this.#unapplied.predict()) return 0
+    // If the section had to wait in the queue, the next batch's section would be put before it (rule 33).
+    assert(replica.raft.hasCapacityFor(limits.sectionBytes), 'the log has no room for the effects of a batch')
+    this.#isBatchDue = false
     const { state } = replica
     const stamp = replica.leaderTime()
     for (const program of this.#late.drop(this.#waiting, limits.sectionCommands, stamp))
@@ -173,6 +204,7 @@ export class ProgramQueue {
     const programs = this.#waiting.slice(0, this.#runsAlone ? 1 : limits.sectionCommands)
     const deps = {
       state,
+      unapplied: this.#unapplied.entries,
       runner: executor.runner,
       settings: this.#deps.settings(),
       cluster: host,
@@ -182,7 +214,7 @@ export class ProgramQueue {
     this.#running = {
       batch,
       steps: batch.run(),
-      base: state.appliedIndex,
+      base: replica.raft.lastIndex,
       appliedAtStart: state.appliedIndex,
       stamp,
       waiting: this.#waiting.length,
@@ -230,6 +262,13 @@ export class ProgramQueue {
     const { batch, steps } = running
     const before = batch.work
     const step = steps.next()
+    const { conflictIndex } = batch.rows
+    // Proposals stay held meanwhile, so no further write can get ahead of these programs.
+    if (conflictIndex > 0) {
+      this.#abandon()
+      this.#unapplied.waitFor(conflictIndex)
+      return batch.work - before
+    }
     if (step.done === true) {
       this.#propose(running)
       return running.hasPaused ? Math.max(SLICE_WORK, batch.work - before) : batch.work - before
@@ -241,7 +280,7 @@ export class ProgramQueue {
       host.timers.after(YIELD_MS, resume)
       return SLICE_WORK
     }
-    fetchRows(host, replica, batch.rows, step.value).then(
+    fetchRows(host, replica, batch.rows.applied, step.value).then(
       () => host.turn.at('propose', resume),
       (error: unknown) => replica.failed(asError(error)),
     )
@@ -260,14 +299,17 @@ export class ProgramQueue {
     return taken
   }
 
-  #propose({ batch: { runs }, base, appliedAtStart, stamp, waiting, wasSuspended }: RunningBatch): void {
+  #propose({ batch, base, appliedAtStart, stamp, waiting, wasSuspended }: RunningBatch): void {
+    const { runs } = batch
     const { host, replica, barriers, blocked } = this.#deps
     const barrier = barriers.current ?? assert.fail('a leader has no invalidation barrier')
     this.#running = null
     this.#runsAlone = runs.length === 0
     this.#late.batchEnded(runs.length < waiting)
-    // The leader's own programs may have read the effects of others, so they skip the log only if nothing else is logged.
-    const isEmpty = runs.every(({ logged }) => typeof logged === 'string' || logged.every(isIdle))
+    // The leader's own programs may have read the effects of others, so they skip the log only if they have seen nothing but applied state.
+    const isEmpty =
+      !batch.rows.hasReadUnapplied &&
+      runs.every(({ logged }) => typeof logged === 'string' || logged.every(isIdle))
     const accepted: AdmittedRun[] = []
     const requesters = new Map<number, Requester>()
     let reportsVersions = false
@@ -284,16 +326,20 @@ export class ProgramQueue {
     }
     const programs = coalesce(accepted, host)
     if (programs.length > 0) {
-      const requester = combine(requesters, () => {
-        for (const { release } of accepted) release()
+      // The runs hold the values that they have replaced, which need not stay in memory until the commit.
+      const releases = accepted.map(({ release }) => release)
+      const combined = combine(requesters, () => {
+        for (const release of releases) release()
         blocked.applied(programs)
       })
+      const requester = reportsVersions ? withVersions(combined, accepted, replica.state) : combined
       const { group } = replica
       const section = encodeSection({ kind: 'effects', group, base, programs })
       host.observer?.proposed({ group, term: replica.raft.currentTerm, appliedAtStart, section, runs })
+      this.#unapplied.proposed(base, { effects: batch.effects, requester, sectionBytes: section.length })
       replica.proposals.prepend({
         bytes: section,
-        requester: reportsVersions ? withVersions(requester, accepted, replica.state.lastVersion) : requester,
+        requester,
         stamp,
         // A write that arrived during the batch must not get the batch's stamp, or its time to live would end early.
         needsOwnEntry: wasSuspended,

@@ -41,7 +41,7 @@ export const withoutReply = (status: Exclude<ProgramStatus, 'replied' | 'tooLarg
   reply: new Uint8Array(0),
 })
 
-/** The entries that earlier programs of the batch have changed, by key name. Null marks a deletion. */
+/** The entries that the programs of a batch have changed, by key name. Null marks a deletion. */
 export type PendingEntries = ReadonlyMap<string, ProgramEntry | null>
 
 export type ProgramSettings = Pick<

@@ -62,7 +62,7 @@ export class ShardPrograms {
     this.#queue = new ProgramQueue(this.#deps)
   }
 
-  /** While programs wait, other proposals are held. Otherwise the log might never be fully applied. */
+  /** While programs wait, other proposals are held. Otherwise a stream of writes to a program's key would starve the program. */
   get holdsProposals(): boolean {
     return !this.#queue.isEmpty
   }
@@ -123,6 +123,7 @@ export class ShardPrograms {
   applied(): void {
     const { replica, moving, eviction } = this.#deps
     const { state } = replica
+    this.#queue.applied(state.appliedIndex)
     if (!this.#mayHavePages || state.appliedIndex === this.#reportedIndex || !moving.leads) return
     this.#reportedIndex = state.appliedIndex
     this.#collector ??= new GarbageCollector({
@@ -144,6 +145,10 @@ export class ShardPrograms {
     return (this.#hasReceivedSlots ??= hasReceivedSlots(host, replica))
   }
 
+  proposalsHeld(): void {
+    this.#queue.startIfDue()
+  }
+
   caughtUp(): void {
     this.#queue.maybeStart()
   }
@@ -160,7 +165,7 @@ export class ShardPrograms {
     this.#collector?.stop()
     this.#collector = this.#hasReceivedSlots = null
     this.#refuseWaitingLarge(code)
-    this.#queue.refuseAll(code)
+    this.#queue.stop(code)
     this.#deps.blocked.wakeAll()
   }
 

@@ -89,7 +89,7 @@ class Shard {
       }),
     }
     const batch = new ProgramBatch(
-      { state: seen, runner, cluster, settings: {}, admit: this.#admit },
+      { state: seen, unapplied: [], runner, cluster, settings: {}, admit: this.#admit },
       programs,
       1,
     )

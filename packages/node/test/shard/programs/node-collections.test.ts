@@ -64,6 +64,21 @@ it('the pages of a collection are freed however its head disappears, and other c
   await world.cluster.converged()
 })
 
+it('the collector trusts a finding about an unapplied change only after a commit', async () => {
+  const world = await ProgramWorld.start()
+  await write(world, '{t}', () => collection('{t}c', 1, 8))
+  await expectEntries(world, 10)
+  await world.wait(world.native.del('{t}c'))
+  const before = world.shard.appliedIndex
+  world.cluster.isolate(world.leader.name)
+  void world.write('{t}', () => ({ effects: collection('{t}c', 1, 8).slice(0, 1) }))
+  await world.cluster.run(50)
+  world.cluster.heal()
+  await world.cluster.until('the head is back', () => world.shard.keys === 10)
+  await expectEntries(world, 10)
+  expect(world.shard.appliedIndex - before).toBe(2)
+})
+
 it('a renamed collection keeps its pages', async () => {
   const world = await ProgramWorld.start()
   await write(world, '{t}', () => collection('{t}old', 1, 8))

@@ -39,11 +39,8 @@ it("a program's reply is not sent before its effects are committed", async () =>
   for (const follower of world.cluster.followers()) follower.crash({ powerLoss: false })
   const ran = world.write('n', increment('n'))
   await world.cluster.until('the program has run', () => world.runs === 1)
-  const waiting = world.write('n', increment('n'))
-  expect(await world.wait(Promise.all([ran, waiting]))).toEqual([
-    'open LEADERSHIP_LOST',
-    'refused NOT_LEADER',
-  ])
+  const ahead = world.write('n', increment('n'))
+  expect(await world.wait(Promise.all([ran, ahead]))).toEqual(times(2, () => 'open LEADERSHIP_LOST'))
 })
 
 it('a write that arrives during a long script is applied after it, and keeps its full time to live', async () => {

@@ -62,7 +62,7 @@ function shard(programsOf = (runs) => coalesce(runs, cluster)) {
       },
     }))
     const batch = new ProgramBatch(
-      { state, runner, cluster, settings: {}, admit: () => () => {} },
+      { state, unapplied: [], runner, cluster, settings: {}, admit: () => () => {} },
       batched,
       stamp,
     )

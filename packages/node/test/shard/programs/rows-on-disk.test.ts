@@ -36,7 +36,7 @@ function finishBatch(disk: MemoryHost, transactions: string[][][], isInMemory: (
     return { slot: disk.slot, attempt: {}, request: { slot: disk.slot, body, caller: source } }
   })
   const batch = new ProgramBatch(
-    { state, runner, cluster, settings, admit: () => () => {} },
+    { state, unapplied: [], runner, cluster, settings, admit: () => () => {} },
     programs,
     disk.now,
   )

@@ -37,7 +37,7 @@ it('no two shards encode thousands of effects in one turn', async () => {
   const turns: number[] = []
   const proposals = { prepend: () => turns.push(turn.number) }
   for (const group of [1, 2, 3, 4]) {
-    const raft = { lastIndex: 1 }
+    const raft = { lastIndex: 1, hasCapacityFor: () => true }
     const session = { group, version: 1 }
     new ProgramQueue({
       host,

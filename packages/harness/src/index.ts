@@ -2,7 +2,7 @@
 export { redisPackage, startRedisServer } from './answers/redis-server.ts'
 export { addNamedRuns } from './command/add-command.ts'
 export { checkRun } from './command/check-run.ts'
-export { amount, count, delayFlags, optional, text, toggle } from './command/flags.ts'
+export { amount, count, delayFlags, delaysOf, optional, text, toggle } from './command/flags.ts'
 export type { NamedRun } from './command/named-run.ts'
 export { checkout, installInto, packPackage } from './install/package.ts'
 export type { Machine } from './lab/machine.ts'

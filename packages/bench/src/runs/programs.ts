@@ -3,6 +3,8 @@ import {
   checkRun,
   count,
   connectionsWith,
+  delayFlags,
+  delaysOf,
   JobLoad,
   mainLeaderOf,
   type NamedRun,
@@ -72,6 +74,7 @@ async function bullmq({ port, database }: Server, requests: number): Promise<num
 }
 
 const loads: Readonly<Record<string, Load>> = {
+  set: command(0.2, 'SET', 'key:__rand_int__', '__rand_int__'),
   'limiter-many': limiter('visitor:__rand_int__'),
   'limiter-one': limiter('visitor'),
   hset: command(0.2, 'HSET', 'hash', 'field:__rand_int__', '__rand_int__'),
@@ -91,17 +94,20 @@ export const programBenchmark: NamedRun = checkRun({
     beside: besideFlag,
     requests: count('commands in each round; BullMQ runs a fifth as many jobs', 20_000),
     rounds: count('rounds after the warm-up; the median is reported', 3),
+    ...delayFlags,
   },
   packages: redisPackages,
-  check: async ({ only, beside, requests, rounds }, directory) => {
+  check: async (values, directory) => {
+    const { only, beside, requests, rounds } = values
+    const delays = delaysOf(values)
     const chosen = choose('--only', only, Object.keys(loads))
     const { builds } = selectSubjects({ beside, only: undefined }, false)
     const clusters: QuorateCluster[] = []
-    const redis = await RedisSystem.start('redis', directory, { flags: syncFlags })
+    const redis = await RedisSystem.start('redis', directory, { flags: syncFlags, delays })
     const stats: Stat[] = []
     try {
       for (const build of builds)
-        clusters.push(await startCluster({ shards: 8, directory, build, ports: ['redis'] }))
+        clusters.push(await startCluster({ shards: 8, directory, build, delays, ports: ['redis'] }))
       for (const cluster of clusters)
         await cluster.waitFor('the leaders have gathered', TIMEOUT_MS, (all) =>
           all.some(({ shards }) => shards.every(({ group, role }) => group === 0 || role === 'leader')),

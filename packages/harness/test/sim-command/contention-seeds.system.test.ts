@@ -15,7 +15,8 @@ it.each(jobs)('in seed $seed, every program has read the state at its place in t
 })
 
 it.each([
-  'program reads compared',
+  'sections run ahead',
+  'reads of unapplied changes',
   'reads of expired entries',
   'skipped attempts checked',
   'version ranges checked',

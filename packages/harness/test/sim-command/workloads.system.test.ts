@@ -111,7 +111,14 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
       cache: true,
       database: 3,
       isStandalone: false,
-      counts: ['program reads compared', 'reads of expired entries', 'evictions', 'expiries', 'slotsMoved'],
+      counts: [
+        'sections run ahead',
+        'reads of unapplied changes',
+        'reads of expired entries',
+        'evictions',
+        'expiries',
+        'slotsMoved',
+      ],
     },
     {
       seed: 4,

@@ -1,4 +1,4 @@
-// The keys that KEYS and SCAN in a script choose from (docs/internals/programs.md, "Listing keys").
+// The keys that KEYS and SCAN in a script choose from (docs/internals/programs.md, "Limits").
 //
 // A large program asks its host once for each literal prefix, and sorts the keys by their CRC-32, which is the cursor. Each step looks up
 // the program's own writes for the keys that it visits. Keys that the program has created join the listing when a scan begins.

@@ -16,7 +16,7 @@ export interface Program {
   readonly body: Uint8Array
   /** A read-only program needs no session and no log entry. */
   readonly isReadOnly: boolean
-  /** A large program runs alone in the leader's worker thread, within `largeProgramLimits` (docs/internals/large-programs.md). */
+  /** A large program runs alone in the leader's worker thread, within `largeProgramLimits` (docs/internals/programs.md, "Large programs"). */
   readonly isLarge?: boolean
   /** Set it if the leader may hold the program until a key changes. The client then expects no prompt answer. */
   readonly mayBlock?: boolean | undefined

@@ -1,4 +1,4 @@
-// The bodies of the two programs that read and release a reply that is kept in rows (docs/internals/large-programs.md, "Replies"). They
+// The bodies of the two programs that read and release a reply that is kept in rows (docs/internals/programs.md, "Replies"). They
 // begin with a zero byte, which is no format of the package `commands`.
 import { COLLECTION_ID_BYTES } from './collection.ts'
 

@@ -22,7 +22,10 @@ export interface ProgramBody {
   readonly mayChangeSlot?: boolean
   /** Asks the leader to hold a read-only program while all its replies are empty. */
   readonly blocksIfEmpty?: boolean
-  /** Asks the leader to end an ordinary program as `tooLarge` beyond `turnBudget`, because the sender can use the worker instead. */
+  /**
+   * Asks the leader to end an ordinary program as `tooLarge` beyond `turnBudget`, because the sender can use the worker instead. Without
+   * this flag, which 0.8.0 neither sends nor reads, a command may do 100 ms of work, and a read-only program ends at its first yield.
+   */
   readonly hasTurnBudget?: boolean
   /** The 31-bit seed for `math.random`. It is part of the program, so that a repeated run chooses the same keys. */
   readonly seed?: number

@@ -1,5 +1,5 @@
 // Counts the bytes of a pinned database that its quota bounds. The stored replies of large programs are admitted beyond the quota
-// (docs/internals/large-programs.md, "Replies"), so they are left out.
+// (docs/internals/programs.md, "Replies"), so they are left out.
 import { collectionIdOf, isCollectionKey, type StagedEntry, valueLength } from '@quorate/protocol'
 import { ENTRY_OVERHEAD_BYTES } from '@quorate/state-machine'
 

@@ -1,5 +1,5 @@
 // The payload of a log entry that is applied in parts: a mark, and then one `effects` section for each part
-// (docs/internals/large-programs.md, "The log entry").
+// (docs/internals/programs.md, "The log entry").
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { EFFECTS_WITH_RANGES, SECTION_HEADER_BYTES, sectionKinds } from './section-kind.ts'
 

@@ -1,5 +1,5 @@
 // Divides a large program's log entry into the parts that `prefetch` and `apply` take one at a time
-// (docs/internals/large-programs.md, "The log entry").
+// (docs/internals/programs.md, "The log entry").
 import { FIRST_PART_AT, partAt, PARTS_MARK } from '@quorate/protocol'
 import { assert } from '../assert.ts'
 import type { AppliedEntry } from '../replicated-state.ts'

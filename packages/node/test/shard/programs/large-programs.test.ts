@@ -1,4 +1,4 @@
-// Large programs in clusters of real nodes. Most tests are a schedule from docs/internals/large-programs.md, "Rules".
+// Large programs in clusters of real nodes. Most tests are a schedule from docs/internals/programs.md, "Rules of large programs".
 import { encodeStoredReplyRequest, limits } from '@quorate/protocol'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { Shard } from '../../../src/shard/shard.ts'

@@ -1,4 +1,4 @@
-// Encodes the effects of a large program as one log entry (docs/internals/large-programs.md, "The log entry").
+// Encodes the effects of a large program as one log entry (docs/internals/programs.md, "The log entry").
 import {
   encodeSection,
   joinParts,

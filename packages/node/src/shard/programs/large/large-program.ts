@@ -1,5 +1,5 @@
 // Drives one large program at its leader: has the worker run it while the shard holds its proposals, and proposes the outcome
-// (docs/internals/large-programs.md).
+// (docs/internals/programs.md, "Large programs").
 //
 // The body reaches the leader in fragments. The program waits for the node's one worker, and keeps it until the program is answered. The
 // shard holds its proposals until its log is applied, and fixes the stamp of the next entry. The worker runs the program, and returns the

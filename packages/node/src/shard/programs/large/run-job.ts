@@ -1,5 +1,5 @@
 // Runs one large program in the worker, from its body to its log entry. It does no I/O: it yields its queries to the leader
-// (docs/internals/large-programs.md, "The worker").
+// (docs/internals/programs.md, "The worker").
 //
 // Rights, subscribers and the keys of `KEYS` and `SCAN` are guessed like rows, and a wrong guess repeats the run.
 import {

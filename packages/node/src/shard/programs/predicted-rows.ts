@@ -6,7 +6,7 @@ import type { UnappliedEntry } from './unapplied-entries.ts'
 
 /** Serves one batch. Apply may go on while the batch is suspended, but the log must not grow. */
 export class PredictedRows {
-  /** The highest index at which an unapplied section may change a key that was read, or 0. Unless it is 0, the reads are void. */
+  /** The highest unapplied index that may change a key that was read, or free a quota that is full. Unless it is 0, the batch is void. */
   conflictIndex = 0
   /** True if a read has returned an unapplied change. */
   hasReadUnapplied = false

@@ -354,7 +354,11 @@ export class ProgramBatch {
   }
 
   #admit(slot: number, changes: readonly KeyChange[], outcome: ProgramOutcome): ProgramAdmission {
-    return changes.length > 0 ? this.#deps.admit(writesOf(slot, changes, outcome)) : nothingReserved
+    if (changes.length === 0) return nothingReserved
+    const admission = this.#deps.admit(writesOf(slot, changes, outcome))
+    // A quota counts what unapplied entries add, but not what they free. This refusal is final, so only applied state may decide it.
+    if (isFullQuota(admission)) this.rows.conflictIndex = this.#deps.unapplied.at(-1)?.index ?? 0
+    return admission
   }
 
   /** The leader's own programs have no session to store a result in, so they are refused instead. */

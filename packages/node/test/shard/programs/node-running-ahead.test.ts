@@ -2,7 +2,7 @@
 import { limits } from '@quorate/protocol'
 import { IN_FLIGHT_MAX } from '@quorate/runtime'
 import { expect, it, vi } from 'vitest'
-import { increment, ProgramWorld, put, read } from '../../support/program-world.ts'
+import { bytes, increment, ProgramWorld, put, read } from '../../support/program-world.ts'
 import { codeOf } from '../../support/test-client.ts'
 
 // Virtual time costs real time, more of it on a busy machine.
@@ -157,4 +157,13 @@ it('a reply that has read an unapplied change waits for the invalidation of that
   expect(answered).toEqual([])
   await world.cluster.run(limits.nearWaitMs)
   expect(answered).toEqual(['OK', '1'])
+})
+
+it('a program that fits its quota once an unapplied deletion is applied is not refused for good', async () => {
+  const world = await ProgramWorld.start({ maxBytes: 100_000 })
+  const store = (key) =>
+    world.write(key, () => ({ effects: [put(key, 'x'.repeat(6_000), { pinned: true })] }))
+  await world.wait(store('old'))
+  const remove = () => world.write('old', () => ({ effects: [{ op: 'delete', key: bytes('old') }] }))
+  expect(await uncommitted(world, [remove, () => store('new')])).toEqual(['OK', 'OK'])
 })

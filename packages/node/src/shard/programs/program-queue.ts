@@ -196,7 +196,6 @@ export class ProgramQueue {
     if (!this.#unapplied.predict()) return 0
     // If the section had to wait in the queue, the next batch's section would be put before it (rule 33).
     assert(replica.raft.hasCapacityFor(limits.sectionBytes), 'the log has no room for the effects of a batch')
-    this.#isBatchDue = false
     const { state } = replica
     const stamp = replica.leaderTime()
     for (const program of this.#late.drop(this.#waiting, limits.sectionCommands, stamp))
@@ -304,6 +303,7 @@ export class ProgramQueue {
     const { host, replica, barriers, blocked } = this.#deps
     const barrier = barriers.current ?? assert.fail('a leader has no invalidation barrier')
     this.#running = null
+    this.#isBatchDue = false
     this.#runsAlone = runs.length === 0
     this.#late.batchEnded(runs.length < waiting)
     // The leader's own programs may have read the effects of others, so they skip the log only if they have seen nothing but applied state.

@@ -26,6 +26,13 @@ async function uncommitted(world: ProgramWorld, sends: (() => Promise<unknown>)[
   return outcomes
 }
 
+/** The nodes are 20 ms apart, and the clients are near. */
+async function startAtDistance(): Promise<ProgramWorld> {
+  const world = await ProgramWorld.start()
+  world.cluster.hub.setFault((from, to) => [from.startsWith('client') || to.startsWith('client') ? 0.2 : 20])
+  return world
+}
+
 it('programs on one key run while the earlier ones are not committed, and reads see none of them', async () => {
   const world = await ProgramWorld.start()
   const next = () => world.write('n', increment('n'))
@@ -166,4 +173,17 @@ it('a program that fits its quota once an unapplied deletion is applied is not r
   await world.wait(store('old'))
   const remove = () => world.write('old', () => ({ effects: [{ op: 'delete', key: bytes('old') }] }))
   expect(await uncommitted(world, [remove, () => store('new')])).toEqual(['OK', 'OK'])
+})
+
+it('a program that has waited for a native write still goes before the next large program', async () => {
+  const world = await startAtDistance()
+  const order = []
+  const large = () => {
+    void world.native.set('n', '1')
+    return { waits: 5 }
+  }
+  const sent = Array.from({ length: 6 }, () => world.large('n', large, null).then(() => order.push('large')))
+  sent.push(world.write('n', increment('n')).then(() => order.push('program')))
+  await world.wait(Promise.all(sent))
+  expect(order.indexOf('program')).toBeLessThanOrEqual(2)
 })

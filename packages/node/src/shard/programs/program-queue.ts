@@ -182,7 +182,10 @@ export class ProgramQueue {
   /** A log that is committed will be applied in a moment, which spares predicting it. */
   #isDueAhead(): boolean {
     const { replica } = this.#deps
-    return replica.raft.commitIndex < replica.raft.lastIndex && replica.pacingAllows()
+    const { raft, proposals } = replica
+    // Batches that always kept the log this full would starve a large held section, and all sections behind it.
+    const leavesRoom = raft.hasCapacityFor(limits.entryBytes + proposals.nextBytes)
+    return raft.commitIndex < raft.lastIndex && leavesRoom && replica.pacingAllows()
   }
 
   readonly #start = (): number => {

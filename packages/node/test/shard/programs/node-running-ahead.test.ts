@@ -187,3 +187,31 @@ it('a program that has waited for a native write still goes before the next larg
   await world.wait(Promise.all(sent))
   expect(order.indexOf('program')).toBeLessThanOrEqual(2)
 })
+
+it('a stream of programs leaves room in the log for the largest native write', async () => {
+  const world = await startAtDistance()
+  const value = { type: 'bytes', bytes: Buffer.alloc(1_040_000) }
+  const set = { op: 'set', value, ttl: 0, condition: { type: 'always' }, notAfter: Infinity }
+  let count = 0
+  const ended = new AbortController()
+  const stream = async () => {
+    while (!ended.signal.aborted && count < 40) {
+      count += 1
+      const effects = [put('k', Buffer.alloc(400_000, count))]
+      await world.write('k', () => ({ effects }))
+    }
+  }
+  const streams = []
+  for (let at = 0; at < 4; at += 1) {
+    streams.push(stream())
+    await world.cluster.run(PACED_MS / 2)
+  }
+  const written = world.native
+    .commands((first) =>
+      ['a', 'b', 'c'].map((key, at) => ({ ...set, key: bytes(key), sequence: first + at })),
+    )
+    .finally(() => ended.abort())
+  const [{ answers }] = await world.wait(Promise.all([written, ...streams]))
+  expect(answers.map(({ type }) => type)).toEqual(['applied', 'applied', 'applied'])
+  expect(count).toBeLessThan(20)
+})

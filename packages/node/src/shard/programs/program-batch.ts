@@ -379,7 +379,7 @@ export class ProgramBatch {
     this.#sessions.add(logged)
     this.#bytes += loggedProgramBytes(logged)
     for (const { effect, name, after } of changes) {
-      if (effect.op === 'put') this.#rewrittenBytes += valueLength(effect.value)
+      if (after !== null) this.#rewrittenBytes += valueLength(after.value)
       // A sweep in the same log entry relies on this.
       assert(
         effect.op === 'delete' || !isExpired(effect.expiresAt, this.#source.now),

@@ -301,3 +301,17 @@ it.each([
   leader.append(section)
   expect(leader.unapplied.predict()).toBe(false)
 })
+
+it('new deadlines of large values stop running ahead once the values fill their memory', () => {
+  const leader = new Leader()
+  const large = Buffer.alloc(1_000_000)
+  const keys = Array.from({ length: 20 }, (_, at) => `{t}${at}`)
+  for (const key of keys) {
+    leader.run(() => ({ effects: [put(key, large)] }))
+    leader.apply()
+  }
+  const hasRun = keys.filter((key) =>
+    leader.run(() => ({ effects: [{ op: 'expire', key: bytes(key), expiresAt: never }] })),
+  )
+  expect(hasRun.length).toBe(Math.ceil(VALUE_BYTES_MAX / large.length))
+})

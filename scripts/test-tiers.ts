@@ -51,6 +51,7 @@ export const slowUnitTests: readonly string[] = [
   'harness/test/end-to-end/locks.test.ts',
   'harness/test/end-to-end/near-cache.test.ts',
   'harness/test/end-to-end/near-faults.test.ts',
+  'harness/test/end-to-end/program-latency.test.ts',
   'harness/test/end-to-end/pubsub.test.ts',
   'harness/test/end-to-end/rebuilt-cluster.test.ts',
   'harness/test/end-to-end/redis-round-trips.test.ts',

@@ -382,7 +382,7 @@ export class ShardMachine implements ShardState {
     return new ProgramRows(this, this.#known, this.#policy)
   }
 
-  programSessions(stamp: number, unapplied: () => PendingAttempts[] = () => []): ProgramSessions {
+  programSessions(stamp: number, unapplied: () => PendingAttempts[]): ProgramSessions {
     return new ProgramSessions(this.#sessions, this.#slots, stamp, Math.max(stamp, this.#clock), unapplied)
   }
 

@@ -89,7 +89,7 @@ export interface ShardState extends ReplicatedState {
   /** Starts the reads of one read-only program, or of one batch of programs. */
   programRows(): ProgramRows
   /** Starts checking the attempts of programs for the next log entry, which will have this stamp and follow the `unapplied` attempts. */
-  programSessions(stamp: number, unapplied?: () => PendingAttempts[]): ProgramSessions
+  programSessions(stamp: number, unapplied: () => PendingAttempts[]): ProgramSessions
   /** Returns the slot's ownership state according to this shard's log, as of `appliedIndex`. */
   slotOwner(slot: number): SlotOwner
   /** Returns the digest and size of a slot's entries, whether or not the slot is served. `bytes` is computed as in `stats`. */

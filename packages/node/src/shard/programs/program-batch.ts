@@ -354,7 +354,8 @@ export class ProgramBatch {
   }
 
   #admit(slot: number, changes: readonly KeyChange[], outcome: ProgramOutcome): ProgramAdmission {
-    if (changes.length === 0) return nothingReserved
+    // The growth of a void run is wrong, and could start an eviction.
+    if (changes.length === 0 || this.rows.conflictIndex > 0) return nothingReserved
     const admission = this.#deps.admit(writesOf(slot, changes, outcome))
     // A quota counts what unapplied entries add, but not what they free. This refusal is final, so only applied state may decide it.
     if (isFullQuota(admission)) this.rows.conflictIndex = this.#deps.unapplied.at(-1)?.index ?? 0

@@ -179,13 +179,16 @@ export class ProgramQueue {
     return state.appliedIndex === raft.lastIndex
   }
 
-  /** A log that is committed will be applied in a moment, which spares predicting it. */
   #isDueAhead(): boolean {
-    const { replica } = this.#deps
+    const { host, replica } = this.#deps
     const { raft, proposals } = replica
+    // A committed log will be applied in a moment, which spares predicting it.
+    if (raft.commitIndex === raft.lastIndex) return false
+    // The reserve of a full disk counts only applied changes.
+    if (host.memory.admission === 'diskFull') return false
     // Batches that always kept the log this full would starve a large held section, and all sections behind it.
-    const leavesRoom = raft.hasCapacityFor(limits.entryBytes + proposals.nextBytes)
-    return raft.commitIndex < raft.lastIndex && leavesRoom && replica.pacingAllows()
+    if (!raft.hasCapacityFor(limits.entryBytes + proposals.nextBytes)) return false
+    return replica.pacingAllows()
   }
 
   readonly #start = (): number => {
@@ -196,9 +199,9 @@ export class ProgramQueue {
       return 0
     }
     const { host, replica, executor } = this.#deps
-    if (!this.#unapplied.predict()) return 0
     // If the section had to wait in the queue, the next batch's section would be put before it (rule 33).
-    assert(replica.raft.hasCapacityFor(limits.sectionBytes), 'the log has no room for the effects of a batch')
+    if (!replica.raft.hasCapacityFor(limits.sectionBytes)) return 0
+    if (!this.#unapplied.predict((work) => host.turn.budget.charge(work))) return 0
     const { state } = replica
     const stamp = replica.leaderTime()
     for (const program of this.#late.drop(this.#waiting, limits.sectionCommands, stamp))

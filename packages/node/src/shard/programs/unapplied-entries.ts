@@ -8,11 +8,10 @@ import type { Requester } from '../../base/requests.ts'
 import type { Proposals } from '../../replication/group/proposals.ts'
 import { type BatchEffects, type PredictedSections, predictSections } from './predict-entry.ts'
 
-/**
- * A batch runs ahead of at most this much log (1 MiB). It may have to decode all of it in one turn, and the largest section must still fit
- * into the bytes that Raft lets a leader keep uncommitted.
- */
+/** A batch runs ahead of at most this much log (1 MiB), because it may have to decode all of it in one turn. */
 const PAYLOAD_BYTES_MAX = limits.entryBytes
+/** The estimated microseconds for decoding one key. */
+const KEY_WORK = 1
 /** A batch runs ahead of at most this many bytes of predicted values (16 MiB), which stay in memory until they are applied. */
 export const VALUE_BYTES_MAX = 16_777_216
 
@@ -63,10 +62,14 @@ export class UnappliedEntries {
     return this.#entries
   }
 
-  /** Returns true if `entries` now holds the whole unapplied log, so that a batch may run. */
-  predict(): boolean {
+  /** Returns true if `entries` now holds the whole unapplied log, so that a batch may run. `charge` gets the work of decoding. */
+  predict(charge: (work: number) => void): boolean {
     const { proposals, raft, state } = this.#replica
     const { appliedIndex } = state
+    assert(
+      (this.#entries[0]?.index ?? appliedIndex + 1) === appliedIndex + 1,
+      'an applied entry is still predicted',
+    )
     if (appliedIndex < this.#waitsFor || !this.#isWithinLimits()) return false
     for (let index = appliedIndex + this.#entries.length + 1; index <= raft.lastIndex; index += 1) {
       const { payload, requesters } = proposals.appendedAt(index) ?? assert.fail('an entry is unknown')
@@ -78,6 +81,7 @@ export class UnappliedEntries {
         this.waitFor(index)
         return false
       }
+      charge(KEY_WORK * sections.keys.size)
       this.#entries.push({ index, batch: batch?.effects ?? null, sections })
     }
     return true
@@ -107,7 +111,7 @@ export class UnappliedEntries {
     this.#batches.set(base + 1, batch)
   }
 
-  /** Must be called after each log entry is applied. */
+  /** Must be called after each log entry is applied, and may be called again. */
   applied(index: number): void {
     if (this.#entries[0]?.index === index) this.#entries.shift()
     if (this.#batches.size > 0) this.#batches.delete(index)

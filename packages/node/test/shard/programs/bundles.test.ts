@@ -81,7 +81,7 @@ class Shard {
     const seen = {
       clock: state.clock,
       slotOwner: (slot) => state.slotOwner(slot),
-      programSessions: (stamp) => state.programSessions(stamp),
+      programSessions: (...given) => state.programSessions(...given),
       programRows: () => ({
         fetchedBytes: 0,
         read: (key, name) => (this.isCold && !fetched.has(name) ? undefined : rows.read(key, name)),

@@ -129,6 +129,15 @@ it('an unapplied change counts once towards a quota, and a refused or repeated p
   expect(await world.wait(store('third', 2_000, true))).toBe('pinnedFull')
 })
 
+it('on a full disk, a batch waits until the whole log is applied', async () => {
+  const world = await ProgramWorld.start()
+  await world.cluster.fill(...world.cluster.machines.map(({ disk }) => disk))
+  await world.cluster.run(2_000)
+  await world.connect()
+  const get = () => world.write('n', (host) => ({ reply: read(host, 'n') }))
+  await uncommitted(world, [get, get], () => expect(world.runs).toBe(1))
+})
+
 it('a large program waits until the whole log is applied', async () => {
   const world = await ProgramWorld.start()
   const large = () => world.large('n', increment('n'))

@@ -39,6 +39,10 @@ class Leader {
     this.apply()
   }
 
+  predict(): boolean {
+    return this.unapplied.predict(() => {})
+  }
+
   append(...sections): void {
     this.appendBytes(Buffer.concat(sections.map(encodeSection)))
   }
@@ -62,7 +66,7 @@ class Leader {
 
   /** Runs a batch, and appends it with the `held` sections. Returns false if it has to wait. */
   run(body, { held = [], whileSuspended = () => {}, isDropped = false, ...fields } = {}): boolean {
-    if (!this.unapplied.predict()) return false
+    if (!this.predict()) return false
     const sequence = fields.sequence ?? (this.#sequence += 1)
     const attempt = { session: session(), sequence, ackedUpTo: 0, notAfter: never, settles: false, ...fields }
     const deps = { state: this.state, unapplied: this.unapplied.entries, runner, settings: {} }
@@ -167,15 +171,15 @@ it.each([
   const leader = new Leader()
   leader.append({ group, ...section })
   leader.append({ kind: 'tick', group })
-  expect(leader.unapplied.predict()).toBe(false)
+  expect(leader.predict()).toBe(false)
   leader.apply(1)
-  expect(leader.unapplied.predict()).toBe(true)
+  expect(leader.predict()).toBe(true)
 })
 
 it('no program runs ahead of the parts of a large program', () => {
   const leader = new Leader()
   leader.appendBytes(Buffer.concat([Buffer.of(PARTS_MARK), encodeSection({ kind: 'tick', group })]))
-  expect(leader.unapplied.predict()).toBe(false)
+  expect(leader.predict()).toBe(false)
 })
 
 it('no program runs ahead of a configuration, or of an entry of an earlier term', () => {
@@ -183,7 +187,7 @@ it('no program runs ahead of a configuration, or of an entry of an earlier term'
   // The leader has made neither of these of proposals.
   leader.raft.lastIndex += 1
   leader.append({ kind: 'tick', group })
-  expect(leader.unapplied.predict()).toBe(false)
+  expect(leader.predict()).toBe(false)
 })
 
 it('nothing builds on a batch whose section was dropped', () => {
@@ -297,9 +301,9 @@ it.each([
 ])('a batch runs ahead of a bounded number of %s', (_, most, section) => {
   const leader = new Leader()
   for (let count = 0; count < most; count += 1) leader.append(section)
-  expect(leader.unapplied.predict()).toBe(true)
+  expect(leader.predict()).toBe(true)
   leader.append(section)
-  expect(leader.unapplied.predict()).toBe(false)
+  expect(leader.predict()).toBe(false)
 })
 
 it('new deadlines of large values stop running ahead once the values fill their memory', () => {

@@ -1,5 +1,6 @@
 // The large batches of several shards take their turns one by one, and heartbeats leave in between (rule 20).
 import { encodeProgram } from '@quorate/commands'
+import { limits } from '@quorate/protocol'
 import { VirtualTime } from '@quorate/runtime'
 import { expect, it } from 'vitest'
 import { bytes, MemoryHost } from '../../../../commands/test/memory-host.ts'
@@ -13,7 +14,8 @@ function start() {
   return { time, turn, executor: new ProgramExecutor(turn) }
 }
 
-it('no two shards encode thousands of effects in one turn', async () => {
+/** Gives four shards one large program each, and returns the turns in which they propose. */
+async function turnsOfProposals(hasCapacityFor = (_bytes) => true): Promise<number[]> {
   const { time, turn, executor } = start()
   const caller = new MemoryHost()
   const argv = ['MSET', ...Array.from({ length: 4_200 }, (_, at) => [`{a}${at}`, 'x']).flat()].map(bytes)
@@ -37,7 +39,7 @@ it('no two shards encode thousands of effects in one turn', async () => {
   const turns: number[] = []
   const proposals = { prepend: () => turns.push(turn.number) }
   for (const group of [1, 2, 3, 4]) {
-    const raft = { lastIndex: 1, hasCapacityFor: () => true }
+    const raft = { lastIndex: 1, hasCapacityFor }
     const session = { group, version: 1 }
     new ProgramQueue({
       host,
@@ -63,7 +65,16 @@ it('no two shards encode thousands of effects in one turn', async () => {
     })
   }
   await time.run(1_000)
+  return turns
+}
+
+it('no two shards encode thousands of effects in one turn', async () => {
+  const turns = await turnsOfProposals()
   expect([turns.length, new Set(turns).size]).toEqual([4, 4])
+})
+
+it('no batch begins while the largest section would not fit into the log', async () => {
+  expect(await turnsOfProposals((bytes) => bytes < limits.sectionBytes)).toEqual([])
 })
 
 it('messages to peers leave between two pieces that each use up the budget', async () => {

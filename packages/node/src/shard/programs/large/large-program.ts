@@ -126,7 +126,7 @@ export class LargeProgram {
 
   #mayRun(attempt: ProgramAttempt, stamp: number): boolean {
     const { host, replica } = this.#deps
-    const sessions = replica.state.programSessions(stamp)
+    const sessions = replica.state.programSessions(stamp, () => [])
     // Space for the reply is checked in advance, because the run would be too costly to repeat.
     return (
       sessions.mayRun(attempt, this.#request.slot) &&

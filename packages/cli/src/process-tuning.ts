@@ -1,4 +1,4 @@
-// Tunes the thread pool size, heap growth and compiler of a process that handles heavy network traffic.
+// Tunes the thread pool size, heap growth, buffer pool and compiler of a process that handles heavy network traffic.
 import { createRealProcessMemory } from '@quorate/runtime'
 import { readdir, stat } from 'node:fs/promises'
 import { PerformanceObserver } from 'node:perf_hooks'
@@ -40,6 +40,14 @@ export function letHeapGrow(): void {
   // Keep the default in a small container, where uncollected garbage would take up too much of the memory.
   if ((createRealProcessMemory().containerBytes ?? Infinity) < SMALL_CONTAINER_BYTES) return
   if (!process.execArgv.some((flag) => flag.startsWith(heapFlag))) setFlagsFromString(`${heapFlag}=600`)
+}
+
+/** The slabs of Node's buffer pool in later versions of Node 24 (64 KiB). */
+const BUFFER_POOL_BYTES = 65_536
+
+/** A command on a collection copies several pages. With slabs of 8 KiB, every fourth copy allocates a slab, which costs more than the copy. */
+export function enlargeBufferPool(): void {
+  Buffer.poolSize = Math.max(Buffer.poolSize, BUFFER_POOL_BYTES)
 }
 
 /** The largest semi-space of Node 20 and 22 (16 MiB), for which a node divides its memory. The young generation has two of them. */

@@ -16,7 +16,13 @@ import { anyCodec } from '../any-codec.ts'
 import { useColor } from '../color.ts'
 import type { Cache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
-import { isPoolSmall, letHeapGrow, limitYoungGeneration, optimizeSooner } from '../process-tuning.ts'
+import {
+  enlargeBufferPool,
+  isPoolSmall,
+  letHeapGrow,
+  limitYoungGeneration,
+  optimizeSooner,
+} from '../process-tuning.ts'
 import { onStopSignals } from '../stop-signals.ts'
 import { createInternalNetwork } from './internal-network.ts'
 import { createLog } from './log.ts'
@@ -76,6 +82,7 @@ export async function serve(flags: ServeFlags, context: CliContext): Promise<Exi
   })
   onRecordSignal(node, log)
   letHeapGrow()
+  enlargeBufferPool()
   limitYoungGeneration()
   optimizeSooner()
   if (await isPoolSmall(context.launch)) log({ code: 'thread_pool_small', set: 'UV_THREADPOOL_SIZE=12' })

@@ -1,4 +1,4 @@
-// The passes of `quorate copy` over one pair of databases (docs/guide/from-redis.md, "Moving from Redis").
+// The passes of `quorate copy` over one pair of databases (docs/guide/redis-copy.md, "Moving from Redis").
 //
 // A collection is read up to 1,000 members at a time, and fewer once they turn out to be large. A reply beyond the bound on memory is
 // discarded, although the source has built it. A key is skipped if its smallest reply exceeds 64 MiB, or if its length changes while it is

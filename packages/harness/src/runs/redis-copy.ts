@@ -1,5 +1,5 @@
 // Copies keys of all types from redis-server to a node and on to a second redis-server, kills the first copy halfway, and mirrors later changes
-// (docs/guide/from-redis.md, "Moving from Redis"). The verdict comes from the servers' own digests, and not from the copy's comparison.
+// (docs/guide/redis-copy.md, "Moving from Redis"). The verdict comes from the servers' own digests, and not from the copy's comparison.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync } from 'node:fs'

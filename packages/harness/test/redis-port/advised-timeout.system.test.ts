@@ -1,4 +1,4 @@
-// Gives ioredis the options of docs/guide/errors.md, "Errors at the Redis port".
+// Gives ioredis the options of docs/guide/redis-connections.md, "Timeouts and resending".
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
@@ -6,7 +6,7 @@ import { Redis } from 'ioredis'
 import { expect, onTestFinished, test, vi } from 'vitest'
 
 function advisedOptions(): Record<string, unknown> {
-  const page = readFileSync(new URL('../../../../docs/guide/errors.md', import.meta.url), 'utf8')
+  const page = readFileSync(new URL('../../../../docs/guide/redis-connections.md', import.meta.url), 'utf8')
   const [row = ''] = /^\| ioredis \|.*$/m.exec(page) ?? []
   const options = [...row.matchAll(/`(\w+): (\w+)`/g)]
   return Object.fromEntries(

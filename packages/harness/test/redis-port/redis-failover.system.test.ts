@@ -1,4 +1,4 @@
-// Real clients at real nodes, of which first one freezes, and then a second (docs/guide/from-redis.md, "When a node fails").
+// Real clients at real nodes, of which first one freezes, and then a second (docs/guide/redis-connections.md, "When a node fails").
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-// Cuts off or freezes the node of some Redis clients, and measures how long they take to move on (docs/guide/from-redis.md, "When a node fails").
+// Cuts off or freezes the node of some Redis clients, and measures how long they take to move on (docs/guide/redis-connections.md, "When a node fails").
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'

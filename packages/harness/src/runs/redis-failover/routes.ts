@@ -1,4 +1,4 @@
-// The three ways in which a Redis client finds a working node, set up as the guide advises (docs/guide/from-redis.md, "When a node fails").
+// The three ways in which a Redis client finds a working node, set up as the guide advises (docs/guide/redis-connections.md, "When a node fails").
 import { spawn } from 'node:child_process'
 import { openSync, writeFileSync } from 'node:fs'
 import path from 'node:path'

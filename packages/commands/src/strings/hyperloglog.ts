@@ -1,4 +1,4 @@
-// PFADD, PFCOUNT and PFMERGE. A HyperLogLog is a string in Redis's format (docs/guide/from-redis.md, "HyperLogLog").
+// PFADD, PFCOUNT and PFMERGE. A HyperLogLog is a string in Redis's format (docs/guide/from-redis.md, "Small differences").
 //
 // A value takes up to 3,000 bytes until about 1,600 distinct elements, and then 12 KiB. A PFADD that changes no register writes nothing,
 // unless a script calls it or it shares a commit with other writes. It first runs as a read, because a writing program logs its reply even

@@ -1,10 +1,10 @@
-// Runs the serializer of docs/guide/errors.md, "Logging the key", as printed.
+// Runs the serializer of docs/guide/observing.md, "Logging the key", as printed.
 import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { blocksOf } from '../support/doc-blocks.ts'
 
 test("pino logs an error's key only if the serializer lists its prefix", () => {
-  const recipe = blocksOf('docs/guide/errors.md').find(({ text }) => text.includes('pino'))?.text
+  const recipe = blocksOf('docs/guide/observing.md').find(({ text }) => text.includes('pino'))?.text
   const program = `${recipe}
     const { connect } = await import('@quorate/client')
     const cache = await connect('127.0.0.1:1', { lazy: true })

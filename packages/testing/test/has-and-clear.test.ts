@@ -1,4 +1,4 @@
-// `has` and `clear`, through a client and a real node (docs/guide/client.md, "Checking for a key" and "Clearing a keyspace").
+// `has` and `clear`, through a client and a real node (docs/guide/client.md, "Clearing a keyspace").
 import { type Cache, connect, type ConnectOptions, type Keyspace, type ReadOptions } from '@quorate/client'
 import {
   decodeServerFrame,

@@ -51,7 +51,8 @@ export interface Cache extends AsyncDisposable, Counting, Locking, Tagging {
   getEntry<Value = unknown>(key: Key, options?: GetEntryOptions<Duration>): Promise<Entry<Value> | undefined>
   /**
    * Resolves with true if `get` would find a value, without fetching or decoding that value. An expired or invalidated entry is missing,
-   * and so is a key that `getOrSet` is still loading.
+   * and so is a key that `getOrSet` is still loading. An undecodable value or a Redis collection exists. Hit rates, eviction, observers and
+   * traces count the call as a `get`.
    */
   has(key: Key, options?: ReadOptions<Duration>): Promise<boolean>
   /**

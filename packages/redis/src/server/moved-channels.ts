@@ -2,6 +2,10 @@
 //
 // After a change of the slot map, ioredis subscribes at the new node, and expects the old node to end the subscription as Redis does. The
 // other libraries keep their one subscription, which goes on working here. A `sunsubscribe` could only make them lose messages.
+//
+// Clients are known only by host and name. If only some clients of one name have subscribed again, the others are made to reload, and a
+// client that started after the change can be mistaken for an older one. A subscription that begins here after the change stays until the
+// next change. If a client unsubscribes while it has both subscriptions, only the new node hears of it, and this node goes on sending.
 import { bufferOf } from '@quorate/commands'
 import { slotOf } from '@quorate/protocol'
 import { GRACE_MS } from '../cluster/cluster-client.ts'

@@ -25,7 +25,8 @@ export function createValuePacker(revive: Reviver): ValuePacker {
 /**
  * Returns the `unpack` of a node, which prints the result while its shards wait. It refuses two of msgpackr's own extensions, which
  * Quorate never writes, where they make a value far larger than its bytes. References can double the size with every few bytes, and
- * records can repeat a long field name for every two bytes.
+ * records can repeat a long field name for every two bytes. Only a user's own codec can write such a value, and the dashboard and Redis
+ * clients then get its stored bytes.
  */
 export function createBoundedUnpacker(revive: Reviver): ValuePacker['unpack'] {
   const { unpack } = packerWith(revive, { structuredClone: false })

@@ -1,4 +1,4 @@
-// One line of the `history.jsonl` that the harness writes (docs/guide/checker.md, "Histories of the harness").
+// One line of the `history.jsonl` that the harness writes (docs/contributing/harness.md, "Histories of the harness").
 import { HistoryError } from '../history/history-error.ts'
 import { type Fields, outcome, processName, show, string, time } from '../history/record.ts'
 

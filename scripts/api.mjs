@@ -12,7 +12,7 @@ import process from 'node:process'
 import { pathToFileURL } from 'node:url'
 import { entries } from './entries.mjs'
 import { defineRouter, defineTheme } from './reference/layout.mjs'
-import { pageOf, pages } from './reference/pages.mjs'
+import { otherPages, pageOf, pages } from './reference/pages.mjs'
 import { root } from './steps.mjs'
 
 /** TypeDoc needs the compiler API of TypeScript 5 or 6, which the workspace's TypeScript 7 lacks. So it gets a compiler of its own. */
@@ -87,16 +87,19 @@ if (app.logger.hasErrors() || app.logger.hasWarnings()) {
 }
 if (process.argv.includes('--check')) checkPages()
 else if (!app.logger.hasErrors()) {
-  rmSync(reference, { recursive: true, force: true })
+  for (const name of apiPagesIn(reference)) rmSync(path.join(reference, name))
   cpSync(fresh, reference, { recursive: true })
 }
 
-function checkPages() {
-  const names = new Set(
-    [fresh, reference]
-      .flatMap((folder) => (existsSync(folder) ? readdirSync(folder) : []))
-      .filter((name) => name.endsWith('.md') && !name.startsWith('.')),
+/** Lists the pages that this script writes. The folder also holds the references of the command line, which `npm run fix` keeps. */
+function apiPagesIn(folder) {
+  return (existsSync(folder) ? readdirSync(folder) : []).filter(
+    (name) => name.endsWith('.md') && !name.startsWith('.') && !otherPages.includes(name),
   )
+}
+
+function checkPages() {
+  const names = new Set([fresh, reference].flatMap(apiPagesIn))
   const outdated = [...names].filter(
     (name) => textOf(path.join(fresh, name)) !== textOf(path.join(reference, name)),
   )

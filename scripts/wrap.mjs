@@ -4,6 +4,7 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
+import { otherPages } from './reference/pages.mjs'
 import process from 'node:process'
 import { root } from './steps.mjs'
 
@@ -56,12 +57,13 @@ function filled(paragraph) {
 }
 
 // The API reference is generated, and keeps the lines of its doc comments.
-const patterns = ['*.md', ':!docs/reference']
-const listed = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard', ...patterns], {
+const isApiPage = (file) => path.dirname(file) === 'docs/reference' && !otherPages.includes(path.basename(file))
+const listed = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard', '*.md'], {
   cwd: root,
   encoding: 'utf8',
 })
 for (const name of listed.split('\n').filter((file) => file !== '' && existsSync(path.join(root, file)))) {
+  if (isApiPage(name)) continue
   const file = path.join(root, name)
   const text = readFileSync(file, 'utf8')
   const fresh = wrapped(text)

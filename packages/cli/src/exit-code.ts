@@ -1,4 +1,4 @@
-// The exit codes of all commands. They are stable. `npm run fix` copies their comments to docs/operations/commands.md.
+// The exit codes of all commands. They are stable. `npm run fix` copies their comments to docs/reference/commands.md.
 import { type ErrorCode, QuorateError } from '@quorate/protocol'
 import { CommanderError } from 'commander'
 

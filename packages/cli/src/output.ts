@@ -1,5 +1,5 @@
 // Prints results and errors, as tables or in machine-readable formats. `npm run fix` documents the fields of all JSON output in
-// docs/operations/json.md. Each result is listed under the name of its file in commands/, or under the name in an enclosing `@json` tag.
+// docs/reference/json.md. Each result is listed under the name of its file in commands/, or under the name in an enclosing `@json` tag.
 import { isUtf8 } from 'node:buffer'
 import { messageOf } from '@quorate/runtime'
 import { QuorateError } from '@quorate/protocol'

@@ -1,5 +1,5 @@
 // Determines from the nodes' status documents whether groups are served and replicas are healthy. Clients, CLI commands, probes and tests
-// all use this module, so they agree on which groups are served (docs/operations/commands.md, "Looking at a cluster").
+// all use this module, so they agree on which groups are served (docs/reference/commands.md, "Looking at a cluster").
 import { type GroupId, META_GROUP } from './identity.ts'
 import { type ReplicaState, replicaState } from './replica-state.ts'
 

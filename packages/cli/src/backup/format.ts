@@ -1,4 +1,4 @@
-// The records of a backup file. The format is specified in docs/operations/backup-format.md. All future versions must be able to
+// The records of a backup file. The format is specified in docs/reference/backup-format.md. All future versions must be able to
 // read it.
 import type { CopiedEntry } from '@quorate/protocol'
 import { HintedError } from '../exit-code.ts'

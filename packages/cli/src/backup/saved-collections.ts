@@ -1,4 +1,4 @@
-// Finds the Redis collections in a backup, and joins each head with its pages (docs/operations/backup-format.md).
+// Finds the Redis collections in a backup, and joins each head with its pages (docs/reference/backup-format.md).
 import {
   type CollectionHeader,
   collectionIdOf,

@@ -40,7 +40,7 @@ import { sharedFailureDomains } from './failure-domain-checks.ts'
 
 /**
  * The names are stable, and findings of the same level are reported in this order. `npm run fix` copies the comments to
- * docs/operations/commands.md.
+ * docs/reference/commands.md.
  */
 export const checks: Readonly<Record<string, Check>> = {
   /** Running nodes that advertise one client address, such as that of a load balancer. */

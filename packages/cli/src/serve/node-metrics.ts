@@ -1,4 +1,4 @@
-// Defines a node's metrics and how each is read from `NodeMeasures`. `npm run fix` lists them in docs/operations/metrics.md.
+// Defines a node's metrics and how each is read from `NodeMeasures`. `npm run fix` lists them in docs/reference/metrics.md.
 import type { NodeMeasures, ShardMeasures } from '@quorate/node'
 import { databaseMetrics } from './database-metrics.ts'
 import {

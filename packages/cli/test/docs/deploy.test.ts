@@ -293,7 +293,7 @@ test('alerts.yaml and grafana.json query only metrics that exist', () => {
   const rules = [...groups.flatMap((group) => group.rules), ...panels.flatMap(({ targets }) => targets)]
   expect(rules.length).toBeGreaterThan(groups.length + panels.length)
   // Another test compares that page with the metrics themselves.
-  const page = readFileSync(path.join(docs, 'operations/metrics.md'), 'utf8')
+  const page = readFileSync(path.join(docs, 'reference/metrics.md'), 'utf8')
   const known = new Set([...page.matchAll(/^\| `(quorate_\w+)`/gm)].map(([, name]) => name))
   const queried = rules.flatMap(({ expr }) => expr.match(/\bquorate_\w+/g) ?? [])
   // What prom-client reports of every process is not listed one by one.

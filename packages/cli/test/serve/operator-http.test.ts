@@ -356,14 +356,14 @@ describe('/metrics', () => {
     })
   })
 
-  test('docs/operations/metrics.md describes exactly the metrics that /metrics serves', async () => {
+  test('docs/reference/metrics.md describes exactly the metrics that /metrics serves', async () => {
     await open()
     const { body } = await fetchPath('/metrics')
     // The metrics that the library has of a process differ between systems.
     const own = /^# TYPE (quorate_(?!process_|nodejs_)\w+) (\w+)$/gm
     const served = [...body.matchAll(own)].map(([, name = '', type = '']) => `${name} ${type}`)
     const page = readFileSync(
-      path.resolve(import.meta.dirname, '../../../../docs/operations/metrics.md'),
+      path.resolve(import.meta.dirname, '../../../../docs/reference/metrics.md'),
       'utf8',
     )
     const described = metricDescriptions.map(({ name, type }) => `${name} ${type}`)

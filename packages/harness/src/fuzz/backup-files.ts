@@ -1,4 +1,4 @@
-// Generates backup files from their specification (docs/operations/backup-format.md). Most corruption is applied before the
+// Generates backup files from their specification (docs/reference/backup-format.md). Most corruption is applied before the
 // checksums are computed, because a reader stops at the first checksum mismatch.
 import { crc32, gzipSync } from 'node:zlib'
 import { limits, slotOf } from '@quorate/protocol'

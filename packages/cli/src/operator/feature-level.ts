@@ -1,4 +1,4 @@
-// Compares the cluster's feature level with the levels that its nodes support (docs/operations/tasks.md, "Finalize an upgrade").
+// Compares the cluster's feature level with the levels that its nodes support (docs/operations/upgrade.md, "Finalize an upgrade").
 import type { ListedNode } from '../cluster-status.ts'
 
 export interface FeatureLevels {

@@ -8,6 +8,18 @@ import { examples } from '../help.ts'
 import type { LockFlags } from '../lock/messages.ts'
 import { runWrapper } from '../lock/wrapper.ts'
 
+const FROM_FLOCK = `
+Coming from flock:
+  Write --wait 0 for -n, --wait 5s for -w 5, and --close for -o.
+  A wait that runs out exits 75.
+  A daemon keeps the lock, even if it closes its descriptors.
+
+Signals:
+  A signal to this process is passed on to the command.
+  After kill -9 of this process, the command and its children are stopped.
+  If no standard stream is a terminal, the command runs as under nohup:
+  it ignores a hang-up and Ctrl-Z, and cannot open /dev/tty.`
+
 export const addLock: AddCommand = (program, context, finish) => {
   addClientOptions(
     program
@@ -34,6 +46,7 @@ export const addLock: AddCommand = (program, context, finish) => {
       ),
   )
     .description('run a command while holding a lock; the fencing token is passed in QUORATE_LOCK_TOKEN')
+    .addHelpText('after', FROM_FLOCK)
     .addHelpText(
       'after',
       examples(

@@ -147,7 +147,10 @@ export interface Cache extends AsyncDisposable, Counting, Locking, Tagging {
   watch<Value = unknown>(target: WatchTarget, options?: WatchOptions): Watch<Value>
   /** Watches a binary key or prefix. Keys are emitted as bytes. */
   watch<Value = unknown>(target: WatchTarget<Uint8Array>, options?: WatchOptions): Watch<Value, Uint8Array>
-  /** Deletes each key separately. Resolves, per key, with whether it existed or with an error. A failed key does not reject the promise. */
+  /**
+   * Deletes each key separately. Resolves, per key, with whether it existed or with an error. A failed key does not reject the promise. One
+   * string is one key, so `delMany('12')` deletes the key `12`.
+   */
   delMany<K extends Key = string>(
     keys: Iterable<K>,
     options?: OperationOptions<Duration>,

@@ -42,7 +42,11 @@ export type Fields = Readonly<Record<string, JsonValue | undefined>>
 
 const ONE_PER_LINE = 'expected one whole JSON object on each line, as `jq -c` writes them'
 
-/** Parses a line. Throws `HistoryError` with the line's number and the field. */
+/**
+ * Parses a line. Throws `HistoryError` with the line's number and the field. A number in a value that JavaScript would round is returned as
+ * `{ decimal: '1876543210987654145' }`. A fraction equals the same double printed with 16 or 17 digits, such as `0.1` and
+ * `0.10000000000000001`. A fractional time is rounded to about 16 digits.
+ */
 export function parseRecord(text: string, line: number): HistoryRecord {
   const fields = parseObject(text, line)
   const type = outcome(fields, line)

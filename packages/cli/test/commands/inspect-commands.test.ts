@@ -330,6 +330,11 @@ test('every command has help with examples, and every client option has an envir
     expect(out.replaceAll(/\s+/g, ' ')).toContain(`env: QUORATE_${variable}`)
 })
 
+test('the help of lock translates the flags of flock, and says what signals do', async () => {
+  const { out } = await terminal.type('lock', '--help')
+  expect(out).toMatch(/Coming from flock:.*--wait 0 for -n.*Signals:.*nohup.*Examples:/s)
+})
+
 test('an invalid environment variable gives exit code 2 and an error that names the variable', async () => {
   for (const [name, value] of [
     ['QUORATE_OUTPUT', 'xml'],

@@ -4,8 +4,8 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { otherPages } from './reference/pages.mjs'
 import process from 'node:process'
+import { otherPages } from './reference/pages.mjs'
 import { root } from './steps.mjs'
 
 const WIDTH = 100

@@ -263,7 +263,7 @@ test('the deployment files and the operations pages name the current package ver
     read('compose-cores.yaml'),
     read('kubernetes.yaml'),
     readFileSync(path.join(docs, 'operations/start.md'), 'utf8'),
-    readFileSync(path.join(docs, 'operations/tasks.md'), 'utf8'),
+    readFileSync(path.join(docs, 'operations/upgrade.md'), 'utf8'),
   ]
   const named = strings.map((text) =>
     [...text.matchAll(/quorate[:-](\d+\.\d+\.\d+(?:-[a-z]+)?)\b/g)].map(([, found]) => found),

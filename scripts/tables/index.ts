@@ -7,6 +7,7 @@ import * as protocol from '../../packages/protocol/src/index.ts'
 import { commands as redisCommands } from '../../packages/redis/src/dispatch/execute-command.ts'
 import { commandTables, loadProgram, settingTables } from './flags.ts'
 import { jsonSections } from './json.ts'
+import { limitTables } from './limits.ts'
 import { code, table } from './markdown.ts'
 import { constantsOf, membersOf, tagOf, textOf, withSources } from './sources.ts'
 
@@ -15,6 +16,7 @@ export async function makeTables(): Promise<Record<string, string>> {
   const commandNames = program.commands.map((command) => command.name())
   return withSources((project) => ({
     ...settingTables(),
+    ...limitTables(),
     ...commandTables(program),
     'checks of doctor': doctorChecks(project),
     'exit codes': exitCodes(project),

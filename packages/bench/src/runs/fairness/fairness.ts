@@ -1,5 +1,5 @@
 /**
- * Measures how a greedy client affects ten ordinary clients, and the overhead of fair queuing for a lone client (docs/operations/limits.md,
+ * Measures how a greedy client affects ten ordinary clients, and the overhead of fair queuing for a lone client (docs/operations/troubleshooting.md,
  * "Greedy clients").
  *
  * In production each process has its own machine. In this run the greedy client has a low priority instead, so that it takes little CPU

@@ -1,10 +1,13 @@
-// Shares DNS queries among all dials of a host (docs/operations/settings.md, "Host names").
+// Shares DNS queries among all dials of a host.
 //
 // libuv runs only two queries at once by default, and an unanswered query takes ten seconds or more. With a query for each dial, the
 // redials of one silent name would block all other names of the process.
 //
 // A cache with a time to live would delay a node's new address, so the last answer serves only while DNS is slow. The cost of sharing is
 // that a dial can get the answer to a query that began just before the address changed.
+//
+// If DNS has not answered after 250 ms, the name server is probed directly, and the query is repeated as soon as a probe finds the name.
+// After a second, dials go to the name's last address, which the late answer replaces. A name that does not exist loses its last address.
 import {
   asError,
   type Clock,

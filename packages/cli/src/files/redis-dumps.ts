@@ -1,4 +1,7 @@
 // Refuses the lines of RIOT and redis-dump that an import would misread (docs/operations/files.md, "JSON lines").
+//
+// A line counts as such a dump if its `type` names a Redis type, and it also has a number as its `ttl` or `db` (quoted or not) or
+// `"event":"scan"`, or has only members that RIOT writes.
 import { InvalidEntryError, quoted } from './entry.ts'
 import { isMissing, textOf } from './fields.ts'
 

@@ -1,5 +1,7 @@
 // Keeps the recent work of each connection of both ports, for operators (docs/internals/node.md, "Clients' work"). No decision of the node
 // depends on it.
+//
+// Connections count as one client if they share token and name, or token and host. The client's address is that of its busiest connection.
 import {
   type ClientGroup,
   type ClientIdentity,

@@ -96,6 +96,61 @@ test.each([
   expect(lostPointers(text)).toEqual(lost)
 })
 
+/** The links in the messages, help texts, alert rules, dashboards and deployment files of releases. Only add to this list. */
+const releasedLinks = [
+  'docs/guide/errors.md',
+  'docs/operations/grow-and-shrink.md, "How many shards"',
+  'docs/operations/kubernetes.md',
+  'docs/operations/kubernetes.md, "Remove nodes"',
+  'docs/operations/limits.md',
+  'docs/operations/metrics.md',
+  'docs/operations/monitoring.md',
+  'docs/operations/monitoring.md#the-four-numbers',
+  'docs/operations/security.md',
+  'docs/operations/security.md#changing-secrets',
+  'docs/operations/security.md, "Replace the authority"',
+  'docs/operations/settings.md',
+  'docs/operations/settings.md#connection-limits',
+  'docs/operations/settings.md, "Memory"',
+  'docs/operations/sizing.md, "More cores"',
+  'docs/operations/start.md',
+  'docs/operations/start.md, "Behind a proxy"',
+  'docs/operations/tasks.md#let-the-cluster-heal',
+  'docs/operations/tasks.md#when-a-clock-is-wrong',
+  'docs/operations/tasks.md#when-a-disk-is-full',
+  'docs/operations/tasks.md#when-a-node-does-not-come-back',
+  'docs/operations/tasks.md#when-a-redis-database-is-full',
+  'docs/operations/tasks.md#when-a-shard-has-stopped',
+  'docs/operations/tasks.md#when-a-shard-is-not-served',
+  'docs/operations/tasks.md#when-the-cluster-is-slow',
+  'docs/operations/tasks.md, "When a shard has stopped"',
+  'docs/operations/tasks.md, "When most copies are lost"',
+  'docs/operations/troubleshooting.md#health',
+  'docs/operations/troubleshooting.md, "Nodes are starved of CPU"',
+  'docs/operations/troubleshooting.md, "One client slows the others"',
+]
+
+/** Checks a pointer that begins at the root of the repository, and names its heading by an anchor or in quotes. */
+function leadsSomewhere(link: string): boolean {
+  const [page = '', anchor] = link.split('#')
+  if (lostPointers(page).length > 0) return false
+  return anchor === undefined || headingsOf(page).map(anchorOf).includes(anchor)
+}
+
+test('every link that a released program prints still leads to its page and heading', () => {
+  const dead = ['docs/operations/task.md', 'docs/operations/tasks.md#no-such-heading']
+  expect([...dead, ...releasedLinks].filter((link) => !leadsSomewhere(link))).toEqual(dead)
+})
+
+test("every anchor in today's sources, alert rules and Grafana dashboard names a heading", () => {
+  const sources = [...texts].filter(([file]) => /^packages\/[^/]+\/src\/|^docs\/deploy\//.test(file))
+  const links = [read('deploy/grafana.json'), ...sources.map(([, text]) => text)].flatMap(
+    (text) => text.match(/docs\/[\w/-]+\.md#[\w-]+/g) ?? [],
+  )
+  expect(links.length).toBeGreaterThan(10)
+  expect(links.filter((link) => !leadsSomewhere(link))).toEqual([])
+})
+
 test('every source file that docs/internals/raft.md names exists', () => {
   const named = [...read('internals/raft.md').matchAll(/`([\w./-]+\.ts)`/g)].map(([, file = '']) =>
     file.includes('/') ? file : `packages/raft/${file.endsWith('.test.ts') ? 'test' : 'src'}/${file}`,

@@ -57,7 +57,8 @@ function filled(paragraph) {
 }
 
 // The API reference is generated, and keeps the lines of its doc comments.
-const isApiPage = (file) => path.dirname(file) === 'docs/reference' && !otherPages.includes(path.basename(file))
+const isApiPage = (file) =>
+  path.dirname(file) === 'docs/reference' && !otherPages.includes(path.basename(file))
 const listed = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard', '*.md'], {
   cwd: root,
   encoding: 'utf8',

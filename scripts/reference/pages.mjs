@@ -126,4 +126,6 @@ export function pageOf(entry, origin) {
 export const importOf = ({ entry }) => (entry === 'index' ? 'quorate' : `quorate/${entry}`)
 
 /** The pages in docs/reference that do not come from the types. People write them, around their generated blocks. */
-export const otherPages = ['backup-format.md', 'commands.md', 'json.md', 'log-events.md', 'metrics.md']
+export const otherPages = ['backup-format', 'commands', 'json', 'log-events', 'metrics'].map(
+  (name) => `${name}.md`,
+)

@@ -243,3 +243,41 @@ test('the troubleshooting page lists exactly the checks of /readyz', () => {
   // The name of a shard's check is computed.
   expect(new Set(listed)).toEqual(new Set([...names, 'shard N']))
 })
+
+/** The pages that may name a release: the upgrade steps, the changelog, the formats, and the pages on testing and releasing. */
+const pagesOnReleases = new Set([
+  'CHANGELOG.md',
+  'docs/operations/upgrade.md',
+  'docs/internals/storage-formats.md',
+  'docs/reference/backup-format.md',
+  'packages/protocol/README.md',
+  'docs/contributing/testing.md',
+  'docs/contributing/releasing.md',
+  'packages/harness/test/released/README.md',
+])
+const releases = [
+  ...(texts.get('packages/harness/test/released/README.md') ?? '').matchAll(/^\| (\d+\.\d+\.\d+) \|/gm),
+].map(([, release = '']) => release)
+
+/** Returns the releases that a page names. Generated text is left out, because it repeats doc comments, which may name one. */
+function releasesIn(page: string): string[] {
+  if (page.startsWith('<!-- Generated from the types')) return []
+  const written = page
+    .replaceAll(/^<!-- generated: .*?^<!-- end -->$/gms, '')
+    .replace(/^## Mixed versions$.*?(?=^## |$(?!\n))/ms, '')
+  return (written.match(/(?<![\d.])\d+\.\d+\.\d+(?!\.?\d)/g) ?? []).filter((name) => releases.includes(name))
+}
+
+test('only the pages on upgrades, formats, testing and releasing name an earlier release', () => {
+  const pages = [...texts].filter(([file]) => file.endsWith('.md') && !pagesOnReleases.has(file))
+  expect(pages.flatMap(([file, text]) => releasesIn(text).map((name) => `${file}: ${name}`))).toEqual([])
+})
+
+test.each([
+  ['Nodes up to 0.9.0 send none, and neither does 0.10.0.', ['0.9.0', '0.10.0']],
+  ['Listen on 10.0.1.0 or 0.1.0.7, with Node 22.2.0.', []],
+  ['## Mixed versions\n\nSince 0.5.0.\n\n## Leaders\n\nSince 0.6.0.\n', ['0.6.0']],
+  ['<!-- generated: fields -->\nMissing up to 0.4.0.\n<!-- end -->\n', []],
+])('in the page %j, the named releases are %j', (page, named) => {
+  expect(releasesIn(page)).toEqual(named)
+})

@@ -1,5 +1,5 @@
 // Opens the connections to nodes. If a node's advertised address cannot be reached, one of the application's endpoints may still lead to
-// that node, as a forwarded port does (docs/guide/client.md, "Forwarded ports").
+// that node, as a forwarded port does (docs/operations/start.md, "Forwarded ports").
 import type { Connection, ConnectionHandlers } from '@quorate/runtime'
 import type { ClientRuntime } from '../runtime.ts'
 import { EndpointFallback } from './endpoint-fallback.ts'

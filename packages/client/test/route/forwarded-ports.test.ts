@@ -1,4 +1,4 @@
-// Nodes that the client reaches only at its own endpoints (docs/guide/client.md, "Forwarded ports").
+// Nodes that the client reaches only at its own endpoints (docs/operations/start.md, "Forwarded ports").
 import type { Network } from '@quorate/runtime'
 import { expect, test } from 'vitest'
 import { connect } from '../../src/index.ts'

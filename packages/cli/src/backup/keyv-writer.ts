@@ -1,4 +1,4 @@
-// Restores Keyv entries from a file (docs/guide/adapters.md, "Backups"). Each Keyv namespace has a generation key, and the namespace's
+// Restores Keyv entries from a file (docs/operations/backup.md, "Keyv's entries"). Each Keyv namespace has a generation key, and the namespace's
 // entries embed that key's version. Versions cannot be restored, so the entries are rewritten with the version that the generation key has
 // in the target cluster.
 //

@@ -1,6 +1,6 @@
-// Restores Keyv entries from a file (docs/operations/backup.md, "Keyv's entries"). Each Keyv namespace has a generation key, and the namespace's
-// entries embed that key's version. Versions cannot be restored, so the entries are rewritten with the version that the generation key has
-// in the target cluster.
+// Restores Keyv entries from a file (docs/operations/backup.md, "Keyv's entries"). Each Keyv namespace has a generation key, and the
+// namespace's entries embed that key's version. Versions cannot be restored, so the entries are rewritten with the version that the
+// generation key has in the target cluster.
 //
 // This works with the files and adapters of every release. If the file lacks the generation, its entries are written only where that
 // generation still lasts; older releases saved none with `--prefix keyv:`. Only the number is compared, so another cluster may have it by

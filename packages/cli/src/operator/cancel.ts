@@ -14,13 +14,16 @@ export function explainCancel(before: ClusterView, after: ClusterView): string[]
       stall === null ? 'to start no further moves: quorate rebalance pause' : `${stall}; see "quorate doctor"`
     sentences.push(`${pluralize(automatic.length, 'automatic move')} will not be cancelled; ${advice}`)
   }
-  const slotsLeft = before.slots?.left ?? 0
-  if (slotsLeft > 0)
+  // No number of slots would hold: they keep moving while the user reads the question, and the running batch may be too far along to undo.
+  const areSlotsMoving = (before.slots?.left ?? 0) > 0
+  if (areSlotsMoving)
     sentences.push(
-      `${pluralize(slotsLeft, 'slot')} will stay in ${slotsLeft === 1 ? 'its current shard' : 'their current shards'}`,
+      'slots that are being moved may still arrive; the others will stay in their current shards',
     )
   for (const { shard, state, slotsPlanned } of after.slots?.shards ?? [])
     if (state === 'open' && slotsPlanned === 0)
-      sentences.push(`shard ${shard} will be left without slots; to remove it: quorate shard remove ${shard}`)
+      sentences.push(
+        `shard ${shard} ${areSlotsMoving ? 'may' : 'will'} be left without slots; to remove it: quorate shard remove ${shard}`,
+      )
   return sentences
 }

@@ -211,12 +211,12 @@ shard 4 to 1: cleaning up
     )
   })
 
-  test('rebalance cancel reports that the pending slots will stay in their shards', async () => {
+  test('rebalance cancel promises no number of slots, because the running batch may still arrive', async () => {
     const { admin } = terminal.cache
     admin.current = { ...admin.current, slots: half }
     admin.follows = () => ({ slots: slotsView() })
     expect((await terminal.type('rebalance', 'cancel', '--yes')).err).toBe(
-      'manually requested moves will be cancelled\n1000 slots will stay in their current shards\n',
+      'manually requested moves will be cancelled\nslots that are being moved may still arrive; the others will stay in their current shards\n',
     )
   })
 

@@ -72,6 +72,7 @@ export const foreignFlags: readonly ForeignFlags[] = [
   row('--keys-only', '--output', 'to list only keys: quorate scan PREFIX -o name'),
   row('--raw --print-value-only', '--endpoints', 'leave that flag out: get prints only the value'),
   row('-c --cluster', '--endpoints', 'leave that flag out: every command reaches the whole cluster'),
+  row('-n', '--db', 'to select a Redis database, use --db, as in --db 1'),
   row('-n', '--endpoints', 'to select a Redis database, use redis-cli at the Redis port'),
   row('--prefix', '--cursor', 'the argument is a prefix already: quorate watch PREFIX'),
   row(

@@ -35,7 +35,7 @@ test('on a terminal, tables, names, JSON, YAML and error messages escape control
     expect(`${out}${err}`, args.join(' ')).not.toMatch(obeyed)
     return out
   }
-  expect(await typed('scan')).toContain(`\n${shown}  1        ${shown}\n`)
+  expect(await typed('scan')).toContain(`\n${shown}  1        none  ${shown}\n`)
   expect(await typed('scan', '-o', 'name')).toBe(`${shown}\n`)
   expect(JSON.parse(await typed('scan', '-o', 'json'))).toEqual([
     { key: hostile, value: hostile, version: 1 },

@@ -2,8 +2,16 @@
 //
 // `--prefix` deletes a thousand keys at a time, without fetching their values.
 import { isDataKind, isDecodedLock, limits, QuorateError, type RawClient } from '@quorate/protocol'
-import { addClientOptions, type ClientOptions, reportFailure, withCache } from '../client-options.ts'
+import { addClientOptions, reportFailure, withCache } from '../client-options.ts'
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
+import {
+  type DatabaseFlags,
+  databaseOption,
+  databaseWords,
+  fetchKeyNames,
+  hintAtDatabases,
+  type KeyNames,
+} from '../database-option.ts'
 import { type ExitCode, exitCodes, PartlyDoneError, UsageError } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { addYes, type ConfirmOptions, confirmOrExitCode } from '../operator/confirm.ts'
@@ -12,7 +20,7 @@ import { keyName, nameLine, printOne, reportMiss } from '../output.ts'
 import { showProgress } from '../progress.ts'
 import { escapeLine } from '../escape-controls.ts'
 
-interface DelFlags extends ClientOptions, ConfirmOptions {
+interface DelFlags extends DatabaseFlags, ConfirmOptions {
   readonly prefix?: string
 }
 
@@ -22,6 +30,7 @@ export const addDel: AddCommand = (program, context, finish) => {
   addYes(addClientOptions(program.command('del [keys...]')))
     .description('delete keys; exits 3 if none existed')
     .option('--prefix <text>', 'delete all keys with this prefix')
+    .addOption(databaseOption())
     .addHelpText(
       'after',
       examples(
@@ -30,6 +39,7 @@ export const addDel: AddCommand = (program, context, finish) => {
           'quorate del --prefix user:',
           'delete all keys with the prefix; preview them with "quorate scan user:"',
         ],
+        ['quorate del --prefix session: --db 0', 'delete keys of Redis clients, also in standalone mode'],
       ),
     )
     .action(async (keys: readonly string[], options: DelFlags) => {
@@ -59,7 +69,11 @@ async function confirmPrefixDelete(
 ): Promise<ExitCode | null> {
   const { inIsTerminal, errIsTerminal } = context.screen
   const canPrompt = inIsTerminal && errIsTerminal
-  const what = prefix === '' ? 'every key in the cluster' : `every key that begins with ${escapeLine(prefix)}`
+  const place = options.db === undefined ? '' : ` in Redis database ${options.db}`
+  const what =
+    prefix === ''
+      ? `every key${place || ' in the cluster'}`
+      : `every key${place} that begins with ${escapeLine(prefix)}`
   if (options.yes || (!canPrompt && prefix !== '')) return null
   if (!canPrompt) throw new UsageError(`this would delete ${what}: nothing was done`, 'add --yes to confirm')
   context.err(`this deletes ${what}\n`)
@@ -70,11 +84,14 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
   const { prefix, output } = options
   const [key] = keys
   const work = async (cache: Cache, call: CallOptions): Promise<ExitCode> => {
+    const names = await fetchKeyNames(cache, options, call)
     if (key !== undefined && keys.length === 1) {
-      const deleted = await cache.del(key, call)
+      const deleted = await cache.del(names.storedKey(key), call)
       await printOne(context, options, { record: { deleted }, table: '', name: deleted ? key : null })
-      if (!deleted) reportMiss(context, options, key)
-      return deleted ? exitCodes.done : exitCodes.notFound
+      if (deleted) return exitCodes.done
+      reportMiss(context, options, key)
+      if (context.screen.errIsTerminal) await hintAtDatabases(context, cache, options, call)
+      return exitCodes.notFound
     }
     let count = 0
     const kept = { locks: 0 }
@@ -82,12 +99,12 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
     try {
       const batches =
         prefix === undefined
-          ? [keys.map((one) => Buffer.from(one))]
-          : scanKeyBatches(cache, prefix, call, kept)
+          ? [keys.map((one) => Buffer.from(names.storedKey(one)))]
+          : scanKeyBatches(cache, names, prefix, call, kept)
       for await (const batch of batches)
         for await (const deleted of deleteBatch(cache, batch, call)) {
           count += 1
-          if (output === 'name') context.out(nameLine(context, keyName(deleted)))
+          if (output === 'name') context.out(nameLine(context, keyName(names.nameOf(deleted) ?? deleted)))
         }
     } catch (error) {
       if (count === 0) throw error
@@ -98,7 +115,7 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
     }
     if (kept.locks > 0)
       context.err(
-        `kept ${pluralize(kept.locks, 'held lock')}; to force a lock's release, delete it by name: quorate del NAME\n`,
+        `kept ${pluralize(kept.locks, 'held lock')}; to force a lock's release, delete it by name: ${['quorate del NAME', ...databaseWords(options)].join(' ')}\n`,
       )
     const record = {
       deleted: count > 0,
@@ -107,6 +124,7 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
     }
     if (output !== 'name')
       await printOne(context, options, { record, table: `deleted ${count}\n`, name: null })
+    if (count === 0) await hintAtDatabases(context, cache, options, call)
     return count > 0 ? exitCodes.done : exitCodes.notFound
   }
   return withCache(context, options, work)
@@ -119,14 +137,15 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
  */
 async function* scanKeyBatches(
   cache: Cache,
+  { storedKey, nameOf }: KeyNames,
   prefix: string,
   call: CallOptions,
   kept: { locks: number },
 ): AsyncGenerator<Uint8Array[]> {
-  const range = { prefix: Buffer.from(prefix), slots: [{ first: 0, last: limits.slots - 1 }] }
+  const range = { prefix: Buffer.from(storedKey(prefix)), slots: [{ first: 0, last: limits.slots - 1 }] }
   for await (const page of keyLister(cache).scanKeys(range, DELETE_BATCH_SIZE, call)) {
     const keys: Uint8Array[] = []
-    for (const { key, kind } of page.keys)
+    for (const { key, kind } of page.keys.filter((one) => nameOf(one.key) !== null))
       if (isDataKind(kind) || (kind === 'lock' && (await isOnceRecord(cache, key, call)))) keys.push(key)
       else if (kind === 'lock') kept.locks += 1
     yield keys

@@ -2,7 +2,8 @@
 import { Option } from 'commander'
 import { choiceOption, parseDurationOrZero } from '../arguments.ts'
 import type { AddCommand } from '../context.ts'
-import { addClientOptions, type ClientOptions, tagScopeOption, withCache } from '../client-options.ts'
+import { addClientOptions, tagScopeOption, withCache } from '../client-options.ts'
+import { type DatabaseFlags, databaseOption, fetchKeyNames, hintAtDatabases } from '../database-option.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { formatValue, printOne, reportMiss } from '../output.ts'
@@ -10,7 +11,7 @@ import { escapeText } from '../escape-controls.ts'
 
 const levels = ['linearizable', 'lease', 'stale'] as const
 
-interface GetFlags extends ClientOptions {
+interface GetFlags extends DatabaseFlags {
   readonly consistency?: (typeof levels)[number]
   /** The maximum staleness, in ms. */
   readonly maxAge?: number
@@ -33,6 +34,7 @@ export const addGet: AddCommand = (program, context, finish) => {
         .argParser(parseDurationOrZero)
         .implies({ consistency: 'stale' }),
     )
+    .addOption(databaseOption())
     .addOption(tagScopeOption())
     .addHelpText(
       'after',
@@ -46,9 +48,11 @@ export const addGet: AddCommand = (program, context, finish) => {
       const { consistency, maxAge } = options
       finish(
         await withCache(context, options, async (cache, call) => {
-          const entry = await cache.getEntry(key, { ...call, consistency, maxAge })
+          const { storedKey } = await fetchKeyNames(cache, options, call)
+          const entry = await cache.getEntry(storedKey(key), { ...call, consistency, maxAge })
           if (entry === undefined) {
             reportMiss(context, options, key)
+            if (context.screen.errIsTerminal) await hintAtDatabases(context, cache, options, call)
             return exitCodes.notFound
           }
           const { value, version, expiresAt, age, tags } = entry

@@ -10,13 +10,22 @@ import {
 } from '../client-options.ts'
 import { shellCommand } from '../bin-path.ts'
 import type { AddCommand, CliContext, ScannedKey } from '../context.ts'
+import {
+  type DatabaseFlags,
+  databaseOption,
+  databaseWords,
+  fetchKeyNames,
+  hintAtDatabases,
+  type KeyNames,
+} from '../database-option.ts'
 import { exitCodes } from '../exit-code.ts'
 import { escapeLine } from '../escape-controls.ts'
 import { examples } from '../help.ts'
+import { humanDuration } from '../operator/sizes.ts'
 import { formatValue, jsonToYaml, keyName, nameLine, type OutputFormat, toJson } from '../output.ts'
 import { truncateLastColumn, formatTable } from '../table.ts'
 
-interface ScanFlags extends ClientOptions {
+interface ScanFlags extends DatabaseFlags {
   readonly limit?: number
 }
 
@@ -29,11 +38,13 @@ export const addScan: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('scan [prefix]'))
     .description('list the entries with a key prefix; --timeout applies to each page of up to 1,000')
     .option('--limit <n>', 'stop after this many entries', integerBetween(1, Number.MAX_SAFE_INTEGER))
+    .addOption(databaseOption())
     .addOption(tagScopeOption())
     .addHelpText(
       'after',
       examples(
-        ['quorate scan user:', 'list keys, versions and values'],
+        ['quorate scan user:', 'list keys, versions and values; a terminal also shows each time to live'],
+        ['quorate scan session: --db 0', 'list the keys of Redis clients, also in standalone mode'],
         ['quorate scan user: -o jsonl', 'stream one JSON object per entry'],
         ['quorate scan -o name --limit 10', 'list ten arbitrary keys'],
       ),
@@ -41,20 +52,46 @@ export const addScan: AddCommand = (program, context, finish) => {
     .action(async (prefix: string | undefined, options: ScanFlags) => {
       finish(
         await withCache(context, options, async (cache, call) => {
-          const { limit } = options
-          const found = cache.scan(new TextEncoder().encode(prefix ?? ''), { ...call, limit })
-          const count = await printEntries(context, options, found)
-          if (count === 0 && prefix?.includes('*')) context.err(hintForPattern(prefix))
+          const names = await fetchKeyNames(cache, options, call)
+          const stored = names.storedKey(prefix ?? '')
+          // The keys of other databases must not count against the limit.
+          const limit = options.db === 0 && stored === '' ? undefined : options.limit
+          const found = cache.scan(new TextEncoder().encode(stored), { ...call, limit })
+          const count = await printEntries(context, options, named(found, names, options.limit))
+          if (count > 0) return exitCodes.done
+          if (prefix?.includes('*')) context.err(hintForPattern(prefix, options))
+          await hintAtDatabases(context, cache, options, call)
           return exitCodes.done
         }),
       )
     })
 }
 
+/** Yields up to `limit` entries of the selected database, under their names. */
+async function* named(
+  found: AsyncIterable<ScannedKey>,
+  { nameOf }: KeyNames,
+  limit: number = Infinity,
+): AsyncGenerator<ScannedKey> {
+  let count = 0
+  for await (const entry of found) {
+    const key = nameOf(entry.key)
+    if (key === null) continue
+    yield { ...entry, key }
+    count += 1
+    if (count === limit) return
+  }
+}
+
 /** Suggests a prefix scan to a user who typed `*` as a wildcard. The scan treats `*` literally, because keys may contain it. */
-function hintForPattern(pattern: string): string {
+function hintForPattern(pattern: string, options: ScanFlags): string {
   const start = pattern.slice(0, pattern.indexOf('*'))
-  const command = shellCommand(['quorate', 'scan', ...(start === '' ? [] : [start])])
+  const command = shellCommand([
+    'quorate',
+    'scan',
+    ...(start === '' ? [] : [start]),
+    ...databaseWords(options),
+  ])
   return `hint: scan takes a literal prefix, not a pattern: ${escapeLine(command)}\n`
 }
 
@@ -97,16 +134,20 @@ async function printEntries(
 interface Row {
   readonly key: Uint8Array
   readonly version: number
+  /** The time to live in ms, or undefined if the entry never expires. */
+  readonly ttl: number | undefined
   /** The formatted value for table output, an empty string for `-o name`, or else the whole entry as JSON. */
   readonly text: string
 }
 
-function rowOf({ key, value, version, expiresAt, evict }: ScannedKey, output: OutputFormat): Row {
-  if (output === 'name') return { key, version, text: '' }
-  if (output === 'table') return { key, version, text: formatValue(value) }
+function rowOf({ key, value, version, expiresAt, ttl, evict }: ScannedKey, output: OutputFormat): Row {
+  if (output === 'name') return { key, version, ttl, text: '' }
+  if (output === 'table') return { key, version, ttl, text: formatValue(value) }
   const record = { key: isUtf8(key) ? Buffer.from(key).toString() : key, value, version, expiresAt, evict }
-  return { key, version, text: toJson(record) }
+  return { key, version, ttl, text: toJson(record) }
 }
+
+const ttlText = (ttl: number | undefined): string => (ttl === undefined ? 'none' : humanDuration(ttl))
 
 async function textOf(
   context: CliContext,
@@ -117,8 +158,15 @@ async function textOf(
   const strings = rows.map(({ text }) => text)
   switch (options.output) {
     case 'table': {
-      const cells = rows.map(({ key, version, text }) => [keyName(key), String(version), text])
-      const table = isFirst ? [['KEY', 'VERSION', 'VALUE'], ...cells] : cells
+      // Scripts take everything after the second column as the value, so a pipe gets no further column.
+      const onTerminal = (cell: string): string[] => (context.screen.outIsTerminal ? [cell] : [])
+      const cells = rows.map(({ key, version, ttl, text }) => [
+        keyName(key),
+        String(version),
+        ...onTerminal(ttlText(ttl)),
+        text,
+      ])
+      const table = isFirst ? [['KEY', 'VERSION', ...onTerminal('TTL'), 'VALUE'], ...cells] : cells
       return formatTable(truncateLastColumn(table, context.screen), useStdoutColor(context, options))
     }
     case 'name':

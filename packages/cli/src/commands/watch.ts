@@ -2,14 +2,21 @@
 import { isUtf8 } from 'node:buffer'
 import { QuorateError, type Watch, type WatchEvent } from '@quorate/client'
 import { integerBetween } from '../arguments.ts'
-import { addClientOptions, type ClientOptions, tagScopeOption, withCache } from '../client-options.ts'
+import { addClientOptions, tagScopeOption, withCache } from '../client-options.ts'
 import type { AddCommand, CliContext } from '../context.ts'
+import {
+  type DatabaseFlags,
+  databaseOption,
+  fetchKeyNames,
+  hintAtDatabases,
+  type KeyNames,
+} from '../database-option.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { formatValue, keyName, nameLine, toJson, toYaml } from '../output.ts'
 import { escapeLine } from '../escape-controls.ts'
 
-interface WatchFlags extends ClientOptions {
+interface WatchFlags extends DatabaseFlags {
   readonly key?: true
   readonly current?: true
   readonly cursor?: string
@@ -33,6 +40,7 @@ export const addWatch: AddCommand = (program, context, finish) => {
       'stop after this many entries and changes',
       integerBetween(1, Number.MAX_SAFE_INTEGER),
     )
+    .addOption(databaseOption())
     .addOption(tagScopeOption())
     .addHelpText(
       'after',
@@ -44,9 +52,11 @@ export const addWatch: AddCommand = (program, context, finish) => {
     )
     .action(async (prefix: string | undefined, options: WatchFlags) => {
       finish(
-        await withCache(context, options, async (cache, { timeout, signal }) => {
+        await withCache(context, options, async (cache, call) => {
+          const { timeout, signal } = call
           const { current, cursor, renewals } = options
-          const name = new TextEncoder().encode(prefix ?? '')
+          const names = await fetchKeyNames(cache, options, call)
+          const name = new TextEncoder().encode(names.storedKey(prefix ?? ''))
           const watch = cache.watch(options.key ? { key: name } : { prefix: name }, {
             current,
             cursor,
@@ -56,8 +66,11 @@ export const addWatch: AddCommand = (program, context, finish) => {
           await readyWithin(watch, timeout)
           if (!options.key && prefix?.includes('*'))
             context.err('hint: watch takes a literal prefix, not a pattern\n')
+          // A watch has no empty result to wait for. Without a prefix, it shows the keys of all databases.
+          if (context.screen.errIsTerminal && name.length > 0)
+            await hintAtDatabases(context, cache, options, call)
           if (context.screen.errIsTerminal) context.err('watching; press Ctrl-C to stop\n')
-          await printEvents(context, options, watch)
+          await printEvents(context, options, named(watch, names))
           return exitCodes.done
         }),
       )
@@ -75,6 +88,18 @@ function readyWithin({ ready }: Pick<Watch, 'ready'>, timeoutMs: number): Promis
     )
     void ready.then(resolve, reject).finally(() => clearTimeout(timer))
   })
+}
+
+/** Yields the events of the selected database, with the names of their keys. */
+async function* named(
+  events: AsyncIterable<RawWatchEvent>,
+  { nameOf }: KeyNames,
+): AsyncGenerator<RawWatchEvent> {
+  for await (const event of events)
+    if ('key' in event) {
+      const key = nameOf(event.key)
+      if (key !== null) yield { ...event, key }
+    } else yield event
 }
 
 async function printEvents(

@@ -66,8 +66,8 @@ test('scan truncates long values only on a terminal', async () => {
   const screen = openTerminal({ outIsTerminal: true, columns: 40 })
   screen.cache.entries.set('long', { value: 'é'.repeat(500), version: 1 })
   const lines = (await screen.type('scan', '--color', 'never')).out.trimEnd().split('\n')
-  expect(lines.map((line) => line.length)).toEqual([20, 40])
-  expect(lines[1]).toMatch(/^long +1 +é+…$/)
+  expect(lines.map((line) => line.length)).toEqual([26, 40])
+  expect(lines[1]).toMatch(/^long +1 +none +é+…$/)
 })
 
 test('scan shows a binary key in hexadecimal, or in base64 in JSON', async () => {
@@ -107,4 +107,16 @@ test('an object that looks like the JSON of a Buffer is printed as that object, 
   expect((await terminal.type('get', 'odd')).out).toBe(`${printed}\n`)
   for (const output of ['table', 'json', 'jsonl']) expect(await out('odd', '-o', output)).toContain(printed)
   expect(await out('odd', '-o', 'yaml')).toContain('- 300')
+})
+
+test('scan shows the time to live on a terminal, and keeps three columns in a pipe', async () => {
+  const screen = openTerminal({ outIsTerminal: true })
+  for (const { cache } of [terminal, screen]) {
+    cache.entries.set('t:1', { value: 'a', version: 1, ttl: 600_000 })
+    cache.entries.set('t:2', { value: 'b', version: 2 })
+  }
+  expect((await screen.type('scan', '--color', 'never')).out).toBe(
+    'KEY  VERSION  TTL     VALUE\nt:1  1        10 min  a\nt:2  2        none    b\n',
+  )
+  expect(await out('t:')).toBe('KEY  VERSION  VALUE\nt:1  1        a\nt:2  2        b\n')
 })

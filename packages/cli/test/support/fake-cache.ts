@@ -98,8 +98,14 @@ export class FakeCache implements Cache {
   ): AsyncGenerator<ScannedKey> {
     this.failIfConfigured()
     const found = [...this.entries].filter(([key]) => key.startsWith(Buffer.from(prefix).toString()))
-    for (const [key, { value, version, expiresAt }] of found.slice(0, limit))
-      yield { key: Buffer.from(key, key.startsWith('\u00ff') ? 'latin1' : 'utf8'), value, version, expiresAt }
+    for (const [key, { value, version, expiresAt, ttl }] of found.slice(0, limit))
+      yield {
+        key: Buffer.from(key, key.startsWith('\u00ff') ? 'latin1' : 'utf8'),
+        value,
+        version,
+        expiresAt,
+        ttl,
+      }
   }
   async *scanKeys({ prefix }: KeyRange): AsyncGenerator<KeyPage> {
     this.failIfConfigured()

@@ -1,0 +1,78 @@
+import type { Watch } from '@quorate/client'
+import { defaultRedisSettings } from '@quorate/protocol'
+import { expect, test, vi } from 'vitest'
+import { answered, nodeStatus, openTerminal, type Terminal } from '../support/fake-cache.ts'
+
+/** The stored key of `s:1`, by database. */
+const stored = { 1: '\0db1\0s:1', 16: '\0db16\0{16}s:1', 17: '\0db17\0{17}s:1', 0: 's:1' }
+const keys = [stored[1], stored[16], stored[17], stored[0]]
+
+function open(standalone: boolean, ...screen: Parameters<typeof openTerminal>): Terminal {
+  const terminal = openTerminal(...screen)
+  const redis = { ...defaultRedisSettings, standalone }
+  terminal.cache.reports = [answered({ ...nodeStatus('n1', []), redis })]
+  for (const key of keys) terminal.cache.entries.set(key, { value: keys.indexOf(key), version: 1 })
+  const events = async function* (): AsyncGenerator {
+    for (const [value, key] of keys.entries()) yield { type: 'set', key: Buffer.from(key), value, version: 1 }
+  }
+  const watch = Object.assign(events(), { ready: Promise.resolve() }) as unknown as Watch<unknown, Uint8Array>
+  vi.spyOn(terminal.cache, 'watch').mockReturnValue(watch)
+  return terminal
+}
+
+test.each([
+  [false, '0', stored[0]],
+  [false, '1', stored[1]],
+  [false, '16', stored[16]],
+  [true, '0', stored[16]],
+  [true, '1', stored[17]],
+  [true, '17', stored[17]],
+])(
+  'with standalone mode %s, --db %s reaches only the keys that a Redis client sees',
+  async (standalone, db, key) => {
+    const terminal = open(standalone)
+    const out = async (...args: string[]): Promise<string> => (await terminal.type(...args, '--db', db)).out
+    const value = keys.indexOf(key)
+    expect(await out('get', 's:1')).toBe(`${value}\n`)
+    expect(JSON.parse(await out('scan', '--limit', '1', '-o', 'json'))).toEqual([
+      { key: 's:1', value, version: 1 },
+    ])
+    expect(await out('watch')).toBe(`set s:1 1 ${value}\n`)
+    expect(terminal.cache.watch).toHaveBeenCalledWith(
+      { prefix: new TextEncoder().encode(key.replace('s:1', '')) },
+      expect.anything(),
+    )
+    for (const args of [['s:1'], ['s:1', 's:2'], ['--prefix', 's:'], ['--prefix', '', '--yes']]) {
+      terminal.cache.entries.set(key, { value, version: 1 })
+      expect(await out('del', ...args, '-o', 'name')).toBe('s:1\n')
+      expect([...terminal.cache.entries.keys()]).toEqual(keys.filter((other) => other !== key))
+    }
+  },
+)
+
+test('del --db deletes nothing if no node reports the mode, or if the database does not exist', async () => {
+  const terminal = open(true)
+  terminal.cache.reports = []
+  expect((await terminal.type('del', 's:1', '--db', '0')).err).toContain('whether standalone mode is on')
+  expect((await terminal.type('del', 's:1', '--db', '32')).code).toBe(2)
+  expect([...terminal.cache.entries.keys()]).toEqual(keys)
+})
+
+test.each(['get x', 'scan x', 'del x', 'del --prefix x --yes', 'watch x'])(
+  '%s hints at --db only in standalone mode',
+  async (line) => {
+    const err = async (standalone: boolean, ...flags: string[]): Promise<string> =>
+      (await open(standalone, { errIsTerminal: true }).type(...line.split(' '), ...flags)).err
+    expect(await err(true)).toContain('need --db')
+    expect(await err(false)).not.toContain('hint')
+    expect(await err(true, '--db', '0')).not.toContain('hint')
+    expect(await err(true, '-o', 'json')).not.toContain('hint')
+  },
+)
+
+test("a script's miss does not wait for the status of the nodes", async () => {
+  const terminal = open(true)
+  const status = vi.spyOn(terminal.cache, 'status')
+  expect(await terminal.type('get', 'x')).toEqual({ code: 3, out: '', err: '' })
+  expect(status).not.toHaveBeenCalled()
+})

@@ -13,6 +13,8 @@ import { examples } from '../help.ts'
 import { movingSlots, movingSlotsTable } from '../moving-slots.ts'
 import { printList } from '../output.ts'
 
+const KEYS_NOTE = 'KEYS includes internal keys: locks, fill leases, tag state and pages of collections\n'
+
 export const addStatus: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('status'))
     .description('show nodes, shards, totals and moving slots; exits 5 if a shard has no serving leader')
@@ -36,7 +38,8 @@ export const addStatus: AddCommand = (program, context, finish) => {
             table: () => {
               const color = useStdoutColor(context, options)
               const tables = `${nodeTable(nodes, color)}\n${shardTable(shards, color, context.screen)}`
-              return `${tables}\n${totalsTable(cacheTotals(nodes, map), color)}${movingSlotsTable(moving, color)}`
+              const note = context.screen.outIsTerminal ? KEYS_NOTE : ''
+              return `${tables}\n${totalsTable(cacheTotals(nodes, map), color)}${note}${movingSlotsTable(moving, color)}`
             },
           })
           return unservedGroups(nodes, map).length === 0 ? exitCodes.done : exitCodes.unhealthy

@@ -33,7 +33,9 @@ export function shardTable(shards: readonly ShardSummary[], color: boolean, scre
   const rows = shards.map((shard): Cell[] => [
     shardName(shard.group),
     shard.leader === null ? { text: 'NONE', style: 'red' } : shard.leader,
-    ...[shard.term, shard.commitIndex, shard.lagMax, shard.keys, shard.bytes].map(String),
+    ...[shard.term, shard.commitIndex, shard.lagMax, shard.keys].map(String),
+    // A unit is a further word, which would shift the columns for a script.
+    screen.outIsTerminal ? humanBytes(shard.bytes) : String(shard.bytes),
     ...[shard.hits, shard.misses, shard.evictions, shard.expiries, shard.replicas].map(String),
     { text: shard.failing.join('; '), style: 'red' },
   ])

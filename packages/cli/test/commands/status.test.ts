@@ -140,3 +140,13 @@ test('replica lag is measured from the highest known commit index', () => {
   ])
   expect(summary).toMatchObject({ commitIndex: 20, lagMax: 10 })
 })
+
+test('status gives sizes a unit and explains KEYS on a terminal, and keeps plain numbers in a pipe', async () => {
+  const screen = openTerminal({ outIsTerminal: true, columns: 200 })
+  const shards = [shardStatus(0, 'leader'), shardStatus(1, 'leader', { bytes: 12_582_912 })]
+  for (const { cache } of [terminal, screen]) cache.reports = [answered(nodeStatus('n1', shards))]
+  const { out } = await screen.type('status', '--color', 'never')
+  expect(out).toMatch(/^1 +n1 .* 12 MiB /m)
+  expect(out).toContain('KEYS includes internal keys')
+  expect((await terminal.type('status')).out).toMatch(/^1 +n1 .* 12582912 /m)
+})

@@ -78,6 +78,6 @@ export function lastLogLine({ logFile }: PlannedNode): string {
 export const hasHaltedAsRemoved = ({ node, ended }: NodeProcess): boolean =>
   ended === `exit code ${exitCodes.needsCare}` &&
   readFileSync(node.logFile, 'utf8')
-    .match(/^error: .*/gm)
+    .match(/^(?:error:|the node has stopped,) .*/gm)
     ?.at(-1)
     ?.includes('(REMOVED)') === true

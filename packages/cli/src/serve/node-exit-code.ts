@@ -24,6 +24,12 @@ export function exitCodeForHalt(error: unknown): ExitCode {
   return exitCodes.needsCare
 }
 
+export const isRemoval = (error: unknown): boolean => codeOf(error) === 'REMOVED'
+
+/** The last line of a removed node. It is no error, because an operator has asked for the removal. */
+export const REMOVAL_NOTICE =
+  'the node has stopped, because it was removed from the cluster (REMOVED); to rejoin, start it with an empty data directory'
+
 function codeOf(error: unknown): string {
   return isError(error) && 'code' in error ? String(error.code) : ''
 }

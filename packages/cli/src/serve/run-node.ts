@@ -4,7 +4,7 @@ import type { NodeEvent, QuorateNode } from '@quorate/node'
 import { QuorateError } from '@quorate/protocol'
 import { type ExitCode, exitCodeOf, exitCodes } from '../exit-code.ts'
 import { escapeLine } from '../escape-controls.ts'
-import { exitCodeForFailedStart, exitCodeForHalt } from './node-exit-code.ts'
+import { exitCodeForFailedStart, exitCodeForHalt, isRemoval, REMOVAL_NOTICE } from './node-exit-code.ts'
 
 /** The process facilities that a node depends on. Tests supply their own implementation. */
 export interface Process {
@@ -118,7 +118,9 @@ async function runUntilStopped(
     node.halted.then((error) => ({ error })),
   ])
   if ('error' in end) {
-    process.err(`error: the node has halted: ${describe(end.error)}\n`)
+    process.err(
+      isRemoval(end.error) ? `${REMOVAL_NOTICE}\n` : `error: the node has halted: ${describe(end.error)}\n`,
+    )
     return exitCodeForHalt(end.error)
   }
   process.log({ code: 'stopping', reason: end.reason })

@@ -205,3 +205,9 @@ test('a later SIGTERM speeds up a stop that is waiting for other nodes', () => {
   signal('SIGTERM')
   expect(calls).toEqual(['stop', 'hurry'])
 })
+
+test('a removed node says so without an error, and exits 7 so that nothing restarts it', async () => {
+  const played = play({ halted: Promise.resolve(Object.assign(new Error('no'), { code: 'REMOVED' })) })
+  expect(await played.code).toBe(7)
+  expect(played.lines).toEqual([expect.stringMatching(/^the node has stopped, because it was removed/)])
+})

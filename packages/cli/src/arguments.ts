@@ -35,6 +35,10 @@ export function parseAdvertiseAddress(text: string): string {
  * For later checks, the first endpoint keeps a `quorates://` scheme, and an `@` if the URL had a token. The token itself is dropped.
  */
 export function parseEndpoints(text: string): string[] {
+  if (/^\s*(?:redis|valkey)s?:\/\//i.test(text))
+    throw new InvalidArgumentError(
+      `A Redis URL names the Redis port, which is for Redis clients. Use the node's --listen address, as in HOST:${defaultPort}.`,
+    )
   const [, secure = '', rest = ''] = /^(?:quorate(s?):\/\/)?(.*?)\/?$/is.exec(text.trim()) ?? []
   const at = rest.lastIndexOf('@')
   const parts = rest.slice(at + 1).split(',')

@@ -154,6 +154,10 @@ export async function createProgram(
     program.commandsGroup(heading)
     for (const add of commands) add(program, context, finish)
   }
+  program
+    .command('version', { hidden: true })
+    .description('print the version, as --version does')
+    .action(() => context.out(`${buildVersion}\n`))
   program.commandsGroup(setUp).helpCommand(true)
   await addCompletion(program, args)
   addUsageHints(program)

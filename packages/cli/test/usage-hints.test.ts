@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { type Command, CommanderError } from 'commander'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { foreignFlags } from '../src/foreign-usage.ts'
 import { type CliContext, createProgram } from '../src/run.ts'
 import { openTerminal } from './support/fake-cache.ts'
@@ -145,4 +145,30 @@ test('-h with a host prints the help and names --endpoints, and -h alone prints 
 test('a proposal drops no key, even one with the name "list"', async () => {
   const { err } = await openTerminal().type('SET', 'list', 'a', 'b')
   expect(err).toContain('did you mean "set"? See quorate set --help')
+})
+
+test('version prints what --version prints', async () => {
+  const shell = openTerminal()
+  expect(await shell.type('version')).toEqual(await shell.type('--version'))
+})
+
+test.each(['redis://h:6379', 'rediss://user:hunter2@h:6380/0'])(
+  '%s as an endpoint is explained',
+  async (url) => {
+    const { code, err } = await openTerminal().type('status', '--endpoints', url)
+    expect(code).toBe(2)
+    expect(err).toContain('A Redis URL names the Redis port')
+    expect(err).not.toContain('hunter2')
+  },
+)
+
+test('invalidate takes a tag with * literally, and says so', async () => {
+  const shell = openTerminal()
+  const invalidate = vi.fn<(tags: string[], options: unknown) => Promise<void>>(async () => undefined)
+  Object.assign(shell.cache, { invalidate })
+  const { code, err } = await shell.type('invalidate', 'user:*')
+  expect(code).toBe(0)
+  expect(err).toContain('tags have no patterns')
+  expect(invalidate).toHaveBeenCalledWith(['user:*'], expect.anything())
+  expect((await shell.type('invalidate', 'user:1')).err).toBe('')
 })

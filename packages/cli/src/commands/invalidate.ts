@@ -51,6 +51,10 @@ function invalidate(
     await (all ? cache.invalidateAll(call) : cache.invalidate(tags, { ...call, stale }))
     const table = `invalidated ${all ? 'all tags' : pluralize(tags.length, 'tag')}\n`
     await printOne(context, options, { record: { tags, all, stale }, table, name: null })
+    if (tags.some((tag) => tag.includes('*')))
+      context.err(
+        'hint: tags have no patterns, so * matched only itself; to delete keys by prefix: quorate del --prefix PREFIX\n',
+      )
     return exitCodes.done
   })
 }

@@ -59,11 +59,19 @@ export const addDoctor: AddCommand = (program, context, finish) => {
     })
 }
 
+/** Gives each case of a repair its own line. Among several cases, the commands to run get a line too, so that they are easy to copy. */
+function formatRepair(repair: string): string {
+  const cases = escapeLine(repair).split(/; (?=if )/)
+  return cases
+    .map((one) => `    ${cases.length === 1 ? one : one.replace('run: ', 'run:\n        ')}\n`)
+    .join('')
+}
+
 function report(findings: readonly Diagnosis[], wrong: number, summary: string, color: boolean): string {
   const advice = findings.length - wrong
   const paragraphs = findings.map(({ level, what, means, do: hint }) => {
     const head = level === 'wrong' ? colorize('wrong:', 'red', color) : colorize('advice:', 'yellow', color)
-    return `${head} ${escapeLine(what)}\n    ${escapeLine(means)}\n    ${escapeLine(hint)}\n\n`
+    return `${head} ${escapeLine(what)}\n    ${escapeLine(means)}\n${formatRepair(hint)}\n`
   })
   const count = `${Object.keys(checks).length} checks`
   // A full thread is only advice, but calls may be timing out behind it.

@@ -233,6 +233,9 @@ catalogs:
     fast-check:
       specifier: 4.10.2
       version: 4.10.2
+    get-east-asian-width:
+      specifier: 1.7.0
+      version: 1.7.0
     happy-dom:
       specifier: 21.0.4
       version: 21.0.4
@@ -370,6 +373,9 @@ importers:
       csv-parse:
         specifier: 7.0.3
         version: 7.0.3
+      get-east-asian-width:
+        specifier: 1.7.0
+        version: 1.7.0
       htm:
         specifier: 3.1.1
         version: 3.1.1
@@ -496,6 +502,9 @@ importers:
       csv-parse:
         specifier: 'catalog:'
         version: 7.0.3
+      get-east-asian-width:
+        specifier: 'catalog:'
+        version: 1.7.0
       pino:
         specifier: 'catalog:'
         version: 10.4.0
@@ -2779,6 +2788,10 @@ packages:
   gauge@4.0.4:
     resolution: {integrity: sha512-f9m+BEN5jkg6a0fZjleidjN51VE1X+mPFQ2DJ0uv1V39oCLCbsGe6yjbBnp7eK7z/+GAon99a3nHuqbuuthyPg==}
     engines: {node: ^12.13.0 || ^14.15.0 || >=16.0.0}
+
+  get-east-asian-width@1.7.0:
+    resolution: {integrity: sha512-XjH1AECxf0giL2V1aU8vKyRR2ppRUb5c0EvT7zuJTokQ74bNo52zOtghqdWIqrhUD79fo3x0WfKZdOqxF6LG1Q==}
+    engines: {node: '>=18'}
 
   get-tsconfig@4.14.3:
     resolution: {integrity: sha512-++QEw4DIY7WGoukz+/+A/8dGYPT9l9yIadnmSgZ8Rjr3YVSVDipQSO9CdnJo9ePqFqUUqh+wk9uIaoiAwsiPkA==}
@@ -5188,6 +5201,8 @@ snapshots:
       strip-ansi: 6.0.1
       wide-align: 1.1.5
     optional: true
+
+  get-east-asian-width@1.7.0: {}
 
   get-tsconfig@4.14.3:
     dependencies:

@@ -59,6 +59,7 @@ catalog:
   esbuild: 0.28.2
   express-session: 1.19.0
   fast-check: 4.10.2
+  get-east-asian-width: 1.7.0
   happy-dom: 21.0.4
   htm: 3.1.1
   ioredis: 6.2.0

@@ -1,6 +1,7 @@
 // Formats human-readable tables with padded columns that fit the terminal width.
 import { colorize, type Style } from './color.ts'
 import type { Screen } from './context.ts'
+import { displayWidth, truncateToWidth } from './display-width.ts'
 import { escapeLine } from './escape-controls.ts'
 
 /** A cell with a style, which is applied only if colours are enabled. */
@@ -26,7 +27,8 @@ export function formatTable(rows: readonly Row[], color: boolean = false): strin
       const last = row.findLastIndex((cell) => textOf(cell) !== '')
       const cells = row.slice(0, last + 1).map((cell, column) => {
         const text = textOf(cell)
-        const padded = column === last ? text : text.padEnd(widths[column] ?? 0)
+        const padded =
+          column === last ? text : text + ' '.repeat(Math.max(0, (widths[column] ?? 0) - cellWidth(text)))
         return colorize(padded, line === 0 ? 'bold' : typeof cell === 'string' ? null : cell.style, color)
       })
       return `${cells.join(gap)}\n`
@@ -59,11 +61,9 @@ export function truncateLastColumn(rows: readonly Row[], screen: Screen): readon
   )
   const availableWidth = Math.max(10, screen.columns - widthOf(before) - gap.length)
   return rows.map((row) => {
-    // Slice before splitting into code points, because a value may have a million of them. Each takes at most two code units.
-    const text = Array.from(textOf(row.at(-1) ?? '').slice(0, 2 * availableWidth + 2))
-    return text.length <= availableWidth
-      ? row
-      : [...row.slice(0, -1), `${text.slice(0, availableWidth - 1).join('')}…`]
+    const text = textOf(row.at(-1) ?? '')
+    const shown = truncateToWidth(text, availableWidth)
+    return shown === text ? row : [...row.slice(0, -1), shown]
   })
 }
 
@@ -72,11 +72,15 @@ function widthsOf(rows: readonly Row[], widthMax: number = Infinity): number[] {
   const widths: number[] = []
   for (const row of rows)
     for (const [column, cell] of row.entries()) {
-      const { length } = textOf(cell)
-      widths[column] = Math.max(widths[column] ?? 0, length > widthMax ? 0 : length)
+      const width = cellWidth(textOf(cell))
+      widths[column] = Math.max(widths[column] ?? 0, width > widthMax ? 0 : width)
     }
   return widths
 }
+
+/** A value may have a million characters. Text that is too long to be padded is not worth measuring exactly. */
+const cellWidth = (text: string): number =>
+  text.length > PADDED_WIDTH_MAX ? text.length : displayWidth(text)
 
 const widthOf = (widths: readonly number[]): number =>
   widths.reduce((sum, width) => sum + width, gap.length * (widths.length - 1))

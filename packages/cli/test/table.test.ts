@@ -1,0 +1,26 @@
+import { expect, test } from 'vitest'
+import { displayWidth, truncateToWidth } from '../src/display-width.ts'
+import { formatTable } from '../src/table.ts'
+
+test.each([
+  ['abc', 3],
+  ['用户:1', 6],
+  ['한글', 4],
+  ['e\u0301', 1],
+  ['a\u200Bb', 2],
+  ['👩‍👩‍👧', 2],
+  ['🇯🇵', 2],
+  ['❤️', 2],
+])('%s takes %i columns', (text, width) => {
+  expect(displayWidth(text)).toBe(width)
+})
+
+test('a table aligns wide and combining characters', () => {
+  const rows = ['KEY', '用户:1', 'e\u0301', '🙂'].map((key) => [key, 'x'])
+  expect(formatTable(rows)).toBe('KEY     x\n用户:1  x\ne\u0301       x\n🙂      x\n')
+})
+
+test('truncated text fits its columns, and ends between two characters', () => {
+  expect([6, 5, 4].map((width) => truncateToWidth('日本語', width))).toEqual(['日本語', '日本…', '日…'])
+  expect(truncateToWidth('👩‍👩‍👧👩‍👩‍👧', 3)).toBe('👩‍👩‍👧…')
+})

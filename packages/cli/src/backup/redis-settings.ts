@@ -1,7 +1,7 @@
 // A backup records the settings of the Redis port, and a restore warns if its cluster has others. It does not change them, because they
 // also apply to the keys and clients that the cluster already has.
 import { isDeepStrictEqual } from 'node:util'
-import { defaultRedisSettings, parseRedisSettings, type RedisSettings } from '@quorate/protocol'
+import { defaultRedisSettings, META_GROUP, parseRedisSettings, type RedisSettings } from '@quorate/protocol'
 import { shellCommand } from '../bin-path.ts'
 import { listNodes } from '../cluster-status.ts'
 import type { Cache, CallOptions } from '../context.ts'
@@ -15,9 +15,17 @@ export async function fetchRedisSettings(
   cache: Pick<Cache, 'status'>,
   call: CallOptions,
 ): Promise<RedisSettings | null> {
-  for (const timeout of [Math.min(FIRST_TIMEOUT_MS, call.timeout), call.timeout])
-    for (const node of listNodes(await cache.status({ ...call, timeout })))
-      if (node.state === 'serving') return node.redis ?? defaultRedisSettings
+  for (const timeout of [Math.min(FIRST_TIMEOUT_MS, call.timeout), call.timeout]) {
+    const nodes = listNodes(await cache.status({ ...call, timeout })).flatMap((node) =>
+      node.state === 'serving' ? [node] : [],
+    )
+    // A node that is cut off keeps its old settings, so the report of the meta group's leader wins.
+    const node =
+      nodes.find(({ shards }) =>
+        shards.some(({ group, servesReads }) => group === META_GROUP && servesReads),
+      ) ?? nodes[0]
+    if (node !== undefined) return node.redis ?? defaultRedisSettings
+  }
   return null
 }
 

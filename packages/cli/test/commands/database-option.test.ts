@@ -1,7 +1,7 @@
 import type { Watch } from '@quorate/client'
 import { defaultRedisSettings } from '@quorate/protocol'
 import { expect, test, vi } from 'vitest'
-import { answered, nodeStatus, openTerminal, type Terminal } from '../support/fake-cache.ts'
+import { answered, nodeStatus, openTerminal, shardStatus, type Terminal } from '../support/fake-cache.ts'
 
 /** The stored key of `s:1`, by database. */
 const stored = { 1: '\0db1\0s:1', 16: '\0db16\0{16}s:1', 17: '\0db17\0{17}s:1', 0: 's:1' }
@@ -49,6 +49,12 @@ test.each([
     }
   },
 )
+
+test('--db takes the mode from the leader of the meta group, because another node may be cut off', async () => {
+  const terminal = open(true)
+  terminal.cache.reports.push(answered(nodeStatus('n2', [shardStatus(0, 'leader')])))
+  expect((await terminal.type('get', 's:1', '--db', '1')).out).toBe(`${keys.indexOf(stored[1])}\n`)
+})
 
 test('del --db deletes nothing if no node reports the mode, or if the database does not exist', async () => {
   const terminal = open(true)

@@ -104,7 +104,7 @@ export class FakeCache implements Cache {
         value,
         version,
         expiresAt,
-        ttl,
+        ...(ttl !== undefined && { ttl }),
       }
   }
   async *scanKeys({ prefix }: KeyRange): AsyncGenerator<KeyPage> {

@@ -92,10 +92,10 @@ const sizesAndCounts = (): Row[] => [
     `${count('cli/serve/redis-port', 'CONNECTIONS_MAX')}; all ports together 70 % of the limit of open files`,
     'the node closes the oldest silent connection, or else the new one',
   ],
-  ['connections of the operator port', `${count('cli/serve/http-port', 'connectionsMax')}`, 'the same'],
+  ['connections of the operator port', count('cli/serve/http-port', 'connectionsMax'), 'the same'],
   [
     'frame of the client protocol',
-    `${size('protocol/limits', 'frameBytes')}`,
+    size('protocol/limits', 'frameBytes'),
     "the node closes the connection; Quorate's client never sends more",
   ],
   [
@@ -110,12 +110,12 @@ const sizesAndCounts = (): Row[] => [
   ],
   [
     'sessions of one shard (clients that wrote within ten minutes)',
-    `${count('protocol/limits', 'sessionsPerShard')}`,
+    count('protocol/limits', 'sessionsPerShard'),
     '`SESSIONS_FULL`',
   ],
   ['**[Locks](docs/guide/locks.md)**', '', ''],
-  ['name of a lock', `${size('protocol/limits', 'shortKeyBytes')}`, '`KEY_INVALID`'],
-  ['locks held in one shard', `${count('node/shard/locks/lock-table', 'SHARD_LOCKS_MAX')}`, '`OVERLOADED`'],
+  ['name of a lock', size('protocol/limits', 'shortKeyBytes'), '`KEY_INVALID`'],
+  ['locks held in one shard', count('node/shard/locks/lock-table', 'SHARD_LOCKS_MAX'), '`OVERLOADED`'],
   [
     'locks and `evict: false` entries',
     "a tenth of `maxBytes`, and a reserve of 35 locks per MiB of a shard's limit",
@@ -145,28 +145,28 @@ const sizesAndCounts = (): Row[] => [
   ['values that one `transact` touches', '4 MiB', '`gap`'],
   [
     'streams of a node: a prefix takes one for each shard, a key or a prefix with a `{hash tag}` only one',
-    `${count('protocol/limits', 'watchStreams')}`,
+    count('protocol/limits', 'watchStreams'),
     'a new watch fails with `OVERLOADED`',
   ],
   ['**[Pub/sub](docs/guide/pubsub.md)**', '', ''],
   ['message', '3 MiB', 'refused'],
-  ['messages of one transaction or script', `${size('commands/draft', 'PUBLISHED_BYTES_MAX')}`, '`ERR`'],
+  ['messages of one transaction or script', size('commands/draft', 'PUBLISHED_BYTES_MAX'), '`ERR`'],
   [
     'channel or pattern',
     '2 KiB',
     'refused; a key that makes a longer channel has `__keyevent` notifications only',
   ],
-  ['channels of one connection', `${count('node/pubsub/broker-client', 'NAMES_MAX')}`, '`OVERLOADED`'],
+  ['channels of one connection', count('node/pubsub/broker-client', 'NAMES_MAX'), '`OVERLOADED`'],
   ['subscriptions of one node to channels', '200,000, with 32 MiB of names', '`OVERLOADED`'],
   ['subscriptions of one node to patterns', '10,000, with 256 KiB of names', '`OVERLOADED`'],
   [
     'messages that wait in a node',
-    `${size('node/pubsub/broker', 'WAITING_BYTES_MAX')}`,
+    size('node/pubsub/broker', 'WAITING_BYTES_MAX'),
     '`PUBLISH` fails with `OVERLOADED`; notifications are dropped from 32 MiB on',
   ],
   [
     'messages that a subscriber has not read',
-    `${size('redis/pubsub/pushes', 'UNREAD_BYTES_MAX')}`,
+    size('redis/pubsub/pushes', 'UNREAD_BYTES_MAX'),
     'the node closes the connection, and logs `redis_subscriber_slow`',
   ],
   [
@@ -187,7 +187,7 @@ const sizesAndCounts = (): Row[] => [
   ],
   [
     'inline command, as typed into `telnet`',
-    `${size('redis/protocol/command-reader', 'LINE_BYTES_MAX')}`,
+    size('redis/protocol/command-reader', 'LINE_BYTES_MAX'),
     'a protocol error, and the connection ends',
   ],
   [
@@ -200,7 +200,7 @@ const sizesAndCounts = (): Row[] => [
     `${count('commands/arithmetic', 'DIGITS_MAX')} digits before the point, and ${count('commands/arithmetic', 'PLACES')} after it`,
     '`ERR`; further places are rounded',
   ],
-  ['databases', `${count('commands/databases', 'DATABASES')}`, '`ERR`'],
+  ['databases', count('commands/databases', 'DATABASES'), '`ERR`'],
   [
     'size of a [single-slot database](docs/operations/settings.md#redis-databases)',
     'half of `maxBytes`',
@@ -225,7 +225,7 @@ const sizesAndCounts = (): Row[] => [
   ],
   [
     "values that one connection's large reads hold [at the port](docs/internals/redis-port.md#runs-at-the-port)",
-    `${size('redis/state/transaction-memory', 'HELD_BYTES_MAX')}`,
+    size('redis/state/transaction-memory', 'HELD_BYTES_MAX'),
     '`ERR` for the command that needs more',
   ],
   [
@@ -259,8 +259,8 @@ const sizesAndCounts = (): Row[] => [
     'an older cursor starts the scan over, which repeats keys',
   ],
   ['`CLIENT LIST`', '3 MiB from each other node, about 10,000 clients', 'further clients are left out'],
-  ['sources of `BITOP`', `${size('commands/strings/bit-counts', 'SOURCE_BYTES_MAX')}`, '`ERR`'],
-  ['operations of one `BITFIELD`', `${count('commands/strings/bit-fields', 'OPERATIONS_MAX')}`, '`ERR`'],
+  ['sources of `BITOP`', size('commands/strings/bit-counts', 'SOURCE_BYTES_MAX'), '`ERR`'],
+  ['operations of one `BITFIELD`', count('commands/strings/bit-fields', 'OPERATIONS_MAX'), '`ERR`'],
   [
     'names in `INFO` or `COMMAND INFO`',
     `${count('redis/commands/info', 'NAMES_MAX')} for \`INFO\`, and ${count('redis/introspection/command', 'NAMES_MAX')} for \`COMMAND INFO\``,
@@ -283,7 +283,7 @@ const sizesAndCounts = (): Row[] => [
     `${size('lua/limits', 'memoryBytes')}, beyond 12 MiB for each; less if the node's container is nearly full`,
     '`ERR`, and nothing is done',
   ],
-  ['arguments of one `redis.call`', `${size('lua/limits', 'commandBytes')}`, '`ERR`, and nothing is done'],
+  ['arguments of one `redis.call`', size('lua/limits', 'commandBytes'), '`ERR`, and nothing is done'],
   [
     'values that a script returns',
     `about 3 million, in tables ${count('lua/limits', 'replyDepth')} levels deep`,
@@ -317,7 +317,7 @@ const sizesAndCounts = (): Row[] => [
   ],
   [
     'keys that a file has more than once',
-    `${size('cli/files/last-lines', 'REPEATED_BYTES_MAX')}`,
+    size('cli/files/last-lines', 'REPEATED_BYTES_MAX'),
     'the file is refused; import it in parts',
   ],
   [
@@ -332,7 +332,7 @@ const sizesAndCounts = (): Row[] => [
   ],
   [
     'shards that one node copies for backups at a time',
-    `${count('node/replication/checkpoint/shard-copies', 'COPIES_MAX')}`,
+    count('node/replication/checkpoint/shard-copies', 'COPIES_MAX'),
     'the node refuses a further copy as `OVERLOADED`',
   ],
 ]

@@ -5,8 +5,8 @@ import { type Row, table } from './markdown.ts'
 import { root } from './sources.ts'
 
 export const limitTables = (): Record<string, string> => ({
-  'sizes and counts': table(['what', 'at most', 'beyond it'], sizesAndCounts()),
-  'limits of Redis commands': table(['name', 'limit', 'what to do'], redisLimits()),
+  'sizes and counts': table(['what', 'at most', 'beyond it'], sizesAndCounts),
+  'limits of Redis commands': table(['name', 'limit', 'what to do'], redisLimits),
 })
 
 /** Reads a constant from the text of its file, because most limits are not exported. `source` is the package and the path below `src`. */
@@ -28,7 +28,7 @@ function size(source: string, name: string): string {
   return bytes % 2 ** 10 === 0 ? `${bytes / 2 ** 10} KiB` : `${count(source, name)} bytes`
 }
 
-const sizesAndCounts = (): Row[] => [
+const sizesAndCounts: readonly Row[] = [
   ['**Entries and operations**', '', ''],
   [
     'key',
@@ -337,7 +337,7 @@ const sizesAndCounts = (): Row[] => [
   ],
 ]
 
-const redisLimits = (): Row[] => [
+const redisLimits: readonly Row[] = [
   [
     '`value_bytes`',
     `a string or other argument: ${size('protocol/limits', 'largeValueBytes')}, so the last bit is 134,217,727; 1 MiB less 5 bytes in commands without data, such as \`ECHO\``,

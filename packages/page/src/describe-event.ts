@@ -24,6 +24,9 @@ const sentences: Readonly<Record<string, (fields: LoggedEvent) => string>> = {
   cluster_joined: () => 'has joined the cluster',
   peer_lost: ({ name }) => `has lost a connection to ${String(name)}`,
   peer_silent: ({ name }) => `gets no response from ${String(name)}`,
+  // The caller's port differs with each attempt, and would keep repeats from being folded.
+  peer_bad_frame: ({ remote }) =>
+    `has refused ${String(remote).replace(/:\d+$/, '')}, which speaks another protocol at the peer port`,
   peers_not_found: ({ nodes }) => `cannot reach ${String(nodes)}`,
   killed_from_page: () => 'was killed from this page',
   stopping: () => 'is stopping',
@@ -31,7 +34,7 @@ const sentences: Readonly<Record<string, (fields: LoggedEvent) => string>> = {
   leads_no_more: ({ group }) => `no longer leads ${groupName(group)}`,
   stepped_down: ({ group }) => `stepped down as leader of ${groupName(group)}`,
   slots_moved: ({ from, to }) => `has moved slots from ${groupName(from)} to ${groupName(to)}`,
-  replica_created: ({ group }) => `has a copy of ${groupName(group)} now`,
+  replica_created: ({ group }) => `has created an empty copy of ${groupName(group)}`,
   replica_removed: ({ group }) => `no longer has a copy of ${groupName(group)}`,
   snapshot_installed: (event) =>
     `has received a snapshot of ${groupName(event['group'])}${typeof event['bytes'] === 'number' ? ` (${bytes(event['bytes'])})` : ''}`,

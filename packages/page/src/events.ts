@@ -25,6 +25,30 @@ export const nextQuerySince = ([newest]: readonly LoggedEvent[]): string =>
 
 const keyOf = (event: LoggedEvent): string => JSON.stringify(event)
 
+/** An event that stands for `count` equal ones, of which it is the newest. */
+export interface FoldedEvent {
+  readonly event: LoggedEvent
+  readonly text: string
+  count: number
+}
+
+/** Folds the events that a node repeats with no other event of its own between them, such as those about a client that retries. */
+export function foldRepeats(events: readonly LoggedEvent[]): readonly FoldedEvent[] {
+  const folded: FoldedEvent[] = []
+  const lastByNode = new Map<string, FoldedEvent>()
+  for (const event of events) {
+    const text = describeEvent(event)
+    const last = lastByNode.get(event.node)
+    if (last?.text === text) last.count += 1
+    else {
+      const line = { event, text, count: 1 }
+      folded.push(line)
+      lastByNode.set(event.node, line)
+    }
+  }
+  return folded
+}
+
 /** Returns the events that contain every word of `text`. `problemsOnly` restricts them to warnings and errors. */
 export function filterEvents(
   events: readonly LoggedEvent[],

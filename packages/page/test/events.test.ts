@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { describeEvent } from '../src/describe-event.ts'
-import { nextQuerySince, filterEvents, EVENTS_MAX, mergeEvents } from '../src/events.ts'
+import { nextQuerySince, filterEvents, EVENTS_MAX, foldRepeats, mergeEvents } from '../src/events.ts'
 import type { LoggedEvent } from '../src/reports.ts'
 
 const event = (second: number, node: string, code: string, fields: object = {}): LoggedEvent => ({
@@ -64,4 +64,23 @@ test.each([
     describeEvent(event(1, 'n1', 'operation', { by, from: '10.0.0.7:5001', operation }))
   expect(asked(null)).toBe(`was asked by 10.0.0.7:5001 to ${text}`)
   expect(asked('ops')).toBe(`was asked by the token ops to ${text}`)
+})
+
+test('the repeats of a node fold into one line, unless another of its events lies between them', () => {
+  const refused = (second: number, node: string) =>
+    event(second, node, 'peer_bad_frame', { remote: `10.0.0.9:${50_000 + second}` })
+  const events = [
+    refused(5, 'n1'),
+    refused(4, 'n2'),
+    refused(3, 'n1'),
+    event(2, 'n1', 'listening'),
+    refused(1, 'n1'),
+  ]
+  const text = 'has refused 10.0.0.9, which speaks another protocol at the peer port'
+  expect(foldRepeats(events).map((line) => [line.event, line.text, line.count])).toEqual([
+    [events[0], text, 2],
+    [events[1], text, 1],
+    [events[3], 'has started', 1],
+    [events[4], text, 1],
+  ])
 })

@@ -1,7 +1,6 @@
 // The events view: the events of all nodes in one list, newest first.
 import { useState } from 'preact/hooks'
-import { describeEvent } from '../describe-event.ts'
-import { filterEvents } from '../events.ts'
+import { filterEvents, type FoldedEvent, foldRepeats } from '../events.ts'
 import { pluralize, timeOfDay } from '../format.ts'
 import { html, type Markup } from '../html.ts'
 import type { LoggedEvent } from '../reports.ts'
@@ -25,15 +24,19 @@ export function eventTime({ time }: LoggedEvent): Markup {
   return html`<time datetime=${time} title=${time}>${day}${timeOfDay(date.getTime() / 1000)}</time>`
 }
 
-const columns: readonly Column<LoggedEvent>[] = [
-  { title: 'Time', cell: eventTime },
+/** The count comes first, because a narrow list cuts the end of the text. */
+export const eventText = ({ text, count }: FoldedEvent): Markup =>
+  html`${count > 1 && html`${badge(`${count} times`)}${' '}`}${literal(text)}`
+
+const columns: readonly Column<FoldedEvent>[] = [
+  { title: 'Time', cell: ({ event }) => eventTime(event) },
   {
     title: 'Level',
-    cell: ({ level }) => badge(level, level === 'error' ? 'bad' : level === 'warn' ? 'warn' : ''),
+    cell: ({ event: { level } }) => badge(level, level === 'error' ? 'bad' : level === 'warn' ? 'warn' : ''),
   },
-  { title: 'Node', cell: ({ node }) => html`<b>${literal(node)}</b>` },
-  { title: 'Event', kind: 'wide', cell: (event) => literal(describeEvent(event)) },
-  { title: 'Code', cell: ({ code }) => html`<code class="note">${code}</code>` },
+  { title: 'Node', cell: ({ event: { node } }) => html`<b>${literal(node)}</b>` },
+  { title: 'Event', kind: 'wide', cell: eventText },
+  { title: 'Code', cell: ({ event: { code } }) => html`<code class="note">${code}</code>` },
 ]
 
 export function Events({ events, query, picture: { servedBy } }: ViewProps): Markup {
@@ -41,6 +44,8 @@ export function Events({ events, query, picture: { servedBy } }: ViewProps): Mar
   const { filter = '', level = '' } = query
   const problemsOnly = level === 'warn'
   const chosen = filterEvents(events, filter, problemsOnly)
+  // A search lists every repeat with its time.
+  const lines = filter === '' ? foldRepeats(chosen) : chosen.flatMap((event) => foldRepeats([event]))
   const toggle = (): void => location.assign(linkTo('events', { filter, level: problemsOnly ? '' : 'warn' }))
   const controls = html`<label
       ><input
@@ -55,7 +60,7 @@ export function Events({ events, query, picture: { servedBy } }: ViewProps): Mar
     title=${`${pluralize(chosen.length, 'event')} on ${servedBy ?? 'all nodes'}`}
     aside=${controls}
   >
-    ${chosen.length === 0 ? emptyState('No matching events', 'Each node keeps its last 1,000 events.') : table('Events', columns, chosen.slice(0, count))}
-    ${chosen.length > count && html`<footer><button type="button" onClick=${() => setCount(count + PAGE_SIZE)}>Show earlier events</button></footer>`}
+    ${chosen.length === 0 ? emptyState('No matching events', 'Each node keeps its last 1,000 events.') : table('Events', columns, lines.slice(0, count))}
+    ${lines.length > count && html`<footer><button type="button" onClick=${() => setCount(count + PAGE_SIZE)}>Show earlier events</button></footer>`}
   <//>`
 }

@@ -1,9 +1,9 @@
 // The overview: the cache's numbers, the cluster with its findings, and the charts.
-import { describeEvent } from '../describe-event.ts'
+import { foldRepeats } from '../events.ts'
 import { html, type Markup } from '../html.ts'
 import { linkTo } from '../route.ts'
 import { cacheCharts } from './charts.ts'
-import { eventTime } from './events.ts'
+import { eventText, eventTime } from './events.ts'
 import { findingItem } from './health.ts'
 import { literal, Panel, type ViewProps } from './parts.ts'
 import { Tiles } from './tiles.ts'
@@ -21,7 +21,14 @@ export function Overview(props: ViewProps): Markup {
       <${Panel} title=${title} aside=${html`<a href=${linkTo('events')}>All events</a>`}>
         <ul class="feed" tabindex="0" aria-label=${title}>
           ${picture.findings.map(findingItem)}
-          ${events.slice(0, EVENTS_SHOWN).map((event) => html`<li class="event">${eventTime(event)}<b>${literal(event.node)}</b>${literal(describeEvent(event))}</li>`)}
+          ${foldRepeats(events)
+            .slice(0, EVENTS_SHOWN)
+            .map(
+              (line) =>
+                html`<li class="event">
+                  ${eventTime(line.event)}<b>${literal(line.event.node)}</b>${eventText(line)}
+                </li>`,
+            )}
         </ul>
       <//>
     </div>

@@ -49,6 +49,17 @@ groups:
         annotations:
           summary: The replica of shard {{ $labels.shard }} on {{ $labels.node }} has stopped, and needs an operator.
           task: docs/operations/tasks.md#when-a-shard-has-stopped
+      # As in `quorate doctor`: the room above the reserve is less than the reserve, or than a quarter of the node's entries.
+      - alert: QuorateDiskFilling
+        expr: >-
+          (quorate_disk_free_bytes < 2 * quorate_disk_reserve_bytes
+          or quorate_disk_free_bytes < quorate_disk_reserve_bytes + sum without (shard) (quorate_shard_bytes) / 4)
+          unless quorate_low_on_space == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: The disk of {{ $labels.node }} has only {{ $value | humanize1024 }}B free. `quorate status` shows what fills it.
+          task: docs/operations/tasks.md#when-a-disk-is-full
       - alert: QuorateLowOnSpace
         expr: quorate_low_on_space == 1
         labels: { severity: critical }

@@ -29,6 +29,8 @@ function soundCluster(job = 'quorate'): Record<string, string | null> {
       [`up{job="${job}",instance="${node}"}`, always(1)],
       [`quorate_ready{${labels}}`, always(1)],
       [`quorate_low_on_space{${labels}}`, always(0)],
+      [`quorate_disk_free_bytes{${labels}}`, always(2100)],
+      [`quorate_disk_reserve_bytes{${labels}}`, always(1000)],
       [`quorate_database_bytes{${labels},database="16"}`, always(790)],
       [`quorate_database_limit_bytes{${labels},database="16"}`, always(1000)],
       [`quorate_database_evicts{${labels},database="16"}`, always(0)],
@@ -61,6 +63,7 @@ function soundCluster(job = 'quorate'): Record<string, string | null> {
         [`quorate_shard_serves_reads{${labels}}`, always(at === 0 ? 1 : 0)],
         [`quorate_shard_live{${labels}}`, always(1)],
         [`quorate_shard_term{${labels}}`, always(4)],
+        [`quorate_shard_bytes{${labels}}`, always(2000)],
         [`quorate_shard_keys{${labels}}`, always(1000)],
         [`quorate_shard_evictions_total{${labels}}`, '0+1x200'],
       ]
@@ -139,7 +142,24 @@ const cases: readonly (readonly [
   ['nothing is asked any more', {}, 10, { QuorateGone: [''] }],
   ['a node is not ready', changed(sound, /ready.*n2/, always(0)), 10, { QuorateNodeNotReady: ['n2'] }],
   ['a replica stops', changed(sound, /shard_live.*n2/, always(0)), 1, { QuorateReplicaStopped: ['1'] }],
-  ['a disk is full', changed(sound, /low_on_space.*n2/, always(1)), 1, { QuorateLowOnSpace: ['n2'] }],
+  [
+    'a disk nears its reserve',
+    changed(sound, /disk_free.*n2/, always(1900)),
+    2,
+    { QuorateDiskFilling: ['n2'] },
+  ],
+  [
+    'a large store has little room to grow',
+    changed(sound, /shard_bytes/, always(2400)),
+    2,
+    { QuorateDiskFilling: ['n1'] },
+  ],
+  [
+    'a disk is full',
+    changed(changed(sound, /disk_free.*n2/, always(900)), /low_on_space.*n2/, always(1)),
+    2,
+    { QuorateLowOnSpace: ['n2'] },
+  ],
   [
     'a copy is missing',
     changed(sound, /copies_missing.*n4.*shard="1"/, always(1)),

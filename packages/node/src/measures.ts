@@ -9,6 +9,7 @@ import type {
   PortStatus,
   MemoryStatus,
   NearStatus,
+  NodeStatus,
   RequestDurations,
   RequestKind,
   ShardStatus,
@@ -34,6 +35,8 @@ export interface NodeMeasures {
   readonly mapEpoch: number
   /** True while the disk has less than its reserve free, so that the node accepts no writes as a leader. */
   readonly lowOnSpace: boolean
+  /** The file system of the data directory, as in `NodeStatus`. Absent if it cannot be queried. */
+  readonly disk?: NonNullable<NodeStatus['disk']>
   /** The write-ahead log, counted since the process started. */
   readonly log: {
     readonly batches: number

@@ -49,6 +49,22 @@ export interface NodeStatus {
     readonly freeBytes: number
     /** With fewer free bytes, `lowOnSpace` is true. */
     readonly reserveBytes: number
+    /**
+     * The bytes of the data directory, which add up to its `du`. Measured every 5 seconds, or less often above 500 files. Absent before the
+     * first measurement, and from older nodes.
+     */
+    readonly used?: {
+      /** The write-ahead log, with its preallocated segments. */
+      readonly log: number
+      /** LevelDB: keys and small values, and their old versions until a compaction. */
+      readonly tables: number
+      /** Live values in value files. */
+      readonly values: number
+      /** Overwritten and deleted values in value files; an estimate. */
+      readonly garbage: number
+      /** The ballast, flight recordings, scripts and small files. */
+      readonly other: number
+    }
   }
   /** The write-ahead log, counted since the process started. */
   readonly log: {

@@ -28,6 +28,11 @@ export interface Disk {
   freeBytes(directory: string): number
   /** The total size of the file system that contains `directory`. */
   totalBytes(directory: string): number
+  /**
+   * Yields everything below `directory` with the space that it occupies, as `du` counts it. It opens no file and does not block this thread.
+   * A simulated disk omits this method.
+   */
+  walk?(directory: string): AsyncIterable<FileUsage>
   /** Takes an exclusive lock for the lifetime of this process, or throws `DiskError` with code `LOCKED`. */
   lock(path: string): DiskLock
 }
@@ -45,6 +50,12 @@ export interface ReadableFile {
   read(buffers: readonly Uint8Array[], position: number): Promise<number>
   /** No read may be in flight. */
   close(): Promise<void>
+}
+
+export interface FileUsage {
+  /** The path below the walk's directory, one name for each level. */
+  readonly names: readonly string[]
+  readonly bytes: number
 }
 
 export interface DiskLock {

@@ -6,6 +6,7 @@ export {
   DiskError,
   type DiskFile,
   type DiskLock,
+  type FileUsage,
   type ReadableFile,
 } from './disk.ts'
 export {

@@ -1,5 +1,6 @@
 export { openStorage } from './open-storage.ts'
 export { ACCEPT_LOSS_FILE } from './accept-loss.ts'
+export type { DirectoryUsage } from './directory-usage.ts'
 export { failureCode, isDiskFullError, StorageRefusedError } from './failure.ts'
 export { type InspectedStorage, inspectStorage, peekFile } from './inspect-storage.ts'
 export {

@@ -1,5 +1,6 @@
 // The node's handle to its open data directory.
 import type { Disk, DiskLock } from '@quorate/runtime'
+import { sumUsage } from './directory-usage.ts'
 import type { NodeFile, NodeFileWriter } from './identity.ts'
 import type { RecoveredReplica } from './log/log.ts'
 import type { DiskLimits } from './disk-limits.ts'
@@ -89,6 +90,7 @@ export function openedStorage(deps: OpenedStorageDeps): Storage {
       return space.isCritical
     },
     freeBytes: () => disk.freeBytes(directory),
+    measureUsage: () => (disk.walk === undefined ? null : sumUsage(disk.walk(directory))),
     sizes,
     hasHeadroomAfter: (bytes) => space.hasHeadroomAfter(bytes),
     close: async () => {

@@ -1,4 +1,5 @@
 import type { Clock, Disk, Random, Timers } from '@quorate/runtime'
+import type { DirectoryUsage } from './directory-usage.ts'
 import type { DiskLimits } from './disk-limits.ts'
 import type { LogPosition, RecoveredReplica, WriteAheadLog } from './log/log.ts'
 import type { OpenStateStore, ReplicaHead, StateStore } from './state/state-store.ts'
@@ -90,6 +91,8 @@ export interface Storage {
   readonly criticallyLowOnSpace: boolean
   /** Asks the file system for its free space. */
   freeBytes(): number
+  /** Walks the data directory without blocking this thread. Returns null if the disk cannot be walked. */
+  measureUsage(): Promise<DirectoryUsage> | null
   /** The limits derived from the size of the disk. */
   readonly sizes: DiskLimits
   /**

@@ -1,6 +1,7 @@
 // Defines a node's metrics and how each is read from `NodeMeasures`. `npm run fix` lists them in docs/reference/metrics.md.
 import type { NodeMeasures, ShardMeasures } from '@quorate/node'
 import { databaseMetrics } from './database-metrics.ts'
+import { diskMetrics } from './disk-metrics.ts'
 import {
   type MetricDefinition,
   nodeMetric,
@@ -52,6 +53,7 @@ const nodeDefinitions: readonly MetricDefinition[] = [
   nodeMetric('gauge', 'quorate_low_on_space', '1 while the disk has less than its reserve free', (measures) =>
     flag(measures.lowOnSpace),
   ),
+  ...diskMetrics,
   nodeMetric('counter', 'quorate_log_batches_total', 'Batches written to the log', ({ log }) => log.batches),
   nodeMetric('counter', 'quorate_log_syncs_total', 'Syncs of the log', ({ log }) => log.syncs),
   nodeMetric(

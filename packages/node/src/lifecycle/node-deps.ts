@@ -31,6 +31,7 @@ import type { NodeEvent } from '../event.ts'
 import { EligibilityMonitor } from '../control/eligibility/eligibility-monitor.ts'
 import { StarvationDetector } from '../control/eligibility/starvation-detector.ts'
 import { ExceededLimits } from '../base/exceeded-limits.ts'
+import { DiskMonitor } from '../observability/disk-monitor.ts'
 import { FlightRecorder } from '../flight/flight-recorder.ts'
 import type { NodeReplica, ReplicaHost } from '../replication/group/host.ts'
 import { GroupCommit } from '../replication/group/group-commit.ts'
@@ -153,6 +154,7 @@ export class NodeDeps implements NodeContext {
   // Replicas and their state on disk.
   readonly reclaimer: SpaceReclaimer
   readonly followerSpace: FollowerSpace = new FollowerSpace(this)
+  readonly diskMonitor: DiskMonitor = new DiskMonitor(this)
   readonly checkpointer: Checkpointer
   readonly flight: FlightRecorder
   readonly nearClients: NearClients
@@ -328,6 +330,7 @@ export class NodeDeps implements NodeContext {
     this.broker.tick()
     this.fairQueuing.tick(now)
     this.saturation.tick(now)
+    this.diskMonitor.tick(now)
   }
 
   /** Called on each tick for each replica with pending work. Returns `skip` if its Raft core must not receive this tick. */

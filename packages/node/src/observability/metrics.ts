@@ -28,6 +28,7 @@ export function collectNodeMetrics(
   return {
     mapEpoch: deps.map.epoch,
     lowOnSpace: storage.lowOnSpace,
+    ...deps.diskMonitor.status,
     log: {
       batches,
       syncs,

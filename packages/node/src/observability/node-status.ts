@@ -1,6 +1,6 @@
 // Builds the node's status document on demand.
 import { isDefaultRedisSettings, NODE_FEATURES } from '@quorate/protocol'
-import { buildVersion, DiskError } from '@quorate/runtime'
+import { buildVersion } from '@quorate/runtime'
 import { zeroShardCounts } from '@quorate/state-machine'
 import { durationBoundsMs, type LogStats, type RecoveredReplica } from '@quorate/storage'
 import type { MapHolder } from '../control/members/map-holder.ts'
@@ -132,16 +132,6 @@ function logStatus(
   return { batches, syncs, bytesWritten, meanWriteMs, lifetimeUsed }
 }
 
-/** Omits the sizes if the file system cannot be queried, because the rest of the status matters most when a disk fails. */
-function diskStatus({ storage }: NodeDeps): Pick<NodeStatus, 'disk'> {
-  try {
-    return { disk: { freeBytes: storage.freeBytes(), reserveBytes: storage.sizes.lowBytes } }
-  } catch (error) {
-    if (error instanceof DiskError) return {}
-    throw error
-  }
-}
-
 /** Each node reports all drains, because a drained node is often stopped, and cannot report its own. */
 function drainStatus({ plan, map }: NodeDeps): Pick<NodeStatus, 'drainedNodes'> {
   const drainedNodes = plan.record.plan.drained.flatMap((dirId) => map.node(dirId)?.name ?? [])
@@ -194,7 +184,7 @@ export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
     ...(!isDefaultRedisSettings(deps.plan.record.plan.redis) && { redis: deps.plan.record.plan.redis }),
     ...drainStatus(deps),
     lowOnSpace: deps.storage.lowOnSpace,
-    ...diskStatus(deps),
+    ...deps.diskMonitor.status,
     log: logStatus(deps.storage.log.stats, deps.eligibility.meanWriteMs),
     memory: memoryStatus(deps),
     ...(deps.effort !== undefined && { busyMs: Math.round(deps.effort.busyMs()) }),

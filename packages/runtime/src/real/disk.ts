@@ -7,6 +7,7 @@ import { freeBytesOf, totalBytesOf } from './file-system-size.ts'
 import { takeLock } from './lock-file.ts'
 import { chownToParent } from './owner.ts'
 import { systemErrorCode } from './system-error.ts'
+import { walkDirectory } from './walk-directory.ts'
 
 /**
  * The real disk. Every failure is a `DiskError` with the system error code.
@@ -34,6 +35,7 @@ export function createRealDisk(): AsyncDisk {
     syncDirectory,
     freeBytes: (directory) => guarded('statfs', directory, () => freeBytesOf(directory)),
     totalBytes: (directory) => guarded('statfs', directory, () => totalBytesOf(directory)),
+    walk: walkDirectory,
     lock: (file) => guarded('lock', file, () => takeLock(file)),
   }
 }

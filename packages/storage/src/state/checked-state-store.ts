@@ -348,6 +348,10 @@ export class CheckedStateStore implements StateStore {
     return this.#collector.liveBytes(group)
   }
 
+  deadValueBytes(): number {
+    return this.#collector.deadBytes()
+  }
+
   async verifyFiles(): Promise<string | null> {
     this.#assertUsable()
     return this.#guardRead(SYSTEM_GROUP, this.#engine.verifyFiles())

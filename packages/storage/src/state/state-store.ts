@@ -176,6 +176,8 @@ export interface StateStore {
   collectValues(goal: CollectionGoal, onDamage: (error: DamagedRowError) => void): Promise<boolean>
   /** Returns the size of the group's live values in value files, as the latest collection estimated it. */
   valueFileBytes(group: number): number
+  /** Returns the size of the dead values that the latest collection found and left, and of the obsolete files that readers keep. */
+  deadValueBytes(): number
   close(): Promise<void>
 }
 

@@ -24,6 +24,8 @@ export class ValueCollector {
   #storedAtSamples: readonly [number, number] = [0, 0]
   /** The chosen files that a reader, a lack of space or damage has kept. Each call tries them again. */
   #postponed: readonly SampledFile[] = []
+  /** The live bytes that the sample missed in the files freed since. It counted about as many too much in the other files. */
+  #missedLiveBytes = 0
   #isRunning = false
 
   constructor(engine: RowEngine, files: ValueFiles, chain: BatchChain) {
@@ -34,6 +36,15 @@ export class ValueCollector {
 
   liveBytes(group: number): number {
     return this.#sample.liveBytesByGroup.get(group) ?? 0
+  }
+
+  /** See `StateStore.deadValueBytes`. */
+  deadBytes(): number {
+    const { current, pinnedBytes } = this.#files
+    const sampledBytes = this.#sample.files
+      .filter(({ number }) => current.has(number))
+      .reduce((sum, { bytes, liveBytes }) => sum + bytes - liveBytes, 0)
+    return pinnedBytes + Math.max(0, sampledBytes + this.#missedLiveBytes)
   }
 
   /** Makes the next call sample the files. */
@@ -59,6 +70,9 @@ export class ValueCollector {
         current.has(file.number)
           ? { ...file, liveBytes: relocation.liveBytes.get(file.number) ?? file.liveBytes }
           : file
+      for (const { number, liveBytes } of chosen)
+        if (!current.has(number))
+          this.#missedLiveBytes += (relocation.liveBytes.get(number) ?? liveBytes) - liveBytes
       this.#postponed = chosen.filter(({ number }) => current.has(number)).map(corrected)
       this.#sample = { ...this.#sample, files: this.#sample.files.map(corrected) }
       return isComplete
@@ -78,6 +92,7 @@ export class ValueCollector {
       this.#callsSinceSample = 0
       this.#sample = await sampleFiles(this.#engine, current, writeNumber)
       this.#sampledAt = writeNumber
+      this.#missedLiveBytes = 0
       this.#storedAtSamples = [this.#storedAtSamples[1], goal.storedBytes]
     }
     return chooseFiles(this.#sample.files, goal, sizes.fileBytes)

@@ -114,6 +114,10 @@ export class ValueFiles {
       putFileCount(batch, this.current.size + added.length - obsolete.length)
   }
 
+  get pinnedBytes(): number {
+    return this.#pinnedBytes
+  }
+
   /** True if readers keep more than a few obsolete files, which only a long view does. */
   get hasManyPinned(): boolean {
     return this.#pinnedBytes > PINNED_FILES_MAX * this.sizes.fileBytes

@@ -261,6 +261,18 @@ it('the small files of a slow writer are merged', async () => {
   expect(await rig.contents()).toEqual(rig.expected())
 })
 
+it('the store reports the dead values that a collection leaves, and not those that it frees', async () => {
+  const rig = await Rig.start()
+  await rig.set(keysOf(400))
+  await rig.delete(keysOf(400).filter((_, at) => at % 5 === 0))
+  await rig.collect()
+  const deadBytes = rig.disk.usedBytes - rig.liveBytes
+  expect(rig.store.deadValueBytes() / deadBytes).toBeCloseTo(1, 0)
+  await rig.delete(keysOf(400))
+  await rig.collect()
+  expect(rig.store.deadValueBytes()).toBe(0)
+})
+
 it('deleting everything frees all files without further writes, also after a restart', async () => {
   const rig = await Rig.start()
   await rig.set(keysOf(200))

@@ -4,7 +4,7 @@
 // rate and evictions, operations per second, and latency inside the nodes. The cluster view shows nodes by zone or machine, each shard's
 // copies, leader, lag and slots, and each node's load. A copy is "catching up" if it is a learner, or more than 100 log entries behind.
 // Hot keys are counted for five seconds when their view opens. The events are the last 1,000 of level `info` or higher. Charts mark nodes
-// that go down or come up, elections, and moves.
+// that go down or come up, elections other than transfers, and the beginning of moves, which are shaded while they last.
 import { render } from 'preact'
 import { type Sample, appendSample } from './time-series.ts'
 import { nextQuerySince, mergeEvents } from './events.ts'

@@ -8,8 +8,17 @@ const LAG_NORMAL_MAX = 100
 
 export const isTroubled = ({ state, isDiskFull }: NodeOverview): boolean => state !== 'serving' || isDiskFull
 
-export const stateOf = ({ state, isDiskFull }: NodeOverview): string =>
-  state === 'serving' && isDiskFull ? 'disk full' : state
+/** Names a fault and a drain. Only a node with neither is called `serving`. */
+export const stateOf = (node: NodeOverview): string =>
+  [faultOf(node), node.drain].filter((word) => word !== undefined).join(', ') || node.state
+
+function faultOf({ state, isDiskFull, isDiskShort = false }: NodeOverview): string | undefined {
+  if (state !== 'serving') return state
+  return isDiskFull ? 'disk full' : isDiskShort ? 'disk nearly full' : undefined
+}
+
+export const toneOf = (node: NodeOverview): 'good' | 'warn' | 'bad' =>
+  isTroubled(node) ? 'bad' : stateOf(node) === 'serving' ? 'good' : 'warn'
 
 export type CopyState = 'leader' | 'follower' | 'behind' | 'down'
 
@@ -39,7 +48,7 @@ export function chooseNodes(nodes: readonly NodeOverview[], name: string): reado
 }
 
 const urgencyOf = (node: NodeOverview): number =>
-  isTroubled(node) ? Number.MAX_VALUE : (operationsOf(node) ?? 0)
+  ({ bad: Number.MAX_VALUE, warn: Number.MAX_VALUE / 2, good: operationsOf(node) ?? 0 })[toneOf(node)]
 
 export interface NodeGroup {
   /** Empty if all nodes form one group. */

@@ -1,4 +1,5 @@
 // The document that the page polls for: a point-in-time overview of the cluster.
+import type { DiskOverview } from './disk.ts'
 
 export interface ClusterOverview {
   /** Minimum delay before the page polls again. */
@@ -89,6 +90,8 @@ export interface CopyOverview {
   readonly role: 'leader' | 'follower' | 'learner' | 'down'
   /** Committed log entries that the copy has yet to apply; null if it is down. */
   readonly lag: number | null
+  /** The elections that the copy has won lately, as `quorate doctor` counts them: without transfers. Absent if there was none. */
+  readonly electionsWon?: number
 }
 
 export interface MoveOverview {
@@ -143,6 +146,8 @@ export interface NodeOverview {
   readonly isPreferred?: boolean
   /** `serving` if all is well. */
   readonly state: string
+  /** As in `quorate nodes`. Absent unless an operator has drained the node. */
+  readonly drain?: 'draining' | 'drained'
   /** Number of shards that the node leads, excluding the meta group. */
   readonly leads: number
   readonly readsPerSecond: number | null
@@ -154,6 +159,10 @@ export interface NodeOverview {
   /** Recent latency of a disk write, including its sync. */
   readonly diskMs: number | null
   readonly isDiskFull: boolean
+  /** True if `quorate doctor` asks for more space, which it does before the disk is full. */
+  readonly isDiskShort?: boolean
+  /** Absent if the node did not report its disk. */
+  readonly disk?: DiskOverview
   readonly memoryBytes: number | null
   /** The memory limit of the node's container, or null if there is none. */
   readonly memoryBytesMax: number | null

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { NodeOverview } from '../src/index.ts'
-import { chooseNodes, groupNodes, NODES_MAX } from '../src/nodes.ts'
+import { chooseNodes, groupNodes, NODES_MAX, stateOf } from '../src/nodes.ts'
 import { node } from './fixtures.ts'
 
 const nodes = Array.from({ length: 300 }, (_, index) =>
@@ -27,4 +27,14 @@ test('nodes are grouped by zone, or else by the machines that they share', () =>
   expect(titles({ zone: 'b', machine: 'x' }, { zone: 'a' }, {})).toEqual(['zone a', 'zone b', 'zone unknown'])
   expect(titles({ machine: 'x' }, { machine: 'x' }, { machine: 'y' })).toEqual(['machine x', 'machine y'])
   expect([titles({ machine: 'x' }, { machine: 'y' }), titles({}, {})]).toEqual([[''], ['']])
+})
+
+test.each<[Partial<NodeOverview>, string]>([
+  [{}, 'serving'],
+  [{ drain: 'draining' }, 'draining'],
+  [{ isDiskShort: true }, 'disk nearly full'],
+  [{ drain: 'draining', isDiskFull: true }, 'disk full, draining'],
+  [{ drain: 'drained', state: 'unreachable' }, 'unreachable, drained'],
+])('a node with %o is shown as %s', (fields, state) => {
+  expect(stateOf(node('n1', fields))).toBe(state)
 })

@@ -7,6 +7,7 @@ import { cacheTotals } from '../cache-totals.ts'
 import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
 import { listNodes, summariseShards } from '../cluster-status.ts'
 import { nodeTable, shardTable, totalsTable } from '../operator/cluster-tables.ts'
+import { diskTable } from '../operator/disk-table.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
@@ -17,7 +18,9 @@ const KEYS_NOTE = 'KEYS includes internal keys: locks, fill leases, tag state an
 
 export const addStatus: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('status'))
-    .description('show nodes, shards, totals and moving slots; exits 5 if a shard has no serving leader')
+    .description(
+      'show nodes, shards, totals, disks and moving slots; exits 5 if a shard has no serving leader',
+    )
     .addHelpText(
       'after',
       examples(
@@ -39,7 +42,7 @@ export const addStatus: AddCommand = (program, context, finish) => {
               const color = useStdoutColor(context, options)
               const tables = `${nodeTable(nodes, color)}\n${shardTable(shards, color, context.screen)}`
               const note = context.screen.outIsTerminal ? KEYS_NOTE : ''
-              return `${tables}\n${totalsTable(cacheTotals(nodes, map), color)}${note}${movingSlotsTable(moving, color)}`
+              return `${tables}\n${totalsTable(cacheTotals(nodes, map), color)}${note}${diskTable(nodes, color)}${movingSlotsTable(moving, color)}`
             },
           })
           return unservedGroups(nodes, map).length === 0 ? exitCodes.done : exitCodes.unhealthy

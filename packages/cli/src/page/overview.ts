@@ -3,6 +3,8 @@ import type { NodeStatus } from '@quorate/node'
 import type { FindingOverview, NodeOverview, ClusterOverview } from '@quorate/page'
 import { META_GROUP } from '@quorate/protocol'
 import { cacheTotals } from '../cache-totals.ts'
+import { drainStates } from '../cluster-status.ts'
+import { fullDisks } from '../doctor/disk-checks.ts'
 import { checks, runChecks } from '../doctor/examine.ts'
 import type { ClusterInfo } from '../doctor/finding.ts'
 import { isStandaloneMode } from '../pinned-databases.ts'
@@ -35,6 +37,8 @@ export function buildOverview(
   const found = runChecks(info).filter(({ check }) => missesPlan || check !== 'plan is seen')
   const rates = new Map(ratesBetween(before, now).nodes.map((node) => [node.id, node]))
   const shards = info.shards.filter(({ group }) => group !== META_GROUP)
+  const shortOfSpace = new Set(fullDisks(info).map(({ node }) => node))
+  const drains = drainStates(info.nodes)
   return {
     askAgainMs: Math.max(POLL_INTERVAL_MS, info.nodes.length * POLL_INTERVAL_MS_PER_NODE),
     findings: found.map(({ check: _check, ...finding }) => finding),
@@ -48,12 +52,16 @@ export function buildOverview(
     slotMoves: slotMovesOf(info),
     ...(isStandaloneMode(info.nodes) && { isStandalone: true }),
     nodes: info.nodes.map((node) => {
-      if (node.state === 'unreachable') return unreachableNode(node.id)
+      const drain = drains.get(node.id)
+      const drainField = drain === undefined ? {} : { drain }
+      if (node.state === 'unreachable') return { ...unreachableNode(node.id), ...drainField }
       const earlier = before?.nodes.find(({ id }) => id === node.id)
       // A node's counters reset when it restarts, so only compare samples from the same run.
       const isSameRun = earlier !== undefined && earlier.state !== 'unreachable' && earlier.boot === node.boot
       return {
         ...nodeOverview(node, rates.get(node.id)),
+        ...drainField,
+        ...(shortOfSpace.has(node.id) && { isDiskShort: true }),
         requestMs: isSameRun ? requestMs(earlier, node) : null,
         busy: isSameRun && before !== null ? busyFraction(earlier, node, now.atMs - before.atMs) : null,
       }
@@ -96,6 +104,7 @@ function nodeOverview(
     writesPerSecond: rates?.writesPerSecond ?? null,
     diskMs: node.log.meanWriteMs ?? null,
     isDiskFull: node.lowOnSpace,
+    ...(node.disk !== undefined && { disk: node.disk }),
     memoryBytes: node.memory?.usedBytes ?? null,
     memoryBytesMax: node.memory?.limitBytes ?? null,
   }

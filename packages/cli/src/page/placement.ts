@@ -54,7 +54,9 @@ function copyOf(
   if (replica?.state !== 'live') return { node, role: 'down', lag: null }
   const isLearner = learners.includes(node) || replica.learners.includes(node)
   const role = node === leader ? 'leader' : isLearner ? 'learner' : 'follower'
-  return { node, role, lag: Math.max(0, commitIndex - replica.appliedIndex) }
+  const { appliedIndex, electionsWon } = replica
+  const lag = Math.max(0, commitIndex - appliedIndex)
+  return { node, role, lag, ...(electionsWon !== undefined && { electionsWon: electionsWon.count }) }
 }
 
 /** Returns each node's zone and machine, and whether it is preferred. Without the plan, only the host of a node's peer address is known. */

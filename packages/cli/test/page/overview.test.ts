@@ -68,3 +68,25 @@ test('the page has a sentence for every event of a healthy cluster', () => {
   expect(codes.length).toBeGreaterThan(20)
   expect(codes.filter((code) => textOf(code).startsWith('reports '))).toEqual([])
 })
+
+test('the overview has the drains of `quorate nodes`, and the elections of `quorate doctor`', () => {
+  const leader = shardStatus(1, 'leader', { voters: ['n1', 'n2'], electionsWon: { count: 2, lastMsAgo: 5 } })
+  const nodes = withNode(0, { drainedNodes: ['n2', 'n3'], shards: [leader] })
+  const overview = buildOverview(infoWith({ nodes }), null, { atMs: 0, nodes }, false)
+  expect(overview.nodes.map(({ drain }) => drain)).toEqual([undefined, 'draining', 'drained'])
+  expect(overview.placement[0]?.copies.map(({ electionsWon }) => electionsWon)).toEqual([
+    2,
+    undefined,
+    undefined,
+  ])
+})
+
+test.each([
+  [199, true],
+  [200, undefined],
+])('with %i bytes free and a reserve of 100, a disk is short: %s', (freeBytes, expected) => {
+  const disk = { freeBytes, reserveBytes: 100 }
+  const nodes = withNode(0, { disk, shards: [] })
+  const [node] = buildOverview(infoWith({ nodes }), null, { atMs: 0, nodes }, false).nodes
+  expect([node?.disk, node?.isDiskShort]).toEqual([disk, expected])
+})

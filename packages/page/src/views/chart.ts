@@ -1,6 +1,7 @@
 // A chart of the last few minutes, drawn with uPlot.
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type uPlot from 'uplot'
+import { movesReplicas } from '../annotations.ts'
 import { bytes, percent, timeOfDay } from '../format.ts'
 import { html, type Markup } from '../html.ts'
 import type { Line, Sample } from '../time-series.ts'
@@ -130,7 +131,7 @@ function drawAnnotations(chart: uPlot, samples: readonly Sample[]): void {
   ctx.setLineDash([3 * unit, 3 * unit])
   for (const [index, { at, annotations = [], picture }] of samples.entries()) {
     const x = Math.round(chart.valToPos(at, 'x', true))
-    if (picture.slotMoves !== null) {
+    if (picture.slotMoves !== null || movesReplicas(picture)) {
       ctx.fillStyle = `${color('move')}20`
       ctx.fillRect(
         x,

@@ -2,10 +2,11 @@
 import { useState } from 'preact/hooks'
 import { bytes, formatCount, formatInteger, milliseconds, percent } from '../format.ts'
 import { html, type Markup } from '../html.ts'
-import { chooseNodes, isSettled, isTroubled, NODES_MAX, stateOf } from '../nodes.ts'
+import { chooseNodes, isSettled, NODES_MAX, stateOf, toneOf } from '../nodes.ts'
 import type { NodeOverview, ShardOverview } from '../overview.ts'
 import { linkTo } from '../route.ts'
 import { nodeCharts } from './charts.ts'
+import { diskPanel } from './disks.ts'
 import {
   badge,
   bar,
@@ -47,7 +48,7 @@ export function Cluster(props: ViewProps): Markup {
       ${table('Nodes', nodeColumns, chosen)}
       <footer class="note">${ABOUT_LEADERS}</footer>
     <//>
-    ${nodeCharts(props.samples)}`
+    ${diskPanel(chosen)} ${nodeCharts(props.samples)}`
 }
 
 /** Explains the zeros in the table, which new users mistake for a fault (decision 29). */
@@ -56,7 +57,7 @@ const ABOUT_LEADERS =
 
 const nodeColumns: readonly Column<NodeOverview>[] = [
   { title: 'Node', cell: ({ name }) => html`<b>${literal(name)}</b>` },
-  { title: 'State', cell: (node) => badge(stateOf(node), isTroubled(node) ? 'bad' : 'good') },
+  { title: 'State', cell: (node) => badge(stateOf(node), toneOf(node)) },
   { title: 'Leads', kind: 'number', cell: ({ leads }) => leads },
   { title: 'Reads/s', kind: 'number', cell: ({ readsPerSecond }) => formatCount(readsPerSecond) },
   { title: 'Writes/s', kind: 'number', cell: ({ writesPerSecond }) => formatCount(writesPerSecond) },

@@ -9,11 +9,12 @@ import {
   NODES_MAX,
   operationsOf,
   stateOf,
+  toneOf,
 } from '../nodes.ts'
 import type { CopyOverview, NodeOverview } from '../overview.ts'
 import { linkTo } from '../route.ts'
 import { replicaProgress, slotProgress } from './moves.ts'
-import { literal, Panel, type ViewProps } from './parts.ts'
+import { badge, literal, Panel, type ViewProps } from './parts.ts'
 
 const COPIES_SHOWN = 32
 const copyLabels: Readonly<Record<CopyState, string>> = {
@@ -62,9 +63,10 @@ export function nodeCard(node: NodeOverview, { picture, onAction }: ViewProps): 
   const facts = isTroubled(node)
     ? [stateOf(node)]
     : [`${formatCount(operationsOf(node))} ops/s`, `memory ${bytes(memoryBytes)}`.replaceAll(' ', '\u00A0')]
-  return html`<li key=${name} class=${`node ${isTroubled(node) ? 'bad' : 'good'}`}>
+  return html`<li key=${name} class=${`node ${toneOf(node)}`}>
     <header>
       <i class="dot"></i><b>${literal(name)}</b>
+      ${toneOf(node) === 'warn' && badge(stateOf(node), 'warn')}
       ${order !== null && html`<button type="button" class=${`small ${order}`} aria-label=${`${action} ${name}`} onClick=${act}>${action}</button>`}
     </header>
     <p class="copies">

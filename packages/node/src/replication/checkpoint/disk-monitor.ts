@@ -2,7 +2,7 @@
 // synchronously and a large directory has thousands of files.
 import { DiskError } from '@quorate/runtime'
 import type { DirectoryUsage, StateStore, Storage } from '@quorate/storage'
-import type { NodeStatus } from '../status.ts'
+import type { NodeStatus } from '../../status.ts'
 
 export interface DiskMonitorDeps {
   readonly storage: Pick<Storage, 'freeBytes' | 'measureUsage'> & {

@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { DirectoryUsage } from '@quorate/storage'
 import { expect, test, vi } from 'vitest'
-import { DiskMonitor } from '../../src/observability/disk-monitor.ts'
+import { DiskMonitor } from '../../../src/replication/checkpoint/disk-monitor.ts'
 
 const usage: DirectoryUsage = { logBytes: 1, tableBytes: 2, valueFileBytes: 100, otherBytes: 3, files: 20 }
 

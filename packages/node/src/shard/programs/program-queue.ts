@@ -198,10 +198,14 @@ export class ProgramQueue {
       if (this.#isLogApplied) this.#large.start(this.#largeOwner)
       return 0
     }
-    const { host, replica, executor } = this.#deps
     // If the section had to wait in the queue, the next batch's section would be put before it (rule 33).
-    if (!replica.raft.hasCapacityFor(limits.sectionBytes)) return 0
-    if (!this.#unapplied.predict((work) => host.turn.budget.charge(work))) return 0
+    if (!this.#deps.replica.raft.hasCapacityFor(limits.sectionBytes)) return 0
+    const work = this.#unapplied.predict()
+    return this.#unapplied.isPredicted ? work + this.#startBatch() : work
+  }
+
+  #startBatch(): number {
+    const { host, replica, executor } = this.#deps
     const { state } = replica
     const stamp = replica.leaderTime()
     for (const program of this.#late.drop(this.#waiting, limits.sectionCommands, stamp))

@@ -62,15 +62,22 @@ export class UnappliedEntries {
     return this.#entries
   }
 
-  /** Returns true if `entries` now holds the whole unapplied log, so that a batch may run. `charge` gets the work of decoding. */
-  predict(charge: (work: number) => void): boolean {
+  /** True if `entries` holds the whole unapplied log, and a batch may run ahead of it. */
+  get isPredicted(): boolean {
+    const { raft, state } = this.#replica
+    return state.appliedIndex + this.#entries.length === raft.lastIndex && this.#mayPredict()
+  }
+
+  /** Decodes the new entries, up to the first that cannot be predicted. Returns the work that this took. */
+  predict(): number {
     const { proposals, raft, state } = this.#replica
     const { appliedIndex } = state
     assert(
       (this.#entries[0]?.index ?? appliedIndex + 1) === appliedIndex + 1,
       'an applied entry is still predicted',
     )
-    if (appliedIndex < this.#waitsFor || !this.#isWithinLimits()) return false
+    if (!this.#mayPredict()) return 0
+    let work = 0
     for (let index = appliedIndex + this.#entries.length + 1; index <= raft.lastIndex; index += 1) {
       const { payload, requesters } = proposals.appendedAt(index) ?? assert.fail('an entry is unknown')
       const proposed = this.#batches.get(index)
@@ -79,17 +86,18 @@ export class UnappliedEntries {
       const sections = predictSections(payload, batch?.sectionBytes ?? 0)
       if (sections === null) {
         this.waitFor(index)
-        return false
+        break
       }
-      charge(KEY_WORK * sections.keys.size)
+      work += KEY_WORK * sections.keys.size
       this.#entries.push({ index, batch: batch?.effects ?? null, sections })
     }
-    return true
+    return work
   }
 
   /** Also returns false for an entry that this leader has not made of proposals: a configuration, or an entry of an earlier term. */
-  #isWithinLimits(): boolean {
+  #mayPredict(): boolean {
     const { proposals, raft, state } = this.#replica
+    if (state.appliedIndex < this.#waitsFor) return false
     // Each key of a program is looked up in each entry.
     if (raft.lastIndex - state.appliedIndex > IN_FLIGHT_MAX) return false
     let [payloadBytes, valueBytes] = [0, 0]

@@ -40,7 +40,8 @@ class Leader {
   }
 
   predict(): boolean {
-    return this.unapplied.predict(() => {})
+    this.unapplied.predict()
+    return this.unapplied.isPredicted
   }
 
   append(...sections): void {

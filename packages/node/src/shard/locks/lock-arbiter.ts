@@ -232,7 +232,9 @@ export class LockArbiter {
       if (typeof answer === 'string') return refuse(answer)
       if (answer.type === 'refused') return refuse(answer.code)
       const entry = answer.result.type === 'entry' ? answer.result : null
-      if (this.#held === undefined && this.#changes === changes) this.#learn(entry)
+      // If a client has given the lock's key a time to live, the entry is gone before a sweep reports that.
+      const isOutdated = this.#held === undefined || (this.#held !== null && entry === null)
+      if (isOutdated && this.#changes === changes) this.#learn(entry)
       for (const { seen } of readers) seen(entry?.version ?? 0)
     }
     this.#reads += 1

@@ -98,6 +98,16 @@ test('the lock requests of one turn share one read', async () => {
   expect(late).toEqual([])
 })
 
+test('a holder whose entry has expired and is not yet swept gets the lock anew, and causes no endless reads', async () => {
+  const scene = new Scene()
+  scene.acquire(0)
+  await scene.time.run(1)
+  scene.reads.pop()?.answers(applied({ type: 'absent' }))
+  await scene.time.run(1)
+  expect(scene.reads).toEqual([])
+  expect(scene.proposals.map(([section]) => section)).toMatchObject([{ version: 0, claim: claimOf(0) }])
+})
+
 test('a lock request that still waits for its read is refused when the term ends', () => {
   const scene = new Scene()
   const renewal = scene.sendRequest((reply) => scene.keeper.renewAfterRead(1, reply))

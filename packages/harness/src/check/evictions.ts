@@ -75,7 +75,8 @@ export class Evictions {
   observe({ id, shards }: NodeStatus, node: EntryReader | null = null): void {
     for (const { group, bytes, bytesMax, databases = [] } of shards) {
       const ownBytes = databases.reduce((left, database) => left - database.bytes, bytes)
-      this.#checkSize(id, `group ${group}`, ownBytes, bytesMax)
+      // A stored reply is admitted beyond the shard's limit too, and may lie in any slot.
+      if (node === null) this.#checkSize(id, `group ${group}`, ownBytes, bytesMax)
       for (const one of databases)
         if (node === null) this.#checkSize(id, `database ${one.database}`, one.bytes, one.bytesMax)
         else if (isTooLarge(one.bytes, one.bytesMax))

@@ -25,7 +25,10 @@ const PREFIX = 'cmdstat_'
 /** Quorate counts about this much for each key, besides its name and data. */
 const KEY_OVERHEAD_BYTES = 100
 
-/** Resolves with the commands of applications in the source's statistics, most used first, or with null without statistics. */
+/**
+ * Resolves with the commands of applications in the source's statistics, most used first, or with null without statistics. If the source is
+ * Quorate, the statistics are only those of the node in the URL.
+ */
 export async function usedCommands(source: Database): Promise<UsedCommand[] | null> {
   const infos = (await source.info('commandstats').catch(nullForKeyError)) ?? []
   const calls = new Map<string, number>()

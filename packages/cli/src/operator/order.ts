@@ -1,5 +1,10 @@
 // Decides whether the cluster has carried out a change, once nothing moves any more (docs/operations/grow-and-shrink.md, "Wait in a
 // script"). An empty plan proves nothing, because a cancellation or a rollback empties the plan too.
+//
+// A drain is complete if its nodes are still drained, host no shard, and their move out of the meta group is not blocked. In a cluster of
+// three, they stay in that group until `node remove`. A change of shards needs its planned slots to have moved, an ordered move needs its
+// shard on the named nodes, and a setting must still hold. Only a change without such a goal of its own fails because other moves are
+// blocked, or because a node that was to get a copy is skipped.
 import type { ClusterView, Labels, PlanChange } from '@quorate/client'
 import { META_GROUP } from '@quorate/protocol'
 import { type Hosts, namesIn } from './hosts.ts'

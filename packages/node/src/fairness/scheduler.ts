@@ -11,11 +11,15 @@
 // for an invalidation or a quorum therefore hold up other shards only briefly, and never for a connection within its quota.
 import assert from 'node:assert/strict'
 
-/** Maximum total cost in flight: about 2,500 small writes, or 1 MiB. Larger batches are no faster, and would delay other clients. */
+/**
+ * Maximum total cost in flight: about 2,500 small writes, or 1 MiB. Larger batches are no faster, and would delay other clients. The price is
+ * paid on slow disks and across regions: if a commit takes 50 ms, a bulk job beside other clients writes at most 20 MiB a second.
+ */
 export const CAPACITY = 4_096
 /**
  * The capacity while only one connection is active. That connection delays no other client, and may need more requests in flight to
- * saturate a slow network. The only purpose of this limit is to keep event loop turns short.
+ * saturate a slow network. The only purpose of this limit is to keep event loop turns short. Another client's first request after a quiet
+ * time can wait behind all this work, but its later requests are served promptly.
  */
 export const CAPACITY_ALONE: number = 8 * CAPACITY
 /** Credit that a waiting connection gains per round, as in deficit round robin. */

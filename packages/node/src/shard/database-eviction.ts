@@ -23,7 +23,10 @@ import { databaseQuotaOf } from './database-quotas.ts'
 import { fetchRows } from './fetch-rows.ts'
 import { type EvictionQuota, Evictor, type EvictorDeps } from './evictor.ts'
 
-/** Eviction begins at this fraction of the quota, so that writes go on meanwhile. A database never exceeds its quota, unlike a shard. */
+/**
+ * Eviction begins at this fraction of the quota, so that writes go on meanwhile. A database never exceeds its quota, unlike a shard. If the
+ * keys that the policy protects take more than this, all other keys go soon after they are written.
+ */
 export const EVICTION_START: number = 15 / 16
 /** Eviction continues down to this fraction, so that not every write causes one. */
 const EVICTION_END = 29 / 32

@@ -2,7 +2,7 @@
 //
 // The Prometheus exporter therefore has no metrics of RDB files, replicas, the allocator, latency, channels or rejected connections.
 // `used_memory_peak` is the highest value that INFO has seen at this port, and `mem_fragmentation_ratio` divides `used_memory_rss` by the
-// node's heap and buffers. `avg_ttl` and `usec` are always 0. The statistics of commands and errors cover one port, without the commands
+// node's heap and buffers. `avg_ttl` is always 0. The statistics of commands and errors cover one port, without the commands
 // that scripts call. With more than 256 clients, `blocked_clients`, `pubsub_clients` and the network bytes can be a second old.
 // In a plain INFO, so can all sections but `CURRENT_SECTIONS`.
 import os from 'node:os'

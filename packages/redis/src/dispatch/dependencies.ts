@@ -6,6 +6,9 @@
 // - A command across slots runs in order with the commands on each key or slot that it takes.
 // - A push, such as LPUSH, also waits for earlier writes of a lower rank in other slots, because its worker is going to read them.
 //
+// Waiting costs a round trip between nodes. In the databases 0 to 15, a pipeline therefore takes one for each command across slots that
+// shares a key with an earlier one, and for each command behind an INCR of its key.
+//
 // Ranks order a job before its push (docs/guide/from-redis.md, "A job and its push"). In each of the databases 16 to 31, all writes keep
 // their order anyway. In the databases 0 to 15, and after a SELECT of another database, LPUSH, RPUSH, LPUSHX, RPUSHX, LINSERT, LMOVE,
 // BLMOVE, RPOPLPUSH, BRPOPLPUSH and XADD wait for all writes but each other. ZADD and ZINCRBY wait for all writes but each other and those

@@ -3,6 +3,10 @@
 //
 // The end of a watch deletes the placeholder before its reply, because the client's next WATCH may come through any node. A closed
 // connection leaves its placeholder, so that no deletion races with the reconnected client.
+//
+// EXEC returns null whenever the placeholder has changed, although the key is still missing. That happens when the placeholder expires,
+// after a flush, after another client's DEL, GETDEL or EXPIRE of the key, and possibly when another client begins or ends its watch. The
+// client's own DEL has that effect only in a script, or if it also names other keys (own-removals.ts).
 import { OK } from '@quorate/commands'
 import { isPlaceholder, PLACEHOLDER_MARK, VACANT } from '@quorate/protocol'
 import { type KeyRead, nameOf, readKey } from '../keyspace/key-read.ts'

@@ -4,8 +4,7 @@
 // A starting node sends peers its recent run ids, and how much log each run found. A peer answers `RESTORED` if it has seen a higher
 // boot number, a run id that is not in the list, or more log in one run than the node found at the start of the next.
 //
-// Peers cannot recognise a copy if it lacks less than 50 ms of writes, if none of them has heard from the original since the copy was
-// made, or if they have all restarted since then and the original has not.
+// peer-run-ids.ts lists the copies that peers cannot recognise.
 import { BadFrameError, type RunRecord, limits } from '@quorate/protocol'
 import type { Storage } from '@quorate/storage'
 import { Packr } from 'msgpackr'

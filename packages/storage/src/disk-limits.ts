@@ -1,5 +1,6 @@
 // Limits that scale with the size of the file system. A node that has stopped accepting data still writes checkpoints, LevelDB compactions,
 // log segments and the first files after a restart. These writes must fit into the reserved free space, even on a small disk.
+// Below 4 GiB, the log takes up to a tenth of the disk besides that space.
 import { LOW_SPACE_BYTES, SEGMENT_BYTES } from './log/limits.ts'
 
 export interface DiskLimits {

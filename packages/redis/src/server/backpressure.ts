@@ -15,7 +15,11 @@ import type { PortRuntime } from '../state/port-runtime.ts'
 
 /** The socket is paused once more than this many bytes of commands are waiting to start. */
 export const UNPARSED_BYTES_MAX = 65_536
-/** A client that writes a whole pipeline waits this long once. With less, a client that reads over a slow link would often look stalled. */
+/**
+ * A client that writes a whole pipeline waits this long once. With less, a client that reads over a slow link would often look stalled.
+ * Until a client is stalled, up to 16 MiB of its replies are under way without counting against the memory of such clients. Dozens of
+ * clients that pipeline reads of 1 MB therefore need a node with more than 512 MiB.
+ */
 export const STALL_MS = 100
 /** About the memory of a connection without any commands. */
 const CONNECTION_BYTES = 16_384

@@ -12,8 +12,8 @@
 import assert from 'node:assert/strict'
 
 /**
- * Maximum total cost in flight: about 2,500 small writes, or 1 MiB. Larger batches are no faster, and would delay other clients. The price is
- * paid on slow disks and across regions: if a commit takes 50 ms, a bulk job beside other clients writes at most 20 MiB a second.
+ * Maximum total cost in flight: about 2,500 small writes, or 1 MiB. Larger batches are no faster, and would delay other clients. The price
+ * is paid on slow disks and across regions: if a commit takes 50 ms, a bulk job beside other clients writes at most 20 MiB a second.
  */
 export const CAPACITY = 4_096
 /**

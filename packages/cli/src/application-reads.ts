@@ -1,4 +1,4 @@
-// Derives the hits and misses of applications from the nodes' counters (docs/operations/monitoring.md, "The four numbers"). The panels
+// Derives the hits and misses of applications from the nodes' counters, as `protocol/src/read-outcome.ts` defines them. The panels
 // "Hit rate" in docs/deploy/grafana.json have the same formula.
 import type { NodeStatus, ShardStatus } from '@quorate/node'
 import type { CacheActivity } from '@quorate/page'
@@ -16,11 +16,16 @@ export function applicationReads(
   const hits = ofReplicas((one) => one.hits) - ofReplicas((one) => one.internalHits)
   const misses = ofReplicas((one) => one.misses) - ofReplicas((one) => one.internalMisses)
   return {
-    hits: hits + nearHits - ofNodes(({ clients }) => clients?.falseHits),
+    hits:
+      hits +
+      nearHits +
+      ofNodes(({ clients }) => clients?.redisHits) -
+      ofNodes(({ clients }) => clients?.falseHits),
     nearHits,
     misses:
       misses -
       ofNodes(({ clients }) => clients?.falseMisses) +
-      ofNodes(({ clients }) => clients?.unseenMisses),
+      ofNodes(({ clients }) => clients?.unseenMisses) +
+      ofNodes(({ clients }) => clients?.redisMisses),
   }
 }

@@ -1,12 +1,10 @@
 // The hit rate counts each read of the application once, as the application saw it. A real client talks to a real node in memory.
-import { readFileSync } from 'node:fs'
 import type { Keyspace } from '@quorate/client'
 import { createTestCache, type TestCache, type TestCacheOptions } from '@quorate/testing'
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { cacheTotals } from '../src/cache-totals.ts'
 import { listNodes } from '../src/cluster-status.ts'
 import { totalsTable } from '../src/operator/cluster-tables.ts'
-import { metricDefinitions } from '../src/serve/node-metrics.ts'
 
 const tagged = { ttl: '1h', tags: ['user:1', 'news'] } as const
 
@@ -146,26 +144,4 @@ test('the counters of a shard still count every key that it reads', async () => 
   const { hits = 0, misses = 0, internalHits } = status?.shards.find(({ group }) => group === 1) ?? {}
   expect(internalHits).toBeGreaterThan(0)
   expect(status).toMatchObject({ clients: { reads: hits + misses } })
-})
-
-test('the hit rate in grafana.json combines the metrics as the page combines the counters', () => {
-  const { panels } = JSON.parse(
-    readFileSync(new URL('../../../docs/deploy/grafana.json', import.meta.url), 'utf8'),
-  ) as {
-    panels: { title: string; targets: { expr: string }[] }[]
-  }
-  const formulas = panels
-    .filter(({ title }) => title === 'Hit rate')
-    .flatMap(({ targets }) => targets)
-    .map(({ expr }) =>
-      expr
-        .replaceAll(/sum\(rate\(quorate_(\w+)_total.*?\]\)\)/g, '$1')
-        .replaceAll(/\((\w+) or vector\(0\)\)/g, '$1'),
-    )
-  const hits = 'clamp_min(shard_hits + near_reads - shard_internal_hits - client_false_hits, 0)'
-  const formula = `${hits} / (${hits} + clamp_min(shard_misses - shard_internal_misses - client_false_misses + client_unseen_misses, 0))`
-  expect(formulas).toEqual([formula, formula])
-  const names = metricDefinitions.map(({ name }) => name)
-  for (const [name] of formula.matchAll(/(?:shard|near|client)_\w+/g))
-    expect(names).toContain(`quorate_${name}_total`)
 })

@@ -44,6 +44,7 @@ export type { ConditionalResult, Entry, Scanned, Updated, Written } from './api/
 export type { Watch, WatchEvent, WatchOptions, WatchTarget } from './api/watch.ts'
 export { isWriteRefused } from './calls/failures.ts'
 export { connect } from './connect/connect.ts'
+export { recountRead, uncounted } from './observe/recount.ts'
 export type { CallTrace, CommandTrace, RetryTrace } from './observe/traces.ts'
 export type { PemSource, TlsOptions } from '@quorate/runtime'
 export type { ClientRuntime } from './runtime.ts'

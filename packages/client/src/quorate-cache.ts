@@ -58,6 +58,7 @@ import { waitUntilIdle } from './dispatch/wait-until-idle.ts'
 import { KeyAccess } from './key-access.ts'
 import { KeyCalls, none } from './key-calls.ts'
 import { CLOSE_STEP_MS } from './limits.ts'
+import { countNever } from './fill/count-once.ts'
 import { delMany, getMany } from './many-keys.ts'
 import { traceCall, traceCompoundCall, traceScan } from './observe/call-tracing.ts'
 import { callChannel } from './observe/channels.ts'
@@ -285,7 +286,7 @@ export class QuorateCache extends RawCache implements Client {
     const checked = { ttl: ttlOf(options) || undefined, attempts, evict }
     const timeoutMs = checkedTimeout(options.timeout, this.#options.timeoutMs)
     const bytes = keyBytes(key)
-    const access = this.#access.of<V>(bytes, options)
+    const access = countNever(this.#access.of<V>(bytes, options), this.#options.calls.links.corrections)
     const { scopes, queue, runtime } = this.#options
     const update = {
       name: keyName(bytes),

@@ -9,6 +9,7 @@ import {
   type KeyRange,
   limits,
   type RawClient,
+  type ReadOutcome,
   type RawWrite,
   type PageRequest,
   type PageScanner,
@@ -29,13 +30,14 @@ import { ProgramSender } from './dispatch/program-sender.ts'
 import { RawOperations } from './dispatch/raw-operations.ts'
 import type { UserOperations } from './dispatch/user-operations.ts'
 import { traceCall } from './observe/call-tracing.ts'
+import type { Recounting } from './observe/recount.ts'
 import { countKeys, scanKeys } from './scan/key-scan.ts'
 import { scanPage } from './scan/scan.ts'
 import { TagInspector } from './tag-inspector.ts'
 
 export abstract class RawCache
   extends CountingCache
-  implements RawClient, PageScanner, TagChecker, OutageSwitch
+  implements RawClient, PageScanner, TagChecker, OutageSwitch, Recounting
 {
   readonly #options: QuorateCacheOptions
   readonly #operations: UserOperations
@@ -67,6 +69,10 @@ export abstract class RawCache
     isAborted?: AbortCheck,
   ): Promise<readonly Result[] | Refused> {
     return promiseTry(() => this.#raw.write(writes, isShared, isAborted))
+  }
+
+  recountRead(counted: ReadOutcome, actual: ReadOutcome): void {
+    this.#options.calls.links.corrections.recount(counted, actual)
   }
 
   flush(): void {

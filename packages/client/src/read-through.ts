@@ -61,7 +61,7 @@ export class ReadThrough {
         return hit.value as V
       }
       // The near cache has counted a hit, but the read from the node decides.
-      if (cached !== null) this.#options.calls.links.corrections.falseHit()
+      if (cached !== null) this.#options.calls.links.corrections.recount('hit', 'nothing')
       const load = withStoredForm(loader, this.#options.codec, this.#codec)
       const result = await this.#fill(keyBytes(copied), load, options, times, body, known, generation)
       if (result.outcome === 'failed') throw result.error

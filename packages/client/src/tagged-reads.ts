@@ -3,6 +3,7 @@
 import {
   decodeTaggedValue,
   isTagStateKey,
+  outcomeOfValue,
   KEEPS_TAG_HEADER,
   type ScannedEntry,
   type TaggedValue,
@@ -215,6 +216,8 @@ export class TaggedReads {
       options,
       (answer) => answer,
     )
+    const stored = result.type === 'entry' ? result.value : null
+    this.#options.calls.links.corrections.recount(outcomeOfValue(stored), 'nothing')
     if (result.type !== 'entry') return null
     const entry = { ...head, version: result.version, value: result.value, expiresAt: result.expiresAt }
     return (await this.isVisible(entry, position.t, options)) ? { entry, t: position.t } : null
@@ -237,7 +240,10 @@ export class TaggedReads {
       const { result } = answer
       if (result.type !== 'entry') return decode(answer, age, cached)
       const tagged = taggedIn(result.value, cached)
-      if (tagged === null && query.tags.length === 0) return decode(answer, age, cached)
+      if (tagged === null && query.tags.length === 0) {
+        if (shape.decoder !== 'seen' && rawValue(answer) === null) this.#countMiss(answer)
+        return decode(answer, age, cached)
+      }
       const ttlMs = remainingMs(result.expiresAt, answer.position.t)
       return this.#checked(shape, query, { answer, age, cached, tagged, ttlMs }, options ?? {}, deadlineAt)
     }
@@ -275,8 +281,7 @@ export class TaggedReads {
   /** Corrects the hit rate for an entry that the application does not see. A node has counted it as a hit, unless it is a placeholder. */
   #countMiss(answer: AppliedAnswer): void {
     const { corrections } = this.#options.calls.links
-    if (rawValue(answer) !== null) corrections.falseHit()
-    corrections.unseenMiss()
+    corrections.recount(rawValue(answer) === null ? 'nothing' : 'hit', 'miss')
   }
 
   #isFreshInMemory(tagged: TaggedValue, named: readonly string[], ttlMs: number): boolean {

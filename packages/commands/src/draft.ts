@@ -23,48 +23,12 @@ import { CommandError, CrossSlotError, TooLarge, TransactionAbort, wrongKeyLengt
 import type { ProgramHost } from './host.ts'
 import type { KeyListing } from './key-listing.ts'
 import { limitError, programLimitError } from './limit-errors.ts'
+import type { Attempt, Row, Savepoint } from './draft-rows.ts'
 import { exceedsTurnBudget } from './work-limit.ts'
 
 export { type DraftEntry, draftEntry } from './draft-entry.ts'
 
 type Access = 'read' | 'write'
-
-interface Row {
-  readonly key: Buffer
-  readonly name: string
-  /** The host's entry, or undefined until it is read. A plain write skips the read. */
-  stored: DraftEntry | null | undefined
-  /** Undefined while the program has not changed the key. Invariant: null only if `stored` is known. */
-  written: DraftEntry | null | undefined
-  /** The innermost open savepoint that can restore the row. */
-  savedIn: Savepoint | null
-}
-
-/** The state of a row before its first change under a savepoint. */
-type SavedRow = { readonly row: Row } & Readonly<Pick<Row, 'written' | 'savedIn'>>
-
-interface Savepoint {
-  /** Each row at most once, so a loop that rewrites a large value holds just two copies. */
-  readonly rows: SavedRow[]
-  readonly changed: number
-  readonly messages: number
-  readonly messageBytes: number
-  readonly removesFirst: boolean | null
-}
-
-/** What `retractAttempt` restores beside the writes. */
-interface Attempt {
-  readonly accesses: number
-  readonly freeableBytes: number
-  readonly foundBytes: number
-  readonly writtenBytesPeak: number
-  readonly listedKeys: number
-  readonly newListings: string[]
-  readonly newRows: Row[]
-  /** The rows whose `stored` was undefined before the attempt. */
-  readonly readRows: Row[]
-  readonly checkedValues: Value[]
-}
 
 /**
  * The limit on one program's writes (256 MiB). A SETRANGE of 40 bytes can create a value of 1 MiB, and the host sees the effects
@@ -101,6 +65,13 @@ export class Draft {
   /** See `ProgramBody.hasTurnBudget`. */
   hasTurnBudget = false
   hasRunScript = false
+  /** The counted lookups so far. A command that fails keeps its own, as in Redis. */
+  hits = 0
+  misses = 0
+  /** False during a command that protects nothing from eviction. */
+  touches = true
+  /** The number of commands that have begun. */
+  #command = 0
   #listings = new Map<string, KeyListing>()
   readonly #host: ProgramHost
   readonly #budget: WorkBudget
@@ -177,7 +148,26 @@ export class Draft {
 
   /** Returns null for a missing key and for a placeholder. A command that reveals no value may ask for the right to write instead. */
   get(key: Buffer, access: Access = 'read'): DraftEntry | null {
-    return visible(this.#current(this.#userRow(key, access)))
+    const row = this.#userRow(key, access)
+    const entry = visible(this.#current(row))
+    if (row.lookedUpBy !== this.#command) {
+      row.lookedUpBy = this.#command
+      row.wasFound = entry !== null
+    }
+    return entry
+  }
+
+  beginCommand(touches: boolean): void {
+    this.#command += 1
+    this.touches = touches
+  }
+
+  /** Counts the key as the current command first found it, or not at all if the command has not looked it up. */
+  countLookup(key: Buffer): void {
+    const row = this.#last?.key === key ? this.#last.row : this.#rows.get(key.toString('latin1'))
+    if (row?.lookedUpBy !== this.#command) return
+    if (row.wasFound) this.hits += 1
+    else this.misses += 1
   }
 
   /** Returns the version that the key had before the program, or 0. A placeholder has a version too. */
@@ -296,6 +286,8 @@ export class Draft {
   beginAttempt(): void {
     this.save()
     this.#attempt = {
+      hits: this.hits,
+      misses: this.misses,
       accesses: this.accesses,
       freeableBytes: this.freeableBytes,
       foundBytes: this.#foundBytes,
@@ -321,6 +313,8 @@ export class Draft {
     for (const { name } of attempt.newRows) this.#rows.delete(name)
     for (const prefix of attempt.newListings) this.#listings.delete(prefix)
     for (const value of attempt.checkedValues) this.#validUtf8?.delete(value)
+    this.hits = attempt.hits
+    this.misses = attempt.misses
     this.accesses = attempt.accesses
     this.freeableBytes = attempt.freeableBytes
     this.#foundBytes = attempt.foundBytes
@@ -371,7 +365,16 @@ export class Draft {
     let row = this.#rows.get(name)
     if (row === undefined) {
       if (slotOf(key) !== this.#host.slot) throw new CrossSlotError(key)
-      row = { key, name, stored: undefined, written: undefined, savedIn: null }
+      row = {
+        key,
+        name,
+        stored: undefined,
+        written: undefined,
+        isTouched: false,
+        lookedUpBy: 0,
+        wasFound: false,
+        savedIn: null,
+      }
       this.#rows.set(name, row)
       this.#attempt?.newRows.push(row)
       this.#budget.charge(NEW_ROW_WORK)
@@ -405,8 +408,10 @@ export class Draft {
   }
 
   #stored(row: Row): DraftEntry | null {
+    if (row.stored !== undefined && (row.isTouched || !this.touches)) return row.stored
+    const entry = this.#host.read(row.key, row.name, this.touches)
+    row.isTouched = this.touches
     if (row.stored !== undefined) return row.stored
-    const entry = this.#host.read(row.key, row.name)
     // A large program may read hundreds of thousands of heads, whose objects would take much of its memory.
     row.stored =
       entry === null || this.#host.large

@@ -21,9 +21,10 @@ export interface ProgramHost {
   readonly rowBytes?: number
   /**
    * Returns a live entry of the slot, which may be a placeholder. The host may guess null, and run the program again if that was wrong,
-   * so a run must have no side effects. `name` is the key in Latin-1, if the caller has it.
+   * so a run must have no side effects. `name` is the key in Latin-1, if the caller has it. Unless `touches` is false, the read
+   * protects the entry from eviction, even if an earlier read of the run did not.
    */
-  read(key: Uint8Array, name?: string): ProgramEntry | null
+  read(key: Uint8Array, name?: string, touches?: boolean): ProgramEntry | null
   may(access: 'read' | 'write', key: Uint8Array): boolean
   /** Returns the number of subscribers that would receive the message, or null if the token may not publish it. */
   receivers(message: ChannelMessage): number | null
@@ -62,6 +63,14 @@ export interface RowWaits {
   retractIfMissing(needed?: 'all'): boolean
 }
 
+/** The lookups of one run of a program. A key counts once for each time that a command names it. */
+export interface Lookups {
+  readonly hits: number
+  readonly misses: number
+}
+
+export const NO_LOOKUPS: Lookups = { hits: 0, misses: 0 }
+
 export interface ProgramOutcome<Reply = Uint8Array> {
   readonly reply: Reply
   /** At most one for each key, in the order of the first writes. */
@@ -70,6 +79,8 @@ export interface ProgramOutcome<Reply = Uint8Array> {
   readonly removesFirst: boolean
   /** A deterministic estimate, in microseconds. */
   readonly work: number
+  /** The hits and misses of the commands that have a reply. Whoever passes that reply on counts them. */
+  readonly lookups?: Lookups
   /** True if every command has run. Only then may a program of the same bundle follow this one. */
   readonly isComplete?: boolean
   /** Asks the leader to hold a read-only program until one of the keys that it read changes. */

@@ -1,4 +1,5 @@
 // The package's entry point. A node needs `ProgramRunner`, the host's types and the errors of limits; the rest serves the Redis port.
+export { type Lookups, NO_LOOKUPS } from './host.ts'
 export * from './arguments.ts'
 export { commandsByCategory } from './categories.ts'
 export { parseTimeout } from './collections/commands/parsing.ts'

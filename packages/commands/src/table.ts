@@ -2,9 +2,10 @@
 import { EMPTY_BUFFER } from './arguments.ts'
 import { groupPollCommands } from './collections/commands/group-read.ts'
 import { collectionCommands } from './collections/table.ts'
-import { type CommandContext, type KeyCommand, type KeyCommands, keyOf, keysIn } from './command.ts'
+import { type CommandContext, type KeyCommands, keyOf, keysIn } from './command.ts'
 import { hyperLogLogCommands } from './strings/hyperloglog.ts'
 import { keylessCommands } from './keyless.ts'
+import { type CountedCommand, withLookupRules } from './lookups.ts'
 import { copyCommands } from './keys/copy.ts'
 import { databaseWideCommands } from './keys/database-wide.ts'
 import { inspectingCommands } from './keys/inspect.ts'
@@ -36,19 +37,20 @@ export const keyCommands: KeyCommands = {
   ...collectionCommands,
 }
 
-export const commandsInScripts: ReadonlyMap<string, KeyCommand> = new Map(
-  Object.entries({ ...keyCommands, ...keylessCommands, ...keyListingCommands, wait }),
-)
+export const commandsInScripts: ReadonlyMap<string, CountedCommand> = withLookupRules({
+  ...keyCommands,
+  ...keylessCommands,
+  ...keyListingCommands,
+  wait,
+})
 
-export const commandsInPrograms: ReadonlyMap<string, KeyCommand> = new Map(
-  Object.entries({
-    ...keyCommands,
-    ...keylessCommands,
-    ...databaseWideCommands,
-    ...nativeValueCommands,
-    ...groupPollCommands,
-  }),
-)
+export const commandsInPrograms: ReadonlyMap<string, CountedCommand> = withLookupRules({
+  ...keyCommands,
+  ...keylessCommands,
+  ...databaseWideCommands,
+  ...nativeValueCommands,
+  ...groupPollCommands,
+})
 
 /** Longer than any command's name. */
 const NAME_BYTES_MAX = 32
@@ -68,17 +70,29 @@ export function commandNameOf(argv: readonly Buffer[]): string {
  * The caller has checked the number of arguments.
  * @throws CommandError
  */
-export function callCommand(command: KeyCommand, args: readonly Buffer[], context: CommandContext): Reply {
+export function callCommand(
+  command: CountedCommand,
+  args: readonly Buffer[],
+  context: CommandContext,
+): Reply {
   context.budget.charge(COMMAND_WORK + ARGUMENT_WORK * args.length)
   // Check all keys first, so that a cross-slot command is refused even if it would finish without using them all.
   if (command.keys !== undefined)
     for (const name of keysIn(command, args)) context.draft.checkKey(keyOf(context, name))
-  return command.run(args, context)
+  const { draft } = context
+  draft.beginCommand(command.touches)
+  try {
+    return command.run(args, context)
+  } finally {
+    // As in Redis, a key of the wrong type is a hit.
+    for (const name of command.countedKeys(args)) draft.countLookup(keyOf(context, name))
+    draft.touches = true
+  }
 }
 
 /** Like `callCommand`, but yields while it checks the keys. At the port, a command may have hundreds of thousands of them. */
 export function* callCommandInSlices(
-  command: KeyCommand,
+  command: CountedCommand,
   args: readonly Buffer[],
   context: CommandContext,
 ): Generator<void, Reply> {

@@ -1,6 +1,6 @@
 // Keeps sessions as entries of the cache, and makes sure that a session that has ended does not come back.
 import { createHash } from 'node:crypto'
-import { type Cache, type Codec, type Entry, type Keyspace, QuorateError } from '@quorate/client'
+import { type Cache, type Codec, type Entry, type Keyspace, QuorateError, uncounted } from '@quorate/client'
 import session from 'express-session'
 import { type SessionCookie, maxAgeOf, asStored, expiresAtOf, isSameCookie, remainingMsOf } from './cookie.ts'
 
@@ -48,6 +48,7 @@ const sessionCodec: Codec = {
  *   tombstone never blocks a new session.
  */
 export class Sessions {
+  readonly #cache: Cache
   readonly #entries: Keyspace<session.SessionData>
   /** The same entries as `#entries`, without decoding. */
   readonly #bytes: Keyspace<Uint8Array>
@@ -62,6 +63,7 @@ export class Sessions {
   readonly #seen = new WeakMap<object, LoadedSession>()
 
   constructor(cache: Cache, prefix: string, ttl: number) {
+    this.#cache = cache
     // Passing `ttl` to the keyspace also validates it.
     this.#entries = cache.keyspace(prefix, { codec: sessionCodec, ttl })
     this.#bytes = cache.keyspace(prefix, { codec: 'raw' })
@@ -151,7 +153,7 @@ export class Sessions {
 
   async end(id: string): Promise<void> {
     // Write no tombstone for a session that does not exist. Otherwise requests with made-up ids could fill the memory.
-    if ((await this.#bytes.getEntry(id)) !== undefined) await this.#destroyAll([id])
+    if ((await uncounted(this.#cache, this.#bytes.getEntry(id))) !== undefined) await this.#destroyAll([id])
   }
 
   async clear(): Promise<void> {
@@ -199,7 +201,7 @@ export class Sessions {
     write: (entry: Entry<session.SessionData>) => Promise<boolean>,
   ): Promise<void> {
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
-      const entry = await this.#entries.getEntry(id)
+      const entry = await uncounted(this.#cache, this.#entries.getEntry(id))
       if (entry === undefined || (await write(entry))) return
     }
     throw new QuorateError('CONFLICT', 'not-done', 'cannot save the session: too many concurrent writes')
@@ -214,7 +216,7 @@ export class Sessions {
   }
 
   async #hasTombstone(id: string): Promise<boolean> {
-    return (await this.#tombstones.get(this.#tombstoneOf(id))) !== undefined
+    return (await uncounted(this.#cache, this.#tombstones.get(this.#tombstoneOf(id)))) !== undefined
   }
 
   /** A tombstone's key is longer than its session's key, so it has the digest of a long id. Otherwise it could exceed a limit alone. */

@@ -1,21 +1,23 @@
 // Determines which entries of a namespace have been cleared. Each namespace has a marker entry, whose version is the namespace's current
 // generation.
-import type { Keyspace, OperationOptions } from '@quorate/client'
+import { type Cache, type Keyspace, type OperationOptions, uncounted } from '@quorate/client'
 
 /**
  * A key's versions never repeat, even across deletion, eviction and slot moves. A generation therefore never recurs, and deleting the
  * marker entry clears the namespace permanently. Evicting the marker also empties the namespace, and never brings cleared entries back.
  */
 export class Generations {
+  readonly #cache: Cache
   readonly #entries: Keyspace<number>
 
-  constructor(entries: Keyspace<number>) {
-    this.#entries = entries
+  constructor(cache: Cache, prefix: string) {
+    this.#cache = cache
+    this.#entries = cache.keyspace<number>(`${prefix}/generation`)
   }
 
   /** Resolves with the current generation, or 0 if there is none, in which case all entries of the namespace are cleared. */
   async current(namespace: string): Promise<number> {
-    const entry = await this.#entries.getEntry(nameOf(namespace))
+    const entry = await uncounted(this.#cache, this.#entries.getEntry(nameOf(namespace)))
     return entry?.version ?? 0
   }
 

@@ -10,10 +10,12 @@ import { KeyLocation, type Stored, dataOf } from './key-location.ts'
  *   another namespace.
  */
 export class KeyLayout {
+  readonly #cache: Cache
   readonly #joined: Keyspace<Stored>
   readonly #isolated: Keyspace<Stored>
 
   constructor(cache: Cache, prefix: string) {
+    this.#cache = cache
     // Return binary values as Buffers, so that Express sends a cached image as binary data.
     const options = { bytes: 'buffer' } as const
     this.#joined = cache.keyspace<Stored>(`${prefix}:`, options)
@@ -29,10 +31,11 @@ export class KeyLayout {
   of(namespace: string, key: string, isBare: boolean): readonly [KeyLocation, ...KeyLocation[]] {
     const { length } = namespace
     if (isBare && isPlain(namespace))
-      return [new KeyLocation(this.#joined, namespace + SEPARATOR + key, length)]
-    if (!isBare && isPrefixed(key, namespace)) return [new KeyLocation(this.#joined, key, length)]
-    const isolated = new KeyLocation(this.#isolated, isolatedPrefixOf(namespace) + key)
-    return isBare ? [isolated] : [isolated, new KeyLocation(this.#joined, key)]
+      return [new KeyLocation(this.#cache, this.#joined, namespace + SEPARATOR + key, length)]
+    if (!isBare && isPrefixed(key, namespace))
+      return [new KeyLocation(this.#cache, this.#joined, key, length)]
+    const isolated = new KeyLocation(this.#cache, this.#isolated, isolatedPrefixOf(namespace) + key)
+    return isBare ? [isolated] : [isolated, new KeyLocation(this.#cache, this.#joined, key)]
   }
 
   /** Iterates over the entries of a namespace, with keys in the form that Keyv uses. */

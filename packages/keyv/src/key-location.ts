@@ -1,5 +1,5 @@
 // Reads and writes one Keyv entry at its storage key, checking that the stored value belongs to the right namespace and generation.
-import { type Entry, type Keyspace, QuorateError } from '@quorate/client'
+import { type Cache, type Entry, type Keyspace, QuorateError, recountRead } from '@quorate/client'
 
 /**
  * The stored value: the generation, the value as Keyv serialized it, and the length of the key's namespace. If one namespace is a prefix of
@@ -10,22 +10,31 @@ export type Stored = readonly [generation: number, data: unknown, length?: numbe
 /** The maximum number of attempts for a delete that conflicts with concurrent writes. */
 const DELETE_ATTEMPTS_MAX = 100
 
+export interface LocationRead {
+  /** The entry as Keyv wrote it, if it belongs to the current generation. */
+  readonly entry: Entry | undefined
+  /** What the read has counted as in the hit rate. A cleared entry is still stored, and so a hit. */
+  readonly counted: 'hit' | 'miss'
+}
+
 export class KeyLocation {
+  readonly #cache: Cache
   readonly #keyspace: Keyspace<Stored>
   readonly #key: string
   readonly #length: number | undefined
 
   /** `length` is the length of the namespace, if the key starts with the namespace. */
-  constructor(keyspace: Keyspace<Stored>, key: string, length?: number) {
+  constructor(cache: Cache, keyspace: Keyspace<Stored>, key: string, length?: number) {
+    this.#cache = cache
     this.#keyspace = keyspace
     this.#key = key
     this.#length = length
   }
 
-  /** Resolves with the entry as Keyv wrote it, if it belongs to the current generation. */
-  async read(current: Promise<number>): Promise<Entry | undefined> {
+  async read(current: Promise<number>): Promise<LocationRead> {
     const [generation, entry] = await Promise.all([current, this.#keyspace.getEntry(this.#key)])
-    return entry === undefined ? undefined : dataOf(entry, generation, this.#length)
+    if (entry === undefined) return { entry, counted: 'miss' }
+    return { entry: dataOf(entry, generation, this.#length), counted: 'hit' }
   }
 
   /** Writes the entry. `ttl` is in ms, or undefined for no expiry. */
@@ -37,7 +46,8 @@ export class KeyLocation {
   /** Deletes the entry. Resolves with true if there was one. */
   async remove(current: Promise<number>): Promise<boolean> {
     for (let attempt = 0; attempt < DELETE_ATTEMPTS_MAX; attempt += 1) {
-      const entry = await this.read(current)
+      const { entry, counted } = await this.read(current)
+      recountRead(this.#cache, counted, 'nothing')
       if (entry === undefined) return false
       // Delete only the version that was read, because an entry written since then has not been checked.
       const deleted = await this.#keyspace.del(this.#key, { ifVersion: entry.version })

@@ -3,7 +3,7 @@
 // Namespaces stay separate even with `useKeyPrefix: false`. If several Keyvs share one adapter, `clear()` is refused and iterators show
 // the newest namespace; Keyv 6 refuses the second namespace at once. In Keyv 5, namespaces such as `a` and `a:b` share some keys, so a
 // `set` in one can cause a miss in the other, but never a wrong value. A `ttl` of `NaN` or `Infinity` means no expiry.
-import { type Cache, isWriteRefused } from '@quorate/client'
+import { type Cache, isWriteRefused, recountRead } from '@quorate/client'
 import { EventEmitter } from './event-emitter.ts'
 import { withLocalExpiry } from './envelope.ts'
 import { Generations } from './generations.ts'
@@ -33,6 +33,7 @@ export interface KeyvEntryToSet {
 export class QuorateKeyv extends EventEmitter {
   /** Keyv 5 iterates only over stores whose dialect it knows, so the adapter claims a known dialect. */
   readonly opts: Record<string, unknown> = { dialect: 'etcd' }
+  readonly #cache: Cache
   readonly #layout: KeyLayout
   readonly #generations: Generations
   readonly #namespaces = new Namespaces()
@@ -46,8 +47,9 @@ export class QuorateKeyv extends EventEmitter {
     super()
     // Each Keyv adds a listener, and any number of them may share the adapter.
     this.setMaxListeners(0)
+    this.#cache = cache
     this.#layout = new KeyLayout(cache, prefix)
-    this.#generations = new Generations(cache.keyspace<number>(`${prefix}/generation`))
+    this.#generations = new Generations(cache, prefix)
   }
 
   /** The namespace, which Keyv sets. */
@@ -164,11 +166,14 @@ export class QuorateKeyv extends EventEmitter {
   async disconnect(): Promise<void> {}
 
   async #read<Value>(key: string, current: Promise<number>): Promise<Value | undefined> {
-    const entries = await Promise.all(this.#locationsOf(key).map((location) => location.read(current)))
+    const reads = await Promise.all(this.#locationsOf(key).map((location) => location.read(current)))
     // Prefer an entry at the legacy location. It must be the newer of the two, because every write by this release deletes the legacy
     // entry.
-    const found = entries.findLast((entry) => entry !== undefined)
-    return found === undefined ? undefined : (withLocalExpiry(found) as Value)
+    const found = reads.findLast(({ entry }) => entry !== undefined) ?? reads[0]
+    const value = found?.entry === undefined ? undefined : (withLocalExpiry(found.entry) as Value | undefined)
+    const outcome = value === undefined ? 'miss' : 'hit'
+    for (const read of reads) recountRead(this.#cache, read.counted, read === found ? outcome : 'nothing')
+    return value
   }
 
   async #write(generation: Promise<number>, { key, value, ttl }: KeyvEntryToSet): Promise<void> {

@@ -10,6 +10,7 @@ import {
   type Moment,
   QuorateError,
   resolveCodec,
+  uncounted,
 } from '@quorate/client'
 
 const PLAIN_BYTES_MAX = 64 * 2 ** 10
@@ -56,6 +57,7 @@ interface WriteOptions {
 }
 
 export class ChunkedStore {
+  readonly #cache: Cache
   readonly #entries: Keyspace<Stored>
   /** Invariant: a chunk's key is written once, so a reader never joins the chunks of two writes. */
   readonly #chunks: Keyspace<Uint8Array>
@@ -63,6 +65,7 @@ export class ChunkedStore {
   readonly #chunkLists: Keyspace<string[]>
 
   constructor(cache: Cache, prefix: string) {
+    this.#cache = cache
     // Unlike the codec's name, the codec itself does not warn about the `Buffer`s that this store writes.
     const options = { codec, tagScope: prefix } as const
     this.#entries = cache.keyspace(prefix, options)
@@ -95,7 +98,9 @@ export class ChunkedStore {
   async #bytesOf(stored: Stored): Promise<Uint8Array | undefined> {
     if ('plain' in stored) return stored.plain
     if ('brotli' in stored) return decompress(stored.brotli)
-    const chunks = await Promise.all(stored.chunks.map((key) => this.#chunks.get(key)))
+    const chunks = await Promise.all(
+      stored.chunks.map((key) => uncounted(this.#cache, this.#chunks.get(key))),
+    )
     return chunks.every((chunk) => chunk !== undefined) ? decompress(Buffer.concat(chunks)) : undefined
   }
 
@@ -147,7 +152,7 @@ export class ChunkedStore {
       const expected = version === 0 ? { ifAbsent: true } : { ifVersion: version }
       const result = await this.#entries.set(key, { ...content, render }, { ...options, ...expected })
       if (result.applied) return true
-      const rival = (await this.getEntry(key, []))?.value.render
+      const rival = (await uncounted(this.#cache, this.getEntry(key, [])))?.value.render
       if (rival !== undefined && isNewer(rival, render)) return false
       version = result.version
     }

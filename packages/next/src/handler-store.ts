@@ -1,6 +1,6 @@
 // The reads, writes and invalidations that both handlers share. None of them rejects (docs/internals/adapters.md, "Next.js").
 import { AsyncLocalStorage } from 'node:async_hooks'
-import type { Cache, Entry, Moment, Tagging } from '@quorate/client'
+import { type Cache, type Entry, type Moment, type Tagging, recountRead, uncounted } from '@quorate/client'
 import { KeySet } from '@quorate/protocol'
 import { isBuilding } from './build.ts'
 import { CacheCircuitBreaker } from './cache-circuit-breaker.ts'
@@ -49,6 +49,7 @@ export interface Load {
 }
 
 export class HandlerStore {
+  readonly #cache: Cache
   readonly moments: MomentLog = new MomentLog()
   readonly staleReads: StaleReads = new StaleReads()
   readonly report: Reporter
@@ -67,6 +68,7 @@ export class HandlerStore {
   readonly #outsideRender = AsyncLocalStorage.snapshot()
 
   constructor(cache: Cache, { prefix, ttlMs, timeoutMs, report }: StoreOptions) {
+    this.#cache = cache
     this.report = (...args) => this.#outsideRender(report, ...args)
     this.#ttlMs = ttlMs
     this.#scope = cache.keyspace(prefix, { tagScope: prefix, retryInvalidations: { overflowTag: ALL_TAG } })
@@ -109,17 +111,28 @@ export class HandlerStore {
     if (entry === undefined) return undefined
     const tags = [...named, ...(entry.tags ?? [])]
     const isStale = entry.stale === true
-    if (isStale && !(await this.#mayServeStale(id, tags, entry.moment))) return undefined
+    if (isStale && !(await this.#mayServeStale(id, tags, entry.moment))) return this.#missed()
     // Chunks get the client's longer timeout, because the cluster has just answered, and a large page is expensive to render.
     const value = await this.#run('cannot read', id, () => this.#entries.unpack(entry.value)).catch(
       () => undefined,
     )
-    if (value === undefined) return undefined
+    if (value === undefined) return this.#missed()
     return {
       value: value as Value,
       isStale,
       moment: isStale ? entry.moment : (beforeCheck ?? entry.moment),
     }
+  }
+
+  /** Like `get`, for an entry that the handler has just stored after a miss. It does not count in the hit rate. */
+  readBack<Value>(id: EntryId): Promise<Hit<Value> | undefined> {
+    const read = this.get<Value>(id, [])
+    return this.#outsideRender(() => uncounted(this.#cache, read))
+  }
+
+  /** The entry was found, but cannot be served. */
+  #missed(): undefined {
+    this.#outsideRender(() => recountRead(this.#cache, 'hit', 'miss'))
   }
 
   async set(id: EntryId, value: unknown, load: Load): Promise<void> {

@@ -146,7 +146,7 @@ export class QuorateIncrementalHandler implements IncrementalCacheHandler {
     const expireSeconds =
       (built.cacheControl?.expire ?? Infinity) - Math.ceil((Date.now() - built.lastModified) / 1_000)
     await this.#store.set(id, entry, { tags, since, expireSeconds, condition: 'ifAbsent' })
-    return this.#store.get<StoredEntry>(id, [])
+    return this.#store.readBack<StoredEntry>(id)
   }
 
   /** Returns what makes Next.js render a page whose version in the build may be outdated. That is a miss, except in two cases. */

@@ -3,7 +3,7 @@
 import { type Client, type Codec, QuorateError } from '@quorate/client'
 import type { IncrementalCacheHandler, NextCacheHandler, UseCacheHandler } from './next-types.ts'
 
-export { durationMs, isWriteRefused, QuorateError } from '@quorate/client'
+export { durationMs, isWriteRefused, QuorateError, recountRead, uncounted } from '@quorate/client'
 
 function refuse(use: string): never {
   throw new QuorateError(

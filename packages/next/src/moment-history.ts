@@ -4,7 +4,7 @@
 // Serving the build's page until a process sees an invalidation would let a later process bring the old page back. Invalidations cannot
 // store a time themselves, because older clients would not. The rule trusts clocks to within a minute, and takes an empty prefix for a new
 // one.
-import type { Cache, Keyspace, Moment, Tagging } from '@quorate/client'
+import { type Cache, type Keyspace, type Moment, type Tagging, uncounted } from '@quorate/client'
 import { tagStatePrefix } from '@quorate/protocol'
 
 const KEY = 'moments'
@@ -20,6 +20,7 @@ interface KnownMoment {
 }
 
 export class MomentHistory {
+  readonly #cache: Cache
   /** Invariant: both fields of the records ascend, and all moments belong to one cluster. */
   readonly #records: Keyspace<KnownMoment[]>
   readonly #tagState: Keyspace<number>
@@ -28,6 +29,7 @@ export class MomentHistory {
   #lastRecord: KnownMoment | null = null
 
   constructor(cache: Cache, prefix: string, scope: Tagging) {
+    this.#cache = cache
     this.#records = cache.keyspace(prefix, { codec: 'json', tagScope: prefix })
     this.#tagState = cache.keyspace(tagStatePrefix(prefix), { codec: 'raw' })
     this.#scope = scope
@@ -49,7 +51,7 @@ export class MomentHistory {
 
   /** Resolves with the latest recorded moment that precedes the time. `current` identifies the cluster. */
   async before(timeMs: number, current: Moment): Promise<Moment | undefined> {
-    const records = (await this.#records.get(KEY)) ?? []
+    const records = (await uncounted(this.#cache, this.#records.get(KEY))) ?? []
     return records.findLast(
       ({ moment, atMs }) => atMs <= timeMs - CLOCK_SKEW_MS && isSameOrigin(moment, current),
     )?.moment
@@ -58,7 +60,7 @@ export class MomentHistory {
   /** Every invalidation writes the scope's `head`, so a successful write with `ifAbsent` proves that there has been none. */
   async #recordFirstMoment(): Promise<void> {
     // With a history, a missing `head` was evicted, and says nothing.
-    if ((await this.#records.get(KEY)) !== undefined) return
+    if ((await uncounted(this.#cache, this.#records.get(KEY))) !== undefined) return
     const { applied, version } = await this.#tagState.set('head', 0, { ifAbsent: true })
     if (!applied) return
     const moment = await this.#scope.moment()

@@ -1,6 +1,6 @@
 // Ends the time in which a softly invalidated entry may be served. The client's soft invalidations have no deadline, but those of
 // `revalidateTag(tag, 'hours')` have one.
-import { type Cache, type Keyspace, type Moment, QuorateError } from '@quorate/client'
+import { type Cache, type Keyspace, type Moment, QuorateError, uncounted } from '@quorate/client'
 import { hashOf } from './tags.ts'
 
 interface Deadline {
@@ -10,11 +10,13 @@ interface Deadline {
 }
 
 export class StaleDeadlines {
+  readonly #cache: Cache
   readonly #deadlines: Keyspace<Deadline>
   readonly #ttlMs: number
 
   /** `ttlMs` is the longest life of an entry. */
   constructor(cache: Cache, prefix: string, ttlMs: number) {
+    this.#cache = cache
     this.#deadlines = cache.keyspace(`${prefix}deadline:`, { codec: 'json', tagScope: prefix })
     this.#ttlMs = ttlMs
   }
@@ -30,7 +32,9 @@ export class StaleDeadlines {
 
   /** Whether a stale entry with these tags and this moment may still be served. */
   async allow(tags: readonly string[], moment: Moment | undefined): Promise<boolean> {
-    const deadlines = await Promise.all(tags.map((tag) => this.#deadlines.get(hashOf(tag))))
+    const deadlines = await Promise.all(
+      tags.map((tag) => uncounted(this.#cache, this.#deadlines.get(hashOf(tag)))),
+    )
     return deadlines.every(
       (deadline) => deadline === undefined || deadline.moment < (moment ?? '') || Date.now() < deadline.atMs,
     )

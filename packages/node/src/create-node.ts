@@ -110,7 +110,7 @@ class Node implements QuorateNode {
       () => this.#deps?.plan.record ?? noPlan,
       () => this.#deps?.plan.isFromDisk !== true,
     )
-    this.#redisPorts = new RedisPorts(this.#access)
+    this.#redisPorts = new RedisPorts(this.#access, (...read) => this.#clients?.counts.countAtPort(...read))
     this.#tokenUses = new TokenUses(() => options.runtime.clock.monotonicMs())
     const { maxBytes = 0, shards = defaultShards(maxBytes) } = options
     const fault = validateMaxBytes(maxBytes, shards, this.#settings.shardBytesMin)

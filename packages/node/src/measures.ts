@@ -59,6 +59,8 @@ export interface NodeMeasures {
     readonly falseHits: number
     readonly falseMisses: number
     readonly unseenMisses: number
+    readonly redisHits: number
+    readonly redisMisses: number
   }
   /** The connections of each port, and their limit. */
   readonly ports?: readonly PortStatus[]

@@ -4,6 +4,7 @@ import type {
   CommandFlow,
   PortAccess,
   PortLink,
+  PortReadCounter,
   ClientGroup,
   OpenMeter,
   PubSubClient,
@@ -197,7 +198,7 @@ export interface QuorateNode {
    * Returns the link to the cluster's tokens, the other nodes and their Redis ports. May be called before `start`.
    * @internal
    */
-  portLink(): PortLink & ClusterContact & PortAccess
+  portLink(): PortLink & ClusterContact & PortAccess & PortReadCounter
   /**
    * Adds one Redis client connection to the fair queue. Returns null if the node has not started.
    * @internal

@@ -114,12 +114,16 @@ export interface NodeStatus {
     readonly reads: number
     /** Commands executed. */
     readonly writes: number
-    /** Counted hits that clients took back: invalidated entries, repeated reads of one `getOrSet`, and tag state in near caches. */
+    /** Counted hits that clients took back: reads of their own, and reads that gave the application no value. */
     readonly falseHits?: number
-    /** Counted misses that clients took back: repeated reads of one `getOrSet`. */
+    /** Counted misses that clients took back: reads of their own. */
     readonly falseMisses?: number
-    /** Misses that clients reported at keys with an entry: an invalidated value, or a fill lease. */
+    /** Misses that clients reported and no shard has counted, as for an invalidated value. */
     readonly unseenMisses?: number
+    /** Hits of the Redis ports that no shard has counted: merged `GET`s of one key. */
+    readonly redisHits?: number
+    /** Misses of the Redis ports that no shard has counted: merged `GET`s of one key, and `GET`s of a fill lease. */
+    readonly redisMisses?: number
     /** Time from a request's arrival to its reply; `scan` is measured per page. */
     readonly durations?: RequestDurations & { readonly boundsMs: readonly number[] }
   }

@@ -9,9 +9,9 @@ export interface ShardCounts {
   hits: number
   /** Keys that reads did not find. */
   misses: number
-  /** The `hits` that found the state of a tag or a fill lease. Missing up to 0.4.0. */
+  /** The `hits` that found the state of a tag or a fill lease, or that served a lock request. Missing up to 0.4.0. */
   internalHits: number
-  /** The `misses` that looked for the state of a tag. Missing up to 0.4.0. */
+  /** The `misses` that looked for the state of a tag, or that served a lock request. Missing up to 0.4.0. */
   internalMisses: number
   /** Evicted entries. */
   evictions: number

@@ -368,9 +368,9 @@ export class ShardMachine implements ShardState {
     }
   }
 
-  beginRead(keys: readonly Uint8Array[], t: number): ReadStep {
+  beginRead(keys: readonly Uint8Array[], t: number, isInternal = false): ReadStep {
     if (this.isPartlyApplied && keys.length > 0) failInvariant(PARTLY_APPLIED)
-    return this.#reads.begin(keys, t)
+    return this.#reads.begin(keys, t, isInternal)
   }
 
   completeRead(ticket: ReadTicket, rows: readonly (Uint8Array | undefined)[]): ReadStep {

@@ -73,7 +73,7 @@ export interface ShardState extends ReplicatedState {
    * Each answer is a hit (`entry`), a miss (`absent`) or a `MOVED` refusal, and has a position (slot epoch, lastVersion, t). The position's
    * `t` is the time at which expiry was evaluated, and is never below the log clock.
    */
-  beginRead(keys: readonly Uint8Array[], t: number): ReadStep
+  beginRead(keys: readonly Uint8Array[], t: number, isInternal?: boolean): ReadStep
   /**
    * Continues a read with the fetched rows, in request order (undefined = no row). Returns the answers, or requests the rows again if they
    * may have become stale (rule 27). Throws `BadStateError` on an invalid row.

@@ -1,15 +1,8 @@
 // Computes what the whole cache did between two samples. Counters are compared for each replica, because their sums jump when a node stops,
 // restarts or becomes reachable again.
 //
-// The hit rate counts the application's reads, and those of the adapters' own keys. An invalidated entry is a miss. A `getOrSet` is a hit
-// if its first read finds a value, and otherwise a miss, even if another caller loads. Reads of tag state and fill leases do not count. A
-// `get` from a near cache is a hit even if the key is cached as missing. A client reports its near cache's hits with its next renewal or
-// request, so the last hits before it closes are not counted.
-//
-// `quorate status` shows the hit rate since the nodes started, and the dashboard that of the last minute if there were reads. Grafana's
-// query subtracts the `internal` metrics, and applies the corrections that clients send (`quorate_client_false_...` and
-// `quorate_client_unseen_misses_total`). Clients up to 0.4.0 send none, so their invalidated entries count as hits, and a `getOrSet` that
-// waits can count several times.
+// `quorate status` shows the hit rate since the nodes started, and the dashboard that of the last minute if there were reads. A client
+// reports its near cache's hits with its next renewal or request, so the last hits before it closes are not counted.
 import type { NodeStatus, ShardStatus } from '@quorate/node'
 import type { CacheActivity } from '@quorate/page'
 import { applicationReads } from '../application-reads.ts'

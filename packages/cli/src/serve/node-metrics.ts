@@ -9,6 +9,7 @@ import {
   perThrottledToken,
   shardLabel,
 } from './metric-definition.ts'
+import { hitRateMetrics } from './hit-rate-metrics.ts'
 import { portMetrics } from './port-metrics.ts'
 
 const flag = (value: boolean): number => (value ? 1 : 0)
@@ -129,24 +130,7 @@ const nodeDefinitions: readonly MetricDefinition[] = [
     read: ({ clients }) =>
       Object.entries(clients.operations).map(([kind, value]) => ({ labels: { kind }, value })),
   },
-  nodeMetric(
-    'counter',
-    'quorate_client_false_hits_total',
-    'Hits that clients took back: invalidated entries, repeated reads of one getOrSet, and tag state in near caches',
-    ({ clients }) => clients.falseHits,
-  ),
-  nodeMetric(
-    'counter',
-    'quorate_client_false_misses_total',
-    'Misses that clients took back: repeated reads of one getOrSet',
-    ({ clients }) => clients.falseMisses,
-  ),
-  nodeMetric(
-    'counter',
-    'quorate_client_unseen_misses_total',
-    'Misses that clients reported at keys with an invalidated value or a fill lease',
-    ({ clients }) => clients.unseenMisses,
-  ),
+  ...hitRateMetrics,
   nodeMetric(
     'gauge',
     'quorate_share_waiting_requests',
@@ -353,13 +337,13 @@ const shardMetrics: Record<Exclude<keyof ShardMeasures, 'group' | 'role'> | 'lag
   internalHits: perShard(
     'counter',
     'quorate_shard_internal_hits_total',
-    'Hits that found the state of a tag or a fill lease',
+    'Hits that found the state of a tag or a fill lease, or served a lock request',
     (shard) => shard.internalHits,
   ),
   internalMisses: perShard(
     'counter',
     'quorate_shard_internal_misses_total',
-    'Misses that looked for the state of a tag',
+    'Misses that looked for the state of a tag, or served a lock request',
     (shard) => shard.internalMisses,
   ),
   evictions: perShard(

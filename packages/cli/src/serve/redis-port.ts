@@ -101,7 +101,8 @@ function openServer(deps: RedisPortDeps, now: () => number): Promise<RedisServer
     isCluster,
     masters,
     connectionsMax: () => Math.min(CONNECTIONS_MAX, openSockets.max),
-    numbers: () => estimateClusterStats(node.measures()),
+    numbers: () => estimateClusterStats(node.measures(), isCluster),
+    countReads: node.portLink().countReads,
     isAway: createPeerDownCheck(node),
     hotKeyCounts: () => node.hotKeyCounts(),
     contact: node.portLink(),
@@ -168,11 +169,24 @@ function sharedStateOf({ node, dataDirectory }: RedisPortDeps, now: () => number
   })
 }
 
+type Counter =
+  | 'keys'
+  | 'bytes'
+  | 'slots'
+  | 'hits'
+  | 'misses'
+  | `internal${'Hits' | 'Misses'}`
+  | 'evictions'
+  | 'expiries'
+
 /** Extrapolates cluster-wide statistics from this node's shards, because all shards are roughly the same size. */
-function estimateClusterStats(measures: NodeMeasures | null): KeyspaceStats {
+export function estimateClusterStats(measures: NodeMeasures | null, isCluster: boolean): KeyspaceStats {
   const shards = (measures?.shards ?? []).filter(({ group }) => group !== META_GROUP)
-  const sum = (name: 'keys' | 'bytes' | 'slots' | 'hits' | 'misses' | 'evictions' | 'expiries'): number =>
-    shards.reduce((all, shard) => all + shard[name], 0)
+  // Every replica counts a removal. A cluster client adds up the figures of all nodes, so only the leader reports it there.
+  const removing = isCluster ? shards.filter(({ role }) => role === 'leader') : shards
+  const sum = (name: Counter, some = shards): number =>
+    some.reduce((all, shard) => all + (shard[name] ?? 0), 0)
+  const { redisHits = 0, redisMisses = 0 } = measures?.clients ?? {}
   const fraction = sum('slots') / limits.slots
   const extrapolate = (count: number): number => (fraction === 0 ? 0 : Math.round(count / fraction))
   return {
@@ -180,10 +194,11 @@ function estimateClusterStats(measures: NodeMeasures | null): KeyspaceStats {
     bytes: extrapolate(sum('bytes')),
     largestDatabaseBytes:
       fraction < 1 ? null : Math.max(0, ...(measures?.databases ?? []).map(({ bytes }) => bytes)),
-    hits: sum('hits'),
-    misses: sum('misses'),
-    evictions: sum('evictions'),
-    expiries: sum('expiries'),
+    // The clients' corrections are left out, because they may reach any node, and would let these counters fall.
+    hits: sum('hits') - sum('internalHits') + redisHits,
+    misses: sum('misses') - sum('internalMisses') + redisMisses,
+    evictions: sum('evictions', removing),
+    expiries: sum('expiries', removing),
   }
 }
 

@@ -8,7 +8,7 @@ import { type Key, type OperationEvent, type OperationOptions, checkedTimeout } 
 import type { Call } from '../calls/call.ts'
 import type { Drafts } from '../calls/drafts.ts'
 import { aborted, clientClosed, clientOverloaded, errorOf } from '../calls/failures.ts'
-import type { Age, AppliedAnswer, CallResult, Failure } from '../calls/outcome.ts'
+import { type Age, type AppliedAnswer, type CallResult, type Failure, rawValue } from '../calls/outcome.ts'
 import {
   isConditional,
   methodOf,
@@ -159,10 +159,11 @@ export class UserOperations implements CallOwner {
    */
   fromNearCache<T>(
     key: Key,
-    { how, isNear, method = 'get' }: ReadBody,
+    body: ReadBody,
     options: OperationOptions<Duration>,
     map: AnswerMapper<T>,
   ): Promise<T> | null {
+    const { how, isNear, method = 'get' } = body
     const memory = this.#memory
     if (memory === null || how === null || !isNear || this.#closed || options.signal?.aborted === true)
       return null
@@ -175,6 +176,9 @@ export class UserOperations implements CallOwner {
           ? null
           : memory.stale(nearName(key), how.maxAge)
     if (found === null) return null
+    // The near cache reports all its reads as hits. Those without a method belong to `getOrSet` or to tags, which correct them themselves.
+    if (body.method !== undefined && rawValue(found.answer) === null)
+      this.#calls.links.corrections.recount('hit', found.answer.result.type === 'entry' ? 'nothing' : 'miss')
     if (!commandChannel.hasSubscribers)
       return memory.resolve(withNamedRejection(this.#serveHit(key, found, options, map), method, key))
     const mapInCall = inCurrentContext(map)

@@ -1,6 +1,5 @@
-// Tells the cluster where its count of hits differs from what the application saw (docs/operations/monitoring.md, "The four numbers"). A
-// node cannot know that an entry was invalidated, or that one `getOrSet` has read its key several times.
-import type { ReadCorrection } from '@quorate/protocol'
+// Tells the cluster where its count of hits differs from what the application got (`protocol/src/read-outcome.ts`).
+import type { ReadCorrection, ReadOutcome } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { READ_CORRECTIONS_MS } from '../limits.ts'
 import type { ClientRuntime } from '../runtime.ts'
@@ -20,21 +19,12 @@ export class ReadCorrections {
     this.#send = send
   }
 
-  /** Takes back a read that a node or the near cache has counted as a hit. */
-  falseHit(): void {
-    this.#falseHits += 1
-    this.#reportLater()
-  }
-
-  /** Adds a miss of the application that no node has counted, because the key had an entry. */
-  unseenMiss(): void {
-    this.#unseenMisses += 1
-    this.#reportLater()
-  }
-
-  /** Takes back a miss that a node has counted for the second time. */
-  falseMiss(): void {
-    this.#falseMisses += 1
+  /** Replaces what a node or the near cache has counted for one read. Only a read that has found a value can be a hit. */
+  recount(counted: ReadOutcome, actual: ReadOutcome): void {
+    if (counted === actual) return
+    if (counted === 'hit') this.#falseHits += 1
+    if (counted === 'miss') this.#falseMisses += 1
+    if (actual === 'miss') this.#unseenMisses += 1
     this.#reportLater()
   }
 

@@ -9,13 +9,13 @@ test('corrections are sent together after a moment or at close, and never afterw
   const { time } = await createFakeCluster()
   const sent: ReadCorrection[] = []
   const corrections = new ReadCorrections(time.timers, (correction) => sent.push(correction))
-  corrections.falseHit()
-  corrections.falseHit()
-  corrections.falseMiss()
+  corrections.recount('hit', 'nothing')
+  corrections.recount('hit', 'nothing')
+  corrections.recount('miss', 'nothing')
   await time.run(1_000)
-  for (let miss = 0; miss < 3; miss += 1) corrections.unseenMiss()
+  for (let miss = 0; miss < 3; miss += 1) corrections.recount('nothing', 'miss')
   corrections.close()
-  corrections.falseHit()
+  corrections.recount('hit', 'nothing')
   await time.run(1_000)
   expect(sent).toEqual([
     { falseHits: 2, falseMisses: 1, unseenMisses: 0 },

@@ -16,7 +16,7 @@ import {
   TransactionAbort,
   wrongArgumentCount,
 } from '../errors.ts'
-import type { ProgramHost, ProgramOutcome } from '../host.ts'
+import { NO_LOOKUPS, type ProgramHost, type ProgramOutcome } from '../host.ts'
 import { programLimitError } from '../limit-errors.ts'
 import {
   type ErrorReply,
@@ -77,6 +77,8 @@ export class ProgramExecution {
   readonly #replies: Reply[] = []
   readonly #replySize = new ReplySize()
   readonly #messages: PublishedMessage[] = []
+  /** True if a read-only run has refused a write. The port then sends all commands of a probe again, so their lookups must not count. */
+  #hasRefusedWrite = false
 
   constructor(deps: ExecutionDeps, body: ProgramBody, host: ProgramHost, place: 'leader' | 'port') {
     const { scripts = [] } = body
@@ -111,7 +113,9 @@ export class ProgramExecution {
     }
     const effects = reply.type === 'ran' ? this.#draft.effects() : []
     const isComplete = reply.type === 'ran' && reply.replies.length === this.#body.commands.length
-    const outcome = { reply, effects, removesFirst: this.#draft.removesFirst, work: this.work, isComplete }
+    const { hits, misses, removesFirst } = this.#draft
+    const lookups = reply.type === 'ran' && !this.#hasRefusedWrite ? { hits, misses } : NO_LOOKUPS
+    const outcome = { reply, effects, removesFirst, work: this.work, isComplete, lookups }
     const blocks =
       this.#body.blocksIfEmpty === true && reply.type === 'ran' && reply.replies.every(isEmptyReply)
     return blocks ? { ...outcome, blocks } : outcome
@@ -147,8 +151,11 @@ export class ProgramExecution {
         yield
         yieldAt = this.work + scriptLimits.sliceWork
       }
+      const { hits, misses } = this.#draft
       const refusal = yield* this.#runOne(command)
       if (refusal !== null) {
+        // The port sends this command again.
+        Object.assign(this.#draft, { hits, misses })
         if (isTransaction || this.#replies.length === 0) return refusal
         break
       }
@@ -203,6 +210,7 @@ export class ProgramExecution {
         return { type: 'otherSlot', key: error.key }
       if (!(error instanceof CommandError) || (isTransaction && this.#abortsTransaction(error, command)))
         throw error
+      this.#hasRefusedWrite ||= error instanceof TransactionAbort && this.#host.isReadOnly
       // The port could not tell this error from one that a script has made.
       const isCrossDatabase = error instanceof CrossSlotError && this.#body.settings?.isStandalone === true
       reply = isCrossDatabase ? crossDatabase : error.failure

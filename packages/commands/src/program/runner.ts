@@ -1,6 +1,6 @@
 // The entry point for running programs. A runner holds what outlives a run: the Lua engine and the texts of scripts.
 import { LuaEngine } from '@quorate/lua'
-import type { ProgramHost, ProgramOutcome } from '../host.ts'
+import { NO_LOOKUPS, type ProgramHost, type ProgramOutcome } from '../host.ts'
 import { ErrorReply } from '../reply.ts'
 import { ScriptLru } from '../scripts/script-lru.ts'
 import { decodeProgram, type ProgramBody } from './body.ts'
@@ -26,13 +26,22 @@ export class ProgramRunner {
     let execution: ProgramExecution | undefined
     try {
       execution = new ProgramExecution(this.#deps, decodeProgram(body), host, 'leader')
-      const { reply, effects, removesFirst, work, blocks, isComplete = false } = yield* execution.run()
+      const {
+        reply,
+        effects,
+        removesFirst,
+        work,
+        blocks,
+        isComplete = false,
+        lookups = NO_LOOKUPS,
+      } = yield* execution.run()
       const outcome = {
         reply: encodeProgramReply(reply),
         effects,
         removesFirst,
         work: work + bodyWork,
         isComplete,
+        lookups,
       }
       return blocks === undefined ? outcome : { ...outcome, blocks }
     } catch (cause) {

@@ -3,6 +3,7 @@ import { WAITS } from '@quorate/lua'
 import { type CommandContext, type KeyCommand, keyOf } from '../command.ts'
 import { CommandError, TooLarge } from '../errors.ts'
 import type { RowWaits } from '../host.ts'
+import type { CountedCommand } from '../lookups.ts'
 import type { Reply } from '../reply.ts'
 import { callCommand } from '../table.ts'
 
@@ -14,7 +15,7 @@ const MANY_ARGUMENTS = 1_000
  * attempt leaves no trace and costs no work, so that no limit depends on which rows were in memory.
  */
 export function callOrWait(
-  command: KeyCommand,
+  command: CountedCommand,
   args: readonly Buffer[],
   context: CommandContext,
   waits: RowWaits,

@@ -1,5 +1,5 @@
 // Sends the same generated commands to redis-server and to Quorate, alone, in MULTI and from scripts, in pipelines of all lengths, and
-// compares the replies.
+// compares the replies, and the hits and misses of INFO.
 import { SeededRandom } from '../seeded-random.ts'
 import { CommandGenerator, type GeneratedCommand } from './collection-commands.ts'
 import { type ComparedConnections, pipeline, type Words } from './compared-connections.ts'
@@ -94,14 +94,43 @@ function normalize([name = '']: readonly string[], way: Way, reply: string): str
 
 const abridge = (text: string): string => text.replaceAll(/p{40,}/g, 'p…').slice(0, SHOWN_CHARACTERS)
 
+/**
+ * False for a command whose hits and misses may differ from those of Redis. Redis looks each stream of an XREAD up twice, counts the keys
+ * of SORT's patterns, and counts an SPOP that takes a whole set. A command with bad arguments may fail before or after its lookup.
+ */
+function countsAlike({ words: [name = '', ...args], isGarbled }: Step, reply: string): boolean {
+  if (isGarbled || /-(?!WRONGTYPE)[A-Z]{3,} /.test(reply) || name.startsWith('XREAD')) return false
+  if (name.startsWith('SORT')) return !args.some((word) => word.includes('*'))
+  return name !== 'SPOP' || args.length === 1
+}
+
+/** Resolves with `keyspace_hits` and `keyspace_misses`. */
+async function lookupsOf(client: RespClient): Promise<[hits: number, misses: number]> {
+  const [info = ''] = await pipeline(client, [['INFO', 'stats']])
+  const field = (name: string): number => Number(new RegExp(`keyspace_${name}:(\\d+)`).exec(info)?.[1])
+  return [field('hits'), field('misses')]
+}
+
+/** Returns a function that resolves with the hits and misses since its last call. */
+async function followLookups(client: RespClient): Promise<() => Promise<string>> {
+  let before = await lookupsOf(client)
+  return async () => {
+    const now = await lookupsOf(client)
+    const text = `${now[0] - before[0]} hits and ${now[1] - before[1]} misses`
+    before = now
+    return text
+  }
+}
+
 /** Runs one round on empty databases. Resolves with the first difference, after which the data may differ too, or with null. */
 export async function compareCollections(
   seed: number,
-  { redis, quorate, keyPrefix }: ComparedConnections,
+  { redis, quorate, operator, keyPrefix }: ComparedConnections,
 ): Promise<string | null> {
   const generator = new CommandGenerator(new SeededRandom(seed, 'commands'), keyPrefix)
   const resp = generator.pick(['2', '3'])
   await Promise.all([redis, quorate].map((client) => pipeline(client, [['HELLO', resp]])))
+  const [ofRedis, ofQuorate] = await Promise.all([followLookups(redis), followLookups(operator)])
   for (let sent = 0; sent < ROUND_COMMANDS;) {
     const length = Math.min(generator.pick(PIPELINE_LENGTHS), ROUND_COMMANDS - sent)
     const steps = Array.from({ length }, () => nextStep(generator))
@@ -119,6 +148,13 @@ export async function compareCollections(
         `Quorate: ${actual}`,
       ]
       return lines.map(abridge).join('\n  ')
+    }
+    const [expected, actual] = await Promise.all([ofRedis(), ofQuorate()])
+    if (expected !== actual && steps.every((step) => countsAlike(step, actuals.get(step) ?? ''))) {
+      const commands = steps.map(({ way, words }) => `${way}: ${JSON.stringify(words)}`)
+      return [`the pipeline from step ${sent}`, ...commands, `Redis:   ${expected}`, `Quorate: ${actual}`]
+        .map(abridge)
+        .join('\n  ')
     }
     sent += length
   }

@@ -1,4 +1,4 @@
-// The two connections of one round of `redis-compare`. Only that to Quorate has the round's token, database and mode.
+// The connections of one round of `redis-compare`. Only `quorate` has the round's token, database and mode.
 import { isPinnedDatabase } from '@quorate/commands'
 import { RespClient } from '../store/resp-client.ts'
 import { FOREIGN_KEY, PREFIX_TOKEN, storedDatabaseOf, type Tenant } from '../workload/tenant.ts'
@@ -13,6 +13,8 @@ export type Words = readonly (string | Uint8Array)[]
 export interface ComparedConnections {
   readonly redis: RespClient
   readonly quorate: RespClient
+  /** Another connection to Quorate, for INFO, which shows a prefix token no statistics. */
+  readonly operator: RespClient
   /** Keys that begin with this text share a slot, and the token covers them. */
   readonly keyPrefix: string
 }
@@ -33,7 +35,11 @@ export async function withConnections<Result>(
   tenant: Tenant,
   compare: (connections: ComparedConnections) => Promise<Result>,
 ): Promise<Result> {
-  const [redis, quorate] = await Promise.all([RespClient.open(ports.redis), RespClient.open(ports.quorate)])
+  const [redis, quorate, operator] = await Promise.all([
+    RespClient.open(ports.redis),
+    RespClient.open(ports.quorate),
+    RespClient.open(ports.quorate),
+  ])
   const expectReply = async (words: Words, start: string): Promise<void> => {
     const [reply = ''] = await pipeline(quorate, [words])
     if (!reply.startsWith(start)) throw new Error(`${words.join(' ')} returned ${reply} instead of ${start}`)
@@ -49,9 +55,10 @@ export async function withConnections<Result>(
       await expectReply(['GET', FOREIGN_KEY], '-NOPERM')
     }
     const keyPrefix = isPinnedDatabase(storedDatabaseOf(tenant)) ? TOKEN_PREFIX : `${TOKEN_PREFIX}{slot}`
-    return await compare({ redis, quorate, keyPrefix })
+    return await compare({ redis, quorate, operator, keyPrefix })
   } finally {
     redis.close()
     quorate.close()
+    operator.close()
   }
 }

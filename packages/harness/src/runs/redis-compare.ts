@@ -14,7 +14,7 @@ import { printLine } from '../process/report.ts'
 export const redisCompare: NamedRun = checkRun({
   name: 'redis-compare',
   about:
-    'compare the replies of a node and of redis-server 7.0 to generated commands on collections and HyperLogLogs',
+    'compare the replies, hits and misses of a node and of redis-server 7.0 for generated commands on collections and HyperLogLogs',
   flags: {
     seed: count('the seed of the first round', 1),
     rounds: count(`rounds, each with ${ROUND_COMMANDS} commands on collections`, 50),

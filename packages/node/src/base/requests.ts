@@ -13,6 +13,8 @@ export interface Requester {
 }
 
 export interface ReadRequest {
+  /** True if the node reads for its own purposes, which the hit rate leaves out. */
+  readonly isInternal?: boolean | undefined
   readonly waiter?: ReadWaiter | undefined
   readonly keys: readonly Uint8Array[]
   /** If set, the request reads one page of a scan instead of `keys`. */

@@ -1,5 +1,5 @@
 // Connects the node's Redis ports to the cluster plan and to the ports of other nodes. The ports open before the node starts.
-import type { ClusterContact, PortAccess, PortLink, RedisSettings } from '@quorate/protocol'
+import type { ClusterContact, PortAccess, PortLink, PortReadCounter, RedisSettings } from '@quorate/protocol'
 import type { AccessControl } from '../access/access.ts'
 import { AuditLog } from '../access/audit.ts'
 import { membersOf, reachesLeader } from './cluster-contact.ts'
@@ -12,13 +12,15 @@ export class RedisPorts {
   readonly #listeners: SettingsListener[] = []
   readonly #tokenListeners: (() => void)[] = []
   readonly #access: Pick<AccessControl, 'callerOf'>
+  readonly #countReads: PortReadCounter['countReads']
   /** It has a rate limit of its own. A shard's leader logs a refused key first, and would leave no room for the client's address. */
   #audit: AuditLog | null = null
   #deps: NodeDeps | null = null
   #handler: Parameters<PortLink['listen']>[0] | null = null
 
   /** Has no peers until the node has started. */
-  readonly link: PortLink & ClusterContact & PortAccess = {
+  readonly link: PortLink & ClusterContact & PortAccess & PortReadCounter = {
+    countReads: (count, isHit) => this.#countReads(count, isHit),
     nodeNumber: () => this.#deps?.broker.ports.nodeNumber() ?? 0,
     ask: async (request, wanted) => this.#deps?.broker.ports.ask(request, wanted) ?? [],
     listen: (handler) => {
@@ -47,7 +49,8 @@ export class RedisPorts {
     logRefusal: (refusal) => this.#audit?.logRefusal({ ...refusal, port: 'redis' }),
   }
 
-  constructor(access: Pick<AccessControl, 'callerOf'>) {
+  constructor(access: Pick<AccessControl, 'callerOf'>, countReads: PortReadCounter['countReads']) {
+    this.#countReads = countReads
     this.#access = access
   }
 

@@ -41,8 +41,8 @@ export function collectNodeMetrics(
       connections: clients?.connections ?? 0,
       requests: clients?.counts.requests ?? [],
       operations: clients?.counts.operations ?? { read: 0, write: 0 },
-      durations: clients?.counts.durations ?? noDurations,
-      ...(clients?.counts.corrections ?? { falseHits: 0, falseMisses: 0, unseenMisses: 0 }),
+      durations: clients?.counts.durations ?? noCounts.durations,
+      ...(clients?.counts ?? noCounts).corrections,
     },
     overloads: deps.overloads.byReason,
     near: deps.nearClients.metrics,
@@ -107,7 +107,7 @@ function collectShardMetrics({ replica, shard }: HostedReplica, checkpointIndex:
   }
 }
 
-const noDurations = new RequestCounts().durations
+const noCounts = new RequestCounts()
 
 /** Placeholder metrics for a replica that was quarantined before this start or during recovery, and so has no Raft core. */
 const quarantinedMetrics: ShardMeasures = {

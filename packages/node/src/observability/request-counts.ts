@@ -16,7 +16,7 @@ export class RequestCounts {
     write: new Float64Array(outcomes.length),
   }
   readonly #operations: Record<RequestKind, number> = { read: 0, write: 0 }
-  readonly #corrections = { falseHits: 0, falseMisses: 0, unseenMisses: 0 }
+  readonly #corrections = { falseHits: 0, falseMisses: 0, unseenMisses: 0, redisHits: 0, redisMisses: 0 }
 
   readonly #durations: Readonly<Record<Exclude<ClientRequest['type'], 'program'>, DurationHistogram>> = {
     read: new DurationHistogram(),
@@ -48,8 +48,12 @@ export class RequestCounts {
     this.#corrections.unseenMisses += unseenMisses
   }
 
-  /** The sums of the corrections that clients have sent for the hit rate. */
-  get corrections(): ReadCorrection {
+  countAtPort(count: number, isHit: boolean): void {
+    this.#corrections[isHit ? 'redisHits' : 'redisMisses'] += count
+  }
+
+  /** The sums of the corrections of the hit rate, from clients and from the node's Redis ports. */
+  get corrections(): ReadCorrection & Readonly<Record<'redisHits' | 'redisMisses', number>> {
     return { ...this.#corrections }
   }
 

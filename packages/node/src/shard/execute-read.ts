@@ -45,7 +45,7 @@ export interface ReadCallbacks {
 
 type Fetch = Extract<ReadStep | ScanStep, { type: 'fetch' }>
 
-interface ReadSpec extends Pick<ReadRequest, 'keys' | 'scan' | 'waiter'> {
+interface ReadSpec extends Pick<ReadRequest, 'keys' | 'scan' | 'waiter' | 'isInternal'> {
   readonly t: number
   /** The number of scans that wait behind this one. */
   readonly waitingScans?: number
@@ -91,9 +91,9 @@ export function executeRead(
 
 function begin(
   { host, state }: RunningRead,
-  { keys, scan, t, waitingScans = 0 }: ReadSpec,
+  { keys, scan, t, isInternal, waitingScans = 0 }: ReadSpec,
 ): ReadStep | ScanStep {
-  if (scan === undefined) return state.beginRead(keys, t)
+  if (scan === undefined) return state.beginRead(keys, t, isInternal)
   // A long search costs less than the many short pages that it replaces, but the reads behind it could time out.
   const workMax = Math.max(SEARCH_STEP_WORK, SEARCH_WORK_MAX / (1 + waitingScans + host.largeReads.count))
   return state.beginScan(scan, t, { workMax, stepWork: SEARCH_STEP_WORK })

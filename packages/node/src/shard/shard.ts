@@ -443,7 +443,7 @@ export class Shard implements ReplicaBehaviour {
 
   /** `waitedUntil` is the monotonic time in ms, if the read has waited. */
   #begin(read: ReadRequest, t: number, waitedUntil?: number): void {
-    const { keys, scan, program, waiter, answers, refused } = read
+    const { keys, scan, program, waiter, isInternal, answers, refused } = read
     if (waitedUntil !== undefined && isAbandoned(waiter, waitedUntil)) return refused('read_deadline')
     const end: ReadCallbacks = {
       answers,
@@ -457,7 +457,12 @@ export class Shard implements ReplicaBehaviour {
     }
     if (program !== undefined) return this.#programs.read(program, t, end)
     if (scan === undefined)
-      return executeRead(this.#host, this.replica, { keys, t, waiter, fetches: this.#fetches }, end)
+      return executeRead(
+        this.#host,
+        this.replica,
+        { keys, t, waiter, isInternal, fetches: this.#fetches },
+        end,
+      )
     const begin = (callbacks: ReadCallbacks): void => {
       if (this.replica.condition !== 'live') return callbacks.refused('REPLICA_STOPPED')
       executeRead(

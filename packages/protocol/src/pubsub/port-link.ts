@@ -26,6 +26,12 @@ export interface ClusterMember {
   readonly isActive: boolean
 }
 
+/** How a node's Redis ports add to its hit rate. */
+export interface PortReadCounter {
+  /** Counts `GET`s that no shard has counted: those merged with another `GET` of their key, and those that found a fill lease. */
+  readonly countReads: (count: number, isHit: boolean) => void
+}
+
 /** What a node's Redis ports know of its contact with the other nodes. */
 export interface ClusterContact {
   /** Returns true if the node reaches the leader of at least one shard. */

@@ -9,7 +9,6 @@ import type { ProgramReplies } from '../programs/transcode.ts'
 import type { CommandReply, PortReply } from '../protocol/reply.ts'
 import { COMPLETE, endCall, type JobOwner, type Progress } from './end-call.ts'
 import { type CallJobs, type Job, preparedOf } from './job.ts'
-import { countSharedHits } from './shared-hits.ts'
 
 /** One transaction, or consecutive other commands. */
 export interface Part {
@@ -49,7 +48,6 @@ function answer(
 ): Progress {
   const isTransaction = all[0].transaction !== null
   const jobs = replies.length < all.length ? all.slice(0, replies.length) : all
-  if (jobs.length > 1) countSharedHits(jobs, replies, context.server)
   for (const [at, job] of jobs.entries()) {
     const reply = isTransaction ? replyOf(job, replies) : (replies[at] ?? null)
     if (versions !== undefined) context.tracking.tracker?.wrote(job.number, versions)

@@ -6,6 +6,7 @@
 // which the leader admits without reading old values. `SET NX` is always a program, because only a program treats a placeholder as
 // missing, and reports a full quota of locks at once.
 import assert from 'node:assert/strict'
+import { recountRead } from '@quorate/client'
 import {
   CommandError,
   EMPTY_BUFFER,
@@ -18,6 +19,7 @@ import {
 import {
   type CommandBody,
   limits,
+  outcomeOfValue,
   type RawWrite,
   REFUSED,
   type Refused,
@@ -85,8 +87,13 @@ function answerReads(jobs: CallJobs, values: ReadValues, context: Context, owner
     // The GETs of one key share one value.
     const value = values[at]
     if (value !== undefined) {
-      if (value === REFUSED || (value !== null && isLargeString(value)))
+      if (value === REFUSED || (value !== null && isLargeString(value))) {
+        // The program reads these keys again, and is counted itself.
+        for (const one of values.slice(at))
+          if (one !== REFUSED) recountRead(context.cache, outcomeOfValue(one), 'nothing')
         return { stop: 'needsProgram', ran: at }
+      }
+      if (outcomeOfValue(value) === 'nothing') context.server.countReads?.(1, false)
       try {
         reply = value === null ? null : replyOfStored(value)
       } catch (error) {
@@ -96,7 +103,7 @@ function answerReads(jobs: CallJobs, values: ReadValues, context: Context, owner
     owner.finish(jobs[at] ?? assert.fail('a value has no job'), reply)
   }
   if (jobs.length > values.length) {
-    context.server.commandStats.countReads(jobs.length - values.length, reply !== null)
+    context.server.countReads?.(jobs.length - values.length, reply !== null)
     const counts = context.server.hotKeyCounts?.()
     if (counts != null) for (const job of jobs.slice(values.length)) counts.add(keyOfJob(job))
   }

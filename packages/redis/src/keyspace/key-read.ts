@@ -1,8 +1,8 @@
 // Reads keys together with the versions that conditional writes compare against. A key that `getOrSet` is loading is a miss for reads, but
 // still has a version.
-import type { Entry } from '@quorate/client'
+import { type Entry, recountRead } from '@quorate/client'
 import { CommandError, REPLY_BYTES_MAX, valuesTooLarge } from '@quorate/commands'
-import { limits, type Position, type Result, type Value, mapKeyOf } from '@quorate/protocol'
+import { limits, type Position, type Result, type Value, mapKeyOf, outcomeOfValue } from '@quorate/protocol'
 import type { Context } from '../context.ts'
 import { nextTurn } from '../state/port-runtime.ts'
 import type { Store } from '../state/store.ts'
@@ -43,6 +43,13 @@ export function readKey(store: Pick<Store, 'getEntry'>, key: Buffer, withValue =
     bytes: found?.value.type === 'bytes' ? found.value.bytes.length : 0,
     seenAt,
   }))
+}
+
+/** Like `readKey`, for a read that the client has not asked for, and that the hit rate leaves out. */
+export async function readUncounted(store: Pick<Store, 'getEntry'>, key: Buffer): Promise<KeyRead> {
+  const read = await readKey(store, key)
+  recountRead(store, outcomeOfValue(read.stored ?? null), 'nothing')
+  return read
 }
 
 const withoutValue = { value: null }

@@ -2,7 +2,7 @@
 // nothing. Here it would delete or touch the placeholder, so the port answers it from a read.
 import { ErrorReply } from '@quorate/commands'
 import type { ClientState, Command, Context, Request } from '../context.ts'
-import { nameOf, readKey } from '../keyspace/key-read.ts'
+import { nameOf, readUncounted } from '../keyspace/key-read.ts'
 import { storedKeysOf } from '../keyspace/split.ts'
 import { prepareCommand, programOf } from '../programs/prepare.ts'
 import { runOnMissingKeys } from '../programs/run-at-port.ts'
@@ -36,7 +36,7 @@ async function replyIfMissing(
   watched: readonly WatchedKey[],
   context: Context,
 ): Promise<CommandReply | undefined> {
-  const reads = await Promise.all(watched.map(({ key }) => readKey(context.cache, key)))
+  const reads = await Promise.all(watched.map(({ key }) => readUncounted(context.cache, key)))
   if (reads.some(({ version }, at) => version !== watched[at]?.version)) return undefined
   const command = prepareCommand(request, context.client.database)
   if (command instanceof ErrorReply) return command

@@ -9,7 +9,7 @@
 // client's own DEL has that effect only in a script, or if it also names other keys (own-removals.ts).
 import { OK } from '@quorate/commands'
 import { isPlaceholder, PLACEHOLDER_MARK, VACANT } from '@quorate/protocol'
-import { type KeyRead, nameOf, readKey } from '../keyspace/key-read.ts'
+import { type KeyRead, nameOf, readUncounted } from '../keyspace/key-read.ts'
 import type { CommandReply } from '../protocol/reply.ts'
 import type { Store, Watched, WatchedKey } from '../state/store.ts'
 import type { Part } from './plan.ts'
@@ -29,7 +29,7 @@ const CREATIONS = new Set(
 /** Returns the key with its current version, and writes a placeholder if the key is missing. */
 export async function watchKey(store: Store, name: Buffer): Promise<WatchedKey> {
   const key = unpooledBuffer(name)
-  const read = await readKey(store, key)
+  const read = await readUncounted(store, key)
   const { version } = read
   if (isVacant(read) && ttlMsOf(read) < SHARED_TTL_MS_MIN) await store.del(key, { ifVersion: version })
   else if (version > 0) return { key, version, hasPlaceholder: false }
@@ -60,7 +60,7 @@ export function withoutOverwritten(
  * A newer placeholder is another client's, unless an EXPIRE has extended this one, perhaps by years.
  */
 export async function deletePlaceholder(store: Store, { key, version }: WatchedKey): Promise<void> {
-  const read = await readKey(store, key)
+  const read = await readUncounted(store, key)
   if (isVacant(read) && (read.version === version || ttlMsOf(read) > PLACEHOLDER_TTL_MS))
     await store.del(key, { ifVersion: read.version })
 }

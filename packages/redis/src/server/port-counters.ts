@@ -80,8 +80,8 @@ export class PortCounters {
       Math.max(0, numbers[name] - this.#numbersAtReset[name])
     return {
       ...numbers,
-      hits: since('hits') + this.commands.sharedHits,
-      misses: since('misses') + this.commands.sharedMisses,
+      hits: since('hits'),
+      misses: since('misses'),
       evictions: since('evictions'),
       expiries: since('expiries'),
     }

@@ -69,6 +69,8 @@ export interface RedisServerOptions
   /** By default, the node always reaches a leader, and has no peers. */
   readonly contact?: ClusterContact
   readonly hotKeyCounts?: ServerInfo['hotKeyCounts']
+  /** Adds reads to the node's hit rate, and so to `numbers`. */
+  readonly countReads?: ServerInfo['countReads']
   /** Called when the node has reached no leader for five seconds, and when it reaches one again. */
   readonly isolationChanged?: (isIsolated: boolean) => void
   /** Give the same state to all ports of a node. It also holds their clock, timers and randomness. */
@@ -119,6 +121,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
       isIsolated: () => failover.isIsolated,
       masters,
       hotKeyCounts: options.hotKeyCounts,
+      countReads: options.countReads,
       port: (server.address() as AddressInfo).port,
       connectionsMax: options.connectionsMax ?? (() => Infinity),
       policyOf,

@@ -42,9 +42,6 @@ export class CommandCounter {
 }
 
 export class CommandStats {
-  /** The hits and misses of reads that shared a call with other commands, and that its leader has therefore not counted. */
-  sharedHits = 0
-  sharedMisses = 0
   readonly #counters = new Map<string, CommandCounter>()
   /** All unknown commands share this counter, because their names could be secrets. INFO leaves it out. */
   readonly #unknown = new CommandCounter('NULL')
@@ -69,11 +66,6 @@ export class CommandStats {
       counter.calls += 1
       counter.workUs += workUs
     }
-  }
-
-  countReads(count: number, isHit: boolean): void {
-    if (isHit) this.sharedHits += count
-    else this.sharedMisses += count
   }
 
   #countError(counter: CommandCounter, { text }: ErrorReply): void {
@@ -114,6 +106,5 @@ export class CommandStats {
     this.#callsBeforeReset += this.calls
     for (const counter of this.used) Object.assign(counter, { calls: 0, rejected: 0, failed: 0, workUs: 0 })
     this.#errors.clear()
-    this.sharedHits = this.sharedMisses = 0
   }
 }

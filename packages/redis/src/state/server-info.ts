@@ -1,6 +1,6 @@
 // Information about a Redis port and its node, for the introspection commands that tools send.
 import type { CommandSettings } from '@quorate/commands'
-import type { EvictionPolicy, TopicKind } from '@quorate/protocol'
+import type { EvictionPolicy, PortReadCounter, TopicKind } from '@quorate/protocol'
 import type { PortReply, RespVersion } from '../protocol/reply.ts'
 import type { CommandStats } from './command-stats.ts'
 import type { SlowLogView } from './slow-log.ts'
@@ -119,7 +119,8 @@ export interface ServerInfo {
   readonly slowLog: SlowLogView
   /** Covers the clients of all tokens. */
   readonly activity: () => PortActivity
-  readonly commandStats: Pick<CommandStats, 'calls' | 'countReads' | 'errors' | 'used'>
+  readonly commandStats: Pick<CommandStats, 'calls' | 'errors' | 'used'>
+  readonly countReads?: PortReadCounter['countReads'] | undefined
   /** Returns the node's running count for `quorate hot`, or null. A leader counts one key of a merged call, and the port adds the others. */
   readonly hotKeyCounts?: (() => { add(key: Uint8Array): void } | null) | undefined
   /** Resets the statistics of the port. Returns false if the caller's token may not. */

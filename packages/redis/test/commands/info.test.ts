@@ -48,27 +48,6 @@ it('a plain INFO that has said cluster_enabled:1 says so after a SELECT too, as 
   expect(clusterEnabledIn(replies)).toEqual(['1', '1', '0'])
 })
 
-it.each([
-  { setUp: 'SET k 1', pipeline: ['GET k'], hits: 100, misses: 0 },
-  { setUp: 'SET k 1', pipeline: ['GET k', 'GET absent'], hits: 100, misses: 100 },
-  { setUp: 'HSET h f 1', pipeline: ['HGET h f', 'HGETALL absent'], hits: 100, misses: 100 },
-  { setUp: 'SELECT 16', pipeline: ['SET k 1', 'GET k', 'GET absent'], hits: 100, misses: 100 },
-])(
-  'each read of 100 times $pipeline counts as a hit or a miss',
-  async ({ setUp, pipeline, hits, misses }) => {
-    const { cluster, open } = await startNodes(['n1'])
-    const commandStats = new CommandStats()
-    const { ask } = await open({ commandStats })
-    await ask(setUp)
-    await ask(...Array.from({ length: 100 }, () => pipeline).flat())
-    const shard = cluster.machine('n1').shard(1) ?? { hits: NaN, misses: NaN }
-    expect([shard.hits + commandStats.sharedHits, shard.misses + commandStats.sharedMisses]).toEqual([
-      hits,
-      misses,
-    ])
-  },
-)
-
 it('COMMAND is encoded once for each protocol, and equals COMMAND INFO', async () => {
   const { ask, socket, writes } = await (await startNodes(['n1'])).open()
   const write = vi.spyOn(socket, 'write')

@@ -41,7 +41,7 @@ async function callsOf(lines: readonly string[], ends: (count: number) => number
   const start = (first: Job): void => {
     const [answer, answered] = [deferred<unknown>(), deferred<void>()]
     const batcher = { beforeNextWrites: queueMicrotask, run: () => answer.promise }
-    const server = { commandStats: { countReads: () => undefined } }
+    const server = {}
     const context = { client, batcher, server, runtime: testRuntime, tracking: { tracker: null } }
     const owner = { pipeline, finish, startClock: () => undefined, proceed: answered.resolve }
     const isShared = first.request.definition?.native === undefined

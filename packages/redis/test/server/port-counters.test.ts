@@ -57,11 +57,11 @@ it('a port with many connections adds them up only once for each sample', () => 
   expect(counters.activity).toMatchObject({ connected: 1_001, inputBytes: 1_001 })
 })
 
-it('the hits and misses include the reads that shared a call, until a reset', () => {
-  const counters = new PortCounters(() => ({ ...emptyStats, hits: 1 }))
-  counters.commands.countReads(5, true)
-  counters.commands.countReads(2, false)
+it('a reset begins the hits and misses anew', () => {
+  let hits = 6
+  const counters = new PortCounters(() => ({ ...emptyStats, hits, misses: 2 }))
   expect(counters.numbers).toMatchObject({ hits: 6, misses: 2 })
   counters.reset()
-  expect(counters.numbers).toMatchObject({ hits: 0, misses: 0 })
+  hits += 1
+  expect(counters.numbers).toMatchObject({ hits: 1, misses: 0 })
 })

@@ -20,6 +20,7 @@ export const TIMEOUT_MS = 900
 
 export interface FakePortOptions extends Partial<ConnectionDeps> {
   readonly hotKeyCounts?: ServerInfo['hotKeyCounts']
+  readonly countReads?: ServerInfo['countReads']
   readonly isIsolated?: () => boolean
   /** The client of another connection. The two connections then share batches, as those of one port and token do. */
   readonly cache?: Cache
@@ -67,6 +68,7 @@ export async function connectFake(
         activity: () => ({ connected: 1 }),
         commandStats,
         hotKeyCounts: deps.hotKeyCounts,
+        countReads: deps.countReads,
         connectionsMax: () => Infinity,
         policyOf: () => 'noeviction' as const,
         peakOf: (bytes: number) => bytes,

@@ -45,20 +45,25 @@ export class ProgramRows {
   }
 
   /**
-   * Returns the entry, even if it has expired, or undefined if its row must be fetched. A hit protects the entry from eviction. A view is
-   * valid only until the caller yields.
+   * Returns the entry, even if it has expired, or undefined if its row must be fetched. If `touches`, a hit protects the entry from
+   * eviction. A view is valid only until the caller yields.
    */
-  read(key: Uint8Array, name: string, take: 'copy' | 'view' = 'copy'): ProgramEntry | null | undefined {
+  read(
+    key: Uint8Array,
+    name: string,
+    touches = true,
+    take: 'copy' | 'view' = 'copy',
+  ): ProgramEntry | null | undefined {
     assert(this.isCurrent && !this.#state.isPartlyApplied, 'a program reads outdated rows')
     const known = this.#known
     const hash = known.hash(key)
     const { table, ref } = known.locate(key, 0, key.length, hash)
     known.clearLastResult()
-    if (ref !== 0) table.records.setVisited(ref, true)
+    if (ref !== 0 && touches) table.records.setVisited(ref, true)
     if (ref !== 0 && table.records.isAbsent(ref)) return null
     const entry = ref !== 0 ? table.view(ref) : known.mayBeCold(hash) ? this.#fetched.get(name) : null
     if (entry === null || entry === undefined) return entry
-    this.#policy.used(hash)
+    if (touches) this.#policy.used(hash)
     const value = entryValue(entry)
     return {
       // The table may move its records while a script is suspended, so the program gets a copy.
@@ -74,16 +79,7 @@ export class ProgramRows {
 
   /** Like `read`, but does not count as a use. The value is valid only until the state changes. */
   peek(key: Uint8Array): ProgramEntry | null | undefined {
-    assert(this.isCurrent && !this.#state.isPartlyApplied, 'outdated rows are read')
-    const known = this.#known
-    const hash = known.hash(key)
-    const { table, ref } = known.locate(key, 0, key.length, hash)
-    known.clearLastResult()
-    if (ref !== 0 && table.records.isAbsent(ref)) return null
-    const entry = ref !== 0 ? table.view(ref) : known.mayBeCold(hash) ? this.#fetched.get(keyName(key)) : null
-    if (entry === null || entry === undefined) return entry
-    const { version, deadline, pinned } = entry
-    return { value: entryValue(entry), version, expiresAt: deadline, pinned }
+    return this.read(key, keyName(key), false, 'view')
   }
 
   /** Returns true if the key was fetched and has no row. */
@@ -125,8 +121,8 @@ export class ProgramRows {
     }
   }
 
-  /** Adds the keys of an answered read-only program to the shard's counters. */
-  count(hits: number, misses: number): void {
+  /** Adds the lookups of a program to the shard's counters. Call it once, when the program can no longer be repeated. */
+  count({ hits, misses }: Pick<ShardCounts, 'hits' | 'misses'>): void {
     this.#state.counts.hits += hits
     this.#state.counts.misses += misses
   }

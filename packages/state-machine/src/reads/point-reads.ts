@@ -1,6 +1,6 @@
 // Reads individual keys from memory or from the store (rule 27). shard-read.ts describes how the host drives a read.
 import { type Answer, KeyMap, type Position } from '@quorate/protocol'
-import { hasTagStateMark, isPlaceholder, limits, slotOf, valueLength } from '@quorate/protocol'
+import { limits, outcomeAtNode, slotOf, valueLength } from '@quorate/protocol'
 import { assert } from '../assert.ts'
 import { decodeEntryRow, isExpired } from '../entries/entry.ts'
 import { keyName } from '../entries/key-name.ts'
@@ -40,7 +40,7 @@ export class PointReads {
     this.#counts = counts
   }
 
-  begin(keys: readonly Uint8Array[], t: number): ReadStep {
+  begin(keys: readonly Uint8Array[], t: number, isInternal: boolean): ReadStep {
     const lookups: KeyLookup[] = []
     const missing: KeyLookup[] = []
     let bytes = 0
@@ -54,12 +54,13 @@ export class PointReads {
       lookups.push(lookup)
       if (result === undefined && this.#slots.isServed(lookup.slot)) missing.push(lookup)
     }
-    if (missing.length === 0) return this.#answerAll(lookups, t)
+    if (missing.length === 0) return this.#answerAll(lookups, t, isInternal)
     const { count, bytes: held } = this.#slots.totals
     if (missing.length > 1 && missing.length * (held / count) > FETCHED_BYTES_MAX) return { type: 'tooLarge' }
     const ticket: ReadTicket = {
       owner: this,
       t,
+      isInternal,
       lookups,
       missing,
       releases: this.#now.releases,
@@ -88,7 +89,7 @@ export class PointReads {
       rows.length === ticket.missing.length,
       `expected ${ticket.missing.length} rows, got ${rows.length}`,
     )
-    const { t, lookups } = ticket
+    const { t, lookups, isInternal } = ticket
     const isCurrent =
       ticket.releases === this.#now.releases &&
       lookups.every(({ slot }, at) => this.#slots.ownerOf(slot) === ticket.owners[at])
@@ -96,6 +97,7 @@ export class PointReads {
       return this.begin(
         lookups.map(({ key }) => key),
         t,
+        isInternal,
       )
     const fetched = new KeyMap<string, ReadResult>()
     for (const [at, { key, hash }] of ticket.missing.entries()) {
@@ -115,11 +117,12 @@ export class PointReads {
         return { ...lookup, result: dirty === undefined ? clean : resultOfEntry(dirty) }
       }),
       t,
+      isInternal,
     )
   }
 
   /** Builds the answers. At this point, a lookup has no result only if this shard does not serve its slot. */
-  #answerAll(lookups: readonly KeyLookup[], wanted: number): ReadStep {
+  #answerAll(lookups: readonly KeyLookup[], wanted: number, isInternal: boolean): ReadStep {
     // The clock may have passed `wanted` while the read waited for a tick. Entries that expired since may have been swept, so the answer
     // must not claim an earlier time.
     const { clock, lastVersion: version } = this.#now
@@ -133,27 +136,23 @@ export class PointReads {
       const { state, epoch } = this.#slots.ownerOf(slot)
       if (position === null || position.epoch !== epoch) position = { epoch, version, t }
       answers.push(
-        isServed(state) ? this.#answer(key, result, position) : { type: 'refused', code: 'MOVED', position },
+        isServed(state)
+          ? this.#answer(key, result, position, isInternal)
+          : { type: 'refused', code: 'MOVED', position },
       )
     }
     return { type: 'answers', answers }
   }
 
-  #answer(key: Uint8Array, found: ReadResult, position: Position): Answer {
+  #answer(key: Uint8Array, found: ReadResult, position: Position, isInternal: boolean): Answer {
     const result = hasExpired(found, position.t) ? absent : found
     if (result.type === 'absent') this.#counts.misses += 1
     else this.#counts.hits += 1
-    if (isInternal(key, result))
+    if (isInternal || outcomeAtNode(key, result.type === 'entry' ? result.value : null) === 'nothing')
       this.#counts[result.type === 'absent' ? 'internalMisses' : 'internalHits'] += 1
     return { type: 'applied', position, result }
   }
 }
-
-/** Whether a read concerns a fill lease or the state of a tag. That state is an integer, so a hit of other bytes never looks at its key. */
-const isInternal = (key: Uint8Array, result: ReadResult): boolean =>
-  result.type === 'entry' && result.value.type === 'bytes'
-    ? isPlaceholder(result.value.bytes)
-    : hasTagStateMark(key)
 
 const hasExpired = (result: ReadResult, t: number): boolean =>
   result.type === 'entry' && isExpired(result.expiresAt, t)

@@ -25,6 +25,7 @@ export type ReadStep =
 
 /** The state of a read that is waiting for rows. A ticket is single-use and opaque to the host. */
 export interface ReadTicket {
+  readonly isInternal: boolean
   /** The state object that issued the ticket. Installing a snapshot replaces the state object and its rows. */
   readonly owner: object
   readonly t: number

@@ -240,6 +240,7 @@ export class LockArbiter {
     this.#reads += 1
     this.#table.read({
       keys: [this.key],
+      isInternal: true,
       answers: ([answer]) => ended(answer ?? 'not_ready'),
       refused: ended,
     })

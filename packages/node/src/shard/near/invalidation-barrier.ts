@@ -249,13 +249,14 @@ export class InvalidationBarrier {
 
   /** Wraps a read so that its answers pass through the barrier. */
   read(read: ReadRequest, caller: NearCaller | null): ReadRequest {
-    const { keys, scan, program, waiter, refused } = read
+    const { keys, scan, program, waiter, isInternal, refused } = read
     if (caller === null)
       return {
         keys,
         scan,
         program,
         waiter,
+        isInternal,
         refused,
         answers: (answers) => this.#evaluated(read, answers, null),
       }
@@ -269,6 +270,7 @@ export class InvalidationBarrier {
       scan,
       program,
       waiter,
+      isInternal,
       refused,
       answers: (answers) => this.#evaluated(read, answers, current()),
     }

@@ -32,14 +32,14 @@ export class PredictedRows {
   }
 
   /** Like `ProgramRows.read`. After a conflict it returns null, as for a wrong guess, so that the program can run to its end. */
-  read(key: Uint8Array, name: string): ProgramEntry | null | undefined {
-    const entry = this.#lastChange(key, name)
+  read(key: Uint8Array, name: string, touches = true): ProgramEntry | null | undefined {
+    const entry = this.#lastChange(key, name, touches)
     if (entry === null || entry === undefined || !isExpired(entry.expiresAt, this.#now)) return entry
     // Programs never see an expired entry, but a splice would build on its bytes, which a sweep may remove first.
     return this.#unapplied.some(({ sections }) => sections.hasSweep) ? null : entry
   }
 
-  #lastChange(key: Uint8Array, name: string): ProgramEntry | null | undefined {
+  #lastChange(key: Uint8Array, name: string, touches: boolean): ProgramEntry | null | undefined {
     for (let at = this.#unapplied.length - 1; at >= 0; at -= 1) {
       const unapplied = this.#unapplied[at]
       // The batch's section is the first of its log entry, so the other sections are newer.
@@ -52,6 +52,6 @@ export class PredictedRows {
       this.hasReadUnapplied = true
       return changed
     }
-    return this.applied.read(key, name)
+    return this.applied.read(key, name, touches)
   }
 }

@@ -3,7 +3,7 @@
 //
 // No further program begins after 5 ms of work, 1 MiB of log or 4 MiB of rewritten values.
 import assert from 'node:assert/strict'
-import type { ProgramHost, ProgramOutcome, ProgramRunner } from '@quorate/commands'
+import { NO_LOOKUPS, type ProgramHost, type ProgramOutcome, type ProgramRunner } from '@quorate/commands'
 import {
   asKeyMap,
   EFFECTS_HEADER_BYTES,
@@ -237,11 +237,13 @@ export class ProgramBatch {
     if (!this.#sessions.mayStore(attempt, outcome.reply.length))
       return this.#withoutEffects(program, null, [view])
     const admission = this.#admit(view.slot, changes, outcome)
-    if (typeof admission === 'function')
+    if (typeof admission === 'function') {
+      view.lookups = outcome.lookups ?? NO_LOOKUPS
       return {
         logged: [this.#record({ logged, changes, release: admission, reportsVersions, view })],
         views: [view],
       }
+    }
     if (isFullQuota(admission)) return this.#withoutEffects(program, withoutReply(admission), [view])
     return { logged: admission, views: [view] }
   }
@@ -281,12 +283,14 @@ export class ProgramBatch {
       const admission = fits ? this.#admit(one.slot, changes, outcome) : null
       if (typeof admission === 'function') {
         if (changes.length > 0) this.#record({ logged, changes, release: admission, view })
+        view.lookups = outcome.lookups ?? NO_LOOKUPS
         results.add(replied(outcome.reply), outcome.isComplete === true)
       } else results.add(isFullQuota(admission) ? withoutReply(admission) : null, false)
     }
     this.#reached.set(program, views.length)
     const reply = results.encode()
     const hasRoom = this.#logged.length > from || this.#sessions.mayStore(attempt, reply.length)
+    if (!hasRoom) for (const view of views) view.lookups = NO_LOOKUPS
     this.#withoutEffects(program, hasRoom ? replied(reply) : null, views)
     return { logged: this.#logged.slice(from), views }
   }

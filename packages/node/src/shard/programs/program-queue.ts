@@ -328,6 +328,8 @@ export class ProgramQueue {
       if (typeof logged === 'string') requester.refused(logged)
       else if (isEmpty) requester.answers([])
       else {
+        // Only now can neither a wrong guess nor a conflict repeat the run.
+        for (const { lookups } of views) batch.rows.applied.count(lookups)
         accepted.push(...logged)
         reportsVersions ||= logged[0]?.reportsVersions === true
         const keys = views.length === 0 ? null : views.map((view) => view.keys)

@@ -3,6 +3,8 @@ import assert from 'node:assert/strict'
 import {
   encodeLimitError,
   type LargeProgramHost,
+  type Lookups,
+  NO_LOOKUPS,
   type ProgramHost,
   type ProgramLimit,
   programLimitError,
@@ -91,6 +93,10 @@ export class ProgramView implements ProgramHost {
   waits: RowWaits | null = null
   /** The keys that a retracted command has missed. The batch takes and fetches them before the run continues. */
   readonly awaited: Uint8Array[] = []
+  /** Set once the run's reply is certain to be passed on, so that a run which is repeated counts nothing. */
+  lookups: Lookups = NO_LOOKUPS
+  /** The names in `entries` whose reads have protected nothing from eviction. */
+  #untouched: Set<string> | null = null
   readonly #caller: ProgramCaller
   readonly #rows: ViewSource['rows']
   readonly #limits: Pick<LargeProgramLimits, 'keys' | 'readBytes'>
@@ -125,14 +131,15 @@ export class ProgramView implements ProgramHost {
     this.isReadOnly = pending === null
   }
 
-  read(key: Uint8Array, name: string = keyName(key)): ProgramEntry | null {
-    const entry = this.stored(key, name)
+  read(key: Uint8Array, name: string = keyName(key), touches = true): ProgramEntry | null {
+    const entry = this.stored(key, name, touches)
     return entry === null || isExpired(entry.expiresAt, this.now) ? null : entry
   }
 
   /** Like `read`, but also returns an expired entry. */
-  stored(key: Uint8Array, name: string): ProgramEntry | null {
+  stored(key: Uint8Array, name: string, touches = true): ProgramEntry | null {
     const known = this.entries.get(name)
+    if (touches && this.#untouched?.delete(name) === true && known) this.#rows.read(key, name, true)
     if (known !== undefined) return known
     assert(slotOf(key) === this.slot, 'a program used a key of another slot')
     if (this.#readBytes > this.#limits.readBytes) this.exceeded ??= 'read_bytes'
@@ -140,7 +147,10 @@ export class ProgramView implements ProgramHost {
     // The view keeps even a missing key, and the limits on the number of keys do not bound the memory of long ones.
     if (key.length > limits.shortKeyBytes) this.#readBytes += key.length
     const pending = this.#pending?.get(name)
-    const entry = pending === undefined ? this.#rows.read(key, name) : pending
+    const entry = pending === undefined ? this.#rows.read(key, name, touches) : pending
+    // A long name would slow the set down, and its key only loses one use.
+    if (!touches && entry && pending === undefined && name.length < UNHASHED_LENGTH)
+      (this.#untouched ??= new Set()).add(name)
     if (entry === undefined) this.guessed.push(key)
     else if (entry !== null) {
       this.countEntry()

@@ -1,5 +1,5 @@
 // Evaluates a read-only program in place of a read's keys. Each run sees one applied state, so the program starts over after a fetch.
-import { type ProgramOutcome, turnBudget } from '@quorate/commands'
+import { NO_LOOKUPS, type ProgramOutcome, turnBudget } from '@quorate/commands'
 import { isCollectionKey, limits, programLimits, type ProgramResult } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
 import { isExpired, isServed, keyName, type ProgramRows, type ShardState } from '@quorate/state-machine'
@@ -126,6 +126,7 @@ export class ReadOnlyProgram {
     if (step.done !== true) run.return?.()
     const outcome = step.done === true ? step.value : null
     const result = resultOf(view, outcome)
+    if (result.status === 'replied') view.lookups = outcome?.lookups ?? NO_LOOKUPS
     const { work = turnBudget.readWork, blocks = false, isComplete = false } = outcome ?? {}
     return { views: [view], result, work, blocks, isComplete: isComplete && result.status === 'replied' }
   }
@@ -139,6 +140,7 @@ export class ReadOnlyProgram {
       // This reply is not stored, so it may be as long as that of a single program. A result that is left out costs a second run.
       const fits = results.hasRoomFor(run.result.reply, programLimits.replyBytes)
       results.add(fits ? run.result : null, fits && run.isComplete)
+      if (!fits) for (const view of run.views) view.lookups = NO_LOOKUPS
       views.push(...run.views)
       work += run.work
     }
@@ -184,7 +186,6 @@ export class ReadOnlyProgram {
 
   #reply(views: readonly ProgramView[], result: ProgramResult, now: number): void {
     const keys: Uint8Array[] = []
-    let hits = 0
     for (const view of views)
       for (const key of view.keys) {
         if (isCollectionKey(key)) continue
@@ -193,10 +194,9 @@ export class ReadOnlyProgram {
         if (entry === null || isExpired(entry.expiresAt, this.#state.clock)) continue
         // No client may see an expiry before the log clock has reached it, or the next leader could show the entry again (rule 22).
         if (isExpired(entry.expiresAt, now)) return this.#callbacks.tick(now)
-        hits += 1
       }
     // Do not count the repeated runs of a blocked read, or idle workers would lower the hit rate.
-    if (this.#request.blockedUntil === null) this.#rows.count(hits, keys.length - hits)
+    if (this.#request.blockedUntil === null) for (const { lookups } of views) this.#rows.count(lookups)
     this.#request.usedKeys = keys
     this.#answer(result)
   }

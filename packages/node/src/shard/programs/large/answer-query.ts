@@ -73,7 +73,7 @@ export class QueryAnswers {
     const entries: (ProgramEntry | null)[] = []
     let bytes = 0
     for (const name of names) {
-      const entry = bytes < ANSWER_BYTES ? this.#rows.read(keyFromName(name), name, 'view') : undefined
+      const entry = bytes < ANSWER_BYTES ? this.#rows.read(keyFromName(name), name, true, 'view') : undefined
       if (entry === undefined) break
       entries.push(entry)
       bytes += entry === null ? 0 : valueLength(entry.value)

@@ -6,7 +6,7 @@
 // encoded log entry. The leader admits the growth, and proposes the entry, followed by all that it held. Each replica applies the entry
 // in parts, and the leader answers.
 import assert from 'node:assert/strict'
-import { encodeLimitError, limitError } from '@quorate/commands'
+import { encodeLimitError, limitError, NO_LOOKUPS } from '@quorate/commands'
 import {
   type Answer,
   encodeSection,
@@ -181,12 +181,17 @@ export class LargeProgram {
     // The entry has the stamp of the run's beginning, so apply would admit it although its client has given up and may have read since.
     if (this.#attempt !== null && replica.leaderTime() > this.#attempt.notAfter)
       return this.#end(run, 'not_ready')
-    if (outcome.type === 'unchanged') return this.#proposeUnchanged(run, outcome.result)
+    const count = (): void => replica.state.programRows().count(outcome.lookups ?? NO_LOOKUPS)
+    if (outcome.type === 'unchanged') {
+      count()
+      return this.#proposeUnchanged(run, outcome.result)
+    }
     const { writes, payload } = outcome
     const admission = run.owner.admit({ ...writes, shrinks: (counted) => writes.shrinks[counted] })
     if (admission === 'pinnedFull' || admission === 'databaseFull')
       return this.#proposeUnchanged(run, withoutReply(admission))
     if (typeof admission === 'string') return this.#end(run, admission)
+    count()
     const requester = this.#barrier.changeOfSlot(this.#request.slot, this.#requester)
     this.#propose(run, payload, {
       answers: (answers) => (admission(), this.#deps.blocked.wakeAll(), requester.answers(answers)),

@@ -1,4 +1,5 @@
 // The messages between a leader and the worker that runs its large programs. They hold only data that can be cloned between threads.
+import type { Lookups } from '@quorate/commands'
 import type {
   ChannelMessage,
   GroupId,
@@ -61,9 +62,14 @@ export interface LargeWrites extends Omit<ProgramWrites, 'shrinks'> {
 }
 
 export type LargeOutcome =
-  | { readonly type: 'unchanged'; readonly result: ProgramResult }
+  | { readonly type: 'unchanged'; readonly result: ProgramResult; readonly lookups?: Lookups }
   /** `payload` is the whole log entry. */
-  | { readonly type: 'changed'; readonly payload: Uint8Array; readonly writes: LargeWrites }
+  | {
+      readonly type: 'changed'
+      readonly payload: Uint8Array
+      readonly writes: LargeWrites
+      readonly lookups?: Lookups
+    }
 
 export type ToWorker = { readonly type: 'run'; readonly job: LargeJob } | QueryAnswer
 /** A thread reports the size of its heap with each outcome. */

@@ -5,6 +5,7 @@
 import {
   encodeProgramReply,
   limitError,
+  NO_LOOKUPS,
   type ProgramLimit,
   type ProgramOutcome,
   type ProgramRunner,
@@ -106,9 +107,9 @@ export class JobRun {
 
   *#decide({ outcome, changes }: FinishedRun): Querying<LargeOutcome> {
     const { slot, limits, sessionReplyBytes, collectionBytesMax, body } = this.#job
-    const { reply } = outcome
+    const { reply, lookups = NO_LOOKUPS } = outcome
     if (reply.length > limits.replyBytes) return this.#tooLarge('reply_bytes', reply.length)
-    if (changes.length === 0) return { type: 'unchanged', result: replied(reply) }
+    if (changes.length === 0) return { type: 'unchanged', result: replied(reply), lookups }
     const { shrinks, ...writes } = writesOf(slot, changes, outcome)
     // Outside the pinned databases, the rows of a reply take the shard's room too, until they are released.
     if (writes.bytes + (isPinnedDatabaseSlot(slot) ? -writes.pinnedBytes : reply.length) > collectionBytesMax)
@@ -123,7 +124,7 @@ export class JobRun {
     // Releasing a reply rewrites its owner record, but counts as a deletion.
     const storesValues = writes.storesValues && decodeStoredReplyRequest(body) === null
     const shrinking = { all: shrinks('all'), pinned: shrinks('pinned') }
-    return { type: 'changed', payload, writes: { ...writes, storesValues, shrinks: shrinking } }
+    return { type: 'changed', payload, lookups, writes: { ...writes, storesValues, shrinks: shrinking } }
   }
 
   *#store(

@@ -1,0 +1,47 @@
+// What a draft knows of each key, and what it keeps to undo a command.
+import type { Value } from '@quorate/protocol'
+import type { DraftEntry } from './draft-entry.ts'
+
+export interface Row {
+  readonly key: Buffer
+  readonly name: string
+  /** The host's entry, or undefined until it is read. A plain write skips the read. */
+  stored: DraftEntry | null | undefined
+  /** Undefined while the program has not changed the key. Invariant: null only if `stored` is known. */
+  written: DraftEntry | null | undefined
+  /** False while only commands that protect nothing from eviction have read `stored`. */
+  isTouched: boolean
+  /** The number of the last command that has looked the key up, and whether its first lookup found it. */
+  lookedUpBy: number
+  wasFound: boolean
+  /** The innermost open savepoint that can restore the row. */
+  savedIn: Savepoint | null
+}
+
+/** The state of a row before its first change under a savepoint. */
+type SavedRow = { readonly row: Row } & Readonly<Pick<Row, 'written' | 'savedIn'>>
+
+export interface Savepoint {
+  /** Each row at most once, so a loop that rewrites a large value holds just two copies. */
+  readonly rows: SavedRow[]
+  readonly changed: number
+  readonly messages: number
+  readonly messageBytes: number
+  readonly removesFirst: boolean | null
+}
+
+/** What `retractAttempt` restores beside the writes. */
+export interface Attempt {
+  readonly hits: number
+  readonly misses: number
+  readonly accesses: number
+  readonly freeableBytes: number
+  readonly foundBytes: number
+  readonly writtenBytesPeak: number
+  readonly listedKeys: number
+  readonly newListings: string[]
+  readonly newRows: Row[]
+  /** The rows whose `stored` was undefined before the attempt. */
+  readonly readRows: Row[]
+  readonly checkedValues: Value[]
+}

@@ -1,6 +1,5 @@
 // The option `--db`, which lets `get`, `scan`, `del` and `watch` name keys as a client of the `--redis` port does.
-import { DATABASES, isPinnedDatabase, prefixOf, storedDatabase } from '@quorate/commands'
-import { databaseOfKey, QuorateError } from '@quorate/protocol'
+import { databaseOfKey, pinnedDatabases, QuorateError } from '@quorate/protocol'
 import { Option } from 'commander'
 import { integerBetween } from './arguments.ts'
 import { fetchRedisSettings } from './backup/redis-settings.ts'
@@ -13,7 +12,7 @@ export interface DatabaseFlags extends ClientOptions {
 
 export const databaseOption = (): Option =>
   new Option('--db <n>', 'use the keys of this Redis database, as a Redis client names them').argParser(
-    integerBetween(0, DATABASES - 1),
+    integerBetween(0, Math.max(...pinnedDatabases.map(({ number }) => number))),
   )
 
 /** Translates between the names that the user types and reads, and the stored keys. */
@@ -30,6 +29,8 @@ export async function fetchKeyNames(
   call: CallOptions,
 ): Promise<KeyNames> {
   if (db === undefined) return { storedKey: (name) => name, nameOf: (key) => key }
+  // Every command loads this file at its start, and few need the Redis commands.
+  const { isPinnedDatabase, prefixOf, storedDatabase } = await import('@quorate/commands')
   const database = isPinnedDatabase(db)
     ? db
     : storedDatabase(db, { isStandalone: await fetchIsStandalone(cache, call), lockPrefixes: null })

@@ -1,4 +1,5 @@
 import type { Watch } from '@quorate/client'
+import { DATABASES } from '@quorate/commands'
 import { defaultRedisSettings } from '@quorate/protocol'
 import { expect, test, vi } from 'vitest'
 import { answered, nodeStatus, openTerminal, shardStatus, type Terminal } from '../support/fake-cache.ts'
@@ -60,7 +61,7 @@ test('del --db deletes nothing if no node reports the mode, or if the database d
   const terminal = open(true)
   terminal.cache.reports = []
   expect((await terminal.type('del', 's:1', '--db', '0')).err).toContain('whether standalone mode is on')
-  expect((await terminal.type('del', 's:1', '--db', '32')).code).toBe(2)
+  expect((await terminal.type('del', 's:1', '--db', String(DATABASES))).code).toBe(2)
   expect([...terminal.cache.entries.keys()]).toEqual(keys)
 })
 

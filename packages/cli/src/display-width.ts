@@ -7,6 +7,9 @@ const INVISIBLE = /^[\p{Mark}\p{Default_Ignorable_Code_Point}]+$/u
 /** U+FE0F asks for a symbol to be drawn as an emoji. */
 const EMOJI = /\p{Emoji_Presentation}|\p{Emoji}\uFE0F/u
 
+/** No character of a real text takes more code units for each of its columns. A family emoji has 11 for two. */
+const CODE_UNITS_PER_COLUMN_MAX = 16
+
 /** Created for the first text that is not ASCII. */
 let segmenter: Intl.Segmenter | undefined
 
@@ -21,14 +24,16 @@ export function displayWidth(text: string): number {
 /** Returns the text if it fits into `widthMax` columns, and otherwise its start with an ellipsis. */
 export function truncateToWidth(text: string, widthMax: number): string {
   if (ASCII.test(text)) return text.length <= widthMax ? text : `${text.slice(0, widthMax - 1)}…`
+  // Node 20 copies the segmenter's whole input for each segment, and a value may have a million characters.
+  const start = text.slice(0, CODE_UNITS_PER_COLUMN_MAX * (widthMax + 1))
   let width = 0
   let end = 0
-  for (const { segment, index } of graphemesOf(text)) {
+  for (const { segment, index } of graphemesOf(start)) {
     if (width < widthMax) end = index
     width += graphemeWidth(segment)
     if (width > widthMax) return `${text.slice(0, end)}…`
   }
-  return text
+  return start.length === text.length ? text : `${text.slice(0, end)}…`
 }
 
 const graphemesOf = (text: string): Intl.Segments => (segmenter ??= new Intl.Segmenter()).segment(text)

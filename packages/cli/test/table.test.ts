@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { displayWidth, truncateToWidth } from '../src/display-width.ts'
 import { formatTable } from '../src/table.ts'
 
@@ -23,4 +23,14 @@ test('a table aligns wide and combining characters', () => {
 test('truncated text fits its columns, and ends between two characters', () => {
   expect([6, 5, 4].map((width) => truncateToWidth('日本語', width))).toEqual(['日本語', '日本…', '日…'])
   expect(truncateToWidth('👩‍👩‍👧👩‍👩‍👧', 3)).toBe('👩‍👩‍👧…')
+})
+
+test.each([
+  ['wide', '漢', '漢漢漢漢…'],
+  ['invisible', '\u200B', expect.stringMatching(/^\u200B{1,200}…$/)],
+])('only the start of a long value of %s characters is measured', (_, character, shown) => {
+  const segment = vi.spyOn(Intl.Segmenter.prototype, 'segment')
+  expect(truncateToWidth(character.repeat(10_000), 10)).toEqual(shown)
+  expect(segment.mock.lastCall?.[0].length).toBeLessThan(200)
+  segment.mockRestore()
 })

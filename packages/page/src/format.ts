@@ -73,10 +73,11 @@ export function severityOf({ findings, shards, servedShards }: ClusterOverview):
   return shards > 0 && servedShards === shards ? 'warn' : 'bad'
 }
 
-/** Returns the page's headline. If something is wrong, the headline also states whether all shards are still served. */
+/** Returns the page's headline. It counts advice as `quorate doctor` does. If something is wrong, it says whether all shards are served. */
 export function verdictOf({ findings, checks, shards, servedShards }: ClusterOverview): string {
   const wrong = findings.filter(({ level }) => level === 'wrong').length
-  if (wrong === 0) return `All is well: ${checks} checks found nothing wrong`
+  if (findings.length === 0) return `All is well: ${checks} checks found nothing wrong`
+  if (wrong === 0) return `${checks} checks found nothing wrong; ${findings.length} could be better`
   const trouble = `${pluralize(wrong, 'thing')} ${wrong === 1 ? 'is' : 'are'} wrong`
   if (shards === 0) return trouble
   return servedShards === shards

@@ -62,8 +62,9 @@ test('a remaining time is shown in a single unit, and never rounded down to 0', 
 test('the verdict counts the problems, and says if some shards are not served', () => {
   const finding = { level: 'wrong', what: 'n1 is silent', means: '', do: '' } as const
   const verdict = (fields: Partial<ClusterOverview>) => verdictOf(overview([], { checks: 23, ...fields }))
+  expect(verdict({ findings: [] })).toBe('All is well: 23 checks found nothing wrong')
   expect(verdict({ findings: [{ ...finding, level: 'advice' }] })).toBe(
-    'All is well: 23 checks found nothing wrong',
+    '23 checks found nothing wrong; 1 could be better',
   )
   expect(verdict({ findings: [finding] })).toBe('1 thing is wrong, but every shard is served')
   expect(verdict({ findings: [finding, finding], servedShards: 5 })).toBe(

@@ -71,10 +71,10 @@ async function showLoad(
 ): Promise<void> {
   const end = new AbortController()
   const load = runShopLoad(cache, end.signal)
-  await page.waitForText(/All is well/)
+  await page.waitForText(/found nothing wrong/)
   await page.click('[role=switch]')
   await sleep(CURVE_MS)
-  await page.waitForText(/All is well/)
+  await page.waitForText(/found nothing wrong/)
   await camera.takeAll(page, 'well')
   if (withFaults) {
     await showSlotMove(page, camera)
@@ -111,7 +111,7 @@ async function openShop(url: string): Promise<Cache> {
 }
 
 async function showFailover(page: BrowserPage, camera: PageCamera): Promise<void> {
-  await page.follow('#/overview', /All is well[^]*Hit rate/)
+  await page.follow('#/overview', /found nothing wrong[^]*Hit rate/)
   const victim = String(await page.value('document.querySelector(".node:has(.leader) b").textContent'))
   await page.click(`[aria-label="kill -9 ${victim}"]`)
   await page.waitForText(
@@ -121,7 +121,7 @@ async function showFailover(page: BrowserPage, camera: PageCamera): Promise<void
   await sleep(CURVE_MS / 6)
   await camera.takeAll(page, 'killed')
   await page.click(`[aria-label="Start ${victim}"]`)
-  await page.waitForText(/All is well[^]*\b0 failed/)
+  await page.waitForText(/found nothing wrong[^]*\b0 failed/)
 }
 
 async function showSlotMove(page: BrowserPage, camera: PageCamera): Promise<void> {

@@ -37,12 +37,12 @@ const columns: readonly Column<Row>[] = [
   ),
 ]
 
-/** The bar is the used share of the space that the node may fill, so it is full when the node reaches its reserve. */
+/** The bar is the unused share of the space that the node may fill, so it is empty when the node reaches its reserve. */
 function roomCell({ disk, isDiskFull, isDiskShort = false }: Row): Markup {
   if (isDiskFull) return badge('disk full', 'bad')
   const roomBytes = Math.max(0, disk.freeBytes - disk.reserveBytes)
   const usedBytes = usedBytesOf(disk)
   return html`<span class=${isDiskShort ? 'slots warn' : 'slots'}>
-    ${usedBytes === null ? html`<span></span>` : bar(usedBytes / (usedBytes + roomBytes))}${`${bytes(roomBytes)} left`}
+    ${usedBytes === null ? html`<span></span>` : bar(roomBytes / (usedBytes + roomBytes))}${`${bytes(roomBytes)} left`}
   </span>`
 }

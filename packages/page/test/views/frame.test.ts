@@ -247,6 +247,13 @@ test('the key browser links to the neighbouring pages of keys and of members', a
   ])
 })
 
+test('the bar of the room for writes is short if little room is left', async () => {
+  const used = { log: 100, tables: 200, values: 300, garbage: 100, other: 200 }
+  const nodes = [node('n1', { disk: { freeBytes: 600, reserveBytes: 500, used } })]
+  await show('#/cluster', { ...scenes.healthy, samples: samplesOf({ ...well, nodes }) })
+  expect(element('[aria-label=Disks] .bar i').getAttribute('style')).toMatch(/width: 10%/)
+})
+
 test('the cluster view draws a large cluster as squares, and finds a node by its name', async () => {
   const nodes = Array.from({ length: 20 }, (_, at) => node(`n${at + 1}`))
   const placement = Array.from({ length: 40 }, (_, at) => shard(at + 1))

@@ -18,7 +18,7 @@ export function statusTable(overview: OperatorOverview, color: boolean): string 
       { text: node.state, style: node.state === 'up' ? 'green' : 'red' },
       String(node.replicas),
       humanBytes(sizes.onNode(node.name)),
-      node.drained ? { text: 'drained', style: 'yellow' } : '',
+      node.drained ? { text: node.replicas > 0 ? 'draining' : 'drained', style: 'yellow' } : '',
       labelText(node.labels),
     ])
   const moves = [moveTable(overview, color), slotTable(view, color)]

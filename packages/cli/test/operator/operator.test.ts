@@ -274,14 +274,15 @@ describe('rebalance', () => {
     const labelled = nodeView('n1', { labels: { zone: 'a' }, drained: true })
     admin.current = {
       ...admin.current,
-      nodes: [nodeView('n10', { state: 'lost' }), labelled],
+      nodes: [nodeView('n10', { state: 'lost' }), labelled, nodeView('n11', { drained: true, replicas: 0 })],
       underWay: [moveView(2, { change: 7 })],
       waits: 'n10 is lost',
     }
     expect((await terminal.type('rebalance', 'status')).out)
-      .toBe(`NODE  STATE  REPLICAS  BYTES   DRAINED  LABELS
-n1    up     2         38 MiB  drained  zone=a
+      .toBe(`NODE  STATE  REPLICAS  BYTES   DRAINED   LABELS
+n1    up     2         38 MiB  draining  zone=a
 n10   lost   2         0 B
+n11   up     0         0 B     drained
 
 SHARD  MOVES    COPIES  WHY    STATE
 2      +n1 -n4  19 MiB  drain  under way

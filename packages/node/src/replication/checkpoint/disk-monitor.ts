@@ -9,7 +9,7 @@ export interface DiskMonitorDeps {
     readonly sizes: Pick<Storage['sizes'], 'lowBytes'>
     readonly store: Pick<StateStore, 'deadValueBytes'>
   }
-  readonly replicas: { storedByShard(): Iterable<{ readonly bytes: number }> }
+  readonly replicas: { readonly storedBytes: number }
   now(): number
 }
 
@@ -58,7 +58,7 @@ export class DiskMonitor {
 
   #split({ logBytes, tableBytes, valueFileBytes, otherBytes }: DirectoryUsage): UsedBytes {
     const { storage, replicas } = this.#deps
-    const storedBytes = [...replicas.storedByShard()].reduce((sum, { bytes }) => sum + bytes, 0)
+    const { storedBytes } = replicas
     // The store misses the values that died since its last sample, but the live values cannot exceed the size of all entries.
     const liveBytes = Math.min(valueFileBytes - storage.store.deadValueBytes(), storedBytes)
     // A file system that compresses can make the files smaller than their dead values.

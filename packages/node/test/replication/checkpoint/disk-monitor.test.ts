@@ -15,7 +15,7 @@ function worldOf({ deadBytes = 0, storedBytes = 1000, files = usage.files }) {
       measureUsage,
       store: { deadValueBytes: () => deadBytes },
     },
-    replicas: { storedByShard: () => [{ bytes: storedBytes }] },
+    replicas: { storedBytes },
     now: () => now,
   })
   const tickAt = (at: number): Promise<void> => {

@@ -70,7 +70,7 @@ export class Evictions {
 
   /**
    * Checks that no replica of a bounded shard holds more than its leader may admit. While stored replies may exist, pass the `node`: a
-   * database that seems too large is then read, and judged without them.
+   * database that seems too large is then read, and judged without them, and the rest of the shard is not judged.
    */
   observe({ id, shards }: NodeStatus, node: EntryReader | null = null): void {
     for (const { group, bytes, bytesMax, databases = [] } of shards) {

@@ -273,12 +273,13 @@ class Node implements QuorateNode {
   }
 
   hotKeyCounts(): ReturnType<QuorateNode['hotKeyCounts']> {
-    return this.#hot?.counts?.byKey ?? null
+    const counts = this.#hot?.counts ?? null
+    return counts?.byKey.length === 0 ? null : counts
   }
 
-  async hotKeys(durationMs: number): Promise<HotReport> {
+  async hotKeys(durationMs: number, prefix: string = ''): Promise<HotReport> {
     if (this.#hot === null || this.#phase !== 'running') throw new Error('the node is not running')
-    return this.#hot.sample(durationMs)
+    return this.#hot.sample(durationMs, Buffer.from(prefix))
   }
 
   measures(): NodeMeasures | null {

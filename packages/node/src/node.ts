@@ -254,12 +254,16 @@ export interface QuorateNode {
   /** Returns the clients that are connected to the client port. Redis clients are not included. */
   clients(): readonly ClientReport[]
   /**
-   * Counts the most used keys for `durationMs`, and samples the largest ones. Concurrent calls share one report. Rejects if the node is not
-   * running.
+   * Counts the most used keys for `durationMs`, and samples the largest ones. With a `prefix`, the report lists only keys that have it, in
+   * any Redis database, and groups them below it. Concurrent calls with the same prefix share one report. Rejects if the node is not
+   * running, or is sampling four other prefixes.
    */
-  hotKeys(durationMs: number): Promise<HotReport>
+  hotKeys(durationMs: number, prefix?: string): Promise<HotReport>
   /** Returns the count of a running `hotKeys` call, or null. A Redis port adds the commands that it has merged into one call. */
-  hotKeyCounts(): { add(key: Uint8Array): void } | null
+  hotKeyCounts(): {
+    add(key: Uint8Array): void
+    accessed(key: Uint8Array, access: 'hit' | 'miss' | 'write'): void
+  } | null
   /** Returns the current metrics; null before there are any. They cost nothing between calls. */
   measures(): NodeMeasures | null
   /** Returns the checks of `/readyz`. The node is ready if all are `ok`. You can call it at any time, even before `start`. */

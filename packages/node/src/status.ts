@@ -263,14 +263,33 @@ export interface HotReport {
   readonly busiestKeys: readonly { readonly key: Uint8Array; readonly operations: number }[]
   /** Up to 20, as for `busiestKeys`. */
   readonly busiestPrefixes: readonly { readonly prefix: Uint8Array; readonly operations: number }[]
+  /**
+   * The reads, misses and writes of the busiest prefixes and of the 20 with the most misses, which come first. `reads` includes `misses`.
+   * An entry that a tag has invalidated counts as a hit here, and the hits of near caches are not seen.
+   */
+  readonly accesses: readonly {
+    readonly prefix: Uint8Array
+    readonly reads: number
+    readonly misses: number
+    readonly writes: number
+  }[]
   /** Total entries in `shards`, and at least `entriesSeen`. A Redis collection is one entry, which makes this an estimate if the sample is partial. */
   readonly entries: number
-  /** How many entries were sampled to find the largest. Up to a few thousand are sampled per second. */
+  /** How many entries were sampled to find the largest. Up to about 15,000 are sampled per second. */
   readonly entriesSeen: number
   /** The largest sampled entries. `bytes` is key plus value plus 64. */
   readonly largestKeys: readonly { readonly key: Uint8Array; readonly bytes: number }[]
-  /** `bytes` is estimated from the sample. */
-  readonly largestPrefixes: readonly { readonly prefix: Uint8Array; readonly bytes: number }[]
+  /** `bytes` is estimated from the sample. Do not rely on it if its `standardError`, in bytes, is more than a tenth of it. */
+  readonly largestPrefixes: readonly {
+    readonly prefix: Uint8Array
+    readonly bytes: number
+    readonly standardError: number
+  }[]
+  /**
+   * The bytes that no estimate includes, or 0 if they are less than a tenth of the shards. These are usually entries of a large slot that
+   * are only on disk. Any prefix may be larger by this much.
+   */
+  readonly unsampledBytes: number
 }
 
 export interface MemoryStatus {

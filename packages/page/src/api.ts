@@ -55,8 +55,8 @@ export const fetchEvents = (since: string): Promise<readonly EventsReport[]> =>
   fetchJson(`events?${new URLSearchParams({ since, level: 'info' }).toString()}`)
 
 /** Requests the hot key reports, for which the nodes sample key accesses for the given number of seconds. */
-export const fetchHot = (seconds: number): Promise<readonly HotReport[]> =>
-  fetchJson(`hot?seconds=${seconds}`)
+export const fetchHot = (seconds: number, prefix: string): Promise<readonly HotReport[]> =>
+  fetchJson(`hot?seconds=${seconds}${prefix === '' ? '' : `&${new URLSearchParams({ prefix }).toString()}`}`)
 
 async function fetchJson<T>(path: string, body: string | null = null): Promise<T> {
   const response = await send(body === null ? 'GET' : 'POST', path, body).catch((cause: unknown) => {

@@ -23,3 +23,4 @@ export type {
 } from './overview.ts'
 export type { EventsReport, HotReport, LoggedEvent } from './reports.ts'
 export { totalSize } from './total-size.ts'
+export { olderNodesNote, prefixAccesses, prefixSizes, unsampledBytes } from './hot-prefixes.ts'

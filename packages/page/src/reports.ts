@@ -20,16 +20,30 @@ export interface HotReport {
   readonly node: string
   /** True if the Redis port is in standalone mode. Absent from older nodes. */
   readonly standalone?: boolean
+  /** Absent from nodes up to 0.10.0, as are `accesses`, `standardError` and `unsampledBytes`. Those nodes ignore a prefix. */
+  readonly prefix?: string
   readonly seconds: number
   /** The shards that the node leads. */
   readonly shards: readonly number[]
   readonly operations: number
   readonly busiestKeys: readonly { readonly key: string; readonly operations: number }[]
   readonly busiestPrefixes: readonly { readonly prefix: string; readonly operations: number }[]
+  readonly accesses?: readonly ({ readonly prefix: string } & Accesses)[]
   readonly entries: number
   readonly entriesSeen: number
   readonly largestKeys: readonly { readonly key: string; readonly bytes: number }[]
-  readonly largestPrefixes: readonly { readonly prefix: string; readonly bytes: number }[]
+  readonly largestPrefixes: readonly {
+    readonly prefix: string
+    readonly bytes: number
+    readonly standardError?: number
+  }[]
+  readonly unsampledBytes?: number
+}
+
+export interface Accesses {
+  readonly reads: number
+  readonly misses: number
+  readonly writes: number
 }
 
 export interface ClientsReport {

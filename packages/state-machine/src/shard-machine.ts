@@ -72,6 +72,7 @@ export class ShardMachine implements ShardState {
   isPartlyApplied = false
   pageChanges: readonly EntryChange[] = noChanges
   versionBeforeEntry = 0
+  onAccess: ShardState['onAccess'] = null
   #appliedIndex = 0
   #appliedTerm = 0
   #clock = 0
@@ -103,7 +104,7 @@ export class ShardMachine implements ShardState {
     this.#known = new InMemoryEntries(() => Math.max(quota() / 2, quota() - policy.bytes), keySeed, chunkPool)
     this.#deadlines = new DeadlineIndex(options.deadlineWindow ?? DEADLINE_WINDOW, this.#slots, this.#known)
     this.#loader = new ShardLoader(this, this.#known, this.#slots, [policy, this.#databases])
-    this.cache = new ShardCache(this.#known.hot, this.#loader, policy)
+    this.cache = new ShardCache(this.#known, this.#loader, policy)
     this.eviction = new VictimSearch(this.#known, this.#slots, policy, this.#loader, this.#databases)
     this.#reads = new PointReads(this, this.#known, this.#slots, this.counts, policy)
     const counted = { databases: this.#databases, deadlines: this.#deadlines, loader: this.#loader }

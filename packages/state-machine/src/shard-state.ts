@@ -4,6 +4,7 @@ import type { GarbageCandidate } from './apply/collection-change.ts'
 import type { LockChange } from './apply/lock-change.ts'
 import type { ChunkPool } from './entries/chunk-pool.ts'
 import type { VictimSearch } from './eviction/victim-search.ts'
+import type { AccessListener } from './reads/read-state.ts'
 import type { ShardCache } from './shard-cache.ts'
 import type { KeySeed } from './entries/key-hash.ts'
 import type { PendingAttempts } from './programs/pending-attempts.ts'
@@ -60,6 +61,8 @@ export interface ShardState extends ReplicatedState {
   readonly slotChange: SlotChange | null
   /** Counters of read hits, read misses, evictions and expiries since this object was created. Not part of the replicated state. */
   readonly counts: Readonly<ShardCounts>
+  /** If set, it learns the key of each hit and miss in `counts`, and of each write of a program. Not part of the replicated state. */
+  onAccess: AccessListener | null
   /** The entries in memory. Not part of the replicated state. */
   readonly cache: ShardCache
   /** Chooses entries to evict. Not part of the replicated state. */

@@ -1,11 +1,19 @@
 // `quorate hot`
-import { type HotReport, labelOf } from '@quorate/page'
+import {
+  type HotReport,
+  labelOf,
+  olderNodesNote,
+  prefixAccesses,
+  prefixSizes,
+  unsampledBytes,
+} from '@quorate/page'
 import { Option } from 'commander'
-import { KeyMap } from '@quorate/protocol'
+import { KeyMap, QuorateError } from '@quorate/protocol'
 import { integerBetween } from '../arguments.ts'
 import { useStdoutColor, reportFailure } from '../client-options.ts'
 import type { AddCommand, CliContext } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
+import { escapeLine } from '../escape-controls.ts'
 import { examples } from '../help.ts'
 import { addReportOptions, fetchReports, type ReportOptions } from '../one-node/fetch-reports.ts'
 import { pluralize, humanBytes } from '../operator/sizes.ts'
@@ -16,6 +24,7 @@ import { formatTable } from '../table.ts'
 
 interface HotOptions extends ReportOptions {
   readonly seconds: number
+  readonly prefix?: string
 }
 
 export const addHot: AddCommand = (program, context, finish) => {
@@ -28,10 +37,15 @@ export const addHot: AddCommand = (program, context, finish) => {
         .default(10)
         .argParser(integerBetween(1, secondsMax)),
     )
+    .option(
+      '--prefix <text>',
+      'count only the keys with this prefix, in any Redis database, and group them below it',
+    )
     .addHelpText(
       'after',
       examples(
         ['quorate hot', 'sample the dev cluster for ten seconds'],
+        ['quorate hot --prefix keyv:keyv:', 'see which groups of keys below a prefix are large, or miss'],
         ['quorate hot --endpoints 10.0.0.1:7400', 'sample all nodes of another cluster'],
       ),
     )
@@ -39,6 +53,11 @@ export const addHot: AddCommand = (program, context, finish) => {
       finish(
         await reportFailure(context, options, async () => {
           const reports = await sampleHotKeys(context, options)
+          const older = options.prefix ? olderNodesNote(reports) : null
+          if (older !== null)
+            throw new QuorateError('MIXED_VERSIONS', 'not-done', older, {
+              hint: 'leave out --prefix until all nodes are upgraded',
+            })
           /** @json hot, GET /hot */
           await printList(context, options, {
             records: reports,
@@ -52,13 +71,13 @@ export const addHot: AddCommand = (program, context, finish) => {
 }
 
 async function sampleHotKeys(context: CliContext, options: HotOptions): Promise<HotReport[]> {
-  const { seconds, timeout } = options
+  const { seconds, timeout, prefix = '' } = options
   const progress = showProgress(context, () => `sampling for ${seconds} s`)
   try {
     return (await fetchReports(
       context,
       options,
-      `/hot?seconds=${seconds}`,
+      `/hot?${new URLSearchParams({ seconds: String(seconds), prefix }).toString()}`,
       timeout + seconds * 1000,
     )) as HotReport[]
   } finally {
@@ -75,32 +94,63 @@ function tables(reports: readonly HotReport[], color: boolean): string {
   const operations = sum('operations')
   const percentOf = (count: number): string => `${((100 * count) / Math.max(1, operations)).toFixed(1)} %`
   const isStandalone = reports.some(({ standalone }) => standalone === true)
-  const labelled = (counts: Counts): Counts =>
-    summed(counts).map(([key, count]) => [keyText(key, isStandalone), count])
+  const table = (heads: readonly string[], rows: readonly (readonly string[])[]): string =>
+    rows.length === 0
+      ? ''
+      : formatTable(
+          [
+            heads,
+            ...rows.slice(0, rowsMax).map(([key = '', ...cells]) => [keyText(key, isStandalone), ...cells]),
+          ],
+          color,
+        )
   // Merge the nodes' reports. A key is counted by its leader, and by each Redis port that merges commands on it.
-  const keys = labelled(
-    reports.flatMap((one) => one.busiestKeys.map((of) => [of.key, of.operations] as const)),
-  )
-  const prefixes = labelled(
+  const keys = summed(reports.flatMap((one) => one.busiestKeys.map((of) => [of.key, of.operations] as const)))
+  const prefixes = summed(
     reports.flatMap((one) => one.busiestPrefixes.map((of) => [of.prefix, of.operations] as const)),
   )
-  const largest = labelled(reports.flatMap((one) => one.largestKeys.map((of) => [of.key, of.bytes] as const)))
-  const largePrefixes = labelled(
-    reports.flatMap((one) => one.largestPrefixes.map((of) => [of.prefix, of.bytes] as const)),
-  )
+  const largest = summed(reports.flatMap((one) => one.largestKeys.map((of) => [of.key, of.bytes] as const)))
+  const older = olderNodesNote(reports)
+  const accesses = prefixAccesses(reports)
+  const accessHeads = older === null ? ['READS', 'MISSES', 'WRITES'] : []
+  const accessCells = (prefix: string): string[] => {
+    const { reads = 0, misses = 0, writes = 0 } = accesses.get(prefix) ?? {}
+    return older === null ? [reads, misses, writes].map(String) : []
+  }
+  const unsampled = unsampledBytes(reports)
   const seconds = Math.max(...reports.map((report) => report.seconds))
   return [
     `${reports.map(({ node }) => node).join(', ')}: ${pluralize(operations, 'key')} read or written in ${seconds} s\n`,
-    table(['BUSIEST KEYS', 'OPERATIONS', 'SHARE'], keys, (count) => [String(count), percentOf(count)], color),
+    older === null ? '' : `${escapeLine(older)}\n`,
     table(
-      ['BUSIEST PREFIXES', 'OPERATIONS', 'SHARE'],
-      prefixes,
-      (count) => [String(count), percentOf(count)],
-      color,
+      ['BUSIEST KEYS', 'OPERATIONS', 'SHARE'],
+      keys.map(([key, count]) => [key, String(count), percentOf(count)]),
+    ),
+    table(
+      ['BUSIEST PREFIXES', 'OPERATIONS', 'SHARE', ...accessHeads],
+      prefixes.map(([prefix, count]) => [prefix, String(count), percentOf(count), ...accessCells(prefix)]),
+    ),
+    table(
+      ['MOST MISSED PREFIXES', ...accessHeads],
+      [...accesses]
+        .filter(([, { misses }]) => misses > 0)
+        .map(([prefix]) => [prefix, ...accessCells(prefix)]),
     ),
     `${sum('entriesSeen')} of ${pluralize(sum('entries'), 'entry')} ${sum('entries') === 1 ? 'was' : 'were'} scanned to find the largest keys\n`,
-    table(['LARGEST KEYS', 'BYTES'], largest, (bytes) => [humanBytes(bytes)], color),
-    table(['LARGEST PREFIXES', 'ABOUT'], largePrefixes, (bytes) => [humanBytes(bytes)], color),
+    unsampled === 0
+      ? ''
+      : `The sample did not reach ${humanBytes(unsampled)}, so any prefix may be larger. More --seconds reach further.\n`,
+    table(
+      ['LARGEST KEYS', 'BYTES'],
+      largest.map(([key, bytes]) => [key, humanBytes(bytes)]),
+    ),
+    table(
+      ['LARGEST PREFIXES', unsampled === 0 ? 'ABOUT' : 'AT LEAST'],
+      prefixSizes(reports).map(({ name, bytes }) => [
+        name,
+        bytes === null ? 'too few samples' : humanBytes(bytes),
+      ]),
+    ),
   ]
     .filter((text) => text !== '')
     .join('\n')
@@ -116,15 +166,5 @@ function keyText(key: string, isStandalone: boolean): string {
 function summed(counts: Counts): Counts {
   const sums = new KeyMap<string, number>()
   for (const [name, count] of counts) sums.set(name, (sums.get(name) ?? 0) + count)
-  return [...sums].toSorted(([, one], [, other]) => other - one).slice(0, rowsMax)
+  return [...sums].toSorted(([, one], [, other]) => other - one)
 }
-
-const table = (
-  heads: readonly string[],
-  rows: Counts,
-  cellsOf: (count: number) => readonly string[],
-  color: boolean,
-): string =>
-  rows.length === 0
-    ? ''
-    : formatTable([heads, ...rows.map(([name, count]) => [name, ...cellsOf(count)])], color)

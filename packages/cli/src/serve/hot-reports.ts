@@ -1,6 +1,6 @@
 // `GET /hot`: reports the busiest and the largest keys, sampled while the request is pending.
 //
-// Up to sixteen requests share a running count, so `seconds` in an answer can differ from the request. A Redis collection is one entry,
+// Up to sixteen requests with the same `prefix` share a running count, so `seconds` in an answer can differ from the request. A Redis collection is one entry,
 // with the size of all its pages. Keys that are not UTF-8 appear as `0x` and hex digits.
 import type { HotReport } from '@quorate/node'
 import { messageOf } from '@quorate/runtime'
@@ -24,6 +24,7 @@ export class HotReports {
     const seconds = /^\d{1,2}$/.test(text) ? Number(text) : 0
     if (seconds < 1 || seconds > secondsMax)
       return { status: 400, body: `seconds must be an integer from 1 to ${secondsMax}\n` }
+    const prefix = query.get('prefix') ?? ''
     if (this.#waiting >= waitingMax)
       return {
         status: 503,
@@ -31,7 +32,7 @@ export class HotReports {
       }
     this.#waiting += 1
     try {
-      const report = readable(await node.hotKeys(seconds * 1000))
+      const report = readable(await node.hotKeys(seconds * 1000, prefix))
       // The token may have been revoked during the count.
       if (!node.admits(token, 'read')) return unauthorizedReply
       const isStandalone = node.status()?.redis?.standalone === true
@@ -41,6 +42,8 @@ export class HotReports {
             node: name,
             /** True if the Redis port is in standalone mode. Keys have their stored names in either mode. */
             standalone: isStandalone,
+            /** The prefix that was asked for, or empty. A node that omits this field has ignored the prefix. */
+            prefix,
             ...report,
           }),
         ),
@@ -64,11 +67,12 @@ type Readable<T> = T extends Uint8Array ? string : { [Field in keyof T]: Readabl
 
 /** Converts the report's keys to strings in the same way as the CLI commands. */
 function readable(report: HotReport): Readable<HotReport> {
-  const { busiestKeys, busiestPrefixes, largestKeys, largestPrefixes } = report
+  const { busiestKeys, busiestPrefixes, accesses, largestKeys, largestPrefixes } = report
   return {
     ...report,
     busiestKeys: busiestKeys.map(withKey),
     busiestPrefixes: busiestPrefixes.map(withPrefix),
+    accesses: accesses.map(withPrefix),
     largestKeys: largestKeys.map(withKey),
     largestPrefixes: largestPrefixes.map(withPrefix),
   }

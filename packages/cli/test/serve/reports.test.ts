@@ -35,7 +35,7 @@ async function open(): Promise<void> {
     clients: () => clients,
     meters: { ...quietNode.meters, groups: () => groups },
     status: () => ({ ...nodeStatus('n1', []), redis: { standalone, policies: {}, lockPrefixes: null } }),
-    hotKeys: (durationMs) => hotKeys(durationMs),
+    hotKeys: (durationMs, prefix) => hotKeys(durationMs, prefix),
     tokenName: (secret) => (secret === 'secret' ? 'web' : null),
   }
   http = await openOperatorHttp(operatorDeps({ node, events, redisClients: () => redisClients }))
@@ -158,6 +158,8 @@ const report: HotReport = {
     { key: bytes('ff00', 'hex'), operations: 10 },
   ],
   busiestPrefixes: [{ prefix: bytes('user:'), operations: 30 }],
+  accesses: [{ prefix: bytes('user:'), reads: 20, misses: 5, writes: 10 }],
+  unsampledBytes: 0,
   entries: 1000,
   entriesSeen: 100,
   largestKeys: [{ key: bytes('film'), bytes: 1_000_000 }],
@@ -321,6 +323,24 @@ describe('/hot', () => {
     expect(out).toMatch(/^n1: 40 keys read or written in 2\.001 s\n/)
     expect(out).toMatch(/^user:\\u001b\[2J\\u009b +30 +75\.0 %$/m)
     expect(out).toMatch(/^film +977 KiB$/m)
+  })
+
+  test('`hot --prefix` passes the prefix on, and prints misses and only the sizes that the sample supports', async () => {
+    await open()
+    const prefixes: (string | undefined)[] = []
+    const largestPrefixes = [
+      { prefix: bytes('user:'), bytes: 2048, standardError: 20 },
+      { prefix: bytes('user:\n:'), bytes: 1024, standardError: 500 },
+    ]
+    hotKeys = async (_, prefix) => {
+      prefixes.push(prefix)
+      return { ...report, largestPrefixes, unsampledBytes: 4096 }
+    }
+    const { out } = await openTerminal().type('hot', '--prefix', 'ü &?#:', '--node', http.address)
+    expect(prefixes).toEqual(['ü &?#:'])
+    expect(out).toMatch(/^BUSIEST PREFIXES .* READS +MISSES +WRITES\nuser: +30 +75\.0 % +20 +5 +10$/m)
+    expect(out).toMatch(/^MOST MISSED PREFIXES .*\nuser: +20 +5 +10$/m)
+    expect(out).toMatch(/^LARGEST PREFIXES +AT LEAST\nuser: +2(\.0)? KiB\nuser:\\\w+: +too few samples$/m)
   })
 
   test('/hot shows no keys to a token that was revoked during the count', async () => {

@@ -2,19 +2,25 @@
 import { useState } from 'preact/hooks'
 import { fetchHot } from '../api.ts'
 import { bytes, formatCount, percent, pluralize } from '../format.ts'
-import { type HotSummary, type Row, searchFor, summarizeHot } from '../hot.ts'
+import { type HotSummary, linkBelow, type Row, searchFor, summarizeHot } from '../hot.ts'
 import { html, type Markup } from '../html.ts'
 import { labelOf } from '../key-label.ts'
+import type { Accesses } from '../reports.ts'
 import { linkTo } from '../route.ts'
 import { bar, emptyState, errorBanner, literal, Panel, type ViewProps } from './parts.ts'
 import { useRequest } from './use-request.ts'
 
 const SECONDS = 5
 
-export function Hot({ picture }: ViewProps): Markup {
+export function Hot({ picture, query: { prefix = '' } }: ViewProps): Markup {
   const isStandalone = picture.isStandalone === true
   const [round, setRound] = useState(0)
-  const { data, error, isLoading } = useRequest(() => fetchHot(SECONDS).then(summarizeHot), [round])
+  const { data: last, error, isLoading } = useRequest(() => count(prefix), [round, prefix])
+  // The last answer stays on display during a count, unless it is about other keys.
+  const data = last?.prefix === prefix ? last : undefined
+  const ofKeys = { isStandalone, linkOf: (key: string) => linkTo('keys', searchFor(key)) }
+  const ofPrefixes = { isStandalone, linkOf: (name: string) => linkBelow(name, prefix) }
+  const sizeOf = (amount: number): string => `${data?.unsampledBytes === 0 ? '' : '≥'}${bytes(amount)}`
   return html`<div class="caption">
       <p class="note" role="status">
         ${isLoading ? `Counting for ${SECONDS} seconds…` : data && describeCount(data)}
@@ -23,25 +29,54 @@ export function Hot({ picture }: ViewProps): Markup {
         Count again
       </button>
     </div>
+    ${
+      prefix !== '' &&
+      html`<p class="note below">
+        ${'Only keys below '}${keyLabel(prefix, isStandalone)}${' · '}<a href=${ofKeys.linkOf(prefix)}
+          >Browse them</a
+        >${' · '}<a href=${linkTo('hot')}>Count all keys</a>
+      </p>`
+    }
     ${errorBanner(error)}
     <div class="rankings" aria-busy=${isLoading}>
-      ${ranking('Busiest keys', data?.busiestKeys, perSecond, isStandalone)}
-      ${ranking('Busiest prefixes', data?.busiestPrefixes, perSecond, isStandalone)}
-      ${ranking('Largest keys', data?.largestKeys, bytes, isStandalone)}
-      ${ranking('Largest prefixes', data?.largestPrefixes, bytes, isStandalone)}
+      ${ranking('Busiest keys', data?.busiestKeys, perSecond, ofKeys)}
+      ${ranking('Busiest prefixes', data?.busiestPrefixes, perSecond, ofPrefixes)}
+      ${ranking('Largest keys', data?.largestKeys, bytes, ofKeys)}
+      ${ranking('Largest prefixes', data?.largestPrefixes, sizeOf, ofPrefixes)}
+      ${data?.olderNodesNote == null && ranking('Most missed prefixes', data?.missedPrefixes, perSecond, ofPrefixes)}
     </div>`
+}
+
+async function count(prefix: string): Promise<HotSummary & { readonly prefix: string }> {
+  const summary = summarizeHot(await fetchHot(SECONDS, prefix))
+  if (prefix !== '' && summary.olderNodesNote !== null) throw new Error(summary.olderNodesNote)
+  return { ...summary, prefix }
 }
 
 const perSecond = (amount: number): string => `${formatCount(amount)}/s`
 
-function describeCount({ nodes, shards, operationsPerSecond, seen }: HotSummary): string {
+function describeCount({
+  nodes,
+  shards,
+  operationsPerSecond,
+  seen,
+  unsampledBytes,
+  olderNodesNote,
+}: HotSummary): string {
   if (shards === 0)
     return 'Nothing was counted, because only the leader of a shard counts its keys. "quorate hot" asks all nodes.'
   return (
     `${formatCount(operationsPerSecond)} operations per second in ${pluralize(shards, 'shard')} led by ${nodes.join(', ')}. ` +
-    `Sizes come from ${percent(seen)} of the entries, and include the key and 64 bytes.`
+    `Sizes come from ${percent(seen)} of the entries, and include the key and 64 bytes.` +
+    (unsampledBytes === 0
+      ? ''
+      : ` The sample did not reach ${bytes(unsampledBytes)}, so any prefix may be larger.`) +
+    (olderNodesNote === null ? '' : ` ${olderNodesNote}`)
   )
 }
+
+const describeAccesses = ({ reads, misses, writes }: Accesses): string =>
+  `reads ${perSecond(reads)}, misses ${perSecond(misses)}, writes ${perSecond(writes)}`
 
 function keyLabel(key: string, isStandalone: boolean): Markup {
   const { kind, name } = labelOf(key, isStandalone)
@@ -52,12 +87,16 @@ function ranking(
   title: string,
   rows: readonly Row[] | undefined,
   textOf: (amount: number) => string,
-  isStandalone: boolean,
+  { isStandalone, linkOf }: { readonly isStandalone: boolean; readonly linkOf: (name: string) => string },
 ): Markup {
-  const item = ({ name, amount }: Row): Markup =>
+  const most = Math.max(...(rows ?? []).map(({ amount }) => amount ?? 0)) || 1
+  const item = ({ name, amount, accesses }: Row): Markup =>
     html`<li key=${name}>
-      <a href=${linkTo('keys', searchFor(name))}>${keyLabel(name, isStandalone)}</a
-      >${bar(amount / (rows?.[0]?.amount ?? amount))}<span>${textOf(amount)}</span>
+      <a href=${linkOf(name)}>${keyLabel(name, isStandalone)}</a>${
+        amount === null
+          ? html`<small class="note">too few samples</small>`
+          : html`${bar(amount / most)}<span>${textOf(amount)}</span>`
+      }${accesses && html`<small class="note accesses">${describeAccesses(accesses)}</small>`}
     </li>`
   return html`<${Panel} title=${title}>
     ${

@@ -198,6 +198,7 @@ export const nothingHot: HotReport = {
   operations: 0,
   busiestKeys: [],
   busiestPrefixes: [],
+  accesses: [],
   entries: 0,
   entriesSeen: 0,
   largestKeys: [],

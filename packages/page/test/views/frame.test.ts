@@ -124,11 +124,12 @@ const contents: Readonly<Record<ViewName, Readonly<Record<SceneName, Content>>>>
         'Busiest prefixes user: 400/s',
         'Largest keys report 1.0 MiB',
         'Largest prefixes page: 20 MiB',
+        'Most missed prefixes None The count found no keys.',
       ],
     },
     degraded: { [ALERTS]: NO_LEADER },
     unreachable: { '.caption p': [expect.stringMatching(/^Nothing was counted/)] },
-    empty: { [EMPTY]: ['None', 'None', 'None', 'None'] },
+    empty: { [EMPTY]: ['None', 'None', 'None', 'None', 'None'] },
   },
   clients: {
     healthy: {
@@ -196,6 +197,26 @@ describe.each(Object.keys(viewTitles) as ViewName[])('the view "%s"', (view) => 
 test('the hot keys view says 100 % if a node has seen more entries than it has left', async () => {
   await show('#/hot', answering({ hot: [{ ...nothingHot, entries: 1_000, entriesSeen: 1_002 }] }))
   expectContent({ '.caption p': [expect.stringContaining('from 100 % of the entries')] })
+})
+
+test('the hot keys view groups below a prefix, which stays text, and marks the sizes that the sample cannot support', async () => {
+  const prefix = '<b>:'
+  const accesses = [{ prefix: `${prefix}a:`, reads: 50, misses: 25, writes: 5 }]
+  const largestPrefixes = [
+    { prefix, bytes: 2_048, standardError: 0 },
+    { prefix: `${prefix}a:`, bytes: 1_024, standardError: 512 },
+  ]
+  const hot = [{ ...nothingHot, prefix, accesses, largestPrefixes, unsampledBytes: 4_096 }]
+  await show('#/hot?prefix=%3Cb%3E%3A', answering({ hot }))
+  expectContent({
+    '.below bdi': [prefix],
+    '.ranking li': [
+      '<b>: ≥2.0 KiB',
+      '<b>:a: too few samples',
+      '<b>:a: 5/s reads 10/s, misses 5/s, writes 1/s',
+    ],
+  })
+  expect(element('.ranking li:nth-child(2) a').getAttribute('href')).toBe('#/hot?prefix=%3Cb%3E%3Aa%3A')
 })
 
 test('the key browser shows the facts and the value of the chosen key', async () => {

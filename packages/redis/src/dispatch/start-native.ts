@@ -105,7 +105,11 @@ function answerReads(jobs: CallJobs, values: ReadValues, context: Context, owner
   if (jobs.length > values.length) {
     context.server.countReads?.(jobs.length - values.length, reply !== null)
     const counts = context.server.hotKeyCounts?.()
-    if (counts != null) for (const job of jobs.slice(values.length)) counts.add(keyOfJob(job))
+    if (counts != null)
+      for (const key of jobs.slice(values.length).map(keyOfJob)) {
+        counts.add(key)
+        counts.accessed(key, reply === null ? 'miss' : 'hit')
+      }
   }
   return COMPLETE
 }

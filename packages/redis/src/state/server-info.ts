@@ -122,7 +122,9 @@ export interface ServerInfo {
   readonly commandStats: Pick<CommandStats, 'calls' | 'errors' | 'used'>
   readonly countReads?: PortReadCounter['countReads'] | undefined
   /** Returns the node's running count for `quorate hot`, or null. A leader counts one key of a merged call, and the port adds the others. */
-  readonly hotKeyCounts?: (() => { add(key: Uint8Array): void } | null) | undefined
+  readonly hotKeyCounts?:
+    | (() => { add(key: Uint8Array): void; accessed(key: Uint8Array, access: 'hit' | 'miss'): void } | null)
+    | undefined
   /** Resets the statistics of the port. Returns false if the caller's token may not. */
   readonly resetStats: () => boolean
   readonly writesAllKeys: () => boolean

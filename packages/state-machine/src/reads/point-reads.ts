@@ -150,6 +150,7 @@ export class PointReads {
     else this.#counts.hits += 1
     if (isInternal || outcomeAtNode(key, result.type === 'entry' ? result.value : null) === 'nothing')
       this.#counts[result.type === 'absent' ? 'internalMisses' : 'internalHits'] += 1
+    else this.#now.onAccess?.(key, result.type === 'absent' ? 'miss' : 'hit')
     return { type: 'applied', position, result }
   }
 }

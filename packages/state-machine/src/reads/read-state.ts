@@ -1,6 +1,7 @@
 // The shard state that a read needs in addition to the entry tables. These values change as log entries are applied and checkpoints are
 // released.
 export interface ReadState {
+  readonly onAccess: AccessListener | null
   /** The log clock, in ms. */
   readonly clock: number
   readonly lastVersion: number
@@ -10,6 +11,11 @@ export interface ReadState {
    */
   readonly releases: number
 }
+
+export type KeyAccess = 'hit' | 'miss' | 'write'
+
+/** `key` is valid only during the call. */
+export type AccessListener = (key: Uint8Array, access: KeyAccess) => void
 
 /** Learns of each hit, by the key's hash, so that eviction can spare the entry. */
 export interface UseListener {

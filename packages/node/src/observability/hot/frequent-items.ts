@@ -12,27 +12,44 @@ export interface WeightedItem {
   readonly weight: number
 }
 
-export class FrequentItems {
-  #weights = new Map<string, number>()
+interface Item<Details> {
+  readonly name: string
+  weight: number
+  readonly details: Details
+}
+
+/** `Details` are further counts of an item. They begin anew if the item is dropped and returns. */
+export class FrequentItems<Details = undefined> {
+  #items = new Map<string, Item<Details>>()
   #total = 0
+  readonly #newDetails: () => Details
+
+  constructor(newDetails: () => Details) {
+    this.#newDetails = newDetails
+  }
 
   get total(): number {
     return this.#total
   }
 
-  add(name: string, weight: number = 1): void {
+  get items(): readonly Readonly<Item<Details>>[] {
+    return [...this.#items.values()]
+  }
+
+  /** Returns the item's details, for the caller to update. */
+  add(name: string, weight: number = 1): Details {
     this.#total += weight
-    if (name.length >= UNHASHED_LENGTH) this.#weights = asKeyMap(this.#weights)
-    this.#weights.set(name, (this.#weights.get(name) ?? 0) + weight)
-    if (this.#weights.size > 2 * CAPACITY) this.#shrink()
+    if (name.length >= UNHASHED_LENGTH) this.#items = asKeyMap(this.#items)
+    let item = this.#items.get(name)
+    if (item === undefined) this.#items.set(name, (item = { name, weight: 0, details: this.#newDetails() }))
+    item.weight += weight
+    if (this.#items.size > 2 * CAPACITY) this.#shrink()
+    return item.details
   }
 
   /** Returns the `count` heaviest items, heaviest first. */
-  top(count: number): WeightedItem[] {
-    return [...this.#weights]
-      .map(([name, weight]) => ({ name, weight }))
-      .toSorted((one, other) => other.weight - one.weight)
-      .slice(0, count)
+  top(count: number): Readonly<Item<Details>>[] {
+    return this.items.toSorted((one, other) => other.weight - one.weight).slice(0, count)
   }
 
   /**
@@ -40,10 +57,10 @@ export class FrequentItems {
    * bounds the error.
    */
   #shrink(): void {
-    const sorted = Float64Array.from(this.#weights.values()).toSorted()
+    const sorted = new Float64Array(this.items.map(({ weight }) => weight)).toSorted()
     const loss = sorted[sorted.length - CAPACITY - 1] ?? 0
-    for (const [name, weight] of this.#weights)
-      if (weight > loss) this.#weights.set(name, weight - loss)
-      else this.#weights.delete(name)
+    for (const item of this.#items.values())
+      if (item.weight > loss) item.weight -= loss
+      else this.#items.delete(item.name)
   }
 }

@@ -5,7 +5,7 @@
 // returns the result. That sample skips most requests of a busy node, because the dashboard keeps it running.
 import { META_GROUP } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
-import { keyFromName } from '@quorate/state-machine'
+import { keyFromName, keyName } from '@quorate/state-machine'
 import type { NodeDeps } from '../../lifecycle/node-deps.ts'
 import type { HotReport, NodeStatus, ShardTraffic } from '../../status.ts'
 import { KeyCounts } from './key-counts.ts'
@@ -15,6 +15,8 @@ import { type SampledShard, type ShardCoverage, SizeSample } from './size-sample
 
 /** The length of each list of keys or prefixes in a report. */
 const TOP_COUNT = 20
+/** Each sample adds work to every request, so only this many run at once. */
+const SAMPLES_MAX = 4
 const TRAFFIC_SAMPLE_MS = 1_000
 /** An older sample no longer describes the present traffic. */
 const TRAFFIC_VALIDITY_MS = 10_000
@@ -39,20 +41,27 @@ export class HotKeySampler {
     readonly shards: readonly ShardTraffic[]
   } | null = null
   readonly #deps: HotKeySamplerDeps
-  #inFlight: Promise<HotReport> | null = null
-  #end: () => void = () => undefined
+  /** The running samples of keys, by their prefix. */
+  readonly #inFlight = new Map<string, Promise<HotReport>>()
+  readonly #ends = new Set<() => void>()
   #isClosed = false
 
   constructor(deps: HotKeySamplerDeps) {
     this.#deps = deps
   }
 
-  /** Samples for `durationMs` and resolves with the report. Concurrent callers share the sample in flight, so they add no cost. */
-  sample(durationMs: number): Promise<HotReport> {
-    this.#inFlight ??= this.#count(durationMs).finally(() => {
-      this.#inFlight = null
-    })
-    return this.#inFlight
+  /** Samples for `durationMs` and resolves with the report. Concurrent callers with the same prefix share a sample, so they add no cost. */
+  sample(durationMs: number, prefix: Uint8Array): Promise<HotReport> {
+    const below = keyName(prefix)
+    let report = this.#inFlight.get(below)
+    if (report !== undefined) return report
+    if (this.#inFlight.size === SAMPLES_MAX)
+      return Promise.reject(
+        new Error(`${SAMPLES_MAX} samples of other prefixes are running; try again later`),
+      )
+    report = this.#count(durationMs, below).finally(() => this.#inFlight.delete(below))
+    this.#inFlight.set(below, report)
+    return report
   }
 
   /** Returns the result of a recent sample of the slots, if there is one, and starts the next sample. */
@@ -64,16 +73,23 @@ export class HotKeySampler {
     return this.#deps.now() - last.at > TRAFFIC_VALIDITY_MS ? {} : { traffic: last.shards }
   }
 
-  /** Ends a running sample early, so that it does not delay the shutdown. */
+  /** Ends the running samples early, so that they do not delay the shutdown. */
   close(): void {
     this.#isClosed = true
     this.#trafficTimer?.cancel()
-    this.#end()
+    for (const end of this.#ends) end()
   }
 
   #setRunning(samples: Partial<Pick<RunningSamples, 'byKey' | 'bySlot'>>): void {
     const { byKey, bySlot } = Object.assign(this.#running, samples)
-    this.counts = byKey === null && bySlot === null ? null : this.#running
+    this.counts = byKey.length === 0 && bySlot === null ? null : this.#running
+  }
+
+  /** Followers report too, because they answer stale reads. */
+  #setKeyCounts(byKey: readonly KeyCounts[]): void {
+    this.#setRunning({ byKey })
+    for (const { shard } of this.#deps.replicas.all())
+      if (shard !== null) shard.state.onAccess = byKey.length === 0 ? null : this.#running.accessed
   }
 
   #countSlots(): void {
@@ -89,26 +105,26 @@ export class HotKeySampler {
     })
   }
 
-  async #count(durationMs: number): Promise<HotReport> {
+  async #count(durationMs: number, below: string): Promise<HotReport> {
     const { now, timers } = this.#deps
     const startedAt = now()
-    const counts = new KeyCounts()
-    this.#setRunning({ byKey: counts })
-    const sample = new SizeSample(this.#deps, ledShards(this.#deps))
+    const counts = new KeyCounts(below)
+    this.#setKeyCounts([...this.#running.byKey, counts])
+    const sample = new SizeSample(this.#deps, ledShards(this.#deps), below)
     await new Promise<void>((resolve) => {
-      const timer: Timer = timers.after(this.#isClosed ? 0 : durationMs, resolve)
-      this.#end = () => {
+      const end = (): void => {
         timer.cancel()
+        this.#ends.delete(end)
         resolve()
       }
+      const timer: Timer = timers.after(this.#isClosed ? 0 : durationMs, end)
+      this.#ends.add(end)
     })
-    this.#setRunning({ byKey: null })
+    this.#setKeyCounts(this.#running.byKey.filter((other) => other !== counts))
     sample.end()
     const shards = ledShards(this.#deps)
-    const bytes = shards.reduce((sum, shard) => sum + shard.bytes, 0)
     const entries = shards.reduce((sum, shard) => sum + entriesOf(shard, sample.coverageOf(shard.group)), 0)
-    // Extrapolate from the sample to all entries.
-    const scale = sample.bytes === 0 ? 0 : Math.max(1, bytes / sample.bytes)
+    const busiest = counts.prefixes.top(TOP_COUNT)
     return {
       seconds: Math.round(now() - startedAt) / 1000,
       shards: shards.map(({ group }) => group),
@@ -116,35 +132,41 @@ export class HotKeySampler {
       busiestKeys: counts.keys
         .top(TOP_COUNT)
         .map(({ name, weight }) => ({ key: keyFromName(name), operations: weight })),
-      busiestPrefixes: counts.prefixes
-        .top(TOP_COUNT)
-        .map(({ name, weight }) => ({ prefix: keyFromName(name), operations: weight })),
+      busiestPrefixes: busiest.map(({ name, weight }) => ({ prefix: keyFromName(name), operations: weight })),
+      accesses: counts
+        .accessesByPrefix(
+          TOP_COUNT,
+          busiest.map(({ name }) => name),
+        )
+        .map(withPrefix),
       // The sample may have seen entries that were deleted since, or whose shard has another leader by now.
       entries: Math.max(entries, sample.entries),
       entriesSeen: sample.entries,
       largestKeys: sample
-        .largest(TOP_COUNT)
+        .largestKeys(TOP_COUNT)
         .map(({ name, weight }) => ({ key: keyFromName(name), bytes: weight })),
-      largestPrefixes: sample.prefixes
-        .top(TOP_COUNT)
-        .map(({ name, weight }) => ({ prefix: keyFromName(name), bytes: Math.round(weight * scale) })),
+      largestPrefixes: sample.largestPrefixes(TOP_COUNT).map(withPrefix),
+      unsampledBytes: sample.unsampledBytes,
     }
   }
 }
 
+const withPrefix = <T extends { readonly name: string }>({ name, ...counts }: T) => ({
+  prefix: keyFromName(name),
+  ...counts,
+})
+
 /** Returns the number of entries without pages and owner records. A shard does not count those apart, so the sample has to tell. */
 function entriesOf({ keys, bytes, hasHadPages }: LedShard, seen: ShardCoverage | undefined): number {
   if (!hasHadPages || seen === undefined) return keys
-  if (seen.openRanges === 0) return seen.entries
+  if (seen.openWalks === 0) return seen.entries
   return seen.bytes === 0 ? keys : Math.min(keys, Math.round((seen.entries * bytes) / seen.bytes))
 }
 
-function ledShards({ map, replicas }: HotKeySamplerDeps): LedShard[] {
-  const owners = map.map?.slots ?? new Uint32Array()
+function ledShards({ replicas }: HotKeySamplerDeps): LedShard[] {
   return [...replicas.all()].flatMap(({ replica: { group, isLeader }, shard }) => {
     if (!isLeader || shard === null || group === META_GROUP) return []
     const { keys, bytes } = shard.state.stats
-    const slots = [...owners.keys()].filter((slot) => owners[slot] === group)
-    return [{ group, shard, slots, keys, bytes, hasHadPages: shard.state.hasHadPages }]
+    return [{ group, shard, keys, bytes, hasHadPages: shard.state.hasHadPages }]
   })
 }

@@ -1,11 +1,31 @@
 // Groups keys by the prefixes of their names.
+import { DATABASES, prefixOf } from '@quorate/commands'
 
-/** Returns the prefixes of a name up to its first and second `:` or `/`, the separators by which keys are usually grouped. */
-export function prefixesOf(name: string): string[] {
-  const first = separatorIn(name, 0)
-  if (first === -1) return []
+const DATABASE_NUMBER = /^\0db(\d\d?)\0/
+
+/**
+ * Returns the prefixes of a name up to its first and second `:` or `/`, the separators by which keys are usually grouped. If `below` is
+ * given, the name's own prefix comes first, and only separators after it count. Returns null if the name lacks that prefix.
+ */
+export function prefixesOf(name: string, below: string): string[] | null {
+  const from = endOf(below, name)
+  if (from === -1) return null
+  const prefixes = from === 0 ? [] : [name.slice(0, from)]
+  const first = separatorIn(name, from)
+  if (first === -1) return prefixes
+  prefixes.push(name.slice(0, first + 1))
   const second = separatorIn(name, first + 1)
-  return second === -1 ? [name.slice(0, first + 1)] : [name.slice(0, first + 1), name.slice(0, second + 1)]
+  if (second !== -1) prefixes.push(name.slice(0, second + 1))
+  return prefixes
+}
+
+/** Returns where the prefix ends in the name, or -1. Operators type the names that Redis clients use, which follow a database's prefix. */
+function endOf(prefix: string, name: string): number {
+  if (name.startsWith(prefix)) return prefix.length
+  const database = Number(DATABASE_NUMBER.exec(name)?.[1] ?? DATABASES)
+  if (database >= DATABASES) return -1
+  const { length } = prefixOf(database)
+  return name.startsWith(prefix, length) ? length + prefix.length : -1
 }
 
 function separatorIn(name: string, from: number): number {

@@ -5,7 +5,7 @@ import { FrequentItems } from '../../../src/observability/hot/frequent-items.ts'
 it('FrequentItems finds the heaviest names, never overcounts, and undercounts by at most 0.1% of the total weight', () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 50 }), fc.integer({ min: 3000, max: 30_000 }), (weight, others) => {
-      const items = new FrequentItems()
+      const items = new FrequentItems(() => undefined)
       const truth = new Map<string, number>()
       const add = (name: string, by: number): void => {
         items.add(name, by)
@@ -32,7 +32,7 @@ it('FrequentItems finds the heaviest names, never overcounts, and undercounts by
 })
 
 it('names of 16 KiB are counted apart, and reported whole', () => {
-  const items = new FrequentItems()
+  const items = new FrequentItems(() => undefined)
   const nameOf = (at: number): string => String(at).padStart(16_384, 'k')
   items.add(nameOf(0), 5)
   for (let at = 0; at < 2_100; at += 1) items.add(nameOf(at))

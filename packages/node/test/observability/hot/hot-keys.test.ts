@@ -19,7 +19,42 @@ vi.setConfig({ testTimeout: 60_000 })
 const text = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString()
 
 it('the prefixes of a key end at its first and second separator', () => {
-  expect(['a:b:c:d', 'a/b', 'a', ':'].map(prefixesOf)).toEqual([['a:', 'a:b:'], ['a/'], [], [':']])
+  expect(['a:b:c:d', 'a/b', 'a', ':'].map((name) => prefixesOf(name, ''))).toEqual([
+    ['a:', 'a:b:'],
+    ['a/'],
+    [],
+    [':'],
+  ])
+})
+
+it('below a prefix, only later separators count, and the prefix may follow that of a Redis database', () => {
+  const names = ['k:k:a:b:c:d', 'k:k:a', 'x:k:k:a', '\0db16\0{16}k:k:a:b', '\0db3\0k:k:']
+  expect(names.map((name) => prefixesOf(name, 'k:k:'))).toEqual([
+    ['k:k:', 'k:k:a:', 'k:k:a:b:'],
+    ['k:k:'],
+    null,
+    ['\0db16\0{16}k:k:', '\0db16\0{16}k:k:a:'],
+    ['\0db3\0k:k:'],
+  ])
+})
+
+it('samples of up to four prefixes run side by side, and each counts the reads, misses and writes below its own', async () => {
+  const world = await ProgramWorld.start()
+  const { node } = world.leader
+  const reports = Promise.all(['', 'a:x:', 'c', 'd'].map((prefix) => node.hotKeys(1_000, prefix)))
+  await expect(node.hotKeys(1_000, 'e')).rejects.toThrow('4 samples of other prefixes are running')
+  await world.wait(world.native.set('a:x:y:1', 'x'))
+  await world.wait(world.native.get('a:x:y:1', 'a:x:z:1', 'b:1', 'b:2'))
+  const rows = (await world.wait(reports)).map(({ accesses }) =>
+    accesses.map(({ prefix, reads, misses, writes }) => `${text(prefix)} ${reads} ${misses} ${writes}`),
+  )
+  expect(rows).toEqual([
+    ['b: 2 2 0', 'a: 2 1 1', 'a:x: 2 1 1'],
+    ['a:x: 2 1 1', 'a:x:z: 1 1 0', 'a:x:y: 1 0 1'],
+    [],
+    [],
+  ])
+  expect(node.hotKeyCounts()).toBeNull()
 })
 
 it('a leader counts key accesses only during a hotKeys call, and reports its largest keys and prefixes', async () => {

@@ -1,0 +1,48 @@
+// Lists the sizes of the entries in memory by the hashes of their keys. A range of hashes is a uniform sample, whatever the keys' names and
+// slots are, and listing it reads no other record and counts as no use.
+import { decodeCollectionHeader, decodeValue, isCollectionKey, type Value } from '@quorate/protocol'
+import { ENTRY_OVERHEAD_BYTES, isExpired } from './entry.ts'
+import type { InMemoryEntries } from './in-memory-entries.ts'
+
+const INTEGER_BYTES = 8
+
+export interface EntrySize {
+  /** A view, which is valid until the state changes. */
+  readonly key: Uint8Array
+  /** Key, value and overhead, with the pages of a collection. */
+  readonly bytes: number
+}
+
+/** Returns the size of an entry. A sample skips the pages of a collection, so its head stands for them. */
+export function sizeWithPages(key: Uint8Array, value: Value): number {
+  const valueBytes =
+    value.type === 'bytes'
+      ? value.bytes.length + (decodeCollectionHeader(value.bytes)?.pageBytes ?? 0)
+      : INTEGER_BYTES
+  return key.length + valueBytes + ENTRY_OVERHEAD_BYTES
+}
+
+/** Yields each entry whose key has an unsigned hash of at least `from` and below `to`, unless it has expired by `clock`. */
+export function* entrySizes(
+  entries: InMemoryEntries,
+  from: number,
+  to: number,
+  clock: number,
+): Generator<EntrySize> {
+  const { tables } = entries
+  for (const [age, table] of tables.entries()) {
+    const { records } = table
+    const newer = tables.slice(age + 1)
+    for (const ref of table.withHashes(from, to)) {
+      if (records.isAbsent(ref)) continue
+      const { bytes } = records.chunk(ref)
+      const at = records.keyAt(ref)
+      const length = records.keyLength(ref)
+      if (isCollectionKey(bytes, at, length)) continue
+      if (newer.some((one) => one.find(bytes, at, length, records.keyHash(ref)) !== 0)) continue
+      const { value, deadline } = table.view(ref)
+      const key = bytes.subarray(at, at + length)
+      if (!isExpired(deadline, clock)) yield { key, bytes: sizeWithPages(key, decodeValue(value)) }
+    }
+  }
+}

@@ -98,6 +98,7 @@ export const slowUnitTests: readonly string[] = [
   'node/test/lifecycle/node-bootstrap.test.ts',
   'node/test/lifecycle/node-rollout.test.ts',
   'node/test/observability/hot/hot-keys.test.ts',
+  'node/test/observability/hot/size-sample.test.ts',
   'node/test/observability/readiness.test.ts',
   'node/test/replication/checkpoint/follower-space.test.ts',
   'node/test/replication/checkpoint/node-snapshots.test.ts',

@@ -81,6 +81,7 @@ it('the beginning of a large slot on disk stands only for itself, and a whole sa
   const { sample, truthOf } = await filled('{all}', 'disk')
   const part = await sample(700)
   expect(rowOf(part, 'cache:').bytes).toBeLessThan(truthOf('cache:'))
+  expect(rowOf(part, 'cache:').bytes).toBeGreaterThan(truthOf('cache:') / 5)
   expect(part.unsampledBytes).toBeGreaterThan(truthOf('') / 2)
   const whole = await sample(5_000, 'user:')
   expect(whole).toMatchObject({ entriesSeen: 10_000, unsampledBytes: 0 })

@@ -1,6 +1,7 @@
 // What a draft knows of each key, and what it keeps to undo a command.
 import type { Value } from '@quorate/protocol'
 import type { DraftEntry } from './draft-entry.ts'
+import type { ListedAccess } from './listed-access.ts'
 
 export interface Row {
   readonly key: Buffer
@@ -34,6 +35,7 @@ export interface Savepoint {
 export interface Attempt {
   readonly hits: number
   readonly misses: number
+  readonly lastAccess: ListedAccess | null
   readonly accesses: number
   readonly freeableBytes: number
   readonly foundBytes: number

@@ -21,6 +21,7 @@ import { HeadValue } from './formats/head.ts'
 import { type DraftEntry, draftEntry, editedSizeOf, plainValueOf, sizeOf, visible } from './draft-entry.ts'
 import { CommandError, CrossSlotError, TooLarge, TransactionAbort, wrongKeyLength } from './errors.ts'
 import type { ProgramHost } from './host.ts'
+import { type ListedAccess, withAccess } from './listed-access.ts'
 import type { KeyListing } from './key-listing.ts'
 import { limitError, programLimitError } from './limit-errors.ts'
 import type { Attempt, Row, Savepoint } from './draft-rows.ts'
@@ -68,6 +69,7 @@ export class Draft {
   /** The counted lookups so far. A command that fails keeps its own, as in Redis. */
   hits = 0
   misses = 0
+  lastAccess: ListedAccess | null = null
   /** False during a command that protects nothing from eviction. */
   touches = true
   /** The number of commands that have begun. */
@@ -168,6 +170,11 @@ export class Draft {
     if (row?.lookedUpBy !== this.#command) return
     if (row.wasFound) this.hits += 1
     else this.misses += 1
+    if (this.#host.listsKeys === true) this.#list(row.key, row.wasFound ? 'hit' : 'miss')
+  }
+
+  #list(key: Buffer, access: ListedAccess['access']): void {
+    this.lastAccess = withAccess({ key, access, command: this.#command, previous: this.lastAccess })
   }
 
   /** Returns the version that the key had before the program, or 0. A placeholder has a version too. */
@@ -288,6 +295,7 @@ export class Draft {
     this.#attempt = {
       hits: this.hits,
       misses: this.misses,
+      lastAccess: this.lastAccess,
       accesses: this.accesses,
       freeableBytes: this.freeableBytes,
       foundBytes: this.#foundBytes,
@@ -315,6 +323,7 @@ export class Draft {
     for (const value of attempt.checkedValues) this.#validUtf8?.delete(value)
     this.hits = attempt.hits
     this.misses = attempt.misses
+    this.lastAccess = attempt.lastAccess
     this.accesses = attempt.accesses
     this.freeableBytes = attempt.freeableBytes
     this.#foundBytes = attempt.foundBytes
@@ -424,6 +433,7 @@ export class Draft {
 
   #write(row: Row, entry: DraftEntry | null): void {
     if (this.#host.isReadOnly) throw notAllowed('write this key')
+    if (this.#host.listsKeys === true && !isCollectionKey(row.key)) this.#list(row.key, 'write')
     if (entry === null) this.#stored(row)
     const size = sizeOf(entry)
     assert(size <= ROW_BYTES_MAX, 'a row is too large')

@@ -1,5 +1,6 @@
 // What a program needs from the place where it runs: a shard's leader, or the Redis port.
 import type { ChannelMessage, Effect, LargeProgramLimits, ProgramEntry, ScannedKey } from '@quorate/protocol'
+import type { ListedAccess } from './listed-access.ts'
 
 export interface ProgramHost {
   /** The log clock in whole ms. It stands still during a run. */
@@ -19,6 +20,8 @@ export interface ProgramHost {
   readonly pageBytes: number
   /** The size above which a page or a value takes several rows: `limits.valueBytes`, or at least 128 in tests. Reads never depend on it. */
   readonly rowBytes?: number
+  /** True while `quorate hot` wants the keys of the hits, misses and writes. */
+  readonly listsKeys?: boolean
   /**
    * Returns a live entry of the slot, which may be a placeholder. The host may guess null, and run the program again if that was wrong,
    * so a run must have no side effects. `name` is the key in Latin-1, if the caller has it. Unless `touches` is false, the read
@@ -67,6 +70,8 @@ export interface RowWaits {
 export interface Lookups {
   readonly hits: number
   readonly misses: number
+  /** Set only if the host `listsKeys`. */
+  readonly lastAccess?: ListedAccess | null
 }
 
 export const NO_LOOKUPS: Lookups = { hits: 0, misses: 0 }

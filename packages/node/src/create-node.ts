@@ -273,8 +273,7 @@ class Node implements QuorateNode {
   }
 
   hotKeyCounts(): ReturnType<QuorateNode['hotKeyCounts']> {
-    const counts = this.#hot?.counts ?? null
-    return counts?.byKey.length === 0 ? null : counts
+    return this.#hot?.keyCounts ?? null
   }
 
   async hotKeys(durationMs: number, prefix: string = ''): Promise<HotReport> {

@@ -50,7 +50,8 @@ export const unsampledBytes = (reports: readonly HotReport[]): number =>
 export function olderNodesNote(reports: readonly HotReport[]): string | null {
   const names = reports.filter(isOlder).map(({ node }) => node)
   if (names.length === 0) return null
-  return `An older release runs on ${names.join(', ')}. It cannot group below a prefix or count misses, and may misjudge the sizes in a large slot.`
+  const lacks = 'It cannot group below a prefix or count misses, and may misjudge the sizes in a large slot.'
+  return `An older release runs on ${names.join(', ')}. ${lacks}`
 }
 
 const isOlder = ({ accesses }: HotReport): boolean => accesses === undefined

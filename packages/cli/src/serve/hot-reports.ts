@@ -1,7 +1,7 @@
 // `GET /hot`: reports the busiest and the largest keys, sampled while the request is pending.
 //
-// Up to sixteen requests with the same `prefix` share a running count, so `seconds` in an answer can differ from the request. A Redis collection is one entry,
-// with the size of all its pages. Keys that are not UTF-8 appear as `0x` and hex digits.
+// Up to sixteen requests with the same `prefix` share a running count, so `seconds` in an answer can differ from the request. A Redis
+// collection is one entry, with the size of all its pages. Keys that are not UTF-8 appear as `0x` and hex digits.
 import type { HotReport } from '@quorate/node'
 import { messageOf } from '@quorate/runtime'
 import { keyName } from '../output.ts'

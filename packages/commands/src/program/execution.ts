@@ -113,8 +113,8 @@ export class ProgramExecution {
     }
     const effects = reply.type === 'ran' ? this.#draft.effects() : []
     const isComplete = reply.type === 'ran' && reply.replies.length === this.#body.commands.length
-    const { hits, misses, removesFirst } = this.#draft
-    const lookups = reply.type === 'ran' && !this.#hasRefusedWrite ? { hits, misses } : NO_LOOKUPS
+    const { hits, misses, lastAccess, removesFirst } = this.#draft
+    const lookups = reply.type === 'ran' && !this.#hasRefusedWrite ? { hits, misses, lastAccess } : NO_LOOKUPS
     const outcome = { reply, effects, removesFirst, work: this.work, isComplete, lookups }
     const blocks =
       this.#body.blocksIfEmpty === true && reply.type === 'ran' && reply.replies.every(isEmptyReply)
@@ -151,11 +151,11 @@ export class ProgramExecution {
         yield
         yieldAt = this.work + scriptLimits.sliceWork
       }
-      const { hits, misses } = this.#draft
+      const { hits, misses, lastAccess } = this.#draft
       const refusal = yield* this.#runOne(command)
       if (refusal !== null) {
         // The port sends this command again.
-        Object.assign(this.#draft, { hits, misses })
+        Object.assign(this.#draft, { hits, misses, lastAccess })
         if (isTransaction || this.#replies.length === 0) return refusal
         break
       }

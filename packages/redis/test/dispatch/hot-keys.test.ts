@@ -25,3 +25,29 @@ it.each([
     ])
   },
 )
+
+it.each([0, 16])('each read, miss and write in database %i counts once for its prefix', async (database) => {
+  const { cluster, open } = await startNodes(['n1'])
+  const node = cluster.machine('n1').node ?? assert.fail('n1 does not run')
+  const { ask } = await open({ hotKeyCounts: () => node.hotKeyCounts() })
+  await ask(`SELECT ${database}`, 'GET first')
+  const report = node.hotKeys(5_000, 'app:')
+  await ask('SET app:text:1 x', 'GET app:text:1', 'GET app:text:2', 'GET app:text:2', 'GET other:1')
+  await ask('HSET app:hash:1 f 1', 'HSET app:hash:1 g 1', 'HGET app:hash:1 none', 'HGET app:hash:2 f')
+  await ask('MULTI', 'GET app:multi:{1}', 'SET app:multi:{1} x EX 60', 'GETEX app:multi:{1} EX 90', 'EXEC')
+  expect(await ask('EVAL return(redis.call([[exists]],KEYS[1])) 1 app:script:1')).toEqual([
+    expect.stringMatching(/^\W*0/),
+  ])
+  const { accesses } = await cluster.wait(report)
+  const rows = accesses.map(({ prefix, ...counts }) => [
+    Buffer.from(prefix).toString().split('app:')[1],
+    counts,
+  ])
+  expect(Object.fromEntries(rows)).toEqual({
+    '': { reads: 8, misses: 5, writes: 5 },
+    'text:': { reads: 3, misses: 2, writes: 1 },
+    'hash:': { reads: 2, misses: 1, writes: 2 },
+    'multi:': { reads: 2, misses: 1, writes: 2 },
+    'script:': { reads: 1, misses: 1, writes: 0 },
+  })
+})

@@ -7,9 +7,17 @@ import { keyName } from '../entries/key-name.ts'
 import type { S3Fifo } from '../eviction/s3-fifo.ts'
 import type { RowKey } from '../replicated-state.ts'
 import { rowKind } from '../rows/row-kind.ts'
+import type { AccessListener, KeyAccess } from '../reads/read-state.ts'
 import type { ShardCounts } from '../shard-counts.ts'
 
+interface ListedAccess {
+  readonly key: Uint8Array
+  readonly access: KeyAccess
+  readonly previous: ListedAccess | null
+}
+
 interface Progress {
+  readonly onAccess: AccessListener | null
   readonly appliedIndex: number
   /** The number of finished checkpoints. */
   readonly releases: number
@@ -121,9 +129,19 @@ export class ProgramRows {
     }
   }
 
+  /** True if a listener wants the keys that programs pass to `count`. */
+  get listsKeys(): boolean {
+    return this.#state.onAccess !== null
+  }
+
   /** Adds the lookups of a program to the shard's counters. Call it once, when the program can no longer be repeated. */
-  count({ hits, misses }: Pick<ShardCounts, 'hits' | 'misses'>): void {
+  count({
+    hits,
+    misses,
+    lastAccess = null,
+  }: Pick<ShardCounts, 'hits' | 'misses'> & { readonly lastAccess?: ListedAccess | null }): void {
     this.#state.counts.hits += hits
     this.#state.counts.misses += misses
+    for (let one = lastAccess; one !== null; one = one.previous) this.#state.onAccess?.(one.key, one.access)
   }
 }

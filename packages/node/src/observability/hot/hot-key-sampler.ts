@@ -50,6 +50,11 @@ export class HotKeySampler {
     this.#deps = deps
   }
 
+  /** Null unless a sample of keys is running. */
+  get keyCounts(): Pick<RunningSamples, 'add' | 'accessed'> | null {
+    return this.#running.byKey.length === 0 ? null : this.#running
+  }
+
   /** Samples for `durationMs` and resolves with the report. Concurrent callers with the same prefix share a sample, so they add no cost. */
   sample(durationMs: number, prefix: Uint8Array): Promise<HotReport> {
     const below = keyName(prefix)

@@ -40,7 +40,7 @@ export class KeyCounts {
     }
   }
 
-  /** Returns the `count` prefixes with the most accesses, the `count` with the most misses, and those in `wanted`. Most misses come first. */
+  /** Returns the `count` prefixes with the most misses, followed by the `count` with the most accesses and those in `wanted`. */
   accessesByPrefix(count: number, wanted: readonly string[]): (Accesses & { readonly name: string })[] {
     const all = this.#accesses.top(Infinity)
     const names = new Set([...wanted, ...all.slice(0, count).map(({ name }) => name)])

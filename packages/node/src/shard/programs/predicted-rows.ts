@@ -31,6 +31,10 @@ export class PredictedRows {
     return this.#applied
   }
 
+  get listsKeys(): boolean {
+    return this.applied.listsKeys
+  }
+
   /** Like `ProgramRows.read`. After a conflict it returns null, as for a wrong guess, so that the program can run to its end. */
   read(key: Uint8Array, name: string, touches = true): ProgramEntry | null | undefined {
     const entry = this.#lastChange(key, name, touches)

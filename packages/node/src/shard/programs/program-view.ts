@@ -53,7 +53,7 @@ export type ProgramSettings = Pick<
 
 /** What the runs of one batch share. */
 export interface ViewSource {
-  readonly rows: Pick<ProgramRows, 'read'>
+  readonly rows: Pick<ProgramRows, 'read'> & Pick<ProgramHost, 'listsKeys'>
   readonly now: number
   /** Null for a read-only program, which sees only the applied state. */
   readonly pending: PendingEntries | null
@@ -129,6 +129,10 @@ export class ProgramView implements ProgramHost {
     this.clockLeadMs = settings.clockLeadMs ?? 0
     this.slot = slot
     this.isReadOnly = pending === null
+  }
+
+  get listsKeys(): boolean {
+    return this.#rows.listsKeys === true
   }
 
   read(key: Uint8Array, name: string = keyName(key), touches = true): ProgramEntry | null {

@@ -20,7 +20,7 @@ export interface HotReport {
   readonly node: string
   /** True if the Redis port is in standalone mode. Absent from older nodes. */
   readonly standalone?: boolean
-  /** Absent from nodes up to 0.10.0, as are `accesses`, `standardError` and `unsampledBytes`. Those nodes ignore a prefix. */
+  /** The prefix that was asked for. Nodes up to 0.10.0 ignore it, and omit it, `accesses`, `standardError` and `unsampledBytes`. */
   readonly prefix?: string
   readonly seconds: number
   /** The shards that the node leads. */

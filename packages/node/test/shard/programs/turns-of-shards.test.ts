@@ -74,7 +74,7 @@ it('no two shards encode thousands of effects in one turn', async () => {
 })
 
 it('no batch begins while the largest section would not fit into the log', async () => {
-  expect(await turnsOfProposals((bytes) => bytes < limits.sectionBytes)).toEqual([])
+  expect(await turnsOfProposals((size) => size < limits.sectionBytes)).toEqual([])
 })
 
 it('messages to peers leave between two pieces that each use up the budget', async () => {

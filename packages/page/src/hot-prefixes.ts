@@ -5,6 +5,8 @@ import type { Accesses, HotReport } from './reports.ts'
 const ERROR_MAX = 0.1
 /** A prefix without an estimate is listed only if it seems to have this fraction of the largest one's size. */
 const UNKNOWN_SHARE_MIN = 0.1
+/** A node lists no more prefixes than this. */
+const LISTED_MAX = 20
 
 export interface PrefixSize {
   readonly name: string
@@ -22,10 +24,17 @@ export function prefixSizes(reports: readonly HotReport[]): PrefixSize[] {
   const sorted = [...sums].toSorted(([, one], [, other]) => other.bytes - one.bytes)
   const largest = sorted[0]?.[1].bytes ?? 0
   return sorted.flatMap(([name, { bytes, variance }]): PrefixSize[] => {
-    if (Math.sqrt(variance) <= ERROR_MAX * bytes) return [{ name, bytes }]
+    if (Math.sqrt(variance) + unlistedBytesMax(reports, name) / 2 <= ERROR_MAX * bytes)
+      return [{ name, bytes }]
     return bytes >= UNKNOWN_SHARE_MIN * largest ? [{ name, bytes: null }] : []
   })
 }
+
+/** A node whose full list lacks the prefix may hold as much of it as of its last one. This bound counts as two standard errors. */
+const unlistedBytesMax = (reports: readonly HotReport[], name: string): number =>
+  reports
+    .filter(({ largestPrefixes }) => !largestPrefixes.some(({ prefix }) => prefix === name))
+    .reduce((sum, { largestPrefixes }) => sum + (largestPrefixes[LISTED_MAX - 1]?.bytes ?? 0), 0)
 
 /** Returns the prefixes with the most misses first. Returns none if a node does not count accesses, because the sums would be too low. */
 export function prefixAccesses(

@@ -39,3 +39,16 @@ test('a prefix links to the groups below it, or to its keys if it is shown alrea
     '#/keys?db=0&match=%5Cxff%5Cx3a',
   ])
 })
+
+test('a prefix has no size if it has only missed the list of another node', () => {
+  const listing = (...prefixes: string[]) => ({
+    ...nothingHot,
+    largestPrefixes: prefixes.map((prefix) => ({ prefix, bytes: 1_000, standardError: 0 })),
+  })
+  const common = Array.from({ length: 19 }, (_, at) => `tenant${at}:`)
+  const sizeBeside = (other: ReturnType<typeof listing>, wanted: string) =>
+    prefixSizes([listing(...common, 'a:'), other]).find(({ name }) => name === wanted)?.bytes
+  expect(sizeBeside(listing(...common, 'b:'), 'a:')).toBeNull()
+  expect(sizeBeside(listing(...common, 'b:'), 'tenant0:')).toBe(2_000)
+  expect(sizeBeside(listing(...common), 'a:')).toBe(1_000)
+})

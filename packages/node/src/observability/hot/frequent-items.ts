@@ -22,6 +22,7 @@ interface Item<Details> {
 export class FrequentItems<Details = undefined> {
   #items = new Map<string, Item<Details>>()
   #total = 0
+  #lossMax = 0
   readonly #newDetails: () => Details
 
   constructor(newDetails: () => Details) {
@@ -30,6 +31,11 @@ export class FrequentItems<Details = undefined> {
 
   get total(): number {
     return this.#total
+  }
+
+  /** No item's weight is too low by more than this. */
+  get lossMax(): number {
+    return this.#lossMax
   }
 
   get items(): readonly Readonly<Item<Details>>[] {
@@ -59,6 +65,7 @@ export class FrequentItems<Details = undefined> {
   #shrink(): void {
     const sorted = new Float64Array(this.items.map(({ weight }) => weight)).toSorted()
     const loss = sorted[sorted.length - CAPACITY - 1] ?? 0
+    this.#lossMax += loss
     for (const item of this.#items.values())
       if (item.weight > loss) item.weight -= loss
       else this.#items.delete(item.name)

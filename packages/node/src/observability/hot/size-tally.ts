@@ -56,11 +56,13 @@ export function largestPrefixes(strata: readonly SizeTally[], count: number): Pr
         variance: variance + scale * (scale - 1) * details.squares,
       })
     }
+  // Among thousands of prefixes, even a complete sample loses some weight of each. That bound counts as two standard errors.
+  const lossMax = strata.reduce((sum, { prefixes, scale }) => sum + scale * prefixes.lossMax, 0)
   return [...sums]
     .map(([name, { bytes, variance }]) => ({
       name,
       bytes: Math.round(bytes),
-      standardError: Math.round(Math.sqrt(variance)),
+      standardError: Math.round(Math.sqrt(variance) + lossMax / 2),
     }))
     .toSorted((one, other) => other.bytes - one.bytes)
     .slice(0, count)

@@ -58,7 +58,7 @@ export class ProgramRows {
    */
   read(
     key: Uint8Array,
-    name: string,
+    name: string | null,
     touches = true,
     take: 'copy' | 'view' = 'copy',
   ): ProgramEntry | null | undefined {
@@ -69,7 +69,8 @@ export class ProgramRows {
     known.clearLastResult()
     if (ref !== 0 && touches) table.records.setVisited(ref, true)
     if (ref !== 0 && table.records.isAbsent(ref)) return null
-    const entry = ref !== 0 ? table.view(ref) : known.mayBeCold(hash) ? this.#fetched.get(name) : null
+    const entry =
+      ref !== 0 ? table.view(ref) : known.mayBeCold(hash) ? this.#fetched.get(name ?? keyName(key)) : null
     if (entry === null || entry === undefined) return entry
     if (touches) this.#policy.used(hash)
     const value = entryValue(entry)
@@ -87,7 +88,7 @@ export class ProgramRows {
 
   /** Like `read`, but does not count as a use. The value is valid only until the state changes. */
   peek(key: Uint8Array): ProgramEntry | null | undefined {
-    return this.read(key, keyName(key), false, 'view')
+    return this.read(key, null, false, 'view')
   }
 
   /** Returns true if the key was fetched and has no row. */

@@ -17,6 +17,7 @@ import { quorateDriver } from '../../unstorage/src/quorate-driver.ts'
 import { cacheTotals } from '../src/cache-totals.ts'
 import { totalsTable } from '../src/operator/cluster-tables.ts'
 import { activityBetween } from '../src/page/activity.ts'
+import { LedRemovals } from '../src/serve/led-removals.ts'
 import { metricDefinitions } from '../src/serve/node-metrics.ts'
 import { estimateClusterStats } from '../src/serve/redis-port.ts'
 
@@ -67,7 +68,7 @@ async function start(options: ConnectOptions = {}) {
     expect(totalsTable(totals, false)).toContain(` ${(100 * rate).toFixed(1)} %`)
     expect(hitRateOf(activityBetween(before, after))).toBe(rate)
     expect(formulas.map(({ expr }) => evaluate(expr, before.measures, after.measures))).toEqual([rate, rate])
-    return estimateClusterStats(after.measures, false)
+    return estimateClusterStats(after.measures)
   }
   return { cluster, cache, ask, expectShown }
 }
@@ -317,11 +318,31 @@ test('the read of a WATCH does not count', async () => {
   await expectShown(() => ask('WATCH a', 'UNWATCH', 'GET b'), 0, 1)
 })
 
+test('the reads of a DEL of many keys do not count', async () => {
+  const { ask, expectShown } = await start()
+  await ask('SET {a}1 1', 'SET {b}1 1')
+  await expectShown(() => ask('DEL {a}1 {a}2 {b}1 {b}2', 'GET b'), 0, 1)
+})
+
 test('the masters of the cluster port report each expiry once, and each plain port reports all', async () => {
   const { cluster, open } = await startNodes(['n1', 'n2', 'n3'], 2)
   await (await open()).ask(...Array.from({ length: 10 }, (_, at) => `SET key:${at} 1 PX 100`))
   const expiries = (isCluster: boolean): number[] =>
-    cluster.machines.map(({ node }) => estimateClusterStats(node.measures(), isCluster).expiries)
+    cluster.machines.map(
+      ({ node }) => estimateClusterStats(node.measures(), isCluster ? new LedRemovals() : undefined).expiries,
+    )
   await cluster.until('all replicas have swept', () => expiries(false).every((count) => count === 10))
   expect(expiries(true).reduce((sum, count) => sum + count)).toBe(10)
+})
+
+test('the removals that a master reports neither fall nor jump when the leadership moves', () => {
+  const [former, next] = [new LedRemovals(), new LedRemovals()]
+  const read = (evictions: number, leader: LedRemovals): number[] =>
+    [former, next].map(
+      (node) =>
+        node.update([{ group: 1, role: node === leader ? 'leader' : 'follower', evictions, expiries: 0 }])
+          .evictions,
+    )
+  expect(read(1_000, former)).toEqual([1_000, 0])
+  expect(read(1_005, next)).toEqual([1_000, 5])
 })

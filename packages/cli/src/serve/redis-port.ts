@@ -16,6 +16,7 @@ import { createRealProcessMemory, hasRoomInContainer, messageOf, openSockets } f
 import { onceForEach } from '@quorate/transport'
 import { CLOCK_CHECK_MS, CorrectedClock } from './corrected-clock.ts'
 import { connectInternalClient } from './internal-client.ts'
+import { LedRemovals } from './led-removals.ts'
 import type { NetworkFlags } from './internal-network.ts'
 import type { ServeFlags } from './options.ts'
 
@@ -91,6 +92,7 @@ function openServer(deps: RedisPortDeps, now: () => number): Promise<RedisServer
   guardScriptMemory((bytes) => hasRoomInContainer(memory, bytes))
   const shared = sharedStates.get(node) ?? sharedStateOf(deps, now)
   sharedStates.set(node, shared)
+  const ledRemovals = isCluster ? new LedRemovals() : undefined
   return openRedisServer({
     shared,
     now,
@@ -101,7 +103,7 @@ function openServer(deps: RedisPortDeps, now: () => number): Promise<RedisServer
     isCluster,
     masters,
     connectionsMax: () => Math.min(CONNECTIONS_MAX, openSockets.max),
-    numbers: () => estimateClusterStats(node.measures(), isCluster),
+    numbers: () => estimateClusterStats(node.measures(), ledRemovals),
     countReads: node.portLink().countReads,
     isAway: createPeerDownCheck(node),
     hotKeyCounts: () => node.hotKeyCounts(),
@@ -180,12 +182,12 @@ type Counter =
   | 'expiries'
 
 /** Extrapolates cluster-wide statistics from this node's shards, because all shards are roughly the same size. */
-export function estimateClusterStats(measures: NodeMeasures | null, isCluster: boolean): KeyspaceStats {
+export function estimateClusterStats(
+  measures: NodeMeasures | null,
+  ledRemovals?: LedRemovals,
+): KeyspaceStats {
   const shards = (measures?.shards ?? []).filter(({ group }) => group !== META_GROUP)
-  // Every replica counts a removal. A cluster client adds up the figures of all nodes, so only the leader reports it there.
-  const removing = isCluster ? shards.filter(({ role }) => role === 'leader') : shards
-  const sum = (name: Counter, some = shards): number =>
-    some.reduce((all, shard) => all + (shard[name] ?? 0), 0)
+  const sum = (name: Counter): number => shards.reduce((all, shard) => all + (shard[name] ?? 0), 0)
   const { redisHits = 0, redisMisses = 0 } = measures?.clients ?? {}
   const fraction = sum('slots') / limits.slots
   const extrapolate = (count: number): number => (fraction === 0 ? 0 : Math.round(count / fraction))
@@ -197,8 +199,7 @@ export function estimateClusterStats(measures: NodeMeasures | null, isCluster: b
     // The clients' corrections are left out, because they may reach any node, and would let these counters fall.
     hits: sum('hits') - sum('internalHits') + redisHits,
     misses: sum('misses') - sum('internalMisses') + redisMisses,
-    evictions: sum('evictions', removing),
-    expiries: sum('expiries', removing),
+    ...(ledRemovals?.update(shards) ?? { evictions: sum('evictions'), expiries: sum('expiries') }),
   }
 }
 

@@ -2,7 +2,7 @@
 // still has a version.
 import { type Entry, recountRead } from '@quorate/client'
 import { CommandError, REPLY_BYTES_MAX, valuesTooLarge } from '@quorate/commands'
-import { limits, type Position, type Result, type Value, mapKeyOf, outcomeOfValue } from '@quorate/protocol'
+import { limits, type Position, type Result, type Value, mapKeyOf } from '@quorate/protocol'
 import type { Context } from '../context.ts'
 import { nextTurn } from '../state/port-runtime.ts'
 import type { Store } from '../state/store.ts'
@@ -48,8 +48,14 @@ export function readKey(store: Pick<Store, 'getEntry'>, key: Buffer, withValue =
 /** Like `readKey`, for a read that the client has not asked for, and that the hit rate leaves out. */
 export async function readUncounted(store: Pick<Store, 'getEntry'>, key: Buffer): Promise<KeyRead> {
   const read = await readKey(store, key)
-  recountRead(store, outcomeOfValue(read.stored ?? null), 'nothing')
+  takeBack(store, read)
   return read
+}
+
+/** Takes a read out of the hit rate. A placeholder has a version but no entry, and has not counted. */
+function takeBack(store: object, { entry, version }: KeyRead): void {
+  if (entry !== undefined) recountRead(store, 'hit', 'nothing')
+  else if (version === 0) recountRead(store, 'miss', 'nothing')
 }
 
 const withoutValue = { value: null }
@@ -59,6 +65,8 @@ export interface KeyReadOptions {
   readonly earlier?: KeyReads | undefined
   /** If false, values are omitted from the entries and the size limit does not apply. Default true. */
   readonly withValues?: boolean
+  /** If true, the first read of each key counts in the hit rate. Default: true unless an earlier attempt has counted. */
+  readonly isCounted?: boolean
   /** Returns true if the reads need not be repeated. Default: `isConsistentSnapshot`. */
   readonly isSufficient?: (reads: readonly KeyRead[]) => boolean
 }
@@ -83,13 +91,19 @@ export const isPaced = (keys: readonly Buffer[], before: KeyReads | undefined): 
 export async function readSnapshot(
   { cache, runtime }: Pick<Context, 'cache' | 'runtime'>,
   keys: readonly Buffer[],
-  { earlier: before, withValues = true, isSufficient = isConsistentSnapshot }: KeyReadOptions = {},
+  {
+    earlier: before,
+    withValues = true,
+    isCounted = before === undefined,
+    isSufficient = isConsistentSnapshot,
+  }: KeyReadOptions = {},
 ): Promise<KeyReads> {
   const reads = new Map<string, KeyRead>()
   let bytes = 0
   const readOne = async (key: Buffer): Promise<void> => {
     const seen = await readKey(cache, key, withValues)
     const name = nameOf(key)
+    if (!isCounted || reads.has(name)) takeBack(cache, seen)
     if (withValues) bytes += seen.bytes - (reads.get(name)?.bytes ?? 0)
     if (bytes > REPLY_BYTES_MAX) throw new CommandError(valuesTooLarge)
     reads.set(name, seen)

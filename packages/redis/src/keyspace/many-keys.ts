@@ -164,7 +164,7 @@ interface Presence {
 
 async function presenceOf(context: Context, keys: readonly Buffer[]): Promise<Presence[]> {
   try {
-    const reads = await readSnapshot(context, keys, { withValues: false })
+    const reads = await readSnapshot(context, keys, { withValues: false, isCounted: false })
     return keys.map((key) => {
       const { entry, version } = reads.get(nameOf(key)) ?? assert.fail('a key was not read')
       const exists = entry !== undefined

@@ -34,13 +34,20 @@ export async function heal(cluster: SimulatedCluster, plan: RunPlan): Promise<vo
     )
 }
 
-/** Keeps cancelling open membership changes until none remain, because some wait for a node that will never return. */
-function withdrawChanges(cluster: SimulatedCluster): void {
+/**
+ * Cancels open membership changes, because some wait for a node that will never return. A move that the planner starts again is left to
+ * finish: the planner restarts it at once, so on slow links every poll would find it open and cancel it again. `firstIds` holds the id of
+ * the first change that was seen for each group and target.
+ */
+function withdrawChanges(cluster: SimulatedCluster, firstIds = new Map<string, number>()): void {
   const open = new Map(cluster.statuses().flatMap(({ changes }) => changes.map((one) => [one.group, one])))
-  for (const { group, id, cancelled } of open.values())
-    if (!cancelled) cluster.metaLeader()?.cancelMembershipChange(group, id)
+  for (const { group, id, target, cancelled } of open.values()) {
+    const move = `${group} ${target.toSorted().join()}`
+    if (!firstIds.has(move)) firstIds.set(move, id)
+    if (!cancelled && firstIds.get(move) === id) cluster.metaLeader()?.cancelMembershipChange(group, id)
+  }
   if (open.size > 0 || cluster.metaLeader() === null)
-    cluster.world.process.schedule(WITHDRAW_AGAIN_MS, 'withdraw', () => withdrawChanges(cluster))
+    cluster.world.process.schedule(WITHDRAW_AGAIN_MS, 'withdraw', () => withdrawChanges(cluster, firstIds))
 }
 
 /** Waits until the placement of replicas matches the plan. */

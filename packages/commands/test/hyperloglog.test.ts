@@ -6,7 +6,7 @@ import { expect, it } from 'vitest'
 import { Draft } from '../src/draft.ts'
 import { murmurHash64A } from '../src/hyperloglog/murmur-hash.ts'
 import type { Reply } from '../src/reply.ts'
-import { callCommand, keyCommands } from '../src/table.ts'
+import { callCommand, commandsInPrograms } from '../src/table.ts'
 import { defaultSettings } from '../src/settings.ts'
 import { bytes, MemoryHost } from './memory-host.ts'
 
@@ -83,7 +83,7 @@ function callWithLittleWork(host: MemoryHost, name: string, words: readonly stri
     scriptArgs: null,
     settings: defaultSettings,
   }
-  return callCommand(keyCommands[name] ?? assert.fail(name), ['{a}', ...words].map(bytes), context)
+  return callCommand(commandsInPrograms.get(name) ?? assert.fail(name), ['{a}', ...words].map(bytes), context)
 }
 
 it('a PFADD in a read-only program ends at its first change', () => {

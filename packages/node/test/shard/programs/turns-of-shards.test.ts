@@ -24,7 +24,7 @@ async function turnsOfProposals(hasCapacityFor = (_bytes) => true): Promise<numb
     clock: 0,
     appliedIndex: 1,
     lastVersion: 1,
-    programRows: () => ({ fetchedBytes: 0, read: () => null, isAbsent: () => true }),
+    programRows: () => ({ fetchedBytes: 0, read: () => null, isAbsent: () => true, count: () => undefined }),
     programSessions: () => ({ mayRun: () => true, mayStore: () => true, add: () => undefined }),
   }
   const host = {

@@ -71,7 +71,8 @@ test('the page has a sentence for every event of a healthy cluster', () => {
 
 test('the overview has the drains of `quorate nodes`, and the elections of `quorate doctor`', () => {
   const leader = shardStatus(1, 'leader', { voters: ['n1', 'n2'], electionsWon: { count: 2, lastMsAgo: 5 } })
-  const nodes = withNode(0, { drainedNodes: ['n2', 'n3'], shards: [leader] })
+  const [first, ...others] = withNode(0, { drainedNodes: ['n2', 'n3'], shards: [leader] })
+  const nodes = [first, ...others.map((node) => ({ ...node, shards: [] }))]
   const overview = buildOverview(infoWith({ nodes }), null, { atMs: 0, nodes }, false)
   expect(overview.nodes.map(({ drain }) => drain)).toEqual([undefined, 'draining', 'drained'])
   expect(overview.placement[0]?.copies.map(({ electionsWon }) => electionsWon)).toEqual([

@@ -469,9 +469,6 @@ importers:
       '@quorate/client':
         specifier: workspace:*
         version: link:../client
-      '@quorate/commands':
-        specifier: workspace:*
-        version: link:../commands
       '@quorate/lua':
         specifier: workspace:*
         version: link:../lua
@@ -487,6 +484,9 @@ importers:
       '@quorate/redis':
         specifier: workspace:*
         version: link:../redis
+      '@quorate/redis-commands':
+        specifier: workspace:*
+        version: link:../redis-commands
       '@quorate/runtime':
         specifier: workspace:*
         version: link:../runtime
@@ -572,22 +572,6 @@ importers:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(happy-dom@21.0.4)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
 
-  packages/commands:
-    dependencies:
-      '@quorate/lua':
-        specifier: workspace:*
-        version: link:../lua
-      '@quorate/protocol':
-        specifier: workspace:*
-        version: link:../protocol
-    devDependencies:
-      fast-check:
-        specifier: 'catalog:'
-        version: 4.10.2
-      vitest:
-        specifier: 'catalog:'
-        version: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(happy-dom@21.0.4)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
-
   packages/express-session:
     dependencies:
       '@quorate/client':
@@ -612,9 +596,6 @@ importers:
       '@quorate/client':
         specifier: workspace:*
         version: link:../client
-      '@quorate/commands':
-        specifier: workspace:*
-        version: link:../commands
       '@quorate/linearizability':
         specifier: workspace:*
         version: link:../linearizability
@@ -633,6 +614,9 @@ importers:
       '@quorate/redis':
         specifier: workspace:*
         version: link:../redis
+      '@quorate/redis-commands':
+        specifier: workspace:*
+        version: link:../redis-commands
       '@quorate/runtime':
         specifier: workspace:*
         version: link:../runtime
@@ -778,15 +762,15 @@ importers:
       '@quorate/cluster':
         specifier: workspace:*
         version: link:../cluster
-      '@quorate/commands':
-        specifier: workspace:*
-        version: link:../commands
       '@quorate/protocol':
         specifier: workspace:*
         version: link:../protocol
       '@quorate/raft':
         specifier: workspace:*
         version: link:../raft
+      '@quorate/redis-commands':
+        specifier: workspace:*
+        version: link:../redis-commands
       '@quorate/runtime':
         specifier: workspace:*
         version: link:../runtime
@@ -859,12 +843,12 @@ importers:
       '@quorate/client':
         specifier: workspace:*
         version: link:../client
-      '@quorate/commands':
-        specifier: workspace:*
-        version: link:../commands
       '@quorate/protocol':
         specifier: workspace:*
         version: link:../protocol
+      '@quorate/redis-commands':
+        specifier: workspace:*
+        version: link:../redis-commands
       '@quorate/runtime':
         specifier: workspace:*
         version: link:../runtime
@@ -875,6 +859,22 @@ importers:
       ioredis:
         specifier: 'catalog:'
         version: 6.2.0(supports-color@7.2.0)
+      vitest:
+        specifier: 'catalog:'
+        version: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(happy-dom@21.0.4)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/redis-commands:
+    dependencies:
+      '@quorate/lua':
+        specifier: workspace:*
+        version: link:../lua
+      '@quorate/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+    devDependencies:
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
       vitest:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(happy-dom@21.0.4)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))

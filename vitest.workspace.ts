@@ -23,7 +23,7 @@ const JOINED =
     ? []
     : [
         'cli',
-        'commands',
+        'redis-commands',
         'express-session',
         'harness',
         'keyv',

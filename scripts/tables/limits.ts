@@ -150,7 +150,7 @@ const sizesAndCounts: readonly Row[] = [
   ],
   ['**[Pub/sub](docs/guide/pubsub.md)**', '', ''],
   ['message', '3 MiB', 'refused'],
-  ['messages of one transaction or script', size('commands/draft', 'PUBLISHED_BYTES_MAX'), '`ERR`'],
+  ['messages of one transaction or script', size('redis-commands/draft', 'PUBLISHED_BYTES_MAX'), '`ERR`'],
   [
     'channel or pattern',
     '2 KiB',
@@ -197,10 +197,10 @@ const sizesAndCounts: readonly Row[] = [
   ],
   [
     'number of `INCRBYFLOAT`',
-    `${count('commands/arithmetic', 'DIGITS_MAX')} digits before the point, and ${count('commands/arithmetic', 'PLACES')} after it`,
+    `${count('redis-commands/arithmetic', 'DIGITS_MAX')} digits before the point, and ${count('redis-commands/arithmetic', 'PLACES')} after it`,
     '`ERR`; further places are rounded',
   ],
-  ['databases', count('commands/databases', 'DATABASES'), '`ERR`'],
+  ['databases', count('redis-commands/databases', 'DATABASES'), '`ERR`'],
   [
     'size of a [single-slot database](docs/operations/settings.md#redis-databases)',
     'half of `maxBytes`',
@@ -208,7 +208,7 @@ const sizesAndCounts: readonly Row[] = [
   ],
   [
     'reply of `MGET` or `EXEC`',
-    `${size('commands/reply', 'REPLY_BYTES_MAX')}; for \`EXEC\` also ${count('commands/reply', 'REPLY_VALUES_MAX')} values, not counting slots with over 256 KiB of replies`,
+    `${size('redis-commands/reply', 'REPLY_BYTES_MAX')}; for \`EXEC\` also ${count('redis-commands/reply', 'REPLY_VALUES_MAX')} values, not counting slots with over 256 KiB of replies`,
     '`ERR`; in a `MULTI`, it says if a write was executed',
   ],
   [
@@ -259,8 +259,8 @@ const sizesAndCounts: readonly Row[] = [
     'an older cursor starts the scan over, which repeats keys',
   ],
   ['`CLIENT LIST`', '3 MiB from each other node, about 10,000 clients', 'further clients are left out'],
-  ['sources of `BITOP`', size('commands/strings/bit-counts', 'SOURCE_BYTES_MAX'), '`ERR`'],
-  ['operations of one `BITFIELD`', count('commands/strings/bit-fields', 'OPERATIONS_MAX'), '`ERR`'],
+  ['sources of `BITOP`', size('redis-commands/strings/bit-counts', 'SOURCE_BYTES_MAX'), '`ERR`'],
+  ['operations of one `BITFIELD`', count('redis-commands/strings/bit-fields', 'OPERATIONS_MAX'), '`ERR`'],
   [
     'names in `INFO` or `COMMAND INFO`',
     `${count('redis/commands/info', 'NAMES_MAX')} for \`INFO\`, and ${count('redis/introspection/command', 'NAMES_MAX')} for \`COMMAND INFO\``,
@@ -345,7 +345,7 @@ const redisLimits: readonly Row[] = [
   ],
   [
     '`member_bytes`',
-    `a member, a field with its value, or a stream entry: ${size('commands/collections/limits', 'MEMBER_BYTES_MAX')}, and ${size('commands/collections/limits', 'MEMBER_SLACK_BYTES')} for field names. Members of a sorted set with the same score must differ within their first ${size('commands/collections/limits', 'COMMON_PREFIX_BYTES_MAX')}`,
+    `a member, a field with its value, or a stream entry: ${size('redis-commands/collections/limits', 'MEMBER_BYTES_MAX')}, and ${size('redis-commands/collections/limits', 'MEMBER_SLACK_BYTES')} for field names. Members of a sorted set with the same score must differ within their first ${size('redis-commands/collections/limits', 'COMMON_PREFIX_BYTES_MAX')}`,
     'store large values under keys of their own',
   ],
   [

@@ -11,7 +11,7 @@ const affectedBy = (...files: string[]): string[] => affectedPackages(files, dep
 test.each([
   {
     file: 'packages/lua/src/index.ts',
-    with: ['lua', 'commands', 'node', 'next'],
+    with: ['lua', 'redis-commands', 'node', 'next'],
     without: ['raft', 'client'],
   },
   { file: 'packages/page/package.json', with: ['page', 'cli'], without: ['node'] },

@@ -9,7 +9,7 @@ const allowed: Record<string, readonly string[]> = {
   runtime: [],
   raft: [],
   lua: [],
-  commands: ['lua', 'protocol'],
+  'redis-commands': ['lua', 'protocol'],
   protocol: ['raft'],
   'state-machine': ['protocol'],
   cluster: ['protocol', 'raft', 'state-machine'],
@@ -17,7 +17,7 @@ const allowed: Record<string, readonly string[]> = {
   transport: ['protocol', 'runtime'],
   // A tool for operators and tests. No other package needs its libraries while it runs.
   certificates: [],
-  node: ['cluster', 'commands', 'protocol', 'raft', 'runtime', 'state-machine', 'storage', 'transport'],
+  node: ['cluster', 'redis-commands', 'protocol', 'raft', 'runtime', 'state-machine', 'storage', 'transport'],
   client: ['protocol', 'runtime', 'transport'],
   testing: ['client', 'node', 'protocol', 'runtime', 'storage', 'transport'],
   // It runs in a browser.
@@ -26,7 +26,7 @@ const allowed: Record<string, readonly string[]> = {
   cli: [
     'certificates',
     'client',
-    'commands',
+    'redis-commands',
     'lua',
     'node',
     'page',
@@ -40,7 +40,7 @@ const allowed: Record<string, readonly string[]> = {
   bench: ['client', 'harness', 'node', 'page', 'protocol'],
   // The checker is of use to anyone who has a history, so it knows nothing of ours.
   linearizability: [],
-  redis: ['client', 'commands', 'protocol', 'runtime'],
+  redis: ['client', 'redis-commands', 'protocol', 'runtime'],
   keyv: ['client'],
   'express-session': ['client'],
   unstorage: ['client'],
@@ -49,7 +49,7 @@ const allowed: Record<string, readonly string[]> = {
     'certificates',
     'cli',
     'client',
-    'commands',
+    'redis-commands',
     'linearizability',
     'node',
     'page',

@@ -30,7 +30,7 @@ export async function fetchKeyNames(
 ): Promise<KeyNames> {
   if (db === undefined) return { storedKey: (name) => name, nameOf: (key) => key }
   // Every command loads this file at its start, and few need the Redis commands.
-  const { isPinnedDatabase, prefixOf, storedDatabase } = await import('@quorate/commands')
+  const { isPinnedDatabase, prefixOf, storedDatabase } = await import('@quorate/redis-commands')
   const database = isPinnedDatabase(db)
     ? db
     : storedDatabase(db, { isStandalone: await fetchIsStandalone(cache, call), lockPrefixes: null })

@@ -18,5 +18,5 @@ function staticImports(file: URL, found = new Set<string>()): Set<string> {
 test('the Redis commands and their Lua engine are not loaded at the start of a command', () => {
   const imports = staticImports(new URL('../src/main.ts', import.meta.url))
   expect(imports).toContain(new URL('../src/database-option.ts', import.meta.url).href)
-  expect(imports).not.toContain('@quorate/commands')
+  expect(imports).not.toContain('@quorate/redis-commands')
 })

@@ -1,5 +1,5 @@
 // The parts of a collection's stored form that nodes, clients and backups share (docs/internals/collections.md). The trees inside heads and
-// pages are known only to the package `commands`.
+// pages are known only to the package `redis-commands`.
 import { limits } from './limits.ts'
 import { isNatural } from './bytes/numbers.ts'
 import { slotOf } from './slot.ts'

@@ -1,5 +1,5 @@
 // The two programs with which a native client reads and writes a large value (docs/internals/collections.md, "Large values"). They have the encoding of
-// the package `commands`, which a client is not to load, so the few fields that they use are repeated here.
+// the package `redis-commands`, which a client is not to load, so the few fields that they use are repeated here.
 import { ByteReader } from './bytes/byte-reader.ts'
 import type { Condition } from './command.ts'
 import type { Value } from './value.ts'

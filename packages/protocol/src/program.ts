@@ -1,5 +1,5 @@
 // A program is a Redis command, transaction or script that runs at its shard's leader, which logs only its effects
-// (docs/internals/programs.md). Its body and its reply are opaque to everything but the package `commands`.
+// (docs/internals/programs.md). Its body and its reply are opaque to everything but the package `redis-commands`.
 import type { GroupId, SessionId } from './identity.ts'
 import type { Value } from './value.ts'
 

@@ -1,7 +1,7 @@
 // Defines the hits and misses of the hit rate (docs/operations/monitoring.md, "The four numbers").
 //
 // Each read of the application counts once, by what the application got: a hit if it got a value, and otherwise a miss. A read that
-// Quorate makes for its own purposes counts as nothing. A Redis command counts as in Redis (`commands/src/lookups.ts`).
+// Quorate makes for its own purposes counts as nothing. A Redis command counts as in Redis (`redis-commands/src/lookups.ts`).
 //
 // A node sees only the stored entry, and counts what `outcomeAtNode` says. Where the application got something else, as with an invalidated
 // entry, its client sends a `ReadCorrection`. `cli/src/application-reads.ts` adds these counters up.

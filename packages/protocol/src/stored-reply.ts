@@ -1,5 +1,5 @@
 // The bodies of the two programs that read and release a reply that is kept in rows (docs/internals/programs.md, "Replies"). They
-// begin with a zero byte, which is no format of the package `commands`.
+// begin with a zero byte, which is no format of the package `redis-commands`.
 import { COLLECTION_ID_BYTES } from './collection.ts'
 
 const actions = ['read', 'release'] as const

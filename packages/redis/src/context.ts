@@ -7,7 +7,7 @@ import {
   type ErrorReply,
   type EvalSpec,
   storedKey,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 import type { AbortCheck, CommandBody, ScanCursor } from '@quorate/protocol'
 import type { BudgetQueue } from '@quorate/runtime'
 import type { Batcher } from './batch/batcher.ts'
@@ -180,7 +180,7 @@ export interface OrderSetting {
 
 /** The definition of a command at the port. */
 export interface Command extends CommandSpec {
-  /** Set if the package `commands` implements the command, so that it can be a part of a program. */
+  /** Set if the package `redis-commands` implements the command, so that it can be a part of a program. */
   readonly fitsProgram?: true
   /**
    * For a command on one string, the native operation that serves it outside transactions and scripts. `read` replies with the key's value.

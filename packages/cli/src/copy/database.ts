@@ -1,6 +1,6 @@
 // One database of a single server or of a Redis Cluster, with a connection to each primary.
 import assert from 'node:assert/strict'
-import { DATABASES, isPinnedDatabase, prefixOf } from '@quorate/commands'
+import { DATABASES, isPinnedDatabase, prefixOf } from '@quorate/redis-commands'
 import { limits, slotOf } from '@quorate/protocol'
 import type { CallOptions } from '../context.ts'
 import { HintedError } from '../exit-code.ts'

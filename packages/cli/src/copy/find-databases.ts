@@ -1,6 +1,6 @@
 // Finds the databases that hold keys. It asks SCAN, because some servers omit the keyspace from INFO, and Kvrocks counts 0 keys in INFO
 // and DBSIZE before DBSIZE SCAN has run.
-import { DATABASES } from '@quorate/commands'
+import { DATABASES } from '@quorate/redis-commands'
 import { type Database, ScanError } from './database.ts'
 import type { KeySelection } from './key-selection.ts'
 import { nullForKeyError } from './resp.ts'

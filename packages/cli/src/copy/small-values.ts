@@ -1,5 +1,5 @@
 // Reads, compares and writes many keys in one pipeline each. It takes the values that fit into one page.
-import { isLockSized } from '@quorate/commands'
+import { isLockSized } from '@quorate/redis-commands'
 import type { Database } from './database.ts'
 import { checkMemberExpiry } from './member-expiry.ts'
 import { PAGE_BYTES } from './page.ts'

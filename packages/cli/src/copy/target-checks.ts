@@ -1,5 +1,5 @@
 // Finds the commands and the memory that the target lacks, and the commands that may fail there.
-import { isPinnedDatabase } from '@quorate/commands'
+import { isPinnedDatabase } from '@quorate/redis-commands'
 import { humanBytes } from '../operator/sizes.ts'
 import type { Database } from './database.ts'
 import { listOf, nullForKeyError } from './resp.ts'

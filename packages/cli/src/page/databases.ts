@@ -1,5 +1,5 @@
 // Maps stored keys to the Redis databases that the key browser offers. Database 0 also holds the keys of native clients.
-import { DATABASES, prefixOf } from '@quorate/commands'
+import { DATABASES, prefixOf } from '@quorate/redis-commands'
 import { FILL_LEASE_PREFIX, isTagStateKey, startsWith } from '@quorate/protocol'
 
 /** The key prefix of each database, by its number. */

@@ -10,7 +10,7 @@ import {
   PairsReply,
   prefixOf,
   type Reply,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 import type { MemberPage } from '@quorate/page'
 import type { CollectionHeader, CollectionType, RawClient } from '@quorate/protocol'
 import { databaseOf } from './databases.ts'

@@ -22,7 +22,7 @@ import {
   writeCollectionHeader,
 } from '@quorate/protocol'
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import { MemoryHost } from '../../../commands/test/memory-host.ts'
+import { MemoryHost } from '../../../redis-commands/test/memory-host.ts'
 import { anyCodec } from '../../src/any-codec.ts'
 import { BackupReader } from '../../src/backup/backup-reader.ts'
 import { BackupWriter } from '../../src/backup/backup-writer.ts'

@@ -1,6 +1,6 @@
 import { encodeValue, LEVEL_MIN, pinnedDatabases } from '@quorate/protocol'
 import { expect, it } from 'vitest'
-import { MemoryHost } from '../../../commands/test/memory-host.ts'
+import { MemoryHost } from '../../../redis-commands/test/memory-host.ts'
 import { checkBackup } from '../../src/backup/restore-entries.ts'
 import { inspectTarget, RedisContent } from '../../src/backup/restore-target.ts'
 import { selectionOf } from '../../src/backup/selection.ts'

@@ -1,5 +1,5 @@
 import type { Watch } from '@quorate/client'
-import { DATABASES } from '@quorate/commands'
+import { DATABASES } from '@quorate/redis-commands'
 import { defaultRedisSettings } from '@quorate/protocol'
 import { expect, test, vi } from 'vitest'
 import { answered, nodeStatus, openTerminal, shardStatus, type Terminal } from '../support/fake-cache.ts'

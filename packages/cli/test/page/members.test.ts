@@ -1,5 +1,5 @@
 // The dashboard reads the members of a collection, however large they are.
-import { decodeProgram, encodeProgramReply } from '@quorate/commands'
+import { decodeProgram, encodeProgramReply } from '@quorate/redis-commands'
 import type { Program, ProgramResult } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { readMembers } from '../../src/page/members.ts'

@@ -1,6 +1,6 @@
 // Sends the commands of a transcript to a server: alone, each in a transaction of its own, or each from a script.
 import assert from 'node:assert/strict'
-import { commandNameOf, keyCommands, keysIn } from '@quorate/commands'
+import { commandNameOf, keyCommands, keysIn } from '@quorate/redis-commands'
 import { slotOf } from '@quorate/protocol'
 import { RespClient, splitArgs } from '../store/resp-client.ts'
 import type { TranscriptFile } from './transcript-files.ts'

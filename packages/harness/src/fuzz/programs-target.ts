@@ -1,7 +1,7 @@
 // The fuzz target for the bodies of programs and bundles. A leader gets them from the network, without the checks of the Redis port.
 import assert from 'node:assert/strict'
 import { connect } from '@quorate/client'
-import { decodeProgramReply, encodeProgram, keyCommands } from '@quorate/commands'
+import { decodeProgramReply, encodeProgram, keyCommands } from '@quorate/redis-commands'
 import {
   type BundledProgram,
   decodeBundleReply,

@@ -2,7 +2,7 @@
 //
 // Some commands are malformed. The rounds cover pipelines, MULTI, scripts, RESP2, RESP3, prefix tokens, all databases, and the stored bytes
 // of HyperLogLogs.
-import { DATABASES } from '@quorate/commands'
+import { DATABASES } from '@quorate/redis-commands'
 import { ROUND_COMMANDS } from '../answers/compare-collections.ts'
 import { compareRounds } from '../answers/compare-rounds.ts'
 import { redisPackage } from '../answers/redis-server.ts'

@@ -1,6 +1,6 @@
 // The flags of the simulator's command line.
 import { parseArgs } from 'node:util'
-import { DATABASES } from '@quorate/commands'
+import { DATABASES } from '@quorate/redis-commands'
 import { inUnit, parseSwitch } from '../command/flags.ts'
 import { swarmFaults } from '../nemesis/faults.ts'
 import type { CommonSeedOptions, SeedJob } from './seed-job.ts'

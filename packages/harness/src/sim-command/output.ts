@@ -1,5 +1,5 @@
 // Formats the simulator's output: a run's events with one column per node, a run's result, and the totals of many runs.
-import { isPinnedDatabase } from '@quorate/commands'
+import { isPinnedDatabase } from '@quorate/redis-commands'
 import { describeOperation } from '../check/violation.ts'
 import { describeAge } from '../simulation/age.ts'
 import { crashPointTable } from '../simulation/crash-points.ts'

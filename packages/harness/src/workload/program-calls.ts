@@ -7,7 +7,7 @@ import {
   MapReply,
   prefixOf,
   type Reply,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 import {
   type Program,
   type ProgramResult,

@@ -2,7 +2,7 @@
 //
 // Each client writes to a key of its own, and each resend has a newer value. After a resend it takes another key, so that an old write
 // which lands late is still there at the end. `../check/resends.ts` says which of these fail the run.
-import { defaultSettings, isPinnedDatabase, storedDatabase, storedKey } from '@quorate/commands'
+import { defaultSettings, isPinnedDatabase, storedDatabase, storedKey } from '@quorate/redis-commands'
 import { slotOf } from '@quorate/protocol'
 import {
   checkResends,

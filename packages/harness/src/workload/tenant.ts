@@ -4,7 +4,7 @@
 // The token covers only the workloads' `keyPrefixes`, and the run fails unless it is refused another key. Queues, streams and long strings
 // stay in their pinned databases. Only `tracking`, `resends` and `buffers` open the port's sockets; the other workloads send programs
 // through its batches.
-import { defaultSettings, prefixOf, storedDatabase } from '@quorate/commands'
+import { defaultSettings, prefixOf, storedDatabase } from '@quorate/redis-commands'
 import type { SeededRandom } from '../seeded-random.ts'
 
 export interface Tenant {

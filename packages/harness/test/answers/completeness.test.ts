@@ -1,6 +1,6 @@
 // Demands recorded answers for every command in the product's table, so that a new command cannot stay untested
 // (packages/redis/suite/answers/README.md, "Cases that every command needs").
-import { collectionCommands, commandNameOf, keyCommands } from '@quorate/commands'
+import { collectionCommands, commandNameOf, keyCommands } from '@quorate/redis-commands'
 import { expect, test } from 'vitest'
 import { keysOf, stepsSent } from '../../src/answers/replay.ts'
 import { readTranscripts } from '../../src/answers/transcript-files.ts'

@@ -1,5 +1,5 @@
 // The batches of the Redis port on a real client and real nodes, under virtual time (docs/internals/redis-port.md, "Batches").
-import { decodeProgramReply, encodeProgram } from '@quorate/commands'
+import { decodeProgramReply, encodeProgram } from '@quorate/redis-commands'
 import { type Program, QuorateError, type RawClient, slotOf } from '@quorate/protocol'
 import { expect, it, vi } from 'vitest'
 import { createSimulatedClient } from '../../src/scenario/simulated-client.ts'

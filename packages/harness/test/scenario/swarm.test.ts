@@ -1,5 +1,5 @@
 // What a seed draws for its run, with and without the kinds of faults that somebody has to ask for.
-import { isPinnedDatabase, prefixOf } from '@quorate/commands'
+import { isPinnedDatabase, prefixOf } from '@quorate/redis-commands'
 import { slotOf } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { drawWorkloads, planRun, type RunOverrides } from '../../src/scenario/swarm.ts'

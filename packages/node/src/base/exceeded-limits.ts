@@ -1,6 +1,6 @@
 // Counts and logs the Redis commands of this node's clients that have exceeded a limit. Libraries often swallow these errors, so an
 // operator would otherwise see only a queue that no longer moves.
-import { limitNames } from '@quorate/commands'
+import { limitNames } from '@quorate/redis-commands'
 import type { NodeContext } from './context.ts'
 import type { ExceededLimit } from '../status.ts'
 

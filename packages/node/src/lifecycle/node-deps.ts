@@ -3,7 +3,7 @@
 //
 // A component declares those members with `Pick`, so a test can pass an object with only them. If a cycle or the table of folders
 // (packages/node/README.md, "Folders") forbids the import, write out the method signatures instead; the compiler checks them here.
-import { ProgramRunner } from '@quorate/commands'
+import { ProgramRunner } from '@quorate/redis-commands'
 import type { DirId, GroupId, MapNode, ShardMap } from '@quorate/protocol'
 import {
   BudgetQueue,

@@ -1,5 +1,5 @@
 // Fetches from disk the rows that programs tried to read but did not find in memory.
-import { rowsOfSmallCollection } from '@quorate/commands'
+import { rowsOfSmallCollection } from '@quorate/redis-commands'
 import { programLimits, slotOf } from '@quorate/protocol'
 import { keyName, type ProgramRows, type ShardState } from '@quorate/state-machine'
 import type { ReplicaHost } from '../replication/group/host.ts'

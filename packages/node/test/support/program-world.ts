@@ -1,5 +1,5 @@
 // A cluster of real nodes whose programs are functions of the test, so that a test decides what a program reads, writes and when it yields.
-import { type ProgramHost, type ProgramOutcome, ProgramRunner } from '@quorate/commands'
+import { type ProgramHost, type ProgramOutcome, ProgramRunner } from '@quorate/redis-commands'
 import {
   type ClientReply,
   decodeBundleReply,

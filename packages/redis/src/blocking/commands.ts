@@ -9,7 +9,7 @@ import {
   parseStreamRead,
   parseTimeout,
   storedKey,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 import { checkSlots, commonSlotOf } from '../cluster/slots.ts'
 import type { Command, CommandHandler, Context, Request } from '../context.ts'
 import { causeOf } from '../protocol/error-causes.ts'

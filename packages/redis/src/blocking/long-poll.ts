@@ -1,6 +1,6 @@
 // Waits for data with a read-only program, which the leader holds for up to a second. Waiting therefore writes nothing to the log.
 import { QuorateError } from '@quorate/client'
-import { NULL_ARRAY } from '@quorate/commands'
+import { NULL_ARRAY } from '@quorate/redis-commands'
 import type { Context } from '../context.ts'
 import { type PreparedCommand, programOf } from '../programs/prepare.ts'
 import { runOne } from '../programs/run-program.ts'

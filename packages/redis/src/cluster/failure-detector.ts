@@ -1,5 +1,5 @@
 // Notices that this node is cut off, or that another node has failed (docs/internals/redis-port.md, "Failure detection").
-import { ErrorReply } from '@quorate/commands'
+import { ErrorReply } from '@quorate/redis-commands'
 import type { ClusterContact, ClusterMember } from '@quorate/protocol'
 
 export const CHECK_MS = 250

@@ -1,5 +1,5 @@
 // Groups keys by slot. Keys can be read or changed atomically only if they are in the same slot.
-import { CommandError, crossSlot } from '@quorate/commands'
+import { CommandError, crossSlot } from '@quorate/redis-commands'
 import { slotOf } from '@quorate/protocol'
 
 /** Returns the slot of the keys, or null if they have none or several. */

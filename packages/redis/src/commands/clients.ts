@@ -8,7 +8,7 @@ import {
   type Reply,
   syntaxError,
   wrongArgumentCount,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 import type { Context } from '../context.ts'
 import type { ClientQuery } from '../state/server-info.ts'
 

@@ -1,5 +1,13 @@
 // The CLUSTER command, which reports to cluster-mode clients which node serves which slots.
-import { CommandError, ErrorReply, keywordOf, MapReply, OK, type Reply, unsupported } from '@quorate/commands'
+import {
+  CommandError,
+  ErrorReply,
+  keywordOf,
+  MapReply,
+  OK,
+  type Reply,
+  unsupported,
+} from '@quorate/redis-commands'
 import { limits, slotOf } from '@quorate/protocol'
 import { isolated } from '../cluster/failure-detector.ts'
 import { slotsIn, type Topology } from '../cluster/topology.ts'

@@ -7,7 +7,7 @@ import {
   OK,
   type Reply,
   wrongArgumentCount,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 import { formatKeyspaceEvents, parseKeyspaceEvents, pinnedDatabases } from '@quorate/protocol'
 import type { Commands, Context } from '../context.ts'
 import { matcherOf } from '../keyspace/glob.ts'

@@ -13,7 +13,7 @@ import {
   syntaxError,
   timeReply,
   unsupported,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 import { type Commands, type Context, newClient, type OrderSetting } from '../context.ts'
 import { describeClient, killClients, listClients, unblockClient } from './clients.ts'
 import { isolated } from '../cluster/failure-detector.ts'

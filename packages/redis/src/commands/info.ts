@@ -7,7 +7,7 @@
 // In a plain INFO, so can all sections but `CURRENT_SECTIONS`.
 import os from 'node:os'
 import process from 'node:process'
-import { CommandError, isPinnedDatabase, shownDatabase, storedDatabase } from '@quorate/commands'
+import { CommandError, isPinnedDatabase, shownDatabase, storedDatabase } from '@quorate/redis-commands'
 import { ownSlotFraction } from '../keyspace/own-slots.ts'
 import type { Context } from '../context.ts'
 import { Measurement, sharedMeasurement } from '../keyspace/measurement.ts'

@@ -1,5 +1,5 @@
-// The commands of the package `commands`, with what the port adds to each. A command without an entry here is a plain program.
-import { evalCommands, keyCommands, sortDestinationOf } from '@quorate/commands'
+// The commands of the package `redis-commands`, with what the port adds to each. A command without an entry here is a plain program.
+import { evalCommands, keyCommands, sortDestinationOf } from '@quorate/redis-commands'
 import { blockingPop, blockingStreamRead, xread, xreadgroup } from '../blocking/commands.ts'
 import type { Command, Commands } from '../context.ts'
 import { runAsProgram } from '../programs/run-program.ts'

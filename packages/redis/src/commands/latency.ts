@@ -7,7 +7,7 @@ import {
   type Reply,
   unsupported,
   wrongArgumentCount,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 import type { Commands } from '../context.ts'
 import { help } from './help.ts'
 import { shown } from '../protocol/failure-of.ts'

@@ -12,7 +12,7 @@ import {
   storedValueOf,
   valuesTooLarge,
   wrongArgumentCount,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 import { slotOf } from '@quorate/protocol'
 import { type CommandHandler, type Context, keyOf, type Request } from '../context.ts'
 import { errorReplyOf, failureOf, failureOfSome } from '../protocol/failure-of.ts'

@@ -9,7 +9,7 @@ import {
   ttlOf,
   type Unit,
   units,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 import type { CommandBody } from '@quorate/protocol'
 import type { NativeWrite } from '../context.ts'
 

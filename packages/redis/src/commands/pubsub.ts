@@ -1,5 +1,12 @@
 // SUBSCRIBE, PUBLISH and their relatives. The node routes the messages (docs/internals/pubsub.md).
-import { bufferOf, CommandError, EMPTY_BUFFER, keywordOf, type Reply, unsupported } from '@quorate/commands'
+import {
+  bufferOf,
+  CommandError,
+  EMPTY_BUFFER,
+  keywordOf,
+  type Reply,
+  unsupported,
+} from '@quorate/redis-commands'
 import { type ChannelMessage, QuorateError, slotOf, type TopicKind, type TopicScope } from '@quorate/protocol'
 import { hasSlot } from '../cluster/topology.ts'
 import type { Command, Commands, Context } from '../context.ts'

@@ -8,7 +8,7 @@ import {
   prefixOf,
   type Reply,
   syntaxError,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 import { databaseOfKey, limits, type ScanCursor, slotOf, isLongKey } from '@quorate/protocol'
 import { ALL_SLOTS, rangesWithin, type SlotRange } from '../cluster/topology.ts'
 import { type Command, type Commands, type Context, keyOf } from '../context.ts'

@@ -7,7 +7,7 @@ import {
   OK,
   type Reply,
   unsupported,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 import type { Commands, Context } from '../context.ts'
 import { areFlushOptions } from '../keyspace/flush.ts'
 import { help } from './help.ts'

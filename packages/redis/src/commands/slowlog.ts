@@ -7,7 +7,7 @@ import {
   type Reply,
   unsupported,
   wrongArgumentCount,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 import type { Commands, Context } from '../context.ts'
 import type { SlowEntry } from '../state/slow-log.ts'
 import { help } from './help.ts'

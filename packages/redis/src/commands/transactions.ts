@@ -1,5 +1,5 @@
 // MULTI, EXEC and WATCH. Commands are queued, and then executed together.
-import { CommandError, ErrorReply, NULL_ARRAY, OK, type Reply } from '@quorate/commands'
+import { CommandError, ErrorReply, NULL_ARRAY, OK, type Reply } from '@quorate/redis-commands'
 import { type CommandExecutor, type Commands, type Context, keyOf } from '../context.ts'
 import { startInSlices } from '../keyspace/batches.ts'
 import { nameOf } from '../keyspace/key-read.ts'

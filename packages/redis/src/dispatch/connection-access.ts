@@ -3,7 +3,7 @@
 // A shard's leader sees only the port's pooled client, whose requests mix the commands of many connections. The leader still logs a line of
 // its own: if callers could turn that off by claiming to be a port, any client could hide its attempts, and the ports of 0.8.0 would leave
 // no line at all.
-import type { ErrorReply } from '@quorate/commands'
+import type { ErrorReply } from '@quorate/redis-commands'
 import { type PortAccess, QuorateError } from '@quorate/protocol'
 import type { ClientState } from '../context.ts'
 import { causeOf, ScriptError } from '../protocol/error-causes.ts'

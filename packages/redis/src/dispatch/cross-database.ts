@@ -1,5 +1,5 @@
 // In standalone mode, only the keys of different databases are in different slots, so the advice of `crossSlot` would mislead.
-import { crossDatabase } from '@quorate/commands'
+import { crossDatabase } from '@quorate/redis-commands'
 import type { Request } from '../context.ts'
 import { causeOf } from '../protocol/error-causes.ts'
 import type { PortReply } from '../protocol/reply.ts'

@@ -13,7 +13,7 @@
 // their order anyway. In the databases 0 to 15, and after a SELECT of another database, LPUSH, RPUSH, LPUSHX, RPUSHX, LINSERT, LMOVE,
 // BLMOVE, RPOPLPUSH, BRPOPLPUSH and XADD wait for all writes but each other. ZADD and ZINCRBY wait for all writes but each other and those
 // pushes.
-import { EMPTY_BUFFER, storedKey } from '@quorate/commands'
+import { EMPTY_BUFFER, storedKey } from '@quorate/redis-commands'
 import { asKeyMap, slotOf, UNHASHED_LENGTH } from '@quorate/protocol'
 import type { Job, JobKey, PipelineJob } from './job.ts'
 

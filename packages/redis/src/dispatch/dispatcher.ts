@@ -7,7 +7,7 @@ import {
   type LimitName,
   limitOf,
   UnsupportedReply,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 import { type OpenMeter, type PortAccess, type RawClient, slotOf } from '@quorate/protocol'
 import { Batcher } from '../batch/batcher.ts'
 import { ClusterClient } from '../cluster/cluster-client.ts'

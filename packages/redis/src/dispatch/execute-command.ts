@@ -13,7 +13,7 @@ import {
   valueTooLarge,
   wrongArgumentCount,
   wrongKeyLength,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 import { limits } from '@quorate/protocol'
 import { clusterCommands } from '../commands/cluster.ts'
 import { configCommands } from '../commands/config.ts'

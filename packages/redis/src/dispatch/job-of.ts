@@ -1,7 +1,7 @@
 // Decides what a command has to wait for (docs/internals/redis-port.md, "Order").
 //
 // A script without keys is a barrier, except in the databases 16 to 31, where it takes the slot of its database.
-import { EMPTY_BUFFER, isPinnedDatabase, prefixOf, storedKey } from '@quorate/commands'
+import { EMPTY_BUFFER, isPinnedDatabase, prefixOf, storedKey } from '@quorate/redis-commands'
 import { limits, slotOf } from '@quorate/protocol'
 import { commonSlotOf, groupBySlot } from '../cluster/slots.ts'
 import { mayTakeSteps } from '../commands/pubsub.ts'

@@ -1,5 +1,5 @@
 // A command in its connection's pipeline, and the states that it passes through (docs/internals/redis-port.md, "The path of a command").
-import type { ErrorReply } from '@quorate/commands'
+import type { ErrorReply } from '@quorate/redis-commands'
 import type { ClientState, MultiQueue, Request } from '../context.ts'
 import { prepareCommand, type PreparedCommand } from '../programs/prepare.ts'
 import type { PortReply } from '../protocol/reply.ts'

@@ -15,7 +15,7 @@ import {
   OK,
   storedKey,
   ErrorReply,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 import {
   type CommandBody,
   limits,

@@ -10,7 +10,7 @@ import {
   syntaxError,
   unsupported,
   wrongArgumentCount,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 import { help } from '../commands/help.ts'
 import type { Commands } from '../context.ts'
 import { matcherOf } from '../keyspace/glob.ts'

@@ -1,5 +1,5 @@
 // Describes the port's commands as COMMAND INFO of Redis 7.0 does. Their definitions give the arity, the keys and most flags.
-import { commandsByCategory, type Reply, SetReply } from '@quorate/commands'
+import { commandsByCategory, type Reply, SetReply } from '@quorate/redis-commands'
 import type { Command, Commands } from '../context.ts'
 import { subcommands } from '../protocol/subcommands.ts'
 import { type KeyLayout, keyPositionsOf, keySpecsOf, statusSet } from './key-specs.ts'

@@ -1,6 +1,6 @@
 // The codec through which Redis clients access the values of native clients.
 import { type Codec, resolveCodec } from '@quorate/client'
-import { redisStringOf, toRedisString } from '@quorate/commands'
+import { redisStringOf, toRedisString } from '@quorate/redis-commands'
 import {
   createBoundedUnpacker,
   isCollectionHead,

@@ -12,7 +12,7 @@
 // - Inside MULTI, DBSIZE lists the slots of later commands, and INFO runs last.
 // - A shard does not answer: DBSIZE fails, and INFO estimates, so a plain INFO never fails.
 import { QuorateError } from '@quorate/client'
-import { EMPTY_BUFFER, prefixOf } from '@quorate/commands'
+import { EMPTY_BUFFER, prefixOf } from '@quorate/redis-commands'
 import { type DatabaseCount, databaseOfKey, isDataKind, slotOf } from '@quorate/protocol'
 import { ALL_SLOTS, rangesWithin, type SlotRange } from '../cluster/topology.ts'
 import type { Context } from '../context.ts'

@@ -4,7 +4,7 @@
 // deadlines, watchers and locks. Ordinary deletes already happen exactly once, follow moving slots, check the token's rights, and work on
 // a full disk. A flush takes time for each key, and sends each key over the network twice.
 import { QuorateError } from '@quorate/client'
-import { bufferOf, keywordOf, OK, prefixOf, type Reply } from '@quorate/commands'
+import { bufferOf, keywordOf, OK, prefixOf, type Reply } from '@quorate/redis-commands'
 import { databaseOfKey, type KeyRange, pinnedDatabases } from '@quorate/protocol'
 import { ALL_SLOTS } from '../cluster/topology.ts'
 import type { ClientState, Context } from '../context.ts'

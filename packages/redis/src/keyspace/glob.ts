@@ -1,5 +1,5 @@
 // The patterns of KEYS and SCAN.
-import { CommandError } from '@quorate/commands'
+import { CommandError } from '@quorate/redis-commands'
 import { Glob } from '@quorate/protocol'
 
 const PATTERN_BYTES_MAX = 16_384

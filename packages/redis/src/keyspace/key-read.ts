@@ -1,7 +1,7 @@
 // Reads keys together with the versions that conditional writes compare against. A key that `getOrSet` is loading is a miss for reads, but
 // still has a version.
 import { type Entry, recountRead } from '@quorate/client'
-import { CommandError, REPLY_BYTES_MAX, valuesTooLarge } from '@quorate/commands'
+import { CommandError, REPLY_BYTES_MAX, valuesTooLarge } from '@quorate/redis-commands'
 import { limits, type Position, type Result, type Value, mapKeyOf } from '@quorate/protocol'
 import type { Context } from '../context.ts'
 import { nextTurn } from '../state/port-runtime.ts'

@@ -1,5 +1,5 @@
 // Lists the keys of a client's database (docs/internals/redis-port.md, "Whole databases").
-import { bufferOf, CommandError, EMPTY_BUFFER, prefixOf } from '@quorate/commands'
+import { bufferOf, CommandError, EMPTY_BUFFER, prefixOf } from '@quorate/redis-commands'
 import { databaseOfKey, isDataKind, slotOf, startsWith } from '@quorate/protocol'
 import { ALL_SLOTS, hasSlot, type SlotRange } from '../cluster/topology.ts'
 import type { Context, NamePage } from '../context.ts'

@@ -5,7 +5,7 @@
 // 1,000 keys of one slot missing, only the keys that exist show one moment. Each missing key was missing at some time during the command.
 import assert from 'node:assert/strict'
 import { type Change, type OperationOptions, QuorateError } from '@quorate/client'
-import { bufferOf } from '@quorate/commands'
+import { bufferOf } from '@quorate/redis-commands'
 import { type AbortOption, IS_ABORTED, limits } from '@quorate/protocol'
 import type { Context } from '../context.ts'
 import { forEachGroup } from './batches.ts'

@@ -3,7 +3,7 @@
 // `used_memory` estimates the entries of the whole cluster. If the cluster has a limit, the fields describe the largest of the databases
 // 16 to 31 and its quota while one of those is selected. At a node that lacks some shards, the size can be two seconds old, and stays as
 // it was while a shard is silent.
-import { isPinnedDatabase } from '@quorate/commands'
+import { isPinnedDatabase } from '@quorate/redis-commands'
 import { META_GROUP, PINNED_DATABASE_FRACTION } from '@quorate/protocol'
 import type { Context } from '../context.ts'
 import type { KeyspaceStats, MemoryMeasure } from '../state/server-info.ts'

@@ -1,5 +1,5 @@
 // Retries an attempt that conflicted with other clients' writes.
-import { CommandError, ErrorReply } from '@quorate/commands'
+import { CommandError, ErrorReply } from '@quorate/redis-commands'
 
 const TIMEOUT_MS = 5_000
 

@@ -1,5 +1,5 @@
 // Splits a command by slot.
-import { EMPTY_BUFFER, storedKey } from '@quorate/commands'
+import { EMPTY_BUFFER, storedKey } from '@quorate/redis-commands'
 import { slotOf } from '@quorate/protocol'
 import { commonSlotOf, groupBySlot } from '../cluster/slots.ts'
 import type { Request } from '../context.ts'

@@ -7,7 +7,7 @@ import {
   redisStringOf,
   STRING_BYTES_MAX,
   wrongType,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 import { isLargeValueHead, type Value } from '@quorate/protocol'
 import type { Request } from '../context.ts'
 import { encodeBulk, EncodedReply, LONG_BULK_BYTES, type PortReply } from '../protocol/reply.ts'

@@ -16,7 +16,7 @@ import {
   REPLY_VALUES_MAX,
   ReplySize,
   tooManyReplies,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 import { slotOf } from '@quorate/protocol'
 import { isolated, isolatedFailure } from '../cluster/failure-detector.ts'
 import { checkSlots } from '../cluster/slots.ts'

@@ -10,7 +10,13 @@
 // no order.
 //
 // In a `MULTI` of several databases, a script without a declared key runs in the slot of the first command that has one.
-import { CommandError, type CommandSettings, crossSlot, defaultSettings, parseCopy } from '@quorate/commands'
+import {
+  CommandError,
+  type CommandSettings,
+  crossSlot,
+  defaultSettings,
+  parseCopy,
+} from '@quorate/redis-commands'
 import { slotOf } from '@quorate/protocol'
 import { checkSlots, commonSlotOf } from '../cluster/slots.ts'
 import type { Request } from '../context.ts'

@@ -1,7 +1,7 @@
 // Finds the clients of all nodes, for CLIENT LIST, KILL and UNBLOCK (docs/internals/redis-port.md, "One server").
 //
 // An admin's KILL reaches the clients of other tokens only if it names an ID, ADDR or USER. TYPE or LADDR alone ends only its own token's.
-import { CommandError, ErrorReply, NULL_ARRAY, shownDatabase } from '@quorate/commands'
+import { CommandError, ErrorReply, NULL_ARRAY, shownDatabase } from '@quorate/redis-commands'
 import { type ClusterContact, limits, type PortAccess, tokenHash, topicKinds } from '@quorate/protocol'
 import { TimeSlice } from '../state/time-slice.ts'
 import type { ClientQuery, ListedClient } from '../state/server-info.ts'

@@ -4,7 +4,7 @@
 // A cursor has a hash only within a very large slot. A count of keys would not do, because deletions would shift it. A lost or unknown
 // cursor repeats keys, and no cursor passes a slot that is not listed.
 import { createHash } from 'node:crypto'
-import { EMPTY_BUFFER } from '@quorate/commands'
+import { EMPTY_BUFFER } from '@quorate/redis-commands'
 import { limits, type ScanCursor } from '@quorate/protocol'
 import type { Peers } from './peers.ts'
 

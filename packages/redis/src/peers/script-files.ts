@@ -2,7 +2,7 @@
 // be written or read, the node asks its peers for the script.
 import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { type Script, shaOf } from '@quorate/commands'
+import { type Script, shaOf } from '@quorate/redis-commands'
 
 /** 32 MiB. Beyond it, the files of the scripts that were loaded first are deleted. */
 const BYTES_MAX = 33_554_432

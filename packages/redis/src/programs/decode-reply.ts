@@ -10,7 +10,7 @@ import {
   type LimitName,
   limitOf,
   type ProgramReply,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 import type { ProgramResult, VersionRange } from '@quorate/protocol'
 import type { ClientState } from '../context.ts'
 import { ScriptError, withCause } from '../protocol/error-causes.ts'

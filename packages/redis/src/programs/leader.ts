@@ -8,7 +8,7 @@ import {
   type ProgramBody,
   programBytes,
   programLimitError,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 import { largeProgramLimits, type Program, programLimits } from '@quorate/protocol'
 import type { ProgramEnd } from '../batch/bundles.ts'
 import type { Context } from '../context.ts'

@@ -1,5 +1,5 @@
 // The host of one run at the port. It answers from the reads that the port has made so far, and guesses that any other key is missing.
-import { bufferOf, type ProgramHost } from '@quorate/commands'
+import { bufferOf, type ProgramHost } from '@quorate/redis-commands'
 import { type ChannelMessage, type ProgramEntry, slotOf } from '@quorate/protocol'
 import type { Random } from '@quorate/runtime'
 import type { Context } from '../context.ts'

@@ -12,7 +12,7 @@ import {
   type ProgramCommand,
   type Script,
   wrongKeyLength,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 import { exceedsKeyLimit } from '@quorate/protocol'
 import type { Random } from '@quorate/runtime'
 import type { Context, Request } from '../context.ts'

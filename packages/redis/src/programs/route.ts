@@ -3,7 +3,7 @@
 // A write with very many arguments or values starts in the worker, unless it is a script or is probed. A read-only program that exceeds the
 // leader's budget is routed by the work that it had done before its last command. With less than 5 ms, that one command is too large, and
 // the program goes to the worker. Otherwise it may only read many strings, and tries the port first.
-import { isLiftedWhenLarge, type LimitName } from '@quorate/commands'
+import { isLiftedWhenLarge, type LimitName } from '@quorate/redis-commands'
 import { limits, mapKeyOf, programLimits } from '@quorate/protocol'
 import { isDivisible, onlyReads, type PortProgram, type PreparedCommand } from './prepare.ts'
 

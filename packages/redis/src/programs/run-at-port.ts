@@ -4,7 +4,7 @@
 // EXISTS of several slots (../keyspace/many-keys.ts).
 //
 // A run guesses that unread keys are missing, reads them, and is repeated. A script without keys leaves for a leader at its first key.
-import { CommandError, type ProgramOutcome, type ProgramReply, ReplySize } from '@quorate/commands'
+import { CommandError, type ProgramOutcome, type ProgramReply, ReplySize } from '@quorate/redis-commands'
 import { isCollectionKey, slotOf } from '@quorate/protocol'
 import type { Context } from '../context.ts'
 import {

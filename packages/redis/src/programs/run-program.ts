@@ -4,7 +4,7 @@
 // node asks its peers for a script, the connection starts no later command.
 import assert from 'node:assert/strict'
 import { QuorateError } from '@quorate/client'
-import { CommandError, ErrorReply, type PublishedMessage } from '@quorate/commands'
+import { CommandError, ErrorReply, type PublishedMessage } from '@quorate/redis-commands'
 import { checkSlots } from '../cluster/slots.ts'
 import type { Context, Request } from '../context.ts'
 import type { CommandReply } from '../protocol/reply.ts'

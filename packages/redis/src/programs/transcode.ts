@@ -7,7 +7,7 @@ import {
   type ProgramReply,
   type PublishedMessage,
   ReplyCursor,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 import type { VersionRange } from '@quorate/protocol'
 import type { ClientState } from '../context.ts'
 import { ChunkWriter } from '../protocol/chunk-writer.ts'

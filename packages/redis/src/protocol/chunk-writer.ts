@@ -1,5 +1,5 @@
 // Writes RESP of unknown length into chunks, so that growing never copies what is already written.
-import { EMPTY_BUFFER } from '@quorate/commands'
+import { EMPTY_BUFFER } from '@quorate/redis-commands'
 import { UNCOPIED_BYTES_MIN } from './reply.ts'
 
 const CHUNK_BYTES = 262_144

@@ -1,6 +1,6 @@
 // Parses commands from Redis clients: arrays of bulk strings, which libraries send, and inline commands, which people type. Anything else
 // closes the connection with the same error message as in Redis.
-import { EMPTY_BUFFER } from '@quorate/commands'
+import { EMPTY_BUFFER } from '@quorate/redis-commands'
 import { largeProgramLimits, SHARED_BYTES_MIN } from '@quorate/protocol'
 import { InputBacklog } from './input-backlog.ts'
 import { isBinaryStart, isHttpRequest } from './http-request.ts'

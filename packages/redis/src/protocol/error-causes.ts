@@ -1,5 +1,5 @@
 // The causes of errors on which the port acts.
-import { crossSlot, ErrorReply } from '@quorate/commands'
+import { crossSlot, ErrorReply } from '@quorate/redis-commands'
 
 export type ErrorCause = 'notAllowed' | 'crossSlot' | 'wrongType' | 'noGroup'
 

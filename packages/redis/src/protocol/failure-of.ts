@@ -1,6 +1,6 @@
 // Converts failed operations into Redis error replies.
 import { QuorateError } from '@quorate/client'
-import { CommandError, ErrorReply } from '@quorate/commands'
+import { CommandError, ErrorReply } from '@quorate/redis-commands'
 import { causeOf, type ErrorCause, ErrorWithCause } from './error-causes.ts'
 import type { PortReply } from './reply.ts'
 

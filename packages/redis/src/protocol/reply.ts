@@ -17,7 +17,7 @@ import {
   StatusReply,
   STRING_BYTES_MAX,
   VerbatimReply,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 import { fillsItsBuffer } from '@quorate/protocol'
 
 export type RespVersion = 2 | 3

@@ -1,6 +1,6 @@
 // In standalone mode, a change in the databases 16 to 31 is announced under both of its database's numbers, so `__keyspace@0__` carries
 // the changes of two databases. This file decides which notifications a connection sees (docs/internals/redis-port.md, "Standalone mode").
-import { bufferOf, isPinnedDatabase } from '@quorate/commands'
+import { bufferOf, isPinnedDatabase } from '@quorate/redis-commands'
 import { databaseOfKey } from '@quorate/protocol'
 
 /** The offset of the `@` in both `__keyspace@` and `__keyevent@`. */

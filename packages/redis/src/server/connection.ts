@@ -1,6 +1,6 @@
 // One Redis client connection: reads commands and sends their replies in the same order (docs/internals/redis-port.md).
 import type { Socket } from 'node:net'
-import { type CommandSettings, ErrorReply, OK } from '@quorate/commands'
+import { type CommandSettings, ErrorReply, OK } from '@quorate/redis-commands'
 import { limits, type OpenFlow, SENT_BYTES_PER_US } from '@quorate/protocol'
 import type { Timer, Timers } from '@quorate/runtime'
 import { type ClientState, newClient, type Request } from '../context.ts'

@@ -2,7 +2,7 @@
 //
 // Each program carries the mode and the prefixes of locks. When the mode changes, the port finishes the commands that have started,
 // refuses the others, and closes the connection.
-import { type CommandSettings, defaultSettings } from '@quorate/commands'
+import { type CommandSettings, defaultSettings } from '@quorate/redis-commands'
 import {
   defaultRedisSettings,
   type EvictionPolicy,

@@ -1,7 +1,7 @@
 // Listens for Redis clients.
 import type { AddressInfo, Server } from 'node:net'
 import type { Cache } from '@quorate/client'
-import type { CommandSettings } from '@quorate/commands'
+import type { CommandSettings } from '@quorate/redis-commands'
 import type { ClusterContact, PortAccess } from '@quorate/protocol'
 import { LISTEN_BACKLOG } from '@quorate/runtime'
 import { CHECK_MS } from '../cluster/failure-detector.ts'

@@ -10,7 +10,7 @@ import {
   ScriptLru,
   shaOf,
   STRING_BYTES_MAX,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 
 /** The part of a `Request` that says which script it uses. */
 export interface ScriptRequest {

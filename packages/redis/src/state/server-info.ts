@@ -1,5 +1,5 @@
 // Information about a Redis port and its node, for the introspection commands that tools send.
-import type { CommandSettings } from '@quorate/commands'
+import type { CommandSettings } from '@quorate/redis-commands'
 import type { EvictionPolicy, PortReadCounter, TopicKind } from '@quorate/protocol'
 import type { PortReply, RespVersion } from '../protocol/reply.ts'
 import type { CommandStats } from './command-stats.ts'

@@ -1,5 +1,5 @@
 // Limits the memory of the values that one connection's runs at the port have read.
-import { CommandError } from '@quorate/commands'
+import { CommandError } from '@quorate/redis-commands'
 
 /** 256 MiB, the same as the native client's limit for its operations. */
 const HELD_BYTES_MAX = 268_435_456

@@ -5,7 +5,7 @@
 // The watch asks for keys without values, because the values of one transaction may not fit into a frame. Neither that request nor the one
 // for the versions of a program is logged, so a feature bit suffices: an older leader sends values, and names no versions.
 import { QuorateError } from '@quorate/client'
-import { bufferOf } from '@quorate/commands'
+import { bufferOf } from '@quorate/redis-commands'
 import { isTagStateKey, type KeyWatch, type RawClient, startsWith } from '@quorate/protocol'
 import type { ClientPool } from '../state/client-pool.ts'
 import type { ChangedKeys } from './changed-keys.ts'

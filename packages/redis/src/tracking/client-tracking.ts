@@ -1,5 +1,13 @@
 // The tracking state of one connection, and the subcommands of CLIENT that read and change it (docs/guide/client-tracking.md).
-import { CommandError, keywordOf, MapReply, OK, type Reply, SetReply, syntaxError } from '@quorate/commands'
+import {
+  CommandError,
+  keywordOf,
+  MapReply,
+  OK,
+  type Reply,
+  SetReply,
+  syntaxError,
+} from '@quorate/redis-commands'
 import type { PortReply } from '../protocol/reply.ts'
 import type { Subscriber } from '../pubsub/subscriber.ts'
 import type { KnownClient, ListedTracking } from '../state/server-info.ts'

@@ -1,5 +1,11 @@
 // Lists the keys that a command or a transaction reads and writes.
-import { CommandError, type CommandSettings, ErrorReply, parseDatabase, storedKey } from '@quorate/commands'
+import {
+  CommandError,
+  type CommandSettings,
+  ErrorReply,
+  parseDatabase,
+  storedKey,
+} from '@quorate/redis-commands'
 import { limits } from '@quorate/protocol'
 import type { PortReply } from '../protocol/reply.ts'
 

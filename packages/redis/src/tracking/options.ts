@@ -1,5 +1,5 @@
 // Parses and checks the options of CLIENT TRACKING. The errors are those of Redis.
-import { CommandError, integerOf, keywordOf, syntaxError } from '@quorate/commands'
+import { CommandError, integerOf, keywordOf, syntaxError } from '@quorate/redis-commands'
 import { limits } from '@quorate/protocol'
 
 export interface TrackingOptions {

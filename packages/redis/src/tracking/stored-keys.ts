@@ -1,5 +1,5 @@
 // Splits a stored key, as a string with one character per byte, into its database and the name that clients use.
-import { prefixOf } from '@quorate/commands'
+import { prefixOf } from '@quorate/redis-commands'
 import { databaseOfKey } from '@quorate/protocol'
 
 /** No prefix of a database is longer. */

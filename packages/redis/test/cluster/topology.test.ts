@@ -1,5 +1,5 @@
 // Clients in cluster mode are told little of the slots, the same by all nodes, and as seldom something new as possible.
-import { defaultSettings } from '@quorate/commands'
+import { defaultSettings } from '@quorate/redis-commands'
 import type { ShardMap } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'

@@ -1,6 +1,6 @@
 // SLOWLOG, with a clock that only the leader advances. Like a leader of 0.8.0, it reports no work.
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { decodeProgram, NULL_ARRAY } from '@quorate/commands'
+import { decodeProgram, NULL_ARRAY } from '@quorate/redis-commands'
 import type { Program } from '@quorate/protocol'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { requestOf } from '../../src/dispatch/execute-command.ts'

@@ -1,8 +1,8 @@
 // A refusal concerns only its own command, although many commands share a batch.
-import { storedKey } from '@quorate/commands'
+import { storedKey } from '@quorate/redis-commands'
 import assert from 'node:assert/strict'
 import type { Cache } from '@quorate/client'
-import { decodeProgram } from '@quorate/commands'
+import { decodeProgram } from '@quorate/redis-commands'
 import { decodeBundle, type Program } from '@quorate/protocol'
 import { describe, expect, it, vi } from 'vitest'
 import { requestOf } from '../../src/dispatch/execute-command.ts'

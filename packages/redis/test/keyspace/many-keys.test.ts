@@ -1,5 +1,5 @@
 // Commands with many keys leave turns of the event loop to other work (docs/correctness.md, rule 20).
-import { defaultSettings, OK } from '@quorate/commands'
+import { defaultSettings, OK } from '@quorate/redis-commands'
 import { expect, it, vi } from 'vitest'
 import type { Context } from '../../src/context.ts'
 import { executeCommand, requestOf } from '../../src/dispatch/execute-command.ts'

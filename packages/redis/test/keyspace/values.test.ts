@@ -1,7 +1,7 @@
 // Values that texts are kept as, and the keys that a pattern means.
 import fc from 'fast-check'
 import { resolveCodec } from '@quorate/client'
-import { decodeStored, redisStringOf, storedValueOf, toRedisString } from '@quorate/commands'
+import { decodeStored, redisStringOf, storedValueOf, toRedisString } from '@quorate/redis-commands'
 import { expect, it } from 'vitest'
 import { redisCodec, stringOfDecoded } from '../../src/keyspace/codec.ts'
 import { matcherOf } from '../../src/keyspace/glob.ts'

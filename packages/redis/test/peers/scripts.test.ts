@@ -2,7 +2,7 @@
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { shaOf } from '@quorate/commands'
+import { shaOf } from '@quorate/redis-commands'
 import { expect, it, onTestFinished } from 'vitest'
 import { Peers } from '../../src/peers/peers.ts'
 import { ScriptFiles, type ScriptFilesOptions } from '../../src/peers/script-files.ts'

@@ -1,5 +1,5 @@
 // The words in a script's error or in a value choose no route.
-import { crossSlot, defaultSettings, ErrorReply, limitError } from '@quorate/commands'
+import { crossSlot, defaultSettings, ErrorReply, limitError } from '@quorate/redis-commands'
 import type { Program } from '@quorate/protocol'
 import { describe, expect, it, vi } from 'vitest'
 import { replied, scriptedPort, tooLarge } from '../support/scripted-port.ts'

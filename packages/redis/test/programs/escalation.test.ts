@@ -1,6 +1,6 @@
 // When the port sends a program again as a large one, and when it must not.
 import { QuorateError } from '@quorate/client'
-import { decodeProgram, OK, programLimitError } from '@quorate/commands'
+import { decodeProgram, OK, programLimitError } from '@quorate/redis-commands'
 import type { Program, ProgramResult } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import type { Store } from '../../src/state/store.ts'

@@ -1,5 +1,5 @@
 // The table of routes (docs/internals/redis-port.md, "Routes").
-import { defaultSettings, limitNames } from '@quorate/commands'
+import { defaultSettings, limitNames } from '@quorate/redis-commands'
 import { limits, programLimits } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { requestOf } from '../../src/dispatch/execute-command.ts'

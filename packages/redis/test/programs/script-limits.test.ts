@@ -2,7 +2,7 @@
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import type { Cache } from '@quorate/client'
-import { programLimitError } from '@quorate/commands'
+import { programLimitError } from '@quorate/redis-commands'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { openRedisServer } from '../../src/server/server.ts'
 import { TransactionMemory } from '../../src/state/transaction-memory.ts'

@@ -11,10 +11,10 @@ import {
   type Reply,
   SetReply,
   VerbatimReply,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 import fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
-import { encodeProgramReply } from '../../../commands/src/program/program-reply.ts'
+import { encodeProgramReply } from '../../../redis-commands/src/program/program-reply.ts'
 import { TimeSlice } from '../../src/state/time-slice.ts'
 import { type ProgramReplies, transcodeProgramReply } from '../../src/programs/transcode.ts'
 import { encodeInParts, encodeReply, type RespVersion } from '../../src/protocol/reply.ts'

@@ -1,5 +1,5 @@
 // A call runs on the leader's main thread up to the budget, and otherwise in the worker, where it cannot delay the heartbeats.
-import { encodeProgramReply, type ErrorReply, limitError, turnBudget } from '@quorate/commands'
+import { encodeProgramReply, type ErrorReply, limitError, turnBudget } from '@quorate/redis-commands'
 import { programLimits, type RawClient } from '@quorate/protocol'
 import { expect, it, vi } from 'vitest'
 import { startNodes } from '../support/node-ports.ts'

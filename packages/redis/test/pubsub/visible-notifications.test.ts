@@ -1,4 +1,4 @@
-import { storedKey } from '@quorate/commands'
+import { storedKey } from '@quorate/redis-commands'
 import { expect, it } from 'vitest'
 import { seesNotification } from '../../src/pubsub/visible-notifications.ts'
 

@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { type Cache, connect } from '@quorate/client'
-import { defaultSettings } from '@quorate/commands'
+import { defaultSettings } from '@quorate/redis-commands'
 import { createSeededRandom } from '@quorate/runtime'
 import { expect } from 'vitest'
 import type { FakeCluster } from '../../../client/test/support/fake-cluster.ts'

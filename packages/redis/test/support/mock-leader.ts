@@ -1,5 +1,5 @@
 // Completes a mock that answers single programs, so that the port can send it batches.
-import { decodeProgram, decodeProgramReply } from '@quorate/commands'
+import { decodeProgram, decodeProgramReply } from '@quorate/redis-commands'
 import { decodeBundle, encodeBundleReply, type ProgramResult, type RawClient } from '@quorate/protocol'
 
 type RunProgram = RawClient['runProgram']

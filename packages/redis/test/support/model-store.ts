@@ -6,7 +6,7 @@ import {
   type OperationOptions,
   QuorateError,
 } from '@quorate/client'
-import { decodeStored, encodeLimitError, programLimitError, ProgramRunner } from '@quorate/commands'
+import { decodeStored, encodeLimitError, programLimitError, ProgramRunner } from '@quorate/redis-commands'
 import {
   type DatabaseCount,
   databaseOfKey,

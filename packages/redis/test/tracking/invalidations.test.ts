@@ -1,5 +1,5 @@
 // Which invalidations a tracking connection gets, and their order with its replies (docs/correctness.md, rule 45).
-import { defaultSettings } from '@quorate/commands'
+import { defaultSettings } from '@quorate/redis-commands'
 import { pinnedDatabases, type RawClient } from '@quorate/protocol'
 import { describe, expect, it, vi } from 'vitest'
 import { createSharedState } from '../../src/server/shared-state.ts'

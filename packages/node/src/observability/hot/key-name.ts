@@ -1,5 +1,5 @@
 // Groups keys by the prefixes of their names.
-import { DATABASES, prefixOf } from '@quorate/commands'
+import { DATABASES, prefixOf } from '@quorate/redis-commands'
 
 const DATABASE_NUMBER = /^\0db(\d\d?)\0/
 

@@ -1,5 +1,5 @@
 // The decisions of the garbage collector. Each runs as a program, so it is atomic with the programs of clients.
-import type { ProgramHost } from '@quorate/commands'
+import type { ProgramHost } from '@quorate/redis-commands'
 import {
   decodeCollectionHeader,
   decodeOwnerRecord,

@@ -3,7 +3,12 @@
 //
 // No further program begins after 5 ms of work, 1 MiB of log or 4 MiB of rewritten values.
 import assert from 'node:assert/strict'
-import { NO_LOOKUPS, type ProgramHost, type ProgramOutcome, type ProgramRunner } from '@quorate/commands'
+import {
+  NO_LOOKUPS,
+  type ProgramHost,
+  type ProgramOutcome,
+  type ProgramRunner,
+} from '@quorate/redis-commands'
 import {
   asKeyMap,
   EFFECTS_HEADER_BYTES,

@@ -1,5 +1,5 @@
 // Runs the programs of all shards as one lane of the turn's budget, so that they never delay heartbeats (docs/correctness.md, rule 20).
-import { ProgramRunner } from '@quorate/commands'
+import { ProgramRunner } from '@quorate/redis-commands'
 import { type Lane, type Runtime, TURN_BUDGET_US } from '@quorate/runtime'
 import { isAbandoned } from '../../base/read-waiter.ts'
 import type { Turn } from '../../base/turn.ts'

@@ -1,5 +1,5 @@
 // Computes how a program's effects change the size of its shard, so that the leader can admit or refuse the program.
-import type { ProgramOutcome } from '@quorate/commands'
+import type { ProgramOutcome } from '@quorate/redis-commands'
 import {
   decodeCollectionHeader,
   type Effect,

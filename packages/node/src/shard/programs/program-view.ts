@@ -9,7 +9,7 @@ import {
   type ProgramLimit,
   programLimitError,
   type RowWaits,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 import {
   asKeyMap,
   type ChannelMessage,

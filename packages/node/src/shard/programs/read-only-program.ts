@@ -1,5 +1,5 @@
 // Evaluates a read-only program in place of a read's keys. Each run sees one applied state, so the program starts over after a fetch.
-import { NO_LOOKUPS, type ProgramOutcome, turnBudget } from '@quorate/commands'
+import { NO_LOOKUPS, type ProgramOutcome, turnBudget } from '@quorate/redis-commands'
 import { isCollectionKey, limits, programLimits, type ProgramResult } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
 import { isExpired, isServed, keyName, type ProgramRows, type ShardState } from '@quorate/state-machine'

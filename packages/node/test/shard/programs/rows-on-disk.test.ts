@@ -1,10 +1,10 @@
 // Real commands and scripts in a batch whose rows must be fetched (docs/internals/programs.md, "Rows on disk").
-import { decodeProgramReply, encodeProgram, ProgramRunner } from '@quorate/commands'
+import { decodeProgramReply, encodeProgram, ProgramRunner } from '@quorate/redis-commands'
 import { programLimits, valueLength } from '@quorate/protocol'
 import { keyName } from '@quorate/state-machine'
 import fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { bytes, MemoryHost, shown } from '../../../../commands/test/memory-host.ts'
+import { bytes, MemoryHost, shown } from '../../../../redis-commands/test/memory-host.ts'
 import { ProgramBatch } from '../../../src/shard/programs/program-batch.ts'
 
 const cluster = { hasLevel: () => true }

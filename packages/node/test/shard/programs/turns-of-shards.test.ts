@@ -1,9 +1,9 @@
 // The large batches of several shards take their turns one by one, and heartbeats leave in between (rule 20).
-import { encodeProgram } from '@quorate/commands'
+import { encodeProgram } from '@quorate/redis-commands'
 import { limits } from '@quorate/protocol'
 import { VirtualTime } from '@quorate/runtime'
 import { expect, it } from 'vitest'
-import { bytes, MemoryHost } from '../../../../commands/test/memory-host.ts'
+import { bytes, MemoryHost } from '../../../../redis-commands/test/memory-host.ts'
 import { Turn } from '../../../src/base/turn.ts'
 import { ProgramExecutor } from '../../../src/shard/programs/program-executor.ts'
 import { ProgramQueue } from '../../../src/shard/programs/program-queue.ts'

@@ -1,6 +1,6 @@
 // The worker's side of the conversation with a leader. It is the same code in a thread and inline.
 import assert from 'node:assert/strict'
-import { ProgramRunner } from '@quorate/commands'
+import { ProgramRunner } from '@quorate/redis-commands'
 import type { FromWorker, LargeOutcome, Querying, ToWorker } from './messages.ts'
 import { JobRun } from './run-job.ts'
 

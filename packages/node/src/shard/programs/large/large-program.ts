@@ -6,7 +6,7 @@
 // encoded log entry. The leader admits the growth, and proposes the entry, followed by all that it held. Each replica applies the entry
 // in parts, and the leader answers.
 import assert from 'node:assert/strict'
-import { encodeLimitError, limitError, NO_LOOKUPS } from '@quorate/commands'
+import { encodeLimitError, limitError, NO_LOOKUPS } from '@quorate/redis-commands'
 import {
   type Answer,
   encodeSection,

@@ -1,5 +1,5 @@
 // The messages between a leader and the worker that runs its large programs. They hold only data that can be cloned between threads.
-import type { Lookups } from '@quorate/commands'
+import type { Lookups } from '@quorate/redis-commands'
 import type {
   ChannelMessage,
   GroupId,

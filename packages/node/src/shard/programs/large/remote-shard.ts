@@ -4,7 +4,7 @@
 // The worker does not block on a missing row: a queue's script uses five missing keys for each job, and each would cost a turn of the
 // leader's event loop.
 import assert from 'node:assert/strict'
-import { rowsOfSmallCollection } from '@quorate/commands'
+import { rowsOfSmallCollection } from '@quorate/redis-commands'
 import {
   type ChannelMessage,
   KeyMap,

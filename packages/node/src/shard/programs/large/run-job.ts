@@ -9,7 +9,7 @@ import {
   type ProgramLimit,
   type ProgramOutcome,
   type ProgramRunner,
-} from '@quorate/commands'
+} from '@quorate/redis-commands'
 import {
   COLLECTION_ID_BYTES,
   decodeStoredReplyRequest,

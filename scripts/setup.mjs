@@ -27,7 +27,6 @@ function installationKey() {
     hash.update(file).update(readFileSync(path.join(root, file)))
   for (const directory of ['.', 'scripts', ...packageNames.map((name) => `packages/${name}`)]) {
     const file = path.join(root, directory, 'package.json')
-    if (!existsSync(file)) continue
     // Only what pnpm acts upon counts, so that a changed script does not need the network.
     const { name, bin, dependencies, devDependencies, optionalDependencies, peerDependencies } = JSON.parse(
       readFileSync(file, 'utf8'),
@@ -49,6 +48,16 @@ function removeStaleOutputs(directory) {
   for (const file of existsSync(dist) ? readdirSync(dist, { recursive: true, encoding: 'utf8' }) : []) {
     const source = file.replace(/\.(?:js|d\.ts)(?:\.map)?$/, '.ts')
     if (source !== file && !existsSync(path.join(directory, 'src', source))) rmSync(path.join(dist, file))
+  }
+}
+
+/** Removes what is left of a renamed package. Git keeps its ignored files, and the tests would take their folder for a package. */
+function removeStalePackages() {
+  const outputs = new Set(['dist', 'node_modules', 'tsconfig.tsbuildinfo'])
+  for (const entry of readdirSync(path.join(root, 'packages'), { withFileTypes: true })) {
+    const directory = path.join(root, 'packages', entry.name)
+    const names = entry.isDirectory() ? readdirSync(directory) : []
+    if (names.length > 0 && names.every((name) => outputs.has(name))) rmSync(directory, { recursive: true })
   }
 }
 
@@ -89,6 +98,7 @@ function run(command, args) {
   }
 }
 
+removeStalePackages()
 const key = installationKey()
 if (!existsSync(stamp) || readFileSync(stamp, 'utf8') !== key) {
   console.error('installing what the lock file names, and building: a minute or two')

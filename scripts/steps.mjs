@@ -2,17 +2,16 @@
 // such as `C:\Program Files\nodejs\node.exe` at its space.
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { closeSync, existsSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { getPriority, setPriority, totalmem } from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
 
 export const root = path.resolve(import.meta.dirname, '..')
 
-/** The folders in `packages`, without the files that Finder or Explorer leave there. */
-export const packageNames = readdirSync(path.join(root, 'packages'), { withFileTypes: true })
-  .filter((entry) => entry.isDirectory())
-  .map(({ name }) => name)
+/** The folders in `packages` that have a manifest. */
+export const packageNames = readdirSync(path.join(root, 'packages'))
+  .filter((name) => existsSync(path.join(root, 'packages', name, 'package.json')))
   .toSorted()
 
 /** On Linux such a thread gets a fifth of the time that an ordinary one gets. With less, tests could starve until their time-out. */

@@ -410,15 +410,15 @@ importers:
       '@quorate/client':
         specifier: workspace:*
         version: link:../client
+      '@quorate/dashboard':
+        specifier: workspace:*
+        version: link:../dashboard
       '@quorate/harness':
         specifier: workspace:*
         version: link:../harness
       '@quorate/node':
         specifier: workspace:*
         version: link:../node
-      '@quorate/page':
-        specifier: workspace:*
-        version: link:../page
       '@quorate/protocol':
         specifier: workspace:*
         version: link:../protocol
@@ -469,15 +469,15 @@ importers:
       '@quorate/client':
         specifier: workspace:*
         version: link:../client
+      '@quorate/dashboard':
+        specifier: workspace:*
+        version: link:../dashboard
       '@quorate/lua':
         specifier: workspace:*
         version: link:../lua
       '@quorate/node':
         specifier: workspace:*
         version: link:../node
-      '@quorate/page':
-        specifier: workspace:*
-        version: link:../page
       '@quorate/protocol':
         specifier: workspace:*
         version: link:../protocol
@@ -572,6 +572,25 @@ importers:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(happy-dom@21.0.4)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
 
+  packages/dashboard:
+    dependencies:
+      htm:
+        specifier: 'catalog:'
+        version: 3.1.1
+      preact:
+        specifier: 'catalog:'
+        version: 11.3.0
+      uplot:
+        specifier: 'catalog:'
+        version: 1.6.32
+    devDependencies:
+      happy-dom:
+        specifier: 'catalog:'
+        version: 21.0.4
+      vitest:
+        specifier: 'catalog:'
+        version: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(happy-dom@21.0.4)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
+
   packages/express-session:
     dependencies:
       '@quorate/client':
@@ -596,15 +615,15 @@ importers:
       '@quorate/client':
         specifier: workspace:*
         version: link:../client
+      '@quorate/dashboard':
+        specifier: workspace:*
+        version: link:../dashboard
       '@quorate/linearizability':
         specifier: workspace:*
         version: link:../linearizability
       '@quorate/node':
         specifier: workspace:*
         version: link:../node
-      '@quorate/page':
-        specifier: workspace:*
-        version: link:../page
       '@quorate/protocol':
         specifier: workspace:*
         version: link:../protocol
@@ -790,25 +809,6 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
-      vitest:
-        specifier: 'catalog:'
-        version: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(happy-dom@21.0.4)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
-
-  packages/page:
-    dependencies:
-      htm:
-        specifier: 'catalog:'
-        version: 3.1.1
-      preact:
-        specifier: 'catalog:'
-        version: 11.3.0
-      uplot:
-        specifier: 'catalog:'
-        version: 1.6.32
-    devDependencies:
-      happy-dom:
-        specifier: 'catalog:'
-        version: 21.0.4
       vitest:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(happy-dom@21.0.4)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))

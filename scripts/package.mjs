@@ -224,9 +224,9 @@ async function buildEdge() {
 
 /** Makes the files that a browser loads: the page's module, one for its charts, and one style sheet. */
 async function buildPage() {
-  const [from, to] = [path.join(root, 'packages/page/src'), path.join(dist, 'page')]
+  const [from, to] = [path.join(root, 'packages/dashboard/src'), path.join(dist, 'page')]
   const bundle = await rolldown({
-    input: { page: path.join(from, 'main-page.ts') },
+    input: { page: path.join(from, 'main-dashboard.ts') },
     platform: 'browser',
     checks: { bundlerTimings: false },
     transform: { target: 'es2022' },
@@ -238,7 +238,10 @@ async function buildPage() {
   const own = ['base', 'frame', 'overview', 'cluster', 'keys'].map((name) =>
     path.join(from, `styles/${name}.css`),
   )
-  const styles = [createRequire(path.join(from, 'main-page.ts')).resolve('uplot/dist/uPlot.min.css'), ...own]
+  const styles = [
+    createRequire(path.join(from, 'main-dashboard.ts')).resolve('uplot/dist/uPlot.min.css'),
+    ...own,
+  ]
   writeFileSync(path.join(to, 'page.css'), styles.map((file) => readFileSync(file, 'utf8')).join('\n'))
 }
 

@@ -126,7 +126,7 @@ export const slowUnitTests: readonly string[] = [
   'node/test/shard/programs/node-collections.test.ts',
   'node/test/shard/programs/node-programs.test.ts',
   'node/test/shard/programs/rows-on-disk.test.ts',
-  'page/test/views/frame.test.ts',
+  'dashboard/test/views/frame.test.ts',
   'protocol/test/client/requests-writer.test.ts',
   'protocol/test/hostile-bytes.test.ts',
   'protocol/test/released-frames.test.ts',

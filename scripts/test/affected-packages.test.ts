@@ -14,7 +14,7 @@ test.each([
     with: ['lua', 'redis-commands', 'node', 'next'],
     without: ['raft', 'client'],
   },
-  { file: 'packages/page/package.json', with: ['page', 'cli'], without: ['node'] },
+  { file: 'packages/dashboard/package.json', with: ['dashboard', 'cli'], without: ['node'] },
   // Only the tests of `redis` use these two, by relative paths.
   { file: 'packages/node/src/deleted.ts', with: ['node', 'redis'], without: ['storage'] },
   { file: 'packages/client/test/support/a.ts', with: ['client', 'redis'], without: ['testing'] },

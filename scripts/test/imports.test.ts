@@ -21,7 +21,7 @@ const allowed: Record<string, readonly string[]> = {
   client: ['protocol', 'runtime', 'transport'],
   testing: ['client', 'node', 'protocol', 'runtime', 'storage', 'transport'],
   // It runs in a browser.
-  page: [],
+  dashboard: [],
   // The command composes a process of real parts, so it names each of them. It plans moves as the cluster would.
   cli: [
     'certificates',
@@ -29,7 +29,7 @@ const allowed: Record<string, readonly string[]> = {
     'redis-commands',
     'lua',
     'node',
-    'page',
+    'dashboard',
     'protocol',
     'redis',
     'runtime',
@@ -37,7 +37,7 @@ const allowed: Record<string, readonly string[]> = {
     'transport',
   ],
   // It starts its servers as processes on the harness's machines, so that it measures what a user runs.
-  bench: ['client', 'harness', 'node', 'page', 'protocol'],
+  bench: ['client', 'harness', 'node', 'dashboard', 'protocol'],
   // The checker is of use to anyone who has a history, so it knows nothing of ours.
   linearizability: [],
   redis: ['client', 'redis-commands', 'protocol', 'runtime'],
@@ -52,7 +52,7 @@ const allowed: Record<string, readonly string[]> = {
     'redis-commands',
     'linearizability',
     'node',
-    'page',
+    'dashboard',
     'protocol',
     'raft',
     'redis',
@@ -67,7 +67,7 @@ const typesOnly: Record<string, readonly string[]> = {
   protocol: ['raft'],
   cluster: ['raft', 'state-machine'],
   storage: ['raft'],
-  bench: ['node', 'page'],
+  bench: ['node', 'dashboard'],
 }
 
 const ours = /^@quorate\/([^/]+)(\/.+)?$/

@@ -1,7 +1,7 @@
 // Derives the hits and misses of applications from the nodes' counters, as `protocol/src/read-outcome.ts` defines them. The panels
 // "Hit rate" in docs/deploy/grafana.json have the same formula.
 import type { NodeStatus, ShardStatus } from '@quorate/node'
-import type { CacheActivity } from '@quorate/page'
+import type { CacheActivity } from '@quorate/dashboard'
 
 /** Adds up a counter over reports, or its increase between two samples. A node of an older release lacks some counters. */
 type Total<Report> = (counterOf: (report: Report) => number | undefined) => number

@@ -2,7 +2,7 @@
 // numbers").
 import type { ShardMap } from '@quorate/client'
 import type { ShardStatus } from '@quorate/node'
-import type { CacheTotals } from '@quorate/page'
+import type { CacheTotals } from '@quorate/dashboard'
 import { assessGroups, META_GROUP } from '@quorate/protocol'
 import { applicationReads } from './application-reads.ts'
 import type { ListedNode } from './cluster-status.ts'

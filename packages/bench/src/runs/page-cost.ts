@@ -4,7 +4,7 @@
 // Load times are medians of ten windows with empty caches. CPU ratios are medians of ten interleaved runs at 2,000 operations a second,
 // with all viewers on one node; their scatter hides small costs.
 import { connect, type Cache } from '@quorate/client'
-import type { ClusterOverview } from '@quorate/page'
+import type { ClusterOverview } from '@quorate/dashboard'
 import { setMaxListeners } from 'node:events'
 import { get } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -38,7 +38,7 @@ const KEYS_PER_TICK = 20
 const TICK_MS = 20
 const WARM_RUNS = 4
 const KEYS = 10_000
-/** The interval at which the web page polls for events, as in its `main-page.ts`. */
+/** The interval at which the web page polls for events, as in its `main-dashboard.ts`. */
 const EVENTS_MS = 5000
 /** The default timeout of a Kubernetes probe. */
 const PROBE_TIMEOUT_MS = 1000

@@ -1,7 +1,7 @@
 // Measures the key browser's requests in a small and in a large cache, for the run `page-cost`.
 import { connect } from '@quorate/client'
 import { type DevCluster, percentile, printLine } from '@quorate/harness'
-import type { EntryPage } from '@quorate/page'
+import type { EntryPage } from '@quorate/dashboard'
 
 const SMALL_SIZE = 10_000
 const BATCH = 5000

@@ -6,7 +6,7 @@ import {
   prefixAccesses,
   prefixSizes,
   unsampledBytes,
-} from '@quorate/page'
+} from '@quorate/dashboard'
 import { Option } from 'commander'
 import { KeyMap, QuorateError } from '@quorate/protocol'
 import { integerBetween } from '../arguments.ts'

@@ -1,7 +1,7 @@
 // A light demo load that can be started from the status page of `quorate dev`. It writes a few keys, reads them back and keeps a count of
 // failures.
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { LoadOverview } from '@quorate/page'
+import type { LoadOverview } from '@quorate/dashboard'
 import type { Cache } from '../context.ts'
 
 /** Each worker has its own key, so it knows which value a read must return. */

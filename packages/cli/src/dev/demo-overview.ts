@@ -1,6 +1,6 @@
 // Marks stopped nodes in the cluster overview. Only `quorate dev` knows which processes are not running; `quorate doctor` has to guess why
 // a node is unreachable.
-import type { FindingOverview, NodeOverview, ProcessOverview } from '@quorate/page'
+import type { FindingOverview, NodeOverview, ProcessOverview } from '@quorate/dashboard'
 import { type SharedOverview, unreachableNode } from '../page/overview.ts'
 
 export function withProcesses(

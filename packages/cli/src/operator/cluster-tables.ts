@@ -1,5 +1,5 @@
 // Human-readable tables of nodes and shards, with faults in red.
-import { type CacheTotals, totalSize } from '@quorate/page'
+import { type CacheTotals, totalSize } from '@quorate/dashboard'
 import { drainStates, type ListedNode, type ShardSummary } from '../cluster-status.ts'
 import type { Screen } from '../context.ts'
 import { humanBytes } from './sizes.ts'

@@ -1,5 +1,5 @@
 // The table of the nodes' disks in `quorate status`.
-import { diskParts, humanBytes, usedBytesOf } from '@quorate/page'
+import { diskParts, humanBytes, usedBytesOf } from '@quorate/dashboard'
 import type { ListedNode } from '../cluster-status.ts'
 import { type Cell, formatTable } from '../table.ts'
 

@@ -30,7 +30,7 @@ export function bytesToCopy(moves: readonly MoveView[], { ofShard }: Sizes): num
   return [...replicas.values()].reduce((sum, group) => sum + ofShard(group), 0)
 }
 
-export { humanBytes } from '@quorate/page'
+export { humanBytes } from '@quorate/dashboard'
 
 /** Formats an approximate duration, such as `8 s`, `3 min` or `2.5 h`. */
 export function humanDuration(ms: number): string {

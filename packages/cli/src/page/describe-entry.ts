@@ -3,7 +3,7 @@
 // Keys are shown whole. Text is cut at 16,384 characters, binary values at 8 KiB, and a member of a collection at 1,000 characters.
 // Invisible characters and direction marks appear as highlighted escapes.
 import { isUtf8 } from 'node:buffer'
-import type { EntryRow, ShownValue } from '@quorate/page'
+import type { EntryRow, ShownValue } from '@quorate/dashboard'
 import {
   decodeCollectionHeader,
   decodeLargeValueHead,

@@ -5,7 +5,7 @@
 // the first wildcard. Database 0 also holds the keys of native clients, and `All keys` covers all databases, fill leases and the state of
 // tags.
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import type { EntryDetails, EntryPage, EntryRow } from '@quorate/page'
+import type { EntryDetails, EntryPage, EntryRow } from '@quorate/dashboard'
 import {
   decodeCollectionHeader,
   exceedsKeyLimit,

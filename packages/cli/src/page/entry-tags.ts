@@ -3,7 +3,7 @@
 // An entry whose tag was invalidated is marked `invalidated`, or `stale` after a soft invalidation. `tags unchecked` means that the
 // entry's `tagScope` is not a prefix of its key, that the entry comes from another cluster, or that the check failed. The dashboard cannot
 // know the tags that only a read names, such as the path tags of Next.js.
-import type { TagStatus } from '@quorate/page'
+import type { TagStatus } from '@quorate/dashboard'
 import {
   decodeLargeValueReply,
   decodeTaggedValue,

@@ -1,5 +1,5 @@
 // `/page/key` and `/page/keys`, which serve scripts and the pages of earlier releases. The key browser uses `entries.ts`.
-import type { FoundKeys, KeyPreview } from '@quorate/page'
+import type { FoundKeys, KeyPreview } from '@quorate/dashboard'
 import { limits } from '@quorate/protocol'
 import type { Cache, CacheEntry, CallOptions } from '../context.ts'
 import { formatValue, keyName } from '../output.ts'

@@ -11,7 +11,7 @@ import {
   prefixOf,
   type Reply,
 } from '@quorate/redis-commands'
-import type { MemberPage } from '@quorate/page'
+import type { MemberPage } from '@quorate/dashboard'
 import type { CollectionHeader, CollectionType, RawClient } from '@quorate/protocol'
 import { databaseOf } from './databases.ts'
 import { bytesText } from './describe-entry.ts'

@@ -1,6 +1,6 @@
 // Describes the moves of replicas and slots for the status page, from the view that `quorate rebalance status` prints.
 import type { MoveView } from '@quorate/client'
-import type { MoveOverview, ReplicaMovesOverview, SlotMovesOverview } from '@quorate/page'
+import type { MoveOverview, ReplicaMovesOverview, SlotMovesOverview } from '@quorate/dashboard'
 import { sum } from '../cache-totals.ts'
 import type { ClusterInfo } from '../doctor/finding.ts'
 import { movesOf } from '../moving-slots.ts'

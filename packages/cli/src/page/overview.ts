@@ -1,6 +1,6 @@
 // Builds the status page's cluster overview from the nodes' status reports.
 import type { NodeStatus } from '@quorate/node'
-import type { FindingOverview, NodeOverview, ClusterOverview } from '@quorate/page'
+import type { FindingOverview, NodeOverview, ClusterOverview } from '@quorate/dashboard'
 import { META_GROUP } from '@quorate/protocol'
 import { cacheTotals } from '../cache-totals.ts'
 import { drainStates } from '../cluster-status.ts'

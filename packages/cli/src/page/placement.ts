@@ -1,6 +1,6 @@
 // Describes where each shard's copies are, and where the nodes stand.
 import type { ShardStatus } from '@quorate/node'
-import type { CopyOverview, NodeOverview, ShardOverview } from '@quorate/page'
+import type { CopyOverview, NodeOverview, ShardOverview } from '@quorate/dashboard'
 import { hasLabels, META_GROUP } from '@quorate/protocol'
 import type { ShardSummary } from '../cluster-status.ts'
 import type { ClusterInfo } from '../doctor/finding.ts'

@@ -2,7 +2,7 @@
 //
 // It keeps 1,000 events, of which at most 500 are `debug` events. Fields are cut at 1,000 characters.
 import type { NodeEvent } from '@quorate/node'
-import type { LoggedEvent } from '@quorate/page'
+import type { LoggedEvent } from '@quorate/dashboard'
 import { escapeJson } from '../escape-controls.ts'
 import { levelOf } from './event-codes.ts'
 import { serializableFields } from './log.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { describeEvent } from '../../../page/src/describe-event.ts'
+import { describeEvent } from '../../../dashboard/src/describe-event.ts'
 import { buildOverview } from '../../src/page/overview.ts'
 import { eventCodes } from '../../src/serve/event-codes.ts'
 import { type Change, infoWith, withNode } from '../support/cluster-info.ts'

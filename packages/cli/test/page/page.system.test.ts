@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import type { ClusterOverview } from '@quorate/page'
+import type { ClusterOverview } from '@quorate/dashboard'
 import { expect, test } from 'vitest'
 import { binPath } from '../../src/bin-path.ts'
 import { freeDevPort, start, until } from '../support/shell.ts'

@@ -1,5 +1,5 @@
 // The page as a browser meets it, on real sockets: at a node, and at `quorate dev`, which takes orders.
-import type { ClusterOverview } from '@quorate/page'
+import type { ClusterOverview } from '@quorate/dashboard'
 import { QuorateError } from '@quorate/protocol'
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { openDevPage } from '../../src/dev/page-server.ts'

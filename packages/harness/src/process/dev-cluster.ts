@@ -1,5 +1,5 @@
 // Runs `quorate dev` on its default ports, for the runs that test its web page. Those runs have their own network namespace.
-import type { ClusterOverview } from '@quorate/page'
+import type { ClusterOverview } from '@quorate/dashboard'
 import path from 'node:path'
 import { launcher } from '../store/quorate-serve.ts'
 import { NamespacedProcess } from './namespaced-process.ts'

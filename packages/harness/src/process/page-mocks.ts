@@ -1,5 +1,5 @@
 // Overviews of states that are hard to produce on one machine. The real page gets them in the place of its server's answers.
-import type { ClusterOverview } from '@quorate/page'
+import type { ClusterOverview } from '@quorate/dashboard'
 
 /** Returns a script that answers the page's polls with these overviews in turn. */
 export const mockScript = (pictures: readonly ClusterOverview[]): string => `{

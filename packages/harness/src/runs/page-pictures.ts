@@ -4,7 +4,7 @@
 //
 // It then runs the checks in `page-checks.ts`.
 import { type Cache, connect } from '@quorate/client'
-import type { ClusterOverview } from '@quorate/page'
+import type { ClusterOverview } from '@quorate/dashboard'
 import { mkdirSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'

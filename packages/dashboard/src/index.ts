@@ -1,5 +1,5 @@
 // The types of the data that a server sends to the page, and the labels and sizes that the command line shows too. The page's entry point is
-// `main-page.ts`, which `scripts/package.mjs` bundles for browsers.
+// `main-dashboard.ts`, which `scripts/package.mjs` bundles for browsers.
 export { diskParts, usedBytesOf } from './disk.ts'
 export type { EntryDetails, EntryPage, EntryRow, MemberPage, ShownValue, TagStatus } from './entries.ts'
 export { bytes as humanBytes } from './format.ts'

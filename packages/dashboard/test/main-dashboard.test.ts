@@ -20,7 +20,7 @@ test('the page asks for a token, reports a wrong one, and shows the overview onc
     Object.defineProperty(document, 'hidden', { value: true, configurable: true })
     document.dispatchEvent(new Event('visibilitychange'))
   })
-  await import('../src/main-page.ts')
+  await import('../src/main-dashboard.ts')
   await until(() => expect(texts('[role=status]')).toEqual(['This cluster requires a token.']))
   await signIn('wrong')
   await until(() => expect(texts('[role=status]')).toEqual(['This token is invalid or has been revoked.']))

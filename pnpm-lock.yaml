@@ -472,6 +472,9 @@ importers:
       '@quorate/dashboard':
         specifier: workspace:*
         version: link:../dashboard
+      '@quorate/inspection':
+        specifier: workspace:*
+        version: link:../inspection
       '@quorate/lua':
         specifier: workspace:*
         version: link:../lua
@@ -574,6 +577,9 @@ importers:
 
   packages/dashboard:
     dependencies:
+      '@quorate/inspection':
+        specifier: workspace:*
+        version: link:../inspection
       htm:
         specifier: 'catalog:'
         version: 3.1.1
@@ -718,6 +724,37 @@ importers:
       typescript-5:
         specifier: 'catalog:'
         version: typescript@5.9.3
+      vitest:
+        specifier: 'catalog:'
+        version: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(happy-dom@21.0.4)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/inspection:
+    dependencies:
+      '@quorate/client':
+        specifier: workspace:*
+        version: link:../client
+      '@quorate/node':
+        specifier: workspace:*
+        version: link:../node
+      '@quorate/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      '@quorate/transport':
+        specifier: workspace:*
+        version: link:../transport
+    devDependencies:
+      '@quorate/runtime':
+        specifier: workspace:*
+        version: link:../runtime
+      '@quorate/storage':
+        specifier: workspace:*
+        version: link:../storage
+      '@quorate/testing':
+        specifier: workspace:*
+        version: link:../testing
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
       vitest:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(happy-dom@21.0.4)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))

@@ -26,6 +26,7 @@ const JOINED =
         'redis-commands',
         'express-session',
         'harness',
+        'inspection',
         'keyv',
         'next',
         'node',

@@ -17,7 +17,7 @@ if (process.env.npm_command === 'exec' && !isPackageOld()) process.exit(0)
 /** Becomes `dist` when it is whole: a running command may load a part of that at any time. */
 const dist = path.join(root, 'node_modules', '.quorate-dist')
 const commonJs = path.join(dist, 'cjs')
-const sourceOf = (name) => path.join(root, 'packages', name, 'src', 'index.ts')
+const sourceOf = (name, entry = 'index') => path.join(root, 'packages', name, 'src', `${entry}.ts`)
 
 const inputs = Object.fromEntries(Object.entries(entries).map(([entry, name]) => [entry, sourceOf(name)]))
 
@@ -34,8 +34,8 @@ const workspace = {
     order: 'pre',
     filter: { code: '@quorate/' },
     handler: (code, id) =>
-      code.replaceAll(/'@quorate\/([\w-]+)'/g, (_, name) => {
-        const file = path.relative(path.dirname(id), sourceOf(name))
+      code.replaceAll(/'@quorate\/([\w-]+)(?:\/(\w+))?'/g, (_, name, entry) => {
+        const file = path.relative(path.dirname(id), sourceOf(name, entry))
         return `'${file.replaceAll(path.sep, '/')}'`
       }),
   },
@@ -227,6 +227,7 @@ async function buildPage() {
   const [from, to] = [path.join(root, 'packages/dashboard/src'), path.join(dist, 'page')]
   const bundle = await rolldown({
     input: { page: path.join(from, 'main-dashboard.ts') },
+    plugins: [workspace],
     platform: 'browser',
     checks: { bundlerTimings: false },
     transform: { target: 'es2022' },

@@ -10,8 +10,8 @@ export type Tier = 'quick' | 'slow' | 'long'
 export const slowUnitTests: readonly string[] = [
   'cli/test/backup/backup-format.test.ts',
   'cli/test/commands/shard-slots.test.ts',
-  'cli/test/doctor/followed-advice.test.ts',
-  'cli/test/doctor/stability-checks.test.ts',
+  'inspection/test/doctor/followed-advice.test.ts',
+  'inspection/test/doctor/stability-checks.test.ts',
   'cli/test/files/files.test.ts',
   'cli/test/files/large-values.test.ts',
   'cli/test/operator/operator.test.ts',
@@ -202,7 +202,7 @@ export const virtualSystemTests: readonly string[] = [
 /** Unit tests of our tools, and those that repeat a shorter test at a large size or under many faults. */
 export const longUnitTests: readonly string[] = [
   'bench/test/runs.test.ts',
-  'cli/test/doctor/followed-advice-faults.test.ts',
+  'inspection/test/doctor/followed-advice-faults.test.ts',
   'cli/test/files/files-limits.test.ts',
   'cli/test/operator/waiting.test.ts',
   'cluster/test/large-clusters.test.ts',

@@ -45,7 +45,7 @@ export async function makeTables(): Promise<Record<string, string>> {
 }
 
 function doctorChecks(project: Project): string {
-  const checks = membersOf(project, 'packages/cli/src/doctor/examine.ts', 'checks')
+  const checks = membersOf(project, 'packages/inspection/src/doctor/examine.ts', 'checks')
   return table(
     ['check', 'finds'],
     checks.map(({ name, comment }) => [code(name), comment]),

@@ -20,13 +20,15 @@ const allowed: Record<string, readonly string[]> = {
   node: ['cluster', 'redis-commands', 'protocol', 'raft', 'runtime', 'state-machine', 'storage', 'transport'],
   client: ['protocol', 'runtime', 'transport'],
   testing: ['client', 'node', 'protocol', 'runtime', 'storage', 'transport'],
+  inspection: ['client', 'node', 'protocol', 'transport'],
   // It runs in a browser.
-  dashboard: [],
+  dashboard: ['inspection'],
   // The command composes a process of real parts, so it names each of them. It plans moves as the cluster would.
   cli: [
     'certificates',
     'client',
     'redis-commands',
+    'inspection',
     'lua',
     'node',
     'dashboard',
@@ -67,6 +69,8 @@ const typesOnly: Record<string, readonly string[]> = {
   protocol: ['raft'],
   cluster: ['raft', 'state-machine'],
   storage: ['raft'],
+  inspection: ['node'],
+  cli: ['dashboard'],
   bench: ['node', 'dashboard'],
 }
 
@@ -101,7 +105,7 @@ test.each(names)(
       if (match === null) return from.startsWith('../') && path.posix.normalize(from).includes('packages')
       const [, imported = '', deep] = match
       if (!allowed[name]?.includes(imported)) return true
-      if (deep !== undefined && name !== 'harness') return true
+      if (deep !== (name === 'dashboard' ? '/browser' : undefined)) return true
       return !typeOnly && (typesOnly[name] ?? []).includes(imported)
     })
     expect(wrong).toEqual([])

@@ -1,6 +1,5 @@
 // The environment that a command runs in: terminal I/O, a way to connect to a cluster, and the abort signal.
 import type {
-  Admin,
   Codec,
   CodecName,
   Change,
@@ -8,12 +7,9 @@ import type {
   Entry,
   Lock,
   LockOptions,
-  NodeReport,
   OperationOptions,
   QuorateError,
   ReadOptions,
-  Scanned,
-  ScanOptions,
   ShardMap,
   Tagging,
   Transacted,
@@ -26,6 +22,7 @@ import type { Command } from 'commander'
 import type { Access } from './access.ts'
 import type { ExitCode } from './exit-code.ts'
 import type { Launch } from './process-tuning.ts'
+import type { CallOptions, InspectedClient } from '@quorate/inspection'
 
 export interface KnownMembers {
   /** The nodes that the endpoints belong to, if a stored shard map names them. In a container, only their peer ports may be reachable. */
@@ -72,15 +69,8 @@ export interface CodecChoice {
   readonly codec?: CodecName | Codec
 }
 
-export interface CallOptions {
-  /** The timeout for the whole operation in ms, including retries. */
-  readonly timeout: number
-  readonly signal: AbortSignal
-}
-
 /** The part of `@quorate/client`'s cache that the commands need. */
-export interface Cache extends Pick<Tagging, 'invalidate' | 'invalidateAll'> {
-  readonly admin: Admin
+export interface Cache extends InspectedClient, Pick<Tagging, 'invalidate' | 'invalidateAll'> {
   getEntry(
     key: string,
     options: CallOptions & Pick<ReadOptions, 'consistency' | 'maxAge'>,
@@ -104,18 +94,10 @@ export interface Cache extends Pick<Tagging, 'invalidate' | 'invalidateAll'> {
   touch(key: string, ttl: number, options: CallOptions): Promise<boolean>
   persist(key: string, options: CallOptions): Promise<boolean>
   incr(key: string, by: number, options: CallOptions & TtlOption): Promise<number>
-  scan(
-    prefix: Uint8Array,
-    options: CallOptions & Pick<ScanOptions, 'limit' | 'slots'>,
-  ): AsyncIterable<ScannedKey>
   watch(target: WatchTarget<Uint8Array>, options: WatchOptions): Watch<unknown, Uint8Array>
   lock(name: string, options: LockOptions): Promise<Lock>
-  shardMap(): ShardMap
-  status(options: CallOptions): Promise<readonly NodeReport[]>
   close(): Promise<void>
 }
-
-export type ScannedKey = Scanned<unknown, Uint8Array>
 
 export type CacheEntry = Pick<Entry, 'value' | 'version'> &
   Partial<Pick<Entry, 'expiresAt' | 'ttl' | 'age' | 'tags'>>

@@ -4,7 +4,8 @@ import { Option } from 'commander'
 import { integerBetween } from './arguments.ts'
 import { fetchRedisSettings } from './backup/redis-settings.ts'
 import type { ClientOptions } from './client-options.ts'
-import type { Cache, CallOptions, CliContext } from './context.ts'
+import type { Cache, CliContext } from './context.ts'
+import type { CallOptions } from '@quorate/inspection'
 
 export interface DatabaseFlags extends ClientOptions {
   readonly db?: number

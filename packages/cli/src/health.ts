@@ -2,10 +2,8 @@
 import type { ShardMap } from '@quorate/client'
 import type { ShardStatus } from '@quorate/node'
 import { assessGroups, type GroupHealth, type HealthCheck, laggingVoters } from '@quorate/protocol'
-import { type ListedNode, type ShardSummary, summariseShards } from './cluster-status.ts'
+import { type ListedNode, type ShardSummary, summariseShards, pluralize, nodesOf } from '@quorate/inspection'
 import { shardName } from './operator/cluster-tables.ts'
-import { pluralize } from './operator/sizes.ts'
-import { nodesOf } from './ring.ts'
 
 export interface Health {
   /** `healthy`; `degraded`: every shard is served, but a node or replica is missing or far behind; `unhealthy`: a shard is not served. */

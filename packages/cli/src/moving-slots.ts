@@ -1,16 +1,7 @@
 // Reports the slot moves in progress, for `quorate status` and `quorate top`.
-import type { SlotMoveStatus } from '@quorate/node'
-import { leadsMeta, type ListedNode } from './cluster-status.ts'
-import type { Cache, CallOptions } from './context.ts'
-import { pluralize } from './operator/sizes.ts'
+import { type ListedNode, type CallOptions, pluralize, type MovingSlots, movesOf } from '@quorate/inspection'
+import type { Cache } from './context.ts'
 import { type Cell, formatTable } from './table.ts'
-
-export interface MovingSlots {
-  readonly moves: readonly SlotMoveStatus[]
-  /** Slots still to move. Like `done`, null if the cluster plan cannot be read. */
-  readonly left: number | null
-  readonly done: number | null
-}
 
 /** Returns null if no slots are moving. */
 export async function movingSlots(
@@ -23,12 +14,6 @@ export async function movingSlots(
   // Many clusters allow admin requests only from their own machines. If the request fails, show the moves without the totals.
   const view = await cache.admin.view(call).catch(() => null)
   return { moves, left: view?.slots?.left ?? null, done: view?.slots?.done ?? null }
-}
-
-/** Prefers the report of the meta group's leader, because it learns about moves before the other nodes. */
-export function movesOf(nodes: readonly ListedNode[]): readonly SlotMoveStatus[] {
-  const reporting = nodes.flatMap((node) => ('slotMoves' in node && node.slotMoves ? [node] : []))
-  return (reporting.find(leadsMeta) ?? reporting[0])?.slotMoves ?? []
 }
 
 /** Formats one row per move and the overall progress. Returns an empty string if no slots are moving. */

@@ -1,12 +1,11 @@
 // Prints results and errors, as tables or in machine-readable formats. `npm run fix` documents the fields of all JSON output in
 // docs/reference/json.md. Each result is listed under the name of its file in commands/, or under the name in an enclosing `@json` tag.
-import { isUtf8 } from 'node:buffer'
 import { messageOf } from '@quorate/runtime'
 import { QuorateError } from '@quorate/protocol'
 import { colorize } from './color.ts'
 import type { CliContext, Screen } from './context.ts'
 import { HintedError, PartlyDoneError, UsageError } from './exit-code.ts'
-import { escapeJson, escapeLine, escapeText } from './escape-controls.ts'
+import { escapeJson, escapeLine, escapeText, toJson } from '@quorate/inspection'
 
 export const outputFormats = ['table', 'json', 'jsonl', 'yaml', 'name'] as const
 export type OutputFormat = (typeof outputFormats)[number]
@@ -79,30 +78,6 @@ export function nameLine({ screen }: Pick<OutputContext, 'screen'>, name: string
   return `${screen.outIsTerminal ? escapeLine(name) : name}\n`
 }
 
-/** Returns a key as text. A key that is not valid UTF-8 is shown in hex with a `0x` prefix. */
-export const keyName = (key: string | Uint8Array): string =>
-  typeof key === 'string'
-    ? key
-    : isUtf8(key)
-      ? Buffer.from(key).toString()
-      : `0x${Buffer.from(key).toString('hex')}`
-
-/**
- * Formats one line of JSON. Bytes are `{ "base64": ... }`. Integers beyond 2^53, NaN and infinities are strings, as JSON has none of them.
- * A `Set` is an array, and a `Map` is an array of pairs.
- */
-export function toJson(value: unknown): string {
-  const json = JSON.stringify(value, function (this: Record<string, unknown>, key, field: unknown) {
-    if (typeof field === 'bigint' || (typeof field === 'number' && !Number.isFinite(field)))
-      return String(field)
-    if (field instanceof Map || field instanceof Set) return [...field]
-    // Read the original from the parent: `Buffer.toJSON` has turned `field` into `{ type, data }`, which a stored object may resemble.
-    const original = this[key]
-    return original instanceof Uint8Array ? { base64: Buffer.from(original).toString('base64') } : field
-  })
-  return escapeJson(json)
-}
-
 /** Formats the same data as `toJson`, but as YAML. */
 export const toYaml = (value: unknown): Promise<string> => jsonToYaml(toJson(value))
 
@@ -118,11 +93,6 @@ export async function jsonToYaml(json: string): Promise<string> {
     },
   })
   return escapeJson(document.toString({ lineWidth: 0 }))
-}
-
-/** Formats a value for `get`. Strings are printed without quotes, so that they can be piped, and other values as JSON. */
-export function formatValue(value: unknown): string {
-  return typeof value === 'string' ? value : toJson(value)
 }
 
 /**

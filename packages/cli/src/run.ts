@@ -49,7 +49,7 @@ import { type ExitCode, exitCodeOf, exitCodes } from './exit-code.ts'
 import { usageHintsFor, addUsageHints } from './usage-hints.ts'
 import { formatError } from './output.ts'
 import { redactErrors } from './redact-errors.ts'
-import { escapeText } from './escape-controls.ts'
+import { escapeText } from '@quorate/inspection'
 
 export type { CliContext } from './context.ts'
 

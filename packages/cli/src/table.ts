@@ -2,7 +2,7 @@
 import { colorize, type Style } from './color.ts'
 import type { Screen } from './context.ts'
 import { displayWidth, truncateToWidth } from './display-width.ts'
-import { escapeLine } from './escape-controls.ts'
+import { escapeLine } from '@quorate/inspection'
 
 /** A cell with a style, which is applied only if colours are enabled. */
 interface StyledCell {

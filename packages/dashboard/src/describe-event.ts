@@ -1,6 +1,6 @@
 // Turns an event of a node's log into a sentence, whose subject is the node.
-import { bytes, groupName } from './format.ts'
-import type { LoggedEvent } from './reports.ts'
+import { groupName } from './format.ts'
+import { humanBytes, type LoggedEvent } from '@quorate/inspection/browser'
 
 /** Long lines are truncated, because some events list every address that was tried. */
 const LINE_LENGTH_MAX = 160
@@ -37,7 +37,7 @@ const sentences: Readonly<Record<string, (fields: LoggedEvent) => string>> = {
   replica_created: ({ group }) => `has created an empty copy of ${groupName(group)}`,
   replica_removed: ({ group }) => `no longer has a copy of ${groupName(group)}`,
   snapshot_installed: (event) =>
-    `has received a snapshot of ${groupName(event['group'])}${typeof event['bytes'] === 'number' ? ` (${bytes(event['bytes'])})` : ''}`,
+    `has received a snapshot of ${groupName(event['group'])}${typeof event['bytes'] === 'number' ? ` (${humanBytes(event['bytes'])})` : ''}`,
   slots_given_back: ({ from, to, reason }) =>
     `has rolled back a move of slots from ${groupName(from)} to ${groupName(to)}: ${String(reason)}`,
   slots_recovered: ({ group }) => `serves the recovered slots of ${groupName(group)} again`,
@@ -85,7 +85,7 @@ function describeChange([name, value]: readonly [string, unknown]): string {
   }
   if (isFields(value)) return `change ${name}${parenthesized(value)}`
   const isSize = /bytes/i.test(name) && typeof value === 'number'
-  return `set ${name} to ${isSize ? bytes(value) : textOf(value ?? 'none')}`
+  return `set ${name} to ${isSize ? humanBytes(value) : textOf(value ?? 'none')}`
 }
 
 function describeFields(event: LoggedEvent): string {

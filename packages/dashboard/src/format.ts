@@ -30,15 +30,6 @@ export const milliseconds = (value: number | null): string =>
 export const percent = (fraction: number | null): string =>
   fraction === null ? '–' : `${oneDecimal(fraction * 100)} %`
 
-const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
-
-export function bytes(value: number | null): string {
-  if (value === null) return '–'
-  const power = value < 1 ? 0 : Math.min(units.length - 1, Math.floor(Math.log2(value) / 10))
-  const scaled = value / 1024 ** power
-  return `${scaled < 10 && power > 0 ? scaled.toFixed(1) : scaled.toFixed(0)} ${units[power] ?? ''}`
-}
-
 export interface Advice {
   readonly before: string
   /** A command that can be run verbatim, or empty if the sentence contains none. */

@@ -1,7 +1,14 @@
 // Merges the busiest and largest keys of several nodes into one summary. Each node reports on the shards that it leads.
-import { olderNodesNote, prefixAccesses, prefixSizes, unsampledBytes } from './hot-prefixes.ts'
-import { isBinaryName, splitDatabase } from './key-label.ts'
-import type { Accesses, HotReport } from './reports.ts'
+import {
+  olderNodesNote,
+  prefixAccesses,
+  prefixSizes,
+  unsampledBytes,
+  isBinaryName,
+  splitDatabase,
+  type Accesses,
+  type HotReport,
+} from '@quorate/inspection/browser'
 import { linkTo, type Query } from './route.ts'
 import { byteEscapesOf, escapeSearch } from './text.ts'
 

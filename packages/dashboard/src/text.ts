@@ -1,4 +1,5 @@
 // Prepares untrusted keys and values for display: visible escapes, indented JSON, and hex dumps.
+import { latin1Of } from '@quorate/inspection/browser'
 
 export interface Token {
   readonly kind: 'plain' | 'escape' | 'name' | 'string' | 'literal'
@@ -55,10 +56,6 @@ export function formatJson(json: string): Token[] {
     return { kind: parts[at + 1] === ':' ? 'name' : 'string', text }
   })
 }
-
-/** Decodes hexadecimal to one character per byte. */
-export const latin1Of = (hex: string): string =>
-  hex.replaceAll(/../g, (byte) => String.fromCharCode(Number.parseInt(byte, 16)))
 
 /** Formats bytes as `xxd` does: offset, 16 bytes, and their printable characters. */
 export const hexDump = (hex: string): string =>

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { describeEvent } from '../src/describe-event.ts'
 import { nextQuerySince, filterEvents, EVENTS_MAX, foldRepeats, mergeEvents } from '../src/events.ts'
-import type { LoggedEvent } from '../src/reports.ts'
+import type { LoggedEvent } from '../../inspection/src/reports.ts'
 
 const event = (second: number, node: string, code: string, fields: object = {}): LoggedEvent => ({
   level: 'info',

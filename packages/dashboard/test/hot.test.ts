@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { searchFor, summarizeHot } from '../src/hot.ts'
-import type { HotReport } from '../src/reports.ts'
+import type { HotReport } from '../../inspection/src/reports.ts'
 
 const report = (node: string, fields: Partial<HotReport>): HotReport => ({
   node,

@@ -4,7 +4,7 @@
 // Quorate makes for its own purposes counts as nothing. A Redis command counts as in Redis (`redis-commands/src/lookups.ts`).
 //
 // A node sees only the stored entry, and counts what `outcomeAtNode` says. Where the application got something else, as with an invalidated
-// entry, its client sends a `ReadCorrection`. `cli/src/application-reads.ts` adds these counters up.
+// entry, its client sends a `ReadCorrection`. `inspection/src/cluster/application-reads.ts` adds these counters up.
 import { isPlaceholder } from './placeholder.ts'
 import { hasTagStateMark } from './tags.ts'
 import type { Value } from './value.ts'

@@ -2,8 +2,8 @@
 //
 // Nodes of 0.3.0 and older do not report `evict: false`, and the export warns you if they have such entries.
 import { FEATURE_PINNED_IN_PAGES } from '@quorate/protocol'
-import { listNodes } from '../cluster-status.ts'
-import type { Cache, CallOptions } from '../context.ts'
+import { listNodes, type CallOptions } from '@quorate/inspection'
+import type { Cache } from '../context.ts'
 
 type StatusSource = Pick<Cache, 'status'>
 

@@ -13,7 +13,8 @@ import {
   slotOf,
   writeCollectionHeader,
 } from '@quorate/protocol'
-import type { Cache, CallOptions } from '../context.ts'
+import type { Cache } from '../context.ts'
+import type { CallOptions } from '@quorate/inspection'
 import { PLACEHOLDER_ATTEMPTS_MAX, placeholderVersionOf } from '../set-if-missing.ts'
 import { headerOf } from './saved-collections.ts'
 

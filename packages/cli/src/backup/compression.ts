@@ -4,7 +4,7 @@ import { pipeline, Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
 import { shellCommand } from '../bin-path.ts'
 import type { CliContext } from '../context.ts'
-import { escapeLine } from '../escape-controls.ts'
+import { escapeLine } from '@quorate/inspection'
 import { BackupFileError } from './format.ts'
 
 /** The first six bytes of a file identify its compression. */

@@ -6,9 +6,9 @@
 // includes the Redis collections that it skips.
 import type { ShardStatus } from '@quorate/node'
 import { assessGroups, META_GROUP } from '@quorate/protocol'
-import type { Cache, CallOptions, CliContext } from '../context.ts'
+import type { Cache, CliContext } from '../context.ts'
+import { type CallOptions, humanDuration } from '@quorate/inspection'
 import { nodesOf } from './cluster-stats.ts'
-import { humanDuration } from '../operator/sizes.ts'
 import { ENTRY_BYTES_MIN } from './rate-limiter.ts'
 
 export interface RateFlags {

@@ -3,8 +3,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import { defaultRedisSettings, META_GROUP, parseRedisSettings, type RedisSettings } from '@quorate/protocol'
 import { shellCommand } from '../bin-path.ts'
-import { listNodes } from '../cluster-status.ts'
-import type { Cache, CallOptions } from '../context.ts'
+import { listNodes, type CallOptions } from '@quorate/inspection'
+import type { Cache } from '../context.ts'
 import type { BackupHeader } from './format.ts'
 
 /** One node's answer is enough, so a silent node delays the command only this long. */

@@ -11,7 +11,8 @@ import {
   pinnedDatabaseOf,
   QuorateError,
 } from '@quorate/protocol'
-import type { Cache, CallOptions } from '../context.ts'
+import type { Cache } from '../context.ts'
+import type { CallOptions } from '@quorate/inspection'
 import { FAILED_MAX, writeEntries } from './bulk-writer.ts'
 import { type BackupHeader, type BackupPart, type BackupTotals, EMPTY_TOTALS, sizeOf } from './format.ts'
 import { chargeOf, type EntryRateLimiter } from './rate-limiter.ts'

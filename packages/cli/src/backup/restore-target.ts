@@ -17,12 +17,16 @@ import {
   type ShardMap,
   slotOf,
 } from '@quorate/protocol'
-import { type ListedNode, listNodes } from '../cluster-status.ts'
-import type { Cache, CallOptions } from '../context.ts'
+import {
+  type ListedNode,
+  listNodes,
+  type CallOptions,
+  featureLevelsOf,
+  humanBytes,
+  listDatabases,
+} from '@quorate/inspection'
+import type { Cache } from '../context.ts'
 import { HintedError } from '../exit-code.ts'
-import { featureLevelsOf } from '../operator/feature-level.ts'
-import { humanBytes } from '../operator/sizes.ts'
-import { listDatabases } from '../pinned-databases.ts'
 import { NO_VERSION } from '../set-if-missing.ts'
 import { sizeOf } from './format.ts'
 import { needsPrograms, pageBytesOf } from './saved-collections.ts'

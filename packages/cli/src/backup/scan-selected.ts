@@ -10,7 +10,8 @@ import {
   QuorateError,
   startsWith,
 } from '@quorate/protocol'
-import type { Cache, CallOptions, ScannedKey } from '../context.ts'
+import type { Cache } from '../context.ts'
+import type { CallOptions, ScannedKey } from '@quorate/inspection'
 import { apartPrefixOf, generationKeyOf } from './keyv-entry.ts'
 import { splitsOf } from './saved-generations.ts'
 import { selectionOf } from './selection.ts'

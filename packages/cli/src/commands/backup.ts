@@ -15,13 +15,18 @@ import { reportProgress } from '../backup/report-progress.ts'
 import { withClusterRpc } from '../backup/cluster-rpc.ts'
 import { type BackupCounts, emptyBackupCounts, writeBackup } from '../backup/write-backup.ts'
 import { addClientOptions, type ClientOptions, withCache } from '../client-options.ts'
-import { fetchClockLeads } from '../clock-leads.ts'
-import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
+import {
+  fetchClockLeads,
+  type CallOptions,
+  pluralize,
+  humanDuration,
+  humanBytes,
+  escapeLine,
+} from '@quorate/inspection'
+import type { AddCommand, Cache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
-import { pluralize, humanBytes, humanDuration } from '../operator/sizes.ts'
 import { printOne } from '../output.ts'
-import { escapeLine } from '../escape-controls.ts'
 
 interface BackupFlags extends ClientOptions, SelectionFlags, RateFlags {
   readonly force?: true

@@ -17,7 +17,7 @@ import {
 import type { AddCommand, Cache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
-import { pluralize } from '../operator/sizes.ts'
+import { pluralize } from '@quorate/inspection'
 import { printOne } from '../output.ts'
 import { formatTable } from '../table.ts'
 import { letHeapGrow } from '../process-tuning.ts'

@@ -3,7 +3,8 @@
 // `--prefix` deletes a thousand keys at a time, without fetching their values.
 import { isDataKind, isDecodedLock, limits, QuorateError, type RawClient } from '@quorate/protocol'
 import { addClientOptions, reportFailure, withCache } from '../client-options.ts'
-import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
+import type { AddCommand, Cache, CliContext } from '../context.ts'
+import { type CallOptions, pluralize, keyName, escapeLine } from '@quorate/inspection'
 import {
   type DatabaseFlags,
   databaseOption,
@@ -15,10 +16,8 @@ import {
 import { type ExitCode, exitCodes, PartlyDoneError, UsageError } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { addYes, type ConfirmOptions, confirmOrExitCode } from '../operator/confirm.ts'
-import { pluralize } from '../operator/sizes.ts'
-import { keyName, nameLine, printOne, reportMiss } from '../output.ts'
+import { nameLine, printOne, reportMiss } from '../output.ts'
 import { showProgress } from '../progress.ts'
-import { escapeLine } from '../escape-controls.ts'
 
 interface DelFlags extends DatabaseFlags, ConfirmOptions {
   readonly prefix?: string

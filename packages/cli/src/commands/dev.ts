@@ -31,7 +31,7 @@ import type { DevCredentials } from '../dev/credentials.ts'
 import { HintedError } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import type { RedisFlags } from '../operator/redis-settings.ts'
-import { pluralize } from '../operator/sizes.ts'
+import { pluralize } from '@quorate/inspection'
 
 interface DevFlags extends Partial<DevOptions>, RunOptions, RedisFlags {
   readonly data: string

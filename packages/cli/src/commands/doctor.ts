@@ -8,16 +8,22 @@
 import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
 import { colorize } from '../color.ts'
 import type { AddCommand } from '../context.ts'
-import { fetchWithTraffic } from '../doctor/fetch-cluster-info.ts'
-import { checks, type Diagnosis, runChecks } from '../doctor/examine.ts'
-import { describeFailureTolerance, failureToleranceOf } from '../doctor/failure-tolerance.ts'
-import { fetchHashTags } from '../doctor/fetch-hash-tags.ts'
-import { fullThreads } from '../doctor/load-checks.ts'
-import { describeRoom, roomHintOf } from '../doctor/room-checks.ts'
+import {
+  fetchWithTraffic,
+  checks,
+  type Diagnosis,
+  runChecks,
+  describeFailureTolerance,
+  failureToleranceOf,
+  fetchHashTags,
+  fullThreads,
+  describeRoom,
+  roomHintOf,
+  escapeLine,
+} from '@quorate/inspection'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { printOne } from '../output.ts'
-import { escapeLine } from '../escape-controls.ts'
 
 export const addDoctor: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('doctor'))

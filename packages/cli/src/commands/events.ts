@@ -3,7 +3,7 @@
 // `events`, `clients` and `hot` learn the operator ports from the nodes at `--endpoints` or `QUORATE_ENDPOINTS`, and name each node that
 // they cannot ask. Nodes that are too old to report their ports need `--node`. Where `QUORATE_HTTP` is set, as in a node's container, the
 // commands ask only that node unless `--endpoints` is given.
-import type { EventsReport, LoggedEvent } from '@quorate/dashboard'
+import type { EventsReport, LoggedEvent } from '@quorate/inspection'
 import { Option } from 'commander'
 import { choiceOption, parseTtl } from '../arguments.ts'
 import { useStdoutColor, reportFailure } from '../client-options.ts'

@@ -6,8 +6,16 @@ import { hintAtReadRate } from '../backup/rate-hint.ts'
 import { EntryRateLimiter } from '../backup/rate-limiter.ts'
 import { reportProgress } from '../backup/report-progress.ts'
 import { withCache } from '../client-options.ts'
-import { fetchKeyClockLeads } from '../clock-leads.ts'
-import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
+import {
+  fetchKeyClockLeads,
+  type CallOptions,
+  pluralize,
+  humanDuration,
+  humanBytes,
+  escapeLine,
+  escapeText,
+} from '@quorate/inspection'
+import type { AddCommand, Cache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { pinnedEntriesOf } from '../backup/cluster-stats.ts'
 import { csvFormat } from '../files/csv-writer.ts'
@@ -16,9 +24,8 @@ import { addFileOptions, extensionOf, type FileFlags, formatOf } from '../files/
 import { jsonLines } from '../files/json-lines.ts'
 import { RefusalReporter } from '../files/refusal-reporter.ts'
 import { examples } from '../help.ts'
-import { pluralize, formatCounts, perSecond, humanBytes, humanDuration } from '../operator/sizes.ts'
+import { formatCounts, perSecond } from '../operator/sizes.ts'
 import { printOne } from '../output.ts'
-import { escapeLine, escapeText } from '../escape-controls.ts'
 
 interface ExportFlags extends FileFlags {
   readonly force?: true

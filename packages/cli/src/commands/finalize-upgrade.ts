@@ -1,12 +1,11 @@
 // `quorate finalize-upgrade`
 import { LEVEL_MIN, LONG_KEYS_LEVEL, QuorateError } from '@quorate/protocol'
 import { addClientOptions, type ClientOptions, withCache } from '../client-options.ts'
-import { listNodes } from '../cluster-status.ts'
+import { listNodes, type FeatureLevels, featureLevelsOf } from '@quorate/inspection'
 import type { AddCommand, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { addYes, type ConfirmOptions, confirmOrExitCode, requireAdmin } from '../operator/confirm.ts'
-import { type FeatureLevels, featureLevelsOf } from '../operator/feature-level.ts'
 import { printOne } from '../output.ts'
 
 interface FinalizeOptions extends ClientOptions, ConfirmOptions {

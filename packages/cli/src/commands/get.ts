@@ -6,8 +6,8 @@ import { addClientOptions, tagScopeOption, withCache } from '../client-options.t
 import { type DatabaseFlags, databaseOption, fetchKeyNames, hintAtDatabases } from '../database-option.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
-import { formatValue, printOne, reportMiss } from '../output.ts'
-import { escapeText } from '../escape-controls.ts'
+import { printOne, reportMiss } from '../output.ts'
+import { formatValue, escapeText } from '@quorate/inspection'
 
 const levels = ['linearizable', 'lease', 'stale'] as const
 

@@ -1,22 +1,23 @@
 // `quorate hot`
 import {
-  type HotReport,
-  labelOf,
   olderNodesNote,
   prefixAccesses,
   prefixSizes,
   unsampledBytes,
-} from '@quorate/dashboard'
+  type HotReport,
+  labelOf,
+  escapeLine,
+  pluralize,
+  humanBytes,
+} from '@quorate/inspection'
 import { Option } from 'commander'
 import { KeyMap, QuorateError } from '@quorate/protocol'
 import { integerBetween } from '../arguments.ts'
 import { useStdoutColor, reportFailure } from '../client-options.ts'
 import type { AddCommand, CliContext } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
-import { escapeLine } from '../escape-controls.ts'
 import { examples } from '../help.ts'
 import { addReportOptions, fetchReports, type ReportOptions } from '../one-node/fetch-reports.ts'
-import { pluralize, humanBytes } from '../operator/sizes.ts'
 import { printList } from '../output.ts'
 import { showProgress } from '../progress.ts'
 import { secondsMax } from '../serve/hot-reports.ts'

@@ -9,8 +9,14 @@ import { selectionOf } from '../backup/selection.ts'
 import { openRereadable } from '../backup/source.ts'
 import { reportProgress } from '../backup/report-progress.ts'
 import { reportFailure, withCache } from '../client-options.ts'
-import { fetchKeyClockLeads } from '../clock-leads.ts'
-import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
+import {
+  fetchKeyClockLeads,
+  type CallOptions,
+  pluralize,
+  humanDuration,
+  escapeLine,
+} from '@quorate/inspection'
+import type { AddCommand, Cache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, PartlyDoneError, UsageError } from '../exit-code.ts'
 import { countEvictions } from '../backup/cluster-stats.ts'
 import { type CellType, cellTypes } from '../files/csv-cells.ts'
@@ -31,9 +37,8 @@ import { type FileCodec, codecNames } from '../files/stored-value.ts'
 import { type TimeZone, timeZoneNamed } from '../files/time-zone.ts'
 import { Warnings } from '../files/warnings.ts'
 import { examples } from '../help.ts'
-import { pluralize, formatCounts, perSecond, humanDuration } from '../operator/sizes.ts'
+import { formatCounts, perSecond } from '../operator/sizes.ts'
 import { printOne } from '../output.ts'
-import { escapeLine } from '../escape-controls.ts'
 
 interface ImportFlags extends FileFlags {
   readonly replace?: true

@@ -10,7 +10,7 @@ import {
 import type { AddCommand, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
 import { examples } from '../help.ts'
-import { pluralize } from '../operator/sizes.ts'
+import { pluralize } from '@quorate/inspection'
 import { printOne } from '../output.ts'
 
 interface InvalidateFlags extends ClientOptions {

@@ -1,13 +1,12 @@
 // `quorate locate KEY...`
 import { encodeKey, slotOf } from '@quorate/protocol'
 import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
-import { listNodes, summariseShards } from '../cluster-status.ts'
+import { listNodes, summariseShards, nodesOf } from '@quorate/inspection'
 import type { AddCommand } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { printList } from '../output.ts'
 import { formatTable } from '../table.ts'
-import { nodesOf } from '../ring.ts'
 
 interface Location {
   readonly key: string

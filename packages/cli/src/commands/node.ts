@@ -2,14 +2,14 @@
 import type { ClusterView, NodeView } from '@quorate/client'
 import { normalizeLabelCase, QuorateError } from '@quorate/protocol'
 import { addClientOptions, type ClientOptions, withCache } from '../client-options.ts'
-import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
+import type { AddCommand, Cache, CliContext } from '../context.ts'
+import { type CallOptions, byName, pluralize, humanBytes } from '@quorate/inspection'
 import { type ExitCode, exitCodes, PartlyDoneError, UsageError } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { addChangeOptions, changeCluster, type ChangeOptions } from '../operator/change.ts'
 import { addYes, type ConfirmOptions, confirmOrExitCode, requireAdmin } from '../operator/confirm.ts'
-import { byName, type OperatorOverview, fetchOverview } from '../operator/overview.ts'
+import { type OperatorOverview, fetchOverview } from '../operator/overview.ts'
 import { resolveNode, parseLabels } from '../operator/names.ts'
-import { pluralize, humanBytes } from '../operator/sizes.ts'
 import { printList, printOne } from '../output.ts'
 
 export const addNode: AddCommand = (program, context, finish) => {

@@ -1,6 +1,6 @@
 // `quorate nodes`
 import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
-import { type DrainState, drainStates, type ListedNode, listNodes } from '../cluster-status.ts'
+import { type DrainState, drainStates, type ListedNode, listNodes } from '@quorate/inspection'
 import { nodeTable } from '../operator/cluster-tables.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'

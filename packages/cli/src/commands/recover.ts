@@ -13,7 +13,7 @@ import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { addYes, type ConfirmOptions, confirmOrExitCode } from '../operator/confirm.ts'
 import { fetchKnownMaps, type SilentNode } from '../operator/known-maps.ts'
-import { pluralize } from '../operator/sizes.ts'
+import { pluralize } from '@quorate/inspection'
 import { printOne } from '../output.ts'
 import { type Cell, formatTable } from '../table.ts'
 

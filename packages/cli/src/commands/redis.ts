@@ -8,14 +8,12 @@ import {
 import { Option } from 'commander'
 import { choiceOption } from '../arguments.ts'
 import { addClientOptions, withCache } from '../client-options.ts'
-import { listNodes } from '../cluster-status.ts'
+import { listNodes, escapeLine, featureLevelsOf } from '@quorate/inspection'
 import type { AddCommand, CliContext } from '../context.ts'
-import { escapeLine } from '../escape-controls.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { changeCluster, type ChangeOptions } from '../operator/change.ts'
 import { addYes } from '../operator/confirm.ts'
-import { featureLevelsOf } from '../operator/feature-level.ts'
 import {
   describeRedisSettings,
   lockPrefixesDescription,

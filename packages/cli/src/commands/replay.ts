@@ -9,9 +9,7 @@ import { choiceOption } from '../arguments.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes, UsageError } from '../exit-code.ts'
 import { examples } from '../help.ts'
-import { pluralize } from '../operator/sizes.ts'
-import { toJson } from '../output.ts'
-import { escapeText } from '../escape-controls.ts'
+import { pluralize, toJson, escapeText } from '@quorate/inspection'
 
 export const addReplay: AddCommand = (program, context, finish) => {
   program

@@ -30,13 +30,19 @@ import { addSelection } from '../backup/selection-options.ts'
 import { reportProgress } from '../backup/report-progress.ts'
 import { withClusterRpc } from '../backup/cluster-rpc.ts'
 import { addClientOptions, type ClientOptions, reportFailure, withCache } from '../client-options.ts'
-import { fetchSmallestClockLead } from '../clock-leads.ts'
-import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
+import {
+  fetchSmallestClockLead,
+  type CallOptions,
+  pluralize,
+  humanDuration,
+  humanBytes,
+  escapeLine,
+} from '@quorate/inspection'
+import type { AddCommand, Cache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, PartlyDoneError } from '../exit-code.ts'
 import { examples } from '../help.ts'
-import { pluralize, formatCounts, humanBytes, humanDuration } from '../operator/sizes.ts'
+import { formatCounts } from '../operator/sizes.ts'
 import { printOne } from '../output.ts'
-import { escapeLine } from '../escape-controls.ts'
 
 interface RestoreFlags extends ClientOptions, SelectionFlags, RateFlags {
   readonly replace?: true

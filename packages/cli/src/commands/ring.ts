@@ -6,7 +6,7 @@ import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { printList } from '../output.ts'
 import { formatTable } from '../table.ts'
-import { shardSlots, type SlotRange, slotRanges } from '../ring.ts'
+import { shardSlots, type SlotRange, slotRanges } from '@quorate/inspection'
 
 export const addRing: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('ring'))

@@ -9,7 +9,8 @@ import {
   withCache,
 } from '../client-options.ts'
 import { shellCommand } from '../bin-path.ts'
-import type { AddCommand, CliContext, ScannedKey } from '../context.ts'
+import type { AddCommand, CliContext } from '../context.ts'
+import { type ScannedKey, escapeLine, humanDuration, formatValue, keyName, toJson } from '@quorate/inspection'
 import {
   type DatabaseFlags,
   databaseOption,
@@ -19,10 +20,8 @@ import {
   type KeyNames,
 } from '../database-option.ts'
 import { exitCodes } from '../exit-code.ts'
-import { escapeLine } from '../escape-controls.ts'
 import { examples } from '../help.ts'
-import { humanDuration } from '../operator/sizes.ts'
-import { formatValue, jsonToYaml, keyName, nameLine, type OutputFormat, toJson } from '../output.ts'
+import { jsonToYaml, nameLine, type OutputFormat } from '../output.ts'
 import { truncateLastColumn, formatTable } from '../table.ts'
 
 interface ScanFlags extends DatabaseFlags {

@@ -2,17 +2,21 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { META_GROUP } from '@quorate/protocol'
 import { addClientOptions, type ClientOptions, withCache } from '../client-options.ts'
-import { listNodes, summariseShards } from '../cluster-status.ts'
+import {
+  listNodes,
+  summariseShards,
+  type CallOptions,
+  escapeLine,
+  labelText,
+  preferredNodes,
+  nodesOf,
+} from '@quorate/inspection'
 import { shardName } from '../operator/cluster-tables.ts'
-import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
+import type { AddCommand, Cache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, HintedError, UsageError } from '../exit-code.ts'
-import { escapeLine } from '../escape-controls.ts'
 import { examples } from '../help.ts'
 import { checkShard, resolveNode, parseShard } from '../operator/names.ts'
-import { labelText } from '../operator/overview.ts'
-import { preferredNodes } from '../operator/preferred-leaders.ts'
 import { printOne } from '../output.ts'
-import { nodesOf } from '../ring.ts'
 import { addShardSlots } from './shard-slots.ts'
 
 interface TransferOptions extends ClientOptions {

@@ -1,12 +1,11 @@
 // `quorate shards`
 import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
-import { listNodes, summariseShards } from '../cluster-status.ts'
+import { listNodes, summariseShards, nodesOf } from '@quorate/inspection'
 import { shardName, shardTable } from '../operator/cluster-tables.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { printList } from '../output.ts'
-import { nodesOf } from '../ring.ts'
 
 export const addShards: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('shards'))

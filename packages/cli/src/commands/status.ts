@@ -3,9 +3,8 @@
 // `status` queries the nodes that you name, and all nodes that they know. Its column `LEADS` counts the meta group too, so eight shards
 // add up to nine.
 import { unservedGroups } from '@quorate/protocol'
-import { cacheTotals } from '../cache-totals.ts'
+import { cacheTotals, listNodes, summariseShards } from '@quorate/inspection'
 import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
-import { listNodes, summariseShards } from '../cluster-status.ts'
 import { nodeTable, shardTable, totalsTable } from '../operator/cluster-tables.ts'
 import { diskTable } from '../operator/disk-table.ts'
 import type { AddCommand } from '../context.ts'

@@ -3,14 +3,13 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Option } from 'commander'
 import { parseDuration } from '../arguments.ts'
 import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
-import { listNodes } from '../cluster-status.ts'
-import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
+import { listNodes, type CallOptions, ratesBetween, type Sample } from '@quorate/inspection'
+import type { AddCommand, Cache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { movingSlots } from '../moving-slots.ts'
 import { printOne } from '../output.ts'
 import { renderFrame } from '../top/frame.ts'
-import { ratesBetween, type Sample } from '../top/sample.ts'
 
 interface TopOptions extends ClientOptions {
   /** The time between samples, in ms. */

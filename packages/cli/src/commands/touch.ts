@@ -1,7 +1,8 @@
 // `quorate touch KEY TTL` and `quorate persist KEY`
 import { parseTtl } from '../arguments.ts'
 import { addClientOptions, type ClientOptions, withCache } from '../client-options.ts'
-import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
+import type { AddCommand, Cache, CliContext } from '../context.ts'
+import type { CallOptions } from '@quorate/inspection'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { printOne, reportMiss } from '../output.ts'

@@ -13,8 +13,8 @@ import {
 } from '../database-option.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
-import { formatValue, keyName, nameLine, toJson, toYaml } from '../output.ts'
-import { escapeLine } from '../escape-controls.ts'
+import { nameLine, toYaml } from '../output.ts'
+import { formatValue, keyName, toJson, escapeLine } from '@quorate/inspection'
 
 interface WatchFlags extends DatabaseFlags {
   readonly key?: true

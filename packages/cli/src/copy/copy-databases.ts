@@ -1,5 +1,5 @@
 // Chooses the databases of a copy, and runs the passes over them.
-import type { CallOptions } from '../context.ts'
+import type { CallOptions } from '@quorate/inspection'
 import { HintedError, UsageError } from '../exit-code.ts'
 import { Database, ScanError } from './database.ts'
 import { checkDistinct } from './distinct-databases.ts'

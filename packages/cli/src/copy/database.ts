@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { DATABASES, isPinnedDatabase, prefixOf } from '@quorate/redis-commands'
 import { limits, slotOf } from '@quorate/protocol'
-import type { CallOptions } from '../context.ts'
+import type { CallOptions } from '@quorate/inspection'
 import { HintedError } from '../exit-code.ts'
 import { hashOf } from './key-filter.ts'
 import { isSelected, type KeySelection } from './key-selection.ts'

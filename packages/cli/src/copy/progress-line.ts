@@ -1,5 +1,6 @@
 // Describes how far a copy is, with its rate and the time that remains.
-import { humanBytes, humanDuration, perSecond, pluralize } from '../operator/sizes.ts'
+import { perSecond } from '../operator/sizes.ts'
+import { humanDuration, pluralize, humanBytes } from '@quorate/inspection'
 
 export interface Step {
   readonly name: 'connecting' | 'checking' | 'copying' | 'comparing' | 'sweeping'

@@ -8,8 +8,7 @@
 // stop. A write can evict an equal key, but not change it. A second Bloom filter holds the keys that differed; a false positive there
 // only causes a further comparison.
 import { limits } from '@quorate/protocol'
-import { pluralize } from '../operator/sizes.ts'
-import { keyName } from '../output.ts'
+import { pluralize, keyName } from '@quorate/inspection'
 import { kindOfKey } from './client-lock.ts'
 import { type Database, ScanError } from './database.ts'
 import { forEachBatch } from './key-reader.ts'

@@ -5,7 +5,7 @@ import { type DirId, isSuperseded, type ShardMap } from '@quorate/protocol'
 import { createRealDisk, lockHolder } from '@quorate/runtime'
 import { type DevOptions, host } from '../dev-addresses.ts'
 import { UsageError } from '../exit-code.ts'
-import { pluralize } from '../operator/sizes.ts'
+import { pluralize } from '@quorate/inspection'
 import { lastNumberOf, nodesMax, numbersOf, portMax, portsOf, redisPortsOf } from './plan.ts'
 import { busyPorts } from './ports.ts'
 

@@ -1,6 +1,7 @@
 // Manages the node processes of `quorate dev`. The status page can kill and restart a node. `dev` exits when all nodes have exited, unless
 // a node killed from the page can still be restarted.
-import type { LoggedEvent, ProcessOverview } from '@quorate/dashboard'
+import type { ProcessOverview } from '@quorate/dashboard'
+import type { LoggedEvent } from '@quorate/inspection'
 import { hasHaltedAsRemoved, type NodeProcess, startNode } from './child.ts'
 import type { PlannedNode } from './plan.ts'
 import { runningNodes } from './running.ts'

@@ -2,7 +2,7 @@
 import { defaultRedisSettings, isDefaultRedisSettings } from '@quorate/protocol'
 import type { Access } from '../access.ts'
 import type { CliContext } from '../context.ts'
-import { escapeLine } from '../escape-controls.ts'
+import { escapeLine } from '@quorate/inspection'
 import {
   describeRedisSettings,
   redisChangeOf,

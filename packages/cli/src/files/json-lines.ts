@@ -9,7 +9,7 @@ import { isUtf8 } from 'node:buffer'
 import { limits } from '@quorate/protocol'
 import { messageOf } from '@quorate/runtime'
 import { HintedError } from '../exit-code.ts'
-import { toJson } from '../output.ts'
+import { toJson } from '@quorate/inspection'
 import {
   type Format,
   type Line,

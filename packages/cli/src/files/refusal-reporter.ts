@@ -1,8 +1,8 @@
 // Reports the lines that an import refused, and the keys that an export or a copy could not write.
 import type { Outcome } from '@quorate/protocol'
 import type { CliContext } from '../context.ts'
-import { keyName, type OutputFormat, toJson } from '../output.ts'
-import { escapeLine } from '../escape-controls.ts'
+import type { OutputFormat } from '../output.ts'
+import { keyName, toJson, escapeLine } from '@quorate/inspection'
 
 export interface Refusal {
   /** Null in an export or a copy. */

@@ -5,7 +5,8 @@
 // `evict: false` entry, and cannot use the reserve for locks. While such entries fill their tenth of `--max-bytes`, the command does not
 // run: `quorate lock` reports `OVERLOADED` and exits 1.
 import { limits, QuorateError } from '@quorate/protocol'
-import type { Cache, CallOptions } from '../context.ts'
+import type { Cache } from '../context.ts'
+import type { CallOptions } from '@quorate/inspection'
 import { HintedError } from '../exit-code.ts'
 import { setIfMissing } from '../set-if-missing.ts'
 

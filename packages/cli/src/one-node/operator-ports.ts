@@ -2,7 +2,7 @@
 import { networkInterfaces, hostname } from 'node:os'
 import { isLoopback, isWildcard } from '@quorate/transport'
 import { type ClientOptions, openCache } from '../client-options.ts'
-import { type ListedNode, listNodes } from '../cluster-status.ts'
+import { type ListedNode, listNodes } from '@quorate/inspection'
 import type { CliContext } from '../context.ts'
 import { clientAddresses, devDefaults, httpAddresses } from '../dev-addresses.ts'
 

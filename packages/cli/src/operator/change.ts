@@ -4,26 +4,24 @@ import type { ClusterView, PlanChange } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
 import type { Command } from 'commander'
 import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
-import type { Cache, CallOptions, CliContext } from '../context.ts'
+import type { Cache, CliContext } from '../context.ts'
+import {
+  type CallOptions,
+  escapeLine,
+  labelText,
+  pluralize,
+  explainAwaited,
+  explainSkips,
+} from '@quorate/inspection'
 import { type ExitCode, exitCodes, PartlyDoneError } from '../exit-code.ts'
 import { printOne } from '../output.ts'
-import { escapeLine } from '../escape-controls.ts'
 import { addYes, type ConfirmOptions, confirmOrExitCode, requireAdmin } from './confirm.ts'
 import { diskWarnings } from './capacity.ts'
 import { explainEvictions } from './evictions.ts'
 import { printFinalState, waitForMoves } from './follow.ts'
 import { reportedHosts } from './hosts.ts'
-import {
-  labelText,
-  hasPendingMoves,
-  type OperatorOverview,
-  fetchOverview,
-  moveTable,
-  summaryOf,
-} from './overview.ts'
+import { hasPendingMoves, type OperatorOverview, fetchOverview, moveTable, summaryOf } from './overview.ts'
 import { explainPreference } from './preferred-leaders.ts'
-import { pluralize } from './sizes.ts'
-import { explainAwaited, explainSkips } from './skipped-nodes.ts'
 import { slotTable } from './slots.ts'
 import { suggestedMoves } from './suggest.ts'
 

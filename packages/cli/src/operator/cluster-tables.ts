@@ -1,8 +1,13 @@
 // Human-readable tables of nodes and shards, with faults in red.
-import { type CacheTotals, totalSize } from '@quorate/dashboard'
-import { drainStates, type ListedNode, type ShardSummary } from '../cluster-status.ts'
+import {
+  totalSize,
+  type CacheTotals,
+  drainStates,
+  type ListedNode,
+  type ShardSummary,
+  humanBytes,
+} from '@quorate/inspection'
 import type { Screen } from '../context.ts'
-import { humanBytes } from './sizes.ts'
 import { type Cell, fitColumns, formatTable } from '../table.ts'
 
 export function shardName(group: number): string {

@@ -1,6 +1,5 @@
 // The table of the nodes' disks in `quorate status`.
-import { diskParts, humanBytes, usedBytesOf } from '@quorate/dashboard'
-import type { ListedNode } from '../cluster-status.ts'
+import { humanBytes, diskParts, usedBytesOf, type ListedNode } from '@quorate/inspection'
 import { type Cell, formatTable } from '../table.ts'
 
 /** Returns the table after an empty line, or nothing if no node reports its disk. */

@@ -2,8 +2,7 @@
 import type { ClusterView, ShardMap } from '@quorate/client'
 import type { ShardStatus } from '@quorate/node'
 import { assessGroups, META_GROUP } from '@quorate/protocol'
-import type { ListedNode } from '../cluster-status.ts'
-import { nodesOf } from '../ring.ts'
+import { type ListedNode, nodesOf } from '@quorate/inspection'
 
 /** The replicas of each group: the name of the node, and the replica's id if that node has reported it. */
 export type Hosts = ReadonlyMap<number, ReadonlyMap<string, number | null>>

@@ -3,7 +3,7 @@
 // No move divides a slot, so a very large or busy slot never makes its shard a source. It only keeps its shard from being a target. Each
 // move brings the remaining load of two shards closer to their shares, so the suggestions end while that load is steady.
 import type { PlanChange } from '@quorate/client'
-import { pluralize } from './sizes.ts'
+import { pluralize } from '@quorate/inspection'
 
 export interface ShardLoad {
   readonly shard: number

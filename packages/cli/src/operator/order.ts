@@ -8,9 +8,7 @@
 import type { ClusterView, Labels, PlanChange } from '@quorate/client'
 import { META_GROUP } from '@quorate/protocol'
 import { type Hosts, namesIn } from './hosts.ts'
-import { byName } from './overview.ts'
-import { pluralize } from './sizes.ts'
-import { explainSkip } from './skipped-nodes.ts'
+import { byName, pluralize, explainSkip } from '@quorate/inspection'
 
 /** A change, and the cluster at the moment when it accepted that change. */
 export interface Order {

@@ -1,10 +1,17 @@
 // The operator's overview of a cluster: its plan, and how many bytes the planned moves will copy.
-import type { ClusterView, Labels, MoveView } from '@quorate/client'
-import { type ListedNode, listNodes } from '../cluster-status.ts'
+import type { ClusterView, MoveView } from '@quorate/client'
+import {
+  type ListedNode,
+  listNodes,
+  type CallOptions,
+  pluralize,
+  humanBytes,
+  byName,
+} from '@quorate/inspection'
 import { shardName } from './cluster-tables.ts'
-import type { Cache, CallOptions } from '../context.ts'
+import type { Cache } from '../context.ts'
 import { type Cell, formatTable } from '../table.ts'
-import { bytesToCopy, pluralize, humanBytes, type Sizes, sizesOf } from './sizes.ts'
+import { bytesToCopy, type Sizes, sizesOf } from './sizes.ts'
 
 export interface OperatorOverview {
   readonly view: ClusterView
@@ -100,13 +107,3 @@ export function summaryOf(moves: readonly MoveView[], sizes: Sizes): string | nu
   const copied = coming.length === 0 ? '' : `; ${humanBytes(bytes)} will be copied to ${coming.join(', ')}`
   return `${shards} will change nodes${copied}`
 }
-
-export const labelText = (labels: Labels): string =>
-  Object.entries(labels)
-    .map(([name, value]) => `${name}=${value}`)
-    .toSorted()
-    .join(',')
-
-/** Compares names in natural order, so `n2` comes before `n10`. */
-export const byName = (one: string, other: string): number =>
-  one.localeCompare(other, 'en', { numeric: true })

@@ -1,9 +1,9 @@
 // Reads and explains the labels of `quorate rebalance set --prefer-leaders`.
-import type { ClusterView, NodeView } from '@quorate/client'
-import { hasLabels, type Labels, normalizeLabelCase } from '@quorate/protocol'
+import type { ClusterView } from '@quorate/client'
+import { type Labels, normalizeLabelCase } from '@quorate/protocol'
 import { UsageError } from '../exit-code.ts'
 import { parseLabels } from './names.ts'
-import { byName, labelText } from './overview.ts'
+import { labelText, preferredNodes } from '@quorate/inspection'
 
 /**
  * Returns null for `none`.
@@ -27,12 +27,6 @@ export function parsePreference(text: string, view: ClusterView): Labels | null 
     )
   return normalizeLabelCase(Object.fromEntries(labels), view)
 }
-
-/** Returns the nodes that have the preferred labels, or all nodes without a preference. */
-export const preferredNodes = ({ nodes, preferLeaders = {} }: ClusterView): NodeView[] =>
-  nodes
-    .filter(({ labels }) => hasLabels(labels, preferLeaders))
-    .toSorted((one, other) => byName(one.name, other.name))
 
 /** Describes how a change affects the preference. */
 export function explainPreference(before: ClusterView, after: ClusterView): string[] {

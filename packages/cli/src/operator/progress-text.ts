@@ -2,7 +2,7 @@
 import { shardName } from './cluster-tables.ts'
 import type { CopyProgress } from './copy-rates.ts'
 import type { MoveProgress } from './progress.ts'
-import { humanBytes, humanDuration, pluralize } from './sizes.ts'
+import { humanDuration, pluralize, humanBytes } from '@quorate/inspection'
 
 const barLength = 10
 

@@ -2,7 +2,7 @@
 import type { ClusterView, MoveView } from '@quorate/client'
 import { type CopyProgress, CopyRates } from './copy-rates.ts'
 import { type Hosts, hostsAtView } from './hosts.ts'
-import { byName } from './overview.ts'
+import { byName } from '@quorate/inspection'
 import { bytesToCopy, type Sizes } from './sizes.ts'
 
 /** One line of `-o jsonl`. */

@@ -13,7 +13,7 @@ import { InvalidArgumentError } from 'commander'
 import { parseChoice } from '../arguments.ts'
 import type { Cache } from '../context.ts'
 import { UsageError } from '../exit-code.ts'
-import { pluralize } from './sizes.ts'
+import { pluralize } from '@quorate/inspection'
 
 /** Policies by the database numbers that the user typed. A null number stands for all databases. */
 type PolicyFlag = readonly (readonly [database: number | null, policy: EvictionPolicy])[]

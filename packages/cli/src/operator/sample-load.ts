@@ -1,12 +1,17 @@
 // Samples each shard's load for one second, and suggests slot moves if one shard is far busier than the others.
 import type { ClusterView } from '@quorate/client'
 import { assessGroups, META_GROUP } from '@quorate/protocol'
-import { type ListedNode, listNodes } from '../cluster-status.ts'
-import type { Cache, CallOptions, CliContext } from '../context.ts'
-import { databaseBytes } from '../pinned-databases.ts'
+import {
+  type ListedNode,
+  listNodes,
+  type CallOptions,
+  databaseBytes,
+  trafficByShard,
+  waitForTraffic,
+} from '@quorate/inspection'
+import type { Cache, CliContext } from '../context.ts'
 import type { OperatorOverview } from './overview.ts'
 import { type ShardLoad, type SlotSuggestion, suggestSlotMove } from './imbalance.ts'
-import { trafficByShard, waitForTraffic } from './traffic.ts'
 
 /** Suggests a move only if it is known to evict nothing. */
 export async function suggestSlots(

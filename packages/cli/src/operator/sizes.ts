@@ -1,6 +1,6 @@
-// Computes shard sizes from the nodes' reports, and formats sizes and durations for display.
+// Computes shard sizes from the nodes' reports, and formats counts and rates.
 import type { MoveView } from '@quorate/client'
-import { type ListedNode, summariseShards } from '../cluster-status.ts'
+import { type ListedNode, summariseShards } from '@quorate/inspection'
 
 export interface Sizes {
   /** The size in bytes of one replica of a shard, as reported by its leader, or 0 if unknown. */
@@ -29,18 +29,6 @@ export function bytesToCopy(moves: readonly MoveView[], { ofShard }: Sizes): num
   )
   return [...replicas.values()].reduce((sum, group) => sum + ofShard(group), 0)
 }
-
-export { humanBytes } from '@quorate/dashboard'
-
-/** Formats an approximate duration, such as `8 s`, `3 min` or `2.5 h`. */
-export function humanDuration(ms: number): string {
-  if (ms < 90_000) return `${Math.max(1, Math.round(ms / 1000))} s`
-  return ms < 5_400_000 ? `${Math.round(ms / 60_000)} min` : `${(ms / 3_600_000).toFixed(1)} h`
-}
-
-/** Formats a count with its noun, such as `1 shard`, `2 shards`, `2 keys` or `2 entries`. */
-export const pluralize = (count: number, one: string): string =>
-  `${count} ${count === 1 ? one : `${one.replace(/(?<![aeiou])y$/, 'ie')}s`}`
 
 /** Formats a rate, such as `4800 per second`. */
 export const perSecond = (count: number, ms: number): string =>

@@ -2,7 +2,7 @@
 import type { ClusterView } from '@quorate/client'
 import { limits } from '@quorate/protocol'
 import { type Cell, formatTable } from '../table.ts'
-import { pluralize } from './sizes.ts'
+import { pluralize } from '@quorate/inspection'
 
 type SlotsView = NonNullable<ClusterView['slots']>
 

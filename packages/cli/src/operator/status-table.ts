@@ -3,10 +3,17 @@ import type { ClusterView } from '@quorate/client'
 import type { LeaderPolicy } from '@quorate/protocol'
 import { colorize } from '../color.ts'
 import { type Cell, formatTable } from '../table.ts'
-import { escapeLine } from '../escape-controls.ts'
-import { byName, labelText, type OperatorOverview, moveTable } from './overview.ts'
-import { pluralize, humanBytes, humanDuration } from './sizes.ts'
-import { explainAwaited, explainSkips } from './skipped-nodes.ts'
+import {
+  escapeLine,
+  byName,
+  labelText,
+  pluralize,
+  humanDuration,
+  humanBytes,
+  explainAwaited,
+  explainSkips,
+} from '@quorate/inspection'
+import { type OperatorOverview, moveTable } from './overview.ts'
 import { slotTable } from './slots.ts'
 
 export function statusTable(overview: OperatorOverview, color: boolean): string {

@@ -1,7 +1,6 @@
 // Polls the cluster for the status page. One poll serves all viewers, and no polling happens while there are no viewers.
-import type { Cache, CallOptions } from '../context.ts'
-import { fetchClusterInfo } from '../doctor/fetch-cluster-info.ts'
-import type { Sample } from '../top/sample.ts'
+import type { Cache } from '../context.ts'
+import { type CallOptions, fetchClusterInfo, type Sample } from '@quorate/inspection'
 import { type SharedOverview, buildOverview } from './overview.ts'
 import { locationsOf } from './placement.ts'
 

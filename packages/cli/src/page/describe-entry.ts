@@ -17,8 +17,7 @@ import {
   type ScannedEntry,
   type Value,
 } from '@quorate/protocol'
-import { anyCodec, tryDecompress } from '../any-codec.ts'
-import { formatValue } from '../output.ts'
+import { anyCodec, tryDecompress, formatValue } from '@quorate/inspection'
 import { databaseOf, databasePrefixes } from './databases.ts'
 
 /** The maximum number of characters of a value that are sent to the page. */

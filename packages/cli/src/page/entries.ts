@@ -21,7 +21,8 @@ import {
   slotOfPrefix,
   type TagChecker,
 } from '@quorate/protocol'
-import type { Cache, CallOptions } from '../context.ts'
+import type { Cache } from '../context.ts'
+import type { CallOptions } from '@quorate/inspection'
 import { databaseOf, databasePrefixes, isInternalKey } from './databases.ts'
 import { entryRow, shownValue } from './describe-entry.ts'
 import { readTags } from './entry-tags.ts'

@@ -15,7 +15,7 @@ import {
   type TagChecker,
   type Value,
 } from '@quorate/protocol'
-import type { CallOptions } from '../context.ts'
+import type { CallOptions } from '@quorate/inspection'
 
 type TagClient = TagChecker & Pick<RawClient, 'runProgram'>
 

@@ -1,8 +1,8 @@
 // `/page/key` and `/page/keys`, which serve scripts and the pages of earlier releases. The key browser uses `entries.ts`.
 import type { FoundKeys, KeyPreview } from '@quorate/dashboard'
 import { limits } from '@quorate/protocol'
-import type { Cache, CacheEntry, CallOptions } from '../context.ts'
-import { formatValue, keyName } from '../output.ts'
+import type { Cache, CacheEntry } from '../context.ts'
+import { type CallOptions, formatValue, keyName } from '@quorate/inspection'
 
 /** The scan fetches one key more than the page displays, to detect whether more keys exist. */
 const KEYS_MAX = 51

@@ -1,9 +1,7 @@
 // Describes the moves of replicas and slots for the status page, from the view that `quorate rebalance status` prints.
 import type { MoveView } from '@quorate/client'
 import type { MoveOverview, ReplicaMovesOverview, SlotMovesOverview } from '@quorate/dashboard'
-import { sum } from '../cache-totals.ts'
-import type { ClusterInfo } from '../doctor/finding.ts'
-import { movesOf } from '../moving-slots.ts'
+import { sum, type ClusterInfo, movesOf } from '@quorate/inspection'
 
 /** Returns null if no replica is left to move, or if the plan cannot be read. */
 export function replicaMovesOf({ view }: ClusterInfo): ReplicaMovesOverview | null {

@@ -2,13 +2,18 @@
 import type { NodeStatus } from '@quorate/node'
 import type { FindingOverview, NodeOverview, ClusterOverview } from '@quorate/dashboard'
 import { META_GROUP } from '@quorate/protocol'
-import { cacheTotals } from '../cache-totals.ts'
-import { drainStates } from '../cluster-status.ts'
-import { fullDisks } from '../doctor/disk-checks.ts'
-import { checks, runChecks } from '../doctor/examine.ts'
-import type { ClusterInfo } from '../doctor/finding.ts'
-import { isStandaloneMode } from '../pinned-databases.ts'
-import { type NodeRates, ratesBetween, type Sample } from '../top/sample.ts'
+import {
+  cacheTotals,
+  drainStates,
+  fullDisks,
+  checks,
+  runChecks,
+  type ClusterInfo,
+  isStandaloneMode,
+  type NodeRates,
+  ratesBetween,
+  type Sample,
+} from '@quorate/inspection'
 import { activityBetween } from './activity.ts'
 import { replicaMovesOf, slotMovesOf } from './moves.ts'
 import { placementOf } from './placement.ts'

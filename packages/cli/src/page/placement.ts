@@ -2,8 +2,7 @@
 import type { ShardStatus } from '@quorate/node'
 import type { CopyOverview, NodeOverview, ShardOverview } from '@quorate/dashboard'
 import { hasLabels, META_GROUP } from '@quorate/protocol'
-import type { ShardSummary } from '../cluster-status.ts'
-import type { ClusterInfo } from '../doctor/finding.ts'
+import type { ShardSummary, ClusterInfo } from '@quorate/inspection'
 
 const byName = new Intl.Collator('en', { numeric: true })
 

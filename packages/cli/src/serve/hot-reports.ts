@@ -4,8 +4,7 @@
 // collection is one entry, with the size of all its pages. Keys that are not UTF-8 appear as `0x` and hex digits.
 import type { HotReport } from '@quorate/node'
 import { messageOf } from '@quorate/runtime'
-import { keyName } from '../output.ts'
-import { escapeJson } from '../escape-controls.ts'
+import { keyName, escapeJson } from '@quorate/inspection'
 import { json, type ReportRequest, type Report, type ReportDeps, unauthorizedReply } from './reports.ts'
 
 const secondsDefault = 10

@@ -3,7 +3,7 @@ import { isError } from '@quorate/runtime'
 import type { NodeEvent } from '@quorate/node'
 import { pino } from 'pino'
 import { levelOf } from './event-codes.ts'
-import { escapeJson } from '../escape-controls.ts'
+import { escapeJson } from '@quorate/inspection'
 import type { LogLevel } from './log-options.ts'
 
 export interface LogOptions {

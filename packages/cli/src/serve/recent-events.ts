@@ -2,8 +2,7 @@
 //
 // It keeps 1,000 events, of which at most 500 are `debug` events. Fields are cut at 1,000 characters.
 import type { NodeEvent } from '@quorate/node'
-import type { LoggedEvent } from '@quorate/dashboard'
-import { escapeJson } from '../escape-controls.ts'
+import { type LoggedEvent, escapeJson } from '@quorate/inspection'
 import { levelOf } from './event-codes.ts'
 import { serializableFields } from './log.ts'
 import { type LogLevel, logLevels } from './log-options.ts'

@@ -1,8 +1,7 @@
 // The JSON reports of the operator port. They are listed in docs/operations/monitoring.md and fields may only be added.
 import type { QuorateNode } from '@quorate/node'
 import type { RedisServer } from '@quorate/redis'
-import { escapeJson } from '../escape-controls.ts'
-import { busiestFirst } from '../operator/client-ranking.ts'
+import { escapeJson, busiestFirst } from '@quorate/inspection'
 import { logLevels } from './log-options.ts'
 import type { RecentEvents } from './recent-events.ts'
 

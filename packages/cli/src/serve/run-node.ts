@@ -3,7 +3,7 @@ import { isError } from '@quorate/runtime'
 import type { NodeEvent, QuorateNode } from '@quorate/node'
 import { QuorateError } from '@quorate/protocol'
 import { type ExitCode, exitCodeOf, exitCodes } from '../exit-code.ts'
-import { escapeLine } from '../escape-controls.ts'
+import { escapeLine } from '@quorate/inspection'
 import { exitCodeForFailedStart, exitCodeForHalt, isRemoval, REMOVAL_NOTICE } from './node-exit-code.ts'
 
 /** The process facilities that a node depends on. Tests supply their own implementation. */

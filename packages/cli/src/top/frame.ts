@@ -2,7 +2,7 @@
 import { shardName } from '../operator/cluster-tables.ts'
 import { movingSlotsTable } from '../moving-slots.ts'
 import { type Cell, formatTable } from '../table.ts'
-import type { Rates } from './sample.ts'
+import type { Rates } from '@quorate/inspection'
 
 /** Screen lines reserved for the headings, the blank line between the tables and the prompt. */
 const reservedLines = 5

@@ -23,7 +23,7 @@ import {
 } from '@quorate/protocol'
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { MemoryHost } from '../../../redis-commands/test/memory-host.ts'
-import { anyCodec } from '../../src/any-codec.ts'
+import { anyCodec } from '../../../inspection/src/entries/any-codec.ts'
 import { BackupReader } from '../../src/backup/backup-reader.ts'
 import { BackupWriter } from '../../src/backup/backup-writer.ts'
 import { CollectionWriter } from '../../src/backup/collection-writer.ts'

@@ -13,7 +13,7 @@ import { BackupReader } from '../../src/backup/backup-reader.ts'
 import { BackupWriter } from '../../src/backup/backup-writer.ts'
 import { copyCluster } from '../../src/backup/copy-cluster.ts'
 import { hasSlot, emptySlotBitmap } from '../../src/backup/slot-bitmap.ts'
-import { shardMap } from '../support/fake-cache.ts'
+import { shardMap } from '../../../inspection/test/support/reports.ts'
 
 const keys = Array.from({ length: 40 }, (_, at) => Buffer.from(`k${at}`))
 const all = keys.map(String).toSorted()

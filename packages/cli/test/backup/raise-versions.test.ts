@@ -2,7 +2,7 @@
 import type { CopyAnswer, CopyAttempt, ShardCopyRequest, GroupId, ShardMap } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { raiseVersions } from '../../src/backup/restore-entries.ts'
-import { shardMap } from '../support/fake-cache.ts'
+import { shardMap } from '../../../inspection/test/support/reports.ts'
 
 const CLOCK = 1_797_000_000_000
 

@@ -7,7 +7,7 @@ import { checkBackup } from '../../src/backup/restore-entries.ts'
 import { restoredSelectionOf } from '../../src/backup/selection.ts'
 import { openSource } from '../../src/backup/source.ts'
 import type { CliContext } from '../../src/context.ts'
-import { answered, nodeStatus, shardStatus } from '../support/fake-cache.ts'
+import { answered, nodeStatus, shardStatus } from '../../../inspection/test/support/reports.ts'
 import { openStored } from '../support/stored-cache.ts'
 
 const hint = (time: string): string =>

@@ -2,7 +2,8 @@ import type { Watch } from '@quorate/client'
 import { DATABASES } from '@quorate/redis-commands'
 import { defaultRedisSettings } from '@quorate/protocol'
 import { expect, test, vi } from 'vitest'
-import { answered, nodeStatus, openTerminal, shardStatus, type Terminal } from '../support/fake-cache.ts'
+import { openTerminal, type Terminal } from '../support/fake-cache.ts'
+import { answered, nodeStatus, shardStatus } from '../../../inspection/test/support/reports.ts'
 
 /** The stored key of `s:1`, by database. */
 const stored = { 1: '\0db1\0s:1', 16: '\0db16\0{16}s:1', 17: '\0db17\0{17}s:1', 0: 's:1' }

@@ -1,7 +1,8 @@
 // `quorate finalize-upgrade` raises the level only when every node is known to support it.
 import type { NodeReport } from '@quorate/client'
 import { expect, test } from 'vitest'
-import { answered, nodeStatus, openTerminal, type Terminal, unanswered } from '../support/fake-cache.ts'
+import { openTerminal, type Terminal } from '../support/fake-cache.ts'
+import { answered, nodeStatus, unanswered } from '../../../inspection/test/support/reports.ts'
 
 const upgraded = (name: string, cluster = 6, supported = 11): NodeReport =>
   answered({ ...nodeStatus(name, []), level: { cluster, supported } })

@@ -3,16 +3,15 @@ import { slotOf, encodeKey } from '@quorate/protocol'
 import type { NodeStatus } from '@quorate/node'
 import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { renderFrame, rate } from '../../src/top/frame.ts'
-import { ratesBetween } from '../../src/top/sample.ts'
+import { ratesBetween } from '../../../inspection/src/cluster/sample.ts'
+import { openTerminal, type Terminal } from '../support/fake-cache.ts'
 import {
   answered,
   nodeStatus,
-  openTerminal,
   shardMap,
   shardStatus,
-  type Terminal,
   unanswered,
-} from '../support/fake-cache.ts'
+} from '../../../inspection/test/support/reports.ts'
 
 let terminal: Terminal
 beforeEach(() => {

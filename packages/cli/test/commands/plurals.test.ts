@@ -1,13 +1,13 @@
 // Commands say "1 entry" and "2 entries".
 import { expect, test } from 'vitest'
 import { emptyRestoreCounts } from '../../src/backup/restore-entries.ts'
-import { listNodes } from '../../src/cluster-status.ts'
+import { listNodes } from '../../../inspection/src/cluster/cluster-status.ts'
 import { summaryOf } from '../../src/commands/restore.ts'
 import { healthOf } from '../../src/health.ts'
 import { blockedMoves } from '../../src/operator/order.ts'
-import { pluralize } from '../../src/operator/sizes.ts'
-import { FakeAdmin, nodeView } from '../support/fake-admin.ts'
-import { answered, nodeStatus, shardMap, shardStatus } from '../support/fake-cache.ts'
+import { pluralize } from '../../../inspection/src/text/units.ts'
+import { FakeAdmin, nodeView } from '../../../inspection/test/support/fake-admin.ts'
+import { answered, nodeStatus, shardMap, shardStatus } from '../../../inspection/test/support/reports.ts'
 
 test.each([
   ['replica', 'replicas'],

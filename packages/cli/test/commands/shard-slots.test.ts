@@ -1,14 +1,8 @@
 // The commands that change how many shards there are and which slots they have, against a cluster that the test makes up.
 import type { ClusterView } from '@quorate/client'
 import { beforeEach, describe, expect, test } from 'vitest'
-import {
-  nodeStatus,
-  openTerminal,
-  shardMap,
-  shardStatus,
-  answered,
-  type Terminal,
-} from '../support/fake-cache.ts'
+import { openTerminal, type Terminal } from '../support/fake-cache.ts'
+import { nodeStatus, shardMap, shardStatus, answered } from '../../../inspection/test/support/reports.ts'
 
 type SlotsView = NonNullable<ClusterView['slots']>
 type Allocation = SlotsView['shards'][number]

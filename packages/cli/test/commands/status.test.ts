@@ -2,16 +2,15 @@ import { QuorateError } from '@quorate/protocol'
 import type { NodeReport } from '@quorate/client'
 import type { SlotMoveStatus } from '@quorate/node'
 import { beforeEach, expect, test, vi } from 'vitest'
-import { listNodes, summariseShards } from '../../src/cluster-status.ts'
+import { listNodes, summariseShards } from '../../../inspection/src/cluster/cluster-status.ts'
+import { openTerminal, type Terminal } from '../support/fake-cache.ts'
 import {
   answered,
   nodeStatus,
-  openTerminal,
   shardMap,
   shardStatus,
-  type Terminal,
   unanswered,
-} from '../support/fake-cache.ts'
+} from '../../../inspection/test/support/reports.ts'
 
 let terminal: Terminal
 beforeEach(() => {

@@ -2,14 +2,14 @@ import { expect, test } from 'vitest'
 import type { CliContext } from '../../src/context.ts'
 import { planNodes } from '../../src/dev/plan.ts'
 import { waitUntilServed } from '../../src/dev/readiness.ts'
+import { openTerminal } from '../support/fake-cache.ts'
 import {
   answered,
   nodeStatus,
-  openTerminal,
   shardMap,
   shardStatus,
   unanswered,
-} from '../support/fake-cache.ts'
+} from '../../../inspection/test/support/reports.ts'
 
 test.each([
   { nodes: 1, isReady: true },

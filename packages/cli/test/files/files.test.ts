@@ -9,7 +9,7 @@ import fc from 'fast-check'
 import { afterAll, expect, test } from 'vitest'
 import { roundedNumbersIn } from '../../src/files/json-tokens.ts'
 import { LastLineIndex } from '../../src/files/last-lines.ts'
-import { answered, nodeStatus, shardStatus } from '../support/fake-cache.ts'
+import { answered, nodeStatus, shardStatus } from '../../../inspection/test/support/reports.ts'
 import { CLOCK, imported, type Kept, msgpack, openStored } from '../support/stored-cache.ts'
 
 const directory = mkdtempSync(path.join(tmpdir(), 'quorate-files-'))

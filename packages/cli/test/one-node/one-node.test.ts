@@ -15,7 +15,8 @@ import { localNodeAddress } from '../../src/one-node/health.ts'
 import { evaluateHealth } from '../../src/one-node/evaluate-health.ts'
 import type { HttpPort } from '../../src/serve/http-port.ts'
 import { openOperatorHttp } from '../../src/serve/operator-http.ts'
-import { nodeStatus, openTerminal, shardMap, shardStatus } from '../support/fake-cache.ts'
+import { openTerminal } from '../support/fake-cache.ts'
+import { nodeStatus, shardMap, shardStatus } from '../../../inspection/test/support/reports.ts'
 import { operatorDeps, quietNode } from '../support/operator-deps.ts'
 
 async function health(...args: string[]): Promise<Health & { code: number }> {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { diskTable } from '../../src/operator/disk-table.ts'
-import { withNode } from '../support/cluster-info.ts'
+import { withNode } from '../../../inspection/test/support/cluster-info.ts'
 
 const MIB = 2 ** 20
 const space = { freeBytes: 300 * MIB, reserveBytes: 100 * MIB }

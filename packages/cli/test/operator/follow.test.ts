@@ -1,14 +1,8 @@
 // What `--wait` and `--watch` print, against a cluster that the test makes up.
 import { beforeEach, expect, test, vi } from 'vitest'
-import { moveView } from '../support/fake-admin.ts'
-import {
-  answered,
-  nodeStatus,
-  openTerminal,
-  shardMap,
-  shardStatus,
-  type Terminal,
-} from '../support/fake-cache.ts'
+import { moveView } from '../../../inspection/test/support/fake-admin.ts'
+import { openTerminal, type Terminal } from '../support/fake-cache.ts'
+import { answered, nodeStatus, shardMap, shardStatus } from '../../../inspection/test/support/reports.ts'
 
 const names = ['n1', 'n2', 'n3', 'n4']
 let terminal: Terminal

@@ -4,16 +4,15 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { QuorateError } from '@quorate/protocol'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { moveView, nodeView } from '../support/fake-admin.ts'
+import { moveView, nodeView } from '../../../inspection/test/support/fake-admin.ts'
+import { openTerminal, type Terminal } from '../support/fake-cache.ts'
 import {
   answered,
   nodeStatus,
-  openTerminal,
   shardMap,
   shardStatus,
-  type Terminal,
   unanswered,
-} from '../support/fake-cache.ts'
+} from '../../../inspection/test/support/reports.ts'
 
 const names = ['n1', 'n2', 'n3', 'n4']
 let terminal: Terminal

@@ -3,7 +3,7 @@ import type { ClusterView, PlanChange } from '@quorate/client'
 import { expect, test } from 'vitest'
 import type { Hosts } from '../../src/operator/hosts.ts'
 import { checkOrder } from '../../src/operator/order.ts'
-import { FakeAdmin, moveView, nodeView, slotsView } from '../support/fake-admin.ts'
+import { FakeAdmin, slotsView, moveView, nodeView } from '../../../inspection/test/support/fake-admin.ts'
 
 /** `hosts` has the id of the replica of shard 1 on each node; null if the node has not answered. */
 type State = Partial<ClusterView> & { readonly hosts?: Readonly<Record<string, number | null>> }

@@ -1,6 +1,6 @@
 // `rebalance plan` and `rebalance status` agree on why a shard moves.
 import { expect, test } from 'vitest'
-import { moveView } from '../support/fake-admin.ts'
+import { moveView } from '../../../inspection/test/support/fake-admin.ts'
 import { openTerminal } from '../support/fake-cache.ts'
 
 test.each(['next', 'possible'])(

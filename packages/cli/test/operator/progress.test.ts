@@ -4,8 +4,8 @@ import { expect, test } from 'vitest'
 import { hostsInMap } from '../../src/operator/hosts.ts'
 import { type MoveProgress, ProgressMeter } from '../../src/operator/progress.ts'
 import { formatProgress } from '../../src/operator/progress-text.ts'
-import { FakeAdmin, moveView, nodeView, slotsView } from '../support/fake-admin.ts'
-import { shardMap } from '../support/fake-cache.ts'
+import { FakeAdmin, slotsView, moveView, nodeView } from '../../../inspection/test/support/fake-admin.ts'
+import { shardMap } from '../../../inspection/test/support/reports.ts'
 
 const MIB = 1_048_576
 const sizes = { ofShard: () => 100 * MIB, onNode: () => 0 }

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import type { Cache } from '../../src/context.ts'
 import type { OperatorOverview } from '../../src/operator/overview.ts'
 import { suggestSlots } from '../../src/operator/sample-load.ts'
-import { answered, nodeStatus, shardStatus } from '../support/fake-cache.ts'
+import { answered, nodeStatus, shardStatus } from '../../../inspection/test/support/reports.ts'
 
 interface Situation extends Pick<NodeStatus, 'traffic'> {
   readonly first?: Partial<ShardStatus>

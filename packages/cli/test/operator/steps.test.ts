@@ -2,7 +2,7 @@
 import type { ClusterView } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
 import { expect, test, vi } from 'vitest'
-import { moveView, nodeView } from '../support/fake-admin.ts'
+import { moveView, nodeView } from '../../../inspection/test/support/fake-admin.ts'
 import { openTerminal } from '../support/fake-cache.ts'
 
 function clusterWith(fields: Partial<ClusterView>) {

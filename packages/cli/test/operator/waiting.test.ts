@@ -5,8 +5,8 @@ import type { TestCluster } from '../../../node/test/support/cluster.ts'
 import { peerAddress } from '../../../node/test/support/machine.ts'
 import type { Unfinished } from '../../src/operator/order.ts'
 import type { MoveProgress } from '../../src/operator/progress.ts'
-import type { AdvisedOperator } from '../support/advised-operator.ts'
-import { formed } from '../support/doctor-scenarios.ts'
+import type { AdvisedOperator } from '../../../inspection/test/support/advised-operator.ts'
+import { formed } from '../../../inspection/test/support/doctor-scenarios.ts'
 
 type Event = 'nothing' | 'a cancellation' | 'a rollback' | 'a new meta leader'
 

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest'
 import { describeEvent } from '../../../dashboard/src/describe-event.ts'
 import { buildOverview } from '../../src/page/overview.ts'
 import { eventCodes } from '../../src/serve/event-codes.ts'
-import { type Change, infoWith, withNode } from '../support/cluster-info.ts'
-import { shardStatus } from '../support/fake-cache.ts'
+import { type Change, infoWith, withNode } from '../../../inspection/test/support/cluster-info.ts'
+import { shardStatus } from '../../../inspection/test/support/reports.ts'
 
 test.each([
   [true, true],

@@ -1,8 +1,8 @@
 import type { NodeStatus, ShardStatus } from '@quorate/node'
 import { expect, test } from 'vitest'
-import { cacheTotals } from '../../src/cache-totals.ts'
+import { cacheTotals } from '../../../inspection/src/cluster/cache-totals.ts'
 import { activityBetween } from '../../src/page/activity.ts'
-import { nodeStatus, shardStatus } from '../support/fake-cache.ts'
+import { nodeStatus, shardStatus } from '../../../inspection/test/support/reports.ts'
 
 const node = (name: string, role: string, fields: Partial<ShardStatus>): NodeStatus =>
   nodeStatus(name, [{ ...shardStatus(1, role), ...fields }])

@@ -5,7 +5,14 @@ import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } fro
 import { openDevPage } from '../../src/dev/page-server.ts'
 import type { HttpPort } from '../../src/serve/http-port.ts'
 import { openOperatorHttp } from '../../src/serve/operator-http.ts'
-import { answered, FakeCache, nodeStatus, shardMap, shardStatus, unanswered } from '../support/fake-cache.ts'
+import { FakeCache } from '../support/fake-cache.ts'
+import {
+  answered,
+  nodeStatus,
+  shardMap,
+  shardStatus,
+  unanswered,
+} from '../../../inspection/test/support/reports.ts'
 import { operatorDeps, quietNode } from '../support/operator-deps.ts'
 
 let port: HttpPort

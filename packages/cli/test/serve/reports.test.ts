@@ -8,7 +8,8 @@ import { waitingMax } from '../../src/serve/hot-reports.ts'
 import type { HttpPort } from '../../src/serve/http-port.ts'
 import { openOperatorHttp, type OperatorHttpDeps } from '../../src/serve/operator-http.ts'
 import { RecentEvents } from '../../src/serve/recent-events.ts'
-import { answered, nodeStatus, openTerminal, unanswered } from '../support/fake-cache.ts'
+import { openTerminal } from '../support/fake-cache.ts'
+import { answered, nodeStatus, unanswered } from '../../../inspection/test/support/reports.ts'
 import { operatorDeps, quietNode } from '../support/operator-deps.ts'
 
 let http: HttpPort

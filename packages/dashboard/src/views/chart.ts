@@ -2,7 +2,8 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type uPlot from 'uplot'
 import { movesReplicas } from '../annotations.ts'
-import { bytes, percent, timeOfDay } from '../format.ts'
+import { percent, timeOfDay } from '../format.ts'
+import { humanBytes } from '@quorate/inspection/browser'
 import { html, type Markup } from '../html.ts'
 import type { Line, Sample } from '../time-series.ts'
 import { literal, Panel } from './parts.ts'
@@ -106,7 +107,7 @@ function optionsOf({ lines, textOf }: ChartProps): Omit<uPlot.Options, 'width' |
         size: 64,
         space: 26,
         values: (_, values) => values.map(textOf),
-        ...(textOf === bytes && { incrs: BYTE_STEPS }),
+        ...(textOf === humanBytes && { incrs: BYTE_STEPS }),
       },
     ],
     series: [

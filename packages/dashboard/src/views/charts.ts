@@ -1,8 +1,8 @@
 // The charts of the whole cache, and those of each node.
-import { bytes, formatCount, milliseconds, percent, timeOfDay } from '../format.ts'
+import { formatCount, milliseconds, percent, timeOfDay } from '../format.ts'
+import { humanBytes, totalSize } from '@quorate/inspection/browser'
 import { html, type Markup } from '../html.ts'
 import type { ClusterOverview, NodeOverview } from '../overview.ts'
-import { totalSize } from '../total-size.ts'
 import { hitRateOf, type Line, linesOf, rateOf, type Sample } from '../time-series.ts'
 import { Chart, type ChartProps } from './chart.ts'
 import { literal } from './parts.ts'
@@ -44,7 +44,7 @@ export function cacheCharts(samples: readonly Sample[]): Markup {
     { title: 'Keys', textOf: formatCount, lines: [line('keys', ({ totals }) => totals?.keys)] },
     {
       title: 'Size',
-      textOf: bytes,
+      textOf: humanBytes,
       lines: [line('used', ({ totals }) => totals && totalSize(totals).bytes), ...limit],
     },
     {
@@ -63,7 +63,7 @@ export function nodeCharts(samples: readonly Sample[]): Markup {
     { title: 'Mean latency', textOf: milliseconds, lines: lines((node) => node.requestMs) },
     { title: 'Event loop utilization', textOf: percent, lines: lines((node) => node.busy) },
     { title: 'Disk write latency', textOf: milliseconds, lines: lines((node) => node.diskMs) },
-    { title: 'Memory', textOf: bytes, lines: lines((node) => node.memoryBytes) },
+    { title: 'Memory', textOf: humanBytes, lines: lines((node) => node.memoryBytes) },
   ])
 }
 

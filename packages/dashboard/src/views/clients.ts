@@ -2,7 +2,7 @@
 import { fetchClients } from '../api.ts'
 import { formatDuration, formatInteger, pluralize } from '../format.ts'
 import { html, type Markup } from '../html.ts'
-import type { ClientsReport } from '../reports.ts'
+import type { ClientsReport } from '@quorate/inspection/browser'
 import { linkTo } from '../route.ts'
 import {
   badge,

@@ -1,6 +1,7 @@
 // The cluster view: the picture, a table of shards, a table of nodes, and each node's charts.
 import { useState } from 'preact/hooks'
-import { bytes, formatCount, formatInteger, milliseconds, percent } from '../format.ts'
+import { formatCount, formatInteger, milliseconds, percent } from '../format.ts'
+import { humanBytes } from '@quorate/inspection/browser'
 import { html, type Markup } from '../html.ts'
 import { chooseNodes, isSettled, NODES_MAX, stateOf, toneOf } from '../nodes.ts'
 import type { NodeOverview, ShardOverview } from '../overview.ts'
@@ -68,7 +69,7 @@ const nodeColumns: readonly Column<NodeOverview>[] = [
     title: 'Memory',
     kind: 'number',
     cell: ({ memoryBytes, memoryBytesMax }) =>
-      bytes(memoryBytes) + (memoryBytesMax === null ? '' : ` of ${bytes(memoryBytesMax)}`),
+      humanBytes(memoryBytes) + (memoryBytesMax === null ? '' : ` of ${humanBytes(memoryBytesMax)}`),
   },
 ]
 
@@ -92,7 +93,7 @@ function Shards({ shards }: { readonly shards: readonly ShardOverview[] }): Mark
     },
     { title: 'Slots', kind: 'wide', cell: (shard) => slotsCell(shard, slotsMax) },
     { title: 'Keys', kind: 'number', cell: ({ keys }) => formatInteger(keys) },
-    { title: 'Size', kind: 'number', cell: (shard) => bytes(shard.bytes) },
+    { title: 'Size', kind: 'number', cell: (shard) => humanBytes(shard.bytes) },
     { title: 'Term', kind: 'number', cell: ({ term }) => term },
     {
       title: 'Lag (entries)',

@@ -1,6 +1,5 @@
 // The table of the nodes' disks, with the columns of `quorate status`.
-import { type DiskOverview, diskParts, usedBytesOf } from '../disk.ts'
-import { bytes } from '../format.ts'
+import { type DiskOverview, diskParts, usedBytesOf, humanBytes } from '@quorate/inspection/browser'
 import { html, type Markup } from '../html.ts'
 import type { NodeOverview } from '../overview.ts'
 import { badge, bar, type Column, literal, Panel, table } from './parts.ts'
@@ -23,7 +22,7 @@ export function diskPanel(nodes: readonly NodeOverview[]): Markup | null {
 const sizeColumn = (title: string, bytesOf: (disk: DiskOverview) => number | null): Column<Row> => ({
   title,
   kind: 'number',
-  cell: ({ disk }) => bytes(bytesOf(disk)),
+  cell: ({ disk }) => humanBytes(bytesOf(disk)),
 })
 
 const columns: readonly Column<Row>[] = [
@@ -43,6 +42,6 @@ function roomCell({ disk, isDiskFull, isDiskShort = false }: Row): Markup {
   const roomBytes = Math.max(0, disk.freeBytes - disk.reserveBytes)
   const usedBytes = usedBytesOf(disk)
   return html`<span class=${isDiskShort ? 'slots warn' : 'slots'}>
-    ${usedBytes === null ? html`<span></span>` : bar(roomBytes / (usedBytes + roomBytes))}${`${bytes(roomBytes)} left`}
+    ${usedBytes === null ? html`<span></span>` : bar(roomBytes / (usedBytes + roomBytes))}${`${humanBytes(roomBytes)} left`}
   </span>`
 }

@@ -2,7 +2,8 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { fetchEntry } from '../api.ts'
 import type { EntryDetails, EntryRow, MemberPage, ShownValue, TagStatus } from '../entries.ts'
-import { bytes, formatDuration, formatInteger } from '../format.ts'
+import { formatDuration, formatInteger } from '../format.ts'
+import { humanBytes } from '@quorate/inspection/browser'
 import { html, type Markup } from '../html.ts'
 import { linkTo, type Query } from '../route.ts'
 import { formatJson, hexDump } from '../text.ts'
@@ -90,7 +91,7 @@ const isTooLarge = ({ type, value }: EntryDetails): boolean =>
 function facts(entry: EntryDetails): Markup {
   const { leftMs, version, shard, slot, isPinned, tags } = entry
   const pairs = {
-    Size: bytes(entry.bytes),
+    Size: humanBytes(entry.bytes),
     TTL: leftMs === null ? 'none' : formatDuration(leftMs),
     Version: version,
     Shard: shard,

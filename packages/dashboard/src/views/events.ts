@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks'
 import { filterEvents, type FoldedEvent, foldRepeats } from '../events.ts'
 import { pluralize, timeOfDay } from '../format.ts'
 import { html, type Markup } from '../html.ts'
-import type { LoggedEvent } from '../reports.ts'
+import type { LoggedEvent } from '@quorate/inspection/browser'
 import { linkTo } from '../route.ts'
 import {
   badge,

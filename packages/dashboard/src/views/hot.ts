@@ -1,11 +1,10 @@
 // The hot keys view: the busiest and largest keys. Nodes count them only on request.
 import { useState } from 'preact/hooks'
 import { fetchHot } from '../api.ts'
-import { bytes, formatCount, percent, pluralize } from '../format.ts'
+import { formatCount, percent, pluralize } from '../format.ts'
+import { humanBytes, labelOf, type Accesses } from '@quorate/inspection/browser'
 import { type HotSummary, linkBelow, type Row, searchFor, summarizeHot } from '../hot.ts'
 import { html, type Markup } from '../html.ts'
-import { labelOf } from '../key-label.ts'
-import type { Accesses } from '../reports.ts'
 import { linkTo } from '../route.ts'
 import { bar, emptyState, errorBanner, literal, Panel, type ViewProps } from './parts.ts'
 import { useRequest } from './use-request.ts'
@@ -20,7 +19,7 @@ export function Hot({ picture, query: { prefix = '' } }: ViewProps): Markup {
   const data = last?.prefix === prefix ? last : undefined
   const ofKeys = { isStandalone, linkOf: (key: string) => linkTo('keys', searchFor(key)) }
   const ofPrefixes = { isStandalone, linkOf: (name: string) => linkBelow(name, prefix) }
-  const sizeOf = (amount: number): string => `${data?.unsampledBytes === 0 ? '' : '≥'}${bytes(amount)}`
+  const sizeOf = (amount: number): string => `${data?.unsampledBytes === 0 ? '' : '≥'}${humanBytes(amount)}`
   return html`<div class="caption">
       <p class="note" role="status">
         ${isLoading ? `Counting for ${SECONDS} seconds…` : data && describeCount(data)}
@@ -41,7 +40,7 @@ export function Hot({ picture, query: { prefix = '' } }: ViewProps): Markup {
     <div class="rankings" aria-busy=${isLoading}>
       ${ranking('Busiest keys', data?.busiestKeys, perSecond, ofKeys)}
       ${ranking('Busiest prefixes', data?.busiestPrefixes, perSecond, ofPrefixes)}
-      ${ranking('Largest keys', data?.largestKeys, bytes, ofKeys)}
+      ${ranking('Largest keys', data?.largestKeys, humanBytes, ofKeys)}
       ${ranking('Largest prefixes', data?.largestPrefixes, sizeOf, ofPrefixes)}
       ${data?.olderNodesNote == null && ranking('Most missed prefixes', data?.missedPrefixes, perSecond, ofPrefixes)}
     </div>`
@@ -70,7 +69,7 @@ function describeCount({
     `Sizes come from ${percent(seen)} of the entries, and include the key and 64 bytes.` +
     (unsampledBytes === 0
       ? ''
-      : ` The sample did not reach ${bytes(unsampledBytes)}, so any prefix may be larger.`) +
+      : ` The sample did not reach ${humanBytes(unsampledBytes)}, so any prefix may be larger.`) +
     (olderNodesNote === null ? '' : ` ${olderNodesNote}`)
   )
 }

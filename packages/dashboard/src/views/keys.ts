@@ -2,9 +2,9 @@
 import { useEffect, useState } from 'preact/hooks'
 import { fetchEntries } from '../api.ts'
 import type { EntryPage, EntryRow } from '../entries.ts'
-import { bytes, formatDuration, formatInteger, percent, pluralize } from '../format.ts'
+import { formatDuration, formatInteger, percent, pluralize } from '../format.ts'
+import { humanBytes, databaseLabel, FIRST_STANDALONE } from '@quorate/inspection/browser'
 import { html, type Markup } from '../html.ts'
-import { databaseLabel, FIRST_STANDALONE } from '../key-label.ts'
 import { linkTo, type Query } from '../route.ts'
 import { fillPage } from '../search.ts'
 import { escapeSearch } from '../text.ts'
@@ -103,7 +103,7 @@ function KeyTable({
     { title: 'Type', cell: typeBadge },
     { title: 'Key', kind: 'wide', cell: link },
     { title: 'TTL', kind: 'number', cell: ({ leftMs }) => formatDuration(leftMs) },
-    { title: 'Size', kind: 'number', cell: (row) => bytes(row.bytes) },
+    { title: 'Size', kind: 'number', cell: (row) => humanBytes(row.bytes) },
   ]
   return table('Keys', columns, rows)
 }

@@ -1,5 +1,6 @@
 // The moves of replicas and slots, below the picture of the cluster.
-import { bytes, formatInteger, groupName, pluralize } from '../format.ts'
+import { formatInteger, groupName, pluralize } from '../format.ts'
+import { humanBytes } from '@quorate/inspection/browser'
 import { html, type Markup } from '../html.ts'
 import type {
   MoveOverview,
@@ -40,7 +41,7 @@ const moveList = (items: readonly Markup[]): Markup | null =>
 function moveItem(title: string, { isRollingBack, copy }: MoveOverview, why?: string): Markup {
   return html`<li key=${title}>
     ${literal(title)}${why !== undefined && badge(why)}${isRollingBack && badge('rolling back', 'warn')}
-    ${copy !== null && html`${bar(copy.copiedBytes / copy.bytes)}<span class="note">${`${bytes(copy.copiedBytes)} of ${bytes(copy.bytes)} copied`}</span>`}
+    ${copy !== null && html`${bar(copy.copiedBytes / copy.bytes)}<span class="note">${`${humanBytes(copy.copiedBytes)} of ${humanBytes(copy.bytes)} copied`}</span>`}
   </li>`
 }
 

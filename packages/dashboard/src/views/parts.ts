@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact'
 import { html, type Markup } from '../html.ts'
 import type { ClusterOverview } from '../overview.ts'
-import type { LoggedEvent } from '../reports.ts'
+import type { LoggedEvent } from '@quorate/inspection/browser'
 import type { Query } from '../route.ts'
 import { escapeInvisible } from '../text.ts'
 import type { Sample } from '../time-series.ts'

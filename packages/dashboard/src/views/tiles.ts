@@ -1,9 +1,8 @@
 // The six numbers at the top of the overview, and the limits of the Redis databases 16 to 31.
-import { bytes, formatCount, formatInteger, milliseconds, percent } from '../format.ts'
+import { formatCount, formatInteger, milliseconds, percent } from '../format.ts'
+import { humanBytes, selectedNumber, type CacheTotals, totalSize } from '@quorate/inspection/browser'
 import { html, type Markup } from '../html.ts'
-import { selectedNumber } from '../key-label.ts'
-import type { CacheTotals, ClusterOverview } from '../overview.ts'
-import { totalSize } from '../total-size.ts'
+import type { ClusterOverview } from '../overview.ts'
 import { linkTo } from '../route.ts'
 import { hitRateOf, rateOf, recentReads, type Sample } from '../time-series.ts'
 import { bar, type ViewProps } from './parts.ts'
@@ -34,14 +33,14 @@ export function Tiles({ picture, samples }: ViewProps): Markup {
         size === null || size.maxBytes === 0
           ? tile(
               'Size',
-              bytes(size?.bytes ?? null),
+              humanBytes(size?.bytes ?? null),
               totals === null ? '' : 'no limit',
               trend((one) => one.totals && totalSize(one.totals).bytes),
             )
           : tile(
               'Size',
-              bytes(size.bytes),
-              `${percent(size.bytes / size.maxBytes)} of ${bytes(size.maxBytes)}`,
+              humanBytes(size.bytes),
+              `${percent(size.bytes / size.maxBytes)} of ${humanBytes(size.maxBytes)}`,
               bar(size.bytes / size.maxBytes),
             )
       }
@@ -100,6 +99,6 @@ const databaseUsage = (
     >
     ${bytesMax > 0 && bar(used / bytesMax)}
     <span class="note"
-      >${`${bytes(used)}${bytesMax > 0 ? ` of ${bytes(bytesMax)}` : ''}, ${policy ?? 'never evicted'}`}</span
+      >${`${humanBytes(used)}${bytesMax > 0 ? ` of ${humanBytes(bytesMax)}` : ''}, ${policy ?? 'never evicted'}`}</span
     >
   </li>`

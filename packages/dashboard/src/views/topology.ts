@@ -1,5 +1,6 @@
 // The picture of the cluster: nodes by zone or machine, each with its copies of shards.
-import { bytes, formatCount, pluralize } from '../format.ts'
+import { formatCount, pluralize } from '../format.ts'
+import { humanBytes } from '@quorate/inspection/browser'
 import { html, type Markup } from '../html.ts'
 import {
   type CopyState,
@@ -62,7 +63,10 @@ export function nodeCard(node: NodeOverview, { picture, onAction }: ViewProps): 
   const act = (): void => onAction(`${order}?node=${encodeURIComponent(name)}`)
   const facts = isTroubled(node)
     ? [stateOf(node)]
-    : [`${formatCount(operationsOf(node))} ops/s`, `memory ${bytes(memoryBytes)}`.replaceAll(' ', '\u00A0')]
+    : [
+        `${formatCount(operationsOf(node))} ops/s`,
+        `memory ${humanBytes(memoryBytes)}`.replaceAll(' ', '\u00A0'),
+      ]
   return html`<li key=${name} class=${`node ${toneOf(node)}`}>
     <header>
       <i class="dot"></i><b>${literal(name)}</b>

@@ -1,17 +1,14 @@
 // What the page knows of a cluster that is healthy, degraded, unreachable or empty: its samples, its events, and its server's answers.
 import type {
-  CacheActivity,
-  CacheTotals,
   ClusterOverview,
   CopyOverview,
   EntryDetails,
   EntryPage,
   EntryRow,
-  HotReport,
-  LoggedEvent,
   ShardOverview,
 } from '../../src/index.ts'
-import type { ClientsReport } from '../../src/reports.ts'
+import type { HotReport, LoggedEvent, ClientsReport } from '../../../inspection/src/reports.ts'
+import type { CacheActivity, CacheTotals } from '../../../inspection/src/cluster/cache-counts.ts'
 import { appendSample, type Sample } from '../../src/time-series.ts'
 import { node, overview } from '../fixtures.ts'
 

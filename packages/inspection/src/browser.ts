@@ -1,0 +1,16 @@
+// The exports that the dashboard uses. Their modules import neither Node nor another package.
+export type { CacheActivity, CacheCounts, CacheTotals } from './cluster/cache-counts.ts'
+export { type DiskOverview, diskParts, usedBytesOf } from './cluster/disk.ts'
+export { totalSize } from './cluster/total-size.ts'
+export { olderNodesNote, prefixAccesses, prefixSizes, unsampledBytes } from './entries/hot-prefixes.ts'
+export {
+  databaseLabel,
+  FIRST_STANDALONE,
+  isBinaryName,
+  labelOf,
+  latin1Of,
+  selectedNumber,
+  splitDatabase,
+} from './entries/key-label.ts'
+export type { Accesses, ClientsReport, EventsReport, HotReport, LoggedEvent } from './reports.ts'
+export { humanBytes, humanDuration, pluralize } from './text/units.ts'

@@ -1,0 +1,100 @@
+// Checks that individual nodes are reachable, healthy and running the same version.
+import { LEVEL_MIN, LONG_KEYS_LEVEL, VALUE_FILES_LEVEL } from '@quorate/protocol'
+import { featureLevelsOf } from '../cluster/feature-level.ts'
+import { type Check, type Finding, withPlan } from './finding.ts'
+import { isRefusingClients } from './port-checks.ts'
+import { isAbsent, isFormerDirectory, openNetworkTo, startAgain, upgrade } from './repair-steps.ts'
+
+/** Reports nodes that this client cannot reach. Nodes that their peers cannot reach either are reported by `absentNodes`. */
+export const unreachableNodes: Check = (info) =>
+  info.nodes.flatMap((node): Finding[] => {
+    const { view } = info
+    if (node.state !== 'unreachable' || isRefusingClients(node)) return []
+    const seen = typeof view === 'string' ? undefined : view.nodes.find(({ name }) => name === node.id)
+    if (seen !== undefined && (isAbsent(seen) || isFormerDirectory(seen))) return []
+    const repair =
+      openNetworkTo([node.id], info) ??
+      `${startAgain([node.id])}; if it runs, make ${node.clientAddress} reachable from this machine`
+    return [
+      {
+        level: 'wrong',
+        node: node.id,
+        what: `${node.id} is not responding`,
+        means: `${seen === undefined ? 'it may be down' : 'its peers can reach it, but this machine cannot'}: ${node.error}`,
+        do: seen?.state === 'leaving' ? 'wait: the node is being removed' : repair,
+      },
+    ]
+  })
+
+/** Reports nodes that are reachable but not serving. */
+export const nonServingNodes: Check = ({ nodes }) =>
+  nodes.flatMap((node): Finding[] => {
+    if (node.state === 'unreachable' || node.state === 'serving') return []
+    const what = `${node.id} is ${node.state}`
+    if (node.state === 'halted')
+      return [
+        {
+          level: 'wrong',
+          node: node.id,
+          what,
+          means: 'the node has stopped serving requests',
+          do: `remove the cause that the log of ${node.id} names, and restart ${node.id}`,
+        },
+      ]
+    return [
+      {
+        level: 'wrong',
+        node: node.id,
+        what,
+        means: 'the node is not serving requests yet',
+        do: 'wait a moment, then check again',
+      },
+    ]
+  })
+
+/** Reports mixed node versions, which indicate an unfinished upgrade. */
+export const mixedVersions: Check = ({ nodes, outdatedNodes }) =>
+  outdatedNodes.length === 0 || outdatedNodes.length === nodes.length
+    ? []
+    : [
+        {
+          level: 'wrong',
+          what: `${outdatedNodes.join(', ')} ${outdatedNodes.length === 1 ? 'runs' : 'run'} an older version`,
+          means: 'until all nodes are upgraded, the cluster plan cannot be changed',
+          do: upgrade(outdatedNodes),
+        },
+      ]
+
+export const unfinalizedUpgrade: Check = ({ nodes, map }) => {
+  const { current, newest, older, unreachable } = featureLevelsOf(nodes)
+  const isForming = map.slots.includes(0)
+  // The first long key raises the level by itself, so a cluster that lacks only that level lacks no feature.
+  const needed = newest === LONG_KEYS_LEVEL ? LEVEL_MIN : newest
+  if (isForming || current >= needed || older.length + unreachable.length > 0) return []
+  const gain =
+    current < VALUE_FILES_LEVEL && newest >= VALUE_FILES_LEVEL
+      ? ': a full cache writes values of kilobytes to disk about five times instead of twice'
+      : ''
+  return [
+    {
+      level: 'advice',
+      what: `the cluster is at level ${current}, but all nodes support level ${newest}`,
+      means: `nodes can still go back to the version before, but the features of the new level are off${gain}`,
+      do: 'once you trust the new version: quorate finalize-upgrade',
+    },
+  ]
+}
+
+/** Reports drained, empty nodes, which an operator probably meant to stop or remove. */
+export const drainedNodes: Check = withPlan(({ nodes }) =>
+  nodes
+    .filter((node) => node.drained && node.replicas === 0 && node.state !== 'leaving')
+    .filter((node) => !isAbsent(node) && !isFormerDirectory(node))
+    .map(({ name }) => ({
+      level: 'advice',
+      node: name,
+      what: `${name} is drained and empty`,
+      means: 'the node can be stopped, and will not be assigned replicas',
+      do: `quorate node remove ${name}; to use it again: quorate node undrain ${name}`,
+    })),
+)

@@ -484,18 +484,15 @@ importers:
       '@quorate/protocol':
         specifier: workspace:*
         version: link:../protocol
-      '@quorate/redis':
-        specifier: workspace:*
-        version: link:../redis
       '@quorate/redis-commands':
         specifier: workspace:*
         version: link:../redis-commands
       '@quorate/runtime':
         specifier: workspace:*
         version: link:../runtime
-      '@quorate/storage':
+      '@quorate/server':
         specifier: workspace:*
-        version: link:../storage
+        version: link:../server
       '@quorate/transport':
         specifier: workspace:*
         version: link:../transport
@@ -508,22 +505,10 @@ importers:
       get-east-asian-width:
         specifier: 'catalog:'
         version: 1.7.0
-      pino:
-        specifier: 'catalog:'
-        version: 10.4.0
-      pino-pretty:
-        specifier: 'catalog:'
-        version: 13.2.0
-      prom-client:
-        specifier: 'catalog:'
-        version: 15.1.3
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
     devDependencies:
-      '@quorate/testing':
-        specifier: workspace:*
-        version: link:../testing
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -921,6 +906,61 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
+      vitest:
+        specifier: 'catalog:'
+        version: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(happy-dom@21.0.4)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/server:
+    dependencies:
+      '@quorate/client':
+        specifier: workspace:*
+        version: link:../client
+      '@quorate/dashboard':
+        specifier: workspace:*
+        version: link:../dashboard
+      '@quorate/inspection':
+        specifier: workspace:*
+        version: link:../inspection
+      '@quorate/lua':
+        specifier: workspace:*
+        version: link:../lua
+      '@quorate/node':
+        specifier: workspace:*
+        version: link:../node
+      '@quorate/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      '@quorate/redis':
+        specifier: workspace:*
+        version: link:../redis
+      '@quorate/redis-commands':
+        specifier: workspace:*
+        version: link:../redis-commands
+      '@quorate/runtime':
+        specifier: workspace:*
+        version: link:../runtime
+      '@quorate/storage':
+        specifier: workspace:*
+        version: link:../storage
+      '@quorate/transport':
+        specifier: workspace:*
+        version: link:../transport
+      pino:
+        specifier: 'catalog:'
+        version: 10.4.0
+      pino-pretty:
+        specifier: 'catalog:'
+        version: 13.2.0
+      prom-client:
+        specifier: 'catalog:'
+        version: 15.1.3
+    devDependencies:
+      '@quorate/certificates':
+        specifier: workspace:*
+        version: link:../certificates
+      '@quorate/testing':
+        specifier: workspace:*
+        version: link:../testing
       vitest:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(happy-dom@21.0.4)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))

@@ -31,6 +31,7 @@ const JOINED =
         'next',
         'node',
         'redis',
+        'server',
         'testing',
         'unstorage',
       ]

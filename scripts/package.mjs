@@ -69,7 +69,7 @@ const launcher = {
 const pageFolder = {
   name: 'page-folder',
   transform: {
-    filter: { id: /cli[\\/]src[\\/]page[\\/]files\.ts$/ },
+    filter: { id: /server[\\/]src[\\/]dashboard[\\/]files\.ts$/ },
     handler: (code) => replaced(code, '../../../../dist/page/', './page/'),
   },
 }
@@ -246,11 +246,11 @@ async function buildPage() {
   writeFileSync(path.join(to, 'page.css'), styles.map((file) => readFileSync(file, 'utf8')).join('\n'))
 }
 
-/** Names a file as stack traces should show it: by the package of its last module, and in the command line by that module itself. */
+/** Names a file as stack traces should show it: by the package of its last module, and in the three packages of the command by that module itself. */
 function fileNameOf({ moduleIds }) {
   const place = /packages[\\/]([\w-]+)[\\/]src[\\/].*?([\w-]+)(?:\.d)?\.ts$/.exec(moduleIds.at(-1))
   if (place === null) return 'chunk-[name].js'
-  return `chunk-${place[1] === 'cli' ? place[2] : place[1]}.js`
+  return `chunk-${['cli', 'inspection', 'server'].includes(place[1]) ? place[2] : place[1]}.js`
 }
 
 function checkOrigin(id) {

@@ -235,9 +235,9 @@ export const longSystemTests: readonly string[] = [
   'cli/test/commands/unreachable.system.test.ts',
   'cli/test/docs/frameworks.system.test.ts',
   'cli/test/docs/proxy.system.test.ts',
-  'cli/test/page/page-data.system.test.ts',
-  'cli/test/serve/hostile-sockets.system.test.ts',
-  'cli/test/serve/memory.system.test.ts',
+  'server/test/dashboard/data.system.test.ts',
+  'server/test/hostile-sockets.system.test.ts',
+  'server/test/process/memory.system.test.ts',
   'harness/test/answers/redis-answers.system.test.ts',
   'harness/test/command/first-run.system.test.ts',
   'harness/test/command/harness-faults.system.test.ts',
@@ -266,17 +266,17 @@ export const longSystemTests: readonly string[] = [
 export const recommendedNodeTests: readonly string[] = [
   // Memory.
   'runtime/test/',
-  'cli/test/serve/memory.system.test.ts',
+  'server/test/process/memory.system.test.ts',
   'client/test/near/near-memory.system.test.ts',
   'lua/test/limits.test.ts',
   'node/test/replication/group/entry-source.test.ts',
   // Workers.
-  'cli/test/serve/large-calls.system.test.ts',
+  'server/test/large-calls.system.test.ts',
   'node/test/shard/programs/',
   'node/test/server/native/large-transfers.test.ts',
   // The Redis port.
   'redis/test/',
-  'cli/test/serve/redis-port.system.test.ts',
+  'server/test/redis-port/redis-port.system.test.ts',
   'harness/test/redis-port/redis-clients.system.test.ts',
   'harness/test/redis-port/redis-guarantees.system.test.ts',
   'harness/test/redis-port/redis-programs.system.test.ts',

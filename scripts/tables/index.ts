@@ -1,8 +1,8 @@
 // Every table that the documents take from the code, by the name in its marker. scripts/test/tables.test.ts compares them with the
 // pages, and writes them for `npm run fix`.
 import type { Project } from 'typescript/unstable/sync'
-import { eventCodes } from '../../packages/cli/src/serve/event-codes.ts'
-import { metricDescriptions } from '../../packages/cli/src/serve/metrics.ts'
+import { eventCodes } from '../../packages/server/src/log/event-codes.ts'
+import { metricDescriptions } from '../../packages/server/src/metrics/metrics.ts'
 import * as protocol from '../../packages/protocol/src/index.ts'
 import { commands as redisCommands } from '../../packages/redis/src/dispatch/execute-command.ts'
 import { commandTables, loadProgram, settingTables } from './flags.ts'

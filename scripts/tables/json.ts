@@ -3,7 +3,7 @@
 import path from 'node:path'
 import * as ast from 'typescript/unstable/ast'
 import { type Checker, type Project, type Type, TypeFlags } from 'typescript/unstable/sync'
-import { reportPaths } from '../../packages/cli/src/serve/reports.ts'
+import { reportPaths } from '../../packages/server/src/operator-port/reports.ts'
 import { code } from './markdown.ts'
 import { commentOf, nodesIn } from './sources.ts'
 
@@ -35,7 +35,11 @@ const leading = ['status', 'rebalance, node, shard']
 
 /** Returns a section for each answer. `order` has the names of the commands. */
 export function jsonSections(project: Project, order: readonly string[]): string {
-  const answers = project.rootFiles.flatMap((file) => answersIn(project, file))
+  const answers = project.program
+    .getSourceFileNames()
+    .filter((file) => /\/packages\/(?:cli|server)\/src\//.test(file))
+    .toSorted()
+    .flatMap((file) => answersIn(project, file))
   // Sections are sorted by the first word of their name. "--wait, --watch", "GET /events" and "a failure" come after the commands.
   const places = [...leading, ...order, '--wait', 'GET', 'a']
   const place = (name: string): number =>

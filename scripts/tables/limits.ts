@@ -89,10 +89,10 @@ const sizesAndCounts: readonly Row[] = [
   ],
   [
     '[connections](docs/operations/settings.md#connection-limits) of one port',
-    `${count('cli/serve/redis-port', 'CONNECTIONS_MAX')}; all ports together 70 % of the limit of open files`,
+    `${count('server/redis-port/redis-port', 'CONNECTIONS_MAX')}; all ports together 70 % of the limit of open files`,
     'the node closes the oldest silent connection, or else the new one',
   ],
-  ['connections of the operator port', count('cli/serve/http-port', 'connectionsMax'), 'the same'],
+  ['connections of the operator port', count('server/http/http-port', 'connectionsMax'), 'the same'],
   [
     'frame of the client protocol',
     size('protocol/limits', 'frameBytes'),

@@ -233,7 +233,7 @@ test.each([
 })
 
 test('the troubleshooting page lists exactly the checks of /readyz', () => {
-  const code = ['node/src', 'protocol/src', 'cli/src/serve']
+  const code = ['node/src', 'protocol/src', 'server/src']
     .flatMap((folder) => filesIn(`packages/${folder}`))
     .map((file) => texts.get(file))
     .join('\n')

@@ -23,19 +23,31 @@ const allowed: Record<string, readonly string[]> = {
   inspection: ['client', 'node', 'protocol', 'transport'],
   // It runs in a browser.
   dashboard: ['inspection'],
-  // The command composes a process of real parts, so it names each of them. It plans moves as the cluster would.
-  cli: [
-    'certificates',
+  // The server composes a process of real parts, so it names each of them.
+  server: [
     'client',
-    'redis-commands',
+    'dashboard',
     'inspection',
     'lua',
     'node',
-    'dashboard',
     'protocol',
     'redis',
+    'redis-commands',
     'runtime',
     'storage',
+    'transport',
+  ],
+  cli: [
+    'certificates',
+    'client',
+    'dashboard',
+    'inspection',
+    'lua',
+    'node',
+    'protocol',
+    'redis-commands',
+    'runtime',
+    'server',
     'transport',
   ],
   // It starts its servers as processes on the harness's machines, so that it measures what a user runs.
@@ -70,6 +82,7 @@ const typesOnly: Record<string, readonly string[]> = {
   cluster: ['raft', 'state-machine'],
   storage: ['raft'],
   inspection: ['node'],
+  server: ['dashboard'],
   cli: ['dashboard'],
   bench: ['node', 'dashboard'],
 }

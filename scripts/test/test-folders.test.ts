@@ -31,7 +31,7 @@ describe.each(packageNames)('in packages/%s/test', (name) => {
   })
 })
 
-describe.each(['cli', 'client', 'harness', 'node', 'protocol', 'redis', 'state-machine'])(
+describe.each(['cli', 'client', 'harness', 'node', 'protocol', 'redis', 'server', 'state-machine'])(
   'in the large folder packages/%s/test',
   (name) => {
     const topLevel = readdirSync(path.join(packages, name, 'test')).filter((file) => file.endsWith('.ts'))

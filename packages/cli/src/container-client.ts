@@ -6,7 +6,7 @@ import { createRealRuntime } from '@quorate/runtime'
 import { canBeBearer, isLoopback, localAddressOf, normalizeAddress } from '@quorate/transport'
 import { requiresTls } from './access.ts'
 import type { KnownMembers } from './context.ts'
-import { createInternalNetwork, type NetworkFlags } from './serve/internal-network.ts'
+import { createInternalNetwork, type NetworkFlags } from '@quorate/server'
 
 type Environment = Readonly<Record<string, string | undefined>>
 type OwnNode = NetworkFlags & { readonly advertise: string; readonly listen: string }

@@ -4,12 +4,10 @@ import type {
   CodecName,
   Change,
   ConditionalResult,
-  Entry,
   Lock,
   LockOptions,
   OperationOptions,
   QuorateError,
-  ReadOptions,
   ShardMap,
   Tagging,
   Transacted,
@@ -21,7 +19,7 @@ import type {
 import type { Command } from 'commander'
 import type { Access } from './access.ts'
 import type { ExitCode } from './exit-code.ts'
-import type { Launch } from './process-tuning.ts'
+import type { Launch } from '@quorate/server'
 import type { CallOptions, InspectedClient } from '@quorate/inspection'
 
 export interface KnownMembers {
@@ -71,10 +69,6 @@ export interface CodecChoice {
 
 /** The part of `@quorate/client`'s cache that the commands need. */
 export interface Cache extends InspectedClient, Pick<Tagging, 'invalidate' | 'invalidateAll'> {
-  getEntry(
-    key: string,
-    options: CallOptions & Pick<ReadOptions, 'consistency' | 'maxAge'>,
-  ): Promise<CacheEntry | undefined>
   /** A write without a condition always applies, so its result holds only the version. */
   set(
     key: string | Uint8Array,
@@ -96,11 +90,7 @@ export interface Cache extends InspectedClient, Pick<Tagging, 'invalidate' | 'in
   incr(key: string, by: number, options: CallOptions & TtlOption): Promise<number>
   watch(target: WatchTarget<Uint8Array>, options: WatchOptions): Watch<unknown, Uint8Array>
   lock(name: string, options: LockOptions): Promise<Lock>
-  close(): Promise<void>
 }
-
-export type CacheEntry = Pick<Entry, 'value' | 'version'> &
-  Partial<Pick<Entry, 'expiresAt' | 'ttl' | 'age' | 'tags'>>
 
 /** A write has at most one of these three conditions. */
 export interface WriteCondition {

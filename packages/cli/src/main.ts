@@ -11,7 +11,7 @@ import { type ExitCode, exitCodes } from './exit-code.ts'
 import { runSupervisor } from './lock/supervisor.ts'
 import { SUPERVISOR_ARGUMENT, WATCHDOG_ARGUMENT } from './lock/messages.ts'
 import { runWatchdog } from './lock/watchdog.ts'
-import type { Launch } from './process-tuning.ts'
+import type { Launch } from '@quorate/server'
 import { run } from './run.ts'
 
 /** Runs the CLI and exits the process with the command's exit code. */

@@ -1,22 +1,23 @@
-// Every command pays for what `main.ts` imports statically.
-import { readFileSync } from 'node:fs'
+// Every command pays for what the bundle of the command line imports statically.
+import { existsSync, readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 
-/** Returns the packages and files that a source file loads at once. Imports of types alone load nothing. */
-function staticImports(file: URL, found = new Set<string>()): Set<string> {
-  for (const [, name] of readFileSync(file, 'utf8').matchAll(
-    /^(?:import|export) (?!type )[^'=(]*'(.+)'$/gm,
-  )) {
-    const target = name.startsWith('.') ? new URL(name, file).href : name
-    if (found.has(target)) continue
-    found.add(target)
-    if (name.startsWith('.')) staticImports(new URL(target), found)
+const dist = new URL('../../../dist/', import.meta.url)
+
+/** Returns the libraries and files that a file of the bundle loads at once. */
+function staticImports(file: string, found = new Set([file])): Set<string> {
+  for (const [, name] of readFileSync(new URL(file, dist), 'utf8').matchAll(/^import (?:.* )?"(.+)";$/gm)) {
+    if (found.has(name)) continue
+    found.add(name)
+    if (name.startsWith('.')) staticImports(name, found)
   }
   return found
 }
 
-test('the Redis commands and their Lua engine are not loaded at the start of a command', () => {
-  const imports = staticImports(new URL('../src/main.ts', import.meta.url))
-  expect(imports).toContain(new URL('../src/database-option.ts', import.meta.url).href)
-  expect(imports).not.toContain('@quorate/redis-commands')
+test('the start of a command loads neither a node, nor the Redis commands, nor the libraries of a server', () => {
+  const imports = staticImports('./cli.js')
+  const chunks = ['./chunk-node.js', './chunk-lua.js', './chunk-redis-commands.js']
+  expect(chunks.filter((name) => !existsSync(new URL(name, dist)))).toEqual([])
+  expect(imports).toContain('./chunk-client.js')
+  expect([...chunks, 'pino', 'prom-client', 'yaml'].filter((name) => imports.has(name))).toEqual([])
 })

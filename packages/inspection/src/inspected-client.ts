@@ -1,5 +1,5 @@
 // The part of a client with which a cluster is inspected.
-import type { Admin, NodeReport, Scanned, ScanOptions, ShardMap } from '@quorate/client'
+import type { Admin, NodeReport, ReadOptions, Scanned, ScanOptions, ShardMap, Entry } from '@quorate/client'
 
 export interface CallOptions {
   /** The timeout for the whole operation in ms, including retries. */
@@ -11,10 +11,18 @@ export type ScannedKey = Scanned<unknown, Uint8Array>
 
 export interface InspectedClient {
   readonly admin: Admin
+  getEntry(
+    key: string,
+    options: CallOptions & Pick<ReadOptions, 'consistency' | 'maxAge'>,
+  ): Promise<CacheEntry | undefined>
   scan(
     prefix: Uint8Array,
     options: CallOptions & Pick<ScanOptions, 'limit' | 'slots'>,
   ): AsyncIterable<ScannedKey>
   shardMap(): ShardMap
   status(options: CallOptions): Promise<readonly NodeReport[]>
+  close(): Promise<void>
 }
+
+export type CacheEntry = Pick<Entry, 'value' | 'version'> &
+  Partial<Pick<Entry, 'expiresAt' | 'ttl' | 'age' | 'tags'>>

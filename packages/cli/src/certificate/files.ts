@@ -3,11 +3,10 @@ import { X509Certificate } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import path from 'node:path'
-import { chownToParent } from '@quorate/runtime'
+import { chownToParent, writeSecret } from '@quorate/runtime'
 import { createAuthority, createCertificate, type KeyPair } from '@quorate/certificates'
 import { NODE_URI } from '@quorate/transport'
 import { UsageError } from '../exit-code.ts'
-import { writeSecret } from '../write-secret.ts'
 import { AUTHORITY, certificateFile, keyFile } from './names.ts'
 
 const DAY_MS = 86_400_000

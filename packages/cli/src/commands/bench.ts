@@ -20,7 +20,7 @@ import { examples } from '../help.ts'
 import { pluralize } from '@quorate/inspection'
 import { printOne } from '../output.ts'
 import { formatTable } from '../table.ts'
-import { letHeapGrow } from '../process-tuning.ts'
+import { letHeapGrow } from '@quorate/server'
 import { type Progress, showProgress } from '../progress.ts'
 
 interface BenchOptions extends ClientOptions, Omit<LoadOptions, 'readRatio'> {

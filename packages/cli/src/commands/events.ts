@@ -13,7 +13,7 @@ import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { addReportOptions, fetchReports, type ReportOptions } from '../one-node/fetch-reports.ts'
 import { printList } from '../output.ts'
-import { type LogLevel, logLevels } from '../serve/log-options.ts'
+import { type LogLevel, logLevels } from '@quorate/server'
 import { type Cell, truncateLastColumn, formatTable } from '../table.ts'
 
 interface EventsOptions extends ReportOptions {

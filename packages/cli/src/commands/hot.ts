@@ -20,7 +20,7 @@ import { examples } from '../help.ts'
 import { addReportOptions, fetchReports, type ReportOptions } from '../one-node/fetch-reports.ts'
 import { printList } from '../output.ts'
 import { showProgress } from '../progress.ts'
-import { secondsMax } from '../serve/hot-reports.ts'
+import { secondsMax } from '@quorate/server'
 import { formatTable } from '../table.ts'
 
 interface HotOptions extends ReportOptions {

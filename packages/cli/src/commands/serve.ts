@@ -4,7 +4,8 @@ import { effectiveSettings, checkRequired } from '../config/effective.ts'
 import type { AddCommand } from '../context.ts'
 import { examples } from '../help.ts'
 import { checkServeSettings } from '../serve/check-settings.ts'
-import { addServeOptions, type ServeFlags, serveSettings } from '../serve/options.ts'
+import { addServeOptions, serveSettings } from '../serve/options.ts'
+import type { ServeFlags } from '@quorate/server'
 
 export const addServe: AddCommand = (program, context, finish) => {
   addServeOptions(program.command('serve'))
@@ -31,8 +32,8 @@ export const addServe: AddCommand = (program, context, finish) => {
       checkRequired(effective)
       checkServeSettings(effective)
       // Imported lazily, so that commands such as `get` start quickly without loading the server or the database.
-      const { serve } = await import('../serve/serve.ts')
+      const { startServer } = await import('../serve/start-server.ts')
       // The cast is safe because `checkRequired` has verified the required settings, and each setting's parser produces the matching type.
-      finish(await serve(effective.values as unknown as ServeFlags, context))
+      finish(await startServer(effective.values as unknown as ServeFlags, context))
     })
 }

@@ -5,9 +5,8 @@ import { type ExitCode, exitCodes } from '../exit-code.ts'
 import type { RedisFlags } from '../operator/redis-settings.ts'
 import { pluralize, escapeLine } from '@quorate/inspection'
 import { formatError } from '../output.ts'
-import { onStopSignals } from '../stop-signals.ts'
+import { onStopSignals, type HttpPort } from '@quorate/server'
 import { fetchReports } from '../one-node/fetch-reports.ts'
-import type { HttpPort } from '../serve/http-port.ts'
 import { lastLogLine, type NodeProcess } from './child.ts'
 import { DevNodes } from './nodes.ts'
 import type { PlannedNode } from './plan.ts'
@@ -113,7 +112,7 @@ async function openPage(
   nodes: DevNodes,
 ): Promise<HttpPort | null> {
   if (pageAddress === null) return null
-  const { openDevPage } = await import('./page-server.ts')
+  const { openDevPage } = await import('./dashboard-server.ts')
   const token = secured?.token() ?? null
   const access = { ...secured?.access, ...(token === null ? {} : { token }) }
   const addresses = plan.map(({ clientAddress }) => clientAddress)

@@ -1,7 +1,7 @@
 // Marks stopped nodes in the cluster overview. Only `quorate dev` knows which processes are not running; `quorate doctor` has to guess why
 // a node is unreachable.
 import type { FindingOverview, NodeOverview, ProcessOverview } from '@quorate/dashboard'
-import { type SharedOverview, unreachableNode } from '../page/overview.ts'
+import { type SharedOverview, unreachableNode } from '@quorate/server'
 
 export function withProcesses(
   overview: SharedOverview,

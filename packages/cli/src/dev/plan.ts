@@ -3,7 +3,7 @@ import path from 'node:path'
 import { binPath, shellCommand } from '../bin-path.ts'
 import { UsageError } from '../exit-code.ts'
 import { pluralize } from '@quorate/inspection'
-import type { LogLevel } from '../serve/log-options.ts'
+import type { LogLevel } from '@quorate/server'
 import { tlsFlags } from './tls-flags.ts'
 import {
   type DevOptions,

@@ -1,5 +1,4 @@
 // The settings of `quorate serve`.
-import type { NodeSettings } from '@quorate/node'
 import { parseKeyspaceEvents } from '@quorate/protocol'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import {
@@ -18,58 +17,11 @@ import {
   parseAdvertiseAddress,
 } from '../arguments.ts'
 import { addSettings, type Setting } from '../config/setting.ts'
-import { parseHostNames } from './host-guard.ts'
-import { logFormats, logLevels } from './log-options.ts'
-import { type TlsFlags, tlsSettings } from './tls-options.ts'
-
-export interface ServeFlags extends TlsFlags, TuningFlags {
-  readonly id: string
-  readonly data: string
-  readonly listen: string
-  readonly peerListen: string
-  readonly advertise?: string
-  readonly peerAdvertise?: string
-  readonly http?: string
-  readonly redis?: string
-  readonly redisCluster?: string
-  readonly redisAdvertise?: readonly { name: string; address: string }[]
-  readonly redisSentinel?: readonly string[]
-  readonly redisNotify?: string
-  readonly insecureNetwork?: boolean
-  readonly allowAdmin?: boolean
-  readonly allowOrigin?: readonly string[]
-  readonly allowHost?: readonly string[]
-  readonly bootstrap?: readonly { name: string; address: string }[]
-  readonly join?: readonly string[]
-  readonly labels?: Readonly<Record<string, string>>
-  readonly shards?: number
-  readonly maxBytes?: number
-  readonly memory?: number
-  readonly replaceAfter?: number
-  readonly stopTimeout: number
-  readonly logFormat: (typeof logFormats)[number]
-  readonly logLevel: (typeof logLevels)[number]
-  readonly stopOnStdinEnd?: true
-  readonly allowTestAdmin?: true
-}
+import { parseHostNames } from './host-names.ts'
+import { logFormats, logLevels, settingNames } from '@quorate/server'
+import { tlsSettings } from './tls-options.ts'
 
 export const shardsMax = 1024
-
-/** Tuning settings that tests set to small values. Each has a flag of the same name that is hidden from `--help`. */
-export const settingNames = [
-  'segmentBytes',
-  'retainBytes',
-  'checkpointLogBytes',
-  'checkpointMsMin',
-  'checkpointMsMax',
-  'snapshotChunkBytes',
-  'stateHashEvery',
-  'balanceLeadersMs',
-  'scrubMs',
-  'pageBytes',
-] as const
-
-type TuningFlags = Partial<Pick<NodeSettings, (typeof settingNames)[number]>>
 
 export const logSettings: readonly Setting[] = [
   {

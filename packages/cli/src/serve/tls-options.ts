@@ -1,19 +1,7 @@
-// The TLS settings of `quorate serve`, and their conversion to node options.
-import type { NodeTls } from '@quorate/node'
+// The TLS settings of `quorate serve`.
 import { parseDirectory } from '../arguments.ts'
 import { type EffectiveConfig, checkAllOrNone } from '../config/effective.ts'
 import type { Setting } from '../config/setting.ts'
-
-export interface TlsFlags {
-  readonly tlsCert?: string
-  readonly tlsKey?: string
-  readonly tlsCa?: string
-  readonly tlsPeerCert?: string
-  readonly tlsPeerKey?: string
-  readonly tlsPeerCa?: string
-  readonly tlsOptional?: boolean
-  readonly tokens?: boolean
-}
 
 const file = (path: string, flag: string, description: string): Setting => ({
   path: `tls.${path}`,
@@ -64,14 +52,4 @@ export function checkTlsSettings(effective: EffectiveConfig): void {
   // able to start a node without TLS.
   else if (given.has('tls.cert') || given.get('tls.ca') !== 'environment QUORATE_TLS_CA')
     checkAllOrNone(effective, ['tls.cert', 'tls.ca'])
-}
-
-/** Returns null for a node without TLS. */
-export function tlsOf(flags: TlsFlags): NodeTls | null {
-  const { tlsCert: cert, tlsKey: key, tlsCa: ca, tlsOptional: optional = false } = flags
-  const { tlsPeerCert, tlsPeerKey, tlsPeerCa } = flags
-  if (cert === undefined || key === undefined) return null
-  const isOther = tlsPeerCert !== undefined && tlsPeerKey !== undefined && tlsPeerCa !== undefined
-  const peers = isOther ? { peers: { cert: tlsPeerCert, key: tlsPeerKey, ca: tlsPeerCa } } : {}
-  return { cert, key, ...(ca === undefined ? {} : { ca }), ...peers, optional }
 }

@@ -15,9 +15,9 @@ import { PeerTransport } from '../../../node/src/replication/links/peer-transpor
 import { anyCodec } from '../../../inspection/src/entries/any-codec.ts'
 import { binPath } from '../../src/bin-path.ts'
 import { makeAuthority, makeNodeCertificate } from '../../src/certificate/files.ts'
-import { connectInternalClient } from '../../src/serve/internal-client.ts'
-import { openRedisPort } from '../../src/serve/redis-port.ts'
-import { type TlsFlags, tlsOf } from '../../src/serve/tls-options.ts'
+import { connectInternalClient } from '../../../server/src/internal-client/internal-client.ts'
+import { openRedisPort } from '../../../server/src/redis-port/redis-port.ts'
+import { type TlsFlags, tlsOf } from '../../../server/src/flags.ts'
 import { freePort, until } from '../support/shell.ts'
 
 const names = ['n1', 'n2', 'n3']

@@ -2,7 +2,7 @@
 import { encodeLargeValueHead } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { jsonLines, readJsonLines } from '../../src/files/json-lines.ts'
-import { entryRow, shownValue } from '../../src/page/describe-entry.ts'
+import { entryRow, shownValue } from '../../../server/src/dashboard/describe-entry.ts'
 import { imported, msgpack, openStored } from '../support/stored-cache.ts'
 
 const MIB = 2 ** 20

@@ -13,11 +13,11 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import type { Health } from '../../src/health.ts'
 import { localNodeAddress } from '../../src/one-node/health.ts'
 import { evaluateHealth } from '../../src/one-node/evaluate-health.ts'
-import type { HttpPort } from '../../src/serve/http-port.ts'
-import { openOperatorHttp } from '../../src/serve/operator-http.ts'
+import type { HttpPort } from '../../../server/src/http/http-port.ts'
+import { openOperatorHttp } from '../../../server/src/operator-port/operator-http.ts'
 import { openTerminal } from '../support/fake-cache.ts'
 import { nodeStatus, shardMap, shardStatus } from '../../../inspection/test/support/reports.ts'
-import { operatorDeps, quietNode } from '../support/operator-deps.ts'
+import { operatorDeps, quietNode } from '../../../server/test/support/operator-deps.ts'
 
 async function health(...args: string[]): Promise<Health & { code: number }> {
   const terminal = openTerminal()

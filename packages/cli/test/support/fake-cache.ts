@@ -1,8 +1,8 @@
 // The command line without a cluster: a terminal that remembers what was written, and a cache that is a map.
 import type { ConditionalResult, NodeReport, ReadOptions, ScanOptions, ShardMap } from '@quorate/client'
 import { isDecodedLock, type KeyPage, type KeyRange, QuorateError } from '@quorate/protocol'
-import type { Cache, CacheEntry, CliContext, Screen, WriteCondition } from '../../src/context.ts'
-import type { CallOptions, ScannedKey } from '../../../inspection/src/inspected-client.ts'
+import type { Cache, CliContext, Screen, WriteCondition } from '../../src/context.ts'
+import type { CacheEntry, CallOptions, ScannedKey } from '../../../inspection/src/inspected-client.ts'
 import { run } from '../../src/run.ts'
 import { FakeAdmin } from '../../../inspection/test/support/fake-admin.ts'
 import { shardMap } from '../../../inspection/test/support/reports.ts'

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { listNodes, summariseShards } from '../../src/cluster/cluster-status.ts'
 import { runChecks } from '../../src/doctor/examine.ts'
 import type { ClusterInfo, Finding } from '../../src/doctor/finding.ts'
-import { locationsOf } from '../../../cli/src/page/placement.ts'
+import { locationsOf } from '../../../server/src/dashboard/placement.ts'
 import { FakeAdmin, nodeView } from '../support/fake-admin.ts'
 import { answered, nodeStatus, shardMap, shardStatus } from '../support/reports.ts'
 

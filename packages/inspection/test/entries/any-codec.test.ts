@@ -3,7 +3,7 @@ import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { anyCodec, commandLineCodec } from '../../src/entries/any-codec.ts'
 import { formatValue } from '../../src/entries/entry-text.ts'
-import { entryRow, shownValue } from '../../../cli/src/page/describe-entry.ts'
+import { entryRow, shownValue } from '../../../server/src/dashboard/describe-entry.ts'
 
 /** Values that reach a codec, which safe integers never do. */
 const values = fc

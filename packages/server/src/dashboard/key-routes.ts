@@ -1,0 +1,109 @@
+// Handles the status page's key lookup and search requests.
+import type { IncomingMessage } from 'node:http'
+import { text as readText } from 'node:stream/consumers'
+import { exceedsKeyLimit, limits } from '@quorate/protocol'
+import { messageOf } from '@quorate/runtime'
+import { type Reply, pageHeaders } from './files.ts'
+import type { InspectedClient, CallOptions } from '@quorate/inspection'
+import { databasePrefixes } from './databases.ts'
+import { type EntryClient, listEntries, openEntry, parseCursor, refusalOfSearch } from './entries.ts'
+import { inspectKey, searchKeys } from './keys.ts'
+import type { PageClusterMonitor } from './cluster-monitor.ts'
+
+/** The monitors with a search in progress. Only one search runs at a time, because each one queries all shards. */
+const searched = new WeakSet<PageClusterMonitor>()
+
+export const keyPaths: readonly string[] = ['/page/key', '/page/keys', '/page/entry', '/page/entries']
+
+/** 256 KiB. A search takes up to six characters for a byte of a key, and its cursor two more. */
+const BODY_BYTES_MAX = 262_144
+
+/** The page sends its parameters in the body of a POST if they hold a long key, because servers and proxies limit the length of a URL. */
+export const isKeyPost = ({ method, url = '' }: IncomingMessage): boolean =>
+  method === 'POST' && keyPaths.includes(url)
+
+/** Returns null if the path is not a key route. Call it only for a caller who may see keys, because it reads the body. */
+export async function handleKeyRequest(
+  request: IncomingMessage,
+  monitor: PageClusterMonitor,
+): Promise<Reply | null> {
+  const [path = '/', text = ''] = (request.url ?? '/').split('?', 2)
+  const isPost = isKeyPost(request)
+  // Node ends the body at the announced length. A body without a length fails this comparison.
+  if (isPost && !(Number(request.headers['content-length']) <= BODY_BYTES_MAX))
+    return textReply(413, `the body must have a length of at most ${BODY_BYTES_MAX} bytes`)
+  const query = new URLSearchParams(isPost ? await readText(request) : text)
+  switch (path) {
+    case '/page/key':
+      return toReply(monitor.withClient((cache, call) => inspectKey(cache, call, query.get('key') ?? '')))
+    case '/page/keys':
+      return search(query, monitor)
+    case '/page/entries':
+      return list(query, monitor)
+    case '/page/entry':
+      return open(query, monitor)
+    default:
+      return null
+  }
+}
+
+async function search(query: URLSearchParams, monitor: PageClusterMonitor): Promise<Reply> {
+  const prefix = query.get('prefix') ?? ''
+  const slot = Number(query.get('slot') ?? 0)
+  if (!Number.isInteger(slot) || slot < 0 || slot >= limits.slots)
+    return textReply(400, 'there is no such slot')
+  return searchAlone(monitor, (cache, call) => searchKeys(cache, call, { prefix, slot }))
+}
+
+async function list(query: URLSearchParams, monitor: PageClusterMonitor): Promise<Reply> {
+  const [db, pattern, from] = [query.get('db') || '0', query.get('match') ?? '', query.get('cursor') ?? '']
+  const database = db === 'all' ? null : Number(db)
+  if (database !== null && databasePrefixes[database] === undefined)
+    return textReply(400, 'db must be a number from 0 to 31, or all')
+  const refusal = refusalOfSearch({ database, pattern })
+  if (refusal !== null) return textReply(400, refusal)
+  const cursor = parseCursor(from, { database, pattern })
+  if (cursor === null && from !== '') return textReply(400, 'the cursor does not belong to this search')
+  return searchAlone(monitor, (cache, call) =>
+    listEntries(entryClient(cache), call, { database, pattern, cursor }),
+  )
+}
+
+async function open(query: URLSearchParams, monitor: PageClusterMonitor): Promise<Reply> {
+  const id = query.get('id') ?? ''
+  const key = Buffer.from(id, 'hex')
+  if (!/^(?:[\da-f]{2})+$/.test(id) || exceedsKeyLimit(key))
+    return textReply(400, 'id must be a key in hexadecimal')
+  const from = query.get('from') || '0'
+  if (!/^\d{1,20}(?:-\d{1,20})?$/.test(from))
+    return textReply(400, 'from must be the cursor of an earlier page')
+  return toReply(monitor.withClient((cache, call) => openEntry(entryClient(cache), call, key, from)))
+}
+
+/** Every client that `connect` returns has the low-level methods. Its public type hides them, because users must not depend on them. */
+const entryClient = (cache: InspectedClient): EntryClient => cache as InspectedClient & EntryClient
+
+async function searchAlone(
+  monitor: PageClusterMonitor,
+  work: (cache: InspectedClient, call: CallOptions) => Promise<unknown>,
+): Promise<Reply> {
+  if (searched.has(monitor)) return textReply(503, 'another search is in progress; try again in a second')
+  searched.add(monitor)
+  return toReply(monitor.withClient(work).finally(() => searched.delete(monitor)))
+}
+
+const toReply = (answer: Promise<unknown>): Promise<Reply> =>
+  answer.then(jsonReply, (error: unknown) => textReply(503, messageOf(error)))
+
+export const jsonReply = (document: unknown): Reply => ({
+  status: 200,
+  body: JSON.stringify(document),
+  type: 'application/json',
+  headers: pageHeaders,
+})
+
+export const textReply = (status: number, text: string): Reply => ({
+  status,
+  body: `${text}\n`,
+  headers: pageHeaders,
+})

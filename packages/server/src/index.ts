@@ -1,0 +1,17 @@
+// The process of `quorate serve`, and the parts of it that `quorate dev` and other commands use. The manifest declares that no module has
+// side effects, so a command that uses one part does not load the node.
+export { PageClusterMonitor } from './dashboard/cluster-monitor.ts'
+export { compressed, pageFile, type Reply } from './dashboard/files.ts'
+export { handleKeyRequest, isKeyPost, jsonReply, textReply } from './dashboard/key-routes.ts'
+export { type SharedOverview, unreachableNode, unreachableOverview } from './dashboard/overview.ts'
+export { type ServeFlags, settingNames } from './flags.ts'
+export { HostGuard, hostOf, WILDCARD } from './http/host-guard.ts'
+export { type HttpPort, openHttpPort } from './http/http-port.ts'
+export { createInternalNetwork, type NetworkFlags } from './internal-client/internal-network.ts'
+export { logFormats, type LogLevel, logLevels } from './log/log-options.ts'
+export { secondsMax } from './operator-port/hot-reports.ts'
+export { ADMIN_TOKEN_FILE } from './process/admin-token.ts'
+export { type ServerExit, SetupError } from './process/server-exit.ts'
+export { onStopSignals } from './process/stop-signals.ts'
+export { type Launch, letHeapGrow } from './process/tuning.ts'
+export { serve } from './serve.ts'

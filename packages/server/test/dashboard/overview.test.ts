@@ -1,0 +1,93 @@
+import { expect, test } from 'vitest'
+import { describeEvent } from '../../../dashboard/src/describe-event.ts'
+import { buildOverview } from '../../src/dashboard/overview.ts'
+import { eventCodes } from '../../src/log/event-codes.ts'
+import { type Change, infoWith, withNode } from '../../../inspection/test/support/cluster-info.ts'
+import { shardStatus } from '../../../inspection/test/support/reports.ts'
+
+test.each([
+  [true, true],
+  [false, undefined],
+])('if standalone mode is %s, the overview tells the page %s', (standalone, expected) => {
+  const nodes = withNode(0, { redis: { standalone, policies: {}, lockPrefixes: null } })
+  const info = infoWith({ nodes })
+  const sample = { atMs: 0, nodes }
+  expect(buildOverview(info, null, sample, false).isStandalone).toBe(expected)
+})
+
+test('a replica that waits for its snapshot is a learner, although only its leader knows that', () => {
+  const nodes = withNode(0, {
+    shards: [shardStatus(1, 'leader', { voters: ['n1', 'n2'], learners: ['n3'] })],
+  })
+  const [shard] = buildOverview(infoWith({ nodes }), null, { atMs: 0, nodes }, false).placement
+  expect(shard?.copies.map(({ role }) => role)).toEqual(['leader', 'follower', 'learner'])
+})
+
+const overviewOf = (view: Change['view']) => {
+  const info = infoWith({ view })
+  return buildOverview(info, null, { atMs: 0, nodes: info.nodes }, false)
+}
+
+test('the overview has the moves of the view, with their reasons and progress', () => {
+  const move = { group: 2, nodes: ['n1', 'n2', 'n4'], coming: ['n4'], going: ['n3'], why: 'drain' } as const
+  const copy = { bytes: 800, copiedBytes: 200 }
+  const slotMove = { move: 1, from: 1, to: 2, left: 5, back: false, ...copy }
+  const slots = { shards: [], underWay: [slotMove], left: 9, done: 3, least: 0, maxPauseMs: 50, waits: null }
+  const underWay = [{ ...move, ...copy }, move, { ...move, ...copy, cancelled: true }]
+  const shown = { shard: 2, coming: ['n4'], going: ['n3'], why: 'drain' }
+  const { replicaMoves, slotMoves } = overviewOf({
+    underWay,
+    next: [move],
+    slots: { ...slots, spread: [1, 1] },
+  })
+  expect(replicaMoves).toEqual({
+    running: [
+      { ...shown, isRollingBack: false, copy },
+      { ...shown, isRollingBack: false, copy: null },
+      { ...shown, isRollingBack: true, copy: null },
+    ],
+    planned: 1,
+    waits: null,
+  })
+  expect(slotMoves).toEqual({
+    left: 9,
+    done: 3,
+    moves: [{ from: 1, to: 2, isRollingBack: false, copy }],
+    waits: null,
+  })
+})
+
+test('the overview has no moves if the cluster is settled, or its plan cannot be read', () => {
+  for (const view of [{}, 'no leader'])
+    expect(overviewOf(view)).toMatchObject({ replicaMoves: null, slotMoves: null })
+})
+
+test('the page has a sentence for every event of a healthy cluster', () => {
+  const codes = Object.keys(eventCodes).filter((code) => eventCodes[code]?.level === 'info')
+  const textOf = (code: string): string => describeEvent({ level: 'info', time: '', node: 'n1', code })
+  expect(codes.length).toBeGreaterThan(20)
+  expect(codes.filter((code) => textOf(code).startsWith('reports '))).toEqual([])
+})
+
+test('the overview has the drains of `quorate nodes`, and the elections of `quorate doctor`', () => {
+  const leader = shardStatus(1, 'leader', { voters: ['n1', 'n2'], electionsWon: { count: 2, lastMsAgo: 5 } })
+  const [first, ...others] = withNode(0, { drainedNodes: ['n2', 'n3'], shards: [leader] })
+  const nodes = [first, ...others.map((node) => ({ ...node, shards: [] }))]
+  const overview = buildOverview(infoWith({ nodes }), null, { atMs: 0, nodes }, false)
+  expect(overview.nodes.map(({ drain }) => drain)).toEqual([undefined, 'draining', 'drained'])
+  expect(overview.placement[0]?.copies.map(({ electionsWon }) => electionsWon)).toEqual([
+    2,
+    undefined,
+    undefined,
+  ])
+})
+
+test.each([
+  [199, true],
+  [200, undefined],
+])('with %i bytes free and a reserve of 100, a disk is short: %s', (freeBytes, expected) => {
+  const disk = { freeBytes, reserveBytes: 100 }
+  const nodes = withNode(0, { disk, shards: [] })
+  const [node] = buildOverview(infoWith({ nodes }), null, { atMs: 0, nodes }, false).nodes
+  expect([node?.disk, node?.isDiskShort]).toEqual([disk, expected])
+})

@@ -17,7 +17,6 @@ import type {
   WatchTarget,
 } from '@quorate/client'
 import type { Command } from 'commander'
-import type { Access } from './access.ts'
 import type { ExitCode } from './exit-code.ts'
 import type { Launch } from '@quorate/server'
 import type { CallOptions, InspectedClient } from '@quorate/inspection'
@@ -101,3 +100,9 @@ export interface WriteCondition {
 
 /** Adds a command to the program. The command calls `finish` to report its exit code. */
 export type AddCommand = (program: Command, context: CliContext, finish: (code: ExitCode) => void) => void
+
+/** A subset of the options of `connect`. */
+export interface Access {
+  readonly tls?: { readonly ca?: string } | false
+  readonly token?: string
+}

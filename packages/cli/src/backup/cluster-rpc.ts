@@ -8,7 +8,7 @@ import {
   type RawClient,
   type ShardMap,
 } from '@quorate/protocol'
-import type { ClientOptions } from '../client-options.ts'
+import type { ClientOptions } from '../connection/client-options.ts'
 import type { Cache, CliContext } from '../context.ts'
 
 export interface ClusterRpc {

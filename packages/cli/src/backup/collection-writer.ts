@@ -15,7 +15,7 @@ import {
 } from '@quorate/protocol'
 import type { Cache } from '../context.ts'
 import type { CallOptions } from '@quorate/inspection'
-import { PLACEHOLDER_ATTEMPTS_MAX, placeholderVersionOf } from '../set-if-missing.ts'
+import { PLACEHOLDER_ATTEMPTS_MAX, placeholderVersionOf } from '../connection/set-if-missing.ts'
 import { headerOf } from './saved-collections.ts'
 
 /** How long the garbage collector keeps pages that have no head yet. The pages of a killed restore occupy space for this long. */

@@ -11,7 +11,7 @@
 // pay for it on reads. Values of a custom codec cannot be renumbered.
 import { isLongKey } from '@quorate/protocol'
 import type { Cache } from '../context.ts'
-import { NO_VERSION, setIfMissing } from '../set-if-missing.ts'
+import { NO_VERSION, setIfMissing } from '../connection/set-if-missing.ts'
 import { type KeyvValue, parseKeyvValue, withGeneration } from './keyv-entry.ts'
 import { GENERATION_VALUE, type KeyvRole, type SavedEntry } from './saved-generations.ts'
 

@@ -1,6 +1,6 @@
 // Reports the progress of a long operation, as a single updating line on a terminal or as periodic log lines otherwise.
 import type { CliContext } from '../context.ts'
-import { type Progress, showProgress } from '../progress.ts'
+import { type Progress, showProgress } from '../terminal/progress.ts'
 
 const INTERVAL_MS = 10_000
 

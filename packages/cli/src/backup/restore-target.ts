@@ -27,7 +27,7 @@ import {
 } from '@quorate/inspection'
 import type { Cache } from '../context.ts'
 import { HintedError } from '../exit-code.ts'
-import { NO_VERSION } from '../set-if-missing.ts'
+import { NO_VERSION } from '../connection/set-if-missing.ts'
 import { sizeOf } from './format.ts'
 import { needsPrograms, pageBytesOf } from './saved-collections.ts'
 import type { KeySelection } from './selection.ts'

@@ -2,7 +2,7 @@
 import { isDefaultRedisSettings } from '@quorate/protocol'
 import { buildVersion } from '@quorate/runtime'
 import { InvalidArgumentError, Option } from 'commander'
-import { parseRate } from '../arguments.ts'
+import { parseRate } from '../usage/arguments.ts'
 import { warnOfCompressedName } from '../backup/compression.ts'
 import { openDestination } from '../backup/destination.ts'
 import { FORMAT_VERSION } from '../backup/format.ts'
@@ -14,7 +14,7 @@ import { addSelection } from '../backup/selection-options.ts'
 import { reportProgress } from '../backup/report-progress.ts'
 import { withClusterRpc } from '../backup/cluster-rpc.ts'
 import { type BackupCounts, emptyBackupCounts, writeBackup } from '../backup/write-backup.ts'
-import { addClientOptions, type ClientOptions, withCache } from '../client-options.ts'
+import { addClientOptions, type ClientOptions, withCache } from '../connection/client-options.ts'
 import {
   fetchClockLeads,
   type CallOptions,
@@ -25,8 +25,8 @@ import {
 } from '@quorate/inspection'
 import type { AddCommand, Cache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
-import { examples } from '../help.ts'
-import { printOne } from '../output.ts'
+import { examples } from '../usage/help.ts'
+import { printOne } from '../terminal/output.ts'
 
 interface BackupFlags extends ClientOptions, SelectionFlags, RateFlags {
   readonly force?: true

@@ -4,7 +4,7 @@
 // and that wait counts as latency. A lower rate than you asked for means that the cluster or this machine cannot keep up.
 import { limits } from '@quorate/protocol'
 import { InvalidArgumentError, Option } from 'commander'
-import { integerBetween } from '../arguments.ts'
+import { integerBetween } from '../usage/arguments.ts'
 import { BenchLoadGenerator, type LoadOptions, type LoadResult } from '../bench/load.ts'
 import type { Percentiles } from '../bench/latencies.ts'
 import {
@@ -13,15 +13,15 @@ import {
   openCache,
   useStdoutColor,
   reportFailure,
-} from '../client-options.ts'
+} from '../connection/client-options.ts'
 import type { AddCommand, Cache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
-import { examples } from '../help.ts'
+import { examples } from '../usage/help.ts'
 import { pluralize } from '@quorate/inspection'
-import { printOne } from '../output.ts'
-import { formatTable } from '../table.ts'
+import { printOne } from '../terminal/output.ts'
+import { formatTable } from '../terminal/table.ts'
 import { letHeapGrow } from '@quorate/server'
-import { type Progress, showProgress } from '../progress.ts'
+import { type Progress, showProgress } from '../terminal/progress.ts'
 
 interface BenchOptions extends ClientOptions, Omit<LoadOptions, 'readRatio'> {
   readonly connections: number

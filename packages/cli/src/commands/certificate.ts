@@ -2,11 +2,11 @@
 import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { type Command, Option } from 'commander'
-import { integerBetween, parseDirectory, parseNodeName } from '../arguments.ts'
-import { reportFailure } from '../client-options.ts'
+import { integerBetween, parseDirectory, parseNodeName } from '../usage/arguments.ts'
+import { reportFailure } from '../connection/client-options.ts'
 import type { AddCommand, CliContext } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
-import { examples } from '../help.ts'
+import { examples } from '../usage/help.ts'
 
 const CA_VALIDITY_DAYS = 3_650
 

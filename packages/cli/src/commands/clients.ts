@@ -1,14 +1,14 @@
 // `quorate clients`
 import type { ClientReport } from '@quorate/node'
 import { type ClientGroup, mergeGroups } from '@quorate/protocol'
-import { useStdoutColor, reportFailure } from '../client-options.ts'
+import { useStdoutColor, reportFailure } from '../connection/client-options.ts'
 import type { AddCommand } from '../context.ts'
 import { escapeLine, busiestFirst, describeClient, humanDuration, humanBytes } from '@quorate/inspection'
 import { exitCodes } from '../exit-code.ts'
-import { examples } from '../help.ts'
+import { examples } from '../usage/help.ts'
 import { addReportOptions, fetchReports, type ReportOptions } from '../one-node/fetch-reports.ts'
-import { printList } from '../output.ts'
-import { formatTable } from '../table.ts'
+import { printList } from '../terminal/output.ts'
+import { formatTable } from '../terminal/table.ts'
 
 interface ConnectedClients {
   readonly node: string

@@ -1,6 +1,6 @@
 // `quorate completion SHELL`: prints a shell completion script for commands, flags and flag values.
 import type { Command } from 'commander'
-import { examples } from '../help.ts'
+import { examples } from '../usage/help.ts'
 
 /** The scripts call `quorate complete` for suggestions. */
 const completeCommand = 'complete'

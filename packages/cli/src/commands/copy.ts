@@ -1,12 +1,12 @@
 // `quorate copy FROM TO`
 import { InvalidArgumentError, Option } from 'commander'
-import { parseDirectory, parseDuration } from '../arguments.ts'
+import { parseDirectory, parseDuration } from '../usage/arguments.ts'
 import { addSelection } from '../backup/selection-options.ts'
-import { addOutputOption, reportFailure } from '../client-options.ts'
+import { addOutputOption, reportFailure } from '../connection/client-options.ts'
 import type { AddCommand } from '../context.ts'
 import type { Mapping } from '../copy/copy-databases.ts'
 import type { CopyFlags } from '../copy/run-copy.ts'
-import { examples } from '../help.ts'
+import { examples } from '../usage/help.ts'
 
 const TIMEOUT_MS = 60_000
 

@@ -2,7 +2,7 @@
 //
 // `--prefix` deletes a thousand keys at a time, without fetching their values.
 import { isDataKind, isDecodedLock, limits, QuorateError, type RawClient } from '@quorate/protocol'
-import { addClientOptions, reportFailure, withCache } from '../client-options.ts'
+import { addClientOptions, reportFailure, withCache } from '../connection/client-options.ts'
 import type { AddCommand, Cache, CliContext } from '../context.ts'
 import { type CallOptions, pluralize, keyName, escapeLine } from '@quorate/inspection'
 import {
@@ -12,12 +12,12 @@ import {
   fetchKeyNames,
   hintAtDatabases,
   type KeyNames,
-} from '../database-option.ts'
+} from '../keys/database-option.ts'
 import { type ExitCode, exitCodes, PartlyDoneError, UsageError } from '../exit-code.ts'
-import { examples } from '../help.ts'
+import { examples } from '../usage/help.ts'
 import { addYes, type ConfirmOptions, confirmOrExitCode } from '../operator/confirm.ts'
-import { nameLine, printOne, reportMiss } from '../output.ts'
-import { showProgress } from '../progress.ts'
+import { nameLine, printOne, reportMiss } from '../terminal/output.ts'
+import { showProgress } from '../terminal/progress.ts'
 
 interface DelFlags extends DatabaseFlags, ConfirmOptions {
   readonly prefix?: string

@@ -7,8 +7,8 @@
 // is killed or its terminal closes.
 import path from 'node:path'
 import type { Command } from 'commander'
-import { formatBytes } from '../arguments.ts'
-import { reportFailure } from '../client-options.ts'
+import { formatBytes } from '../usage/arguments.ts'
+import { reportFailure } from '../connection/client-options.ts'
 import { effectiveSettings } from '../config/effective.ts'
 import { addSettings } from '../config/setting.ts'
 import type { AddCommand } from '../context.ts'
@@ -24,12 +24,12 @@ import {
   redisPortsOf,
   type RunOptions,
 } from '../dev/plan.ts'
-import type { DevOptions } from '../dev-addresses.ts'
+import type { DevOptions } from '../connection/dev-addresses.ts'
 import { busyPorts, freeFirstPort } from '../dev/ports.ts'
 import { runningNodes } from '../dev/running.ts'
 import type { DevCredentials } from '../dev/credentials.ts'
 import { HintedError } from '../exit-code.ts'
-import { examples } from '../help.ts'
+import { examples } from '../usage/help.ts'
 import type { RedisFlags } from '../operator/redis-settings.ts'
 import { pluralize } from '@quorate/inspection'
 

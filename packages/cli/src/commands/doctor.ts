@@ -5,8 +5,13 @@
 // change the exit code. Neither does the line that names a higher size limit, because a full cache is healthy.
 //
 // The finding about evicted queues stays until the nodes restart, and covers only lists and streams.
-import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
-import { colorize } from '../color.ts'
+import {
+  addClientOptions,
+  type ClientOptions,
+  useStdoutColor,
+  withCache,
+} from '../connection/client-options.ts'
+import { colorize } from '../terminal/color.ts'
 import type { AddCommand } from '../context.ts'
 import {
   fetchWithTraffic,
@@ -22,8 +27,8 @@ import {
   escapeLine,
 } from '@quorate/inspection'
 import { exitCodes } from '../exit-code.ts'
-import { examples } from '../help.ts'
-import { printOne } from '../output.ts'
+import { examples } from '../usage/help.ts'
+import { printOne } from '../terminal/output.ts'
 
 export const addDoctor: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('doctor'))

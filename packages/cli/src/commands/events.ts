@@ -5,16 +5,16 @@
 // commands ask only that node unless `--endpoints` is given.
 import type { EventsReport, LoggedEvent } from '@quorate/inspection'
 import { Option } from 'commander'
-import { choiceOption, parseTtl } from '../arguments.ts'
-import { useStdoutColor, reportFailure } from '../client-options.ts'
-import type { Style } from '../color.ts'
+import { choiceOption, parseTtl } from '../usage/arguments.ts'
+import { useStdoutColor, reportFailure } from '../connection/client-options.ts'
+import type { Style } from '../terminal/color.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
-import { examples } from '../help.ts'
+import { examples } from '../usage/help.ts'
 import { addReportOptions, fetchReports, type ReportOptions } from '../one-node/fetch-reports.ts'
-import { printList } from '../output.ts'
+import { printList } from '../terminal/output.ts'
 import { type LogLevel, logLevels } from '@quorate/server'
-import { type Cell, truncateLastColumn, formatTable } from '../table.ts'
+import { type Cell, truncateLastColumn, formatTable } from '../terminal/table.ts'
 
 interface EventsOptions extends ReportOptions {
   /** The maximum age of an event, in ms. */

@@ -5,7 +5,7 @@ import { type Destination, openFileDestination, outputDestination } from '../bac
 import { hintAtReadRate } from '../backup/rate-hint.ts'
 import { EntryRateLimiter } from '../backup/rate-limiter.ts'
 import { reportProgress } from '../backup/report-progress.ts'
-import { withCache } from '../client-options.ts'
+import { withCache } from '../connection/client-options.ts'
 import {
   fetchKeyClockLeads,
   type CallOptions,
@@ -23,9 +23,9 @@ import { type ExportCounts, exportEntries, hasPinnedEntry } from '../files/expor
 import { addFileOptions, extensionOf, type FileFlags, formatOf } from '../files/format-options.ts'
 import { jsonLines } from '../files/json-lines.ts'
 import { RefusalReporter } from '../files/refusal-reporter.ts'
-import { examples } from '../help.ts'
+import { examples } from '../usage/help.ts'
 import { formatCounts, perSecond } from '../operator/sizes.ts'
-import { printOne } from '../output.ts'
+import { printOne } from '../terminal/output.ts'
 
 interface ExportFlags extends FileFlags {
   readonly force?: true

@@ -1,12 +1,12 @@
 // `quorate finalize-upgrade`
 import { LEVEL_MIN, LONG_KEYS_LEVEL, QuorateError } from '@quorate/protocol'
-import { addClientOptions, type ClientOptions, withCache } from '../client-options.ts'
+import { addClientOptions, type ClientOptions, withCache } from '../connection/client-options.ts'
 import { listNodes, type FeatureLevels, featureLevelsOf } from '@quorate/inspection'
 import type { AddCommand, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
-import { examples } from '../help.ts'
+import { examples } from '../usage/help.ts'
 import { addYes, type ConfirmOptions, confirmOrExitCode, requireAdmin } from '../operator/confirm.ts'
-import { printOne } from '../output.ts'
+import { printOne } from '../terminal/output.ts'
 
 interface FinalizeOptions extends ClientOptions, ConfirmOptions {
   readonly dryRun?: true

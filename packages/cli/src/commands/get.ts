@@ -1,12 +1,17 @@
 // `quorate get KEY`
 import { Option } from 'commander'
-import { choiceOption, parseDurationOrZero } from '../arguments.ts'
+import { choiceOption, parseDurationOrZero } from '../usage/arguments.ts'
 import type { AddCommand } from '../context.ts'
-import { addClientOptions, tagScopeOption, withCache } from '../client-options.ts'
-import { type DatabaseFlags, databaseOption, fetchKeyNames, hintAtDatabases } from '../database-option.ts'
+import { addClientOptions, tagScopeOption, withCache } from '../connection/client-options.ts'
+import {
+  type DatabaseFlags,
+  databaseOption,
+  fetchKeyNames,
+  hintAtDatabases,
+} from '../keys/database-option.ts'
 import { exitCodes } from '../exit-code.ts'
-import { examples } from '../help.ts'
-import { printOne, reportMiss } from '../output.ts'
+import { examples } from '../usage/help.ts'
+import { printOne, reportMiss } from '../terminal/output.ts'
 import { formatValue, escapeText } from '@quorate/inspection'
 
 const levels = ['linearizable', 'lease', 'stale'] as const

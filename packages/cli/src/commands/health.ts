@@ -1,19 +1,24 @@
 // `quorate health`
 import process from 'node:process'
 import { type Command, Option } from 'commander'
-import { resolveAccess } from '../access.ts'
-import { parseAddress } from '../arguments.ts'
-import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
+import { resolveAccess } from '../connection/access.ts'
+import { parseAddress } from '../usage/arguments.ts'
+import {
+  addClientOptions,
+  type ClientOptions,
+  useStdoutColor,
+  withCache,
+} from '../connection/client-options.ts'
 import { listNodes, type CallOptions } from '@quorate/inspection'
-import { colorize } from '../color.ts'
-import { connectHint } from '../connect-hint.ts'
+import { colorize } from '../terminal/color.ts'
+import { connectHint } from '../connection/connect-hint.ts'
 import type { AddCommand, Cache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
-import { type Health, healthOf } from '../health.ts'
-import { examples } from '../help.ts'
+import { type Health, healthOf } from '../operator/cluster-health.ts'
+import { examples } from '../usage/help.ts'
 import { healthOfNode, localNodeAddress } from '../one-node/health.ts'
-import { printOne } from '../output.ts'
-import { type Cell, formatTable } from '../table.ts'
+import { printOne } from '../terminal/output.ts'
+import { type Cell, formatTable } from '../terminal/table.ts'
 
 export const addHealth: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('health'))

@@ -12,16 +12,16 @@ import {
 } from '@quorate/inspection'
 import { Option } from 'commander'
 import { KeyMap, QuorateError } from '@quorate/protocol'
-import { integerBetween } from '../arguments.ts'
-import { useStdoutColor, reportFailure } from '../client-options.ts'
+import { integerBetween } from '../usage/arguments.ts'
+import { useStdoutColor, reportFailure } from '../connection/client-options.ts'
 import type { AddCommand, CliContext } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
-import { examples } from '../help.ts'
+import { examples } from '../usage/help.ts'
 import { addReportOptions, fetchReports, type ReportOptions } from '../one-node/fetch-reports.ts'
-import { printList } from '../output.ts'
-import { showProgress } from '../progress.ts'
+import { printList } from '../terminal/output.ts'
+import { showProgress } from '../terminal/progress.ts'
 import { secondsMax } from '@quorate/server'
-import { formatTable } from '../table.ts'
+import { formatTable } from '../terminal/table.ts'
 
 interface HotOptions extends ReportOptions {
   readonly seconds: number

@@ -1,6 +1,6 @@
 // `quorate import FILE`
 import { InvalidArgumentError } from 'commander'
-import { choiceOption, integerBetween, parseTtl } from '../arguments.ts'
+import { choiceOption, integerBetween, parseTtl } from '../usage/arguments.ts'
 import { WRITE_TIMEOUT_MS } from '../backup/bulk-writer.ts'
 import { hintAtRate } from '../backup/rate-hint.ts'
 import { EntryRateLimiter } from '../backup/rate-limiter.ts'
@@ -8,7 +8,7 @@ import { SavedGenerations } from '../backup/saved-generations.ts'
 import { selectionOf } from '../backup/selection.ts'
 import { openRereadable } from '../backup/source.ts'
 import { reportProgress } from '../backup/report-progress.ts'
-import { reportFailure, withCache } from '../client-options.ts'
+import { reportFailure, withCache } from '../connection/client-options.ts'
 import {
   fetchKeyClockLeads,
   type CallOptions,
@@ -36,9 +36,9 @@ import { RefusalReporter } from '../files/refusal-reporter.ts'
 import { type FileCodec, codecNames } from '../files/stored-value.ts'
 import { type TimeZone, timeZoneNamed } from '../files/time-zone.ts'
 import { Warnings } from '../files/warnings.ts'
-import { examples } from '../help.ts'
+import { examples } from '../usage/help.ts'
 import { formatCounts, perSecond } from '../operator/sizes.ts'
-import { printOne } from '../output.ts'
+import { printOne } from '../terminal/output.ts'
 
 interface ImportFlags extends FileFlags {
   readonly replace?: true

@@ -1,10 +1,10 @@
 // `quorate incr KEY [BY]`
-import { integerBetween, parseTtl } from '../arguments.ts'
-import { addClientOptions, type ClientOptions, withCache } from '../client-options.ts'
+import { integerBetween, parseTtl } from '../usage/arguments.ts'
+import { addClientOptions, type ClientOptions, withCache } from '../connection/client-options.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
-import { examples } from '../help.ts'
-import { printOne } from '../output.ts'
+import { examples } from '../usage/help.ts'
+import { printOne } from '../terminal/output.ts'
 
 interface IncrFlags extends ClientOptions {
   /** The TTL in ms. */

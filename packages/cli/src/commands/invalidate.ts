@@ -6,12 +6,12 @@ import {
   reportFailure,
   tagScopeOption,
   withCache,
-} from '../client-options.ts'
+} from '../connection/client-options.ts'
 import type { AddCommand, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
-import { examples } from '../help.ts'
+import { examples } from '../usage/help.ts'
 import { pluralize } from '@quorate/inspection'
-import { printOne } from '../output.ts'
+import { printOne } from '../terminal/output.ts'
 
 interface InvalidateFlags extends ClientOptions {
   readonly stale?: true

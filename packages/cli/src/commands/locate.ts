@@ -1,12 +1,17 @@
 // `quorate locate KEY...`
 import { encodeKey, slotOf } from '@quorate/protocol'
-import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
+import {
+  addClientOptions,
+  type ClientOptions,
+  useStdoutColor,
+  withCache,
+} from '../connection/client-options.ts'
 import { listNodes, summariseShards, nodesOf } from '@quorate/inspection'
 import type { AddCommand } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
-import { examples } from '../help.ts'
-import { printList } from '../output.ts'
-import { formatTable } from '../table.ts'
+import { examples } from '../usage/help.ts'
+import { printList } from '../terminal/output.ts'
+import { formatTable } from '../terminal/table.ts'
 
 interface Location {
   readonly key: string

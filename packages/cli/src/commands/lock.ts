@@ -1,10 +1,10 @@
 // `quorate lock NAME -- COMMAND`
 import { isLockTtl } from '@quorate/protocol'
 import { InvalidArgumentError } from 'commander'
-import { parseTtl } from '../arguments.ts'
-import { addClientOptions, reportFailure } from '../client-options.ts'
+import { parseTtl } from '../usage/arguments.ts'
+import { addClientOptions, reportFailure } from '../connection/client-options.ts'
 import type { AddCommand } from '../context.ts'
-import { examples } from '../help.ts'
+import { examples } from '../usage/help.ts'
 import type { LockFlags } from '../lock/messages.ts'
 import { runWrapper } from '../lock/wrapper.ts'
 

@@ -1,12 +1,17 @@
 // `quorate moves`
-import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
+import {
+  addClientOptions,
+  type ClientOptions,
+  useStdoutColor,
+  withCache,
+} from '../connection/client-options.ts'
 import { shardName } from '../operator/cluster-tables.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
-import { examples } from '../help.ts'
+import { examples } from '../usage/help.ts'
 import { fetchOverview, moveRecords, moveTable } from '../operator/overview.ts'
 import { slotTable } from '../operator/slots.ts'
-import { printList } from '../output.ts'
+import { printList } from '../terminal/output.ts'
 
 export const addMoves: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('moves'))

@@ -1,16 +1,16 @@
 // `quorate node drain|undrain|remove|label`
 import type { ClusterView, NodeView } from '@quorate/client'
 import { normalizeLabelCase, QuorateError } from '@quorate/protocol'
-import { addClientOptions, type ClientOptions, withCache } from '../client-options.ts'
+import { addClientOptions, type ClientOptions, withCache } from '../connection/client-options.ts'
 import type { AddCommand, Cache, CliContext } from '../context.ts'
 import { type CallOptions, byName, pluralize, humanBytes } from '@quorate/inspection'
 import { type ExitCode, exitCodes, PartlyDoneError, UsageError } from '../exit-code.ts'
-import { examples } from '../help.ts'
+import { examples } from '../usage/help.ts'
 import { addChangeOptions, changeCluster, type ChangeOptions } from '../operator/change.ts'
 import { addYes, type ConfirmOptions, confirmOrExitCode, requireAdmin } from '../operator/confirm.ts'
 import { type OperatorOverview, fetchOverview } from '../operator/overview.ts'
 import { resolveNode, parseLabels } from '../operator/names.ts'
-import { printList, printOne } from '../output.ts'
+import { printList, printOne } from '../terminal/output.ts'
 
 export const addNode: AddCommand = (program, context, finish) => {
   const node = program

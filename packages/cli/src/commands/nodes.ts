@@ -1,11 +1,16 @@
 // `quorate nodes`
-import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
+import {
+  addClientOptions,
+  type ClientOptions,
+  useStdoutColor,
+  withCache,
+} from '../connection/client-options.ts'
 import { type DrainState, drainStates, type ListedNode, listNodes } from '@quorate/inspection'
 import { nodeTable } from '../operator/cluster-tables.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
-import { examples } from '../help.ts'
-import { printList } from '../output.ts'
+import { examples } from '../usage/help.ts'
+import { printList } from '../terminal/output.ts'
 
 export const addNodes: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('nodes'))

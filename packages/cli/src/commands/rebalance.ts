@@ -4,13 +4,18 @@ import type { ClusterView, MoveView, PlanChange } from '@quorate/client'
 import { leaderPolicies } from '@quorate/protocol'
 import { decodeText, messageOf } from '@quorate/runtime'
 import { type Command, Option } from 'commander'
-import { integerBetween, parseBytes, parseCopies, parseRate } from '../arguments.ts'
-import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
+import { integerBetween, parseBytes, parseCopies, parseRate } from '../usage/arguments.ts'
+import {
+  addClientOptions,
+  type ClientOptions,
+  useStdoutColor,
+  withCache,
+} from '../connection/client-options.ts'
 import type { AddCommand, Cache, CliContext } from '../context.ts'
 import type { CallOptions } from '@quorate/inspection'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
-import { examples } from '../help.ts'
-import { printOne } from '../output.ts'
+import { examples } from '../usage/help.ts'
+import { printOne } from '../terminal/output.ts'
 import {
   addChangeOptions,
   changeCluster,

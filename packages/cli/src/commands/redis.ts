@@ -6,12 +6,12 @@ import {
   type RedisSettings,
 } from '@quorate/protocol'
 import { Option } from 'commander'
-import { choiceOption } from '../arguments.ts'
-import { addClientOptions, withCache } from '../client-options.ts'
+import { choiceOption } from '../usage/arguments.ts'
+import { addClientOptions, withCache } from '../connection/client-options.ts'
 import { listNodes, escapeLine, featureLevelsOf } from '@quorate/inspection'
 import type { AddCommand, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
-import { examples } from '../help.ts'
+import { examples } from '../usage/help.ts'
 import { changeCluster, type ChangeOptions } from '../operator/change.ts'
 import { addYes } from '../operator/confirm.ts'
 import {
@@ -24,7 +24,7 @@ import {
   type RedisFlags,
   requireEmptyDatabases,
 } from '../operator/redis-settings.ts'
-import { printOne } from '../output.ts'
+import { printOne } from '../terminal/output.ts'
 
 interface RedisOptions extends ChangeOptions, Omit<RedisFlags, 'standalone'> {
   readonly standalone?: 'on' | 'off'

@@ -5,10 +5,10 @@
 import { isError } from '@quorate/runtime'
 import type { Replay, Recording } from '@quorate/node'
 import { readFile } from 'node:fs/promises'
-import { choiceOption } from '../arguments.ts'
+import { choiceOption } from '../usage/arguments.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes, UsageError } from '../exit-code.ts'
-import { examples } from '../help.ts'
+import { examples } from '../usage/help.ts'
 import { pluralize, toJson, escapeText } from '@quorate/inspection'
 
 export const addReplay: AddCommand = (program, context, finish) => {

@@ -9,7 +9,7 @@ import { Option } from 'commander'
 import { WRITE_TIMEOUT_MS } from '../backup/bulk-writer.ts'
 import { fetchSizeLimit } from '../backup/size-limit.ts'
 import type { BackupHeader } from '../backup/format.ts'
-import { parseRate } from '../arguments.ts'
+import { parseRate } from '../usage/arguments.ts'
 import { hintAtRate, type RateFlags } from '../backup/rate-hint.ts'
 import { EntryRateLimiter } from '../backup/rate-limiter.ts'
 import {
@@ -29,7 +29,12 @@ import { openSource, type Source } from '../backup/source.ts'
 import { addSelection } from '../backup/selection-options.ts'
 import { reportProgress } from '../backup/report-progress.ts'
 import { withClusterRpc } from '../backup/cluster-rpc.ts'
-import { addClientOptions, type ClientOptions, reportFailure, withCache } from '../client-options.ts'
+import {
+  addClientOptions,
+  type ClientOptions,
+  reportFailure,
+  withCache,
+} from '../connection/client-options.ts'
 import {
   fetchSmallestClockLead,
   type CallOptions,
@@ -40,9 +45,9 @@ import {
 } from '@quorate/inspection'
 import type { AddCommand, Cache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, PartlyDoneError } from '../exit-code.ts'
-import { examples } from '../help.ts'
+import { examples } from '../usage/help.ts'
 import { formatCounts } from '../operator/sizes.ts'
-import { printOne } from '../output.ts'
+import { printOne } from '../terminal/output.ts'
 
 interface RestoreFlags extends ClientOptions, SelectionFlags, RateFlags {
   readonly replace?: true

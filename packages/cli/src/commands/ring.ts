@@ -1,11 +1,16 @@
 // `quorate ring`
 import type { ShardMap } from '@quorate/client'
-import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
+import {
+  addClientOptions,
+  type ClientOptions,
+  useStdoutColor,
+  withCache,
+} from '../connection/client-options.ts'
 import type { AddCommand, CliContext } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
-import { examples } from '../help.ts'
-import { printList } from '../output.ts'
-import { formatTable } from '../table.ts'
+import { examples } from '../usage/help.ts'
+import { printList } from '../terminal/output.ts'
+import { formatTable } from '../terminal/table.ts'
 import { shardSlots, type SlotRange, slotRanges } from '@quorate/inspection'
 
 export const addRing: AddCommand = (program, context, finish) => {

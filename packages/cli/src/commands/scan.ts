@@ -1,13 +1,13 @@
 // `quorate scan [PREFIX]`
 import { isUtf8 } from 'node:buffer'
-import { integerBetween } from '../arguments.ts'
+import { integerBetween } from '../usage/arguments.ts'
 import {
   addClientOptions,
   type ClientOptions,
   tagScopeOption,
   useStdoutColor,
   withCache,
-} from '../client-options.ts'
+} from '../connection/client-options.ts'
 import { shellCommand } from '../bin-path.ts'
 import type { AddCommand, CliContext } from '../context.ts'
 import { type ScannedKey, escapeLine, humanDuration, formatValue, keyName, toJson } from '@quorate/inspection'
@@ -18,11 +18,11 @@ import {
   fetchKeyNames,
   hintAtDatabases,
   type KeyNames,
-} from '../database-option.ts'
+} from '../keys/database-option.ts'
 import { exitCodes } from '../exit-code.ts'
-import { examples } from '../help.ts'
-import { jsonToYaml, nameLine, type OutputFormat } from '../output.ts'
-import { truncateLastColumn, formatTable } from '../table.ts'
+import { examples } from '../usage/help.ts'
+import { jsonToYaml, nameLine, type OutputFormat } from '../terminal/output.ts'
+import { truncateLastColumn, formatTable } from '../terminal/table.ts'
 
 interface ScanFlags extends DatabaseFlags {
   readonly limit?: number

@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { effectiveSettings, checkRequired } from '../config/effective.ts'
 import type { AddCommand } from '../context.ts'
-import { examples } from '../help.ts'
+import { examples } from '../usage/help.ts'
 import { checkServeSettings } from '../serve/check-settings.ts'
 import { addServeOptions, serveSettings } from '../serve/options.ts'
 import type { ServeFlags } from '@quorate/server'

@@ -6,15 +6,20 @@
 import { messageOf } from '@quorate/runtime'
 import type { ConditionalResult } from '@quorate/client'
 import { Option } from 'commander'
-import { integerBetween, parseTtl, parseValue } from '../arguments.ts'
-import { addClientOptions, type ClientOptions, reportFailure, withCache } from '../client-options.ts'
+import { integerBetween, parseTtl, parseValue } from '../usage/arguments.ts'
+import {
+  addClientOptions,
+  type ClientOptions,
+  reportFailure,
+  withCache,
+} from '../connection/client-options.ts'
 import type { AddCommand, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
 import { quoted } from '../files/entry.ts'
 import { roundedNumbersIn } from '../files/json-tokens.ts'
-import { examples } from '../help.ts'
-import { readInputValue } from '../input-value.ts'
-import { printOne } from '../output.ts'
+import { examples } from '../usage/help.ts'
+import { readInputValue } from '../keys/input-value.ts'
+import { printOne } from '../terminal/output.ts'
 
 interface SetFlags extends ClientOptions {
   readonly json?: true

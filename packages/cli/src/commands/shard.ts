@@ -1,7 +1,7 @@
 // `quorate shard transfer-leader SHARD [--to NODE]`
 import { setTimeout as sleep } from 'node:timers/promises'
 import { META_GROUP } from '@quorate/protocol'
-import { addClientOptions, type ClientOptions, withCache } from '../client-options.ts'
+import { addClientOptions, type ClientOptions, withCache } from '../connection/client-options.ts'
 import {
   listNodes,
   summariseShards,
@@ -14,9 +14,9 @@ import {
 import { shardName } from '../operator/cluster-tables.ts'
 import type { AddCommand, Cache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, HintedError, UsageError } from '../exit-code.ts'
-import { examples } from '../help.ts'
+import { examples } from '../usage/help.ts'
 import { checkShard, resolveNode, parseShard } from '../operator/names.ts'
-import { printOne } from '../output.ts'
+import { printOne } from '../terminal/output.ts'
 import { addShardSlots } from './shard-slots.ts'
 
 interface TransferOptions extends ClientOptions {

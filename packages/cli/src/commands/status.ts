@@ -4,14 +4,19 @@
 // add up to nine.
 import { unservedGroups } from '@quorate/protocol'
 import { cacheTotals, listNodes, summariseShards } from '@quorate/inspection'
-import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
+import {
+  addClientOptions,
+  type ClientOptions,
+  useStdoutColor,
+  withCache,
+} from '../connection/client-options.ts'
 import { nodeTable, shardTable, totalsTable } from '../operator/cluster-tables.ts'
 import { diskTable } from '../operator/disk-table.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
-import { examples } from '../help.ts'
-import { movingSlots, movingSlotsTable } from '../moving-slots.ts'
-import { printList } from '../output.ts'
+import { examples } from '../usage/help.ts'
+import { movingSlots, movingSlotsTable } from '../operator/moving-slots.ts'
+import { printList } from '../terminal/output.ts'
 
 const KEYS_NOTE = 'KEYS includes internal keys: locks, fill leases, tag state and pages of collections\n'
 

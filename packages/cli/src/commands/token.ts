@@ -5,14 +5,14 @@
 import type { ClusterView, Right } from '@quorate/client'
 import { rights } from '@quorate/protocol'
 import { InvalidArgumentError, Option } from 'commander'
-import { addClientOptions, type ClientOptions, withCache } from '../client-options.ts'
+import { addClientOptions, type ClientOptions, withCache } from '../connection/client-options.ts'
 import { type ListedNode, listNodes, humanDuration, escapeLine } from '@quorate/inspection'
 import type { AddCommand, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
-import { examples } from '../help.ts'
+import { examples } from '../usage/help.ts'
 import { addYes, type ConfirmOptions, confirmOrExitCode, requireAdmin } from '../operator/confirm.ts'
-import { printList, printOne } from '../output.ts'
-import { formatTable } from '../table.ts'
+import { printList, printOne } from '../terminal/output.ts'
+import { formatTable } from '../terminal/table.ts'
 
 interface CreateOptions extends ClientOptions {
   readonly rights: readonly Right[]

@@ -1,14 +1,19 @@
 // `quorate top`: a live view of a cluster's activity.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Option } from 'commander'
-import { parseDuration } from '../arguments.ts'
-import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
+import { parseDuration } from '../usage/arguments.ts'
+import {
+  addClientOptions,
+  type ClientOptions,
+  useStdoutColor,
+  withCache,
+} from '../connection/client-options.ts'
 import { listNodes, type CallOptions, ratesBetween, type Sample } from '@quorate/inspection'
 import type { AddCommand, Cache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
-import { examples } from '../help.ts'
-import { movingSlots } from '../moving-slots.ts'
-import { printOne } from '../output.ts'
+import { examples } from '../usage/help.ts'
+import { movingSlots } from '../operator/moving-slots.ts'
+import { printOne } from '../terminal/output.ts'
 import { renderFrame } from '../top/frame.ts'
 
 interface TopOptions extends ClientOptions {

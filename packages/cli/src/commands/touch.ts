@@ -1,11 +1,11 @@
 // `quorate touch KEY TTL` and `quorate persist KEY`
-import { parseTtl } from '../arguments.ts'
-import { addClientOptions, type ClientOptions, withCache } from '../client-options.ts'
+import { parseTtl } from '../usage/arguments.ts'
+import { addClientOptions, type ClientOptions, withCache } from '../connection/client-options.ts'
 import type { AddCommand, Cache, CliContext } from '../context.ts'
 import type { CallOptions } from '@quorate/inspection'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
-import { examples } from '../help.ts'
-import { printOne, reportMiss } from '../output.ts'
+import { examples } from '../usage/help.ts'
+import { printOne, reportMiss } from '../terminal/output.ts'
 
 export const addTouch: AddCommand = (program, context, finish) => {
   addClientOptions(

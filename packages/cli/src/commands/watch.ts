@@ -1,8 +1,8 @@
 // `quorate watch [PREFIX]`
 import { isUtf8 } from 'node:buffer'
 import { QuorateError, type Watch, type WatchEvent } from '@quorate/client'
-import { integerBetween } from '../arguments.ts'
-import { addClientOptions, tagScopeOption, withCache } from '../client-options.ts'
+import { integerBetween } from '../usage/arguments.ts'
+import { addClientOptions, tagScopeOption, withCache } from '../connection/client-options.ts'
 import type { AddCommand, CliContext } from '../context.ts'
 import {
   type DatabaseFlags,
@@ -10,10 +10,10 @@ import {
   fetchKeyNames,
   hintAtDatabases,
   type KeyNames,
-} from '../database-option.ts'
+} from '../keys/database-option.ts'
 import { exitCodes } from '../exit-code.ts'
-import { examples } from '../help.ts'
-import { nameLine, toYaml } from '../output.ts'
+import { examples } from '../usage/help.ts'
+import { nameLine, toYaml } from '../terminal/output.ts'
 import { formatValue, keyName, toJson, escapeLine } from '@quorate/inspection'
 
 interface WatchFlags extends DatabaseFlags {

@@ -1,6 +1,6 @@
 // Describes a setting of the commands that run nodes. One definition covers its flag, environment variable and config file key.
 import { type Command, InvalidArgumentError, Option } from 'commander'
-import { parseChoice } from '../arguments.ts'
+import { parseChoice } from '../usage/arguments.ts'
 
 export interface Setting {
   /** The setting's key in a config file, such as `log.format`. */

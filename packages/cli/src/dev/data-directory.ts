@@ -2,9 +2,9 @@
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { defaultShards, validateMaxBytes, limits } from '@quorate/protocol'
-import { formatBytes } from '../arguments.ts'
+import { formatBytes } from '../usage/arguments.ts'
 import { UsageError } from '../exit-code.ts'
-import { type DevMembers, type DevOptions, devDefaults } from '../dev-addresses.ts'
+import { type DevMembers, type DevOptions, devDefaults } from '../connection/dev-addresses.ts'
 
 const markerName = 'quorate-dev.json'
 /** Entries that `dev` itself creates; anything else belongs to the user. */

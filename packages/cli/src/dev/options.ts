@@ -5,7 +5,7 @@
 //
 // The size limit must be at least 12 MiB per shard. For example, `--max-bytes 64MiB` creates five shards, and is refused with
 // `--shards 8`. Above 21 shards, `dev` raises its default to 12 MiB per shard.
-import { formatBytes, integerBetween, parseBytes, parseDirectory } from '../arguments.ts'
+import { formatBytes, integerBetween, parseBytes, parseDirectory } from '../usage/arguments.ts'
 import type { Setting } from '../config/setting.ts'
 import {
   lockPrefixesDescription,
@@ -15,7 +15,7 @@ import {
 } from '../operator/redis-settings.ts'
 import { logSettings, shardsMax, webSettings } from '../serve/options.ts'
 import { nodesMax } from './plan.ts'
-import { devDefaults } from '../dev-addresses.ts'
+import { devDefaults } from '../connection/dev-addresses.ts'
 
 /** `nodes`, `shards`, `port` and `maxBytes` have no `defaultValue`, because they fall back to the values stored in the data directory. */
 export const devSettings: readonly Setting[] = [

@@ -12,7 +12,7 @@ import {
   redisPortOffset,
   redisClusterPortOffset,
   host,
-} from '../dev-addresses.ts'
+} from '../connection/dev-addresses.ts'
 
 export const nodesMax = 100
 export const portMax = 65_535

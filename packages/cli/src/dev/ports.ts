@@ -1,7 +1,7 @@
 // Checks that the ports are free before starting any node, so that the user gets one clear error instead of one per node.
 import { createServer } from 'node:net'
 import { portMax, portsOf } from './plan.ts'
-import type { DevOptions } from '../dev-addresses.ts'
+import type { DevOptions } from '../connection/dev-addresses.ts'
 
 /** Returns the ports that are in use on 127.0.0.1, in ascending order. */
 export async function busyPorts(ports: readonly number[]): Promise<number[]> {

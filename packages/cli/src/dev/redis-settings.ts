@@ -1,7 +1,6 @@
 // Applies the Redis flags of `quorate dev` to its running cluster. Settings without a flag stay as the cluster has stored them.
 import { defaultRedisSettings, isDefaultRedisSettings } from '@quorate/protocol'
-import type { Access } from '../access.ts'
-import type { CliContext } from '../context.ts'
+import type { Access, CliContext } from '../context.ts'
 import { escapeLine } from '@quorate/inspection'
 import {
   describeRedisSettings,

@@ -8,7 +8,7 @@
 // refused, because it means "never" to Memcached and "now" to Redis. An empty cell, `null`, `NULL`, `\N`, `infinity` and `-1` mean no
 // expiry; `-infinity` and `-2` mean that the entry has expired.
 import { limits } from '@quorate/protocol'
-import { parseTtl } from '../arguments.ts'
+import { parseTtl } from '../usage/arguments.ts'
 import { type FileEntry, quoted, InvalidEntryError } from './entry.ts'
 import { type Field, type RawFields, isMissing, textOf } from './fields.ts'
 import { parseUtcOffset, type TimeZone, utcTimesOf } from './time-zone.ts'

@@ -1,12 +1,12 @@
 // The options that `export` and `import` share.
 import path from 'node:path'
 import { type Command, InvalidArgumentError, Option } from 'commander'
-import { choiceOption, parseRate } from '../arguments.ts'
+import { choiceOption, parseRate } from '../usage/arguments.ts'
 import type { RateFlags } from '../backup/rate-hint.ts'
 import { ENTRY_BYTES_MIN } from '../backup/rate-limiter.ts'
 import type { SelectionFlags } from '../backup/selection.ts'
 import { addSelection } from '../backup/selection-options.ts'
-import { addClientOptions, type ClientOptions } from '../client-options.ts'
+import { addClientOptions, type ClientOptions } from '../connection/client-options.ts'
 import { type DecimalMark, decimalMarks } from './csv-cells.ts'
 
 const formatNames = ['jsonl', 'csv'] as const

@@ -1,7 +1,7 @@
 // Reports the lines that an import refused, and the keys that an export or a copy could not write.
 import type { Outcome } from '@quorate/protocol'
 import type { CliContext } from '../context.ts'
-import type { OutputFormat } from '../output.ts'
+import type { OutputFormat } from '../terminal/output.ts'
 import { keyName, toJson, escapeLine } from '@quorate/inspection'
 
 export interface Refusal {

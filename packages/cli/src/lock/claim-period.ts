@@ -8,7 +8,7 @@ import { limits, QuorateError } from '@quorate/protocol'
 import type { Cache } from '../context.ts'
 import type { CallOptions } from '@quorate/inspection'
 import { HintedError } from '../exit-code.ts'
-import { setIfMissing } from '../set-if-missing.ts'
+import { setIfMissing } from '../connection/set-if-missing.ts'
 
 /** The next run is due after this fraction of the period, because cron may start a job slightly earlier than it did the previous time. */
 const DUE_FRACTION = 0.9

@@ -1,6 +1,6 @@
 // The messages between the two processes of `quorate lock`. The wrapper is the process that the user started, and is the command's parent.
 // The supervisor is a detached process that holds the lock, so that the lock survives the wrapper's exit and Ctrl-Z.
-import type { ClientOptions } from '../client-options.ts'
+import type { ClientOptions } from '../connection/client-options.ts'
 import type { Screen } from '../context.ts'
 import type { ExitCode } from '../exit-code.ts'
 import type { JobIdentity } from './job.ts'

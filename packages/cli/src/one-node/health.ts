@@ -3,9 +3,9 @@
 import { connectCodeOf, messageOf } from '@quorate/runtime'
 import { BadFrameError, healthCheck } from '@quorate/protocol'
 import { createWebSocketNetwork, Credentials, dnsProblemOf, isLoopback, isWildcard } from '@quorate/transport'
-import type { Access } from '../access.ts'
-import { parseAddress } from '../arguments.ts'
-import type { Health } from '../health.ts'
+import type { Access } from '../context.ts'
+import { parseAddress } from '../usage/arguments.ts'
+import type { Health } from '../operator/cluster-health.ts'
 import { probeHttp } from './probe-http.ts'
 import type { NodeHealth } from './evaluate-health.ts'
 

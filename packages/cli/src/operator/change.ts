@@ -3,7 +3,12 @@
 import type { ClusterView, PlanChange } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
 import type { Command } from 'commander'
-import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
+import {
+  addClientOptions,
+  type ClientOptions,
+  useStdoutColor,
+  withCache,
+} from '../connection/client-options.ts'
 import type { Cache, CliContext } from '../context.ts'
 import {
   type CallOptions,
@@ -14,7 +19,7 @@ import {
   explainSkips,
 } from '@quorate/inspection'
 import { type ExitCode, exitCodes, PartlyDoneError } from '../exit-code.ts'
-import { printOne } from '../output.ts'
+import { printOne } from '../terminal/output.ts'
 import { addYes, type ConfirmOptions, confirmOrExitCode, requireAdmin } from './confirm.ts'
 import { diskWarnings } from './capacity.ts'
 import { explainEvictions } from './evictions.ts'

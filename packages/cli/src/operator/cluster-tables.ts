@@ -8,7 +8,7 @@ import {
   humanBytes,
 } from '@quorate/inspection'
 import type { Screen } from '../context.ts'
-import { type Cell, fitColumns, formatTable } from '../table.ts'
+import { type Cell, fitColumns, formatTable } from '../terminal/table.ts'
 
 export function shardName(group: number): string {
   return group === 0 ? 'meta' : String(group)

@@ -1,6 +1,6 @@
 // The table of the nodes' disks in `quorate status`.
 import { humanBytes, diskParts, usedBytesOf, type ListedNode } from '@quorate/inspection'
-import { type Cell, formatTable } from '../table.ts'
+import { type Cell, formatTable } from '../terminal/table.ts'
 
 /** Returns the table after an empty line, or nothing if no node reports its disk. */
 export function diskTable(nodes: readonly ListedNode[], color: boolean): string {

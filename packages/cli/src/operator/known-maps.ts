@@ -1,8 +1,7 @@
 // Fetches the shard maps of the surviving nodes before the meta group is recovered from a single replica.
 import type { MapNode, ShardMap } from '@quorate/protocol'
 import { messageOf } from '@quorate/runtime'
-import type { Access } from '../access.ts'
-import type { CliContext } from '../context.ts'
+import type { Access, CliContext } from '../context.ts'
 
 /** A short timeout is enough, because a live node responds within milliseconds. */
 const CONNECT_TIMEOUT_MS = 3_000

@@ -10,7 +10,7 @@ import {
 } from '@quorate/inspection'
 import { shardName } from './cluster-tables.ts'
 import type { Cache } from '../context.ts'
-import { type Cell, formatTable } from '../table.ts'
+import { type Cell, formatTable } from '../terminal/table.ts'
 import { bytesToCopy, type Sizes, sizesOf } from './sizes.ts'
 
 export interface OperatorOverview {

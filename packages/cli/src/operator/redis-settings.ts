@@ -10,7 +10,7 @@ import {
   type RedisSettings,
 } from '@quorate/protocol'
 import { InvalidArgumentError } from 'commander'
-import { parseChoice } from '../arguments.ts'
+import { parseChoice } from '../usage/arguments.ts'
 import type { Cache } from '../context.ts'
 import { UsageError } from '../exit-code.ts'
 import { pluralize } from '@quorate/inspection'

@@ -1,8 +1,8 @@
 // The tables of `quorate rebalance status`.
 import type { ClusterView } from '@quorate/client'
 import type { LeaderPolicy } from '@quorate/protocol'
-import { colorize } from '../color.ts'
-import { type Cell, formatTable } from '../table.ts'
+import { colorize } from '../terminal/color.ts'
+import { type Cell, formatTable } from '../terminal/table.ts'
 import {
   escapeLine,
   byName,

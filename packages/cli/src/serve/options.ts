@@ -15,7 +15,7 @@ import {
   parseOrigins,
   parseNodeLabels,
   parseAdvertiseAddress,
-} from '../arguments.ts'
+} from '../usage/arguments.ts'
 import { addSettings, type Setting } from '../config/setting.ts'
 import { parseHostNames } from './host-names.ts'
 import { logFormats, logLevels, settingNames } from '@quorate/server'

@@ -1,5 +1,5 @@
 // The TLS settings of `quorate serve`.
-import { parseDirectory } from '../arguments.ts'
+import { parseDirectory } from '../usage/arguments.ts'
 import { type EffectiveConfig, checkAllOrNone } from '../config/effective.ts'
 import type { Setting } from '../config/setting.ts'
 

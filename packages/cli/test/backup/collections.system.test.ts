@@ -30,7 +30,7 @@ import { CollectionWriter } from '../../src/backup/collection-writer.ts'
 import { addToTotals, EMPTY_TOTALS } from '../../src/backup/format.ts'
 import { headerOf } from '../../src/backup/saved-collections.ts'
 import { emptySlotBitmap } from '../../src/backup/slot-bitmap.ts'
-import { connectFromHere } from '../../src/container-client.ts'
+import { connectFromHere } from '../../src/connection/container-client.ts'
 import type { CliContext } from '../../src/context.ts'
 import { run } from '../../src/run.ts'
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { LINE_CHARACTERS_MAX } from '../../src/files/entry.ts'
 import { jsonLines } from '../../src/files/json-lines.ts'
 import { LastLineIndex } from '../../src/files/last-lines.ts'
-import { formatTable } from '../../src/table.ts'
+import { formatTable } from '../../src/terminal/table.ts'
 import { msgpack } from '../support/stored-cache.ts'
 
 test('an import finds repeated long keys without keeping them in memory', () => {

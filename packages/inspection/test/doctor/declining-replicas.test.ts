@@ -1,7 +1,7 @@
 // What `quorate doctor` and `quorate health` say about a replica that has no space for entries (rule 52).
 import { expect, test } from 'vitest'
 import { checks } from '../../src/doctor/examine.ts'
-import { healthOf } from '../../../cli/src/health.ts'
+import { healthOf } from '../../../cli/src/operator/cluster-health.ts'
 import { infoWith, names, withNode } from '../support/cluster-info.ts'
 import { moveView, nodeView } from '../support/fake-admin.ts'
 import { nodeStatus, shardStatus } from '../support/reports.ts'

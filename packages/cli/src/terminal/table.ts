@@ -1,6 +1,6 @@
 // Formats human-readable tables with padded columns that fit the terminal width.
 import { colorize, type Style } from './color.ts'
-import type { Screen } from './context.ts'
+import type { Screen } from '../context.ts'
 import { displayWidth, truncateToWidth } from './display-width.ts'
 import { escapeLine } from '@quorate/inspection'
 

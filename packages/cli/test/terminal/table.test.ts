@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest'
-import { displayWidth, truncateToWidth } from '../src/display-width.ts'
-import { formatTable } from '../src/table.ts'
+import { displayWidth, truncateToWidth } from '../../src/terminal/display-width.ts'
+import { formatTable } from '../../src/terminal/table.ts'
 
 test.each([
   ['abc', 3],

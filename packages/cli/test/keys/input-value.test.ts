@@ -1,6 +1,6 @@
 import { STORED_VALUE_BYTES_MAX } from '@quorate/protocol'
 import { expect, test } from 'vitest'
-import { openTerminal } from './support/fake-cache.ts'
+import { openTerminal } from '../support/fake-cache.ts'
 
 async function setFrom(input: string | Uint8Array, ...flags: string[]) {
   const terminal = openTerminal()

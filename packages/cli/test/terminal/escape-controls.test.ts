@@ -2,7 +2,7 @@
 import { QuorateError } from '@quorate/protocol'
 import { beforeEach, expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { openTerminal, type Terminal } from './support/fake-cache.ts'
+import { openTerminal, type Terminal } from '../support/fake-cache.ts'
 
 /** Clears the screen in both ways, rings, goes back in the line, and turns the direction of text. */
 const hostile = 'a\u001b[2J\u009b2J\u0007\rb\u202Ec\u2066d\u007F'

@@ -3,8 +3,8 @@
 import { messageOf } from '@quorate/runtime'
 import { QuorateError } from '@quorate/protocol'
 import { colorize } from './color.ts'
-import type { CliContext, Screen } from './context.ts'
-import { HintedError, PartlyDoneError, UsageError } from './exit-code.ts'
+import type { CliContext, Screen } from '../context.ts'
+import { HintedError, PartlyDoneError, UsageError } from '../exit-code.ts'
 import { escapeJson, escapeLine, escapeText, toJson } from '@quorate/inspection'
 
 export const outputFormats = ['table', 'json', 'jsonl', 'yaml', 'name'] as const

@@ -1,6 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest'
-import { parseAddresses, parseBootstrap, parseEndpoints, parseOrigins } from '../src/arguments.ts'
-import { openTerminal } from './support/fake-cache.ts'
+import { parseAddresses, parseBootstrap, parseEndpoints, parseOrigins } from '../../src/usage/arguments.ts'
+import { openTerminal } from '../support/fake-cache.ts'
 
 afterEach(() => void vi.unstubAllEnvs())
 

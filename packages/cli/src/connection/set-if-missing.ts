@@ -1,7 +1,7 @@
 // Writes a key unless readers find a value there. `ifAbsent` alone also fails on the placeholder of `getOrSet` or of a Redis WATCH, which
 // readers treat as missing.
 import type { ConditionalResult } from '@quorate/client'
-import type { Cache } from './context.ts'
+import type { Cache } from '../context.ts'
 import type { CallOptions } from '@quorate/inspection'
 
 type Setter = Pick<Cache, 'set'>

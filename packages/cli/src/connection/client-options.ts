@@ -2,15 +2,15 @@
 import { limits, QuorateError } from '@quorate/protocol'
 import { Command, Option } from 'commander'
 import { type AccessFlags, resolveAccess, addAccessOptions, rejectTokenInEndpoints } from './access.ts'
-import { choiceOption, parseDuration, parseEndpoints } from './arguments.ts'
-import { type ColorChoice, colorChoices, useColor } from './color.ts'
+import { choiceOption, parseDuration, parseEndpoints } from '../usage/arguments.ts'
+import { type ColorChoice, colorChoices, useColor } from '../terminal/color.ts'
 import { connectHint } from './connect-hint.ts'
-import type { Cache, CliContext, CodecChoice } from './context.ts'
+import type { Cache, CliContext, CodecChoice } from '../context.ts'
 import type { CallOptions } from '@quorate/inspection'
 import { clientAddresses, devDefaults } from './dev-addresses.ts'
-import { connectFailure, type ExitCode, exitCodeOf, exitCodes } from './exit-code.ts'
-import { formatError, type OutputFormat, outputFormats } from './output.ts'
-import { showProgress } from './progress.ts'
+import { connectFailure, type ExitCode, exitCodeOf, exitCodes } from '../exit-code.ts'
+import { formatError, type OutputFormat, outputFormats } from '../terminal/output.ts'
+import { showProgress } from '../terminal/progress.ts'
 
 export interface OutputOptions {
   readonly output: OutputFormat

@@ -5,7 +5,7 @@ import { type Cache, connect, type ConnectOptions } from '@quorate/client'
 import { createRealRuntime } from '@quorate/runtime'
 import { canBeBearer, isLoopback, localAddressOf, normalizeAddress } from '@quorate/transport'
 import { requiresTls } from './access.ts'
-import type { KnownMembers } from './context.ts'
+import type { KnownMembers } from '../context.ts'
 import { createInternalNetwork, type NetworkFlags } from '@quorate/server'
 
 type Environment = Readonly<Record<string, string | undefined>>

@@ -3,9 +3,9 @@ import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { type Command, CommanderError } from 'commander'
 import { expect, test, vi } from 'vitest'
-import { foreignFlags } from '../src/foreign-usage.ts'
-import { type CliContext, createProgram } from '../src/run.ts'
-import { openTerminal } from './support/fake-cache.ts'
+import { foreignFlags } from '../../src/usage/foreign-usage.ts'
+import { type CliContext, createProgram } from '../../src/run.ts'
+import { openTerminal } from '../support/fake-cache.ts'
 
 const ignore = (): void => undefined
 const withSubcommands = (command: Command): Command[] => [
@@ -64,7 +64,7 @@ function textsOf(source: string): string[] {
 const NO_COMMAND = /^quorate (?:tags|fill|coll|brot|flight recording 1|import reads .*|VALUE(?: -)?)$/
 
 test('every command line in a message, a hint or a help text parses', async () => {
-  const packages = path.join(import.meta.dirname, '../..')
+  const packages = path.join(import.meta.dirname, '../../..')
   const files = readdirSync(packages)
     .filter((name) => !['bench', 'harness', 'README.md'].includes(name))
     .map((name) => path.join(packages, name, 'src'))

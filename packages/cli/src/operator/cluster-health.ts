@@ -3,7 +3,7 @@ import type { ShardMap } from '@quorate/client'
 import type { ShardStatus } from '@quorate/node'
 import { assessGroups, type GroupHealth, type HealthCheck, laggingVoters } from '@quorate/protocol'
 import { type ListedNode, type ShardSummary, summariseShards, pluralize, nodesOf } from '@quorate/inspection'
-import { shardName } from './operator/cluster-tables.ts'
+import { shardName } from './cluster-tables.ts'
 
 export interface Health {
   /** `healthy`; `degraded`: every shard is served, but a node or replica is missing or far behind; `unhealthy`: a shard is not served. */

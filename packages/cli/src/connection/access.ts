@@ -3,18 +3,13 @@ import { readFileSync } from 'node:fs'
 import process from 'node:process'
 import { decodeText, messageOf } from '@quorate/runtime'
 import { type Command, Option } from 'commander'
-import { parseDirectory } from './arguments.ts'
-import { UsageError } from './exit-code.ts'
+import { parseDirectory } from '../usage/arguments.ts'
+import { UsageError } from '../exit-code.ts'
+import type { Access } from '../context.ts'
 
 export interface AccessFlags {
   readonly tlsCa?: string
   readonly tokenFile?: string
-}
-
-/** A subset of the options of `connect`. */
-export interface Access {
-  readonly tls?: { readonly ca?: string } | false
-  readonly token?: string
 }
 
 export function addAccessOptions(command: Command): Command {

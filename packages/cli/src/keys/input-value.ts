@@ -1,8 +1,8 @@
 // Reads the value for `quorate set KEY -` from standard input, either as Unicode text or as bytes.
 import { isUtf8 } from 'node:buffer'
 import { STORED_VALUE_BYTES_MAX } from '@quorate/protocol'
-import type { CliContext } from './context.ts'
-import { UsageError } from './exit-code.ts'
+import type { CliContext } from '../context.ts'
+import { UsageError } from '../exit-code.ts'
 
 /** Allows for the largest value in UTF-16, which doubles its size, plus a byte-order mark and a line ending. */
 const INPUT_BYTES_MAX = 2 * STORED_VALUE_BYTES_MAX + 8

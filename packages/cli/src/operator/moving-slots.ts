@@ -1,7 +1,7 @@
 // Reports the slot moves in progress, for `quorate status` and `quorate top`.
 import { type ListedNode, type CallOptions, pluralize, type MovingSlots, movesOf } from '@quorate/inspection'
-import type { Cache } from './context.ts'
-import { type Cell, formatTable } from './table.ts'
+import type { Cache } from '../context.ts'
+import { type Cell, formatTable } from '../terminal/table.ts'
 
 /** Returns null if no slots are moving. */
 export async function movingSlots(

@@ -2,8 +2,8 @@
 // made of the user's words is proposed only if it parses.
 import { closestMatch } from '@quorate/protocol'
 import { type Command, CommanderError } from 'commander'
-import { shellCommand } from './bin-path.ts'
-import { UsageError } from './exit-code.ts'
+import { shellCommand } from '../bin-path.ts'
+import { UsageError } from '../exit-code.ts'
 import { ENDPOINTS_HINT, foreignCommands, foreignFlags } from './foreign-usage.ts'
 
 export interface TypedLine {

@@ -1,6 +1,6 @@
 // Hides the secrets in URLs that the user has passed. Commander, the hints and the file system all repeat an argument in their errors.
 import { redactAddress } from '@quorate/runtime'
-import type { CliContext } from './context.ts'
+import type { CliContext } from '../context.ts'
 
 /** The forms in which an address carries a secret. Keys such as `user:ada@example.com` or `https://shop/?page=2` have none of them. */
 const secretForms = [

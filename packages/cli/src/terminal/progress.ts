@@ -1,5 +1,5 @@
 // Shows progress on a single, updating terminal line. Nothing is shown without a terminal.
-import type { CliContext } from './context.ts'
+import type { CliContext } from '../context.ts'
 import { escapeLine } from '@quorate/inspection'
 
 const intervalMs = 250

@@ -13,9 +13,9 @@ import {
   parseAdvertiseAddress,
   parseTtl,
   parseValue,
-} from '../src/arguments.ts'
-import { shellCommand } from '../src/bin-path.ts'
-import { formatTable } from '../src/table.ts'
+} from '../../src/usage/arguments.ts'
+import { shellCommand } from '../../src/bin-path.ts'
+import { formatTable } from '../../src/terminal/table.ts'
 import { execFileSync } from 'node:child_process'
 
 test('any value argument of set is printed back as it was typed', () => {

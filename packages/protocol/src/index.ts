@@ -288,9 +288,28 @@ export {
   PINNED_DATABASE_FRACTION,
   pinnedDatabaseOf,
   pinnedDatabases,
+  type PinnedDatabase,
 } from './pinned-database.ts'
-export type { PinnedDatabase } from './pinned-database.ts'
-export { type LargeProgramLimits, largeProgramLimits, programLimits, programStatuses } from './program.ts'
+export {
+  type LargeProgramLimits,
+  largeProgramLimits,
+  programLimits,
+  programStatuses,
+  type Effect,
+  type AbortCheck,
+  type EffectsSection,
+  type LoggedEffect,
+  type LoggedProgram,
+  type SpliceRange,
+  type Program,
+  type ProgramAttempt,
+  type ProgramEntry,
+  type ProgramResult,
+  type VersionRange,
+  type ProgramSection,
+  type ProgramStatus,
+  type SharedProgram,
+} from './program.ts'
 export {
   type BundledProgram,
   bundleLimits,
@@ -315,26 +334,9 @@ export {
   type LargeValueReply,
   largeWriteOutcomes,
 } from './large-value-program.ts'
-export type {
-  Effect,
-  AbortCheck,
-  EffectsSection,
-  LoggedEffect,
-  LoggedProgram,
-  SpliceRange,
-  Program,
-  ProgramAttempt,
-  ProgramEntry,
-  ProgramResult,
-  VersionRange,
-  ProgramSection,
-  ProgramStatus,
-  SharedProgram,
-} from './program.ts'
 export { EFFECTS_HEADER_BYTES, loggedProgramBytes } from './section/effects-section.ts'
 export { MAP_16_FIELDS_MAX, packableInstance, toPackable } from './bytes/msgpack-extension.ts'
 export { describeInstance } from './bytes/msgpack-instance.ts'
 export { createBoundedUnpacker, createValuePacker } from './bytes/msgpack-value.ts'
 export { ByteReader } from './bytes/byte-reader.ts'
 export { ByteWriter } from './bytes/byte-writer.ts'
-export { closestMatch } from './closest-match.ts'

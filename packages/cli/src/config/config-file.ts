@@ -1,6 +1,5 @@
 // Reads a YAML config file. Unknown keys are rejected with their line number.
-import { closestMatch } from '@quorate/protocol'
-import { decodeText, messageOf } from '@quorate/runtime'
+import { closestMatch, decodeText, messageOf } from '@quorate/runtime'
 import { readFileSync, statSync } from 'node:fs'
 import { InvalidArgumentError } from 'commander'
 import { type Document, LineCounter, parseDocument } from 'yaml'

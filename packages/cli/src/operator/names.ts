@@ -1,6 +1,7 @@
 // Resolves user input: node names (case-insensitively), shards and labels.
 import type { ClusterView, NodeView, ShardMap } from '@quorate/client'
-import { closestMatch, META_GROUP } from '@quorate/protocol'
+import { META_GROUP } from '@quorate/protocol'
+import { closestMatch } from '@quorate/runtime'
 import { InvalidArgumentError } from 'commander'
 import { UsageError } from '../exit-code.ts'
 

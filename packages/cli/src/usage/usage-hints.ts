@@ -1,6 +1,6 @@
 // Hints for common command-line mistakes: a mistyped or misplaced command, the habits of other tools, and unquoted text. A line that is
 // made of the user's words is proposed only if it parses.
-import { closestMatch } from '@quorate/protocol'
+import { closestMatch } from '@quorate/runtime'
 import { type Command, CommanderError } from 'commander'
 import { shellCommand } from '../bin-path.ts'
 import { UsageError } from '../exit-code.ts'

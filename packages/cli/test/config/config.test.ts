@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { closestMatch } from '@quorate/protocol'
+import { closestMatch } from '../../../runtime/src/closest-match.ts'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { openTerminal } from '../support/fake-cache.ts'
 

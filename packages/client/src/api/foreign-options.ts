@@ -2,7 +2,7 @@
 //
 // `connect` and `keyspace` warn of every field that they ignore, because a lost setting affects all later calls. Other calls warn only of
 // names that resemble an option, because programs pass them shared objects with fields of their own.
-import { closestMatch } from '@quorate/protocol'
+import { closestMatch } from '@quorate/runtime'
 import { isBytes } from '../values/realm.ts'
 import { intendedOption } from './intended-option.ts'
 import { CALL_OPTIONS, CONNECT_OPTIONS, EVENTS, KEYSPACE_OPTIONS } from './known-names.ts'

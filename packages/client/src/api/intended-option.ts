@@ -1,5 +1,5 @@
 // Guesses the option that an unknown name stands for.
-import { closestMatch } from '@quorate/protocol'
+import { closestMatch } from '@quorate/runtime'
 
 /** Maps the words of names such as `cacheTags`, `expiresIn` and `timeout_ms` to options. */
 const WORDS = [

@@ -129,7 +129,7 @@ export const slowUnitTests: readonly string[] = [
   'dashboard/test/views/frame.test.ts',
   'protocol/test/client/requests-writer.test.ts',
   'protocol/test/hostile-bytes.test.ts',
-  'protocol/test/released-frames.test.ts',
+  'protocol/test/frame/released-frames.test.ts',
   'protocol/test/section/command-cursor.test.ts',
   'redis/test/blocking/outages.test.ts',
   'redis/test/commands/command-limits.test.ts',

@@ -77,7 +77,7 @@ function logEvents(): string {
 }
 
 function errorCodes(project: Project): string {
-  const rows = membersOf(project, 'packages/protocol/src/errors.ts', 'errorCodes').map((error) => [
+  const rows = membersOf(project, 'packages/protocol/src/errors/errors.ts', 'errorCodes').map((error) => [
     code(error.name),
     tagOf(error, 'outcome', /^(?:not-done|unknown|either)$/),
     textOf(error),
@@ -87,7 +87,7 @@ function errorCodes(project: Project): string {
 }
 
 function frames(project: Project, constant: string): string {
-  const types = membersOf(project, 'packages/protocol/src/frame-types.ts', constant)
+  const types = membersOf(project, 'packages/protocol/src/frame/types.ts', constant)
   return table(
     ['type', 'name', 'content'],
     types.map(({ value, name, comment }) => [value, name, comment]),
@@ -95,7 +95,7 @@ function frames(project: Project, constant: string): string {
 }
 
 function featureBits(project: Project): string {
-  const file = 'packages/protocol/src/version.ts'
+  const file = 'packages/protocol/src/frame/version.ts'
   const features = constantsOf(project, file, 'FEATURE_')
   for (const name of Object.keys(protocol))
     if (name.startsWith('FEATURE_') && !features.some((feature) => feature.name === name))

@@ -355,22 +355,22 @@ const redisLimits: readonly Row[] = [
   ],
   [
     '`argument_bytes`†',
-    `${size('protocol/program', 'bodyBytes')} in one command or slot, and ${count('redis/protocol/command-reader', 'ARGUMENTS_MAX')} arguments in one command`,
+    `${size('protocol/command/program', 'bodyBytes')} in one command or slot, and ${count('redis/protocol/command-reader', 'ARGUMENTS_MAX')} arguments in one command`,
     'send smaller batches',
   ],
   [
     '`keys`†, `read_bytes`†',
-    `${count('protocol/program', 'keys')} keys and pages that exist or are created, and ${size('protocol/program', 'readBytes')} read from them`,
+    `${count('protocol/command/program', 'keys')} keys and pages that exist or are created, and ${size('protocol/command/program', 'readBytes')} read from them`,
     'work on fewer keys at a time',
   ],
   [
     '`written_bytes`†',
-    `${size('protocol/program', 'entryBytes')} of changes, with the reply; less on a small disk. A sorted set stores each member twice`,
+    `${size('protocol/command/program', 'entryBytes')} of changes, with the reply; less on a small disk. A sorted set stores each member twice`,
     'split the call; use `RENAME` instead of `COPY`',
   ],
   [
     '`reply_bytes`†',
-    `${size('protocol/program', 'replyBytes')}, and about 3 million values`,
+    `${size('protocol/command/program', 'replyBytes')}, and about 3 million values`,
     'scan instead of `HGETALL` or `SMEMBERS`',
   ],
   [

@@ -9,7 +9,7 @@
 // Ids, limits and errors, which all other modules use.
 export { type ClusterId, type DirId, type GroupId, META_GROUP, type SessionId } from './identity.ts'
 export { limits } from './limits.ts'
-export { type ErrorCode, errorCodes, type Outcome, QuorateError } from './errors.ts'
+export { type ErrorCode, errorCodes, type Outcome, QuorateError } from './errors/errors.ts'
 export {
   type CodeWithReason,
   describeOverload,
@@ -17,20 +17,27 @@ export {
   overloadError,
   type OverloadReason,
   overloadReasons,
-} from './overload.ts'
-export { BadFrameError } from './bad-frame-error.ts'
+} from './errors/overload.ts'
+export { BadFrameError } from './bytes/bad-frame-error.ts'
 
 // Keys, the slots that they belong to, and values.
-export { assertKey, borrowKey, encodeKey, exceedsKeyLimit, isLongKey, quotedKey } from './key.ts'
-export { asKeyMap, KeyMap, KeySet } from './key-map.ts'
-export { mapKeyOf, UNHASHED_LENGTH } from './map-key.ts'
-export { crc16, slotAt, slotOf, slotOfPrefix } from './slot.ts'
-export * from './companion-keys.ts'
-export * from './read-outcome.ts'
-export * from './tags.ts'
-export { valueHeaderOf } from './value-header.ts'
-export { compressValue, decompressValue, isCompressedValue } from './compressed-value.ts'
-export { isPlaceholder, PLACEHOLDER_BYTES, PLACEHOLDER_MARK, withoutPlaceholderFlag } from './placeholder.ts'
+export { assertKey, borrowKey, encodeKey, exceedsKeyLimit, isLongKey, quotedKey } from './keys/key.ts'
+export { asKeyMap, KeyMap, KeySet } from './keys/key-map.ts'
+export { mapKeyOf, UNHASHED_LENGTH } from './keys/map-key.ts'
+export { crc16, slotAt, slotOf, slotOfPrefix } from './keys/slot.ts'
+export * from './keys/companion-keys.ts'
+export * from './values/read-outcome.ts'
+export * from './values/tags.ts'
+export { valueHeaderOf } from './values/header.ts'
+export { compressValue, decompressValue, isCompressedValue } from './values/compressed.ts'
+export { isPlaceholder, PLACEHOLDER_BYTES, PLACEHOLDER_MARK } from './values/placeholder.ts'
+export {
+  withoutPlaceholderFlag,
+  answerBytesMax,
+  decodeAnswer,
+  encodeAnswer,
+  positionZero,
+} from './client/answer-codec.ts'
 export {
   decodeValue,
   encodeValue,
@@ -39,15 +46,15 @@ export {
   type Value,
   valueLength,
   writeValue,
-} from './value.ts'
-export { VACANT } from './vacant.ts'
-export { Glob } from './glob.ts'
+} from './values/value.ts'
+export { VACANT } from './values/vacant.ts'
+export { Glob } from './keys/glob.ts'
 
 // Writes: commands, the sections that carry them on the wire and in the log, and their answers.
-export * from './collection.ts'
-export * from './large-value.ts'
-export * from './command.ts'
-export * from './write-options.ts'
+export * from './values/collection.ts'
+export * from './values/large-value.ts'
+export * from './command/command.ts'
+export * from './command/write-options.ts'
 export { commandExpansionMax } from './section/command-layout.ts'
 export type { SectionHeader } from './section/section-kind.ts'
 export { encodeSection, sectionBytes } from './section/encode-section.ts'
@@ -68,23 +75,24 @@ export {
   keysOfTransactionDraft,
 } from './section/draft-chunk.ts'
 export { stagedEntryBytes } from './section/slot-sections.ts'
-export { answerBytesMax, decodeAnswer, encodeAnswer, positionZero } from './answer.ts'
 
 // Reads of many keys: pages of a scan, and copies of a shard.
-export type * from './scan.ts'
-export { nextSlotIn } from './slot-bitmap.ts'
-export type { CountPage, DatabaseCount, KeyPage, ScannedKey } from './key-scan.ts'
-export { databaseOfKey, isDataKind, keyKindOf, mayBeLockOrPlaceholder, redisTypeOf } from './key-kind.ts'
-export { scannedEntryBytes, startsWith } from './scan-codec.ts'
-export type * from './copy.ts'
+export type * from './scan/scan.ts'
+export { nextSlotIn } from './keys/slot-bitmap.ts'
+export type { CountPage, DatabaseCount, KeyPage, ScannedKey } from './scan/key-scan.ts'
+export { isDataKind, keyKindOf, mayBeLockOrPlaceholder, redisTypeOf } from './scan/key-kind.ts'
+export { databaseOfKey } from './keys/database-of-key.ts'
+export { scannedEntryBytes } from './scan/scan-codec.ts'
+export { startsWith } from './bytes/starts-with.ts'
+export type * from './client/copy.ts'
 export { copiedEntryBytes } from './client/copy-codec.ts'
 
 // Frames between a client and a node.
-export type * from './client-frame.ts'
-export type * from './near.ts'
-export * from './raw-client.ts'
-export type * from './watch.ts'
-export { isAfter, slotOfFilter } from './watch.ts'
+export type * from './client/client-frame.ts'
+export type * from './client/near.ts'
+export * from './client/raw-client.ts'
+export type * from './client/watch.ts'
+export { isAfter, slotOfFilter } from './client/watch.ts'
 export { changeBytes, ChangeChunk, type TaggedChange } from './client/change-chunk.ts'
 export {
   encodeWatchBatch,
@@ -120,8 +128,8 @@ export { FragmentReceiver } from './fragment/fragment-receiver.ts'
 export { FragmentSender } from './fragment/fragment-sender.ts'
 
 // Frames between nodes, and the channels that carry them.
-export type * from './peer-frame.ts'
-export { clientFrameTypes, peerFrameTypes, serverFrameTypes } from './frame-types.ts'
+export type * from './peer/peer-frame.ts'
+export { clientFrameTypes, peerFrameTypes, serverFrameTypes } from './frame/types.ts'
 export {
   decodePeerFrame,
   encodeMessagesInParts,
@@ -131,8 +139,8 @@ export {
 export { groupMessageBytesMax } from './peer/group-message-codec.ts'
 export { rowChecksum, snapshotRowBytesMax } from './peer/snapshot-row.ts'
 export { channelOf, channels, isAllowedOnChannel } from './peer/channel.ts'
-export type * from './slot-request.ts'
-export { decodeConfiguration, encodeConfiguration } from './configuration.ts'
+export type * from './peer/slot-request.ts'
+export { decodeConfiguration, encodeConfiguration } from './peer/configuration.ts'
 
 // Pub/sub: the messages between nodes, and the interface that a node offers to the Redis port.
 export * from './pubsub/bus-message.ts'
@@ -140,16 +148,16 @@ export type * from './pubsub/message-client.ts'
 export type * from './pubsub/port-link.ts'
 
 // Fair queuing: the interface that a node offers to the Redis port.
-export * from './client-work.ts'
-export * from './command-flow.ts'
+export * from './fairness/client-work.ts'
+export * from './fairness/command-flow.ts'
 export { formatKeyspaceEvents, keyspaceEvents, parseKeyspaceEvents } from './pubsub/keyspace-events.ts'
 
 // The shard map: which group has a slot, and which nodes host a group.
-export type * from './shard-map.ts'
+export type * from './map/shard-map.ts'
 export { decodeShardMap, emptyShardMap, encodeShardMap, type SlotEncoding } from './map/shard-map-codec.ts'
 export { isSuperseded, supersededName } from './map/superseded.ts'
 export { validateShardMap } from './map/check-shard-map.ts'
-export { defaultShards, quotaOf, validateMaxBytes } from './shard-count.ts'
+export { defaultShards, quotaOf, validateMaxBytes } from './map/shard-count.ts'
 
 // Operator requests, and the state that the meta group keeps for them: the cluster plan, tokens and slot moves.
 export type * from './operator/operation.ts'
@@ -191,14 +199,14 @@ export {
   type ReplicaStatus,
   servingLeader,
   unservedGroups,
-} from './health.ts'
+} from './health/health.ts'
 export {
   hasCurrentMajority,
   hasSpaceFor,
   type ReplicaState,
   replicaState,
   spaceNeededFor,
-} from './replica-state.ts'
+} from './health/replica-state.ts'
 
 // Versions, feature bits and levels, which let different releases interoperate.
 export {
@@ -234,7 +242,7 @@ export {
   FEATURE_NODE_LINKS,
   FEATURE_READ_DEADLINES,
   FEATURE_LONG_KEYS,
-} from './version.ts'
+} from './frame/version.ts'
 export {
   encodeLockValue,
   isDecodedLock,
@@ -245,8 +253,13 @@ export {
   type LockOutcome,
   type LockRequest,
   type LockRequestBody,
-} from './lock.ts'
-export { decodeLimitValue, encodeLimitValue, LIMIT_BUCKETS_MAX, type LimitBucket } from './rate-limit.ts'
+} from './command/lock.ts'
+export {
+  decodeLimitValue,
+  encodeLimitValue,
+  LIMIT_BUCKETS_MAX,
+  type LimitBucket,
+} from './values/rate-limit.ts'
 export {
   clusterLevelFromFeatures,
   directoryFormatOf,
@@ -269,7 +282,7 @@ export { levelOfKeys, levelOfPayload } from './section/payload-level.ts'
 
 // Functions that copy decoded bytes, for callers that need to retain them.
 export { releasedMemory } from './bytes/released-memory.ts'
-export { type FrameParts, sendFrame } from './frame-parts.ts'
+export { type FrameParts, sendFrame } from './frame/parts.ts'
 export {
   allocOwned,
   fillsItsBuffer,
@@ -289,7 +302,7 @@ export {
   pinnedDatabaseOf,
   pinnedDatabases,
   type PinnedDatabase,
-} from './pinned-database.ts'
+} from './keys/pinned-database.ts'
 export {
   type LargeProgramLimits,
   largeProgramLimits,
@@ -309,7 +322,7 @@ export {
   type ProgramSection,
   type ProgramStatus,
   type SharedProgram,
-} from './program.ts'
+} from './command/program.ts'
 export {
   type BundledProgram,
   bundleLimits,
@@ -319,13 +332,13 @@ export {
   decodeBundleReply,
   encodeBundle,
   encodeBundleReply,
-} from './program-bundle.ts'
+} from './program-bodies/bundle.ts'
 export { FIRST_PART_AT, isWellFramed, joinParts, partAt, PARTS_MARK } from './section/entry-parts.ts'
 export {
   decodeStoredReplyRequest,
   encodeStoredReplyRequest,
   type StoredReplyRequest,
-} from './stored-reply.ts'
+} from './program-bodies/stored-reply.ts'
 export {
   decodeLargeValueReply,
   encodeLargeHeaderRead,
@@ -333,7 +346,7 @@ export {
   encodeLargeWrite,
   type LargeValueReply,
   largeWriteOutcomes,
-} from './large-value-program.ts'
+} from './program-bodies/large-value-program.ts'
 export { EFFECTS_HEADER_BYTES, loggedProgramBytes } from './section/effects-section.ts'
 export { MAP_16_FIELDS_MAX, packableInstance, toPackable } from './bytes/msgpack-extension.ts'
 export { describeInstance } from './bytes/msgpack-instance.ts'

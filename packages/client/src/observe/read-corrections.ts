@@ -1,4 +1,4 @@
-// Tells the cluster where its count of hits differs from what the application got (`protocol/src/read-outcome.ts`).
+// Tells the cluster where its count of hits differs from what the application got (`protocol/src/values/read-outcome.ts`).
 import type { ReadCorrection, ReadOutcome } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { READ_CORRECTIONS_MS } from '../limits.ts'

@@ -1,4 +1,4 @@
-// Lets Quorate's adapters and its Redis port keep their own reads out of the hit rate (`protocol/src/read-outcome.ts`).
+// Lets Quorate's adapters and its Redis port keep their own reads out of the hit rate (`protocol/src/values/read-outcome.ts`).
 import type { ReadOutcome } from '@quorate/protocol'
 
 export interface Recounting {

@@ -111,7 +111,7 @@ describe('the trials of a mutant', () => {
   })
 
   it('--named tries only the named files, and a file that imports fast-check indirectly counts as a property test', () => {
-    const files = ['protocol/test/frames.test.ts']
+    const files = ['protocol/test/frame/frames.test.ts']
     const last = [{ layer: 'scripted', by: `${damage}: a` }] as const
     expect([...trialsOf(packages, { ...ofStorage, tests: files }, last, { named: true, seeds: [] })]).toEqual(
       [{ layer: 'property', files }],

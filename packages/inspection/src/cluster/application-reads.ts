@@ -1,4 +1,4 @@
-// Derives the hits and misses of applications from the nodes' counters, as `protocol/src/read-outcome.ts` defines them. The panels
+// Derives the hits and misses of applications from the nodes' counters, as `protocol/src/values/read-outcome.ts` defines them. The panels
 // "Hit rate" in docs/deploy/grafana.json have the same formula.
 import type { NodeStatus, ShardStatus } from '@quorate/node'
 import type { CacheActivity } from './cache-counts.ts'

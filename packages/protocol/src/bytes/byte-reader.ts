@@ -1,5 +1,5 @@
 // Reads the little-endian fields of the wire format from untrusted bytes. Throws only BadFrameError.
-import { BadFrameError } from '../bad-frame-error.ts'
+import { BadFrameError } from './bad-frame-error.ts'
 import { isInteger, isLogPosition, isMilliseconds, isNatural } from './numbers.ts'
 import { ON_HEAP_BYTES_MAX, ownedCopy } from './allocate.ts'
 import { hexOf, IDENTITY_BYTES, decodeUtf8 } from './text.ts'

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { isUtf8 } from 'node:buffer'
 import { Packr } from 'msgpackr'
-import { BadFrameError } from '../bad-frame-error.ts'
+import { BadFrameError } from './bad-frame-error.ts'
 import { ByteReader } from './byte-reader.ts'
 import { isLogPosition } from './numbers.ts'
 import { isWellFormed } from './text.ts'

@@ -1,6 +1,6 @@
 // Describes the fields of MessagePack frames. A frame's encoder and its decoder follow from the same description, so they cannot disagree.
 import assert from 'node:assert/strict'
-import { BadFrameError } from '../bad-frame-error.ts'
+import { BadFrameError } from './bad-frame-error.ts'
 import type { PackableValue } from './msgpack-frame.ts'
 import { isLogPosition, isNatural, U32_MAX } from './numbers.ts'
 import { isIdentity } from './text.ts'

@@ -1,7 +1,7 @@
 // The layout of the membership change requests that are sent over a client connection.
 import { converted, type Layout, list, natural, oneOf, record, refuse, u32 } from '../bytes/msgpack-layout.ts'
-import type { AdminRequest } from '../client-frame.ts'
-import { name } from '../frame-fields.ts'
+import type { AdminRequest } from './client-frame.ts'
+import { name } from '../frame/fields.ts'
 import { limits } from '../limits.ts'
 
 /** Every request travels with all four fields. A field that the action does not use must be 0 or empty. */

@@ -2,7 +2,7 @@
 // minutes, so records are encoded in place instead of each having its own buffer or view.
 import assert from 'node:assert/strict'
 import { ByteWriter } from '../bytes/byte-writer.ts'
-import type { RemovalReason, WatchPosition } from '../watch.ts'
+import type { RemovalReason, WatchPosition } from './watch.ts'
 import { RECORD_HEAD_BYTES, writeKey, writeRecordHead } from './watch-codec.ts'
 
 /** A `WatchedChange` whose value is still in its tagged form, as the state machine holds it. */

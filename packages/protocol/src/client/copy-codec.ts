@@ -1,6 +1,6 @@
 // The layouts of the requests and answers for copying a shard.
 import assert from 'node:assert/strict'
-import { BadFrameError } from '../bad-frame-error.ts'
+import { BadFrameError } from '../bytes/bad-frame-error.ts'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import {
@@ -16,11 +16,11 @@ import {
   u32,
   variants,
 } from '../bytes/msgpack-layout.ts'
-import type { CopiedEntry, CopyAnswer, ShardCopyRequest } from '../copy.ts'
-import { errorCodes } from '../errors.ts'
-import { address, logTime, message } from '../frame-fields.ts'
+import type { CopiedEntry, CopyAnswer, ShardCopyRequest } from './copy.ts'
+import { errorCodes } from '../errors/errors.ts'
+import { address, logTime, message } from '../frame/fields.ts'
 import { limits } from '../limits.ts'
-import { skipValue } from '../value.ts'
+import { skipValue } from '../values/value.ts'
 
 const SLOT_BITS_BYTES = limits.slots / 8
 /** `version f64 | expiresAt f64 | pinned u8 | keyLength u16 | valueLength u32`. */

@@ -2,8 +2,8 @@
 // seal is 16 bytes long.
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
-import type { SessionGrant } from '../client-frame.ts'
-import { checkedFrame } from '../frame-length.ts'
+import type { SessionGrant } from './client-frame.ts'
+import { checkedFrame } from '../frame/length.ts'
 
 const GRANT_BYTES = 28
 /** The maximum number of grants per frame. A client with more grants sends several frames. */

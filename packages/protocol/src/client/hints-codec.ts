@@ -2,9 +2,9 @@
 // hasLeader u8 | [leader] | slots u16 | slot u16 ...`.
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
-import type { ServerFrame, SlotHint } from '../client-frame.ts'
-import { checkedFrame } from '../frame-length.ts'
-import { serverFrameTypes } from '../frame-types.ts'
+import type { ServerFrame, SlotHint } from './client-frame.ts'
+import { checkedFrame } from '../frame/length.ts'
+import { serverFrameTypes } from '../frame/types.ts'
 import { limits } from '../limits.ts'
 
 export function encodeHints(hints: readonly SlotHint[]): Uint8Array {

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
-import { checkedFrame } from '../frame-length.ts'
-import { clientFrameTypes, serverFrameTypes } from '../frame-types.ts'
+import { checkedFrame } from '../frame/length.ts'
+import { clientFrameTypes, serverFrameTypes } from '../frame/types.ts'
 import { limits } from '../limits.ts'
 import {
   isLockTtl,
@@ -13,9 +13,9 @@ import {
   type LockRequest,
   type LockRequestsFrame,
   type LockRequestBody,
-} from '../lock.ts'
+} from '../command/lock.ts'
 import { readKey, writeKey } from '../section/key-codec.ts'
-import { readCode, writeCode } from '../overload.ts'
+import { readCode, writeCode } from '../errors/overload.ts'
 
 // A type is encoded as its 1-based position in these lists, so the order must not change.
 const requestTypes = ['acquire', 'renew', 'release'] as const

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
-import { clientFrameTypes } from '../frame-types.ts'
+import { clientFrameTypes } from '../frame/types.ts'
 import { limits } from '../limits.ts'
-import type { NearFrame, NearNotice } from '../near.ts'
+import type { NearFrame, NearNotice } from './near.ts'
 
 /** The reply type codes of notices. They continue the numbering in `server-frame-codec.ts`. */
 export const INVALIDATION = 6

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import type { ByteReader } from '../bytes/byte-reader.ts'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
-import { programLimits, type ProgramSection } from '../program.ts'
+import { programLimits, type ProgramSection } from '../command/program.ts'
 import { attemptBytes, readAttempt, writeAttempt } from '../section/effects-section.ts'
 import { readKey, writeKey } from '../section/key-codec.ts'
 

@@ -2,12 +2,12 @@
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import { allocTransient } from '../bytes/allocate.ts'
-import { errorCodes } from '../errors.ts'
-import { checkedFrame } from '../frame-length.ts'
-import { clientFrameTypes, serverFrameTypes } from '../frame-types.ts'
+import { errorCodes } from '../errors/errors.ts'
+import { checkedFrame } from '../frame/length.ts'
+import { clientFrameTypes, serverFrameTypes } from '../frame/types.ts'
 import { limits } from '../limits.ts'
 import { SLOT_BITS_BYTES } from '../section/section-kind.ts'
-import { readValue, valueLength, writeValue } from '../value.ts'
+import { readValue, valueLength, writeValue } from '../values/value.ts'
 import type {
   RemovalReason,
   StreamEnd,
@@ -17,7 +17,7 @@ import type {
   WatchProgress,
   WatchRecord,
   WatchRequest,
-} from '../watch.ts'
+} from './watch.ts'
 
 /** A value is encoded on the wire as its index in the list. */
 const origins = ['now', 'after', 'birth', 'arrival'] as const

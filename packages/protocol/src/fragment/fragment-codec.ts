@@ -2,7 +2,7 @@
 import { allocTransient } from '../bytes/allocate.ts'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
-import { checkedFrame, frameTypeOf } from '../frame-length.ts'
+import { checkedFrame, frameTypeOf } from '../frame/length.ts'
 
 /** The payload bytes in one fragment (512 KiB). A frame that follows a fragment waits at most 125 ms at the slowest assumed rate. */
 export const FRAGMENT_BYTES = 524_288

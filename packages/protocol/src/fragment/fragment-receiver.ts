@@ -1,5 +1,5 @@
 // Joins the fragments that arrive on one connection (packages/protocol/README.md#fragments).
-import { BadFrameError } from '../bad-frame-error.ts'
+import { BadFrameError } from '../bytes/bad-frame-error.ts'
 import { allocOwned } from '../bytes/allocate.ts'
 import { decodeFragment } from './fragment-codec.ts'
 

@@ -2,7 +2,7 @@
 import { U16_MAX, U32_MAX, isNatural } from '../bytes/numbers.ts'
 import { isIdentity } from '../bytes/text.ts'
 import { limits } from '../limits.ts'
-import type { MapGroup, MapNode, ShardMap } from '../shard-map.ts'
+import type { MapGroup, MapNode, ShardMap } from './shard-map.ts'
 import { groupsOf } from './slot-runs.ts'
 
 /** The part of a map's size bound that is the same for all maps: version, cluster id, epoch, list lengths and the largest slot table. */

@@ -1,5 +1,5 @@
 // Recognizes the old directory of a node that was wiped and has rejoined. The new directory takes over the node's name.
-import type { MapNode } from '../shard-map.ts'
+import type { MapNode } from './shard-map.ts'
 
 /** This format must never change, because it is part of the replicated state. */
 export const supersededName = ({ dirId }: Pick<MapNode, 'dirId'>): string => `was-${dirId}`

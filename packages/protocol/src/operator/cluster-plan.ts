@@ -1,6 +1,6 @@
 // The cluster plan: the desired state that operators have configured. The meta group stores it next to the shard map. It is sent to nodes,
 // but not to clients.
-import { BadFrameError } from '../bad-frame-error.ts'
+import { BadFrameError } from '../bytes/bad-frame-error.ts'
 import { isNatural } from '../bytes/numbers.ts'
 import type { DirId, GroupId } from '../identity.ts'
 import { FIRST_LEVEL } from '../levels.ts'

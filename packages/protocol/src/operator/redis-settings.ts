@@ -1,5 +1,5 @@
 // The settings of the Redis port that all nodes share. They are part of the cluster plan (docs/guide/from-redis.md).
-import { pinnedDatabases } from '../pinned-database.ts'
+import { pinnedDatabases } from '../keys/pinned-database.ts'
 
 /**
  * What a full Redis database does, named as Redis's `maxmemory-policy`:

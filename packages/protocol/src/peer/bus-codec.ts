@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
-import { checkedFrame } from '../frame-length.ts'
-import { peerFrameTypes } from '../frame-types.ts'
+import { checkedFrame } from '../frame/length.ts'
+import { peerFrameTypes } from '../frame/types.ts'
 import { limits } from '../limits.ts'
 import { KEYSPACE_EVENTS_MAX } from '../pubsub/keyspace-events.ts'
 import {

@@ -1,5 +1,5 @@
 // Assigns each frame to one of the three connections of a peer link, so that bulk data never delays urgent frames.
-import type { Channel, GroupMessage, PeerFrame } from '../peer-frame.ts'
+import type { Channel, GroupMessage, PeerFrame } from './peer-frame.ts'
 import { unreachable } from '../unreachable.ts'
 
 export const channels: readonly Channel[] = ['control', 'append', 'bulk']

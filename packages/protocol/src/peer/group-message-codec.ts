@@ -4,8 +4,8 @@ import type { AppendRequest, EntryMeta, Message } from '@quorate/raft'
 import { retainedPayload } from '../bytes/allocate.ts'
 import type { ByteReader } from '../bytes/byte-reader.ts'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
-import { decodeConfiguration, encodeConfiguration } from '../configuration.ts'
-import type { EntryPayload, GroupMessage } from '../peer-frame.ts'
+import { decodeConfiguration, encodeConfiguration } from './configuration.ts'
+import type { EntryPayload, GroupMessage } from './peer-frame.ts'
 import { unreachable } from '../unreachable.ts'
 
 const VOTE_REQUEST = 1

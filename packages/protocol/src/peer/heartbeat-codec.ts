@@ -1,9 +1,9 @@
 // Encodes and decodes heartbeats and their answers. A node sends each peer one heartbeat per tick, regardless of the number of groups.
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
-import { checkedFrame } from '../frame-length.ts'
-import { peerFrameTypes } from '../frame-types.ts'
-import type { LedGroup, LeaderEligibility, HeartbeatAnswer, PairHeartbeat } from '../peer-frame.ts'
+import { checkedFrame } from '../frame/length.ts'
+import { peerFrameTypes } from '../frame/types.ts'
+import type { LedGroup, LeaderEligibility, HeartbeatAnswer, PairHeartbeat } from './peer-frame.ts'
 
 /** `type u8`, seven f64, `flags u8`, two counts u32. */
 const HEARTBEAT_BYTES = 66

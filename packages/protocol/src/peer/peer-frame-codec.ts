@@ -1,5 +1,5 @@
-// The table of the frames from node to node. frame-types.ts gives their first bytes, and peer-frame.ts their meaning.
-import { BadFrameError } from '../bad-frame-error.ts'
+// The table of the frames from node to node. frame/types.ts gives their first bytes, and peer-frame.ts their meaning.
+import { BadFrameError } from '../bytes/bad-frame-error.ts'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import {
@@ -24,15 +24,15 @@ import {
   u32,
   view,
 } from '../bytes/msgpack-layout.ts'
-import { decodeConfiguration, encodeConfiguration } from '../configuration.ts'
-import { address, answerJson, hello, message, name, requestJson, shardMap } from '../frame-fields.ts'
-import type { FrameParts } from '../frame-parts.ts'
-import { checkedFrame, frameTypeOf } from '../frame-length.ts'
-import { frameCodecs, type FrameTable } from '../frame-table.ts'
-import { peerFrameTypes } from '../frame-types.ts'
+import { decodeConfiguration, encodeConfiguration } from './configuration.ts'
+import { address, answerJson, hello, message, name, requestJson, shardMap } from '../frame/fields.ts'
+import type { FrameParts } from '../frame/parts.ts'
+import { checkedFrame, frameTypeOf } from '../frame/length.ts'
+import { frameCodecs, type FrameTable } from '../frame/table.ts'
+import { peerFrameTypes } from '../frame/types.ts'
 import { limits } from '../limits.ts'
 import { decodeSlotMoves, encodeSlotMoves, type SlotMove } from '../operator/slot-move.ts'
-import type { GroupMessage, NodeUtilization, PeerFrame } from '../peer-frame.ts'
+import type { GroupMessage, NodeUtilization, PeerFrame } from './peer-frame.ts'
 import { decodeBusAck, decodeBusMessages, encodeBusFrame } from './bus-codec.ts'
 import { channels } from './channel.ts'
 import { readGroupMessage, writeGroupMessage } from './group-message-codec.ts'

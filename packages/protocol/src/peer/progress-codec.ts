@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
-import { peerFrameTypes } from '../frame-types.ts'
-import type { PeerFrame } from '../peer-frame.ts'
+import { peerFrameTypes } from '../frame/types.ts'
+import type { PeerFrame } from './peer-frame.ts'
 
 type Frame<Type extends PeerFrame['type']> = Extract<PeerFrame, { type: Type }>
 

@@ -1,8 +1,8 @@
 // Encodes and decodes `readRound` and its answer, with which a node confirms its leadership for waiting reads between heartbeats.
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
-import { peerFrameTypes } from '../frame-types.ts'
-import type { ReadRound, ReadRoundAnswer } from '../peer-frame.ts'
+import { peerFrameTypes } from '../frame/types.ts'
+import type { ReadRound, ReadRoundAnswer } from './peer-frame.ts'
 
 /** `type u8`, two f64, and in an answer `confirms u8`. */
 const FRAME_BYTES_MAX = 18

@@ -19,11 +19,11 @@ import {
   variants,
   view,
 } from '../bytes/msgpack-layout.ts'
-import { logTime, slot } from '../frame-fields.ts'
+import { logTime, slot } from '../frame/fields.ts'
 import { limits } from '../limits.ts'
 import { decodeSlots, encodeSlots } from '../operator/slot-move.ts'
-import type { SlotAnswer, SlotRequest } from '../slot-request.ts'
-import { decodeValue, encodeValue } from '../value.ts'
+import type { SlotAnswer, SlotRequest } from './slot-request.ts'
+import { decodeValue, encodeValue } from '../values/value.ts'
 
 const move = positive
 const slotsOrNone = converted<readonly number[], Uint8Array>(view, encodeSlots, decodeSlots)

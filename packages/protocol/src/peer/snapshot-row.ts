@@ -2,8 +2,8 @@
 import zlib from 'node:zlib'
 import { binary, integer, type Layout, record, u32 } from '../bytes/msgpack-layout.ts'
 import { U8_MAX } from '../bytes/numbers.ts'
-import { slot } from '../frame-fields.ts'
-import type { SnapshotRow } from '../peer-frame.ts'
+import { slot } from '../frame/fields.ts'
+import type { SnapshotRow } from './peer-frame.ts'
 
 /** `kind u8 | slot u16 | keyLen u32`. */
 const ROW_HEADER_BYTES = 7

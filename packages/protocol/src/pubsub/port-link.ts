@@ -1,5 +1,5 @@
 // The interface through which a node's Redis ports ask those of the other nodes (docs/internals/pubsub.md, "Requests between ports").
-import type { ShardMap } from '../shard-map.ts'
+import type { ShardMap } from '../map/shard-map.ts'
 
 /** Resolves with the response, which is empty if the node has nothing to report. */
 export type PortRequestHandler = (request: Uint8Array) => Promise<Uint8Array>

@@ -2,14 +2,14 @@
  * The only parser for commands. It validates and iterates over them in place, without allocating an object per command: the cursor's fields
  * describe the current command. Call `command` to get it as an object. command-layout.ts describes the format.
  */
-import { BadFrameError } from '../bad-frame-error.ts'
+import { BadFrameError } from '../bytes/bad-frame-error.ts'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { isInteger, isNatural, U8_MAX } from '../bytes/numbers.ts'
-import type { Change, Command, Condition, NumericCommandBody } from '../command.ts'
+import type { Change, Command, Condition, NumericCommandBody } from '../command/command.ts'
 import type { GroupId, SessionId } from '../identity.ts'
 import { limits } from '../limits.ts'
-import { INTEGER_LENGTH, TAG_INTEGER, type Value, VALUE_LENGTH_MAX } from '../value.ts'
-import { conditionTypes } from '../write-options.ts'
+import { INTEGER_LENGTH, TAG_INTEGER, type Value, VALUE_LENGTH_MAX } from '../values/value.ts'
+import { conditionTypes } from '../command/write-options.ts'
 import { CONDITION_MASK, FLOAT_BYTES, HAS_TTL, PINS, SETTLES } from './command-flags.ts'
 import { type CommandLayout, commandLayouts, FIXED_BYTES } from './command-layout.ts'
 import { COMMANDS_HEADER_BYTES, SECTION_HEADER_BYTES, SECTION_VERSION, sectionKinds } from './section-kind.ts'

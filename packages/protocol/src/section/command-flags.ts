@@ -1,10 +1,10 @@
 // The wire encoding that commands and transaction changes have in common: opcodes, flags, and the optional fields that flags enable.
 import assert from 'node:assert/strict'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
-import { type Change, commandForms, type Condition, type KeyCommandBody } from '../command.ts'
+import { type Change, commandForms, type Condition, type KeyCommandBody } from '../command/command.ts'
 import { limits } from '../limits.ts'
 import { unreachable } from '../unreachable.ts'
-import { conditionTypes } from '../write-options.ts'
+import { conditionTypes } from '../command/write-options.ts'
 
 export const OP_SET: number = commandForms.set.code
 export const OP_DEL: number = commandForms.del.code

@@ -9,9 +9,9 @@ import {
   isKeyCommand,
   type NumericCommandBody,
   type WriteOption,
-} from '../command.ts'
+} from '../command/command.ts'
 import { limits } from '../limits.ts'
-import { valueLength, writeValue } from '../value.ts'
+import { valueLength, writeValue } from '../values/value.ts'
 import {
   CONDITION_MASK,
   FLOAT_BYTES,

@@ -1,7 +1,7 @@
 // Drafts are commands and read keys that are encoded in advance, before their send time, target node, session and sequence number are
 // known.
 import { ByteWriter } from '../bytes/byte-writer.ts'
-import type { CommandBody } from '../command.ts'
+import type { CommandBody } from '../command/command.ts'
 import { CommandCursor } from './command-cursor.ts'
 import { commandBytes, writeCommand } from './command-layout.ts'
 

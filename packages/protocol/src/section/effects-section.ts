@@ -12,8 +12,8 @@ import {
   type ProgramResult,
   programStatuses,
   type SpliceRange,
-} from '../program.ts'
-import { readValue, valueLength, writeValue } from '../value.ts'
+} from '../command/program.ts'
+import { readValue, valueLength, writeValue } from '../values/value.ts'
 import { readKey, writeKey } from './key-codec.ts'
 import { SECTION_HEADER_BYTES } from './section-kind.ts'
 

@@ -1,7 +1,7 @@
 // Encodes a section, the unit of writes that clients send and log entries store.
 import assert from 'node:assert/strict'
 import { ByteWriter } from '../bytes/byte-writer.ts'
-import type { CommandSection, EvictSection, Section } from '../command.ts'
+import type { CommandSection, EvictSection, Section } from '../command/command.ts'
 import { limits } from '../limits.ts'
 import { commandBytes, writeCommand } from './command-layout.ts'
 import { EFFECTS_HEADER_BYTES, hasSpliceRanges, loggedProgramBytes, writeEffects } from './effects-section.ts'

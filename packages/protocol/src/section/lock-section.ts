@@ -1,8 +1,8 @@
 // The body of a `lock` section.
 import type { ByteReader } from '../bytes/byte-reader.ts'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
-import type { LockSection } from '../command.ts'
-import { encodeLockValue, decodeLockValue } from '../lock.ts'
+import type { LockSection } from '../command/command.ts'
+import { encodeLockValue, decodeLockValue } from '../command/lock.ts'
 import { readKey, writeKey } from './key-codec.ts'
 
 /** `epoch f64 | version f64 | hasExpired u8 | keyLength u16 | valueLength u16`. */

@@ -1,9 +1,9 @@
 // Finds the level that a log entry needs, so that a follower can raise its directory's format first (docs/correctness.md, rule 46).
 //
 // All levels up to `LEVEL_MIN` count as 0, because every supported release decodes them.
-import { BadFrameError } from '../bad-frame-error.ts'
-import type { Section } from '../command.ts'
-import { isLongKey } from '../key.ts'
+import { BadFrameError } from '../bytes/bad-frame-error.ts'
+import type { Section } from '../command/command.ts'
+import { isLongKey } from '../keys/key.ts'
 import { LEVEL_MIN, LONG_KEYS_LEVEL, SPLICE_RANGES_LEVEL } from '../levels.ts'
 import { limits } from '../limits.ts'
 import { unreachable } from '../unreachable.ts'

@@ -1,5 +1,5 @@
 // The header of a section.
-import type { Section } from '../command.ts'
+import type { Section } from '../command/command.ts'
 import type { GroupId, SessionId } from '../identity.ts'
 
 /** `kind u8 | version u8 | group u32 | byteLength u32 | count u16`. */

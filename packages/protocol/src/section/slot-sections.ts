@@ -9,9 +9,9 @@ import type {
   SlotDigest,
   StagedEntry,
   StageSection,
-} from '../command.ts'
+} from '../command/command.ts'
 import { limits } from '../limits.ts'
-import { readValue, valueLength, writeValue } from '../value.ts'
+import { readValue, valueLength, writeValue } from '../values/value.ts'
 
 const SLOT_BYTES = 2
 /** `count f64 | low u32 | high u32`. */

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict'
 import type { ByteReader } from '../bytes/byte-reader.ts'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
-import type { Change } from '../command.ts'
+import type { Change } from '../command/command.ts'
 import { limits } from '../limits.ts'
-import { slotOf } from '../slot.ts'
-import { readValue, valueLength, writeValue } from '../value.ts'
+import { slotOf } from '../keys/slot.ts'
+import { readValue, valueLength, writeValue } from '../values/value.ts'
 import {
   CONDITION_MASK,
   conditionOf,

@@ -2,8 +2,8 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { changeBytes, ChangeChunk, type TaggedChange } from '../../src/client/change-chunk.ts'
 import { encodeWatchRecord } from '../../src/client/watch-codec.ts'
-import { encodeValue, type Value } from '../../src/value.ts'
-import type { WatchedChange } from '../../src/watch.ts'
+import { encodeValue, type Value } from '../../src/values/value.ts'
+import type { WatchedChange } from '../../src/client/watch.ts'
 
 const natural = fc.maxSafeNat()
 const place = {

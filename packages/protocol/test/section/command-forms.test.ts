@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { commandForms } from '../../src/command.ts'
+import { commandForms } from '../../src/command/command.ts'
 import { OP_CHECK } from '../../src/section/command-flags.ts'
 
 test('no two ops have the same op code', () => {

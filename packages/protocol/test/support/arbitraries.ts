@@ -18,7 +18,7 @@ import type {
   StageSection,
   Value,
 } from '../../src/index.ts'
-import { keyKinds } from '../../src/key-scan.ts'
+import { keyKinds } from '../../src/scan/key-scan.ts'
 import { limits } from '../../src/index.ts'
 
 export const U32_MAX = 0xffff_ffff

@@ -1,0 +1,103 @@
+// The lock messages between clients and leaders, and the value stored at a lock's key (docs/internals/locks.md).
+import { isIdentity, decodeUtf8, utf8 } from '../bytes/text.ts'
+import type { GroupId } from '../identity.ts'
+import { limits } from '../limits.ts'
+import { startsWith } from '../bytes/starts-with.ts'
+import type { CodeWithReason } from '../errors/overload.ts'
+
+/** Describes a single acquisition of a lock by a client. */
+export interface LockAcquisitionInfo {
+  /** 32 random hex digits chosen by the client. The leader uses them to recognise a retried request. */
+  readonly id: string
+  /** The time from the last renewal until the leader revokes the lock, in ms. */
+  readonly ttl: number
+  /** A human-readable name of the lock's holder. */
+  readonly holder: string
+}
+
+export type LockRequestBody =
+  /** `place` is the position in the wait queue that a leader assigned earlier, or 0 if there is none yet. `acquire` is safe to retry. */
+  | ({ readonly type: 'acquire'; readonly place: number; readonly waits: boolean } & LockAcquisitionInfo)
+  | { readonly type: 'renew'; readonly token: number }
+  /** Releases the lock, or removes the acquisition from the wait queue. */
+  | { readonly type: 'release'; readonly id: string }
+
+/** `number` increases across all connections of a client, so that a leader can determine which of two requests is newer. */
+export type LockRequest = LockRequestBody & {
+  readonly number: number
+  readonly group: GroupId
+  readonly key: Uint8Array
+}
+
+export type LockOutcome =
+  /** The acquisition holds the lock. The lock is renewed as of the time this request was sent. */
+  | { readonly type: 'held'; readonly token: number }
+  /** The acquisition is in the wait queue. This is the only outcome that is followed by another answer to the same request. */
+  | { readonly type: 'queued'; readonly place: number }
+  /** The client should repeat its request now, because it may have been granted the lock. */
+  | { readonly type: 'turn' }
+  /** The acquisition neither holds the lock nor waits for it: it was released, lost the lock, or chose not to wait. */
+  | { readonly type: 'ended' }
+  /** The client should retry, later or at another node. */
+  | ({ readonly type: 'refused'; readonly leader: string | null } & CodeWithReason)
+  /** A permanent failure: retrying would not help. */
+  | ({ readonly type: 'failed'; readonly message: string } & CodeWithReason)
+
+export type LockAnswer = LockOutcome & { readonly number: number }
+
+/** Sent only to nodes that advertise `FEATURE_LOCKS`. An empty frame is a ping, to which the node responds with an empty frame. */
+export interface LockRequestsFrame {
+  readonly type: 'locks'
+  readonly requests: readonly LockRequest[]
+}
+
+export interface LockAnswersFrame {
+  readonly type: 'locks'
+  readonly answers: readonly LockAnswer[]
+}
+
+// A lock's value is the MessagePack of `{ quorateLock: id, ttl, holder }` in one fixed form, so that a read shows who holds the lock.
+const BEFORE_ID = Uint8Array.of(0x83, 0xab, ...utf8('quorateLock'), 0xd9, 32)
+const BEFORE_TTL = Uint8Array.of(0xa3, ...utf8('ttl'), 0xce)
+const BEFORE_HOLDER = Uint8Array.of(0xa6, ...utf8('holder'), 0xd9)
+const ID_END = BEFORE_ID.length + 32
+const TTL_AT = ID_END + BEFORE_TTL.length
+const HOLDER_AT = TTL_AT + 4 + BEFORE_HOLDER.length + 1
+
+export const isLockTtl = (ttl: number): boolean =>
+  Number.isInteger(ttl) && ttl >= limits.lockTtlMsMin && ttl <= limits.lockTtlMsMax
+
+export function encodeLockValue({ id, ttl, holder }: LockAcquisitionInfo): Uint8Array {
+  const name = utf8(holder)
+  const ttlBytes = [ttl >>> 24, ttl >>> 16, ttl >>> 8, ttl]
+  return Uint8Array.of(
+    ...BEFORE_ID,
+    ...utf8(id),
+    ...BEFORE_TTL,
+    ...ttlBytes,
+    ...BEFORE_HOLDER,
+    name.length,
+    ...name,
+  )
+}
+
+/** Returns the acquisition stored in a lock's value, or null if the bytes are not a lock value. */
+export function decodeLockValue(bytes: Uint8Array): LockAcquisitionInfo | null {
+  if (bytes[0] !== BEFORE_ID[0] || bytes.length !== HOLDER_AT + (bytes[HOLDER_AT - 1] ?? 0)) return null
+  const isWellFormed =
+    startsWith(bytes, BEFORE_ID) &&
+    startsWith(bytes.subarray(ID_END), BEFORE_TTL) &&
+    startsWith(bytes.subarray(TTL_AT + 4), BEFORE_HOLDER)
+  if (!isWellFormed) return null
+  const id = decodeUtf8(bytes.subarray(BEFORE_ID.length, ID_END))
+  const ttl = new DataView(bytes.buffer, bytes.byteOffset).getUint32(TTL_AT)
+  const holder = decodeUtf8(bytes.subarray(HOLDER_AT))
+  return isIdentity(id) && isLockTtl(ttl) && holder !== null ? { id, ttl, holder } : null
+}
+
+/** Returns true if a value that the client has already decoded is a lock value. */
+export const isDecodedLock = (value: unknown): boolean =>
+  typeof value === 'object' &&
+  value !== null &&
+  'quorateLock' in value &&
+  Object.keys(value).join() === 'quorateLock,ttl,holder'

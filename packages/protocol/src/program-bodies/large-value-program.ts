@@ -1,0 +1,85 @@
+// The two programs with which a native client reads and writes a large value (docs/internals/collections.md, "Large values"). They have the encoding of
+// the package `redis-commands`, which a client is not to load, so the few fields that they use are repeated here.
+import { ByteReader } from '../bytes/byte-reader.ts'
+import type { Condition } from '../command/command.ts'
+import type { Value } from '../values/value.ts'
+
+const FORMAT = 1
+const replyTypes = { ran: 0, failed: 1, tooLarge: 5 } as const
+const tags = { null: 0, integer: 4, bulk: 6, array: 7 } as const
+
+export interface LargeWrite {
+  readonly bytes: Uint8Array
+  readonly condition: Condition
+  /** In ms; 0 if the entry never expires. */
+  readonly ttl: number
+  /** With `keep`, an existing entry keeps its deadline and its pin. */
+  readonly mode: 'evictable' | 'pinned' | 'keep'
+}
+
+export type LargeValueReply =
+  /** The text is a Redis error. The program has changed nothing. */
+  | { readonly type: 'error'; readonly text: string }
+  | { readonly type: 'fields'; readonly integers: readonly number[]; readonly value: Value | null }
+
+/** The reply has the version, the deadline, the log clock, and the value. A missing key has version 0. */
+export const encodeLargeRead = (key: Uint8Array): Uint8Array => encodeCommand(['getvalue', key])
+
+/** The reply is that of `encodeLargeRead`, with `valueHeaderOf` the value. */
+export const encodeLargeHeaderRead = (key: Uint8Array): Uint8Array =>
+  encodeCommand(['getvalue', key, 'header'])
+
+/**
+ * The reply has an index of `largeWriteOutcomes`, the version that the condition found, and no value. The result is a copy, so the caller
+ * may reuse its arrays.
+ */
+export function encodeLargeWrite(key: Uint8Array, { bytes, condition, ttl, mode }: LargeWrite): Uint8Array {
+  const version = condition.type === 'ifVersion' ? condition.version : 0
+  return encodeCommand(['setvalue', key, bytes, condition.type, String(version), String(ttl), mode])
+}
+
+/** A failed condition has found a value, or else nothing or a placeholder. */
+export const largeWriteOutcomes = { written: 0, foundValue: 1, foundNoValue: 2 } as const
+
+function encodeCommand(argv: readonly (string | Uint8Array)[]): Uint8Array {
+  const words = argv.map((word) => (typeof word === 'string' ? Buffer.from(word) : word))
+  // Zeros stand for the flags, the seed, the database, and the empty lists of watched keys and of scripts.
+  const body = Buffer.alloc(words.reduce((sum, { length }) => sum + 4 + length, 23))
+  body.writeUInt8(FORMAT)
+  body.writeUInt32LE(1, 6)
+  let at = body.writeUInt32LE(words.length, 11)
+  for (const word of words) {
+    body.set(word, body.writeUInt32LE(word.length, at))
+    at += 4 + word.length
+  }
+  return body
+}
+
+/**
+ * The value is a view of `bytes`.
+ * @throws BadFrameError
+ */
+export function decodeLargeValueReply(bytes: Uint8Array): LargeValueReply {
+  const reader = new ByteReader(bytes)
+  const error = (length: number): LargeValueReply => ({
+    type: 'error',
+    text: Buffer.from(reader.view(length)).toString(),
+  })
+  if (reader.u8() !== FORMAT) reader.fail('unknown format')
+  const type = reader.u8()
+  if (type === replyTypes.failed) return error(reader.u32())
+  if (type === replyTypes.tooLarge) return error(reader.remaining)
+  if (type !== replyTypes.ran || reader.u32() !== 1) reader.fail('expected one reply')
+  if (reader.u8() !== tags.array) return error(reader.u32())
+  const integers: number[] = []
+  for (let left = reader.u32() - 1; left > 0; left -= 1)
+    integers.push(reader.u8() === tags.integer ? reader.integer() : reader.fail('expected an integer'))
+  return { type: 'fields', integers, value: readValue(reader) }
+}
+
+function readValue(reader: ByteReader): Value | null {
+  const tag = reader.u8()
+  if (tag === tags.integer) return { type: 'integer', integer: reader.integer() }
+  if (tag === tags.bulk) return { type: 'bytes', bytes: reader.view(reader.u32()) }
+  return tag === tags.null ? null : reader.fail('expected a value')
+}

@@ -53,7 +53,7 @@ const disposal = `declare global {
 const level = {
   name: 'level',
   transform: {
-    filter: { id: /storage[\\/]src[\\/]state[\\/]level-database\.ts$/ },
+    filter: { id: /storage[\\/]src[\\/]state[\\/]leveldb[\\/]database\.ts$/ },
     handler: (code) => replaced(code, "import('level')).Level", "import('classic-level')).ClassicLevel"),
   },
 }

@@ -172,7 +172,7 @@ export const slowUnitTests: readonly string[] = [
   'storage/test/log/damage.test.ts',
   'storage/test/log/disk-usage.test.ts',
   'storage/test/log/reclaim.test.ts',
-  'storage/test/state/memory-state-store.test.ts',
+  'storage/test/state/memory/store.test.ts',
   'storage/test/state/rows.test.ts',
   'testing/test/has-and-clear.test.ts',
   'testing/test/large-values.test.ts',
@@ -256,7 +256,7 @@ export const longSystemTests: readonly string[] = [
   'harness/test/workload/buffers.system.test.ts',
   'keyv/test/suite.system.test.ts',
   'scripts/test/release.system.test.ts',
-  'storage/test/state/level-versions.system.test.ts',
+  'storage/test/state/leveldb/versions.system.test.ts',
 ]
 
 /**

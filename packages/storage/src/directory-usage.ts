@@ -1,6 +1,6 @@
 // Adds up the space of a data directory by the purpose of its files (docs/internals/storage-formats.md, "The data directory").
 import type { FileUsage } from '@quorate/runtime'
-import { VALUES_DIRECTORY } from './state/value-directory.ts'
+import { VALUES_DIRECTORY } from './state/value-files/directory.ts'
 
 export interface DirectoryUsage {
   readonly logBytes: number

@@ -17,13 +17,13 @@ export {
   createLevelStateStore,
   type LevelStateStoreOptions,
   openLevelStateStore,
-} from './state/level-state-store.ts'
+} from './state/leveldb/store.ts'
 export {
   createMemoryStateWorld,
   type MemoryLatency,
   type MemoryStateWorld,
   type MemoryStateWorldOptions,
-} from './state/memory-state-world.ts'
+} from './state/memory/world.ts'
 export {
   type CollectionGoal,
   DamagedRowError,
@@ -39,5 +39,5 @@ export {
   type WalkResult,
   WRITE_BUFFER_BYTES_MIN,
 } from './state/state-store.ts'
-export type { ValueFileSizes } from './state/value-files.ts'
+export type { ValueFileSizes } from './state/value-files/value-files.ts'
 export type { DirectoryFormat, DirectoryIdentity, Storage, StorageOptions } from './storage.ts'

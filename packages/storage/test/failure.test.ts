@@ -4,7 +4,7 @@ import os from 'node:os'
 import process from 'node:process'
 import { expect, onTestFinished, test } from 'vitest'
 import { isDiskFullError, classifyDiskError, StorageRefusedError } from '../src/failure.ts'
-import { classifyDatabaseError } from '../src/state/level-database.ts'
+import { classifyDatabaseError } from '../src/state/leveldb/database.ts'
 
 /** Makes an error as classic-level does: a code, and the text of the C library behind the path. */
 function ofLevel(code: string, text: string): Error {

@@ -1,6 +1,6 @@
 // No queue of a node starts a read for which nobody waits (rule 54).
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { CheckedStateStore } from '../../../storage/src/state/checked-state-store.ts'
+import { CheckedStateStore } from '../../../storage/src/state/checked/checked-state-store.ts'
 import { bytes, outcomeOf, ProgramWorld, read } from '../support/program-world.ts'
 import { codeOf } from '../support/test-client.ts'
 

@@ -4,10 +4,10 @@ import { createSeededRandom, VirtualTime } from '@quorate/runtime'
 import { describe, expect, it } from 'vitest'
 import { createMemoryStateWorld } from '../../src/index.ts'
 import { contents, head, row } from '../../src/state/conformance/world.ts'
-import { decodeHead, encodeHead, MalformedHeadError } from '../../src/state/head-row.ts'
-import { MemoryDirectory, type RowOperation } from '../../src/state/memory-directory.ts'
-import { MemoryEngine } from '../../src/state/memory-engine.ts'
-import { OrderedRows } from '../../src/state/ordered-rows.ts'
+import { decodeHead, encodeHead, MalformedHeadError } from '../../src/state/checked/head-row.ts'
+import { MemoryDirectory, type RowOperation } from '../../src/state/memory/directory.ts'
+import { MemoryEngine } from '../../src/state/memory/engine.ts'
+import { OrderedRows } from '../../src/state/memory/ordered-rows.ts'
 import {
   generationRange,
   rowKey,
@@ -15,10 +15,10 @@ import {
   SYSTEM_KIND,
   systemKey,
   userKey,
-} from '../../src/state/row-key.ts'
-import { appendChecksum, verifyChecksum } from '../../src/state/row-checksum.ts'
-import type { RowBatch } from '../../src/state/row-engine.ts'
-import { CHAIN_ROWS, putCheckpointRow, putWriteRow, readChains } from '../../src/state/write-chain.ts'
+} from '../../src/state/rows/key.ts'
+import { appendChecksum, verifyChecksum } from '../../src/state/rows/checksum.ts'
+import type { RowBatch } from '../../src/state/rows/engine.ts'
+import { CHAIN_ROWS, putCheckpointRow, putWriteRow, readChains } from '../../src/state/checked/write-chain.ts'
 
 const place = fc.record({
   group: fc.integer({ min: 0, max: 0xffff_fffe }),

@@ -1,8 +1,8 @@
 // Tests that the store never serves a row that was corrupted on disk (rule 16, G2).
 import { expect, it } from 'vitest'
-import { SYSTEM_KIND } from '../row-key.ts'
-import { appendChecksum } from '../row-checksum.ts'
-import { headKey } from '../open-rows.ts'
+import { SYSTEM_KIND } from '../rows/key.ts'
+import { appendChecksum } from '../rows/checksum.ts'
+import { headKey } from '../checked/open-rows.ts'
 import { DamagedRowError, StoreFailedError } from '../state-store.ts'
 import {
   contents,

@@ -1,6 +1,6 @@
 // The test environment that each implementation provides to the conformance suite: a disk that outlives the store, and ways to corrupt it.
-import type { RawRow } from '../row-engine.ts'
-import { KEY_PREFIX_BYTES, parseKeyPrefix, SYSTEM_GROUP } from '../row-key.ts'
+import type { RawRow } from '../rows/engine.ts'
+import { KEY_PREFIX_BYTES, parseKeyPrefix, SYSTEM_GROUP } from '../rows/key.ts'
 import type { DirectoryLock, ReplicaHead, StateChange, StateRow, StateStore } from '../state-store.ts'
 
 /** One store directory, with methods for opening it and injecting faults. */

@@ -64,7 +64,7 @@ export const slowUnitTests: readonly string[] = [
   'harness/test/redis-port/copy-servers.test.ts',
   'harness/test/redis-port/copy.test.ts',
   'harness/test/scenario/near-cache-scenario.test.ts',
-  'harness/test/workload/workloads.test.ts',
+  'harness/test/shared/workload/workloads.test.ts',
   'keyv/test/keyv.test.ts',
   'keyv/test/many-keys.test.ts',
   'linearizability/test/agreement.test.ts',
@@ -196,7 +196,7 @@ export const quickSystemTests: readonly string[] = [
 export const virtualSystemTests: readonly string[] = [
   'harness/test/sim-command/simulation.system.test.ts',
   'harness/test/sim-command/workloads.system.test.ts',
-  'harness/test/workload/limits.system.test.ts',
+  'harness/test/shared/workload/limits.system.test.ts',
 ]
 
 /** Unit tests of our tools, and those that repeat a shorter test at a large size or under many faults. */
@@ -246,14 +246,14 @@ export const longSystemTests: readonly string[] = [
   'harness/test/features/more-features.system.test.ts',
   'harness/test/fuzz/fuzz.system.test.ts',
   'harness/test/lab/steady-delays.system.test.ts',
-  'harness/test/nightly/seeds.system.test.ts',
+  'harness/test/shared/nightly/seeds.system.test.ts',
   'harness/test/runs/first-start.system.test.ts',
   'harness/test/runs/machines.system.test.ts',
   'harness/test/runs/network.system.test.ts',
   'harness/test/sim-command/contention-seeds.system.test.ts',
   'harness/test/sim-command/full-seeds.system.test.ts',
   'harness/test/sim-command/replay.system.test.ts',
-  'harness/test/workload/buffers.system.test.ts',
+  'harness/test/shared/workload/buffers.system.test.ts',
   'keyv/test/suite.system.test.ts',
   'scripts/test/release.system.test.ts',
   'storage/test/state/leveldb/versions.system.test.ts',

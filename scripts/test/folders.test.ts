@@ -30,12 +30,19 @@ function importsInCycles(imports: readonly FileImport[]): string[] {
     .map(([file, imported]) => `${file} imports ${imported}`)
 }
 
+/** The three parts of the harness only group its folders, so the check looks at the folders in them. */
+const ungrouped = (name: string, file: string): string =>
+  name !== 'harness' ? file : file.replace(/^(shared|simulator|real)\//, '$1:')
+
 test.each(packageNames)('the folders of %s import each other in one direction', (name) => {
   const imports = importsOf(name, 'src')
     .filter(({ from }) => from.startsWith('.'))
     .map(({ file, from }): FileImport => {
       const posixFile = file.replaceAll(path.sep, '/')
-      return [posixFile, path.posix.join(path.posix.dirname(posixFile), from)]
+      return [
+        ungrouped(name, posixFile),
+        ungrouped(name, path.posix.join(path.posix.dirname(posixFile), from)),
+      ]
     })
   expect(importsInCycles(imports)).toEqual([])
 })

@@ -4,7 +4,16 @@ import { Command } from 'commander'
 import { randomInt } from 'node:crypto'
 import { mkdirSync } from 'node:fs'
 import path from 'node:path'
-import { addFlags, amount, count, duration, location, optional, text, type Values } from './command/flags.ts'
+import {
+  addFlags,
+  amount,
+  count,
+  duration,
+  location,
+  optional,
+  text,
+  type Values,
+} from './shared/command-line/flags.ts'
 import { checkout } from './install/package.ts'
 import {
   allJobs,
@@ -14,12 +23,12 @@ import {
   plannedJobs,
   seedJobs,
   seedOfNight,
-} from './nightly/jobs.ts'
-import { runJob } from './nightly/run-job.ts'
-import { commandOf, describeSeeds, type JobResult, summarize } from './nightly/summary.ts'
-import { enterCallerDirectory } from './os/caller-directory.ts'
-import { EXIT_USAGE, HarnessUsageError } from './os/errors.ts'
-import { printLine, runMain } from './process/report.ts'
+} from './shared/nightly/jobs.ts'
+import { runJob } from './shared/nightly/run-job.ts'
+import { commandOf, describeSeeds, type JobResult, summarize } from './shared/nightly/summary.ts'
+import { enterCallerDirectory } from './shared/os/caller-directory.ts'
+import { EXIT_USAGE, HarnessUsageError } from './shared/os/errors.ts'
+import { printLine, runMain } from './shared/command-line/output.ts'
 import { runs } from './runs/runs.ts'
 
 /** Fresh seeds start at this value, because tests and contributors already run the smaller seeds all the time. */

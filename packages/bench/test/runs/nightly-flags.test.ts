@@ -2,7 +2,7 @@
 import { addNamedRuns } from '@quorate/harness'
 import { Command } from 'commander'
 import { expect, test } from 'vitest'
-import { benchmarkJobs } from '../../../harness/src/nightly/jobs.ts'
+import { benchmarkJobs } from '../../../harness/src/shared/nightly/jobs.ts'
 import { namedRuns } from '../../src/runs/runs.ts'
 
 test('the nightly tier starts each benchmark once, with arguments that it accepts', async () => {

@@ -1,9 +1,9 @@
 // Sends the same generated commands to redis-server and to Quorate, alone, in MULTI and from scripts, in pipelines of all lengths, and
 // compares the replies, and the hits and misses of INFO.
-import { SeededRandom } from '../seeded-random.ts'
+import { SeededRandom } from '../shared/seeded-random.ts'
 import { CommandGenerator, type GeneratedCommand } from './collection-commands.ts'
 import { type ComparedConnections, pipeline, type Words } from './compared-connections.ts'
-import type { RespClient } from '../store/resp-client.ts'
+import type { RespClient } from '../shared/store/resp-client.ts'
 
 export const ROUND_COMMANDS = 1000
 const PIPELINE_LENGTHS = [1, 1, 1, 1, 2, 3, 8, 30]

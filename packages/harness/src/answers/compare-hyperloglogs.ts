@@ -1,6 +1,6 @@
 // Sends the same generated commands on HyperLogLogs to redis-server and to Quorate, and compares the replies and the stored bytes.
-import { SeededRandom } from '../seeded-random.ts'
-import { splitArgs } from '../store/resp-client.ts'
+import { SeededRandom } from '../shared/seeded-random.ts'
+import { splitArgs } from '../shared/store/resp-client.ts'
 import { type ComparedConnections, pipeline, TOKEN_PREFIX, type Words } from './compared-connections.ts'
 
 const STEPS = 40

@@ -2,15 +2,15 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Cache, connect } from '@quorate/client'
 import { tokenHash } from '@quorate/protocol'
-import { SeededRandom } from '../seeded-random.ts'
-import { RespClient } from '../store/resp-client.ts'
+import { SeededRandom } from '../shared/seeded-random.ts'
+import { RespClient } from '../shared/store/resp-client.ts'
 import {
   describeTenant,
   drawTenant,
   PREFIX_TOKEN,
   type Tenant,
   type TenantOverrides,
-} from '../workload/tenant.ts'
+} from '../shared/workload/tenant.ts'
 import { compareCollections } from './compare-collections.ts'
 import { compareHyperLogLogs } from './compare-hyperloglogs.ts'
 import { pipeline, TOKEN_PREFIX, withConnections } from './compared-connections.ts'

@@ -1,7 +1,7 @@
 // The connections of one round of `redis-compare`. Only `quorate` has the round's token, database and mode.
 import { isPinnedDatabase } from '@quorate/redis-commands'
-import { RespClient } from '../store/resp-client.ts'
-import { FOREIGN_KEY, PREFIX_TOKEN, storedDatabaseOf, type Tenant } from '../workload/tenant.ts'
+import { RespClient } from '../shared/store/resp-client.ts'
+import { FOREIGN_KEY, PREFIX_TOKEN, storedDatabaseOf, type Tenant } from '../shared/workload/tenant.ts'
 import type { ComparedPorts } from './side-by-side.ts'
 
 /** The only prefix of the prefix token. */

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { commandNameOf, keyCommands, keysIn } from '@quorate/redis-commands'
 import { slotOf } from '@quorate/protocol'
-import { RespClient, splitArgs } from '../store/resp-client.ts'
+import { RespClient, splitArgs } from '../shared/store/resp-client.ts'
 import type { TranscriptFile } from './transcript-files.ts'
 import {
   abridge,

@@ -1,7 +1,7 @@
 // Reads and rewrites transcripts of commands and their answers. packages/redis/suite/answers/README.md describes the format.
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
-import { splitArgs } from '../store/resp-client.ts'
+import { splitArgs } from '../shared/store/resp-client.ts'
 
 /** The ways in which a key command is sent. */
 export const ways = ['alone', 'in MULTI', 'in a script'] as const

@@ -1,7 +1,7 @@
 // Turns named runs into subcommands. A run leaves its result in `process.exitCode`.
 import { type Command, Option } from 'commander'
-import { addFlags, type FlagTable, type Values } from './flags.ts'
-import type { NamedRun } from './named-run.ts'
+import { addFlags, type FlagTable, type Values } from '../shared/command-line/flags.ts'
+import type { NamedRun } from '../shared/command-line/named-run.ts'
 
 export function addNamedRuns(parent: Command, runs: readonly NamedRun[]): void {
   for (const named of runs) {

@@ -1,14 +1,14 @@
 // Named runs that execute their own check in a work directory. Unlike fault-injection trials, they record no client history.
 import { spawnSync } from 'node:child_process'
 import { readdirSync } from 'node:fs'
-import { canCreateNamespaces, isInNamespaces, rerunInNamespaces } from '../lab/enter-namespaces.ts'
-import { UnsupportedEnvironmentError } from '../os/errors.ts'
-import { waitingUntil } from '../os/waits.ts'
-import { printLine, progress } from '../process/report.ts'
-import { makeWorkDirectory, removeWorkDirectory } from '../os/work-directory.ts'
-import { type FlagTable, installFlag, type Values } from './flags.ts'
-import type { NamedRun } from './named-run.ts'
-import { ensurePackages } from '../os/debian-package.ts'
+import { canCreateNamespaces, isInNamespaces, rerunInNamespaces } from '../shared/os/enter-namespaces.ts'
+import { UnsupportedEnvironmentError } from '../shared/os/errors.ts'
+import { waitingUntil } from '../shared/os/waits.ts'
+import { printLine, progress } from '../shared/command-line/output.ts'
+import { makeWorkDirectory, removeWorkDirectory } from '../shared/os/work-directory.ts'
+import { type FlagTable, installFlag, type Values } from '../shared/command-line/flags.ts'
+import type { NamedRun } from '../shared/command-line/named-run.ts'
+import { ensurePackages } from '../shared/os/debian-package.ts'
 
 /** An environment variable that names the work directory once the run has left the host's network. */
 const PREPARED = 'QUORATE_HARNESS_PREPARED'

@@ -1,15 +1,15 @@
 // `quorate-harness controls` tests that the harness can detect bugs: a correct store must pass, and each faulty store must fail.
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { nemeses } from '../nemesis/nemeses.ts'
-import { printLine } from '../process/report.ts'
-import { formatTable } from '../process/table.ts'
+import { nemeses } from '../shared/nemesis/nemeses.ts'
+import { printLine } from '../shared/command-line/output.ts'
+import { formatTable } from '../shared/command-line/table.ts'
 import { stores } from '../store/stores.ts'
 import type { Verdict } from '../trial/result.ts'
 import { childRun } from './child-run.ts'
-import { count, duration, installFlag, location, type Values } from './flags.ts'
-import type { NamedRun } from './named-run.ts'
-import { ensurePackages } from '../os/debian-package.ts'
+import { count, duration, installFlag, location, type Values } from '../shared/command-line/flags.ts'
+import type { NamedRun } from '../shared/command-line/named-run.ts'
+import { ensurePackages } from '../shared/os/debian-package.ts'
 
 interface Control {
   readonly system: string

@@ -3,19 +3,27 @@
 import { writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { workloads } from '../workload/workloads.ts'
-import { nemeses } from '../nemesis/nemeses.ts'
+import { workloads } from '../shared/workload/workloads.ts'
+import { nemeses } from '../shared/nemesis/nemeses.ts'
 import { formatMatrix, type MatrixRow } from '../page/matrix-page.ts'
-import { HarnessUsageError } from '../os/errors.ts'
-import { printLine } from '../process/report.ts'
+import { HarnessUsageError } from '../shared/os/errors.ts'
+import { printLine } from '../shared/command-line/output.ts'
 import { percentile } from '../trial/percentile.ts'
 import { recoveriesOf, type TrialResult } from '../trial/result.ts'
 import { readResult } from '../trial/write-result.ts'
 import { type Cell, planCells } from './cells.ts'
 import { childRun } from './child-run.ts'
-import { count, duration, installFlag, location, optional, text, type Values } from './flags.ts'
-import type { NamedRun } from './named-run.ts'
-import { ensurePackages } from '../os/debian-package.ts'
+import {
+  count,
+  duration,
+  installFlag,
+  location,
+  optional,
+  text,
+  type Values,
+} from '../shared/command-line/flags.ts'
+import type { NamedRun } from '../shared/command-line/named-run.ts'
+import { ensurePackages } from '../shared/os/debian-package.ts'
 
 const flags = {
   out: location('output directory', path.join(tmpdir(), 'quorate-harness-matrix')),

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { formatPage } from '../page/page.ts'
 import { readHistory, readResult } from '../trial/write-result.ts'
-import { HarnessUsageError } from '../os/errors.ts'
+import { HarnessUsageError } from '../shared/os/errors.ts'
 
 const PAGE = 'index.html'
 

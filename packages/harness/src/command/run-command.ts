@@ -1,12 +1,12 @@
 // The word after `quorate-harness run` may name a run, a nemesis, a workload or a system.
 import type { Command } from 'commander'
-import { nemesesAndFaults } from '../nemesis/nemeses.ts'
-import { HarnessUsageError } from '../os/errors.ts'
-import { progress } from '../process/report.ts'
+import { nemesesAndFaults } from '../shared/nemesis/nemeses.ts'
+import { HarnessUsageError } from '../shared/os/errors.ts'
+import { progress } from '../shared/command-line/output.ts'
 import { stores } from '../store/stores.ts'
-import { workloads } from '../workload/workloads.ts'
+import { workloads } from '../shared/workload/workloads.ts'
 import { addCommand, addNamedRuns } from './add-command.ts'
-import type { NamedRun } from './named-run.ts'
+import type { NamedRun } from '../shared/command-line/named-run.ts'
 
 const CHOICES = { nemesis: nemesesAndFaults, workload: workloads, system: stores }
 

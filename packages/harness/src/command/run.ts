@@ -14,10 +14,10 @@ import {
   PEER_PORT,
   type SteadyDelays,
 } from '../lab/steady-delays.ts'
-import { type Nemesis, unsupportedReasonOf } from '../nemesis/fault.ts'
-import { UnsupportedEnvironmentError, HarnessUsageError } from '../os/errors.ts'
-import { waitingUntil } from '../os/waits.ts'
-import { printLine, progress } from '../process/report.ts'
+import { type Nemesis, unsupportedReasonOf } from '../shared/nemesis/fault.ts'
+import { UnsupportedEnvironmentError, HarnessUsageError } from '../shared/os/errors.ts'
+import { waitingUntil } from '../shared/os/waits.ts'
+import { printLine, progress } from '../shared/command-line/output.ts'
 import { printResult } from '../trial/print-result.ts'
 import type { Verdict } from '../trial/result.ts'
 import { runTrial, type TrialOutput, type TrialPlan } from '../trial/trial.ts'

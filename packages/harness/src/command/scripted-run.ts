@@ -1,15 +1,16 @@
 // Named runs that follow a fixed script of steps (trial/script.ts). These runs also measure the impact on clients, so their nodes use the
 // default settings and plain loopback ports.
-import type { Violation } from '../check/violation.ts'
-import type { Machine } from '../lab/machine.ts'
-import { printLine } from '../process/report.ts'
+import type { Violation } from '../shared/check/violation.ts'
+import type { Machine } from '../shared/lab/machine.ts'
+import { printLine } from '../shared/command-line/output.ts'
 import { type ClusterOptions, QuorateCluster } from '../store/quorate-cluster.ts'
 import { compareReplicas } from '../store/quorate-replicas.ts'
 import { serveCommand } from '../store/quorate-serve.ts'
 import { quorateStore } from '../store/quorate.ts'
 import type { ScriptContext, ScriptedLoad } from '../trial/script.ts'
-import { delayFlags, delaysOf, type FlagTable, reproduceCommand, trialFlags, type Values } from './flags.ts'
-import type { NamedRun } from './named-run.ts'
+import { type FlagTable, reproduceCommand, trialFlags, type Values } from '../shared/command-line/flags.ts'
+import { delayFlags, delaysOf } from './delay-flags.ts'
+import type { NamedRun } from '../shared/command-line/named-run.ts'
 import { EXIT_CODES, runOnce } from './run.ts'
 
 /** Generous, because a node must read its log before it serves, and the machine may be busy. */

@@ -1,21 +1,19 @@
 // Trial runs: `quorate-harness run` with a user-selected workload and nemeses, and its presets.
-import { rerunInNamespaces } from '../lab/enter-namespaces.ts'
-import type { Workload } from '../workload/workload.ts'
-import { workloads } from '../workload/workloads.ts'
-import { nemeses, nemesesAndFaults } from '../nemesis/nemeses.ts'
-import type { Nemesis } from '../nemesis/fault.ts'
-import { swarmFaults } from '../nemesis/faults.ts'
-import { HarnessUsageError, UnsupportedEnvironmentError } from '../os/errors.ts'
-import { printLine } from '../process/report.ts'
+import { rerunInNamespaces } from '../shared/os/enter-namespaces.ts'
+import type { Workload } from '../shared/workload/workload.ts'
+import { workloads } from '../shared/workload/workloads.ts'
+import { nemeses, nemesesAndFaults } from '../shared/nemesis/nemeses.ts'
+import type { Nemesis } from '../shared/nemesis/fault.ts'
+import { swarmFaults } from '../shared/nemesis/faults.ts'
+import { HarnessUsageError, UnsupportedEnvironmentError } from '../shared/os/errors.ts'
+import { printLine } from '../shared/command-line/output.ts'
 import { quorateStore } from '../store/quorate.ts'
-import type { Store } from '../store/store.ts'
+import type { Store } from '../shared/store/store.ts'
 import { stores } from '../store/stores.ts'
 import type { Verdict } from '../trial/result.ts'
-import { resolvePlugins } from './resolve-plugin.ts'
+import { resolvePlugins } from '../shared/command-line/resolve-plugin.ts'
 import {
   count,
-  delayFlags,
-  delaysOf,
   duration,
   type FlagTable,
   installFlag,
@@ -26,9 +24,10 @@ import {
   toggle,
   trialFlags,
   type Values,
-} from './flags.ts'
-import type { NamedRun } from './named-run.ts'
-import { ensurePackages } from '../os/debian-package.ts'
+} from '../shared/command-line/flags.ts'
+import { delayFlags, delaysOf } from './delay-flags.ts'
+import type { NamedRun } from '../shared/command-line/named-run.ts'
+import { ensurePackages } from '../shared/os/debian-package.ts'
 import { EXIT_CODES, runOnce } from './run.ts'
 
 const NODES = 3

@@ -1,5 +1,5 @@
 // The random source for one input. Most inputs are small, so that many can be tried, but a few may reach the run's size limit.
-import { SeededRandom } from '../seeded-random.ts'
+import { SeededRandom } from '../shared/seeded-random.ts'
 
 const LARGE_INPUTS = 0.1
 const SMALL_COUNT_MAX = 4

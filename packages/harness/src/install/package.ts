@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { outputOf } from '../os/restartable-process.ts'
+import { outputOf } from '../shared/os/restartable-process.ts'
 
 export const checkout: string = fileURLToPath(new URL('../../../..', import.meta.url))
 

@@ -6,7 +6,7 @@ import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type NetworkNamespaces, ROUTER } from './namespaces.ts'
-import { CLIENTS, type Link } from './network.ts'
+import { CLIENTS, type Link } from '../shared/lab/network.ts'
 import type { LinkShaping } from './network-queue.ts'
 import { type Delays, SlowLinks } from './network-slow-links.ts'
 

@@ -1,7 +1,7 @@
 // Injects link faults with nftables on the router between the namespaces. Each fault has its own table, so that faults are independent and
 // can be ended separately.
 import type { Delays } from './network-slow-links.ts'
-import { type FaultHandle, type Impairment, isSlow, type Link, type Network } from './network.ts'
+import { type FaultHandle, type Impairment, isSlow, type Link, type Network } from '../shared/lab/network.ts'
 import { DelayRelay, DETOUR, DETOUR_MARK } from './namespaces-delay-relay.ts'
 import { execute, type NetworkNamespaces } from './namespaces.ts'
 

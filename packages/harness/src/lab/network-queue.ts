@@ -1,5 +1,5 @@
 // Schedules the arrival of data on a slow link. The order is preserved, as a stream requires.
-import type { Impairment } from './network.ts'
+import type { Impairment } from '../shared/lab/network.ts'
 
 /** The maximum backlog of a bandwidth-limited link. Beyond it the queue is full, like a router buffer that starts dropping packets. */
 const QUEUED_MS_MAX = 500

@@ -1,5 +1,5 @@
 // The slow links of all active faults. If several faults affect a link, its data passes through each fault's queue in turn.
-import type { Link } from './network.ts'
+import type { Link } from '../shared/lab/network.ts'
 import { type LinkShaping, DelayQueue } from './network-queue.ts'
 
 const now = (): number => performance.now()

@@ -1,12 +1,12 @@
 // Builds the most capable lab that this system supports.
-import { freePorts } from '../os/free-ports.ts'
-import { openDisk } from './disk.ts'
-import { dieWithParentPrefix, isInNamespaces } from './enter-namespaces.ts'
-import type { Address } from './machine.ts'
+import { freePorts } from '../shared/os/free-ports.ts'
+import { openDisk } from '../shared/lab/disk.ts'
+import { dieWithParentPrefix, isInNamespaces } from '../shared/os/enter-namespaces.ts'
+import type { Address } from '../shared/lab/machine.ts'
 import { type LabSpec, namesOf, type NetworkHost, RealLab } from './real-lab.ts'
 import { NetworkNamespaces } from './namespaces.ts'
 import { NamespacesNetwork } from './namespaces-network.ts'
-import { CLIENTS, noNetwork } from './network.ts'
+import { CLIENTS, noNetwork } from '../shared/lab/network.ts'
 import { ProxiesNetwork } from './proxies.ts'
 import { delayPrefix, noDelays, PEER_PORT, type Relay } from './steady-delays.ts'
 

@@ -1,6 +1,6 @@
 // One direction of a proxied connection.
 import type { Socket } from 'node:net'
-import type { Link } from './network.ts'
+import type { Link } from '../shared/lab/network.ts'
 import type { SlowLinks } from './network-slow-links.ts'
 
 /** A chunk of data in a pipe. A null `chunk` marks the end of the connection. */

@@ -2,8 +2,15 @@
 // faults act on streams instead of packets.
 import { once } from 'node:events'
 import { connect, createServer, type Server, type Socket } from 'node:net'
-import type { Machine } from './machine.ts'
-import { CLIENTS, type FaultHandle, type Impairment, isSlow, type Link, type Network } from './network.ts'
+import type { Machine } from '../shared/lab/machine.ts'
+import {
+  CLIENTS,
+  type FaultHandle,
+  type Impairment,
+  isSlow,
+  type Link,
+  type Network,
+} from '../shared/lab/network.ts'
 import { SlowLinks } from './network-slow-links.ts'
 import { ownerOf } from './proxies-origin.ts'
 import { type PipeChunk, Pipe } from './proxies-pipe.ts'

@@ -1,10 +1,10 @@
 // Skews a real machine's wall clock with libfaketime. The monotonic clock is left alone, because no kernel lets it jump.
 import { spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
-import { fakeTime, findLibrary } from '../os/preload-library.ts'
-import type { ClockSkew } from './lab.ts'
-import type { Machine } from './machine.ts'
-import type { FaultHandle } from './network.ts'
+import { fakeTime, findLibrary } from '../shared/os/preload-library.ts'
+import type { ClockSkew } from '../shared/lab/lab.ts'
+import type { Machine } from '../shared/lab/machine.ts'
+import type { FaultHandle } from '../shared/lab/network.ts'
 
 const NO_SKEW: ClockSkew = { rate: 1, wallOffsetMs: 0 }
 /** The HTTP `Date` header has a resolution of one second, so a smaller skew cannot be detected. */

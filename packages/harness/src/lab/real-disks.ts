@@ -3,11 +3,11 @@ import { execFile } from 'node:child_process'
 import * as fs from 'node:fs'
 import path from 'node:path'
 import { promisify } from 'node:util'
-import type { BitRot, Disks } from './lab.ts'
-import { type Machine, machineNamed } from './machine.ts'
-import type { FaultHandle } from './network.ts'
+import type { BitRot, Disks } from '../shared/lab/lab.ts'
+import { type Machine, machineNamed } from '../shared/lab/machine.ts'
+import type { FaultHandle } from '../shared/lab/network.ts'
 import { SyncTracer } from './sync-tracer.ts'
-import { waitFor } from './wait-for.ts'
+import { waitFor } from '../shared/lab/wait-for.ts'
 
 const run = promisify(execFile)
 

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { endianness } from 'node:os'
 import path from 'node:path'
-import { UnsupportedEnvironmentError } from '../os/errors.ts'
+import { UnsupportedEnvironmentError } from '../shared/os/errors.ts'
 
 const sources = path.resolve(import.meta.dirname, '../../delays')
 const NS_PER_MS = 1_000_000

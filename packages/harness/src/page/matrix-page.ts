@@ -2,7 +2,7 @@
 import { type Cell, renderPage } from '@quorate/linearizability'
 import type { TrialResult } from '../trial/result.ts'
 import { formatRecoveries } from './stats.ts'
-import { formatCount } from './numbers.ts'
+import { formatCount } from '../shared/report/numbers.ts'
 
 export interface MatrixRow {
   readonly workload: string

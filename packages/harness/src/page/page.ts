@@ -1,13 +1,14 @@
 // The HTML report of a run on real processes: the verdict, the latencies over time, the findings, the leaders, the faults with their
 // proofs, and statistics.
 import { type Bar, type Block, type Cell, type Fault, NS_PER_MS, renderPage } from '@quorate/linearizability'
-import { describeLinearizability, describeUnchecked } from '../trial/linearizability.ts'
+import { describeLinearizability } from '../trial/linearizability.ts'
+import { describeUnchecked } from '../shared/check/unchecked.ts'
 import { isProved, type TrialResult } from '../trial/result.ts'
-import type { FaultRecord, LeadersSample } from '../history/run-events.ts'
-import type { Operation } from '../history/history.ts'
+import type { FaultRecord, LeadersSample } from '../shared/history/run-events.ts'
+import type { Operation } from '../shared/history/history.ts'
 import { statsBlocks, formatRecoveries } from './stats.ts'
-import { findingBlocks } from './findings.ts'
-import { formatCount, formatDuration, formatTimestamp, plural } from './numbers.ts'
+import { findingBlocks } from '../shared/report/findings.ts'
+import { formatCount, formatDuration, formatTimestamp, plural } from '../shared/report/numbers.ts'
 
 /** The maximum number of faults listed in the report. `verdict.json` has the full list. */
 const FAULTS_MAX = 2_000

@@ -1,11 +1,11 @@
 // The HTML report of a failing seed: its violations, its faults, and the node events and messages that led up to the failure.
 import { type Block, type Fault, NS_PER_MS, renderPage } from '@quorate/linearizability'
-import { durationOf, formatFault } from '../nemesis/schedule.ts'
+import { durationOf, formatFault } from '../shared/nemesis/schedule.ts'
 import type { ObservedMessage } from '../simulation/observed-message.ts'
 import type { SeedResult } from '../scenario/run-seed.ts'
 import type { TraceLine } from '../simulation/trace.ts'
-import { findingBlocks, formatOperation } from './findings.ts'
-import { formatTimestamp } from './numbers.ts'
+import { findingBlocks, formatOperation } from '../shared/report/findings.ts'
+import { formatTimestamp } from '../shared/report/numbers.ts'
 
 /** To keep the report readable, only this many events before the violation are shown. */
 const EVENTS_MAX = 400

@@ -2,9 +2,9 @@
 import type { Block } from '@quorate/linearizability'
 import { percentile } from '../trial/percentile.ts'
 import { recoveriesOf, type TrialResult } from '../trial/result.ts'
-import type { FaultRecord } from '../history/run-events.ts'
-import type { Operation } from '../history/history.ts'
-import { formatCount, formatDuration, formatTimestamp } from './numbers.ts'
+import type { FaultRecord } from '../shared/history/run-events.ts'
+import type { Operation } from '../shared/history/history.ts'
+import { formatCount, formatDuration, formatTimestamp } from '../shared/report/numbers.ts'
 
 /** The number of rows in the table of operations over time. */
 const SPANS = 20

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type * as playwright from 'playwright-core'
-import { waitFor } from '../lab/wait-for.ts'
+import { waitFor } from '../shared/lab/wait-for.ts'
 import { reboundHost } from './web-page.ts'
 
 const CHROMIUM = '/usr/bin/chromium'

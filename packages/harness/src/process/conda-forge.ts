@@ -1,7 +1,7 @@
 // Installs programs that Debian lacks from conda-forge, with micromamba.
-import { missingPackages } from '../os/debian-package.ts'
-import { outputOf } from '../os/restartable-process.ts'
-import { progress } from './report.ts'
+import { missingPackages } from '../shared/os/debian-package.ts'
+import { outputOf } from '../shared/os/restartable-process.ts'
+import { progress } from '../shared/command-line/output.ts'
 
 export const isOnPath = (program: string): boolean =>
   missingPackages([{ name: program, packages: { [program]: program } }]).length === 0

@@ -1,12 +1,12 @@
 // Runs this build's clients. Future builds import this module by path for their upgrade test (released-load.ts), so neither the path nor
 // the interface of `LoadRun` may change.
 import { createSeededRandom } from '@quorate/runtime'
-import type { Clients } from '../workload/clients.ts'
-import { openContext } from '../workload/context.ts'
-import type { Operation } from '../history/history.ts'
-import { OperationGenerator, type WorkloadShape } from '../history/plan.ts'
-import { connectQuorate } from '../store/quorate-client.ts'
-import type { Step } from '../workload/worker.ts'
+import type { Clients } from '../shared/workload/clients.ts'
+import { openContext } from '../shared/workload/context.ts'
+import type { Operation } from '../shared/history/history.ts'
+import { OperationGenerator, type WorkloadShape } from '../shared/history/plan.ts'
+import { connectQuorate } from '../shared/store/quorate-client.ts'
+import type { Step } from '../shared/workload/worker.ts'
 
 export interface LoadOptions {
   readonly endpoints: readonly string[]

@@ -1,7 +1,7 @@
 // Runs a private MongoDB server on a free loopback port. Debian has no package of it, so it comes from the PATH or from conda-forge.
 import path from 'node:path'
-import { freePorts } from '../os/free-ports.ts'
-import { type Launch, RestartableProcess } from '../os/restartable-process.ts'
+import { freePorts } from '../shared/os/free-ports.ts'
+import { type Launch, RestartableProcess } from '../shared/os/restartable-process.ts'
 import { installFromCondaForge, isOnPath } from './conda-forge.ts'
 
 /** Returns the path of `mongod`, which micromamba installs into `directory` if necessary. Returns null if neither program is found. */

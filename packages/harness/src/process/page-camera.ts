@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import path from 'node:path'
 import { type BrowserPage, desktop, type Screen } from './browser.ts'
-import { printLine } from './report.ts'
+import { printLine } from '../shared/command-line/output.ts'
 
 const require = createRequire(import.meta.url)
 

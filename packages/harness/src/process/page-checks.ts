@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { type DevCluster, nodeUrlAt, fetchOverview } from './dev-cluster.ts'
 import { desktop, type Browser } from './browser.ts'
 import type { PageCamera } from './page-camera.ts'
-import { printLine } from './report.ts'
+import { printLine } from '../shared/command-line/output.ts'
 
 /** The page never uses `<marquee>` itself, so any such element must have been injected. */
 const markup = (name: string): string => `<marquee>${name}</marquee>`

@@ -4,8 +4,8 @@ import { mkdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import path from 'node:path'
 import { brotliDecompressSync } from 'node:zlib'
 import { checkout as root } from '../install/package.ts'
-import { UnsupportedEnvironmentError } from '../os/errors.ts'
-import { progress } from './report.ts'
+import { UnsupportedEnvironmentError } from '../shared/os/errors.ts'
+import { progress } from '../shared/command-line/output.ts'
 
 /** The commits of the releases that have archived builds: 0.1.0 to 0.10.0. */
 export const packedReleases = [

@@ -3,10 +3,10 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { pathToFileURL } from 'node:url'
-import type { Operation } from '../history/history.ts'
+import type { Operation } from '../shared/history/history.ts'
 import type { LoadOptions } from './load-run.ts'
 import type { ReleasedBuild } from './released-build.ts'
-import { killAtExit } from '../os/restartable-process.ts'
+import { killAtExit } from '../shared/os/restartable-process.ts'
 
 /** The precision with which the clocks of two processes can be compared. Each operation is widened by this much at both ends. */
 const CLOCK_UNCERTAINTY_MS = 0.1

@@ -1,7 +1,7 @@
 // A child process of the harness that executes one command at a time, and can be paused and killed.
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
-import { killAtExit } from '../os/restartable-process.ts'
+import { killAtExit } from '../shared/os/restartable-process.ts'
 
 export class RpcChildProcess<Command extends { readonly do: string }, Answer> {
   readonly #child: ChildProcess

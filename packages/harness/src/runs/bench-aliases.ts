@@ -4,9 +4,9 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import path from 'node:path'
-import type { NamedRun } from '../command/named-run.ts'
+import type { NamedRun } from '../shared/command-line/named-run.ts'
 import { checkout } from '../install/package.ts'
-import { HarnessUsageError } from '../os/errors.ts'
+import { HarnessUsageError } from '../shared/os/errors.ts'
 
 const NAMES = ['first-get', 'locks', 'near', 'own-clients', 'page-cost', 'shares', 'watch']
 

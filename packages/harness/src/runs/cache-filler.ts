@@ -4,7 +4,7 @@ import type { NodeStatus, ShardStatus } from '@quorate/node'
 import { assessGroups, META_GROUP } from '@quorate/protocol'
 import { randomBytes } from 'node:crypto'
 import { SERVED_TIMEOUT_MS } from '../command/scripted-run.ts'
-import { printLine } from '../process/report.ts'
+import { printLine } from '../shared/command-line/output.ts'
 import type { QuorateCluster } from '../store/quorate-cluster.ts'
 import { SteadyLoad } from './soak/steady-load.ts'
 

@@ -1,8 +1,8 @@
 // Moves every shard off a node of a simulated cluster, and prints how many bytes of shard maps a busy client receives.
 import { checkRun } from '../command/check-run.ts'
-import { count } from '../command/flags.ts'
-import type { NamedRun } from '../command/named-run.ts'
-import { printLine } from '../process/report.ts'
+import { count } from '../shared/command-line/flags.ts'
+import type { NamedRun } from '../shared/command-line/named-run.ts'
+import { printLine } from '../shared/command-line/output.ts'
 
 export const simulatedDrain: NamedRun = checkRun({
   name: 'drain',

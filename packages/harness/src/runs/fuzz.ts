@@ -1,12 +1,20 @@
 // Feeds generated and corrupted inputs to this project's own parsers (docs/contributing/harness.md, "The fuzzer").
 import { checkRun } from '../command/check-run.ts'
-import { amount, count, duration, optional, reproduceCommand, text, trialFlags } from '../command/flags.ts'
-import type { NamedRun } from '../command/named-run.ts'
+import {
+  amount,
+  count,
+  duration,
+  optional,
+  reproduceCommand,
+  text,
+  trialFlags,
+} from '../shared/command-line/flags.ts'
+import type { NamedRun } from '../shared/command-line/named-run.ts'
 import { defaultCaps, MIB } from '../fuzz/caps.ts'
 import { fuzz, type FuzzResult } from '../fuzz/fuzz.ts'
-import { HarnessUsageError } from '../os/errors.ts'
-import { printLine, progress } from '../process/report.ts'
-import { formatTable } from '../process/table.ts'
+import { HarnessUsageError } from '../shared/os/errors.ts'
+import { printLine, progress } from '../shared/command-line/output.ts'
+import { formatTable } from '../shared/command-line/table.ts'
 
 const TARGETS = new URL('../fuzz/targets.js', import.meta.url).href
 /** Large enough to exceed the highest size limit for a record or line, which is 16 MiB. */

@@ -4,12 +4,12 @@ import { messageOf } from '@quorate/runtime'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { checkRun } from '../command/check-run.ts'
-import type { NamedRun } from '../command/named-run.ts'
+import type { NamedRun } from '../shared/command-line/named-run.ts'
 import { checkout, installInto, packPackage, runIn } from '../install/package.ts'
 import { testCacheSuite } from '../install/test-cache-suite.ts'
 import { writeTypeProjects } from '../install/type-projects.ts'
-import { HarnessUsageError } from '../os/errors.ts'
-import { printLine } from '../process/report.ts'
+import { HarnessUsageError } from '../shared/os/errors.ts'
+import { printLine } from '../shared/command-line/output.ts'
 
 /** An npm specifier for the commit that is currently checked out. */
 const FROM_GIT = `git+file://${checkout.replace(/\/$/, '')}`

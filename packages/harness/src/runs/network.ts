@@ -2,12 +2,12 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { checkRun } from '../command/check-run.ts'
-import type { NamedRun } from '../command/named-run.ts'
+import type { NamedRun } from '../shared/command-line/named-run.ts'
 import type { RealLab } from '../lab/real-lab.ts'
-import { bothWays, CLIENTS, type Impairment } from '../lab/network.ts'
+import { bothWays, CLIENTS, type Impairment } from '../shared/lab/network.ts'
 import { openLab } from '../lab/open-lab.ts'
-import { waitFor } from '../lab/wait-for.ts'
-import { printLine } from '../process/report.ts'
+import { waitFor } from '../shared/lab/wait-for.ts'
+import { printLine } from '../shared/command-line/output.ts'
 
 /** The number of bytes that are sent and echoed back. */
 const BYTES = 100_000

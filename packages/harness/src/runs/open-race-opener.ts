@@ -3,7 +3,7 @@
 import { createRealRuntime } from '@quorate/runtime'
 import { openLevelStateStore, openStorage, type Storage } from '@quorate/storage'
 import { createInterface } from 'node:readline'
-import { printLine } from '../process/report.ts'
+import { printLine } from '../shared/command-line/output.ts'
 
 const SEGMENT_BYTES = 64 * 1024
 const GROUP = 1

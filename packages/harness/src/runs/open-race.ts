@@ -7,11 +7,11 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { checkRun } from '../command/check-run.ts'
-import { count } from '../command/flags.ts'
-import type { NamedRun } from '../command/named-run.ts'
+import { count } from '../shared/command-line/flags.ts'
+import type { NamedRun } from '../shared/command-line/named-run.ts'
 import { hasNamespaces, NamespacedProcess } from '../process/namespaced-process.ts'
-import { printLine, progress } from '../process/report.ts'
-import { removeWorkDirectory } from '../os/work-directory.ts'
+import { printLine, progress } from '../shared/command-line/output.ts'
+import { removeWorkDirectory } from '../shared/os/work-directory.ts'
 
 const ANSWER_WITHIN_MS = 60_000
 /** The open is scheduled this far ahead, so that both processes have time to read the command and can busy-wait for the same instant. */

@@ -9,15 +9,15 @@ import { mkdirSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { checkRun } from '../command/check-run.ts'
-import { text } from '../command/flags.ts'
-import type { NamedRun } from '../command/named-run.ts'
+import { text } from '../shared/command-line/flags.ts'
+import type { NamedRun } from '../shared/command-line/named-run.ts'
 import { Browser, browserPackages, type BrowserPage, desktop } from '../process/browser.ts'
 import { fetchOverview, startDev } from '../process/dev-cluster.ts'
 import { PageCamera } from '../process/page-camera.ts'
 import { checkCrossOriginBlocked, checkHtmlEscaping, checkTokenRequired } from '../process/page-checks.ts'
 import { mockScript, withFullDisk, withManyNodes } from '../process/page-mocks.ts'
 import { fillShop, runShopLoad } from '../process/page-shop.ts'
-import { printLine } from '../process/report.ts'
+import { printLine } from '../shared/command-line/output.ts'
 
 /** Long enough for the curves to fill their charts. */
 const CURVE_MS = 30_000

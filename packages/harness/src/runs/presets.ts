@@ -1,8 +1,8 @@
 // Preset trials that run this build with fixed workloads and nemeses.
 import { randomBytes } from 'node:crypto'
 import path from 'node:path'
-import { count, duration, type Flag, toggle } from '../command/flags.ts'
-import type { NamedRun } from '../command/named-run.ts'
+import { count, duration, type Flag, toggle } from '../shared/command-line/flags.ts'
+import type { NamedRun } from '../shared/command-line/named-run.ts'
 import { presetRun } from '../command/trial-run.ts'
 import { checkout } from '../install/package.ts'
 import { quorateUnsynced } from '../store/quorate-controls.ts'

@@ -1,8 +1,8 @@
 // Periodically kills and immediately restarts a node while a script runs. The victim is either random or has a role in the current step.
 import type { Random } from '@quorate/runtime'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Machine } from '../lab/machine.ts'
-import { printLine } from '../process/report.ts'
+import type { Machine } from '../shared/lab/machine.ts'
+import { printLine } from '../shared/command-line/output.ts'
 import type { ScriptSteps } from '../trial/script.ts'
 
 export interface Victim {

@@ -5,10 +5,10 @@ import { replay } from '../answers/replay.ts'
 import { readTranscripts } from '../answers/transcript-files.ts'
 import { withAnswers } from '../answers/transcript.ts'
 import { checkRun } from '../command/check-run.ts'
-import { text as textFlag } from '../command/flags.ts'
-import type { NamedRun } from '../command/named-run.ts'
-import { HarnessUsageError } from '../os/errors.ts'
-import { printLine } from '../process/report.ts'
+import { text as textFlag } from '../shared/command-line/flags.ts'
+import type { NamedRun } from '../shared/command-line/named-run.ts'
+import { HarnessUsageError } from '../shared/os/errors.ts'
+import { printLine } from '../shared/command-line/output.ts'
 
 export const redisAnswers: NamedRun = checkRun({
   name: 'redis-answers',

@@ -7,9 +7,9 @@ import { ROUND_COMMANDS } from '../answers/compare-collections.ts'
 import { compareRounds } from '../answers/compare-rounds.ts'
 import { redisPackage } from '../answers/redis-server.ts'
 import { checkRun } from '../command/check-run.ts'
-import { count, optional, parseSwitch, text } from '../command/flags.ts'
-import type { NamedRun } from '../command/named-run.ts'
-import { printLine } from '../process/report.ts'
+import { count, optional, parseSwitch, text } from '../shared/command-line/flags.ts'
+import type { NamedRun } from '../shared/command-line/named-run.ts'
+import { printLine } from '../shared/command-line/output.ts'
 
 export const redisCompare: NamedRun = checkRun({
   name: 'redis-compare',

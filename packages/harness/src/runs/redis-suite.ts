@@ -10,10 +10,10 @@ import { stripVTControlCharacters } from 'node:util'
 import { redisPackage } from '../answers/redis-server.ts'
 import { sideBySide } from '../answers/side-by-side.ts'
 import { checkRun } from '../command/check-run.ts'
-import { text as textFlag } from '../command/flags.ts'
-import type { NamedRun } from '../command/named-run.ts'
-import { HarnessUsageError } from '../os/errors.ts'
-import { printLine } from '../process/report.ts'
+import { text as textFlag } from '../shared/command-line/flags.ts'
+import type { NamedRun } from '../shared/command-line/named-run.ts'
+import { HarnessUsageError } from '../shared/os/errors.ts'
+import { printLine } from '../shared/command-line/output.ts'
 
 const FILES = [
   'type/string',

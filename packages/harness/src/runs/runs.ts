@@ -1,5 +1,5 @@
 // The list of named runs, which are started by `quorate-harness run NAME`.
-import type { NamedRun } from '../command/named-run.ts'
+import type { NamedRun } from '../shared/command-line/named-run.ts'
 import { backup } from './backup.ts'
 import { badNeighbour } from './bad-neighbour/bad-neighbour.ts'
 import { benchAliases } from './bench-aliases.ts'

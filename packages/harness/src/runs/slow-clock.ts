@@ -1,9 +1,9 @@
 // A negative control that slows down a client's clock. It shows how much slowdown Quorate's guarantees tolerate, and that the checkers
 // detect the failures beyond that point: a stale near cache read, and a lock with two holders.
-import { describeOperation, type Violation } from '../check/violation.ts'
+import { describeOperation, type Violation } from '../shared/check/violation.ts'
 import { checkRun } from '../command/check-run.ts'
-import type { NamedRun } from '../command/named-run.ts'
-import { printLine } from '../process/report.ts'
+import type { NamedRun } from '../shared/command-line/named-run.ts'
+import { printLine } from '../shared/command-line/output.ts'
 
 const CASES = [
   { slowdown: 4, expected: 'ok' },

@@ -1,19 +1,19 @@
 // Manages the clients of a simulated run: starts the workloads that the seed selected, records their histories, and lets faults kill
 // clients.
-import { judgeHistory } from '../check/judge.ts'
-import { type Violation, violationsOf } from '../check/violation.ts'
+import { judgeHistory } from '../shared/check/judge.ts'
+import { type Violation, violationsOf } from '../shared/check/violation.ts'
 import {
   ClientGroup,
   type ClientKind,
   type ClientWorld,
   plainKind,
   type RunningClient,
-} from '../workload/clients.ts'
-import type { Operation } from '../history/history.ts'
-import { NearCacheHosts } from '../workload/near-clients.ts'
-import { isGeneratedKey } from '../history/plan.ts'
-import type { BatchTally } from '../store/port-batches.ts'
-import { ALL_KEYS_TOKEN, defaultTenant, FOREIGN_KEY, PREFIX_TOKEN } from '../workload/tenant.ts'
+} from '../shared/workload/clients.ts'
+import type { Operation } from '../shared/history/history.ts'
+import { NearCacheHosts } from '../shared/workload/near-clients.ts'
+import { isGeneratedKey } from '../shared/history/plan.ts'
+import type { BatchTally } from '../shared/store/port-batches.ts'
+import { ALL_KEYS_TOKEN, defaultTenant, FOREIGN_KEY, PREFIX_TOKEN } from '../shared/workload/tenant.ts'
 import {
   type Load,
   type RunContext,
@@ -22,10 +22,10 @@ import {
   type Workload,
   withEvictions,
   type WorkloadContext,
-} from '../workload/workload.ts'
-import { WorkloadCheck } from '../workload/workload-check.ts'
+} from '../shared/workload/workload.ts'
+import { WorkloadCheck } from '../shared/workload/workload-check.ts'
 import type { InvariantMonitor } from './invariant-monitor.ts'
-import { SeededRandom } from '../seeded-random.ts'
+import { SeededRandom } from '../shared/seeded-random.ts'
 import { clockOf, createSimulatedClient, type SimulatedClient, SLOWDOWN } from './simulated-client.ts'
 import type { SimulatedCluster } from '../simulation/simulated-cluster.ts'
 import { SimulatedPorts } from './simulated-ports.ts'

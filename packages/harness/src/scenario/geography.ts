@@ -2,8 +2,8 @@
 //
 // In a third of the slow seeds, one node or all nodes stand in other regions, up to 50 ms away. Many slow seeds also lose, duplicate or
 // reorder frames until the faults are healed.
-import type { Violation } from '../check/violation.ts'
-import type { SeededRandom } from '../seeded-random.ts'
+import type { Violation } from '../shared/check/violation.ts'
+import type { SeededRandom } from '../shared/seeded-random.ts'
 import type { LinkDelays } from '../simulation/network-conditions.ts'
 
 export interface Geography {

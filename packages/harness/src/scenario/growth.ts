@@ -3,10 +3,10 @@
 // In half of the seeds, a new node dies during its copy. The faults destroy no disk. A run fails unless the moves of each step end, and the
 // summary counts the runs that have completed each step.
 import { type ClusterView, META_GROUP } from '@quorate/protocol'
-import { SeededRandom } from '../seeded-random.ts'
+import { SeededRandom } from '../shared/seeded-random.ts'
 import type { SimulatedCluster } from '../simulation/simulated-cluster.ts'
 import { VirtualOperator } from '../simulation/virtual-operator.ts'
-import { ALL_KEYS_TOKEN } from '../workload/tenant.ts'
+import { ALL_KEYS_TOKEN } from '../shared/workload/tenant.ts'
 import { createSimulatedClient } from './simulated-client.ts'
 import type { RunPlan } from './swarm.ts'
 

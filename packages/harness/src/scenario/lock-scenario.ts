@@ -1,7 +1,7 @@
 // The negative control for the lock checker: a holder whose clocks run too slowly keeps using its lock after it has expired.
-import { checkLocks } from '../check/locks.ts'
-import type { Violation } from '../check/violation.ts'
-import { LockHistory } from '../workload/lock-history.ts'
+import { checkLocks } from '../shared/check/locks.ts'
+import type { Violation } from '../shared/check/violation.ts'
+import { LockHistory } from '../shared/workload/lock-history.ts'
 import { NearCacheScenario } from './near-cache-scenario.ts'
 
 const LOCK = 'job'

@@ -2,7 +2,7 @@
 import { type AccessToken, tokenHash } from '@quorate/protocol'
 import type { SimulatedCluster } from '../simulation/simulated-cluster.ts'
 import { VirtualOperator } from '../simulation/virtual-operator.ts'
-import { ALL_KEYS_TOKEN, PREFIX_TOKEN, type Tenant } from '../workload/tenant.ts'
+import { ALL_KEYS_TOKEN, PREFIX_TOKEN, type Tenant } from '../shared/workload/tenant.ts'
 
 const POLL_MS = 50
 

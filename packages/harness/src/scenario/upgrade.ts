@@ -1,7 +1,7 @@
 // The workload of a run with `--upgrade`, in which the level rises amid faults instead of before them.
-import { isRaised } from '../nemesis/upgrades.ts'
+import { isRaised } from '../shared/nemesis/upgrades.ts'
 import type { SimulatedCluster } from '../simulation/simulated-cluster.ts'
-import { longKeys } from '../workload/long-keys.ts'
+import { longKeys } from '../shared/workload/long-keys.ts'
 import type { DrawnWorkload } from './swarm.ts'
 
 const POLL_MS = 20

@@ -1,8 +1,8 @@
 // The flags of the simulator's command line.
 import { parseArgs } from 'node:util'
 import { DATABASES } from '@quorate/redis-commands'
-import { inUnit, parseSwitch } from '../command/flags.ts'
-import { swarmFaults } from '../nemesis/faults.ts'
+import { inUnit, parseSwitch } from '../shared/command-line/flags.ts'
+import { swarmFaults } from '../shared/nemesis/faults.ts'
 import type { CommonSeedOptions, SeedJob } from './seed-job.ts'
 
 export interface SimArguments {

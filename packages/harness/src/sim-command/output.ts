@@ -1,13 +1,13 @@
 // Formats the simulator's output: a run's events with one column per node, a run's result, and the totals of many runs.
 import { isPinnedDatabase } from '@quorate/redis-commands'
-import { describeOperation } from '../check/violation.ts'
+import { describeOperation } from '../shared/check/violation.ts'
 import { describeAge } from '../simulation/age.ts'
 import { crashPointTable } from '../simulation/crash-points.ts'
 import type { SeedResult } from '../scenario/run-seed.ts'
 import type { TraceLine } from '../simulation/trace.ts'
 import { describeGeography } from '../scenario/geography.ts'
-import { describeUnchecked } from '../trial/linearizability.ts'
-import { describeTenant, type Tenant } from '../workload/tenant.ts'
+import { describeUnchecked } from '../shared/check/unchecked.ts'
+import { describeTenant, type Tenant } from '../shared/workload/tenant.ts'
 
 const COLUMN_WIDTH = 26
 /** There is one column for `world` and one for each node that a run can have. All clients share one additional column. */

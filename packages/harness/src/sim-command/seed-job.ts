@@ -1,11 +1,11 @@
 // A job that runs one seed, with options that override some of the seed's random choices.
-import { resolvePlugins } from '../command/resolve-plugin.ts'
-import { parseSchedule } from '../nemesis/schedule.ts'
+import { resolvePlugins } from '../shared/command-line/resolve-plugin.ts'
+import { parseSchedule } from '../shared/nemesis/schedule.ts'
 import { runSeed, type RunOptions, type SeedResult } from '../scenario/run-seed.ts'
 import { loadBuild } from '../simulation/other-build.ts'
-import type { Tenant } from '../workload/tenant.ts'
-import type { Workload } from '../workload/workload.ts'
-import { workloads } from '../workload/workloads.ts'
+import type { Tenant } from '../shared/workload/tenant.ts'
+import type { Workload } from '../shared/workload/workload.ts'
+import { workloads } from '../shared/workload/workloads.ts'
 
 /** Options that apply to every seed of a command, and override the seed's random choices. */
 export interface CommonSeedOptions extends Pick<

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { formatSeedPage } from '../page/seed-page.ts'
-import { formatSchedule, type ScheduledFault } from '../nemesis/schedule.ts'
+import { formatSchedule, type ScheduledFault } from '../shared/nemesis/schedule.ts'
 import type { SeedResult } from '../scenario/run-seed.ts'
 import type { TraceLine } from '../simulation/trace.ts'
 import type { ObservedMessage } from '../simulation/observed-message.ts'

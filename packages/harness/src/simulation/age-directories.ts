@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { encodeConfiguration, encodeSection, META_GROUP } from '@quorate/protocol'
 import { beginLogAt, type Storage } from '@quorate/storage'
-import { SeededRandom } from '../seeded-random.ts'
+import { SeededRandom } from '../shared/seeded-random.ts'
 import { type Age, drawFirstSegment, drawGroupAge, type GroupAge } from './age.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'
 import { DATA_DIRECTORY } from './simulated-machine.ts'

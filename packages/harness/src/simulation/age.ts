@@ -2,7 +2,7 @@
 //
 // The new cluster stops, and the simulator advances the numbers in its directories. Logs begin below segment 2^21, except with `--upgrade`.
 // The run prints its `age`, and which counters really `crossed` under faults.
-import type { SeededRandom } from '../seeded-random.ts'
+import type { SeededRandom } from '../shared/seeded-random.ts'
 
 export interface Age {
   /** Counters, and monotonic clocks in ms, begin just below 2 to this power. */

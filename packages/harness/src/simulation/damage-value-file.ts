@@ -1,6 +1,6 @@
 // Damages a value file on the disk of a stopped node.
 import type { MemoryDisk } from '@quorate/runtime'
-import type { SeededRandom } from '../seeded-random.ts'
+import type { SeededRandom } from '../shared/seeded-random.ts'
 
 /** Returns a description for the trace. Returns null if there is no value file, and in a third of the other calls, which leaves the rows. */
 export function damageValueFile(disk: MemoryDisk, directory: string, random: SeededRandom): string | null {

@@ -1,8 +1,8 @@
 // Derives the current step of each open slot move from the state of both shards. The steps serve as crash points for their leaders.
 import { META_GROUP, type SlotMove } from '@quorate/protocol'
 import type { SlotOwner } from '@quorate/node'
-import { slotsOf } from '../history/key-slots.ts'
-import { keysOf, registerShape } from '../history/plan.ts'
+import { slotsOf } from '../shared/history/key-slots.ts'
+import { keysOf, registerShape } from '../shared/history/plan.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'
 
 /** The steps of a slot move, in order. The last two only occur when the move is aborted. */

@@ -1,8 +1,8 @@
 // Simulates network conditions: the delay, loss, duplication and reordering of frames, and the link faults that are active.
 import { peerFrameTypes } from '@quorate/protocol'
-import type { Impairment, Link } from '../lab/network.ts'
+import type { Impairment, Link } from '../shared/lab/network.ts'
 import { homeOf } from './client-home.ts'
-import type { SeededRandom } from '../seeded-random.ts'
+import type { SeededRandom } from '../shared/seeded-random.ts'
 
 /**
  * The background behaviour of the network. Loss, duplication and reordering only affect links between nodes. Client links are reliable

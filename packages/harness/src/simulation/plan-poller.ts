@@ -1,6 +1,6 @@
 // A simulated operator that polls a healed cluster until it matches its plan.
 import type { ClusterView } from '@quorate/protocol'
-import { placementProblems } from '../check/planned-placement.ts'
+import { placementProblems } from '../shared/check/planned-placement.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'
 
 const POLL_MS = 500

@@ -1,6 +1,6 @@
 // Simulates a machine's CPU load, which changes randomly every few seconds, so that leaders are alternately consolidated and spread out.
 import type { CpuLoad } from '@quorate/runtime'
-import { SeededRandom } from '../seeded-random.ts'
+import { SeededRandom } from '../shared/seeded-random.ts'
 
 const SPAN_MS = 5_000
 const CPUS = 4

@@ -44,8 +44,8 @@ import {
   summarizeCauses,
 } from './halt-causes.ts'
 import { createProcessNetwork } from './process-network.ts'
-import { TurnWorkCheck } from '../check/turn-work.ts'
-import { SeededRandom } from '../seeded-random.ts'
+import { TurnWorkCheck } from '../shared/check/turn-work.ts'
+import { SeededRandom } from '../shared/seeded-random.ts'
 import { simulatedCpuUsage } from './simulated-cpu-usage.ts'
 import { SimulatedProcess } from './simulated-process.ts'
 import type { World } from './world.ts'

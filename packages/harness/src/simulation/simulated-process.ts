@@ -7,8 +7,8 @@ import {
   VIRTUAL_EPOCH_MS,
   type VirtualTime,
 } from '@quorate/runtime'
-import type { ClockSkew } from '../lab/lab.ts'
-import type { SeededRandom } from '../seeded-random.ts'
+import type { ClockSkew } from '../shared/lab/lab.ts'
+import type { SeededRandom } from '../shared/seeded-random.ts'
 import { NEW_PROCESS, type ProcessAge } from './age.ts'
 
 /** Returns the correct wall clock time for a given virtual time. */

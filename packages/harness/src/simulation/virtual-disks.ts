@@ -1,7 +1,7 @@
 // Injects disk faults on simulated machines, and collects evidence that they took effect.
 import { type BoundaryHook, DiskError } from '@quorate/runtime'
-import type { BitRot, DiskFailure, Disks } from '../lab/lab.ts'
-import type { FaultHandle } from '../lab/network.ts'
+import type { BitRot, DiskFailure, Disks } from '../shared/lab/lab.ts'
+import type { FaultHandle } from '../shared/lab/network.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'
 
 /** After a disk failure, the process must halt within this time once its in-flight syncs have completed. */

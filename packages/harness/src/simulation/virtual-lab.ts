@@ -1,8 +1,8 @@
 // The simulator's implementation of `Lab`, which injects faults into simulated processes and the in-memory network between them.
-import { virtualLabLacks, type Ability } from '../lab/abilities.ts'
-import type { ClockSkew, Lab } from '../lab/lab.ts'
-import type { FaultHandle } from '../lab/network.ts'
-import { SeededRandom } from '../seeded-random.ts'
+import { virtualLabLacks, type Ability } from '../shared/lab/abilities.ts'
+import type { ClockSkew, Lab } from '../shared/lab/lab.ts'
+import type { FaultHandle } from '../shared/lab/network.ts'
+import { SeededRandom } from '../shared/seeded-random.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'
 import { VirtualDisks } from './virtual-disks.ts'
 

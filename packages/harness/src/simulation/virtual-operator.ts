@@ -6,7 +6,7 @@ import {
   type OperationAnswer,
   type PlanChange,
 } from '@quorate/protocol'
-import type { Operator } from '../lab/lab.ts'
+import type { Operator } from '../shared/lab/lab.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'
 
 /** Requests need a timeout, because a node that dies or is paused does not respond. */

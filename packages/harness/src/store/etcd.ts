@@ -2,7 +2,7 @@
 // otherwise.
 import { flagsOf } from './flags.ts'
 import { jsonHttpClient } from './json-http-client.ts'
-import type { Store } from './store.ts'
+import type { Store } from '../shared/store/store.ts'
 
 interface Answer {
   readonly header: { readonly revision: string }

@@ -1,6 +1,6 @@
 // A client for stores that speak JSON over HTTP. It sticks to one machine until a request fails, like an application that runs next to the
 // store.
-import type { Machine } from '../lab/machine.ts'
+import type { Machine } from '../shared/lab/machine.ts'
 
 /** Longer than an election, so that few writes end with an unknown outcome. */
 const TIMEOUT_MS = 3_000

@@ -2,10 +2,10 @@
 // to break them.
 import path from 'node:path'
 import { checkout } from '../install/package.ts'
-import { readMutants } from '../mutation/mutant-file.ts'
-import { WorkspaceCopy } from '../mutation/workspace-copy.ts'
+import { readMutants } from '../shared/mutation/mutant-file.ts'
+import { WorkspaceCopy } from '../shared/mutation/workspace-copy.ts'
 import { quorateStore } from './quorate.ts'
-import type { Store } from './store.ts'
+import type { Store } from '../shared/store/store.ts'
 
 export const quorateUnsynced: Store = {
   ...quorateStore({

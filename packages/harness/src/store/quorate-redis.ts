@@ -2,7 +2,7 @@
 import { Redis } from 'ioredis'
 import { quorateStore } from './quorate.ts'
 import { callsOf } from './redis.ts'
-import type { Store } from './store.ts'
+import type { Store } from '../shared/store/store.ts'
 
 /** Longer than the time for which a node keeps trying to execute a command. */
 const TIMEOUT_MS = 8_000

@@ -1,7 +1,7 @@
 // Waits until the replicas of a Quorate cluster have caught up, or have converged.
 import type { NodeStatus, ShardStatus } from '@quorate/node'
 import { type GroupHealth, assessGroups } from '@quorate/protocol'
-import { StateHashChecker } from '../check/state-hashes.ts'
+import { StateHashChecker } from '../shared/check/state-hashes.ts'
 import type { QuorateCluster } from './quorate-cluster.ts'
 
 /** Every poll sends a status request to every node. */

@@ -1,8 +1,8 @@
 // Builds the command that runs one Quorate node on a machine. Tests and benchmarks start every node of a cluster with it.
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
-import type { Command, Machine } from '../lab/machine.ts'
-import { outputOf } from '../os/restartable-process.ts'
+import type { Command, Machine } from '../shared/lab/machine.ts'
+import { outputOf } from '../shared/os/restartable-process.ts'
 import { type Flags, flagsOf } from './flags.ts'
 
 /** `bin/quorate.js` of this build. */

@@ -1,13 +1,13 @@
 // Quorate as a store under test.
 import type { NodeStatus } from '@quorate/node'
-import type { Machine } from '../lab/machine.ts'
-import { connectQuorate } from './quorate-client.ts'
+import type { Machine } from '../shared/lab/machine.ts'
+import { connectQuorate } from '../shared/store/quorate-client.ts'
 import type { Flags } from './flags.ts'
 import { QuorateCluster } from './quorate-cluster.ts'
 import { compareReplicas, waitForFullReplication } from './quorate-replicas.ts'
 import { serveCommand, type ServeOptions } from './quorate-serve.ts'
-import type { Store } from './store.ts'
-import type { GroupLeader } from '../history/run-events.ts'
+import type { Store } from '../shared/store/store.ts'
+import type { GroupLeader } from '../shared/history/run-events.ts'
 
 const UNDER_TEST: Flags = {
   // This is safe, because the test machines are alone on their private networks.

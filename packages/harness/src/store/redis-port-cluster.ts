@@ -1,5 +1,5 @@
 // A Quorate cluster whose nodes all open their Redis port.
-import type { Machine } from '../lab/machine.ts'
+import type { Machine } from '../shared/lab/machine.ts'
 import type { Flags } from './flags.ts'
 import { type PlainClusterOptions, QuorateCluster } from './quorate-cluster.ts'
 

@@ -1,12 +1,12 @@
 // Debian's Redis in a typical deployment: replicas, plus a Sentinel next to each server for failover. Replication is asynchronous, so
 // acknowledged writes can be lost, and the harness must detect that.
 import { Redis } from 'ioredis'
-import type { Machine } from '../lab/machine.ts'
-import type { StoreClient } from './client.ts'
+import type { Machine } from '../shared/lab/machine.ts'
+import type { StoreClient } from '../shared/store/client.ts'
 import { type Flags, flagsOf } from './flags.ts'
 import type { Server } from './servers.ts'
-import type { Store } from './store.ts'
-import type { GroupLeader } from '../history/run-events.ts'
+import type { Store } from '../shared/store/store.ts'
+import type { GroupLeader } from '../shared/history/run-events.ts'
 
 const SENTINEL_TIMEOUT_MS = 500
 

@@ -1,11 +1,11 @@
 // Runs the servers of any store on plain loopback ports, for benchmarks and comparisons.
 import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Machine } from '../lab/machine.ts'
+import type { Machine } from '../shared/lab/machine.ts'
 import { openPlainLab } from '../lab/open-lab.ts'
 import type { SteadyDelays } from '../lab/steady-delays.ts'
-import { StartError } from '../os/errors.ts'
-import type { Store } from './store.ts'
+import { StartError } from '../shared/os/errors.ts'
+import type { Store } from '../shared/store/store.ts'
 
 const START_MS_MAX = 60_000
 const POLL_MS = 20

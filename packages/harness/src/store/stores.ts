@@ -4,7 +4,7 @@ import { quorateStale, quorateUnsynced } from './quorate-controls.ts'
 import { quorateRedis } from './quorate-redis.ts'
 import { quorateStore } from './quorate.ts'
 import { redis } from './redis.ts'
-import type { Store } from './store.ts'
+import type { Store } from '../shared/store/store.ts'
 
 export const stores: readonly Store[] = [
   quorateStore(),

@@ -1,9 +1,9 @@
 // Polls the leader of each group, for the report page.
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Machine } from '../lab/machine.ts'
-import { waitingUntil } from '../os/waits.ts'
-import type { Store } from '../store/store.ts'
-import type { GroupLeader, LeadersSample } from '../history/run-events.ts'
+import type { Machine } from '../shared/lab/machine.ts'
+import { waitingUntil } from '../shared/os/waits.ts'
+import type { Store } from '../shared/store/store.ts'
+import type { GroupLeader, LeadersSample } from '../shared/history/run-events.ts'
 
 const EVERY_MS = 250
 

@@ -1,5 +1,5 @@
 // Says whether a run's history is linearizable, and claims no more than the run has checked.
-import type { Operation } from '../history/history.ts'
+import type { Operation } from '../shared/history/history.ts'
 import type { TrialResult } from './result.ts'
 
 /** Returns a line such as "the history is linearizable", or null if the run did not decide the question. */
@@ -16,15 +16,4 @@ export function describeLinearizability(
     ? ', apart from reads that allowed a stale value'
     : ''
   return `the history${scope} is linearizable${exception}`
-}
-
-/** Returns a line that names the workloads for which `ok` does not mean linearizable, or null if there is none. */
-export function describeUnchecked({
-  verdict,
-  workloads,
-  linearizable = [],
-}: Pick<TrialResult, 'verdict' | 'workloads' | 'linearizable'>): string | null {
-  const unchecked = workloads.filter((name) => !linearizable.includes(name))
-  if (verdict !== 'ok' || unchecked.length === 0) return null
-  return `passed by the workload's own judge, but not shown to be linearizable: ${unchecked.join(', ')}`
 }

@@ -1,7 +1,7 @@
 // Tracks which machines are reserved by a fault, so that no two faults kill, stop or trace the same process.
-import type { Machine } from '../lab/machine.ts'
-import { preferredFirst } from '../nemesis/victims.ts'
-import type { SeededRandom } from '../seeded-random.ts'
+import type { Machine } from '../shared/lab/machine.ts'
+import { preferredFirst } from '../shared/nemesis/victims.ts'
+import type { SeededRandom } from '../shared/seeded-random.ts'
 
 export class MachineReservations {
   readonly #machines: readonly Machine[]

@@ -5,16 +5,16 @@
 // signals.
 import type { Random } from '@quorate/runtime'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { checkNearFloor } from '../check/floor.ts'
-import { BarrierWaitCounter } from '../check/barrier-waits.ts'
-import type { Machine } from '../lab/machine.ts'
-import { type ClientFault, nearClientFaults } from '../nemesis/near-clients.ts'
-import { SEED_MAX, SeededRandom } from '../seeded-random.ts'
-import type { Store } from '../store/store.ts'
-import { countRelaxed, type Operation } from '../history/history.ts'
-import { NearCacheHosts } from '../workload/near-clients.ts'
+import { checkNearFloor } from '../shared/check/floor.ts'
+import { BarrierWaitCounter } from '../shared/check/barrier-waits.ts'
+import type { Machine } from '../shared/lab/machine.ts'
+import { type ClientFault, nearClientFaults } from '../shared/nemesis/near-clients.ts'
+import { SEED_MAX, SeededRandom } from '../shared/seeded-random.ts'
+import type { Store } from '../shared/store/store.ts'
+import { countRelaxed, type Operation } from '../shared/history/history.ts'
+import { NearCacheHosts } from '../shared/workload/near-clients.ts'
 import type { NearResult } from './result.ts'
-import type { Finding } from '../check/violation.ts'
+import type { Finding } from '../shared/check/violation.ts'
 
 /** Mean pause between the reads of a burst. It is short because a real workload writes a key up to 25 times a second. */
 const BURST_GAP_MS = 3

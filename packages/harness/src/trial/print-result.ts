@@ -1,6 +1,7 @@
-import { printLine } from '../process/report.ts'
-import { countErrors } from '../history/history.ts'
-import { describeLinearizability, describeUnchecked } from './linearizability.ts'
+import { printLine } from '../shared/command-line/output.ts'
+import { countErrors } from '../shared/history/history.ts'
+import { describeLinearizability } from './linearizability.ts'
+import { describeUnchecked } from '../shared/check/unchecked.ts'
 import { isProved, recoveriesOf } from './result.ts'
 import type { TrialOutput } from './trial.ts'
 

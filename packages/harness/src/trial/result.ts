@@ -1,6 +1,6 @@
 // The output files of a run: `history.jsonl` and `verdict.json`. The report page, the matrix and other programs read the latter.
-import type { FaultRecord, LeadersSample } from '../history/run-events.ts'
-import type { Finding } from '../check/violation.ts'
+import type { FaultRecord, LeadersSample } from '../shared/history/run-events.ts'
+import type { Finding } from '../shared/check/violation.ts'
 
 export type Verdict = 'ok' | 'illegal' | 'unknown' | 'failed'
 

@@ -3,7 +3,7 @@
 // A round has up to four faults, and starts when all copies are complete again. Process and disk faults hit at most a minority of the
 // machines, except for those of the nemeses `outage`, `power-loss` and `full-disk`.
 import type { Random } from '@quorate/runtime'
-import type { Nemesis } from '../nemesis/fault.ts'
+import type { Nemesis } from '../shared/nemesis/fault.ts'
 
 /** Some faults need a free machine or fully caught-up replicas. With more concurrent faults than this, they would never be injected. */
 export const CONCURRENT_FAULTS_MAX = 4

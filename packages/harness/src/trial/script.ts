@@ -1,12 +1,12 @@
 // A script replaces the nemeses of a trial. It changes the store in a fixed sequence of steps while its clients keep working.
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Machine } from '../lab/machine.ts'
-import type { WorkloadContext, Load } from '../workload/workload.ts'
-import { waitingUntil } from '../os/waits.ts'
-import { printLine, progress } from '../process/report.ts'
-import type { Operation } from '../history/history.ts'
+import type { Machine } from '../shared/lab/machine.ts'
+import type { WorkloadContext, Load } from '../shared/workload/workload.ts'
+import { waitingUntil } from '../shared/os/waits.ts'
+import { printLine, progress } from '../shared/command-line/output.ts'
+import type { Operation } from '../shared/history/history.ts'
 import { percentile } from './percentile.ts'
-import type { FaultRecord } from '../history/run-events.ts'
+import type { FaultRecord } from '../shared/history/run-events.ts'
 
 export interface Script {
   readonly name: string

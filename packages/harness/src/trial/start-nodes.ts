@@ -1,7 +1,7 @@
 // The first start of a trial's nodes.
 import { messageOf } from '@quorate/runtime'
-import type { Machine } from '../lab/machine.ts'
-import { StartError } from '../os/errors.ts'
+import type { Machine } from '../shared/lab/machine.ts'
+import { StartError } from '../shared/os/errors.ts'
 
 /** Starts the nodes and waits for `isServed`. Throws a `StartError` as soon as a node exits, or if `isServed` resolves with false. */
 export async function startNodes(

@@ -1,7 +1,7 @@
 // The thresholds that a run must reach in addition to having a legal history. Without them, a store that never responds would pass.
 import type { TrialResult } from './result.ts'
-import type { Finding } from '../check/violation.ts'
-import type { FaultRecord } from '../history/run-events.ts'
+import type { Finding } from '../shared/check/violation.ts'
+import type { FaultRecord } from '../shared/history/run-events.ts'
 
 /** Minimum operations per second and client, before and after the faults. Stores exceed this even on a very busy machine. */
 const RATE_PER_CLIENT_MIN = 0.25

@@ -2,7 +2,7 @@
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { readLines } from '@quorate/linearizability'
-import type { Operation } from '../history/history.ts'
+import type { Operation } from '../shared/history/history.ts'
 import type { TrialResult } from './result.ts'
 import type { TrialOutput } from './trial.ts'
 

@@ -9,7 +9,7 @@ import { RedisStore } from 'rate-limit-redis'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { propertySeed } from '../../../../scripts/property-runs.ts'
 import { redisPackage, type RedisServer, startRedisServer } from '../../src/answers/redis-server.ts'
-import { skipReasonFor } from '../../src/os/debian-package.ts'
+import { skipReasonFor } from '../../src/shared/os/debian-package.ts'
 import { type TestRedisServer, startTestServer } from '../support/redis-test-server.ts'
 import { INSTALL_MS_MAX, skipWithout } from '../support/skip.ts'
 

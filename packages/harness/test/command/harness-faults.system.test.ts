@@ -1,7 +1,7 @@
 // Real processes, disks and networks under the faults that harness.system.test.ts leaves out.
 import path from 'node:path'
 import { beforeAll, describe, it, vi } from 'vitest'
-import { ensurePackages } from '../../src/os/debian-package.ts'
+import { ensurePackages } from '../../src/shared/os/debian-package.ts'
 import { etcd } from '../../src/store/etcd.ts'
 import {
   type Cell,

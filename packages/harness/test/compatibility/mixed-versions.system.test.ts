@@ -8,7 +8,7 @@ import path from 'node:path'
 import { createClient } from 'redis'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { type PackedRelease, unpackRelease } from '../../src/process/released-build.ts'
-import { makeWorkDirectory, removeWorkDirectory } from '../../src/os/work-directory.ts'
+import { makeWorkDirectory, removeWorkDirectory } from '../../src/shared/os/work-directory.ts'
 import { QuorateCluster } from '../../src/store/quorate-cluster.ts'
 import { dataDirectoryOf, launcher, runQuorate } from '../../src/store/quorate-serve.ts'
 

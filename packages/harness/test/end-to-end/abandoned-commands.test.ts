@@ -2,7 +2,7 @@
 import { afterEach, beforeAll, expect, it } from 'vitest'
 import { propertySeed } from '../../../../scripts/property-runs.ts'
 import { SimulatedPorts } from '../../src/scenario/simulated-ports.ts'
-import { isError, PortConnection } from '../../src/workload/port-connection.ts'
+import { isError, PortConnection } from '../../src/shared/workload/port-connection.ts'
 import { NearWorld } from '../support/near-world.ts'
 
 /** `@` becomes a key of its own for each line. Each line would create that key, or delete it if it begins with a minus sign. */

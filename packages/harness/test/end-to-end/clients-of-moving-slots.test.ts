@@ -4,7 +4,7 @@ import { decodeClientFrame, encodeClientFrame, FEATURE_SLOT_MOVES, limits } from
 import type { Connection, Network } from '@quorate/runtime'
 import { expect, it } from 'vitest'
 import { createProcessNetwork } from '../../src/simulation/process-network.ts'
-import { SeededRandom } from '../../src/seeded-random.ts'
+import { SeededRandom } from '../../src/shared/seeded-random.ts'
 import { clientAddressOf } from '../../src/simulation/simulated-machine.ts'
 import { SimulatedCluster } from '../../src/simulation/simulated-cluster.ts'
 import { SimulatedProcess } from '../../src/simulation/simulated-process.ts'

@@ -2,8 +2,8 @@
 // and `replayPath`: put all three into `replay` to run just that case again.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { judgeHistory } from '../../src/check/judge.ts'
-import type { Outcome } from '../../src/store/client.ts'
+import { judgeHistory } from '../../src/shared/check/judge.ts'
+import type { Outcome } from '../../src/shared/store/client.ts'
 import { Cluster, clusterCommands, heal, KEYS } from '../support/cluster-commands.ts'
 import { type Answered, ClusterModel } from '../support/cluster-model.ts'
 

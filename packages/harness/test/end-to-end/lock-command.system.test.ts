@@ -5,7 +5,7 @@ import path from 'node:path'
 import { type Cache, connect, type Watch } from '@quorate/client'
 import { createNode } from '@quorate/node'
 import { afterAll, beforeAll, describe, test } from 'vitest'
-import { skipReasonFor } from '../../src/os/debian-package.ts'
+import { skipReasonFor } from '../../src/shared/os/debian-package.ts'
 import { flockLocker, quorateLocker, runScript, type Script } from '../support/lock-scripts.ts'
 import { INSTALL_MS_MAX, skipWithout } from '../support/skip.ts'
 

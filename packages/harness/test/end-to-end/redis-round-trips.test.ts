@@ -4,7 +4,7 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import { propertySeed } from '../../../../scripts/property-runs.ts'
 import { SimulatedPorts } from '../../src/scenario/simulated-ports.ts'
 import { portHostOf } from '../../src/simulation/client-home.ts'
-import { isError, PortConnection } from '../../src/workload/port-connection.ts'
+import { isError, PortConnection } from '../../src/shared/workload/port-connection.ts'
 import { NearWorld } from '../support/near-world.ts'
 import { WaitCounter } from '../support/wait-counter.ts'
 

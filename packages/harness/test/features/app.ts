@@ -1,7 +1,7 @@
 // An application of a cluster, with the three ways in which users reach it: Quorate's client, a Redis client and the command.
 import { type Cache, connect } from '@quorate/client'
 import { Redis } from 'ioredis'
-import { outputOf } from '../../src/os/restartable-process.ts'
+import { outputOf } from '../../src/shared/os/restartable-process.ts'
 import type { QuorateCluster } from '../../src/store/quorate-cluster.ts'
 import { launcher } from '../../src/store/quorate-serve.ts'
 

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { type Command, Machine } from '../../src/lab/machine.ts'
+import { type Command, Machine } from '../../src/shared/lab/machine.ts'
 import { restartIfOutOfSpace } from '../../src/lab/real-disks.ts'
 import { isStopped } from '../../src/lab/real-lab.ts'
 

@@ -1,15 +1,15 @@
 // The pages of a run, a seed and a matrix: their figures, their words, and that foreign text stays text.
 import { expect, test } from 'vitest'
-import { checkLinearizable } from '../../src/check/linearizable.ts'
-import { reproduceCommand } from '../../src/command/flags.ts'
+import { checkLinearizable } from '../../src/shared/check/linearizable.ts'
+import { reproduceCommand } from '../../src/shared/command-line/flags.ts'
 import { formatMatrix } from '../../src/page/matrix-page.ts'
-import { formatDuration, formatTimestamp } from '../../src/page/numbers.ts'
+import { formatDuration, formatTimestamp } from '../../src/shared/report/numbers.ts'
 import { formatPage, leadershipBars } from '../../src/page/page.ts'
 import { formatSeedPage, type TracedSeed } from '../../src/page/seed-page.ts'
 import type { TrialResult } from '../../src/trial/result.ts'
 import { toFinding } from '../../src/trial/trial.ts'
-import type { FaultRecord } from '../../src/history/run-events.ts'
-import type { Operation } from '../../src/history/history.ts'
+import type { FaultRecord } from '../../src/shared/history/run-events.ts'
+import type { Operation } from '../../src/shared/history/history.ts'
 
 const hostile = `</title><script>alert("x")</script>&'\u001b[2J`
 

@@ -12,7 +12,7 @@ import {
   reproduceCommand,
   text,
   toggle,
-} from '../../src/command/flags.ts'
+} from '../../src/shared/command-line/flags.ts'
 import { checkout } from '../../src/install/package.ts'
 import { runs } from '../../src/runs/runs.ts'
 import { parseSimArguments } from '../../src/sim-command/arguments.ts'

@@ -1,6 +1,6 @@
 // What the clients of a simulated run have seen is reported, also if the cluster does not answer their last reads.
 import { expect, it } from 'vitest'
-import type { Violation } from '../../src/check/violation.ts'
+import type { Violation } from '../../src/shared/check/violation.ts'
 import type { InvariantMonitor } from '../../src/scenario/invariant-monitor.ts'
 import type { SeedResult } from '../../src/scenario/run-seed.ts'
 import { describeResult } from '../../src/sim-command/output.ts'
@@ -8,8 +8,8 @@ import { ClientFleet } from '../../src/scenario/client-fleet.ts'
 import type { SimulatedCluster } from '../../src/simulation/simulated-cluster.ts'
 import { Trace } from '../../src/simulation/trace.ts'
 import { World } from '../../src/simulation/world.ts'
-import type { Operation } from '../../src/history/history.ts'
-import type { Load } from '../../src/workload/workload.ts'
+import type { Operation } from '../../src/shared/history/history.ts'
+import type { Load } from '../../src/shared/workload/workload.ts'
 
 /** Resolves with a fleet whose workloads have no clients, only these judges. */
 async function stoppedFleet(judges: Readonly<Record<string, Required<Load>['judge']>>): Promise<ClientFleet> {

@@ -1,6 +1,6 @@
 // Faults of a client's host against a real near cache, judged by the checkers of every seed.
 import { expect, it } from 'vitest'
-import { judgeHistory } from '../../src/check/judge.ts'
+import { judgeHistory } from '../../src/shared/check/judge.ts'
 import { NearCacheScenario, readWithSlowClock } from '../../src/scenario/near-cache-scenario.ts'
 
 it("near-cache reads stay linearizable if the reader's clock runs four times too slowly", async () => {

@@ -3,9 +3,9 @@ import { isPinnedDatabase, prefixOf } from '@quorate/redis-commands'
 import { slotOf } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { drawWorkloads, planRun, type RunOverrides } from '../../src/scenario/swarm.ts'
-import { fills } from '../../src/workload/fills.ts'
-import { tracking } from '../../src/workload/tracking.ts'
-import { transfers } from '../../src/workload/transfers.ts'
+import { fills } from '../../src/shared/workload/fills.ts'
+import { tracking } from '../../src/shared/workload/tracking.ts'
+import { transfers } from '../../src/shared/workload/transfers.ts'
 
 const SEEDS = Array.from({ length: 50 }, (_, index) => index + 1)
 

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import { formatSchedule } from '../../src/nemesis/schedule.ts'
+import { formatSchedule } from '../../src/shared/nemesis/schedule.ts'
 import { runBuilt } from '../support/run-built.ts'
 import { simulateBeforeAll } from '../support/simulated-seeds.ts'
 

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { printLine } from '../../src/process/report.ts'
+import { printLine } from '../../src/shared/command-line/output.ts'
 import { formatEvent } from '../../src/sim-command/output.ts'
 
 test('an event with the key of a fill lease is printed as text, without a NUL', () => {

@@ -1,6 +1,6 @@
 import path from 'node:path'
 import { expect, it, vi } from 'vitest'
-import { defaultTenant } from '../../src/workload/tenant.ts'
+import { defaultTenant } from '../../src/shared/workload/tenant.ts'
 import { runBuilt } from '../support/run-built.ts'
 import { simulateBeforeAll } from '../support/simulated-seeds.ts'
 

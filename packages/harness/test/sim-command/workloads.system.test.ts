@@ -1,8 +1,8 @@
 // A short simulated seed of every workload, so that CI judges each of them. The nightly tier draws fresh seeds.
 import { describe, expect, it } from 'vitest'
 import type { SeedJob } from '../../src/sim-command/seed-job.ts'
-import { defaultTenant } from '../../src/workload/tenant.ts'
-import { workloads } from '../../src/workload/workloads.ts'
+import { defaultTenant } from '../../src/shared/workload/tenant.ts'
+import { workloads } from '../../src/shared/workload/workloads.ts'
 import { simulateBeforeAll } from '../support/simulated-seeds.ts'
 
 interface Seed extends SeedJob {

@@ -1,6 +1,6 @@
 // A simulated cluster that starts old keeps every guarantee while its counters and clocks cross their boundaries.
 import { expect, it } from 'vitest'
-import { parseSchedule } from '../../src/nemesis/schedule.ts'
+import { parseSchedule } from '../../src/shared/nemesis/schedule.ts'
 import { runSeed } from '../../src/scenario/run-seed.ts'
 import { agedCounters, Crossings } from '../../src/simulation/crossings.ts'
 

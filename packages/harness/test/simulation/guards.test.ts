@@ -4,12 +4,12 @@ import nodeTimers from 'node:timers'
 import timersPromises from 'node:timers/promises'
 import { VirtualTime } from '@quorate/runtime'
 import { describe, expect, it } from 'vitest'
-import { checkLinearizable } from '../../src/check/linearizable.ts'
+import { checkLinearizable } from '../../src/shared/check/linearizable.ts'
 import { guarded, installGuards } from '../../src/simulation/guards.ts'
 import { SimulatedProcess } from '../../src/simulation/simulated-process.ts'
 import { Trace } from '../../src/simulation/trace.ts'
-import type { Operation } from '../../src/history/history.ts'
-import { unanswered } from '../../src/store/client.ts'
+import type { Operation } from '../../src/shared/history/history.ts'
+import { unanswered } from '../../src/shared/store/client.ts'
 
 const soon = (): void => {}
 const buffer = new Uint8Array(4)

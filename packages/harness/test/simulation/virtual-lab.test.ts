@@ -1,7 +1,7 @@
 // Faults for both labs that no seed draws: each takes effect in the simulator, too, and is healed.
 import { expect, it } from 'vitest'
-import type { CrashableClients } from '../../src/nemesis/fault.ts'
-import { parseSchedule } from '../../src/nemesis/schedule.ts'
+import type { CrashableClients } from '../../src/shared/nemesis/fault.ts'
+import { parseSchedule } from '../../src/shared/nemesis/schedule.ts'
 import { Nemesis } from '../../src/scenario/nemesis.ts'
 import { SimulatedCluster } from '../../src/simulation/simulated-cluster.ts'
 import type { RunPlan } from '../../src/scenario/swarm.ts'

@@ -1,10 +1,10 @@
 import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
-import type { Machine } from '../../src/lab/machine.ts'
-import { type StoreClient, workloadClient } from '../../src/store/client.ts'
+import type { Machine } from '../../src/shared/lab/machine.ts'
+import { type StoreClient, workloadClient } from '../../src/shared/store/client.ts'
 import { jsonHttpClient } from '../../src/store/json-http-client.ts'
-import type { PlannedOperation } from '../../src/history/plan.ts'
+import type { PlannedOperation } from '../../src/shared/history/plan.ts'
 
 const plan = (f: PlannedOperation['f'], argument: string | number | null = null): PlannedOperation => ({
   f,

@@ -1,13 +1,13 @@
 // What a property may do to a small simulated cluster: operations of clients, some at the same time, and faults between them.
 import fc from 'fast-check'
-import { across, bothWays, type FaultHandle } from '../../src/lab/network.ts'
+import { across, bothWays, type FaultHandle } from '../../src/shared/lab/network.ts'
 import { SimulatedCluster } from '../../src/simulation/simulated-cluster.ts'
 import { createSimulatedClient, type SimulatedClient } from '../../src/scenario/simulated-client.ts'
 import { Trace } from '../../src/simulation/trace.ts'
 import { World } from '../../src/simulation/world.ts'
-import type { Operation } from '../../src/history/history.ts'
-import type { PlannedOperation } from '../../src/history/plan.ts'
-import { unanswered, type WorkloadClient } from '../../src/store/client.ts'
+import type { Operation } from '../../src/shared/history/history.ts'
+import type { PlannedOperation } from '../../src/shared/history/plan.ts'
+import { unanswered, type WorkloadClient } from '../../src/shared/store/client.ts'
 import type { Answered, ClusterModel } from './cluster-model.ts'
 import { smallSegments } from './small-segments.ts'
 

@@ -1,6 +1,6 @@
 // A sequential model of a few keys for clients whose answers may be lost. It tells which states are possible after the answers so far.
-import type { PlannedOperation } from '../../src/history/plan.ts'
-import type { Outcome } from '../../src/store/client.ts'
+import type { PlannedOperation } from '../../src/shared/history/plan.ts'
+import type { Outcome } from '../../src/shared/store/client.ts'
 
 /** `version` null: the writer never heard which version it got. */
 type State = { readonly value: string | number; readonly version: number | null } | null

@@ -10,10 +10,10 @@ import type {
 import { limits, QuorateError, type Result } from '@quorate/protocol'
 import { createSeededRandom } from '@quorate/runtime'
 import { once } from 'node:events'
-import type { Grant } from '../../src/workload/lock-history.ts'
-import type { PlannedOperation } from '../../src/history/plan.ts'
-import type { WorkerClock } from '../../src/workload/worker.ts'
-import type { Outcome, WorkloadClient } from '../../src/store/client.ts'
+import type { Grant } from '../../src/shared/workload/lock-history.ts'
+import type { PlannedOperation } from '../../src/shared/history/plan.ts'
+import type { WorkerClock } from '../../src/shared/workload/worker.ts'
+import type { Outcome, WorkloadClient } from '../../src/shared/store/client.ts'
 import { MemoryWatches } from './memory-watches.ts'
 
 interface Entry {

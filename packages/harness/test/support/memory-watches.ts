@@ -1,6 +1,6 @@
 // The watches of the store in memory. It keeps every change, so a cursor is a place in that list, and there is never a gap.
 import type { WatchEvent, WatchOptions, WatchTarget } from '@quorate/client'
-import type { GoneEvent, SetEvent } from '../../src/check/watch/stream.ts'
+import type { GoneEvent, SetEvent } from '../../src/shared/check/watch/stream.ts'
 
 type Change = GoneEvent | (Omit<SetEvent, 'hasTtl'> & { readonly ttl?: number })
 

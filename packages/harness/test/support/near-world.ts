@@ -3,7 +3,7 @@ import { type Cache, connect, type ConnectOptions, type OperationEvent } from '@
 import type { NodeStatus } from '@quorate/node'
 import { expect } from 'vitest'
 import { createProcessNetwork } from '../../src/simulation/process-network.ts'
-import { SeededRandom } from '../../src/seeded-random.ts'
+import { SeededRandom } from '../../src/shared/seeded-random.ts'
 import { SimulatedCluster } from '../../src/simulation/simulated-cluster.ts'
 import { clientAddressOf, type SimulatedMachine } from '../../src/simulation/simulated-machine.ts'
 import { SimulatedProcess } from '../../src/simulation/simulated-process.ts'

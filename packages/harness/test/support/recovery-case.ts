@@ -1,5 +1,5 @@
 // Draws the link, the burst and the faults of one seed of `link-recovery.test.ts`.
-import { SeededRandom } from '../../src/seeded-random.ts'
+import { SeededRandom } from '../../src/shared/seeded-random.ts'
 import { kBPerSecond } from './slow-link.ts'
 
 const KINDS = ['set', 'setMany', 'get', 'getMany', 'stale get', 'scan', 'getOrSet', 'lock', 'incr'] as const

@@ -1,7 +1,7 @@
 // Why a test is skipped on a system that lacks something. `npm test` ends with these reasons. CI has to be able to run every test.
 import type { TestContext } from 'vitest'
-import { skipReasonFor } from '../../src/os/debian-package.ts'
-import { EXIT_SKIPPED } from '../../src/os/errors.ts'
+import { skipReasonFor } from '../../src/shared/os/debian-package.ts'
+import { EXIT_SKIPPED } from '../../src/shared/os/errors.ts'
 import type { Ended } from './run-built.ts'
 
 /** For tests and hooks that may install packages: a busy machine takes two minutes for that. */

@@ -2,8 +2,8 @@
 import { createSeededRandom } from '@quorate/runtime'
 import { expect, it } from 'vitest'
 import type { RealLab } from '../../src/lab/real-lab.ts'
-import type { Nemesis } from '../../src/nemesis/fault.ts'
-import type { Store } from '../../src/store/store.ts'
+import type { Nemesis } from '../../src/shared/nemesis/fault.ts'
+import type { Store } from '../../src/shared/store/store.ts'
 import { TrialFaultRunner } from '../../src/trial/faults.ts'
 
 const refused = async (): Promise<never> => {

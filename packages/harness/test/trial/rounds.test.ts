@@ -1,7 +1,7 @@
 import { createSeededRandom } from '@quorate/runtime'
 import { expect, it } from 'vitest'
-import { nemeses } from '../../src/nemesis/nemeses.ts'
-import type { Nemesis } from '../../src/nemesis/fault.ts'
+import { nemeses } from '../../src/shared/nemesis/nemeses.ts'
+import type { Nemesis } from '../../src/shared/nemesis/fault.ts'
 import { NemesisRounds, CONCURRENT_FAULTS_MAX } from '../../src/trial/rounds.ts'
 
 const SEED = 17

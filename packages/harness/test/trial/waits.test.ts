@@ -1,7 +1,7 @@
 // A run that stands still says what it waits for.
 import { createSeededRandom } from '@quorate/runtime'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { announceWaits, postponeAnnouncement, waitingUntil } from '../../src/os/waits.ts'
+import { announceWaits, postponeAnnouncement, waitingUntil } from '../../src/shared/os/waits.ts'
 import { runTrial, type TrialPlan } from '../../src/trial/trial.ts'
 
 test('a trial whose store does not answer says so after every ten silent seconds', async () => {

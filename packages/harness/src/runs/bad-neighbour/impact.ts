@@ -1,5 +1,5 @@
 // Computes from the history of well-behaved clients what another client has done to them, and when that ended.
-import type { Operation } from '../../history/history.ts'
+import type { Operation } from '../../shared/history/history.ts'
 import { percentile } from '../../trial/percentile.ts'
 
 type TimedOperation = Pick<Operation, 'process' | 'type' | 'callMs' | 'returnMs'>

@@ -1,6 +1,6 @@
 // A Redis client that does not parse its replies. A library would need more CPU than the node, and could not overload it.
 import net from 'node:net'
-import { encodeCommands } from '../../store/resp-client.ts'
+import { encodeCommands } from '../../shared/store/resp-client.ts'
 
 export type Words = readonly (string | number)[]
 

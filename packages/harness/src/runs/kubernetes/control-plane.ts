@@ -3,9 +3,9 @@
 import { generateKeyPairSync, randomUUID } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { waitFor } from '../../lab/wait-for.ts'
-import { UnsupportedEnvironmentError } from '../../os/errors.ts'
-import { type Launch, RestartableProcess } from '../../os/restartable-process.ts'
+import { waitFor } from '../../shared/lab/wait-for.ts'
+import { UnsupportedEnvironmentError } from '../../shared/os/errors.ts'
+import { type Launch, RestartableProcess } from '../../shared/os/restartable-process.ts'
 import { installFromCondaForge, isOnPath } from '../../process/conda-forge.ts'
 
 const PROGRAMS = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kubectl']

@@ -1,12 +1,12 @@
 // Sends generated scripts to a node and to redis-server, and compares the replies (docs/guide/scripts.md, "Differences from Redis").
 import { redisPackage } from '../../answers/redis-server.ts'
 import { sideBySide } from '../../answers/side-by-side.ts'
-import { RespClient, splitArgs } from '../../store/resp-client.ts'
+import { RespClient, splitArgs } from '../../shared/store/resp-client.ts'
 import { checkRun } from '../../command/check-run.ts'
-import { count } from '../../command/flags.ts'
-import type { NamedRun } from '../../command/named-run.ts'
+import { count } from '../../shared/command-line/flags.ts'
+import type { NamedRun } from '../../shared/command-line/named-run.ts'
 import { FuzzRandom } from '../../fuzz/fuzz-random.ts'
-import { printLine } from '../../process/report.ts'
+import { printLine } from '../../shared/command-line/output.ts'
 import { PRELUDE, generateBytes, generateScript } from './generated-scripts.ts'
 
 const LIBRARIES = ['cjson', 'cmsgpack', 'struct', 'bit']

@@ -1,8 +1,8 @@
 // Three machines with one or two nodes each, started by the command line of docs/deploy/quorate@.service.
 import { type Cache, connect } from '@quorate/client'
 import type { ShardMap } from '@quorate/protocol'
-import type { Command, Machine } from '../../lab/machine.ts'
-import { waitFor } from '../../lab/wait-for.ts'
+import type { Command, Machine } from '../../shared/lab/machine.ts'
+import { waitFor } from '../../shared/lab/wait-for.ts'
 import { launcher } from '../../store/quorate-serve.ts'
 import { unitCommand } from '../../store/quorate-systemd-unit.ts'
 

@@ -1,8 +1,8 @@
 // Kills all nodes on one machine while a client is writing. Afterwards every shard must be available and have all acknowledged writes.
 import { type Cache, connect } from '@quorate/client'
 import { slotOf } from '@quorate/protocol'
-import { waitFor } from '../../lab/wait-for.ts'
-import { printLine } from '../../process/report.ts'
+import { waitFor } from '../../shared/lab/wait-for.ts'
+import { printLine } from '../../shared/command-line/output.ts'
 import type { MachineDeployment } from './deployment.ts'
 
 const TIMEOUT_MS = 20_000

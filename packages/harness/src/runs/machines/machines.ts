@@ -1,8 +1,8 @@
 // Runs two nodes on each of three machines, as the systemd template unit does. All shards must stay available when one machine is killed.
-import { RespClient, splitArgs } from '../../store/resp-client.ts'
+import { RespClient, splitArgs } from '../../shared/store/resp-client.ts'
 import { checkRun } from '../../command/check-run.ts'
-import { count } from '../../command/flags.ts'
-import type { NamedRun } from '../../command/named-run.ts'
+import { count } from '../../shared/command-line/flags.ts'
+import type { NamedRun } from '../../shared/command-line/named-run.ts'
 import { openLab } from '../../lab/open-lab.ts'
 import { loseMachine } from './lose-machine.ts'
 import { PORTS, MachineDeployment } from './deployment.ts'

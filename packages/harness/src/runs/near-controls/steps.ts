@@ -1,9 +1,9 @@
 // The scenario that `near-controls` runs on every store: a reader caches a key and is partitioned away, and then a writer changes the key.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { bothWays, CLIENTS } from '../../lab/network.ts'
+import { bothWays, CLIENTS } from '../../shared/lab/network.ts'
 import { ProxiesNetwork } from '../../lab/proxies.ts'
-import { waitFor } from '../../lab/wait-for.ts'
-import { freePorts } from '../../os/free-ports.ts'
+import { waitFor } from '../../shared/lab/wait-for.ts'
+import { freePorts } from '../../shared/os/free-ports.ts'
 import { type ContenderServer, type KeyClient, WRITE_TIMEOUT_MS } from './contender.ts'
 import { Recorder, type Step, within } from './recorder.ts'
 

@@ -2,7 +2,7 @@
 import { cpSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { checkout, installInto } from '../../install/package.ts'
-import { type Launch, outputOf, RestartableProcess } from '../../os/restartable-process.ts'
+import { type Launch, outputOf, RestartableProcess } from '../../shared/os/restartable-process.ts'
 
 /** Changes to the example's configuration. Next.js renders differently with each, and only `classic` allows `dynamicParams`. */
 export const modes = {

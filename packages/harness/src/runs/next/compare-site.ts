@@ -1,7 +1,7 @@
 // The application of the run `next-compare`: both routers, a middleware, an image and static params. One build serves all deployments.
 import { cpSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { outputOf } from '../../os/restartable-process.ts'
+import { outputOf } from '../../shared/os/restartable-process.ts'
 import { BUILD_TIMEOUT_MS, EXAMPLE, NEXT, NO_TELEMETRY, writeFiles } from './application.ts'
 
 /** The folders from which the build is served. */

@@ -1,7 +1,7 @@
 // The cases of the run `next`. Each has its own topic, whose headline begins as `old`, and throws if it fails.
 import type { Tagging } from '@quorate/client'
 import assert from 'node:assert/strict'
-import { printLine } from '../../process/report.ts'
+import { printLine } from '../../shared/command-line/output.ts'
 import type { QuorateCluster } from '../../store/quorate-cluster.ts'
 import { LARGE_BLOCKS, type Mode } from './application.ts'
 import type { Cms } from './cms.ts'

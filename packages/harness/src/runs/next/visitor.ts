@@ -1,6 +1,6 @@
 // Visits one process of the application, in a browser tab of its own.
 import assert from 'node:assert/strict'
-import { waitFor } from '../../lab/wait-for.ts'
+import { waitFor } from '../../shared/lab/wait-for.ts'
 import type { BrowserPage } from '../../process/browser.ts'
 
 export const TIMEOUT_MS = 60_000

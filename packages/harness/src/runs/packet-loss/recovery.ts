@@ -1,10 +1,10 @@
 // Times a failover, and the return of a node after a partition. Links that tolerate packet loss must slow neither.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cache } from '@quorate/client'
-import { across, bothWays } from '../../lab/network.ts'
+import { across, bothWays } from '../../shared/lab/network.ts'
 import type { RealLab } from '../../lab/real-lab.ts'
-import { printLine } from '../../process/report.ts'
-import { formatTable } from '../../process/table.ts'
+import { printLine } from '../../shared/command-line/output.ts'
+import { formatTable } from '../../shared/command-line/table.ts'
 import type { QuorateCluster } from '../../store/quorate-cluster.ts'
 import { mainLeaderOf } from '../../store/redis-port-cluster.ts'
 

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Launch, RestartableProcess } from '../../os/restartable-process.ts'
+import { type Launch, RestartableProcess } from '../../shared/os/restartable-process.ts'
 
 export const SERVICE_FILE = 'service.mjs'
 const START_TIMEOUT_MS = 30_000

@@ -1,5 +1,5 @@
 // Judges what the visitors of the service saw against the promises of its page (docs/guide/production.md).
-import { formatTable } from '../../process/table.ts'
+import { formatTable } from '../../shared/command-line/table.ts'
 import { percentile } from '../../trial/percentile.ts'
 import { type Exchange, HUNG_ROW, rowExists } from './traffic.ts'
 

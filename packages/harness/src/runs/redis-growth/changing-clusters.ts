@@ -1,10 +1,10 @@
 // Quorate and Redis Cluster on six machines, of which the first three run at the start.
 import { limits } from '@quorate/protocol'
 import { Redis } from 'ioredis'
-import type { Machine } from '../../lab/machine.ts'
+import type { Machine } from '../../shared/lab/machine.ts'
 import { openPlainLab } from '../../lab/open-lab.ts'
-import { waitFor } from '../../lab/wait-for.ts'
-import { outputOf } from '../../os/restartable-process.ts'
+import { waitFor } from '../../shared/lab/wait-for.ts'
+import { outputOf } from '../../shared/os/restartable-process.ts'
 import { QuorateCluster } from '../../store/quorate-cluster.ts'
 import { runQuorate } from '../../store/quorate-serve.ts'
 import { portOf, singleRedis } from '../../store/redis.ts'

@@ -2,8 +2,8 @@
 // masters for each line of its input. It prints lines that begin with `message`, `error` or `keys`.
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
-import { waitFor } from '../../lab/wait-for.ts'
-import { killAtExit } from '../../os/restartable-process.ts'
+import { waitFor } from '../../shared/lab/wait-for.ts'
+import { killAtExit } from '../../shared/os/restartable-process.ts'
 
 const SCAN_TIMEOUT_MS = 30_000
 

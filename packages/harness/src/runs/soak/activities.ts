@@ -2,7 +2,7 @@
 import { type Cache, connect } from '@quorate/client'
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { RespClient, splitArgs } from '../../store/resp-client.ts'
+import { RespClient, splitArgs } from '../../shared/store/resp-client.ts'
 import type { JobLoad } from '../queues/job-load.ts'
 
 export interface Activity {

@@ -1,8 +1,8 @@
 // Reads the memory, descriptors and files of the nodes and of this process, which holds the long-lived clients.
 import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import path from 'node:path'
-import type { Machine } from '../../lab/machine.ts'
-import { waitFor } from '../../lab/wait-for.ts'
+import type { Machine } from '../../shared/lab/machine.ts'
+import { waitFor } from '../../shared/lab/wait-for.ts'
 import { anonymousBytes } from '../../process/memory-use.ts'
 import { dataDirectoryOf } from '../../store/quorate-serve.ts'
 import { kindOfFile, type Reading } from './growth.ts'

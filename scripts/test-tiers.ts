@@ -63,7 +63,7 @@ export const slowUnitTests: readonly string[] = [
   'harness/test/redis-port/copy-mirror.test.ts',
   'harness/test/redis-port/copy-servers.test.ts',
   'harness/test/redis-port/copy.test.ts',
-  'harness/test/scenario/near-cache-scenario.test.ts',
+  'harness/test/simulator/seed/near-cache-scenario.test.ts',
   'harness/test/shared/workload/workloads.test.ts',
   'keyv/test/keyv.test.ts',
   'keyv/test/many-keys.test.ts',
@@ -184,18 +184,18 @@ export const quickSystemTests: readonly string[] = [
   // The command line, and a cluster of real processes that loses a node by `kill -9`.
   'cli/test/dev/kill-leader.system.test.ts',
   // One simulated seed.
-  'harness/test/sim-command/one-seed.system.test.ts',
+  'harness/test/simulator/command-line/one-seed.system.test.ts',
   // The Redis port.
   'harness/test/redis-port/redis-guarantees.system.test.ts',
   // These need a process of their own: one makes real timers throw, and the other traces every later call of a client.
-  'harness/test/simulation/age.system.test.ts',
+  'harness/test/simulator/cluster/age.system.test.ts',
   'harness/test/end-to-end/opentelemetry.system.test.ts',
 ]
 
 /** System tests that run on virtual time, so that no load can change their result. */
 export const virtualSystemTests: readonly string[] = [
-  'harness/test/sim-command/simulation.system.test.ts',
-  'harness/test/sim-command/workloads.system.test.ts',
+  'harness/test/simulator/command-line/simulation.system.test.ts',
+  'harness/test/simulator/command-line/workloads.system.test.ts',
   'harness/test/shared/workload/limits.system.test.ts',
 ]
 
@@ -210,7 +210,7 @@ export const longUnitTests: readonly string[] = [
   'harness/test/end-to-end/clients-of-moving-slots.test.ts',
   'harness/test/end-to-end/drain.test.ts',
   'harness/test/end-to-end/nested-loads.test.ts',
-  'harness/test/simulation/virtual-lab.test.ts',
+  'harness/test/simulator/cluster/virtual-lab.test.ts',
   'linearizability/test/minimise.test.ts',
   'node/test/control/hosting/node-removal.test.ts',
   'node/test/control/members/leader-balance.test.ts',
@@ -250,9 +250,9 @@ export const longSystemTests: readonly string[] = [
   'harness/test/runs/first-start.system.test.ts',
   'harness/test/runs/machines.system.test.ts',
   'harness/test/runs/network.system.test.ts',
-  'harness/test/sim-command/contention-seeds.system.test.ts',
-  'harness/test/sim-command/full-seeds.system.test.ts',
-  'harness/test/sim-command/replay.system.test.ts',
+  'harness/test/simulator/command-line/contention-seeds.system.test.ts',
+  'harness/test/simulator/command-line/full-seeds.system.test.ts',
+  'harness/test/simulator/command-line/replay.system.test.ts',
   'harness/test/shared/workload/buffers.system.test.ts',
   'keyv/test/suite.system.test.ts',
   'scripts/test/release.system.test.ts',

@@ -47,7 +47,7 @@ test.each([...packageNames, 'scripts'])(
 )
 
 test('CI runs the rolling upgrade under load, and a seed of every workload', () => {
-  const files = ['compatibility/upgrade', 'sim-command/workloads'].map(
+  const files = ['compatibility/upgrade', 'simulator/command-line/workloads'].map(
     (name) => `harness/test/${name}.system.test.ts`,
   )
   expect(

@@ -12,7 +12,7 @@ import { type Failure, joinTrials, runTrial, trialsOf } from './shared/mutation/
 import { WorkspaceCopy } from './shared/mutation/workspace-copy.ts'
 import { EXIT_USAGE } from './shared/os/errors.ts'
 import { printLine, progress } from './shared/command-line/output.ts'
-import { parseSeeds } from './sim-command/arguments.ts'
+import { parseSeeds } from './simulator/command-line/arguments.ts'
 
 const usage = `usage: npm run mutants -- [flags]
   --layers ${layers.join(',')}   test layers to run, in this order (default: all)

@@ -4,23 +4,28 @@ import { messageOf } from '@quorate/runtime'
 import { mkdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { writeHistories } from './shared/check/write-histories.ts'
-import { bandsOf } from './page/seed-page.ts'
+import { bandsOf } from './simulator/command-line/seed-report.ts'
 import { enterCallerDirectory } from './shared/os/caller-directory.ts'
 import { EXIT_USAGE } from './shared/os/errors.ts'
 import { printLine, progress } from './shared/command-line/output.ts'
 import { formatSchedule, parseSchedule } from './shared/nemesis/schedule.ts'
-import { parseSimArguments, replayCommand, type SimArguments, usage } from './sim-command/arguments.ts'
-import { findWorkloads, runSeedJob, type SeedJob } from './sim-command/seed-job.ts'
-import { shrinkSeed } from './sim-command/shrink.ts'
-import { describeResult, describeTotals, eventHeader, formatEvent } from './sim-command/output.ts'
+import {
+  parseSimArguments,
+  replayCommand,
+  type SimArguments,
+  usage,
+} from './simulator/command-line/arguments.ts'
+import { findWorkloads, runSeedJob, type SeedJob } from './simulator/command-line/seed-job.ts'
+import { shrinkSeed } from './simulator/command-line/shrink.ts'
+import { describeResult, describeTotals, eventHeader, formatEvent } from './simulator/command-line/output.ts'
 import {
   alternateEnvironment,
   defaultEnvironment,
   runSeeds,
   serveParent,
   WORKER_FLAG,
-} from './sim-command/worker-pool.ts'
-import type { SeedResult } from './scenario/run-seed.ts'
+} from './simulator/command-line/worker-pool.ts'
+import type { SeedResult } from './simulator/seed/run-seed.ts'
 
 /** The maximum number of failing seeds per run that are shrunk to a minimal fault schedule. */
 const SHRUNK_SEEDS_MAX = 2

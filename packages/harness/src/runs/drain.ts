@@ -10,7 +10,7 @@ export const simulatedDrain: NamedRun = checkRun({
   flags: { shards: count('number of shards', 256), seed: count('the seed of the simulation', 1, 0) },
   check: async ({ shards, seed }) => {
     // Imported lazily, because the simulator pulls in the whole node, which every other run would otherwise have to load too.
-    const { DrainScenario } = await import('../scenario/drain.ts')
+    const { DrainScenario } = await import('../simulator/seed/drain.ts')
     const drain = new DrainScenario(shards, seed)
     await drain.start()
     const cache = await drain.connect('c1')

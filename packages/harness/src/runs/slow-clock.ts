@@ -17,8 +17,8 @@ export const slowClock: NamedRun = checkRun({
   flags: {},
   check: async () => {
     // Imported lazily, because the simulator pulls in the whole node, which every other run would otherwise have to load too.
-    const { readWithSlowClock } = await import('../scenario/near-cache-scenario.ts')
-    const { holdWithSlowClock } = await import('../scenario/lock-scenario.ts')
+    const { readWithSlowClock } = await import('../simulator/seed/near-cache-scenario.ts')
+    const { holdWithSlowClock } = await import('../simulator/seed/lock-scenario.ts')
     const scenes = { reader: readWithSlowClock, holder: holdWithSlowClock }
     const failures: string[] = []
     for (const [who, play] of Object.entries(scenes))

@@ -1,7 +1,7 @@
 // Redis clients that give up during an election or a pause of their node (docs/correctness.md, rule 53).
 import { afterEach, beforeAll, expect, it } from 'vitest'
 import { propertySeed } from '../../../../scripts/property-runs.ts'
-import { SimulatedPorts } from '../../src/scenario/simulated-ports.ts'
+import { SimulatedPorts } from '../../src/simulator/seed/simulated-ports.ts'
 import { isError, PortConnection } from '../../src/shared/workload/port-connection.ts'
 import { NearWorld } from '../support/near-world.ts'
 

@@ -2,10 +2,10 @@
 import { decodeProgramReply, encodeProgram } from '@quorate/redis-commands'
 import { type Program, QuorateError, type RawClient, slotOf } from '@quorate/protocol'
 import { expect, it, vi } from 'vitest'
-import { createSimulatedClient } from '../../src/scenario/simulated-client.ts'
-import { SimulatedCluster } from '../../src/simulation/simulated-cluster.ts'
-import { Trace } from '../../src/simulation/trace.ts'
-import { World } from '../../src/simulation/world.ts'
+import { createSimulatedClient } from '../../src/simulator/seed/simulated-client.ts'
+import { SimulatedCluster } from '../../src/simulator/cluster/simulated-cluster.ts'
+import { Trace } from '../../src/simulator/cluster/trace.ts'
+import { World } from '../../src/simulator/cluster/world.ts'
 import { smallSegments } from '../support/small-segments.ts'
 
 // Virtual time costs real time, more of it on a busy machine.

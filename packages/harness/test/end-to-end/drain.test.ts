@@ -1,7 +1,7 @@
 // A node whose shards have moved away may end at any time: clients find the new hosts without waiting for a map.
 import { describe, expect, it } from 'vitest'
 import { BACKOFF_MS_MIN } from '../../../client/src/limits.ts'
-import { DrainScenario } from '../../src/scenario/drain.ts'
+import { DrainScenario } from '../../src/simulator/seed/drain.ts'
 
 const SHARDS = 8
 

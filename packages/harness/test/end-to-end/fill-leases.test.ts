@@ -1,9 +1,9 @@
 // Fill leases on real nodes and by real clients, under virtual time, while the leader or the loader dies (H9, H10).
 import { describe, expect, it } from 'vitest'
-import { SimulatedCluster } from '../../src/simulation/simulated-cluster.ts'
-import { createSimulatedClient, type SimulatedClient } from '../../src/scenario/simulated-client.ts'
-import { Trace } from '../../src/simulation/trace.ts'
-import { World } from '../../src/simulation/world.ts'
+import { SimulatedCluster } from '../../src/simulator/cluster/simulated-cluster.ts'
+import { createSimulatedClient, type SimulatedClient } from '../../src/simulator/seed/simulated-client.ts'
+import { Trace } from '../../src/simulator/cluster/trace.ts'
+import { World } from '../../src/simulator/cluster/world.ts'
 import { smallSegments } from '../support/small-segments.ts'
 
 const LOAD_MS = 300

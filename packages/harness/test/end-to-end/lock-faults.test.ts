@@ -1,6 +1,6 @@
 // Wrong clocks, pauses and late answers do not leave a program with a lock that another has (rule 30).
 import { expect, test } from 'vitest'
-import { holdWithSlowClock } from '../../src/scenario/lock-scenario.ts'
+import { holdWithSlowClock } from '../../src/simulator/seed/lock-scenario.ts'
 import { faultFreeWorld, holding, NAME, programIn, queue, timeUntilEnd, TTL } from '../support/lock-world.ts'
 
 /** Less than any frame takes. */

@@ -1,7 +1,7 @@
 // Pub/sub and keyspace notifications between real nodes, in a simulated world (docs/internals/pubsub.md).
 import { type PubSubClient, parseKeyspaceEvents, type TopicKind } from '@quorate/protocol'
 import { expect, test } from 'vitest'
-import { healthyProfile } from '../../src/simulation/network-conditions.ts'
+import { healthyProfile } from '../../src/simulator/cluster/network-conditions.ts'
 import { NearWorld } from '../support/near-world.ts'
 
 interface Peer {

@@ -1,6 +1,6 @@
 // A cluster is lost and built again at its addresses while programs run (docs/guide/client.md, "When the cluster is replaced").
 import { expect, test } from 'vitest'
-import type { DirectoryCopy } from '../../src/simulation/simulated-machine.ts'
+import type { DirectoryCopy } from '../../src/simulator/cluster/simulated-machine.ts'
 import { NearWorld } from '../support/near-world.ts'
 import { expectLines, listen } from '../support/watch-world.ts'
 

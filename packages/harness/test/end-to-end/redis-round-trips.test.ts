@@ -2,8 +2,8 @@
 // trips, one to the port and one from the leader to a follower. A write also takes one sync.
 import { beforeAll, describe, expect, it } from 'vitest'
 import { propertySeed } from '../../../../scripts/property-runs.ts'
-import { SimulatedPorts } from '../../src/scenario/simulated-ports.ts'
-import { portHostOf } from '../../src/simulation/client-home.ts'
+import { SimulatedPorts } from '../../src/simulator/seed/simulated-ports.ts'
+import { portHostOf } from '../../src/simulator/cluster/client-home.ts'
 import { isError, PortConnection } from '../../src/shared/workload/port-connection.ts'
 import { NearWorld } from '../support/near-world.ts'
 import { WaitCounter } from '../support/wait-counter.ts'

@@ -1,10 +1,10 @@
 // All nodes are at other addresses, and clients know only one address that still leads to a node.
 import { describe, expect, it } from 'vitest'
-import { clientAddressOf } from '../../src/simulation/simulated-machine.ts'
-import { SimulatedCluster } from '../../src/simulation/simulated-cluster.ts'
-import { createSimulatedClient } from '../../src/scenario/simulated-client.ts'
-import { Trace } from '../../src/simulation/trace.ts'
-import { World } from '../../src/simulation/world.ts'
+import { clientAddressOf } from '../../src/simulator/cluster/simulated-machine.ts'
+import { SimulatedCluster } from '../../src/simulator/cluster/simulated-cluster.ts'
+import { createSimulatedClient } from '../../src/simulator/seed/simulated-client.ts'
+import { Trace } from '../../src/simulator/cluster/trace.ts'
+import { World } from '../../src/simulator/cluster/world.ts'
 import { smallSegments } from '../support/small-segments.ts'
 
 const BUDGET_MS = 30_000

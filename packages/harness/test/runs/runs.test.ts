@@ -15,7 +15,7 @@ import {
 } from '../../src/shared/command-line/flags.ts'
 import { checkout } from '../../src/install/package.ts'
 import { runs } from '../../src/runs/runs.ts'
-import { parseSimArguments } from '../../src/sim-command/arguments.ts'
+import { parseSimArguments } from '../../src/simulator/command-line/arguments.ts'
 
 const read = (file: string): string => readFileSync(path.join(checkout, file), 'utf8')
 

@@ -1,9 +1,9 @@
 // Runs the simulator's seeds for the tests of one file.
 import path from 'node:path'
 import { beforeAll, expect } from 'vitest'
-import type { SeedJob } from '../../src/sim-command/seed-job.ts'
-import { defaultEnvironment, runSeeds } from '../../src/sim-command/worker-pool.ts'
-import type { SeedResult } from '../../src/scenario/run-seed.ts'
+import type { SeedJob } from '../../src/simulator/command-line/seed-job.ts'
+import { defaultEnvironment, runSeeds } from '../../src/simulator/command-line/worker-pool.ts'
+import type { SeedResult } from '../../src/simulator/seed/run-seed.ts'
 
 const program = path.resolve(import.meta.dirname, '../../dist/main-sim.js')
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { connect, type ConnectOptions } from '@quorate/client'
 import type { Network } from '@quorate/runtime'
-import { type Bandwidth, Bottleneck } from '../../src/simulation/bottleneck.ts'
+import { type Bandwidth, Bottleneck } from '../../src/simulator/cluster/bottleneck.ts'
 import type { NearWorld } from './near-world.ts'
 
 export async function behindSlowLink(near: NearWorld, options: ConnectOptions = {}, open = connect) {

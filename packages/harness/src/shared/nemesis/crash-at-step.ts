@@ -1,6 +1,11 @@
 // Kills a leader at a chosen step of a slot move. Most steps last only milliseconds, so random crashes would rarely hit them.
 import { flag, milliseconds, oneOf } from './argument.ts'
-import { moveRoles, type MoveStep, moveSteps, movesInFlight } from '../../simulation/moves-in-flight.ts'
+import {
+  moveRoles,
+  type MoveStep,
+  moveSteps,
+  movesInFlight,
+} from '../../simulator/cluster/moves-in-flight.ts'
 import { type Fault, virtualFault } from './fault.ts'
 
 /** The polling interval is shorter than the time for which a move freezes its slots. */

@@ -1,7 +1,7 @@
 // Faults that damage a stopped node's data directory: flipping bits, wiping it, or restoring an old copy of it.
 import { flag, milliseconds, nodeArguments, integer } from './argument.ts'
 import { SEED_MAX, SeededRandom } from '../seeded-random.ts'
-import type { SimulatedMachine } from '../../simulation/simulated-machine.ts'
+import type { SimulatedMachine } from '../../simulator/cluster/simulated-machine.ts'
 import {
   type Effect,
   effectOf,

@@ -8,8 +8,8 @@ import type { RealLab } from '../../lab/real-lab.ts'
 import type { RealOperator } from './real-operator.ts'
 import type { Arguments, ArgumentTypes } from './argument.ts'
 import type { SeededRandom } from '../seeded-random.ts'
-import type { SimulatedCluster } from '../../simulation/simulated-cluster.ts'
-import type { World } from '../../simulation/world.ts'
+import type { SimulatedCluster } from '../../simulator/cluster/simulated-cluster.ts'
+import type { World } from '../../simulator/cluster/world.ts'
 import type { Feature, Store } from '../store/store.ts'
 
 /** The context available to a fault in both the real and the virtual lab. */

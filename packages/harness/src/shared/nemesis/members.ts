@@ -1,6 +1,6 @@
 // Faults that change the members and leaders of groups under load.
 import { listOf, nodeArguments, nodeListArguments, integer, integerOrNever } from './argument.ts'
-import type { SimulatedCluster } from '../../simulation/simulated-cluster.ts'
+import type { SimulatedCluster } from '../../simulator/cluster/simulated-cluster.ts'
 import { type Fault, fault, type VirtualContext, virtualFault } from './fault.ts'
 import { PLAN_CHANGE_TIMEOUT_MS, submitUntilAccepted, submitChange } from './plan-changes.ts'
 import { claimAll, names } from './victims.ts'

@@ -1,8 +1,8 @@
 // Faults of an upgrade: nodes go back to an older release, and the level rises while a node cannot hear of it (docs/correctness.md, rule 46).
 import { LEVEL, LEVEL_MIN, META_GROUP } from '@quorate/protocol'
 import { across, bothWays } from '../lab/network.ts'
-import type { SimulatedCluster } from '../../simulation/simulated-cluster.ts'
-import type { SimulatedMachine } from '../../simulation/simulated-machine.ts'
+import type { SimulatedCluster } from '../../simulator/cluster/simulated-cluster.ts'
+import type { SimulatedMachine } from '../../simulator/cluster/simulated-machine.ts'
 import { flag, integer, nodeArguments } from './argument.ts'
 import { type Fault, virtualFault } from './fault.ts'
 import { claimOne } from './victims.ts'

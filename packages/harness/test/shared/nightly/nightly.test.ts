@@ -18,7 +18,7 @@ import { JOB_MS_MAX, runJob } from '../../../src/shared/nightly/run-job.ts'
 import { describeSeeds, summarize } from '../../../src/shared/nightly/summary.ts'
 import { workloadWeights } from '../../../src/shared/nightly/workload-weights.ts'
 import { runs } from '../../../src/runs/runs.ts'
-import { parseSimArguments } from '../../../src/sim-command/arguments.ts'
+import { parseSimArguments } from '../../../src/simulator/command-line/arguments.ts'
 import { workloads } from '../../../src/shared/workload/workloads.ts'
 
 function firstJobs(count, only?) {

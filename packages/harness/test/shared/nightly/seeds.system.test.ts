@@ -4,8 +4,12 @@ import path from 'node:path'
 import { beforeAll, expect, it } from 'vitest'
 import { seedJobs } from '../../../src/shared/nightly/jobs.ts'
 import { workloadWeights } from '../../../src/shared/nightly/workload-weights.ts'
-import { parseSimArguments } from '../../../src/sim-command/arguments.ts'
-import { defaultEnvironment, runSeeds, type SeedReport } from '../../../src/sim-command/worker-pool.ts'
+import { parseSimArguments } from '../../../src/simulator/command-line/arguments.ts'
+import {
+  defaultEnvironment,
+  runSeeds,
+  type SeedReport,
+} from '../../../src/simulator/command-line/worker-pool.ts'
 
 /** A short run goes on until it has done its minimum. A run between regions has no such minimum, so the nodes stand side by side. */
 const SHORT = ['--time', '1', '--shards', '2', '--slow', 'off', '--old', 'off']

@@ -1,6 +1,6 @@
 // Seeds of the workload `buffers` in a file of their own, so that a mutant can name them.
 import { expect, it } from 'vitest'
-import { runSeed } from '../../../src/scenario/run-seed.ts'
+import { runSeed } from '../../../src/simulator/seed/run-seed.ts'
 import { buffers } from '../../../src/shared/workload/buffers.ts'
 
 it.each([6, 7])('no view outlives its buffer under the faults of seed %i', async (seed) => {

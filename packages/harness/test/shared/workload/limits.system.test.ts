@@ -1,7 +1,7 @@
 // The workload `limits` on a simulated cluster. A mutant shows that it finds a faulty node (mutants/rate-limits.txt).
 import { expect, it } from 'vitest'
 import { parseSchedule } from '../../../src/shared/nemesis/schedule.ts'
-import { runSeed } from '../../../src/scenario/run-seed.ts'
+import { runSeed } from '../../../src/simulator/seed/run-seed.ts'
 import { limits } from '../../../src/shared/workload/limits.ts'
 
 // A leader that hears nobody still replicates its calls but cannot answer them, so the clients retry them at the next leader.

@@ -1,0 +1,215 @@
+// The real Redis port on simulated nodes, with sockets in memory. A node opens its port for the first connection after each start.
+import type { Server, Socket } from 'node:net'
+import { Duplex } from 'node:stream'
+import { type Cache, connect } from '@quorate/client'
+import type { QuorateNode } from '@quorate/node'
+import type { RawClient } from '@quorate/protocol'
+import { createSharedState, openRedisServer, redisCodec } from '@quorate/redis'
+import { idleMsOf } from '@quorate/runtime'
+import type { ClusterSample } from '../../shared/check/resends.ts'
+import type { Pause } from '../../shared/check/tracking.ts'
+import type { PortHandlers, PortSocket, RedisPorts } from '../../shared/workload/workload.ts'
+import { portHostOf } from '../cluster/client-home.ts'
+import { withCopyCheck } from '../../shared/check/request-copies.ts'
+import { createProcessNetwork } from '../cluster/process-network.ts'
+import { SeededRandom } from '../../shared/seeded-random.ts'
+import type { SimulatedCluster } from '../cluster/simulated-cluster.ts'
+import { clientAddressOf, type SimulatedMachine } from '../cluster/simulated-machine.ts'
+import type { SimulatedProcess } from '../cluster/simulated-process.ts'
+import type { World } from '../cluster/world.ts'
+import { withWriteObserver } from '../cluster/write-observer.ts'
+
+const REDIS_PORT = 6379
+/** The delay in each direction. It is constant, so that chunks keep their order. No fault touches these connections. */
+const LATENCY_MS = 0.25
+/** How often a port's process is checked for a pause or its death. */
+const CHECK_MS = 100
+
+interface Port {
+  readonly process: SimulatedProcess
+  readonly server: Promise<Server>
+  /** Each function tells one client that its connection has closed. */
+  readonly closers: Set<() => void>
+}
+
+export class SimulatedPorts implements RedisPorts {
+  readonly pauses: Pause[] = []
+  readonly #world: World
+  readonly #cluster: SimulatedCluster
+  readonly #ports = new Map<string, Port>()
+  readonly #latencyMs: () => number
+  /** The latest client of each process's port, once its commands no longer wait for the plan. */
+  readonly #clients = new WeakMap<SimulatedProcess, RawClient>()
+  #observe: ((bytes: Buffer) => void) | null = null
+  #opened = 0
+
+  /** `latencyMs` may change only while no chunk is on its way. */
+  constructor(world: World, cluster: SimulatedCluster, latencyMs: () => number = () => LATENCY_MS) {
+    this.#latencyMs = latencyMs
+    this.#world = world
+    this.#cluster = cluster
+  }
+
+  nodes(): string[] {
+    return this.#cluster.machines
+      .filter(({ responsiveNode }) => responsiveNode !== null)
+      .map(({ name }) => name)
+  }
+
+  connect(name: string, handlers: PortHandlers): PortSocket {
+    const { process, server, closers } = this.#portOf(this.#cluster.machine(name))
+    const later = (run: () => void): void =>
+      void this.#world.process.schedule(this.#latencyMs(), 'redis', run)
+    const closed = (): void => later(() => void (closers.delete(closed) && handlers.closed()))
+    closers.add(closed)
+    const socket = createSocket((this.#opened += 1), closed, (chunk) => {
+      if (process.alive) later(() => (closers.has(closed) ? handlers.data(chunk) : reset()))
+    })
+    const atPort = (run: (listener: Server) => unknown): void =>
+      later(() => process.receive('redis', 0, () => void server.then(run), socket))
+    // As with TCP, the port cannot tell a closed socket from a half-closed one until it has written to it.
+    const end = (): void => atPort(() => socket.destroyed || socket.push(null))
+    const reset = (): void => atPort(() => socket.destroy(new Error('write EPIPE')))
+    atPort((listener) => listener.emit('connection', socket))
+    return {
+      write: (chunk) => atPort(() => socket.destroyed || socket.push(chunk)),
+      end,
+      close: () => {
+        closers.delete(closed)
+        end()
+      },
+    }
+  }
+
+  observeWrites(observe: (bytes: Buffer) => void): void {
+    this.#observe = observe
+  }
+
+  shardOf(name: string, slot: number): number | null {
+    return this.#clients.get(this.#cluster.machine(name).process)?.shardOf(slot) ?? null
+  }
+
+  sample(): ClusterSample {
+    const running = this.#cluster.machines.filter((machine) => machine.running)
+    const leaders = running.flatMap((machine) =>
+      (machine.status()?.shards ?? [])
+        .filter(({ role }) => role === 'leader')
+        .map(({ group, term }) => [group, { node: machine.name, term }] as const),
+    )
+    const nodes = running.map(
+      ({ name, process }) =>
+        [name, { ownMs: process.clock.monotonicMs(), isPaused: process.paused }] as const,
+    )
+    return { atMs: this.#world.time.nowMs, nodes: new Map(nodes), leaders: new Map(leaders) }
+  }
+
+  #portOf(machine: SimulatedMachine): Port {
+    const { name, process, responsiveNode: node } = machine
+    const known = this.#ports.get(name)
+    if (known?.process === process) return known
+    if (node === null) throw new Error(`${name} accepts no connections`)
+    if (known !== undefined) this.#died(name, known)
+    const server = new Promise<Server>((resolve, reject) =>
+      process.receiveLater('port', 0, () => void this.#open(machine, node).then(resolve, reject)),
+    )
+    const port = { process, server, closers: new Set<() => void>() }
+    this.#ports.set(name, port)
+    this.#watch(name, port)
+    return port
+  }
+
+  #watch(name: string, port: Port): void {
+    if (this.#ports.get(name) !== port) return
+    if (!port.process.alive) return this.#died(name, port)
+    const { nowMs } = this.#world.time
+    if (port.process.paused) {
+      const index = this.pauses.findLastIndex(({ node, toMs }) => node === name && toMs >= nowMs)
+      const [last] = index === -1 ? [] : this.pauses.splice(index, 1)
+      this.pauses.push({ node: name, fromMs: last?.fromMs ?? nowMs - CHECK_MS, toMs: nowMs + CHECK_MS })
+    }
+    this.#world.process.schedule(CHECK_MS, 'port', () => this.#watch(name, port))
+  }
+
+  #died(name: string, { closers }: Port): void {
+    this.#world.hub.disconnect(portHostOf(name))
+    for (const closed of closers) closed()
+  }
+
+  /** Gives the server what `quorate serve` gives it. */
+  async #open({ name, host, process }: SimulatedMachine, node: QuorateNode): Promise<Server> {
+    const world = this.#world
+    const ownAddress = clientAddressOf(host)
+    const random = new SeededRandom(world.seed, `${name}/port/${this.#opened}`)
+    const { clock, timers } = process
+    const runtime = { clock, timers, random, idleMs: (): number => idleMsOf(clock) }
+    const connectWith = async (token: string | null): Promise<Cache> => {
+      const plain = createProcessNetwork(
+        process,
+        world.hub.networkFor(portHostOf(name), token ?? undefined),
+        {
+          bottlenecks: world.bottlenecks,
+          conditions: world.conditions,
+          machineAt: world.machineAt,
+          frameArrived: null,
+        },
+      )
+      const checked = withCopyCheck(plain, (message) => world.fail(`the port of ${name}: ${message}`))
+      const network = this.#observe === null ? checked : withWriteObserver(checked, this.#observe)
+      const cache: Cache = await connect([ownAddress], {
+        codec: redisCodec,
+        nearCacheBytes: 0,
+        runtime: { clock, timers, random, network },
+      })
+      node.watchRedisSettings((_, isConfirmed) => {
+        if (isConfirmed) this.#clients.set(process, cache as Cache & RawClient)
+      })
+      return cache
+    }
+    const servers: Server[] = []
+    await openRedisServer({
+      host,
+      port: REDIS_PORT,
+      ownAddress,
+      endpointOf: (other) => ({ host: other.name, port: REDIS_PORT }),
+      shared: createSharedState(node.largeProgramBytes, {
+        link: node.portLink(),
+        runtime,
+        turnBudget: node.turnBudget,
+      }),
+      contact: node.portLink(),
+      access: node.portLink(),
+      watchSettings: (listener) => node.watchRedisSettings(listener),
+      readsAllKeys: (token) => node.admits(token ?? undefined, 'read'),
+      readablePrefixes: (token) => node.readablePrefixes(token ?? undefined),
+      allowsAnonymous: () => node.admits(undefined),
+      connect: connectWith,
+      openMessages: (token, listener) => node.openMessages(token, listener),
+      openShare: (from, resume) => node.openShare(from, resume),
+      failed: (error) => world.failWith(`the Redis port of ${name} failed`, error),
+      bound: (server) =>
+        void servers.push(
+          Object.assign(server, {
+            listen: (_options: object, listening: () => void) => listening(),
+            address: () => ({ address: host, family: 'IPv4', port: REDIS_PORT }),
+          }),
+        ),
+    })
+    return servers[0] as Server
+  }
+}
+
+/** Returns the port's end of a connection. */
+function createSocket(remotePort: number, closed: () => void, sent: (chunk: Buffer) => void): Socket {
+  const stream = new Duplex({
+    read: () => {},
+    write: (chunk: Buffer, _, done) => {
+      // A real socket may read the chunk much later, so a copy would hide that the port reuses it.
+      sent(chunk)
+      done()
+    },
+  })
+  stream.once('finish', () => stream.destroy()).once('close', closed)
+  const ignored = (): Duplex => stream
+  const members = { remoteAddress: 'client', remotePort, bytesRead: 0, bytesWritten: 0 }
+  return Object.assign(stream, members, { setNoDelay: ignored, setTimeout: ignored }) as unknown as Socket
+}

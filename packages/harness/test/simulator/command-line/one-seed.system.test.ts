@@ -1,0 +1,13 @@
+// The simulator's example in `npm test`. simulation.system.test.ts has more seeds.
+import { expect, it } from 'vitest'
+import { runBuilt } from '../../support/run-built.ts'
+
+it('a simulated cluster keeps every guarantee under the faults of one seed', async () => {
+  const { code, output } = await runBuilt('main-sim', '--seed', '7', '--time', '10', '--old', 'on')
+  expect(output).toContain('age: counters near 2^31, clocks near 24.8 days, logs near segment 2^21')
+  expect(output).toMatch(
+    /crossed: indexes, .*versions, .*sequences, request ids, .*segments, node clocks, client clocks/,
+  )
+  expect(output.trimEnd().split('\n').at(-1)).toBe('seed 7: ok')
+  expect(code).toBe(0)
+})

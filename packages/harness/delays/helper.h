@@ -1,5 +1,5 @@
 // What delay-port.c and delay-syncs.c share. Each forks a helper that lives as long as a server, and then executes the server in its own
-// place, so that signals and the CPU time of its process id belong to the server alone (src/lab/steady-delays.ts).
+// place, so that signals and the CPU time of its process id belong to the server alone (src/real/lab/steady-delays.ts).
 #define _GNU_SOURCE
 #include <err.h>
 #include <errno.h>

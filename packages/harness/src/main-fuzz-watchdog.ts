@@ -1,8 +1,14 @@
 // The second thread of the fuzzer's child process. It kills that process as soon as an input exceeds a cap.
 import { parentPort, workerData } from 'node:worker_threads'
-import { exceededCap } from './fuzz/caps.ts'
-import { report } from './fuzz/messages.ts'
-import { type InputStart, sample, SAMPLE_MS, usageBetween, type WatchdogData } from './fuzz/resource-meter.ts'
+import { exceededCap } from './real/fuzz/caps.ts'
+import { report } from './real/fuzz/messages.ts'
+import {
+  type InputStart,
+  sample,
+  SAMPLE_MS,
+  usageBetween,
+  type WatchdogData,
+} from './real/fuzz/resource-meter.ts'
 
 const { peak } = workerData as WatchdogData
 let timer: NodeJS.Timeout | undefined

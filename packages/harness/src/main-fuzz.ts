@@ -3,11 +3,11 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { inspect } from 'node:util'
-import { capsFor, exceededCap, MIB } from './fuzz/caps.ts'
-import { FuzzRandom } from './fuzz/fuzz-random.ts'
-import { type FuzzJob, report } from './fuzz/messages.ts'
-import { ResourceMeter } from './fuzz/resource-meter.ts'
-import type { FuzzInput, FuzzTarget } from './fuzz/target.ts'
+import { capsFor, exceededCap, MIB } from './real/fuzz/caps.ts'
+import { FuzzRandom } from './real/fuzz/fuzz-random.ts'
+import { type FuzzJob, report } from './real/fuzz/messages.ts'
+import { ResourceMeter } from './real/fuzz/resource-meter.ts'
+import type { FuzzInput, FuzzTarget } from './real/fuzz/target.ts'
 
 /**
  * The process is replaced when its memory has grown by this much. Otherwise an input could reuse already allocated memory and evade the

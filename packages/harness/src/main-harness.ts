@@ -1,19 +1,19 @@
 // `quorate-harness` injects faults into a store while clients use it, and checks their history (docs/contributing/harness.md).
 import { Command } from 'commander'
-import { addCommand } from './command/add-command.ts'
-import { controls } from './command/controls.ts'
-import { matrix } from './command/matrix.ts'
-import { report } from './command/report.ts'
-import { addRunCommand } from './command/run-command.ts'
-import { customTrial } from './command/trial-run.ts'
+import { addCommand } from './real/command-line/add-command.ts'
+import { controls } from './real/command-line/controls.ts'
+import { matrix } from './real/command-line/matrix.ts'
+import { report } from './real/command-line/report.ts'
+import { addRunCommand } from './real/command-line/run-command.ts'
+import { customTrial } from './real/command-line/trial-run.ts'
 import { workloads } from './shared/workload/workloads.ts'
 import { nemeses } from './shared/nemesis/nemeses.ts'
 import { enterCallerDirectory } from './shared/os/caller-directory.ts'
 import { EXIT_USAGE } from './shared/os/errors.ts'
 import { announceWaits } from './shared/os/waits.ts'
 import { printLine, progress, runMain } from './shared/command-line/output.ts'
-import { runs } from './runs/runs.ts'
-import { stores } from './store/stores.ts'
+import { runs } from './real/named-runs/named-runs.ts'
+import { stores } from './real/store/stores.ts'
 
 const program = new Command('quorate-harness')
   .description('inject faults into a store under load, and check the history of its clients')

@@ -14,7 +14,7 @@ import {
   text,
   type Values,
 } from './shared/command-line/flags.ts'
-import { checkout } from './install/package.ts'
+import { checkout } from './real/install/package.ts'
 import {
   allJobs,
   foreignSuites,
@@ -29,7 +29,7 @@ import { commandOf, describeSeeds, type JobResult, summarize } from './shared/ni
 import { enterCallerDirectory } from './shared/os/caller-directory.ts'
 import { EXIT_USAGE, HarnessUsageError } from './shared/os/errors.ts'
 import { printLine, runMain } from './shared/command-line/output.ts'
-import { runs } from './runs/runs.ts'
+import { runs } from './real/named-runs/named-runs.ts'
 
 /** Fresh seeds start at this value, because tests and contributors already run the smaller seeds all the time. */
 const FRESH_SEED_MIN = 100_000

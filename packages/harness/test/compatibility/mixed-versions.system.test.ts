@@ -7,10 +7,10 @@ import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { createClient } from 'redis'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { type PackedRelease, unpackRelease } from '../../src/process/released-build.ts'
+import { type PackedRelease, unpackRelease } from '../../src/real/releases/released-build.ts'
 import { makeWorkDirectory, removeWorkDirectory } from '../../src/shared/os/work-directory.ts'
-import { QuorateCluster } from '../../src/store/quorate-cluster.ts'
-import { dataDirectoryOf, launcher, runQuorate } from '../../src/store/quorate-serve.ts'
+import { QuorateCluster } from '../../src/real/store/quorate-cluster.ts'
+import { dataDirectoryOf, launcher, runQuorate } from '../../src/real/store/quorate-serve.ts'
 
 type Step = (name: string, clients: { cache: Cache; redis: Redis }) => Promise<void>
 /** The exports of a release's `features.mjs`. */

@@ -9,7 +9,7 @@ import { resolveCodec } from '@quorate/client'
 import fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { propertySeed } from '../../../../scripts/property-runs.ts'
-import { type PackedRelease, packedReleases, unpackRelease } from '../../src/process/released-build.ts'
+import { type PackedRelease, packedReleases, unpackRelease } from '../../src/real/releases/released-build.ts'
 
 const sample = (constraints: fc.ObjectConstraints): unknown[] =>
   fc.sample(fc.tuple(fc.anything({ key: fc.constantFrom('a', 'b', '7'), maxDepth: 2, ...constraints })), {

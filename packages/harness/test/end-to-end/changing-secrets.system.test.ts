@@ -10,7 +10,7 @@ import { type Cache, connect } from '@quorate/client'
 import type { NodeEvent } from '@quorate/node'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { RELOAD_MS } from '../../../transport/src/tls/credentials.ts'
-import { QuorateCluster } from '../../src/store/quorate-cluster.ts'
+import { QuorateCluster } from '../../src/real/store/quorate-cluster.ts'
 import {
   type Caller,
   certificateAt,

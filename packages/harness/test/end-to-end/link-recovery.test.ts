@@ -5,7 +5,7 @@
 import { type Cache, connect, QuorateError } from '@quorate/client'
 import { expect, test } from 'vitest'
 import { propertySeed, runsOf } from '../../../../scripts/property-runs.ts'
-import type { PackedRelease } from '../../src/process/released-build.ts'
+import type { PackedRelease } from '../../src/real/releases/released-build.ts'
 import { NearWorld } from '../support/near-world.ts'
 import { drawRecoveryCase, type RecoveryCase } from '../support/recovery-case.ts'
 import { releasedConnect } from '../support/released-client.ts'

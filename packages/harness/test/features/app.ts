@@ -2,8 +2,8 @@
 import { type Cache, connect } from '@quorate/client'
 import { Redis } from 'ioredis'
 import { outputOf } from '../../src/shared/os/restartable-process.ts'
-import type { QuorateCluster } from '../../src/store/quorate-cluster.ts'
-import { launcher } from '../../src/store/quorate-serve.ts'
+import type { QuorateCluster } from '../../src/real/store/quorate-cluster.ts'
+import { launcher } from '../../src/real/store/quorate-serve.ts'
 
 export const TIMEOUT_MS = 60_000
 

@@ -2,8 +2,8 @@
 import path from 'node:path'
 import type { Machine } from '../../src/shared/lab/machine.ts'
 import { makeWorkDirectory, removeWorkDirectory } from '../../src/shared/os/work-directory.ts'
-import type { Flags } from '../../src/store/flags.ts'
-import { QuorateCluster } from '../../src/store/quorate-cluster.ts'
+import type { Flags } from '../../src/real/store/flags.ts'
+import { QuorateCluster } from '../../src/real/store/quorate-cluster.ts'
 import { App, TIMEOUT_MS } from './app.ts'
 import type { AppOf, Read, Row } from './row.ts'
 

@@ -10,7 +10,7 @@ import { type Cache, connect } from '@quorate/client'
 import { Redis } from 'ioredis'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { freePorts } from '../../src/shared/os/free-ports.ts'
-import { QuorateCluster } from '../../src/store/quorate-cluster.ts'
+import { QuorateCluster } from '../../src/real/store/quorate-cluster.ts'
 
 const directory = mkdtempSync(path.join(tmpdir(), 'quorate-redis-access-'))
 const inside = (name: string): string => path.join(directory, name)

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { Redis, type RedisOptions } from 'ioredis'
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
-import { QuorateCluster } from '../../src/store/quorate-cluster.ts'
-import { portOf } from '../../src/store/redis.ts'
+import { QuorateCluster } from '../../src/real/store/quorate-cluster.ts'
+import { portOf } from '../../src/real/store/redis.ts'
 
 const directory = mkdtempSync(path.join(tmpdir(), 'quorate-failover-'))
 const cluster = await QuorateCluster.open({ nodes: 3, shards: 2, directory, extraPorts: ['redis'] })

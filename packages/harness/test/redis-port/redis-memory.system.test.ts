@@ -5,8 +5,8 @@ import path from 'node:path'
 import { connect } from '@quorate/client'
 import { Redis } from 'ioredis'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { portOf } from '../../src/store/redis.ts'
-import { startWithRedisPorts } from '../../src/store/redis-port-cluster.ts'
+import { portOf } from '../../src/real/store/redis.ts'
+import { startWithRedisPorts } from '../../src/real/store/redis-port-cluster.ts'
 
 const MAX_BYTES = 16 * 2 ** 20
 

@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline'
 import type { Duplex } from 'node:stream'
 import type { Cache } from '@quorate/client'
 import { vi } from 'vitest'
-import { launcher } from '../../src/store/quorate-serve.ts'
+import { launcher } from '../../src/real/store/quorate-serve.ts'
 
 export interface Script {
   /**

@@ -4,7 +4,7 @@ import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import type { connect } from '@quorate/client'
-import { type PackedRelease, unpackRelease } from '../../src/process/released-build.ts'
+import { type PackedRelease, unpackRelease } from '../../src/real/releases/released-build.ts'
 
 /** Returns the release's `connect`. The release shares msgpackr's extensions with today's client, so use it only for plain values. */
 export function releasedConnect(release: PackedRelease): typeof connect {

@@ -15,7 +15,7 @@ import { Redis } from 'ioredis'
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { unpackArchive } from '../../src/process/released-build.ts'
+import { unpackArchive } from '../../src/real/releases/released-build.ts'
 
 /** What `make.mjs` wrote down. */
 export interface Made {

@@ -5,7 +5,7 @@ import path from 'node:path'
 import { expect, it, type TestContext } from 'vitest'
 import { ensurePackages } from '../../src/shared/os/debian-package.ts'
 import { nemeses } from '../../src/shared/nemesis/nemeses.ts'
-import { quorateUnsynced } from '../../src/store/quorate-controls.ts'
+import { quorateUnsynced } from '../../src/real/store/quorate-controls.ts'
 import { runBuilt } from './run-built.ts'
 import { skipIfLacking } from './skip.ts'
 

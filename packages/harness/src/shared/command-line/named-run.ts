@@ -1,4 +1,4 @@
-// A run with its own name and flags. The harness and the benchmarks each list theirs in runs/runs.ts.
+// A run with its own name and flags. The harness lists its runs in real/named-runs/named-runs.ts, and the benchmarks in their runs.ts.
 import type { FlagTable, Values } from './flags.ts'
 
 export interface NamedRun<Table extends FlagTable = FlagTable> {

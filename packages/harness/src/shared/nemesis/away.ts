@@ -3,7 +3,7 @@ import type { NodeStatus } from '@quorate/node'
 import type { Machine } from '../lab/machine.ts'
 import { type RealOperator, ignoreQuorateError } from './real-operator.ts'
 import { waitFor } from '../lab/wait-for.ts'
-import { StatusReader } from '../../store/status-reader.ts'
+import { StatusReader } from '../../real/store/status-reader.ts'
 import type { Nemesis } from './fault.ts'
 
 const COMPACTION_TIMEOUT_MS = 60_000

@@ -1,6 +1,6 @@
 // Every key moves to another shard: first all keys of shard 1 to shard 2, and then all to shard 1.
 import { expect, vi } from 'vitest'
-import { applyShardChange } from '../../../src/runs/apply-shard-change.ts'
+import { applyShardChange } from '../../../src/real/named-runs/apply-shard-change.ts'
 import { slotsOf } from '../../../src/shared/history/key-slots.ts'
 import { TIMEOUT_MS } from '../app.ts'
 import type { Column } from '../column.ts'

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, vi } from 'vitest'
-import { dataDirectoryOf } from '../../../src/store/quorate-serve.ts'
+import { dataDirectoryOf } from '../../../src/real/store/quorate-serve.ts'
 import { type App, TIMEOUT_MS } from '../app.ts'
 import type { Column } from '../column.ts'
 import type { AppOf, Row } from '../row.ts'

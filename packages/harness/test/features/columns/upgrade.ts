@@ -1,6 +1,6 @@
 // A node of the last release restarts as today's, while the app stays connected. `upgrade.system.test.ts` mixes both in one cluster.
-import { lastRelease, unpackRelease } from '../../../src/process/released-build.ts'
-import { launcher } from '../../../src/store/quorate-serve.ts'
+import { lastRelease, unpackRelease } from '../../../src/real/releases/released-build.ts'
+import { launcher } from '../../../src/real/store/quorate-serve.ts'
 import { TIMEOUT_MS } from '../app.ts'
 import type { Column } from '../column.ts'
 

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { checkout } from '../../../src/install/package.ts'
+import { checkout } from '../../../src/real/install/package.ts'
 import { readMutants } from '../../../src/shared/mutation/mutant-file.ts'
 import { isInPart, parsePart } from '../../../src/shared/mutation/part.ts'
 import {
@@ -17,7 +17,7 @@ import {
 import { JOB_MS_MAX, runJob } from '../../../src/shared/nightly/run-job.ts'
 import { describeSeeds, summarize } from '../../../src/shared/nightly/summary.ts'
 import { workloadWeights } from '../../../src/shared/nightly/workload-weights.ts'
-import { runs } from '../../../src/runs/runs.ts'
+import { runs } from '../../../src/real/named-runs/named-runs.ts'
 import { parseSimArguments } from '../../../src/simulator/command-line/arguments.ts'
 import { workloads } from '../../../src/shared/workload/workloads.ts'
 

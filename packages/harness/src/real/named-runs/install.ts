@@ -1,0 +1,154 @@
+// Tests the ways of installing and using the `quorate` package that are slow or need other packages from the registry. The everyday cases
+// are covered by package.system.test.ts.
+import { messageOf } from '@quorate/runtime'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { checkRun } from '../command-line/check-run.ts'
+import type { NamedRun } from '../../shared/command-line/named-run.ts'
+import { checkout, installInto, packPackage, runIn } from '../install/package.ts'
+import { testCacheSuite } from '../install/test-cache-suite.ts'
+import { writeTypeProjects } from '../install/type-projects.ts'
+import { HarnessUsageError } from '../../shared/os/errors.ts'
+import { printLine } from '../../shared/command-line/output.ts'
+
+/** An npm specifier for the commit that is currently checked out. */
+const FROM_GIT = `git+file://${checkout.replace(/\/$/, '')}`
+const PNPM = 'pnpm@12.21.0'
+/** From version 6 on, TypeScript's node10 module resolution is either removed or requires `ignoreDeprecations`. */
+const COMPILERS = ['5.0', '5.2', '5.4', '5.9', '6.0', '7.0', '7.1']
+
+const USE = `
+  const node = createNode({ name: 'n1', dataDirectory: 'data' })
+  await node.start()
+  const cache = await connect(node.endpoint, { timeout: 60_000 })
+  await cache.set('key', 'value')
+  const value = await cache.get('key')
+  await cache.close()
+  await node.stop()`
+
+const TEST_CACHE_IMPORTS = `import assert from 'node:assert'
+  import { createTestCache } from 'quorate/testing'`
+
+/** Each scenario gets an empty directory and the package tarball, and throws if it fails. */
+const scenarios: Record<string, (folder: string, file: string) => Promise<void>> = {
+  'installed from git': async (folder) => {
+    await installInto(folder, FROM_GIT)
+    await use(folder)
+  },
+  'run from git, without a project': async (folder) => {
+    mkdirSync(folder)
+    expectText(
+      await runIn(folder, 'npx', '--yes', FROM_GIT, '--version'),
+      /^\d+\.\d+\.\d+-dev\+[\da-f]{7}\n$/,
+    )
+  },
+  'installed without running install scripts': async (folder, file) => {
+    await installInto(folder, '--ignore-scripts', file)
+    await use(folder)
+  },
+  'installed by pnpm': async (folder, file) => {
+    mkdirSync(folder)
+    writeFileSync(path.join(folder, 'package.json'), '{}')
+    await runIn(folder, 'npx', '--yes', PNPM, 'add', '--ignore-scripts', file)
+    await use(folder)
+  },
+  'installed alongside older versions of keyv, express-session and unstorage': (folder, file) =>
+    installInto(folder, file, 'keyv@4', 'express-session@1.17', 'unstorage@1.10'),
+  'used in a Jest test': async (folder, file) => {
+    await installInto(folder, file, 'jest@30')
+    const text = `const { connect } = require('quorate')
+      const { createNode } = require('quorate/node')
+      test('it', async () => {${USE}
+        expect(value).toBe('value')
+      }, 60_000)
+      test('dates, maps and sets of both realms, also under fake timers', () => {
+        jest.useFakeTimers()
+        const codec = require('quorate').resolveCodec('msgpack')
+        const row = new Map([['at', new Set([new Date()])]])
+        expect(codec.decode(codec.encode([row, structuredClone(row)]))).toEqual([row, row])
+      })`
+    writeFileSync(path.join(folder, 'it.test.js'), text)
+    const header = `const assert = require('node:assert')
+      const { createTestCache } = require('quorate/testing')`
+    writeFileSync(path.join(folder, 'memory.test.js'), testCacheSuite(header, 'jest.useFakeTimers()'))
+    await runIn(folder, 'npx', 'jest', '--testTimeout=60000')
+  },
+  'used in a Vitest test': async (folder, file) => {
+    await installInto(folder, file, 'vitest@4')
+    const text = `import { connect } from 'quorate'
+      import { createNode } from 'quorate/node'
+      import { expect, test } from 'vitest'
+      test('it', async () => {${USE}
+        expect(value).toBe('value')
+      }, 60_000)`
+    writeFileSync(path.join(folder, 'it.test.js'), text)
+    const header = `${TEST_CACHE_IMPORTS}; import { test, vi } from 'vitest'`
+    writeFileSync(path.join(folder, 'memory.test.js'), testCacheSuite(header, 'vi.useFakeTimers()'))
+    await runIn(folder, 'npx', 'vitest', 'run', '--testTimeout=60000')
+  },
+  'used in a node:test test': async (folder, file) => {
+    await installInto(folder, file)
+    const header = `${TEST_CACHE_IMPORTS}; import { mock, test } from 'node:test'`
+    writeFileSync(path.join(folder, 'memory.test.mjs'), testCacheSuite(header, 'mock.timers.enable()'))
+    await runIn(folder, process.execPath, '--test', 'memory.test.mjs')
+  },
+  'type-checked with and without @types/node': async (folder, file) => {
+    const compilers = COMPILERS.map((version) => `typescript-${version}@npm:typescript@${version}`)
+    await installInto(folder, file, '@types/node@20', ...compilers)
+    for (const version of COMPILERS) {
+      const projects = writeTypeProjects(path.join(folder, version), { types: [], skipDefaultLibCheck: true })
+      const known = Number(version) < 6 ? projects : projects.filter((name) => !name.endsWith('node10'))
+      // Only one project includes @types/node, because checking it takes longer than everything else.
+      const beside = { types: ['node'], skipDefaultLibCheck: true }
+      const last = writeTypeProjects(path.join(folder, `${version}-node`), beside).slice(-1)
+      const compiler = path.join(folder, `node_modules/typescript-${version}/bin/tsc`)
+      await runIn(folder, process.execPath, compiler, '-b', ...known, ...last)
+    }
+  },
+}
+
+export const install: NamedRun = checkRun({
+  name: 'install',
+  about: 'test the package with git installs, pnpm, Jest, Vitest and TypeScript 5.0 to 7; needs the registry',
+  flags: {},
+  operand: ['[part]', 'run only the scenarios whose name contains this text'],
+  check: async (_, directory, [part = '']) => {
+    const chosen = Object.entries(scenarios).filter(([name]) => name.includes(part))
+    if (chosen.length === 0)
+      throw new HarnessUsageError(`no scenario matches; choose from: ${Object.keys(scenarios).join('; ')}`)
+    const file = await packPackage(directory)
+    const failures: string[] = []
+    for (const [name, scenario] of chosen) {
+      const startedMs = performance.now()
+      const failure = await scenario(path.join(directory, name.replaceAll(/\W+/g, '-')), file).then(
+        () => null,
+        textOf,
+      )
+      const took = `${((performance.now() - startedMs) / 1_000).toFixed(1)} s`
+      printLine(`${failure === null ? 'ok    ' : 'FAILED'} ${name} (${took})`)
+      if (failure !== null) failures.push(`${name}: ${failure}`)
+    }
+    return failures
+  },
+})
+
+async function use(folder: string): Promise<void> {
+  const text = `import { connect } from 'quorate'
+    import { createNode } from 'quorate/node'
+    ${USE}
+    console.log(value)`
+  writeFileSync(path.join(folder, 'program.mjs'), text)
+  expectText(await runIn(folder, process.execPath, 'program.mjs'), /^value\n$/)
+}
+
+function expectText(text: string, pattern: RegExp): void {
+  if (!pattern.test(text)) throw new Error(`unexpected output: ${JSON.stringify(text)}`)
+}
+
+/**
+ * Returns a failed command's error message plus its stdout. The message only includes stderr, but some tools explain failures on stdout.
+ */
+function textOf(error: unknown): string {
+  const message = messageOf(error)
+  return error instanceof Error && 'stdout' in error ? `${message}\n${String(error.stdout)}` : message
+}

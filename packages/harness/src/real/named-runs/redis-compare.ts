@@ -1,0 +1,41 @@
+// Compares a node with redis-server on generated commands of the five types of collections, and of HyperLogLogs.
+//
+// Some commands are malformed. The rounds cover pipelines, MULTI, scripts, RESP2, RESP3, prefix tokens, all databases, and the stored bytes
+// of HyperLogLogs.
+import { DATABASES } from '@quorate/redis-commands'
+import { ROUND_COMMANDS } from '../redis-comparison/compare-collections.ts'
+import { compareRounds } from '../redis-comparison/compare-rounds.ts'
+import { redisPackage } from '../redis-comparison/redis-server.ts'
+import { checkRun } from '../command-line/check-run.ts'
+import { count, optional, parseSwitch, text } from '../../shared/command-line/flags.ts'
+import type { NamedRun } from '../../shared/command-line/named-run.ts'
+import { printLine } from '../../shared/command-line/output.ts'
+
+export const redisCompare: NamedRun = checkRun({
+  name: 'redis-compare',
+  about:
+    'compare the replies, hits and misses of a node and of redis-server 7.0 for generated commands on collections and HyperLogLogs',
+  flags: {
+    seed: count('the seed of the first round', 1),
+    rounds: count(`rounds, each with ${ROUND_COMMANDS} commands on collections`, 50),
+    prefixToken: optional(
+      text('on or off: use a token for the prefix of the keys (default: half of the rounds)'),
+    ),
+    database: optional(
+      count('the database at the node (default: each round draws one)', 0, 0, DATABASES - 1),
+    ),
+    standalone: optional(text('on or off: standalone mode (default: a quarter of the rounds)')),
+  },
+  packages: redisPackage,
+  check: async ({ seed, rounds, prefixToken, database, standalone }, directory) => {
+    const overrides = {
+      hasPrefixToken: parseSwitch('--prefix-token', prefixToken),
+      database,
+      isStandalone: parseSwitch('--standalone', standalone),
+    }
+    const planned = Array.from({ length: rounds }, (_, round) => ({ seed: seed + round, ...overrides }))
+    const differences = await compareRounds(directory, planned, printLine)
+    printLine(`${rounds - differences.length} of ${rounds} rounds had no difference`)
+    return differences
+  },
+})

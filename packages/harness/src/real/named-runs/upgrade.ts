@@ -1,0 +1,318 @@
+// Upgrades a cluster node by node from a release to the current build, and back, while clients of all versions write the same keys.
+// Their operations are checked as one history: none may fail, be lost, be applied twice or have an unknown outcome. If all nodes end up
+// upgraded, the slots of these keys are then moved to another shard, and the upgrade is finalized. The release must then refuse to start
+// if the level has risen, and must still run otherwise. Redis clients run scripts and transactions throughout.
+//
+// With `--full-mib`, the cache is at its limit and evicts throughout. The history allows no eviction of its own keys: they are in constant
+// use, so the cache must prefer the entries that nobody reads.
+import { connect } from '@quorate/client'
+import { LEVEL, limits } from '@quorate/protocol'
+import { execFile } from 'node:child_process'
+import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { count, location, optional, text, toggle } from '../../shared/command-line/flags.ts'
+import type { NamedRun } from '../../shared/command-line/named-run.ts'
+import { scriptedRun, SERVED_TIMEOUT_MS } from '../command-line/scripted-run.ts'
+import { checkout as thisCheckout } from '../install/package.ts'
+import type { Machine } from '../../shared/lab/machine.ts'
+import { startKeyed } from '../../shared/workload/keyed.ts'
+import {
+  buildCommit,
+  lastRelease,
+  packedReleases,
+  type ReleasedBuild,
+  releaseIn,
+  unpackRelease,
+} from '../releases/released-build.ts'
+import { type ReleasedLoad, startReleasedLoad } from '../releases/released-load.ts'
+import { printLine } from '../../shared/command-line/output.ts'
+import { outputOf } from '../../shared/os/restartable-process.ts'
+import { makeWorkDirectory, removeWorkDirectory } from '../../shared/os/work-directory.ts'
+import type { QuorateCluster } from '../store/quorate-cluster.ts'
+import type { ScriptContext, ScriptedLoad, ScriptSteps } from '../trial/script.ts'
+import type { Operation } from '../../shared/history/history.ts'
+import { slotsOf } from '../../shared/history/key-slots.ts'
+import { mixedShape } from '../../shared/history/plan.ts'
+import { RedisCounters } from '../../shared/workload/redis-counters.ts'
+import { applyShardChange } from './apply-shard-change.ts'
+import { CacheFiller } from './cache-filler.ts'
+
+const POLL_MS = 100
+/** The number of operations that each version's clients must complete before every step, and after the last step. */
+const OPERATIONS_BETWEEN = 100
+/** The same for the Redis client of each node. */
+const INCREMENTS_BETWEEN = 6
+
+const currentBuild = releaseIn(thisCheckout, 'today')
+
+export const upgrade: NamedRun = scriptedRun({
+  name: 'upgrade',
+  about: 'do a rolling upgrade from a release under load, then roll back or finalize it',
+  flags: {
+    from: text(
+      'version to upgrade from: a packed release, or a commit to build (needs the npm registry)',
+      lastRelease,
+    ),
+    checkout: optional(location('a checkout in which that version is already built')),
+    // By default, n2 switches back and forth while the cluster has mixed versions.
+    steps: text('the nodes that change to the other version, in this order', 'n1,n2,n2,n2,n3,n1,n2,n3'),
+    shards: count('number of shards', 4),
+    clients: count('total number of clients across all versions', 16),
+    fullMib: optional(count('keep the cache full and evicting, at this limit in MiB', 64)),
+    largeCalls: toggle('let the Redis clients also send calls with up to 30,000 members or 3 MB'),
+  },
+  scenario: ({ from, checkout, steps, shards, clients, fullMib, largeCalls }) => {
+    const directory = makeWorkDirectory('releases')
+    process.once('exit', () => removeWorkDirectory(directory))
+    const packed = packedReleases.map((name) => unpackRelease(name, path.join(directory, name)))
+    const released =
+      checkout === undefined
+        ? (packed.find(({ name }) => from.startsWith(name)) ??
+          buildCommit(from, path.join(directory, 'release')))
+        : releaseIn(path.resolve(checkout), path.basename(checkout))
+    const builds = [...new Set([currentBuild, ...packed, released])]
+    return {
+      nodes: 3,
+      shards,
+      launcher: released.launcher,
+      extraPorts: ['redis'],
+      flags: (machine: Machine) => ({
+        redis: machine.address('redis').listen,
+        ...(fullMib !== undefined && { 'max-bytes': `${fullMib}MiB` }),
+        // As in containers, the Redis ports of these nodes dial peer ports, which releases up to 0.6.0 do not open to them.
+        ...(machine.name !== 'n3' && { advertise: machine.address('client').listen }),
+      }),
+      clients: Math.ceil(clients / builds.length),
+      start: (context, cluster) =>
+        start(context, cluster, {
+          builds,
+          released,
+          order: steps.split(','),
+          isFull: fullMib !== undefined,
+          hasLargeCalls: largeCalls,
+        }),
+    }
+  },
+})
+
+interface Plan {
+  /** The versions of the clients. */
+  readonly builds: readonly ReleasedBuild[]
+  /** The version that the nodes run initially. */
+  readonly released: ReleasedBuild
+  /** The nodes to switch to the other version, in order. */
+  readonly order: readonly string[]
+  readonly isFull: boolean
+  readonly hasLargeCalls: boolean
+}
+
+interface Clients {
+  readonly loads: readonly ReleasedLoad[]
+  readonly redis: RedisCounters
+  readonly filler: CacheFiller | null
+}
+
+async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan): Promise<ScriptedLoad> {
+  const filler = plan.isFull ? await CacheFiller.start(cluster) : null
+  const history: Operation[] = []
+  const record = (operation: Operation): void => {
+    history.push(operation)
+    context.record(operation)
+  }
+  // The keyed workload runs no clients of its own. It only does the final reads, and checks the combined history of all builds' clients.
+  const keyed = await startKeyed(
+    context,
+    'upgrade',
+    { ...mixedShape, suffix: '' },
+    { count: 0, alsoRead: () => history },
+  )
+  const keys = keyed.keys()
+  const options = { endpoints: cluster.endpoints, clients: context.clients, shape: mixedShape }
+  const loads = await Promise.all(plan.builds.map((build) => startReleasedLoad(build, options, record)))
+  const redis = new RedisCounters(plan.hasLargeCalls)
+  for (const node of cluster.machines) redis.connect(node)
+  const stopRedis = (): Promise<unknown> =>
+    Promise.all(cluster.machines.map(async (node) => redis.disconnect(node)))
+  const clients = { loads, redis, filler }
+  let movesFromMs = Infinity
+  return {
+    play: async (steps) => {
+      const releasedLevel = await supportedLevelOf(cluster)
+      const upgraded = await changeVersions(cluster, steps, clients, plan)
+      if (upgraded === cluster.machines.length) {
+        movesFromMs = performance.now()
+        await moveSlotsToOneShard(cluster, steps, [...keys, ...redis.keys])
+        await finalize(cluster, steps, clients, plan, releasedLevel)
+        await waitForWork(cluster, clients)
+      }
+      await stopRedis()
+      printLine(`${redis.verify()} Redis scripts and transactions, each applied once`)
+    },
+    stop: async () =>
+      void (await Promise.all([stopRedis(), filler?.stop(), ...loads.map((load) => load.stop())])),
+    judge: () => keyed.judge(),
+    // Clients of 0.1.0 (named `c1`, `c2` and so on) do not know about slot moves. They may resend an in-flight operation to the slot's new
+    // shard under a new id, and then cannot determine the outcome of the first attempt.
+    allowsFailure: ({ process: client, type, callMs }) =>
+      type === 'info' && /^c\d/.test(client) && callMs > movesFromMs - limits.operationTimeoutMsDefault,
+  }
+}
+
+/** Resolves with the highest level that the running nodes support, or with 0 if they are too old to report it. */
+async function supportedLevelOf(cluster: QuorateCluster): Promise<number> {
+  const [status] = await cluster.waitFor('a node answers', SERVED_TIMEOUT_MS, (all) => all.length > 0)
+  return status?.level?.supported ?? 0
+}
+
+/** Resolves with the number of nodes that end up running the current build. */
+async function changeVersions(
+  cluster: QuorateCluster,
+  steps: ScriptSteps,
+  clients: Clients,
+  { released, order }: Plan,
+): Promise<number> {
+  const upgraded = new Set<string>()
+  for (const name of order) {
+    await waitForWork(cluster, clients)
+    const isBack = upgraded.delete(name)
+    if (!isBack) upgraded.add(name)
+    const [from, to] = isBack ? [currentBuild, released] : [released, currentBuild]
+    const node = cluster.machine(name)
+    await clients.redis.disconnect(node)
+    await steps.run(`${name} restarts as ${to.name}`, [name], async () => {
+      await restartAs(cluster, node, to)
+      await waitUntilHealthy(cluster, node, from, to)
+    })
+    clients.redis.connect(node)
+  }
+  await waitForWork(cluster, clients)
+  printLine(`${order.length} restarts with another version`)
+  printLine(`upgraded nodes at the end: ${[...upgraded].toSorted().join(', ') || 'none'}`)
+  return upgraded.size
+}
+
+/** Finalizes the upgrade, and checks that a node can go back only if the release has the level of the current build. */
+async function finalize(
+  cluster: QuorateCluster,
+  steps: ScriptSteps,
+  clients: Clients,
+  { released }: Plan,
+  releasedLevel: number,
+): Promise<void> {
+  const hasNewLevel = releasedLevel < LEVEL
+  await steps.run('the upgrade is finalized', [], async () => {
+    const args = ['finalize-upgrade', '--yes', '-o', 'json', '--endpoints', cluster.endpoints.join()]
+    const output = await outputOf(process.execPath, [
+      currentBuild.launcher,
+      ...args,
+      '--timeout',
+      `${SERVED_TIMEOUT_MS}ms`,
+    ])
+    const { from, to } = JSON.parse(output) as { from: number; to: number }
+    if (hasNewLevel && from >= to) throw new Error(`the level had risen to ${from} without an operator`)
+    await cluster.waitFor('all nodes know the level', SERVED_TIMEOUT_MS, (all) =>
+      all.every(({ level }) => level?.cluster === to),
+    )
+  })
+  await waitForWork(cluster, clients)
+  const node = cluster.machine('n1')
+  await clients.redis.disconnect(node)
+  await steps.run(
+    `${node.name} ${hasNewLevel ? 'refuses to start' : 'still starts'} as ${released.name}`,
+    [node.name],
+    async () => {
+      await restartAs(cluster, node, released)
+      await (hasNewLevel
+        ? waitUntilRefused(cluster, node, released)
+        : waitUntilHealthy(cluster, node, currentBuild, released))
+    },
+  )
+  clients.redis.connect(node)
+}
+
+/** Waits until the release has refused the node's directory, and starts the node as the current build again. */
+async function waitUntilRefused(
+  cluster: QuorateCluster,
+  node: Machine,
+  released: ReleasedBuild,
+): Promise<void> {
+  await waitUntil(() => !node.running, `${released.name} runs on a directory of a higher level`)
+  if (!node.logTail().includes('NEWER_FORMAT')) throw node.unexpectedExitError()
+  cluster.install(node, { launcher: currentBuild.launcher })
+  node.start()
+  await cluster.waitUntilServed(SERVED_TIMEOUT_MS)
+}
+
+/** Moves the slots of all the clients' keys to a single shard. */
+async function moveSlotsToOneShard(
+  { endpoints }: QuorateCluster,
+  steps: ScriptSteps,
+  keys: readonly string[],
+): Promise<void> {
+  const admin = await connect(endpoints)
+  const slots = slotsOf(keys)
+  const owners = admin.shardMap().slots
+  const moved = slots.filter((slot) => owners[slot] !== 1).length
+  await steps.run(`${moved} slots move`, [], () => applyShardChange(admin, { do: 'move', to: 1, slots }))
+  await admin.close()
+}
+
+/** Waits until each version's clients have completed `OPERATIONS_BETWEEN` more operations, and a full cache has evicted again. */
+async function waitForWork({ machines }: QuorateCluster, { loads, redis, filler }: Clients): Promise<void> {
+  const goals = [
+    ...loads.map((load) => goalOf(() => load.completed(), OPERATIONS_BETWEEN)),
+    ...machines.map((node) => goalOf(() => redis.completed(node), INCREMENTS_BETWEEN)),
+  ]
+  await waitUntil(() => goals.every((isReached) => isReached()), 'the clients are making no progress')
+  await filler?.fill()
+}
+
+function goalOf(completed: () => number, more: number): () => boolean {
+  const goal = completed() + more
+  return () => completed() >= goal
+}
+
+async function waitUntil(condition: () => boolean, failure: string): Promise<void> {
+  const untilMs = performance.now() + SERVED_TIMEOUT_MS
+  while (!condition()) {
+    if (performance.now() > untilMs) throw new Error(failure)
+    await sleep(POLL_MS)
+  }
+}
+
+async function restartAs(cluster: QuorateCluster, node: Machine, { launcher }: ReleasedBuild): Promise<void> {
+  if (!(await node.stop())) throw node.unexpectedExitError()
+  cluster.install(node, { launcher })
+  node.start()
+}
+
+/** Waits until `quorate health` of version `from` reports a healthy cluster, after the node has restarted as version `to`. */
+async function waitUntilHealthy(
+  cluster: QuorateCluster,
+  node: Machine,
+  from: ReleasedBuild,
+  to: ReleasedBuild,
+): Promise<void> {
+  const startedMs = performance.now()
+  // Poll in-process first, which is cheaper than spawning `quorate health` for each attempt.
+  await cluster.waitUntilServed(SERVED_TIMEOUT_MS)
+  let healthError = await healthErrorOf(from, cluster.endpoints)
+  while (healthError !== null) {
+    if (!node.running)
+      throw new Error(`${node.name} exited after restarting as ${to.name}:\n${node.logTail()}`)
+    if (performance.now() - startedMs > SERVED_TIMEOUT_MS)
+      throw new Error(`${from.name} reports the cluster as unhealthy:\n${healthError}\n${node.logTail()}`)
+    await sleep(POLL_MS)
+    healthError = await healthErrorOf(from, cluster.endpoints)
+  }
+}
+
+/** Runs the given build's `quorate health`, and returns its output if it fails, or null if the cluster is healthy. */
+function healthErrorOf({ launcher }: ReleasedBuild, endpoints: readonly string[]): Promise<string | null> {
+  const args = [launcher, 'health', '--endpoints', endpoints.join(',')]
+  return new Promise((resolve) => {
+    execFile(process.execPath, args, (error, stdout, stderr) =>
+      resolve(error === null ? null : `${stdout}${stderr}`),
+    )
+  })
+}

@@ -1,0 +1,25 @@
+// Starts an empty redis-server from Debian, as the reference for comparisons.
+import { makeWorkDirectory, removeWorkDirectory } from '../../shared/os/work-directory.ts'
+import { singleRedis } from '../store/redis.ts'
+import { startServers } from '../store/servers.ts'
+
+/** The required Debian package and its executable. */
+export const redisPackage = { 'redis-server': 'redis-server' } as const
+
+export interface RedisServer {
+  readonly port: number
+  stop(): Promise<void>
+}
+
+/** Resolves when the server accepts connections. */
+export async function startRedisServer(): Promise<RedisServer> {
+  const directory = makeWorkDirectory('redis')
+  const servers = await startServers(singleRedis(), 1, directory)
+  return {
+    port: Number(new URL(`redis://${servers.endpoints[0]}`).port),
+    stop: async () => {
+      await servers.kill()
+      removeWorkDirectory(directory)
+    },
+  }
+}

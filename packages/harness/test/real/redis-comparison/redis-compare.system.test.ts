@@ -1,0 +1,29 @@
+// A few rounds of `redis-compare`. The nightly tier runs fifty, with fresh seeds.
+import { expect, it } from 'vitest'
+import { compareRounds, type Round } from '../../../src/real/redis-comparison/compare-rounds.ts'
+import { redisPackage } from '../../../src/real/redis-comparison/redis-server.ts'
+import { makeWorkDirectory, removeWorkDirectory } from '../../../src/shared/os/work-directory.ts'
+import { INSTALL_MS_MAX, skipWithout } from '../../support/skip.ts'
+
+const rounds: readonly Round[] = [
+  { seed: 1, hasPrefixToken: false, database: 19, isStandalone: false },
+  { seed: 2, hasPrefixToken: true, database: 0, isStandalone: true },
+  { seed: 5, hasPrefixToken: true, database: 3, isStandalone: false },
+]
+
+it(
+  'pipelines get the replies of redis-server with a prefix token, in other databases and in standalone mode',
+  async (context) => {
+    skipWithout(context, redisPackage)
+    const directory = makeWorkDirectory('redis-compare')
+    const lines: string[] = []
+    expect(await compareRounds(directory, rounds, (line) => lines.push(line))).toEqual([])
+    expect(lines).toEqual([
+      'seed 1, no token, database 19: equal',
+      'seed 2, prefix token, database 0 in standalone mode: equal',
+      'seed 5, prefix token, database 3: equal',
+    ])
+    removeWorkDirectory(directory)
+  },
+  2 * INSTALL_MS_MAX,
+)

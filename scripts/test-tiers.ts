@@ -148,7 +148,7 @@ export const slowUnitTests: readonly string[] = [
   'redis/test/programs/absolute-times.test.ts',
   'redis/test/programs/long-reads.test.ts',
   'redis/test/programs/script-limits.test.ts',
-  'redis/test/programs/turn-budget.test.ts',
+  'redis/test/programs/main-thread-budget.test.ts',
   'redis/test/server/failover.test.ts',
   'redis/test/server/large-calls.test.ts',
   'redis/test/tracking/invalidations.test.ts',

@@ -25,7 +25,7 @@ import { type ListedAccess, withAccess } from './listed-access.ts'
 import type { KeyListing } from './key-listing.ts'
 import { limitError, programLimitError } from './limit-errors.ts'
 import type { Attempt, Row, Savepoint } from './draft-rows.ts'
-import { exceedsTurnBudget } from './work-limit.ts'
+import { exceedsMainThreadBudget } from './work-limit.ts'
 
 export { type DraftEntry, draftEntry } from './draft-entry.ts'
 
@@ -63,8 +63,8 @@ export class Draft {
   accesses = 0
   /** How many more bytes of pages the program may delete together with their heads. It is 0 at the port, which reads no pages. */
   freeableBytes = 0
-  /** See `ProgramBody.hasTurnBudget`. */
-  hasTurnBudget = false
+  /** See `ProgramBody.hasMainThreadBudget`. */
+  hasMainThreadBudget = false
   hasRunScript = false
   /** The counted lookups so far. A command that fails keeps its own, as in Redis. */
   hits = 0
@@ -457,7 +457,7 @@ export class Draft {
     const large = this.#host.large?.limits
     if (large !== undefined) this.#checkLargeWrites(large)
     // The leader would refuse so many entries too, but only after the whole run.
-    if (this.hasTurnBudget && this.#writtenEntries > programLimits.keys) throw exceedsTurnBudget()
+    if (this.hasMainThreadBudget && this.#writtenEntries > programLimits.keys) throw exceedsMainThreadBudget()
   }
 
   /** Records a row's state for rollback. The savepoint keeps only the oldest state. */

@@ -19,23 +19,23 @@ import { TooLarge } from './errors.ts'
 import { limitError, programLimitError } from './limit-errors.ts'
 
 /** What a program may do on a leader's main thread without a pause for heartbeats (docs/correctness.md, rule 20). */
-export const turnBudget = {
+export const mainThreadBudget = {
   /** The work of one command, or of a whole read-only program. Until V8 has optimised the code, it takes up to twice as long. */
   work: 65_000,
   /** A read-only program ends at its first yield after this much work. It is lower because Lua takes up to three times its estimate. */
   readWork: 30_000,
 } as const
 
-export const exceedsTurnBudget = (): TooLarge =>
+export const exceedsMainThreadBudget = (): TooLarge =>
   new TooLarge(
     limitError('command_work', "ERR the call is too large for its node's main thread; nothing was done"),
   )
 
 /** A read that could have paused before its current command may fit the port, where it neither holds writes nor waits for the worker. */
-export const readExceedsTurnBudget = (earlierWork: number): TooLarge =>
+export const readExceedsMainThreadBudget = (earlierWork: number): TooLarge =>
   earlierWork < scriptLimits.sliceWork
-    ? exceedsTurnBudget()
-    : new TooLarge(programLimitError('read_only_work', turnBudget.readWork / 1_000))
+    ? exceedsMainThreadBudget()
+    : new TooLarge(programLimitError('read_only_work', mainThreadBudget.readWork / 1_000))
 
 /** About 30 s. The shard's writes wait meanwhile, and the program's deadline is 60 s. */
 export const LARGE_WORK_MAX = 30_000_000

@@ -123,7 +123,7 @@ export class Collection {
     this.#host.charge(-work)
   }
 
-  /** Like `expectWork`, but only for `turnBudget`, so that an estimate above the later charges changes no reply. */
+  /** Like `expectWork`, but only for `mainThreadBudget`, so that an estimate above the later charges changes no reply. */
   expectTurnWork(work: number): void {
     this.#host.expectWork(work)
   }

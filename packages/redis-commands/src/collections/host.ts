@@ -7,7 +7,7 @@ import { bufferOf } from '../values.ts'
 import { type Head, HeadValue } from '../formats/head.ts'
 import { checkMembersHeld, checkPagesRead, checkWork, isNearLimit } from './limits.ts'
 import { UNREADABLE_PAGE } from '../formats/page.ts'
-import { exceedsTurnBudget, readExceedsTurnBudget, turnBudget } from '../work-limit.ts'
+import { exceedsMainThreadBudget, readExceedsMainThreadBudget, mainThreadBudget } from '../work-limit.ts'
 
 const HEAD_WORK = 1
 const READ_BYTES_PER_WORK = 1024
@@ -90,15 +90,15 @@ export class CollectionHost {
     budget.charge(work)
   }
 
-  /** Throws if this much further work would exceed `turnBudget`. A command that knows its size early wastes less on the main thread. */
+  /** Throws if this much further work would exceed `mainThreadBudget`. A command that knows its size early wastes less on the main thread. */
   expectWork(work: number): void {
     const { budget, draft, host } = this.#context
-    if (!draft.hasTurnBudget) return
+    if (!draft.hasMainThreadBudget) return
     // Only a writing program pauses between its commands. A script's earlier work counts more, because Lua takes longer than its estimate.
-    const weight = draft.hasRunScript ? turnBudget.work / turnBudget.readWork : 1
+    const weight = draft.hasRunScript ? mainThreadBudget.work / mainThreadBudget.readWork : 1
     const earlier = host.isReadOnly ? weight * this.#workBefore : 0
-    if (earlier + budget.spent - this.#workBefore + work > turnBudget.work)
-      throw host.isReadOnly ? readExceedsTurnBudget(this.#workBefore) : exceedsTurnBudget()
+    if (earlier + budget.spent - this.#workBefore + work > mainThreadBudget.work)
+      throw host.isReadOnly ? readExceedsMainThreadBudget(this.#workBefore) : exceedsMainThreadBudget()
   }
 
   /** Call this before the command makes an object for each of this many members. */

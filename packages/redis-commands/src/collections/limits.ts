@@ -18,7 +18,7 @@ const MEMBER_SLACK_BYTES = 65_536
 const NAME_BYTES_MAX = 65_536
 /** The pages that one command of an ordinary program may read. The leader keeps them in memory together. */
 const PAGES_READ_MAX = 4_096
-/** The work of one command of an ordinary program, even without `turnBudget`. It also decides how long a partial result is. */
+/** The work of one command of an ordinary program, even without `mainThreadBudget`. It also decides how long a partial result is. */
 const COMMAND_WORK_MAX = 100_000
 /** A command that can return a partial result stops at this fraction of the two limits. */
 const PARTIAL_FRACTION = 0.95

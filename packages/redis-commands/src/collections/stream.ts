@@ -115,7 +115,7 @@ export class Stream {
     return value === null ? null : this.#entryOf({ key, value })
   }
 
-  /** Throws if a reply with this many entries would exceed `turnBudget`. */
+  /** Throws if a reply with this many entries would exceed `mainThreadBudget`. */
   expectEntries(count: number): void {
     this.collection.expectTurnWork(count * LISTED_ENTRY_WORK)
   }

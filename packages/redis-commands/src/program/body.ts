@@ -23,10 +23,10 @@ export interface ProgramBody {
   /** Asks the leader to hold a read-only program while all its replies are empty. */
   readonly blocksIfEmpty?: boolean
   /**
-   * Asks the leader to end an ordinary program as `tooLarge` beyond `turnBudget`, because the sender can use the worker instead. Without
+   * Asks the leader to end an ordinary program as `tooLarge` beyond `mainThreadBudget`, because the sender can use the worker instead. Without
    * this flag, which 0.8.0 neither sends nor reads, a command may do 100 ms of work, and a read-only program ends at its first yield.
    */
-  readonly hasTurnBudget?: boolean
+  readonly hasMainThreadBudget?: boolean
   /** The 31-bit seed for `math.random`. It is part of the program, so that a repeated run chooses the same keys. */
   readonly seed?: number
   /** Any but the defaults require level `redisSettings`, because an older leader refuses their flags. */
@@ -35,7 +35,7 @@ export interface ProgramBody {
 
 const [IS_TRANSACTION, MAY_CHANGE_SLOT, BLOCKS_IF_EMPTY, IS_STANDALONE, HAS_LOCK_PREFIXES] = [1, 2, 4, 8, 16]
 /** This flag is the top bit of the seed. Leaders up to 0.8.0 refuse an unknown bit among the other flags, but run with any seed. */
-const HAS_TURN_BUDGET = 2 ** 31
+const HAS_MAIN_THREAD_BUDGET = 2 ** 31
 
 /**
  * `format u8 | flags u8 | seed u32 | list of (database u8 | list of bytes) | list of (bytes | version f64) | list of bytes`. With
@@ -43,7 +43,7 @@ const HAS_TURN_BUDGET = 2 ** 31
  */
 export function encodeProgram(
   body: ProgramBody,
-  hasTurnBudget: boolean = body.hasTurnBudget === true,
+  hasMainThreadBudget: boolean = body.hasMainThreadBudget === true,
 ): Uint8Array {
   const {
     commands,
@@ -65,7 +65,7 @@ export function encodeProgram(
       (lockPrefixes === null ? 0 : HAS_LOCK_PREFIXES),
     'flags',
   )
-  writer.u32(hasTurnBudget ? seed + HAS_TURN_BUDGET : seed, 'seed')
+  writer.u32(hasMainThreadBudget ? seed + HAS_MAIN_THREAD_BUDGET : seed, 'seed')
   writeList(writer, commands, writeCommand)
   writeList(writer, watched, (_, { key, version }) => {
     writeBytes(writer, key)
@@ -107,8 +107,8 @@ export function decodeProgram(bytes: Uint8Array): Required<ProgramBody> {
     isTransaction: (flags & IS_TRANSACTION) !== 0,
     mayChangeSlot: (flags & MAY_CHANGE_SLOT) !== 0,
     blocksIfEmpty: (flags & BLOCKS_IF_EMPTY) !== 0,
-    hasTurnBudget: seed >= HAS_TURN_BUDGET,
-    seed: seed % HAS_TURN_BUDGET,
+    hasMainThreadBudget: seed >= HAS_MAIN_THREAD_BUDGET,
+    seed: seed % HAS_MAIN_THREAD_BUDGET,
     commands: readList(reader, readCommand),
     watched: readList(reader, () => ({ key: readBytes(reader), version: reader.natural() })),
     scripts: readList(reader, readBytes),

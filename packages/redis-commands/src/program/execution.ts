@@ -39,7 +39,7 @@ import {
 import type { ProgramBody, ProgramCommand } from './body.ts'
 import { isEmptyReply, type ProgramReply, type PublishedMessage } from './program-reply.ts'
 import { callOrWait } from '../scripts/row-waits.ts'
-import { argumentBytesOf, LARGE_WORK_MAX, largeWorkLimit, turnBudget } from '../work-limit.ts'
+import { argumentBytesOf, LARGE_WORK_MAX, largeWorkLimit, mainThreadBudget } from '../work-limit.ts'
 
 interface ExecutionDeps {
   readonly engine: LuaEngine
@@ -92,7 +92,7 @@ export class ProgramExecution {
     )
     this.#draft = new Draft(host, this.#budget)
     if (this.#isAtLeader) this.#draft.freeableBytes = FREED_BYTES_MAX
-    this.#draft.hasTurnBudget = body.hasTurnBudget === true && this.#large === undefined
+    this.#draft.hasMainThreadBudget = body.hasMainThreadBudget === true && this.#large === undefined
     this.#sources = scripts.length === 0 ? null : new Map(scripts.map((source) => [shaOf(source), source]))
   }
 
@@ -104,7 +104,7 @@ export class ProgramExecution {
     if (this.#isAtLeader) for (const [sha, source] of this.#sources ?? []) this.#deps.scripts.add(sha, source)
     let reply: ProgramReply
     try {
-      reply = yield* this.#draft.hasTurnBudget && this.#host.isReadOnly
+      reply = yield* this.#draft.hasMainThreadBudget && this.#host.isReadOnly
         ? this.#readInOneTurn()
         : this.#runAll()
     } catch (error) {
@@ -128,7 +128,7 @@ export class ProgramExecution {
       for (;;) {
         const step = run.next()
         if (step.done === true) return step.value
-        if (this.#budget.spent > turnBudget.readWork) yield
+        if (this.#budget.spent > mainThreadBudget.readWork) yield
       }
     } finally {
       run.return?.()

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
 import { PrefixedItem, sortedByKey } from '../../src/formats/prefixed-item.ts'
 import { ProgramRunner } from '../../src/index.ts'
-import { turnBudget } from '../../src/work-limit.ts'
+import { mainThreadBudget } from '../../src/work-limit.ts'
 import { bytes, exceededLimit, MemoryHost } from '../memory-host.ts'
 import { checkRows } from './rows.ts'
 
@@ -147,11 +147,11 @@ it('a range within a head stays decoded, because the Redis port may run its comm
   ])
 })
 
-it('an intersection that must exceed the budget of a turn ends before it reads a page', () => {
+it('an intersection that must exceed the budget of the main thread ends before it reads a page', () => {
   const host = hostWith(2_048)
-  host.enlarge().run([['SADD', 's', ...Array.from({ length: turnBudget.work }, (_, at) => String(at))]])
+  host.enlarge().run([['SADD', 's', ...Array.from({ length: mainThreadBudget.work }, (_, at) => String(at))]])
   host.large = null
   const read = vi.spyOn(host, 'read')
-  expect(exceededLimit(host.run([['SINTER', 's', 's']], { hasTurnBudget: true }))).toBe('command_work')
+  expect(exceededLimit(host.run([['SINTER', 's', 's']], { hasMainThreadBudget: true }))).toBe('command_work')
   expect(read.mock.calls.length).toBe(1)
 })

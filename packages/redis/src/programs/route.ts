@@ -8,7 +8,7 @@ import { limits, mapKeyOf, programLimits } from '@quorate/protocol'
 import { isDivisible, onlyReads, type PortProgram, type PreparedCommand } from './prepare.ts'
 
 export interface Route {
-  /** `probe` and `leader` are the leader's main thread within `turnBudget`, and `fallback` is that thread without the budget. */
+  /** `probe` and `leader` are the leader's main thread within `mainThreadBudget`, and `fallback` is that thread without the budget. */
   readonly place: 'port' | 'probe' | 'leader' | 'worker' | 'fallback'
   readonly reason: string
   readonly isReadOnly: boolean
@@ -19,7 +19,7 @@ export interface Route {
 /** An attempt that has changed nothing. */
 export type Refusal = Route & { readonly limit: LimitName | null }
 
-/** A write with more words would use up `turnBudget` in vain. A leader of 0.8.0 has no budget, and could lose its term. */
+/** A write with more words would use up `mainThreadBudget` in vain. A leader of 0.8.0 has no budget, and could lose its term. */
 const WORDS_MAX = 20_005
 /** A program can meet these limits in the worker alone, which needs memory of its own, and begins without rows. */
 const WORKER_LIMITS = new Set(['script_memory', 'keys', 'fetches', 'written_bytes', 'collection_bytes'])

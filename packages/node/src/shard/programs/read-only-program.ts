@@ -1,5 +1,5 @@
 // Evaluates a read-only program in place of a read's keys. Each run sees one applied state, so the program starts over after a fetch.
-import { NO_LOOKUPS, type ProgramOutcome, turnBudget } from '@quorate/redis-commands'
+import { NO_LOOKUPS, type ProgramOutcome, mainThreadBudget } from '@quorate/redis-commands'
 import { isCollectionKey, limits, programLimits, type ProgramResult } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
 import { isExpired, isServed, keyName, type ProgramRows, type ShardState } from '@quorate/state-machine'
@@ -42,7 +42,7 @@ interface FinishedRun {
 /** `outcome` is null if the program has yielded. */
 function resultOf({ exceeded }: ProgramView, outcome: ProgramOutcome | null): ProgramResult {
   if (exceeded !== null) return tooLarge(exceeded)
-  if (outcome === null) return tooLarge('read_only_work', turnBudget.readWork / 1_000)
+  if (outcome === null) return tooLarge('read_only_work', mainThreadBudget.readWork / 1_000)
   const { reply } = outcome
   if (reply.length > programLimits.replyBytes) return tooLarge('reply_bytes', reply.length)
   return { type: 'program', status: 'replied', reply }
@@ -127,7 +127,7 @@ export class ReadOnlyProgram {
     const outcome = step.done === true ? step.value : null
     const result = resultOf(view, outcome)
     if (result.status === 'replied') view.lookups = outcome?.lookups ?? NO_LOOKUPS
-    const { work = turnBudget.readWork, blocks = false, isComplete = false } = outcome ?? {}
+    const { work = mainThreadBudget.readWork, blocks = false, isComplete = false } = outcome ?? {}
     return { views: [view], result, work, blocks, isComplete: isComplete && result.status === 'replied' }
   }
 

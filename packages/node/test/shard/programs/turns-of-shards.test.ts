@@ -19,7 +19,11 @@ async function turnsOfProposals(hasCapacityFor = (_bytes) => true): Promise<numb
   const { time, turn, executor } = start()
   const caller = new MemoryHost()
   const argv = ['MSET', ...Array.from({ length: 4_200 }, (_, at) => [`{a}${at}`, 'x']).flat()].map(bytes)
-  const body = encodeProgram({ isTransaction: true, hasTurnBudget: true, commands: [{ database: 0, argv }] })
+  const body = encodeProgram({
+    isTransaction: true,
+    hasMainThreadBudget: true,
+    commands: [{ database: 0, argv }],
+  })
   const state = {
     clock: 0,
     appliedIndex: 1,

@@ -1,7 +1,7 @@
-// The budget of a turn holds only for a sender that asks for it.
+// The budget of the main thread holds only for a sender that asks for it.
 import { programLimits } from '@quorate/protocol'
 import { expect, it } from 'vitest'
-import { turnBudget } from '../src/index.ts'
+import { mainThreadBudget } from '../src/index.ts'
 import { exceededLimit, MemoryHost } from './memory-host.ts'
 
 const numbers = (length: number): string[] => Array.from({ length }, (_, at) => `${at}`)
@@ -20,9 +20,9 @@ it.each(
     const host = new MemoryHost().enlarge()
     host.run([['zadd', '{a}z', ...scored(name === 'zunionstore' ? 20_000 : 40_000)]])
     host.large = null
-    const refused = host.run([command], { hasTurnBudget: true })
+    const refused = host.run([command], { hasMainThreadBudget: true })
     expect(exceededLimit(refused)).toBe('command_work')
-    expect(refused.work).toBeLessThan(turnBudget.work / 4)
+    expect(refused.work).toBeLessThan(mainThreadBudget.work / 4)
     expect(host.send(...command)).toBe(reply)
   },
 )
@@ -32,10 +32,10 @@ it('a stored union of sets that cannot fit the budget ends before it merges a me
   host.run([['sadd', '{a}fits', ...numbers(28_000)]])
   host.run([['sadd', '{a}large', ...numbers(30_000)]])
   host.large = null
-  const store = (key: string) => host.run([['sunionstore', '{a}copy', key]], { hasTurnBudget: true })
+  const store = (key: string) => host.run([['sunionstore', '{a}copy', key]], { hasMainThreadBudget: true })
   const refused = store('{a}large')
   expect([store('{a}fits').replies, exceededLimit(refused)]).toEqual([[28_000], 'command_work'])
-  expect(refused.work).toBeLessThan(turnBudget.work / 100)
+  expect(refused.work).toBeLessThan(mainThreadBudget.work / 100)
 })
 
 it('two sorted sets of 10,000 members are written and merged within the budget', () => {
@@ -45,7 +45,7 @@ it('two sorted sets of 10,000 members are written and merged within the budget',
     ['zadd', '{a}z', ...scored(10_000, 5_000)],
     ['zunionstore', '{a}both', '2', '{a}y', '{a}z'],
   ]
-  expect(commands.flatMap((one) => host.run([one], { hasTurnBudget: true }).replies)).toEqual([
+  expect(commands.flatMap((one) => host.run([one], { hasMainThreadBudget: true }).replies)).toEqual([
     10_000, 10_000, 15_000,
   ])
 })
@@ -53,7 +53,7 @@ it('two sorted sets of 10,000 members are written and merged within the budget',
 it('a script ends as soon as it has written more keys than an ordinary program may', () => {
   const run = (count: number) =>
     new MemoryHost().run([['eval', `for i = 1, ${count} do redis.call('set', '{a}' .. i, 1) end`, '0']], {
-      hasTurnBudget: true,
+      hasMainThreadBudget: true,
     })
   const [fitting, refused] = [run(programLimits.keys), run(3 * programLimits.keys)]
   expect([fitting.effects.length, exceededLimit(refused)]).toEqual([programLimits.keys, 'command_work'])
@@ -66,7 +66,9 @@ it('reads of sets that take well under an election timeout fit the budget', () =
   host.run([['zadd', '{a}z', ...numbers(25_000).flatMap((at) => [`${at}.5`, at])]])
   host.large = null
   const reads = ['sinter {a}s {a}s', 'sunion {a}s {a}s', 'zrange {a}z 0 -1 withscores', 'zunion 1 {a}z']
-  const refused = reads.filter((read) => exceededLimit(host.run([read.split(' ')], { hasTurnBudget: true })))
+  const refused = reads.filter((read) =>
+    exceededLimit(host.run([read.split(' ')], { hasMainThreadBudget: true })),
+  )
   expect(refused).toEqual([])
 })
 
@@ -74,7 +76,7 @@ it('a lookup of 25,000 fields leaves the main thread, and one of 20,000 stays', 
   const host = new MemoryHost()
   host.run([['hset', '{a}h', ...numbers(2_000)]])
   const limits = [20_000, 25_000].map((count) =>
-    exceededLimit(host.run([['hmget', '{a}h', ...numbers(count)]], { hasTurnBudget: true })),
+    exceededLimit(host.run([['hmget', '{a}h', ...numbers(count)]], { hasMainThreadBudget: true })),
   )
   expect(limits.map(Boolean)).toEqual([false, true])
 })
@@ -86,11 +88,11 @@ it('a long read of a stream leaves the main thread before it decodes an entry', 
     { isTransaction: true },
   )
   for (const read of ['xrange {a}x - +', 'xread streams {a}x 0']) {
-    const refused = host.run([read.split(' ')], { hasTurnBudget: true })
+    const refused = host.run([read.split(' ')], { hasMainThreadBudget: true })
     expect(exceededLimit(refused)).toBe('command_work')
-    expect(refused.work).toBeLessThan(turnBudget.work / 10)
+    expect(refused.work).toBeLessThan(mainThreadBudget.work / 10)
   }
-  const fitting = host.run([['xrange', '{a}x', '-', '+', 'count', '21000']], { hasTurnBudget: true })
+  const fitting = host.run([['xrange', '{a}x', '-', '+', 'count', '21000']], { hasMainThreadBudget: true })
   expect(exceededLimit(fitting)).toBeFalsy()
 })
 
@@ -101,10 +103,13 @@ it('a read-only script that has run for long leaves the main thread at a large c
   host.isReadOnly = true
   const limits = [10, 2_500].map((count) => {
     const script = `for i = 1, ${count} do redis.call('hget', '{a}h', '0') end return #redis.call('hgetall', '{a}h')`
-    return exceededLimit(host.run([['eval', script, '0']], { hasTurnBudget: true }))
+    return exceededLimit(host.run([['eval', script, '0']], { hasMainThreadBudget: true }))
   })
   expect(limits.map((limit) => limit ?? null)).toEqual([null, 'read_only_work'])
   const loop = ['eval', "for i = 1, 2500 do redis.call('hget', '{a}h', '0') end", '0']
-  const transaction = host.run([loop, ['hgetall', '{a}h']], { hasTurnBudget: true, isTransaction: true })
+  const transaction = host.run([loop, ['hgetall', '{a}h']], {
+    hasMainThreadBudget: true,
+    isTransaction: true,
+  })
   expect(exceededLimit(transaction)).toBe('read_only_work')
 })

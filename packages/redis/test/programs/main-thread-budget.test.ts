@@ -1,5 +1,5 @@
 // A call runs on the leader's main thread up to the budget, and otherwise in the worker, where it cannot delay the heartbeats.
-import { encodeProgramReply, type ErrorReply, limitError, turnBudget } from '@quorate/redis-commands'
+import { encodeProgramReply, type ErrorReply, limitError, mainThreadBudget } from '@quorate/redis-commands'
 import { programLimits, type RawClient } from '@quorate/protocol'
 import { expect, it, vi } from 'vitest'
 import { startNodes } from '../support/node-ports.ts'
@@ -24,8 +24,8 @@ async function openRecording(ofWorker?) {
 
 /** Returns a call of a script whose one command takes about this share of the budget. */
 const draw = (share: number): string =>
-  `#redis.call('srandmember','s',-${Math.round(share * turnBudget.work)})`
-const drawn = (share: number): string => `:${Math.round(share * turnBudget.work)}`
+  `#redis.call('srandmember','s',-${Math.round(share * mainThreadBudget.work)})`
+const drawn = (share: number): string => `:${Math.round(share * mainThreadBudget.work)}`
 const setKeys = (count: number): string =>
   `EVAL "for i=1,${count} do redis.call('set','{s}'..i,1) end return 1" 1 s`
 

@@ -1,7 +1,7 @@
 // The one queue in which a client's writes to a shard wait for room and for a sequence number (docs/internals/backpressure.md, "Writes that
 // wait in the client").
 //
-// The window adapts, because 4 MiB take longer than a timeout at a slow node. Each `setMany` has its own lane. In a shared lane, a batch
+// The window adapts, because 4 MiB take longer than a timeout at a slow node. Each `setMany` has its own window. In a shared one, a batch
 // would wait for the whole of a larger one, and concurrent batches would be slower across a distance.
 //
 // Deletes wait like other writes; reads and lock requests do not wait. Large values and the writes of the Redis port have limits of their
@@ -39,8 +39,8 @@ export interface WindowOwner<Write> {
 /** A member of a circular list, whose head has no write. A `Set` would take linear time to find its first member after many deletions. */
 export class QueueEntry<Write> {
   readonly write: Write | null
-  /** True while the write waits in the lane of its batch, and so does not count there. */
-  isInLane = false
+  /** True while the write waits in the window of its batch, and so does not count there. */
+  isInBatchWindow = false
   previous: QueueEntry<Write> = this
   next: QueueEntry<Write> = this
 
@@ -58,10 +58,10 @@ export class QueueEntry<Write> {
     return this.#insert(new QueueEntry(write))
   }
 
-  /** Moves the entry from its lane to the end of this list. */
-  takeFromLane(entry: QueueEntry<Write>): void {
+  /** Moves the entry from its batch's window to the end of this list. */
+  takeFromBatchWindow(entry: QueueEntry<Write>): void {
     entry.remove()
-    entry.isInLane = false
+    entry.isInBatchWindow = false
     this.#insert(entry)
   }
 
@@ -81,7 +81,7 @@ export class QueueEntry<Write> {
 }
 
 /** The writes of one `setMany`. Only `BATCH_BYTES_MAX` of them are queued or in flight at a time, so that other writes can pass the rest. */
-class Lane<Write> {
+class BatchWindow<Write> {
   readonly waiting: QueueEntry<Write> = new QueueEntry<Write>(null)
   bytes = 0
 }
@@ -89,13 +89,13 @@ class Lane<Write> {
 /**
  * Invariants: a write gets its room and its sequence number together, and holds neither while it waits. Writes that need room start in the order
  * of the queue. While one is queued, another is in flight, whose `release` continues the queue, or a session is being opened. While
- * one waits in a lane, another of that lane is queued or in flight.
+ * one waits in a batch's window, another of that batch is queued or in flight.
  */
 export class WriteWindow<Write extends WindowedWrite<Write>> {
   readonly group: GroupId
   readonly #owner: WindowOwner<Write>
   readonly #waiting = new QueueEntry<Write>(null)
-  readonly #lanes = new WeakMap<object, Lane<Write>>()
+  readonly #batchWindows = new WeakMap<object, BatchWindow<Write>>()
   /** A late write is never sent, because it could undo a newer one. It stays unanswered until its deadline. */
   readonly #lateRule = new LateRule('drop')
   #bytes = 0
@@ -119,7 +119,7 @@ export class WriteWindow<Write extends WindowedWrite<Write>> {
     return this.#lacksSession
   }
 
-  /** The queued writes in their order, without those in lanes. */
+  /** The queued writes in their order, without those in the windows of batches. */
   get waiting(): Write[] {
     const writes = []
     for (let entry = this.#waiting.next; entry.write !== null; entry = entry.next) writes.push(entry.write)
@@ -134,7 +134,7 @@ export class WriteWindow<Write extends WindowedWrite<Write>> {
     if (write.window !== this && write.queueEntry?.isQueued === true) write.window?.release(write)
     if (write.window === null) {
       write.window = this
-      if (this.#waitsInLane(write)) return false
+      if (this.#waitsInBatchWindow(write)) return false
       const isFirst = this.#waiting.next.write === null
       if (isFirst) this.#lateRule.backlogEnded()
       const mayStart = !write.needsRoom || (isFirst && this.#bytes < this.#bytesMax)
@@ -155,16 +155,16 @@ export class WriteWindow<Write extends WindowedWrite<Write>> {
     return !this.#lacksSession
   }
 
-  #waitsInLane(write: Write): boolean {
+  #waitsInBatchWindow(write: Write): boolean {
     if (write.batch === null) return false
-    let lane = this.#lanes.get(write.batch.id)
-    if (lane === undefined) this.#lanes.set(write.batch.id, (lane = new Lane<Write>()))
-    if (lane.bytes < BATCH_BYTES_MAX) {
-      lane.bytes += write.batch.bytes
+    let window = this.#batchWindows.get(write.batch.id)
+    if (window === undefined) this.#batchWindows.set(write.batch.id, (window = new BatchWindow<Write>()))
+    if (window.bytes < BATCH_BYTES_MAX) {
+      window.bytes += write.batch.bytes
       return false
     }
-    write.queueEntry = lane.waiting.append(write)
-    write.queueEntry.isInLane = true
+    write.queueEntry = window.waiting.append(write)
+    write.queueEntry.isInBatchWindow = true
     return true
   }
 
@@ -184,24 +184,25 @@ export class WriteWindow<Write extends WindowedWrite<Write>> {
     if (queueEntry !== null) queueEntry.remove()
     else if (ended.needsRoom) this.#bytes -= ended.length
     ended.window = ended.queueEntry = null
-    if (batch !== null && queueEntry?.isInLane !== true) this.#advanceLane(batch)
+    if (batch !== null && queueEntry?.isInBatchWindow !== true) this.#advanceBatchWindow(batch)
     if (this.#isStarting || this.#waiting.next.write === null) return
     const { now } = this.#owner
     if (!this.#lacksSession && now >= ended.deadlineAt) this.#lateRule.missed(ended.timeoutMs)
     this.startWaiting(now)
   }
 
-  /** Queues the writes of the batch that fit into its lane after one of them has ended. */
-  #advanceLane({ id, bytes }: NonNullable<Write['batch']>): void {
-    const lane = this.#lanes.get(id) ?? assert.fail('a write has left a lane that it never entered')
-    lane.bytes -= bytes
+  /** Queues the writes of the batch that fit into its window after one of them has ended. */
+  #advanceBatchWindow({ id, bytes }: NonNullable<Write['batch']>): void {
+    const window =
+      this.#batchWindows.get(id) ?? assert.fail('a write has left a batch window that it never entered')
+    window.bytes -= bytes
     for (
-      let next = lane.waiting.next;
-      next.write !== null && lane.bytes < BATCH_BYTES_MAX;
-      next = lane.waiting.next
+      let next = window.waiting.next;
+      next.write !== null && window.bytes < BATCH_BYTES_MAX;
+      next = window.waiting.next
     ) {
-      lane.bytes += next.write.batch?.bytes ?? 0
-      this.#waiting.takeFromLane(next)
+      window.bytes += next.write.batch?.bytes ?? 0
+      this.#waiting.takeFromBatchWindow(next)
     }
   }
 

@@ -54,7 +54,7 @@ export interface UserOperationsDeps {
 export interface Batch {
   /** The monotonic time in ms from which the timeout of all operations is measured. */
   startedAt: number
-  /** Whether the operations have a lane in their shards' write windows. */
+  /** Whether the operations have a window of their own within their shards' write windows. */
   readonly isQueued: boolean
   /** True until the batch's first operation has started. */
   isNew: boolean

@@ -48,8 +48,8 @@ export interface CliContext {
   /** Connects to a cluster. Unless `codec` is given, the codec of each value is detected automatically. */
   readonly connect: (
     endpoints: readonly string[],
-    options: CallOptions & Access & CodecChoice & KnownMembers & { readonly tagScope?: string },
-  ) => Promise<Cache>
+    options: CallOptions & ConnectAccess & CodecChoice & KnownMembers & { readonly tagScope?: string },
+  ) => Promise<CliCache>
 }
 
 /** Describes which standard streams are terminals, because some output is only meant for interactive use. */
@@ -67,7 +67,7 @@ export interface CodecChoice {
 }
 
 /** The part of `@quorate/client`'s cache that the commands need. */
-export interface Cache extends InspectedClient, Pick<Tagging, 'invalidate' | 'invalidateAll'> {
+export interface CliCache extends InspectedClient, Pick<Tagging, 'invalidate' | 'invalidateAll'> {
   /** A write without a condition always applies, so its result holds only the version. */
   set(
     key: string | Uint8Array,
@@ -102,7 +102,7 @@ export interface WriteCondition {
 export type AddCommand = (program: Command, context: CliContext, finish: (code: ExitCode) => void) => void
 
 /** A subset of the options of `connect`. */
-export interface Access {
+export interface ConnectAccess {
   readonly tls?: { readonly ca?: string } | false
   readonly token?: string
 }

@@ -1,6 +1,6 @@
 // The calls that send one operation: turns a key and a value into a body, and the answer into a result. They publish no `quorate:call`, so
 // that `getOrSet`, `update` and the calls on many keys can be built from them.
-import { type Change as WireChange, type KeyCommandBody, KEEPS_LARGE_HEAD } from '@quorate/protocol'
+import { type TransactionChange, type KeyCommandBody, KEEPS_LARGE_HEAD } from '@quorate/protocol'
 import { existed, touched, transacted, written } from './answer-decoder.ts'
 import { argumentInvalid } from './api/argument-invalid.ts'
 import { conditionOf } from './api/condition.ts'
@@ -175,7 +175,7 @@ export class KeyCalls {
       warnOfIgnoredTags(options, 'transact')
       const wanted = wireChanges(changes, this.#codec)
       if (wanted.some(({ op }) => op === 'set')) this.#tagged.refuseUntagged('transact')
-      const [{ key }] = wanted as [WireChange]
+      const [{ key }] = wanted as [TransactionChange]
       return this.#operations.run(key, { op: 'transact', changes: wanted }, options, transacted)
     })
   }

@@ -6,7 +6,7 @@ export const OUTSTANDING_OPERATIONS_MAX = 100_000
 /** The same for the size of the keys and values in flight, 256 MiB. It bounds the client's memory while no node responds. */
 export const OUTSTANDING_BYTES_MAX = 268_435_456
 /** The most that one `setMany` has in a shard's write window: half a log entry. Another write waits behind no more than this. */
-export const BATCH_BYTES_MAX = 524_288
+export const BATCH_WINDOW_BYTES = 524_288
 /** The range of the limit on a client's unanswered writes to one shard: from one log entry to what a leader may have uncommitted. */
 export const WRITE_WINDOW_BYTES_MIN = 1_048_576
 export const WRITE_WINDOW_BYTES_MAX = 4_194_304

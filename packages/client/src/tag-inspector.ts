@@ -2,7 +2,7 @@
 import type { TagChecker, TagHeader } from '@quorate/protocol'
 import type { QuorateCacheOptions } from './cache-options.ts'
 import { TAG_SCOPE_BYTES_MAX } from './limits.ts'
-import { stateReads } from './tags/state-store.ts'
+import { stateReads } from './tags/tag-state-store.ts'
 import { TagScope } from './tags/tag-scope.ts'
 
 /** Bounds the memory in a cluster with a scope for each tenant. */

@@ -1,7 +1,7 @@
 // HTTP client for the page's server. The token is kept in session storage, so closing the tab discards it.
 import type { EntryDetails, EntryPage } from './entries.ts'
 import type { ClusterOverview } from './overview.ts'
-import type { ClientsReport, EventsReport, HotReport } from '@quorate/inspection/browser'
+import type { ClientsReport, EventsReport, HotResponse } from '@quorate/inspection/browser'
 import type { Query } from './route.ts'
 
 const TOKEN = 'quorate-token'
@@ -9,7 +9,7 @@ const REQUEST_TIMEOUT_MS = 10_000
 /** The server takes 8 KiB for the URL and all headers, and so do common proxies. */
 const QUERY_LENGTH_MAX = 4_096
 
-export type Answer =
+export type OverviewResponse =
   | { readonly kind: 'picture'; readonly picture: ClusterOverview }
   | { readonly kind: 'token'; readonly isWrong: boolean }
   | { readonly kind: 'fault'; readonly reason: string }
@@ -18,7 +18,7 @@ const notResponding = (): string => `${location.host} is not responding`
 
 export const saveToken = (token: string): void => sessionStorage.setItem(TOKEN, token)
 
-export async function fetchOverview(): Promise<Answer> {
+export async function fetchOverview(): Promise<OverviewResponse> {
   try {
     const response = await send('GET', 'picture')
     if (response.ok) return { kind: 'picture', picture: (await response.json()) as ClusterOverview }
@@ -55,7 +55,7 @@ export const fetchEvents = (since: string): Promise<readonly EventsReport[]> =>
   fetchJson(`events?${new URLSearchParams({ since, level: 'info' }).toString()}`)
 
 /** Requests the hot key reports, for which the nodes sample key accesses for the given number of seconds. */
-export const fetchHot = (seconds: number, prefix: string): Promise<readonly HotReport[]> =>
+export const fetchHot = (seconds: number, prefix: string): Promise<readonly HotResponse[]> =>
   fetchJson(`hot?seconds=${seconds}${prefix === '' ? '' : `&${new URLSearchParams({ prefix }).toString()}`}`)
 
 async function fetchJson<T>(path: string, body: string | null = null): Promise<T> {

@@ -7,7 +7,7 @@ import {
   isBinaryName,
   splitDatabase,
   type Accesses,
-  type HotReport,
+  type HotResponse,
 } from '@quorate/inspection/browser'
 import { linkTo, type Query } from './route.ts'
 import { byteEscapesOf, escapeSearch } from './text.ts'
@@ -23,19 +23,19 @@ export interface HotSummary {
   /** Duration of the measurement. */
   readonly seconds: number
   readonly operationsPerSecond: number
-  readonly busiestKeys: readonly Row[]
-  readonly busiestPrefixes: readonly Row[]
+  readonly busiestKeys: readonly HotRow[]
+  readonly busiestPrefixes: readonly HotRow[]
   /** Misses per second. */
-  readonly missedPrefixes: readonly Row[]
+  readonly missedPrefixes: readonly HotRow[]
   /** Fraction of the entries sampled to find the largest keys, from 0 to 1. */
   readonly seen: number
-  readonly largestKeys: readonly Row[]
-  readonly largestPrefixes: readonly Row[]
+  readonly largestKeys: readonly HotRow[]
+  readonly largestPrefixes: readonly HotRow[]
   readonly unsampledBytes: number
   readonly olderNodesNote: string | null
 }
 
-export interface Row {
+export interface HotRow {
   readonly name: string
   /** A rate per second, or bytes. Null if the sample supports no estimate. */
   readonly amount: number | null
@@ -43,7 +43,7 @@ export interface Row {
   readonly accesses?: Accesses | undefined
 }
 
-export function summarizeHot(reports: readonly HotReport[]): HotSummary {
+export function summarizeHot(reports: readonly HotResponse[]): HotSummary {
   // A node of 0.4.0 or older reports fewer entries than it has seen if some were deleted meanwhile.
   const entries = sum(reports.map((report) => Math.max(report.entries, report.entriesSeen)))
   const rates = prefixAccesses(reports, ({ seconds }) => 1 / seconds)
@@ -83,7 +83,7 @@ export function summarizeHot(reports: readonly HotReport[]): HotSummary {
 const sum = (numbers: readonly number[]): number => numbers.reduce((all, one) => all + one, 0)
 
 /** Sums rows with the same name before ranking, because a prefix spans all shards and so appears in several nodes' reports. */
-function top(rows: readonly { readonly name: string; readonly amount: number }[]): Row[] {
+function top(rows: readonly { readonly name: string; readonly amount: number }[]): HotRow[] {
   const amounts = new Map<string, number>()
   for (const { name, amount } of rows) amounts.set(name, (amounts.get(name) ?? 0) + amount)
   return [...amounts]

@@ -6,11 +6,11 @@
 // Hot keys are counted for five seconds when their view opens. The events are the last 1,000 of level `info` or higher. Charts mark nodes
 // that go down or come up, elections other than transfers, and the beginning of moves, which are shaded while they last.
 import { render } from 'preact'
-import { type Sample, appendSample } from './time-series.ts'
+import { type OverviewSample, appendSample } from './time-series.ts'
 import { nextQuerySince, mergeEvents } from './events.ts'
 import { html, type Markup } from './html.ts'
 import type { LoggedEvent } from '@quorate/inspection/browser'
-import { fetchEvents, fetchOverview, type Answer, saveToken, postAction } from './api.ts'
+import { fetchEvents, fetchOverview, type OverviewResponse, saveToken, postAction } from './api.ts'
 import { describeFetchError, severityOf } from './format.ts'
 import { parseRoute, viewTitles } from './route.ts'
 import { Frame, type FrameProps } from './views/frame.ts'
@@ -23,8 +23,8 @@ const RETRY_MS = 2000
 /** Interval between polls for new events. */
 const EVENTS_MS = 5000
 
-let samples: readonly Sample[] = []
-let answer: Answer | null = null
+let samples: readonly OverviewSample[] = []
+let answer: OverviewResponse | null = null
 let route = parseRoute(location.hash)
 let events: readonly LoggedEvent[] = []
 /** When the last events request completed. Infinity while a request is in flight, which prevents overlapping requests. */

@@ -8,7 +8,7 @@ export const SAMPLES_MAX = 300
 /** With more nodes than this, a chart shows only the highest, median and lowest values. */
 export const LINES_MAX = 8
 
-export interface Sample {
+export interface OverviewSample {
   /** Unix time in seconds, from the browser's clock. */
   readonly at: number
   readonly picture: ClusterOverview
@@ -16,7 +16,7 @@ export interface Sample {
   readonly annotations?: readonly Annotation[]
 }
 
-export interface Line {
+export interface ChartLine {
   readonly name: string
   /** One value per sample, or null if the value is missing. */
   readonly values: readonly (number | null)[]
@@ -24,7 +24,10 @@ export interface Line {
 }
 
 /** Only the newest sample keeps its shards, because no chart needs them and a large cluster has thousands of copies. */
-export function appendSample(samples: readonly Sample[], next: Sample): readonly Sample[] {
+export function appendSample(
+  samples: readonly OverviewSample[],
+  next: OverviewSample,
+): readonly OverviewSample[] {
   const last = samples.at(-1)
   if (last === undefined) return [next]
   return [
@@ -36,9 +39,9 @@ export function appendSample(samples: readonly Sample[], next: Sample): readonly
 
 /** Returns one line per node, or three summary lines if there are more than `LINES_MAX` nodes. All charts use the same rule. */
 export function linesOf(
-  samples: readonly Sample[],
+  samples: readonly OverviewSample[],
   valueOf: (node: NodeOverview) => number | null,
-): readonly Line[] {
+): readonly ChartLine[] {
   const names = (samples.at(-1)?.picture.nodes ?? []).map(({ name }) => name)
   if (names.length > LINES_MAX) return extremesOf(samples, valueOf)
   return names.map((name) => ({
@@ -51,9 +54,9 @@ export function linesOf(
 }
 
 function extremesOf(
-  samples: readonly Sample[],
+  samples: readonly OverviewSample[],
   valueOf: (node: NodeOverview) => number | null,
-): readonly Line[] {
+): readonly ChartLine[] {
   const sorted = samples.map(({ picture }) =>
     picture.nodes
       .map(valueOf)
@@ -82,7 +85,7 @@ export function hitRateOf(reads: Reads): number | null {
 }
 
 /** Sums the reads of the last minute. */
-export function recentReads(samples: readonly Sample[]): Reads {
+export function recentReads(samples: readonly OverviewSample[]): Reads {
   const since = (samples.at(-1)?.at ?? 0) - 60
   const sum = (kind: keyof Reads): number =>
     samples.reduce((total, { at, picture }) => total + (at > since ? (picture.activity?.[kind] ?? 0) : 0), 0)

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { searchFor, summarizeHot } from '../src/hot.ts'
-import type { HotReport } from '../../inspection/src/reports.ts'
+import type { HotResponse } from '../../inspection/src/reports.ts'
 
-const report = (node: string, fields: Partial<HotReport>): HotReport => ({
+const report = (node: string, fields: Partial<HotResponse>): HotResponse => ({
   node,
   seconds: 5,
   shards: [1],

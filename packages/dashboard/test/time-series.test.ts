@@ -3,7 +3,7 @@ import {
   linesOf,
   hitRateOf,
   recentReads,
-  type Sample,
+  type OverviewSample,
   SAMPLES_MAX,
   appendSample,
 } from '../src/time-series.ts'
@@ -13,7 +13,7 @@ import { node, overview } from './fixtures.ts'
 const reads = ({ readsPerSecond }: NodeOverview) => readsPerSecond
 
 test('the dashboard keeps a bounded number of samples', () => {
-  let moments: readonly Sample[] = []
+  let moments: readonly OverviewSample[] = []
   for (let at = 0; at <= SAMPLES_MAX; at += 1) moments = appendSample(moments, { at, picture: overview([]) })
   expect([moments.length, moments[0]?.at, moments.at(-1)?.at]).toEqual([SAMPLES_MAX, 1, SAMPLES_MAX])
 })

@@ -1,6 +1,6 @@
 // The exports that the dashboard uses. Their modules import neither Node nor another package.
 export type { CacheActivity, CacheCounts, CacheTotals } from './cluster/cache-counts.ts'
-export { type DiskOverview, diskParts, usedBytesOf } from './cluster/disk.ts'
+export { type DiskOverview, diskUsageCategories, usedBytesOf } from './cluster/disk.ts'
 export { totalSize } from './cluster/total-size.ts'
 export { olderNodesNote, prefixAccesses, prefixSizes, unsampledBytes } from './entries/hot-prefixes.ts'
 export {
@@ -12,5 +12,5 @@ export {
   selectedNumber,
   splitDatabase,
 } from './entries/key-label.ts'
-export type { Accesses, ClientsReport, EventsReport, HotReport, LoggedEvent } from './reports.ts'
+export type { Accesses, ClientsReport, EventsReport, HotResponse, LoggedEvent } from './reports.ts'
 export { humanBytes, humanDuration, pluralize } from './text/units.ts'

@@ -7,7 +7,7 @@ export interface CallOptions {
   readonly signal: AbortSignal
 }
 
-export type ScannedKey = Scanned<unknown, Uint8Array>
+export type InspectedEntry = Scanned<unknown, Uint8Array>
 
 export interface InspectedClient {
   readonly admin: Admin
@@ -18,7 +18,7 @@ export interface InspectedClient {
   scan(
     prefix: Uint8Array,
     options: CallOptions & Pick<ScanOptions, 'limit' | 'slots'>,
-  ): AsyncIterable<ScannedKey>
+  ): AsyncIterable<InspectedEntry>
   shardMap(): ShardMap
   status(options: CallOptions): Promise<readonly NodeReport[]>
   close(): Promise<void>

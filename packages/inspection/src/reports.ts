@@ -16,7 +16,7 @@ export interface LoggedEvent {
   readonly [fact: string]: unknown
 }
 
-export interface HotReport {
+export interface HotResponse {
   readonly node: string
   /** True if the Redis port is in standalone mode. Absent from older nodes. */
   readonly standalone?: boolean

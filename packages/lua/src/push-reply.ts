@@ -3,12 +3,12 @@ import type { LuaReply } from './script-call.ts'
 import type { Thread } from './wasm/c-api.ts'
 import type { LuaInstance } from './wasm/instance.ts'
 
-export type RespVersion = 2 | 3
+export type ScriptRespVersion = 2 | 3
 type TaggedReply = Exclude<Extract<LuaReply, object>, Buffer | readonly LuaReply[]>
 
 const isList = (reply: LuaReply): reply is readonly LuaReply[] => Array.isArray(reply)
 
-export function pushReply(lua: LuaInstance, L: Thread, reply: LuaReply, resp: RespVersion): void {
+export function pushReply(lua: LuaInstance, L: Thread, reply: LuaReply, resp: ScriptRespVersion): void {
   const { api } = lua
   if (reply === null) return resp === 3 ? api.lua_pushnil(L) : api.lua_pushboolean(L, 0)
   if (typeof reply === 'boolean' && resp === 3) return api.lua_pushboolean(L, Number(reply))
@@ -18,7 +18,12 @@ export function pushReply(lua: LuaInstance, L: Thread, reply: LuaReply, resp: Re
   return isList(reply) ? pushList(lua, L, reply, resp) : pushTagged(lua, L, reply, resp)
 }
 
-export function pushList(lua: LuaInstance, L: Thread, items: readonly LuaReply[], resp: RespVersion): void {
+export function pushList(
+  lua: LuaInstance,
+  L: Thread,
+  items: readonly LuaReply[],
+  resp: ScriptRespVersion,
+): void {
   lua.api.lua_createtable(L, items.length, 0)
   let index = 0
   for (const item of items) {
@@ -34,7 +39,7 @@ export function pushRecord(lua: LuaInstance, L: Thread, field: string, text: str
   lua.setField(L, field)
 }
 
-function pushTagged(lua: LuaInstance, L: Thread, reply: TaggedReply, resp: RespVersion): void {
+function pushTagged(lua: LuaInstance, L: Thread, reply: TaggedReply, resp: ScriptRespVersion): void {
   const { api } = lua
   if ('status' in reply) return pushRecord(lua, L, 'ok', reply.status)
   if ('error' in reply) return pushRecord(lua, L, 'err', reply.error)

@@ -1,7 +1,7 @@
 // Converts the value that a script returns to a reply, by Redis's rules. No metamethod runs.
 import { formatDouble, toInt64 } from './c-numbers.ts'
 import { ScriptLimitError, scriptLimits } from './limits.ts'
-import type { RespVersion } from './push-reply.ts'
+import type { ScriptRespVersion } from './push-reply.ts'
 import type { LuaReply } from './script-call.ts'
 import { STATIC_DATA_END, type Thread, luaType, tableLayout } from './wasm/c-api.ts'
 import type { LuaInstance } from './wasm/instance.ts'
@@ -43,12 +43,12 @@ export function errorLine(lua: LuaInstance, text: string): string {
 export class ResultReader {
   readonly #lua: LuaInstance
   readonly #thread: Thread
-  readonly #resp: RespVersion
+  readonly #resp: ScriptRespVersion
   readonly #valuesMax: number
   #values = 0
   #bytes = 0
 
-  constructor(lua: LuaInstance, thread: Thread, resp: RespVersion, valuesMax: number) {
+  constructor(lua: LuaInstance, thread: Thread, resp: ScriptRespVersion, valuesMax: number) {
     this.#valuesMax = valuesMax
     this.#lua = lua
     this.#thread = thread

@@ -1,12 +1,12 @@
 // Everything that a script can set outside Lua's memory. Each run begins with a new state, so no setting reaches the next script.
 import type { JsonSettings } from './json-settings.ts'
-import type { RespVersion } from './push-reply.ts'
+import type { ScriptRespVersion } from './push-reply.ts'
 import type { ScriptCall } from './script-call.ts'
 
 export interface RunState {
   readonly script: ScriptCall
   readonly seed: number
-  resp: RespVersion
+  resp: ScriptRespVersion
   /** The 48 bits of `math.random`, or `null` before its first use. */
   random: bigint | null
   /** The settings of `cjson` and of each table from `cjson.new`, or `null` before their first use. */

@@ -34,7 +34,7 @@ type Content =
   | { readonly brotli: Uint8Array }
   | { readonly chunks: string[] }
 
-export type Stored = Content & { readonly render?: Render }
+export type StoredContent = Content & { readonly render?: Render }
 
 /** Describes the render of a page, so that overlapping renders can be ordered. */
 export interface Render {
@@ -44,7 +44,7 @@ export interface Render {
 }
 
 /** Without a condition, a write replaces any entry. */
-export type Condition =
+export type ReplaceCondition =
   | 'ifAbsent'
   /** The write replaces the version that its request has read. It replaces a later entry only if that comes from an older render. */
   | { readonly render: Render; readonly readVersion: number | undefined }
@@ -53,12 +53,12 @@ interface WriteOptions {
   readonly ttl: number
   readonly tags: readonly string[]
   readonly since: Moment
-  readonly condition: Condition | undefined
+  readonly condition: ReplaceCondition | undefined
 }
 
 export class ChunkedStore {
   readonly #cache: Cache
-  readonly #entries: Keyspace<Stored>
+  readonly #entries: Keyspace<StoredContent>
   /** Invariant: a chunk's key is written once, so a reader never joins the chunks of two writes. */
   readonly #chunks: Keyspace<Uint8Array>
   /** An untagged copy of each entry's chunk list. The next writer needs it, because it cannot read an invalidated entry. */
@@ -74,12 +74,12 @@ export class ChunkedStore {
   }
 
   /** Also returns a softly invalidated entry. Pass its value to `unpack`. */
-  getEntry(key: string, tags: readonly string[]): Promise<Entry<Stored> | undefined> {
+  getEntry(key: string, tags: readonly string[]): Promise<Entry<StoredContent> | undefined> {
     return this.#entries.getEntry(key, { tags, allowStale: true })
   }
 
   /** Resolves with the value that was set, or with undefined if a chunk is lost. */
-  async unpack(stored: Stored): Promise<unknown> {
+  async unpack(stored: StoredContent): Promise<unknown> {
     const bytes = await this.#bytesOf(stored)
     return bytes && codec.decode(bytes)
   }
@@ -95,7 +95,7 @@ export class ChunkedStore {
     }
   }
 
-  async #bytesOf(stored: Stored): Promise<Uint8Array | undefined> {
+  async #bytesOf(stored: StoredContent): Promise<Uint8Array | undefined> {
     if ('plain' in stored) return stored.plain
     if ('brotli' in stored) return decompress(stored.brotli)
     const chunks = await Promise.all(

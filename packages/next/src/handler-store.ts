@@ -4,7 +4,7 @@ import { type Cache, type Entry, type Moment, type Tagging, recountRead, uncount
 import { KeySet } from '@quorate/protocol'
 import { isBuilding } from './build.ts'
 import { CacheCircuitBreaker } from './cache-circuit-breaker.ts'
-import { ChunkedStore, type Condition, type Stored } from './chunked-store.ts'
+import { ChunkedStore, type ReplaceCondition, type StoredContent } from './chunked-store.ts'
 import { Invalidations } from './invalidations.ts'
 import { MomentHistory } from './moment-history.ts'
 import { MomentLog } from './moment-log.ts'
@@ -39,13 +39,13 @@ export interface Hit<Value> {
   readonly moment: Moment | undefined
 }
 
-export interface Load {
+export interface RenderLoad {
   /** May include moment tags. */
   readonly tags: readonly string[]
   /** A moment before the load began. Without one, nothing is stored. */
   readonly since: Moment | undefined
   readonly expireSeconds: number | undefined
-  readonly condition?: Condition | undefined
+  readonly condition?: ReplaceCondition | undefined
 }
 
 export class HandlerStore {
@@ -135,7 +135,7 @@ export class HandlerStore {
     this.#outsideRender(() => recountRead(this.#cache, 'hit', 'miss'))
   }
 
-  async set(id: EntryId, value: unknown, load: Load): Promise<void> {
+  async set(id: EntryId, value: unknown, load: RenderLoad): Promise<void> {
     const since = oldestMoment(load.since, load.tags)
     const ttl = Math.min(this.#ttlMs, (load.expireSeconds ?? Infinity) * 1_000)
     if (since === undefined || ttl <= 0) return
@@ -168,7 +168,7 @@ export class HandlerStore {
   }
 
   /** Reads the entry and then takes a moment. The read may refill tags, and their state could be newer than a moment taken before it. */
-  async #readThenTakeMoment(key: string, tags: readonly string[]): Promise<Entry<Stored> | undefined> {
+  async #readThenTakeMoment(key: string, tags: readonly string[]): Promise<Entry<StoredContent> | undefined> {
     if (this.#keepsHistory) await this.#history.open()
     try {
       return await this.#entries.getEntry(key, tags)

@@ -8,7 +8,7 @@ import { KeyMap } from '@quorate/protocol'
 import type { Application } from './application.ts'
 import { readBuildPage } from './build-pages.ts'
 import type { Build } from './build.ts'
-import type { Condition } from './chunked-store.ts'
+import type { ReplaceCondition } from './chunked-store.ts'
 import { readEmptyShell } from './empty-shell.ts'
 import type { EntryId, HandlerStore, Hit } from './handler-store.ts'
 import { asStale, fromStored, tagsOf, toStored } from './incremental-values.ts'
@@ -168,7 +168,7 @@ export class QuorateIncrementalHandler implements IncrementalCacheHandler {
     return isMissFinal ? neverStored(asStale(built, context, nowMs())) : null
   }
 
-  #conditionOf(key: string, isRetained: boolean): Condition {
+  #conditionOf(key: string, isRetained: boolean): ReplaceCondition {
     // A page that is written back is older than any render.
     const render = isRetained
       ? { startedAtMs: 0, isOnDemand: false }

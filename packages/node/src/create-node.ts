@@ -13,7 +13,7 @@ import {
   type SlotMove,
   type StagedEntry,
 } from '@quorate/protocol'
-import { asError, type Listener, type Network, type Runtime } from '@quorate/runtime'
+import { asError, type NetworkListener, type Network, type Runtime } from '@quorate/runtime'
 import type { SlotOwner } from '@quorate/state-machine'
 import { openStorage } from '@quorate/storage'
 import { readBootstrapRecord } from './lifecycle/bootstrap-file.ts'
@@ -431,7 +431,7 @@ class Node implements QuorateNode {
   }
 
   /** Registers the listener for closing and for the status. Returns its address, with the port actually bound. */
-  #opened(port: 'client' | 'peer', listener: Listener): string {
+  #opened(port: 'client' | 'peer', listener: NetworkListener): string {
     this.addPort(port, listener.usage)
     this.#closers.push(() => listener.close())
     return listener.address

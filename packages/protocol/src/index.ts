@@ -68,7 +68,7 @@ export {
 export { declaredCommandCount, CommandCursor, isCommandSection } from './section/command-cursor.ts'
 export {
   commandDraftBytes,
-  type Draft,
+  type DraftLocation,
   DraftChunk,
   keyDraftBytes,
   keyOfDraft,

@@ -6,12 +6,12 @@ import { maybeSendTimeoutNow } from './leadership-transfer.ts'
 import type { AppendAccepted, AppendRejected } from './message.ts'
 import { becomeProbe, becomeReplicate, recordContact, releaseInflight, setNextIndex } from './progress.ts'
 import type { Progress } from './progress.ts'
-import type { Replica } from './replica.ts'
+import type { RaftState } from './raft-state.ts'
 import { sendAppends } from './replication.ts'
 import type { LeaderState } from './role.ts'
 
 export function handleAppendAccepted(
-  replica: Replica,
+  replica: RaftState,
   leader: LeaderState,
   from: ReplicaId,
   message: AppendAccepted,
@@ -40,7 +40,7 @@ export function handleAppendAccepted(
 }
 
 export function handleAppendRejected(
-  replica: Replica,
+  replica: RaftState,
   leader: LeaderState,
   from: ReplicaId,
   message: AppendRejected,
@@ -66,7 +66,7 @@ function isStaleRejection(progress: Progress, rejectedIndex: number): boolean {
 }
 
 function updateProgressState(
-  replica: Replica,
+  replica: RaftState,
   progress: Progress,
   matchIndex: number,
   advanced: boolean,

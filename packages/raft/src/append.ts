@@ -2,11 +2,11 @@
 import type { ReplicaId } from './configuration.ts'
 import { violated } from './invariant.ts'
 import type { AppendRequest } from './message.ts'
-import { send, sendAfterPersist, setCommitIndex, writeEntries } from './replica.ts'
-import type { Replica } from './replica.ts'
+import { send, sendAfterPersist, setCommitIndex, writeEntries } from './raft-state.ts'
+import type { RaftState } from './raft-state.ts'
 
 /** Handles an append from the leader of the current term. */
-export function handleAppendEntries(replica: Replica, from: ReplicaId, message: AppendRequest): void {
+export function handleAppendEntries(replica: RaftState, from: ReplicaId, message: AppendRequest): void {
   if (!isConsistent(message)) return
   if (!matchesPreviousEntry(replica, message)) {
     reject(replica, from, message)
@@ -30,7 +30,7 @@ export function handleAppendEntries(replica: Replica, from: ReplicaId, message: 
 }
 
 /** "Reply false if log doesn't contain an entry at prevLogIndex whose term matches prevLogTerm" (Figure 3.1). */
-function matchesPreviousEntry(replica: Replica, message: AppendRequest): boolean {
+function matchesPreviousEntry(replica: RaftState, message: AppendRequest): boolean {
   const { previousIndex, previousTerm } = message
   // Compacted entries are committed, so they match the log of every later leader.
   if (previousIndex < replica.log.compactedIndex) return true
@@ -49,7 +49,7 @@ function matchesPreviousEntry(replica: Replica, message: AppendRequest): boolean
  * Returns the position of the first entry in the message that is missing from the log or conflicts with it. Earlier entries must not be
  * overwritten, because they may already have been acknowledged (B2, B4).
  */
-function firstNewPosition(replica: Replica, message: AppendRequest): number {
+function firstNewPosition(replica: RaftState, message: AppendRequest): number {
   const { log, commitIndex } = replica
   const { entries } = message
   for (const [position, { index, term }] of entries.entries()) {
@@ -66,7 +66,7 @@ function firstNewPosition(replica: Replica, message: AppendRequest): number {
   return entries.length
 }
 
-function reject(replica: Replica, to: ReplicaId, message: AppendRequest): void {
+function reject(replica: RaftState, to: ReplicaId, message: AppendRequest): void {
   const hintIndex = replica.log.lastIndexWithTermAtMost(message.previousIndex, message.previousTerm)
   send(replica, to, {
     type: 'appendRejected',

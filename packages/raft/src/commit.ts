@@ -2,15 +2,15 @@
 import { leaderIsRemoved, leaveJointWhenCommitted } from './configuration-change.ts'
 import { quorumIndex } from './quorum.ts'
 import { releaseReads } from './read-index.ts'
-import { becomeFollower, setCommitIndex } from './replica.ts'
-import type { Replica } from './replica.ts'
+import { becomeFollower, setCommitIndex } from './raft-state.ts'
+import type { RaftState } from './raft-state.ts'
 import type { LeaderState } from './role.ts'
 
 /**
  * Advances the commit index. Call it whenever more entries become durable on this replica or a peer, and whenever the configuration
  * changes.
  */
-export function advanceCommitIndex(replica: Replica, leader: LeaderState): void {
+export function advanceCommitIndex(replica: RaftState, leader: LeaderState): void {
   const { log, durability } = replica
   // The leader contributes to the quorum like any other replica: only if it is a voter, and only up to its durable index.
   const index = quorumIndex(log.configuration, (voter) =>
@@ -21,7 +21,7 @@ export function advanceCommitIndex(replica: Replica, leader: LeaderState): void 
 }
 
 /** Commits everything up to `index`, then releases waiting reads and advances any membership change. */
-export function commitTo(replica: Replica, leader: LeaderState, index: number): void {
+export function commitTo(replica: RaftState, leader: LeaderState, index: number): void {
   leader.uncommittedBytes -= replica.log.bytesBetween(replica.commitIndex, index)
   setCommitIndex(replica, index)
   releaseReads(replica, leader)

@@ -6,8 +6,8 @@ import { isJoint, isVoter, sorted } from './membership.ts'
 import { appendConfiguration } from './leader-append.ts'
 import { isRecentlyActive } from './progress.ts'
 import { majority } from './quorum.ts'
-import { servesReads } from './replica.ts'
-import type { Replica } from './replica.ts'
+import { servesReads } from './raft-state.ts'
+import type { RaftState } from './raft-state.ts'
 import type { LeaderState } from './role.ts'
 
 /**
@@ -15,7 +15,7 @@ import type { LeaderState } from './role.ts'
  * null.
  */
 export function proposeConfiguration(
-  replica: Replica,
+  replica: RaftState,
   leader: LeaderState,
   voters: readonly ReplicaId[],
   learners: readonly ReplicaId[],
@@ -31,7 +31,7 @@ export function proposeConfiguration(
  * Exits the joint configuration as soon as its entry is committed, even if an earlier leader entered it. This cannot happen twice, because
  * the newest configuration is no longer joint once the exit entry is appended (F2).
  */
-export function leaveJointWhenCommitted(replica: Replica, leader: LeaderState): void {
+export function leaveJointWhenCommitted(replica: RaftState, leader: LeaderState): void {
   const { configuration, configurationIndex } = replica.log
   if (!isJoint(configuration) || configurationIndex > replica.commitIndex) return
   if (!servesReads(replica, leader)) return
@@ -39,7 +39,7 @@ export function leaveJointWhenCommitted(replica: Replica, leader: LeaderState): 
 }
 
 /** Returns true once the leader's own removal or demotion is committed. It keeps leading until then (4.2.2). */
-export function leaderIsRemoved(replica: Replica): boolean {
+export function leaderIsRemoved(replica: RaftState): boolean {
   const { configuration, configurationIndex } = replica.log
   return configurationIndex <= replica.commitIndex && !isVoter(configuration, replica.self)
 }
@@ -78,12 +78,12 @@ export function leaveConfiguration(joint: Configuration): Configuration {
  * Returns true while a new change must wait. Only one change may run at a time, and only after an entry of this term is committed.
  * Otherwise two leaders could each append a change, and the resulting majorities might not overlap (F1, Ongaro 2015).
  */
-function changeIsInFlight(replica: Replica, leader: LeaderState): boolean {
+function changeIsInFlight(replica: RaftState, leader: LeaderState): boolean {
   const { configuration, configurationIndex } = replica.log
   return isJoint(configuration) || configurationIndex > replica.commitIndex || !servesReads(replica, leader)
 }
 
-function isSafe(replica: Replica, leader: LeaderState, target: Target): boolean {
+function isSafe(replica: RaftState, leader: LeaderState, target: Target): boolean {
   const { voters, learners } = target
   const everyone = new Set([...voters, ...learners])
   if (voters.length === 0 || everyone.size !== voters.length + learners.length) return false
@@ -99,7 +99,7 @@ function isSafe(replica: Replica, leader: LeaderState, target: Target): boolean 
  * Returns true if the learner is close enough to be promoted: it lags the commit index by no more than the appends that may be in flight to
  * one peer (dissertation 4.2.1).
  */
-function isCaughtUp(replica: Replica, leader: LeaderState, learner: ReplicaId): boolean {
+function isCaughtUp(replica: RaftState, leader: LeaderState, learner: ReplicaId): boolean {
   const { log, limits, commitIndex } = replica
   if (!log.configuration.learners.includes(learner)) return false
   const progress = leader.progress.get(learner)
@@ -109,7 +109,7 @@ function isCaughtUp(replica: Replica, leader: LeaderState, learner: ReplicaId): 
   return log.bytesBetween(progress.matchIndex, commitIndex) <= limits.inflightBytes
 }
 
-function isReachable(replica: Replica, leader: LeaderState, voter: ReplicaId): boolean {
+function isReachable(replica: RaftState, leader: LeaderState, voter: ReplicaId): boolean {
   if (voter === replica.self) return true
   const progress = leader.progress.get(voter)
   return progress !== undefined && isRecentlyActive(progress, replica.now, replica.limits)

@@ -8,7 +8,7 @@ import { isSoleVoter } from './membership.ts'
 import { newOutbox } from './outbox.ts'
 import type { Raft, RaftOptions } from './raft.ts'
 import { RaftReplica } from './raft-replica.ts'
-import { type Replica, resetElectionTimer } from './replica.ts'
+import { type RaftState, resetElectionTimer } from './raft-state.ts'
 
 /**
  * Creates a replica from the state recovered from disk. It produces no effects until its first step. Throws `InvariantViolation` if
@@ -25,7 +25,7 @@ export function raftFromImage(image: RaftImage): Raft {
   return new RaftReplica(replicaOf(image))
 }
 
-function recoverReplica(options: RaftOptions): Replica {
+function recoverReplica(options: RaftOptions): RaftState {
   const { self, recovered, startedAt, firstElection, draw } = options
   const { hardState, compacted, lastIndex } = recovered
   const limits = resolveLimits(options.limits)
@@ -45,7 +45,7 @@ function recoverReplica(options: RaftOptions): Replica {
   const isNew = hardState.currentTerm === 0 && lastIndex === 0
   const isFirstCandidate = firstElection?.candidate === self
   const now = firstElection?.at ?? startedAt
-  const replica: Replica = {
+  const replica: RaftState = {
     self,
     limits,
     log,

@@ -23,12 +23,12 @@ import {
   send,
   sendAfterPersist,
   vote,
-} from './replica.ts'
-import type { Replica } from './replica.ts'
+} from './raft-state.ts'
+import type { RaftState } from './raft-state.ts'
 import type { CandidateState, LeaderState, PreCandidateState } from './role.ts'
 
 /** Campaigns if the election timeout has elapsed. Called on every tick, except on the leader. */
-export function campaignWhenDue(replica: Replica): void {
+export function campaignWhenDue(replica: RaftState): void {
   if (replica.now < replica.electionDeadline) return
   // The leader was silent for a whole election timeout.
   if (replica.role.name === 'follower') replica.role.leader = null
@@ -41,12 +41,12 @@ export function campaignWhenDue(replica: Replica): void {
  * Campaigns at the leader's request (3.10). This skips the pre-vote and the waiting period after startup, and voters ignore the current
  * leader's lease.
  */
-export function campaignForTransfer(replica: Replica): void {
+export function campaignForTransfer(replica: RaftState): void {
   if (replica.role.name === 'leader' || !mayCampaign(replica)) return
   beginElection(replica, true)
 }
 
-export function handleVoteReply(replica: Replica, from: ReplicaId, message: VoteReply): void {
+export function handleVoteReply(replica: RaftState, from: ReplicaId, message: VoteReply): void {
   const { role, currentTerm } = replica
   if (message.preVote) {
     if (role.name !== 'preCandidate') return
@@ -63,7 +63,7 @@ export function handleVoteReply(replica: Replica, from: ReplicaId, message: Vote
  * Records the candidate's own vote only once it is durable. Otherwise the replica could crash and then vote for another candidate in the
  * same term.
  */
-export function countOwnVoteWhenDurable(replica: Replica, candidate: CandidateState): void {
+export function countOwnVoteWhenDurable(replica: RaftState, candidate: CandidateState): void {
   if (replica.durability.durableTerm !== replica.currentTerm) return
   if (!isVoter(replica.log.configuration, replica.self)) return
   recordVote(replica, candidate, replica.self, true)
@@ -76,13 +76,13 @@ export function countOwnVoteWhenDurable(replica: Replica, candidate: CandidateSt
  * A voter that is being removed may campaign until it knows that the removal is committed. If the removal entry is only in its own log, it
  * may be the only replica that can win (dissertation 4.2.2).
  */
-function mayCampaign(replica: Replica): boolean {
+function mayCampaign(replica: RaftState): boolean {
   const { log, appliedIndex, commitIndex, self } = replica
   if (log.hasConfigurationIn(appliedIndex, commitIndex)) return false
   return log.configurationsFrom(commitIndex).some((configuration) => isVoter(configuration, self))
 }
 
-function beginPreVote(replica: Replica): void {
+function beginPreVote(replica: RaftState): void {
   const preCandidate: PreCandidateState = { name: 'preCandidate', votes: new Map() }
   replica.role = preCandidate
   resetElectionTimer(replica)
@@ -95,7 +95,7 @@ function beginPreVote(replica: Replica): void {
   recordVote(replica, preCandidate, replica.self, true)
 }
 
-function beginElection(replica: Replica, transfer: boolean): void {
+function beginElection(replica: RaftState, transfer: boolean): void {
   adoptTerm(replica, replica.currentTerm + 1)
   vote(replica, replica.self)
   replica.role = { name: 'candidate', votes: new Map() }
@@ -107,7 +107,7 @@ function beginElection(replica: Replica, transfer: boolean): void {
 }
 
 function recordVote(
-  replica: Replica,
+  replica: RaftState,
   campaign: PreCandidateState | CandidateState,
   from: ReplicaId,
   granted: boolean,
@@ -130,7 +130,7 @@ function recordVote(
  * A new leader appends a no-op immediately, because it can neither commit older entries nor serve reads until an entry of its term is
  * committed (6.4).
  */
-function becomeLeader(replica: Replica): void {
+function becomeLeader(replica: RaftState): void {
   const { log } = replica
   const progress: LeaderState['progress'] = new Map()
   trackMembers(replica, progress)
@@ -147,7 +147,7 @@ function becomeLeader(replica: Replica): void {
   appendAsLeader(replica, leader, NOOP_ENTRY_BYTES)
 }
 
-function voteRequest(replica: Replica, term: number, preVote: boolean, transfer: boolean): VoteRequest {
+function voteRequest(replica: RaftState, term: number, preVote: boolean, transfer: boolean): VoteRequest {
   const { lastIndex, lastTerm } = replica.log
   return { type: 'voteRequest', term, preVote, lastIndex, lastTerm, transfer }
 }

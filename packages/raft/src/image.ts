@@ -6,7 +6,7 @@ import { LogIndex, type LogImage } from './log-index.ts'
 import { newOutbox } from './outbox.ts'
 import type { Progress, ProgressState } from './progress.ts'
 import type { RaftLimits } from './limits.ts'
-import type { Replica } from './replica.ts'
+import type { RaftState } from './raft-state.ts'
 import type { LeaderState, RoleState } from './role.ts'
 
 export interface RaftImage {
@@ -40,7 +40,7 @@ export type RoleImage =
  * Copies the state, so that later steps do not change the image. Hosts take many images, so the fields are listed explicitly for speed:
  * spreading an object with floating-point fields makes V8 create a new hidden class for each copy.
  */
-export function imageOf(replica: Replica): RaftImage {
+export function imageOf(replica: RaftState): RaftImage {
   return {
     self: replica.self,
     limits: replica.limits,
@@ -61,7 +61,7 @@ export function imageOf(replica: Replica): RaftImage {
 }
 
 /** Restores a replica from the result of `imageOf`. Throws `InvariantViolation` if the image is inconsistent. */
-export function replicaOf(image: RaftImage): Replica {
+export function replicaOf(image: RaftImage): RaftState {
   const { log, durability, role, ...plain } = image
   return {
     ...plain,

@@ -4,7 +4,7 @@ import { PROBE_RETRY_MS } from './limits.ts'
 import { isRecentlyActive } from './progress.ts'
 import type { Progress } from './progress.ts'
 import { quorumValue } from './quorum.ts'
-import type { Replica } from './replica.ts'
+import type { RaftState } from './raft-state.ts'
 
 /**
  * Returns the earliest time at which a tick can have an effect, assuming that heartbeats and confirmations keep arriving. Returns Infinity
@@ -12,7 +12,7 @@ import type { Replica } from './replica.ts'
  *
  * `confirmedAt` gives the time of a peer's last confirmation, even if the host has not passed that confirmation to the core yet.
  */
-export function nextTickAt(replica: Replica, confirmedAt: (peer: ReplicaId) => number): number {
+export function nextTickAt(replica: RaftState, confirmedAt: (peer: ReplicaId) => number): number {
   const { role } = replica
   if (role.name === 'follower') return role.leader === null ? replica.electionDeadline : Infinity
   if (role.name !== 'leader') return replica.electionDeadline
@@ -27,7 +27,7 @@ export function nextTickAt(replica: Replica, confirmedAt: (peer: ReplicaId) => n
 }
 
 /** Returns the time at which, if no further messages arrive, a follower gives up on its leader or a leader steps down. */
-export function silentAt(replica: Replica): number {
+export function silentAt(replica: RaftState): number {
   const { role, self, limits } = replica
   if (role.name === 'follower') return role.leader === null ? Infinity : replica.electionDeadline
   if (role.name !== 'leader') return Infinity
@@ -41,7 +41,7 @@ export function silentAt(replica: Replica): number {
  * Returns when `retryAppends` will next act for this peer. The result may be too early if the peer stops responding meanwhile, but is never
  * too late.
  */
-function retryAt(replica: Replica, progress: Progress, live: boolean): number {
+function retryAt(replica: RaftState, progress: Progress, live: boolean): number {
   const { state, nextIndex } = progress
   const { log, limits } = replica
   if (state.kind === 'snapshot') return Infinity

@@ -7,7 +7,7 @@ import { confirmedSentAt, leaseUntil } from './lease.ts'
 import { nextTickAt, silentAt } from './next-tick.ts'
 import { isEmpty, newOutbox, noEffects } from './outbox.ts'
 import type { Raft } from './raft.ts'
-import { leaderOf, type Replica, servesReads } from './replica.ts'
+import { leaderOf, type RaftState, servesReads } from './raft-state.ts'
 import { handleInput, hasCapacityFor } from './step.ts'
 
 const never = (): number => -Infinity
@@ -18,9 +18,9 @@ const never = (): number => -Infinity
  */
 export class RaftReplica implements Raft {
   readonly self: ReplicaId
-  readonly #replica: Replica
+  readonly #replica: RaftState
 
-  constructor(replica: Replica) {
+  constructor(replica: RaftState) {
     this.self = replica.self
     this.#replica = replica
   }

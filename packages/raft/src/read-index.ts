@@ -3,8 +3,8 @@
 import type { ReplicaId } from './configuration.ts'
 import { recordContact } from './progress.ts'
 import { quorumIndex } from './quorum.ts'
-import { servesReads } from './replica.ts'
-import type { Replica } from './replica.ts'
+import { servesReads } from './raft-state.ts'
+import type { RaftState } from './raft-state.ts'
 import type { LeaderState } from './role.ts'
 import { added } from './outbox.ts'
 
@@ -12,7 +12,7 @@ import { added } from './outbox.ts'
  * Queues a batch of reads. They need a read index that covers every previously acknowledged write, and a leadership confirmation from after
  * their arrival.
  */
-export function handleReadIndex(replica: Replica, leader: LeaderState, tag: number, round: number): void {
+export function handleReadIndex(replica: RaftState, leader: LeaderState, tag: number, round: number): void {
   const index = servesReads(replica, leader) ? replica.commitIndex : null
   leader.reads.push({ tag, round, index })
   releaseReads(replica, leader)
@@ -20,7 +20,7 @@ export function handleReadIndex(replica: Replica, leader: LeaderState, tag: numb
 
 /** Records a peer's confirmation of this leader. The caller must discard confirmations from other terms, which prove nothing (rule 6). */
 export function handleConfirmation(
-  replica: Replica,
+  replica: RaftState,
   leader: LeaderState,
   from: ReplicaId,
   round: number,
@@ -37,7 +37,7 @@ export function handleConfirmation(
 }
 
 /** Releases the confirmed reads. Also call it when the commit index or the configuration changes, because either can unblock reads. */
-export function releaseReads(replica: Replica, leader: LeaderState): void {
+export function releaseReads(replica: RaftState, leader: LeaderState): void {
   const { reads } = leader
   // Until an entry of this term is committed, the commit index may not cover writes that a previous leader acknowledged.
   if (reads.length === 0 || !servesReads(replica, leader)) return
@@ -50,7 +50,7 @@ export function releaseReads(replica: Replica, leader: LeaderState): void {
 }
 
 /** Returns the newest round that a quorum has confirmed. The leader confirms every round itself, if it is a voter. */
-function confirmedRound(replica: Replica, leader: LeaderState): number {
+function confirmedRound(replica: RaftState, leader: LeaderState): number {
   return quorumIndex(replica.log.configuration, (voter) =>
     voter === replica.self ? Infinity : (leader.progress.get(voter)?.confirmedRound ?? 0),
   )

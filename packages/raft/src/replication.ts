@@ -12,17 +12,17 @@ import {
   windowIsFull,
 } from './progress.ts'
 import type { Inflight, Progress } from './progress.ts'
-import { send } from './replica.ts'
-import type { Replica } from './replica.ts'
+import { send } from './raft-state.ts'
+import type { RaftState } from './raft-state.ts'
 import type { LeaderState } from './role.ts'
 import { added } from './outbox.ts'
 
-export function sendAppendsToAll(replica: Replica, leader: LeaderState): void {
+export function sendAppendsToAll(replica: RaftState, leader: LeaderState): void {
   for (const [peer, progress] of leader.progress) sendAppends(replica, peer, progress)
 }
 
 /** Sends as many appends as the peer's progress state currently allows. */
-export function sendAppends(replica: Replica, peer: ReplicaId, progress: Progress): void {
+export function sendAppends(replica: RaftState, peer: ReplicaId, progress: Progress): void {
   const { state } = progress
   switch (state.kind) {
     case 'snapshot':
@@ -36,7 +36,7 @@ export function sendAppends(replica: Replica, peer: ReplicaId, progress: Progres
 }
 
 /** Retries appends that may have been lost. Called on every tick, because a loss can only be detected by timeout. */
-export function retryAppends(replica: Replica, leader: LeaderState): void {
+export function retryAppends(replica: RaftState, leader: LeaderState): void {
   for (const [peer, progress] of leader.progress) {
     const { state } = progress
     const lastTraffic = Math.max(progress.appendSentAt, progress.appendAnsweredAt)
@@ -58,13 +58,13 @@ export function retryAppends(replica: Replica, leader: LeaderState): void {
 }
 
 /** Handles the host's report that an append's payloads were compacted before it could be sent. */
-export function appendUnavailable(replica: Replica, leader: LeaderState, peer: ReplicaId): void {
+export function appendUnavailable(replica: RaftState, leader: LeaderState, peer: ReplicaId): void {
   const progress = leader.progress.get(peer)
   if (progress === undefined || progress.state.kind === 'snapshot') return
   requestSnapshot(replica, peer, progress)
 }
 
-export function snapshotSent(replica: Replica, leader: LeaderState, peer: ReplicaId, index: number): void {
+export function snapshotSent(replica: RaftState, leader: LeaderState, peer: ReplicaId, index: number): void {
   const progress = leader.progress.get(peer)
   if (progress?.state.kind !== 'snapshot') return
   recordContact(progress, replica.now)
@@ -73,7 +73,7 @@ export function snapshotSent(replica: Replica, leader: LeaderState, peer: Replic
   sendAppends(replica, peer, progress)
 }
 
-export function snapshotFailed(replica: Replica, leader: LeaderState, peer: ReplicaId): void {
+export function snapshotFailed(replica: RaftState, leader: LeaderState, peer: ReplicaId): void {
   const progress = leader.progress.get(peer)
   if (progress?.state.kind !== 'snapshot') return
   progress.snapshotAllowedAt = replica.now + SNAPSHOT_RETRY_MS
@@ -81,7 +81,7 @@ export function snapshotFailed(replica: Replica, leader: LeaderState, peer: Repl
   sendAppends(replica, peer, progress)
 }
 
-function probe(replica: Replica, peer: ReplicaId, progress: Progress, withEntries: boolean): void {
+function probe(replica: RaftState, peer: ReplicaId, progress: Progress, withEntries: boolean): void {
   if (progress.nextIndex <= replica.log.compactedIndex) {
     requestSnapshot(replica, peer, progress)
     return
@@ -96,7 +96,7 @@ function probe(replica: Replica, peer: ReplicaId, progress: Progress, withEntrie
   progress.state = { kind: 'probe', asked: true }
 }
 
-function fillWindow(replica: Replica, peer: ReplicaId, progress: Progress, inflight: Inflight): void {
+function fillWindow(replica: RaftState, peer: ReplicaId, progress: Progress, inflight: Inflight): void {
   const { limits, log } = replica
   while (progress.nextIndex <= log.lastIndex && !windowIsFull(inflight, limits)) {
     if (progress.nextIndex <= log.compactedIndex) {
@@ -115,7 +115,7 @@ function fillWindow(replica: Replica, peer: ReplicaId, progress: Progress, infli
 }
 
 function sendAppend(
-  replica: Replica,
+  replica: RaftState,
   peer: ReplicaId,
   progress: Progress,
   entries: readonly EntryMeta[],
@@ -143,7 +143,7 @@ function sendAppend(
  * Requests one snapshot for a peer whose next entries have been compacted. Does nothing while the peer is unresponsive, or during the delay
  * after a failed snapshot.
  */
-function requestSnapshot(replica: Replica, peer: ReplicaId, progress: Progress): void {
+function requestSnapshot(replica: RaftState, peer: ReplicaId, progress: Progress): void {
   const { log } = replica
   if (replica.now < progress.snapshotAllowedAt || !isRecentlyActive(progress, replica.now, replica.limits))
     return

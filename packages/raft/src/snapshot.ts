@@ -2,8 +2,8 @@
 import type { Configuration, ReplicaId } from './configuration.ts'
 import { commitTo } from './commit.ts'
 import { violated } from './invariant.ts'
-import { becomeFollower, sendAfterPersist, setCommitIndex } from './replica.ts'
-import type { Replica } from './replica.ts'
+import { becomeFollower, sendAfterPersist, setCommitIndex } from './raft-state.ts'
+import type { RaftState } from './raft-state.ts'
 
 export interface InstalledSnapshot {
   readonly from: ReplicaId | null
@@ -15,7 +15,7 @@ export interface InstalledSnapshot {
 }
 
 /** Notes that the host deleted the log up to an index that its checkpoint covers. */
-export function compact(replica: Replica, index: number): void {
+export function compact(replica: RaftState, index: number): void {
   const { log, appliedIndex, durability } = replica
   if (index <= log.compactedIndex) return
   if (index > appliedIndex || index > durability.durableIndex) {
@@ -31,7 +31,7 @@ export function compact(replica: Replica, index: number): void {
  * Adopts an installed snapshot, which contains only committed state. If the log has the snapshot's last entry, it matches up to that point
  * (log matching) and keeps its later entries, which may have been acknowledged. Otherwise the snapshot replaces the log.
  */
-export function snapshotInstalled(replica: Replica, snapshot: InstalledSnapshot): void {
+export function snapshotInstalled(replica: RaftState, snapshot: InstalledSnapshot): void {
   const { from, index } = snapshot
   if (index > replica.commitIndex) install(replica, snapshot)
   if (from === null) return
@@ -43,7 +43,7 @@ export function snapshotInstalled(replica: Replica, snapshot: InstalledSnapshot)
   })
 }
 
-function install(replica: Replica, snapshot: InstalledSnapshot): void {
+function install(replica: RaftState, snapshot: InstalledSnapshot): void {
   const { log, durability } = replica
   const { index, term, configuration, configurationIndex = index } = snapshot
   // The snapshot may have a higher term (C17). Adopt it, because the log's last term must never exceed the current term.

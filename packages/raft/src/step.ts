@@ -14,8 +14,8 @@ import { beginTransfer, abortTransferOnTimeout } from './leadership-transfer.ts'
 import type { Message } from './message.ts'
 import { appendAsLeader } from './leader-append.ts'
 import { handleConfirmation, handleReadIndex } from './read-index.ts'
-import { staggerElection, becomeFollower, followLeader, send, setCommitIndex } from './replica.ts'
-import type { Replica } from './replica.ts'
+import { staggerElection, becomeFollower, followLeader, send, setCommitIndex } from './raft-state.ts'
+import type { RaftState } from './raft-state.ts'
 import { appendUnavailable, retryAppends, snapshotFailed, snapshotSent } from './replication.ts'
 import { compact, snapshotInstalled } from './snapshot.ts'
 import { handleVoteRequest } from './voting.ts'
@@ -25,7 +25,7 @@ import type { LeaderState } from './role.ts'
 
 type InputOf<Type extends Input['type']> = Extract<Input, { readonly type: Type }>
 
-export function handleInput(replica: Replica, input: Input): void {
+export function handleInput(replica: RaftState, input: Input): void {
   switch (input.type) {
     case 'tick':
       return tick(replica)
@@ -65,7 +65,7 @@ type LeaderInput = InputOf<
 >
 
 /** Handles the inputs that only a leader can act on. On any other replica they are stale, and are dropped. */
-function handleLeaderInput(replica: Replica, input: LeaderInput): void {
+function handleLeaderInput(replica: RaftState, input: LeaderInput): void {
   const { role } = replica
   if (role.name !== 'leader') {
     if (input.type === 'read') replica.out.readsDropped = added(replica.out.readsDropped, input.tag)
@@ -90,7 +90,7 @@ function handleLeaderInput(replica: Replica, input: LeaderInput): void {
   }
 }
 
-function tick(replica: Replica): void {
+function tick(replica: RaftState): void {
   const { role } = replica
   if (role.name !== 'leader') {
     campaignWhenDue(replica)
@@ -101,7 +101,7 @@ function tick(replica: Replica): void {
 }
 
 /** "If RPC request or response contains term T > currentTerm: set currentTerm = T, convert to follower" (Figure 3.1). */
-function receive(replica: Replica, from: ReplicaId, message: Message): void {
+function receive(replica: RaftState, from: ReplicaId, message: Message): void {
   if (message.type === 'voteRequest') {
     handleVoteRequest(replica, from, message)
     return
@@ -137,7 +137,7 @@ function isGrantedPreVote(message: Message): boolean {
 }
 
 function handleAppendReply(
-  replica: Replica,
+  replica: RaftState,
   from: ReplicaId,
   message: Extract<Message, { readonly type: 'appendAccepted' | 'appendRejected' }>,
 ): void {
@@ -147,7 +147,7 @@ function handleAppendReply(
   else handleAppendRejected(replica, role, from, message)
 }
 
-function heartbeat(replica: Replica, { from, term, commitIndex }: InputOf<'heartbeat'>): void {
+function heartbeat(replica: RaftState, { from, term, commitIndex }: InputOf<'heartbeat'>): void {
   if (term < replica.currentTerm) {
     send(replica, from, { type: 'termNotice', term: replica.currentTerm })
     return
@@ -165,7 +165,7 @@ function heartbeat(replica: Replica, { from, term, commitIndex }: InputOf<'heart
 }
 
 /** Forgets the current leader. The replica still honours that leader's lease, through `leaderHeardAt`. */
-function leaderLost(replica: Replica, from: ReplicaId): void {
+function leaderLost(replica: RaftState, from: ReplicaId): void {
   const { role } = replica
   if (role.name !== 'follower' || role.leader !== from) return
   role.leader = null
@@ -179,7 +179,7 @@ export const hasCapacityFor = (
   bytes: number,
 ): boolean => uncommittedBytes === 0 || uncommittedBytes + bytes <= limits.uncommittedBytes
 
-function propose(replica: Replica, input: InputOf<'propose' | 'proposeConfiguration'>): DropReason | null {
+function propose(replica: RaftState, input: InputOf<'propose' | 'proposeConfiguration'>): DropReason | null {
   const { role, limits } = replica
   if (role.name !== 'leader') return 'notLeader'
   if (role.transfer !== null) return 'transferring'
@@ -193,14 +193,14 @@ function propose(replica: Replica, input: InputOf<'propose' | 'proposeConfigurat
   return null
 }
 
-function persisted(replica: Replica, number: number): void {
+function persisted(replica: RaftState, number: number): void {
   replica.durability.end(number, replica.log.lastIndex)
   const { role } = replica
   if (role.name === 'candidate') countOwnVoteWhenDurable(replica, role)
   else if (role.name === 'leader') advanceCommitIndex(replica, role)
 }
 
-function applied(replica: Replica, index: number): void {
+function applied(replica: RaftState, index: number): void {
   if (index > replica.commitIndex) {
     violated('HOST', `applied ${index}, committed ${replica.commitIndex}`)
   }

@@ -6,7 +6,7 @@ import { crc32 } from 'node:zlib'
 import { KeySet, type ScannedKey } from '@quorate/protocol'
 import { bufferOf } from './values.ts'
 
-export type KeyKind = ScannedKey['kind']
+export type ListedKind = ScannedKey['kind']
 
 export interface ListedKey {
   readonly key: Buffer
@@ -15,7 +15,7 @@ export interface ListedKey {
   /** It has 32 bits, so a cursor survives Lua's conversion of numbers to 14 digits. */
   readonly hash: number
   /** The kind before the program, or null if the program has created the key. */
-  readonly kind: KeyKind | null
+  readonly kind: ListedKind | null
 }
 
 /** The keys with one prefix that exist or have existed during a program. */
@@ -25,7 +25,7 @@ export class KeyListing {
   readonly #names = new KeySet<string>()
 
   /** Returns the number of keys that were new. */
-  add(keys: readonly { readonly key: Uint8Array; readonly kind: KeyKind | null }[]): number {
+  add(keys: readonly { readonly key: Uint8Array; readonly kind: ListedKind | null }[]): number {
     const { length } = this.keys
     for (const { key: bytes, kind } of keys) {
       const key = bufferOf(bytes)

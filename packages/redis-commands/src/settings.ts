@@ -7,4 +7,4 @@ export interface CommandSettings {
   readonly lockPrefixes: readonly Buffer[] | null
 }
 
-export const defaultSettings: CommandSettings = { isStandalone: false, lockPrefixes: null }
+export const defaultCommandSettings: CommandSettings = { isStandalone: false, lockPrefixes: null }

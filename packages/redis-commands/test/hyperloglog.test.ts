@@ -7,7 +7,7 @@ import { Draft } from '../src/draft.ts'
 import { murmurHash64A } from '../src/hyperloglog/murmur-hash.ts'
 import type { Reply } from '../src/reply.ts'
 import { callCommand, commandsInPrograms } from '../src/table.ts'
-import { defaultSettings } from '../src/settings.ts'
+import { defaultCommandSettings } from '../src/settings.ts'
 import { bytes, MemoryHost } from './memory-host.ts'
 
 const elements = (count: number): string[] => Array.from({ length: count }, (_, at) => `e${at}`)
@@ -81,7 +81,7 @@ function callWithLittleWork(host: MemoryHost, name: string, words: readonly stri
     budget,
     database: 0,
     scriptArgs: null,
-    settings: defaultSettings,
+    settings: defaultCommandSettings,
   }
   return callCommand(commandsInPrograms.get(name) ?? assert.fail(name), ['{a}', ...words].map(bytes), context)
 }

@@ -2,7 +2,7 @@
 import {
   type CommandSettings,
   type CommandSpec,
-  defaultSettings,
+  defaultCommandSettings,
   storedDatabase,
   type ErrorReply,
   type EvalSpec,
@@ -12,7 +12,7 @@ import type { AbortCheck, CommandBody, ScanCursor } from '@quorate/protocol'
 import type { BudgetQueue } from '@quorate/runtime'
 import type { Batcher } from './batch/batcher.ts'
 import type { ClusterClient } from './cluster/cluster-client.ts'
-import type { Topology } from './cluster/topology.ts'
+import type { PortTopology } from './cluster/topology.ts'
 import type { PortRuntime } from './state/port-runtime.ts'
 import type { TimeSlice } from './state/time-slice.ts'
 import type { Store, Watched } from './state/store.ts'
@@ -69,7 +69,7 @@ export const newClient = (
   since: number,
   slice: TimeSlice,
   end: () => void = () => undefined,
-  settings: CommandSettings = defaultSettings,
+  settings: CommandSettings = defaultCommandSettings,
 ): ClientState => ({
   id,
   address,
@@ -96,7 +96,7 @@ export const newClient = (
 })
 
 export interface MultiQueue {
-  readonly commands: Request[]
+  readonly commands: PortRequest[]
   /** The total size of all queued arguments. */
   bytes: number
   /** The number of leading `commands` that keep no slab of Node's pool alive. */
@@ -130,7 +130,7 @@ export interface Context {
    * Lets a database-wide command inside MULTI, such as KEYS, ignore later commands that have already committed. Holds the keys of those
    * commands as they were at this command's position in the MULTI.
    */
-  readonly overlay?: ReadonlyMap<string, ListedKey>
+  readonly overlay?: ReadonlyMap<string, KeyWithType>
   /** Set for a handler that runs beside earlier commands. Resolves when they are answered. */
   readonly earlierAnswered?: () => Promise<void>
   /** Present only on the cluster-mode port. */
@@ -142,15 +142,15 @@ export interface Context {
   readonly listingStarts: BudgetQueue
   readonly runtime: PortRuntime
   /** Returns this node's view of the slot map for cluster-mode clients. */
-  readonly topology: () => Topology
+  readonly topology: () => PortTopology
   /** Returns the addresses of this node and its peers for clients that are not in cluster mode. */
-  readonly plainTopology: () => Topology
+  readonly plainTopology: () => PortTopology
   readonly server: ServerInfo
   /** Returns the wall clock time, in ms. */
   readonly now: () => number
 }
 
-export interface ListedKey {
+export interface KeyWithType {
   readonly key: Buffer
   /** Null if the key is absent. */
   readonly type: string | null
@@ -169,7 +169,7 @@ export interface NamePage {
 export type CommandHandler = (
   args: readonly Buffer[],
   context: Context,
-  request: Request,
+  request: PortRequest,
 ) => Promise<PortReply> | PortReply
 
 /** What the order of a command may depend on. `server` is undefined until the connection has reached the cluster. */
@@ -179,7 +179,7 @@ export interface OrderSetting {
 }
 
 /** The definition of a command at the port. */
-export interface Command extends CommandSpec {
+export interface PortCommand extends CommandSpec {
   /** Set if the package `redis-commands` implements the command, so that it can be a part of a program. */
   readonly fitsProgram?: true
   /**
@@ -192,10 +192,10 @@ export interface Command extends CommandSpec {
   readonly writtenReply?: number
   /** Set if an argument may name another database than the selected one. */
   readonly crossesDatabases?: true
-  /** For a command without keys that need not be a barrier in its pipeline. See `Order`. */
+  /** For a command without keys that need not be a barrier in its pipeline. See `JobOrdering`. */
   readonly order?: 'atOnce' | 'inTurn'
   /** The same for a command whose order depends on its arguments, its connection or the node. */
-  readonly orderOf?: (args: readonly Buffer[], setting: OrderSetting) => Command['order']
+  readonly orderOf?: (args: readonly Buffer[], setting: OrderSetting) => PortCommand['order']
   /** Set if the command is not queued between MULTI and EXEC. */
   readonly inMulti?: 'runs' | 'commits'
   /** Set if a RESP2 subscriber may send the command, although it changes no subscription. */
@@ -250,13 +250,13 @@ export type NativeWrite = (
 ) => CommandBody | null
 
 /** A command received from a client, with its definition and keys already resolved. */
-export interface Request {
+export interface PortRequest {
   /** The name and the arguments. */
   readonly argv: readonly Buffer[]
   /** The command name in lower case. */
   readonly name: string
   /** Undefined if the command is unknown. */
-  readonly definition: Command | undefined
+  readonly definition: PortCommand | undefined
   /** The arguments, excluding the command name. */
   readonly args: readonly Buffer[]
   /** The command's key arguments; empty for a database-wide command. */
@@ -265,10 +265,10 @@ export interface Request {
   readonly bytes: number
 }
 
-export type Commands = Readonly<Record<string, Command>>
+export type Commands = Readonly<Record<string, PortCommand>>
 
 /** Runs a command of a transaction by itself. A failure is returned as an error reply. */
-export type CommandExecutor = (request: Request, context: Context) => Promise<PortReply>
+export type CommandExecutor = (request: PortRequest, context: Context) => Promise<PortReply>
 
 /** Returns the key as the cluster stores it, with the prefix of the selected database. */
 export const keyOf = ({ client }: Context, name: Buffer): Buffer => storedKey(client.database, name)

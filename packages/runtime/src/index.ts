@@ -34,7 +34,7 @@ export type { HostAddress, NameService } from './name-service.ts'
 export {
   type Connection,
   type ConnectionHandlers,
-  type Listener,
+  type NetworkListener,
   type Network,
   NetworkError,
   type PortUsage,

@@ -6,7 +6,7 @@ export interface Network {
   /** Starts connecting. `handlers.closed` is eventually called exactly once, even if the connection never opens. */
   dial(address: string, handlers: ConnectionHandlers): Connection
   /** Accepts connections at `address` (`host:port`; port 0 picks one). Rejects with `NetworkError` (`EADDRINUSE`, ...). */
-  listen(address: string, accept: (connection: Connection) => ConnectionHandlers): Promise<Listener>
+  listen(address: string, accept: (connection: Connection) => ConnectionHandlers): Promise<NetworkListener>
 }
 
 export interface ConnectionHandlers {
@@ -75,7 +75,7 @@ export interface PortUsage {
   readonly hosts: readonly { readonly host: string; readonly connections: number }[]
 }
 
-export interface Listener {
+export interface NetworkListener {
   /** Absent if the network has no limit of connections. */
   readonly usage?: () => PortUsage
   /** The bound address, with the actual port. */

@@ -1,7 +1,7 @@
 // The process of `quorate serve`, and the parts of it that `quorate dev` and other commands use. The manifest declares that no module has
 // side effects, so a command that uses one part does not load the node.
-export { PageClusterMonitor } from './dashboard/cluster-monitor.ts'
-export { compressed, pageFile, type Reply } from './dashboard/files.ts'
+export { ClusterMonitor } from './dashboard/cluster-monitor.ts'
+export { gzipReply, dashboardFile, type HttpReply } from './dashboard/files.ts'
 export { handleKeyRequest, isKeyPost, jsonReply, textReply } from './dashboard/key-routes.ts'
 export { type SharedOverview, unreachableNode, unreachableOverview } from './dashboard/overview.ts'
 export { type ServeFlags, settingNames } from './flags.ts'

@@ -1,6 +1,6 @@
 // The conformance suite that every `Network` implementation must pass: `networkConformance('name', open)`.
 import { sendFrame, SHARED_BYTES_MIN } from '@quorate/protocol'
-import type { Connection, ConnectionHandlers, Listener, Network } from '@quorate/runtime'
+import type { Connection, ConnectionHandlers, NetworkListener, Network } from '@quorate/runtime'
 import { NetworkError } from '@quorate/runtime'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 
@@ -239,7 +239,7 @@ function listenTests(under: () => NetworkUnderTest): void {
 
 async function connected(
   under: NetworkUnderTest,
-): Promise<{ readonly near: Side; readonly far: () => Side; readonly listener: Listener }> {
+): Promise<{ readonly near: Side; readonly far: () => Side; readonly listener: NetworkListener }> {
   const { side, accept } = acceptingSide()
   const listener = await under.acceptor.listen(under.freeAddress, accept)
   const near = dial(under.dialler, listener.address)

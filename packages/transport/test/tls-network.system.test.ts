@@ -5,7 +5,7 @@ import { connect as connectPlain } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { type CertificateSpec, createAuthority, createCertificate, type KeyPair } from '@quorate/certificates'
-import type { Connection, Listener, Network, TlsOptions } from '@quorate/runtime'
+import type { Connection, NetworkListener, Network, TlsOptions } from '@quorate/runtime'
 import { afterAll, afterEach, describe, expect, it } from 'vitest'
 import { networkConformance } from '../src/conformance.ts'
 import { Credentials, createWebSocketNetwork, type NetworkTls, PeerSockets } from '../src/index.ts'
@@ -43,7 +43,7 @@ for (const kind of ['nodes', 'clients'] as const)
     dispose: () => Promise.resolve(),
   }))
 
-const listeners: Listener[] = []
+const listeners: NetworkListener[] = []
 afterEach(async () => {
   for (const listener of listeners.splice(0)) await listener.close()
 })

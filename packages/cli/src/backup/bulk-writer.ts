@@ -2,7 +2,7 @@
 import { setMaxListeners } from 'node:events'
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import { QuorateError } from '@quorate/protocol'
-import type { Cache } from '../context.ts'
+import type { CliCache } from '../context.ts'
 import type { CallOptions } from '@quorate/inspection'
 import { interrupted } from '../exit-code.ts'
 import { setIfMissing } from '../connection/set-if-missing.ts'
@@ -32,7 +32,7 @@ export interface EntryOptions {
 
 export interface BulkWriteDeps<Entry> {
   /** Must use the `raw` codec. */
-  readonly cache: Pick<Cache, 'set'>
+  readonly cache: Pick<CliCache, 'set'>
   readonly call: CallOptions
   readonly rateLimiter: EntryRateLimiter
   readonly generations: SavedGenerations

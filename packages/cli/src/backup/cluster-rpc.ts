@@ -9,7 +9,7 @@ import {
   type ShardMap,
 } from '@quorate/protocol'
 import type { ClientOptions } from '../connection/client-options.ts'
-import type { Cache, CliContext } from '../context.ts'
+import type { CliCache, CliContext } from '../context.ts'
 
 export interface ClusterRpc {
   /** Returns the newest shard map. */
@@ -28,13 +28,13 @@ export const RETRY_DELAY_MS = 200
 export function withClusterRpc<Result>(
   { signal }: Pick<CliContext, 'signal'>,
   { timeout }: Pick<ClientOptions, 'timeout'>,
-  cache: Pick<Cache, 'shardMap'>,
+  cache: Pick<CliCache, 'shardMap'>,
   work: (cluster: ClusterRpc, timeoutMs: number) => Promise<Result>,
 ): Promise<Result> {
   const cluster: ClusterRpc = {
     map: () => cache.shardMap(),
     // Every client that `connect` returns is also a `RawClient`.
-    request: (attempt) => (cache as Cache & RawClient).requestCopy({ ...attempt, signal }),
+    request: (attempt) => (cache as CliCache & RawClient).requestCopy({ ...attempt, signal }),
     sleep: (ms) => wait(ms, undefined, { signal }),
     now: () => performance.now(),
   }

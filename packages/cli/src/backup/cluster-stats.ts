@@ -3,9 +3,9 @@
 // Nodes of 0.3.0 and older do not report `evict: false`, and the export warns you if they have such entries.
 import { FEATURE_PINNED_IN_PAGES } from '@quorate/protocol'
 import { listNodes, type CallOptions } from '@quorate/inspection'
-import type { Cache } from '../context.ts'
+import type { CliCache } from '../context.ts'
 
-type StatusSource = Pick<Cache, 'status'>
+type StatusSource = Pick<CliCache, 'status'>
 
 /** Limits how long a dead node can delay the command. */
 const STATUS_TIMEOUT_MS = 2_000

@@ -13,7 +13,7 @@ import {
   slotOf,
   writeCollectionHeader,
 } from '@quorate/protocol'
-import type { Cache } from '../context.ts'
+import type { CliCache } from '../context.ts'
 import type { CallOptions } from '@quorate/inspection'
 import { PLACEHOLDER_ATTEMPTS_MAX, placeholderVersionOf } from '../connection/set-if-missing.ts'
 import { headerOf } from './saved-collections.ts'
@@ -24,7 +24,7 @@ const GRACE_MS = 120_000
 const RELEASE_TIMEOUT_MS = 2_000
 
 export interface CollectionWriterDeps {
-  readonly cache: Pick<Cache, 'set' | 'transact'>
+  readonly cache: Pick<CliCache, 'set' | 'transact'>
   readonly call: CallOptions
   readonly replaces: boolean
   /** Returns the cluster's current log clock in ms. */

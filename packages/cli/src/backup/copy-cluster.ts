@@ -5,7 +5,7 @@ import { type ClusterRpc, RETRY_DELAY_MS, ShardRequests } from './cluster-rpc.ts
 import type { BackupPart } from './format.ts'
 import { hasSlot, isEmpty, emptySlotBitmap, difference } from './slot-bitmap.ts'
 
-export type CopyStep =
+export type BackupStep =
   /** Starts the copy of a shard. `count` and `bytes` give its expected size, including expired entries. */
   | { readonly type: 'part'; readonly part: BackupPart; readonly count: number; readonly bytes: number }
   | { readonly type: 'entries'; readonly entries: readonly CopiedEntry[] }
@@ -17,7 +17,7 @@ export type CopyStep =
 const ABANDONED_MAX = 5
 
 /** Throws if no node provides any of the remaining slots for `timeoutMs`. */
-export async function* copyCluster(cluster: ClusterRpc, timeoutMs: number): AsyncGenerator<CopyStep> {
+export async function* copyCluster(cluster: ClusterRpc, timeoutMs: number): AsyncGenerator<BackupStep> {
   const copier = new ShardCopier(cluster)
   let missing = emptySlotBitmap().fill(0xff)
   while (!isEmpty(missing)) {
@@ -62,7 +62,7 @@ class ShardCopier {
   }
 
   /** Copies the missing slots that the shard owns. Returns the copied slots, or null if none were copied. */
-  async *copy(group: GroupId, missing: Uint8Array): AsyncGenerator<CopyStep, Uint8Array | null> {
+  async *copy(group: GroupId, missing: Uint8Array): AsyncGenerator<BackupStep, Uint8Array | null> {
     const { requests } = this
     const begun = await requests.send({ group, request: { type: 'begin', group, slots: missing } })
     if (begun.type !== 'begun') return null
@@ -99,7 +99,7 @@ class ShardCopier {
 const partOf = (
   group: GroupId,
   { index, clock, lastVersion, slots, count, bytes }: StartedCopy,
-): Extract<CopyStep, { type: 'part' }> => ({
+): Extract<BackupStep, { type: 'part' }> => ({
   type: 'part',
   part: { shard: group, index, clock, lastVersion, slots },
   count,

@@ -7,7 +7,7 @@ import { messageOf, systemErrorCode } from '@quorate/runtime'
 import type { CliContext } from '../context.ts'
 import { HintedError, UsageError } from '../exit-code.ts'
 
-export interface Destination {
+export interface BackupSink {
   write(bytes: Buffer): Promise<void>
   /** Makes the completed file visible under its final name. */
   finish(): Promise<void>
@@ -20,7 +20,7 @@ export async function openDestination(
   context: Pick<CliContext, 'outBytes' | 'drainOutput' | 'screen'>,
   file: string,
   isForced: boolean,
-): Promise<Destination> {
+): Promise<BackupSink> {
   if (file !== '-') return openFileDestination(file, isForced)
   if (context.screen.outIsTerminal)
     throw new UsageError(
@@ -34,7 +34,7 @@ export async function openDestination(
 export function outputDestination(
   context: Pick<CliContext, 'outBytes' | 'drainOutput'>,
   what: string,
-): Destination {
+): BackupSink {
   return {
     write: async (bytes) => {
       context.outBytes(bytes)
@@ -47,7 +47,7 @@ export function outputDestination(
 }
 
 /** @throws UsageError if the file already exists. */
-export async function openFileDestination(file: string, isForced: boolean): Promise<Destination> {
+export async function openFileDestination(file: string, isForced: boolean): Promise<BackupSink> {
   const found = statSync(file, { throwIfNoEntry: false })
   // Otherwise the final rename could replace a device such as /dev/null with a regular file.
   if (found?.isFile() === false)

@@ -10,12 +10,12 @@
 // A key that maps the old generation to the new one would avoid the rewrite, but released adapters would not read it, and new ones would
 // pay for it on reads. Values of a custom codec cannot be renumbered.
 import { isLongKey } from '@quorate/protocol'
-import type { Cache } from '../context.ts'
+import type { CliCache } from '../context.ts'
 import { NO_VERSION, setIfMissing } from '../connection/set-if-missing.ts'
 import { type KeyvValue, parseKeyvValue, withGeneration } from './keyv-entry.ts'
 import { GENERATION_VALUE, type KeyvRole, type SavedEntry } from './saved-generations.ts'
 
-type SetOptions = Parameters<Cache['set']>[2]
+type SetOptions = Parameters<CliCache['set']>[2]
 
 export type KeyvOutcome = 'written' | 'present' | 'cleared'
 
@@ -28,13 +28,13 @@ interface Generation {
 const MEMOIZED_MAX = 100_000
 
 export class KeyvWriter {
-  readonly #cache: Pick<Cache, 'set'>
+  readonly #cache: Pick<CliCache, 'set'>
   readonly #replace: boolean
   readonly #ensured = new Map<string, Promise<Generation>>()
   readonly #found = new Map<string, Promise<number>>()
 
   /** `cache` must use the `raw` codec. */
-  constructor(cache: Pick<Cache, 'set'>, replace: boolean) {
+  constructor(cache: Pick<CliCache, 'set'>, replace: boolean) {
     this.#cache = cache
     this.#replace = replace
   }

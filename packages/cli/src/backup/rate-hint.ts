@@ -6,7 +6,7 @@
 // includes the Redis collections that it skips.
 import type { ShardStatus } from '@quorate/node'
 import { assessGroups, META_GROUP } from '@quorate/protocol'
-import type { Cache, CliContext } from '../context.ts'
+import type { CliCache, CliContext } from '../context.ts'
 import { type CallOptions, humanDuration } from '@quorate/inspection'
 import { nodesOf } from './cluster-stats.ts'
 import { ENTRY_BYTES_MIN } from './rate-limiter.ts'
@@ -37,7 +37,7 @@ export function hintAtRate(
 export async function hintAtReadRate(
   context: CliContext,
   flags: RateFlags,
-  cache: Pick<Cache, 'status'>,
+  cache: Pick<CliCache, 'status'>,
   call: CallOptions,
 ): Promise<void> {
   if (flags.isRateGiven) return

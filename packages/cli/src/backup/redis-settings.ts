@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { defaultRedisSettings, META_GROUP, parseRedisSettings, type RedisSettings } from '@quorate/protocol'
 import { shellCommand } from '../bin-path.ts'
 import { listNodes, type CallOptions } from '@quorate/inspection'
-import type { Cache } from '../context.ts'
+import type { CliCache } from '../context.ts'
 import type { BackupHeader } from './format.ts'
 
 /** One node's answer is enough, so a silent node delays the command only this long. */
@@ -12,7 +12,7 @@ const FIRST_TIMEOUT_MS = 1_000
 
 /** Asks for the nodes' status, because a token that may only read cannot view the plan. Resolves with null if no serving node answers. */
 export async function fetchRedisSettings(
-  cache: Pick<Cache, 'status'>,
+  cache: Pick<CliCache, 'status'>,
   call: CallOptions,
 ): Promise<RedisSettings | null> {
   for (const timeout of [Math.min(FIRST_TIMEOUT_MS, call.timeout), call.timeout]) {

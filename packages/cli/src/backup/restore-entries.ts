@@ -11,7 +11,7 @@ import {
   pinnedDatabaseOf,
   QuorateError,
 } from '@quorate/protocol'
-import type { Cache } from '../context.ts'
+import type { CliCache } from '../context.ts'
 import type { CallOptions } from '@quorate/inspection'
 import { FAILED_MAX, writeEntries } from './bulk-writer.ts'
 import { type BackupHeader, type BackupPart, type BackupTotals, EMPTY_TOTALS, sizeOf } from './format.ts'
@@ -195,7 +195,7 @@ async function raise(
 }
 
 export interface RestoreDeps {
-  readonly cache: Cache
+  readonly cache: CliCache
   readonly call: CallOptions
   readonly source: Source
   readonly checked: CheckedBackup

@@ -25,7 +25,7 @@ import {
   humanBytes,
   listDatabases,
 } from '@quorate/inspection'
-import type { Cache } from '../context.ts'
+import type { CliCache } from '../context.ts'
 import { HintedError } from '../exit-code.ts'
 import { NO_VERSION } from '../connection/set-if-missing.ts'
 import { sizeOf } from './format.ts'
@@ -85,7 +85,7 @@ export interface RestoreTarget {
 }
 
 export interface TargetDeps {
-  readonly cache: Pick<Cache, 'status' | 'scan' | 'shardMap'>
+  readonly cache: Pick<CliCache, 'status' | 'scan' | 'shardMap'>
   readonly call: CallOptions
   readonly select: KeySelection
   /** The cluster's size limit; 0 means no limit. */
@@ -143,7 +143,7 @@ function checkLongKeys(nodes: readonly ListedNode[]): void {
  * Makes the nodes raise the cluster's level, with a write of a long key whose condition never holds. The restore cannot leave that to its
  * own writes: an owner record has its collection's key only in its value, where a leader does not look, and is written before the head.
  */
-export async function enableLongKeys(cache: Pick<Cache, 'set'>, call: CallOptions): Promise<void> {
+export async function enableLongKeys(cache: Pick<CliCache, 'set'>, call: CallOptions): Promise<void> {
   try {
     await cache.set(Buffer.alloc(limits.shortKeyBytes + 1, 'k'), 0, { ...call, ifVersion: NO_VERSION })
   } catch (error) {

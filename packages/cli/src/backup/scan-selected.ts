@@ -10,13 +10,13 @@ import {
   QuorateError,
   startsWith,
 } from '@quorate/protocol'
-import type { Cache } from '../context.ts'
-import type { CallOptions, ScannedKey } from '@quorate/inspection'
+import type { CliCache } from '../context.ts'
+import type { CallOptions, InspectedEntry } from '@quorate/inspection'
 import { apartPrefixOf, generationKeyOf } from './keyv-entry.ts'
 import { splitsOf } from './saved-generations.ts'
 import { selectionOf } from './selection.ts'
 
-export type ScannedCache = Pick<Cache, 'scan' | 'getEntry'>
+export type ScannedCache = Pick<CliCache, 'scan' | 'getEntry'>
 
 const ANY_DATABASE = Buffer.from('\0db')
 /**
@@ -30,12 +30,12 @@ export async function* scanSelected(
   cache: ScannedCache,
   prefixStrings: readonly string[],
   call: CallOptions,
-): AsyncGenerator<ScannedKey> {
+): AsyncGenerator<InspectedEntry> {
   const prefixes = disjoint(prefixStrings.map((text) => Buffer.from(text)))
   for (const prefix of prefixes) yield* cache.scan(prefix, call)
   if (prefixStrings.includes('')) return
   const select = selectionOf({ prefix: prefixStrings })
-  const isNew = ({ key }: ScannedKey): boolean =>
+  const isNew = ({ key }: InspectedEntry): boolean =>
     select({ key }) === null && !prefixes.some((prefix) => startsWith(key, prefix))
   const heads = [ENDED_SESSION_PREFIX, ...((await mayHaveDatabases(cache, call)) ? DATABASE_PREFIXES : [])]
   const companions = prefixes.flatMap((prefix) => heads.map((head) => Buffer.concat([head, prefix])))
@@ -66,7 +66,7 @@ async function probe(
 /** Returns the prefixes to scan for Keyv's `/apart/` entries in the namespaces of the given generation keys. */
 async function apartPrefixesOf(
   cache: ScannedCache,
-  generations: readonly ScannedKey[],
+  generations: readonly InspectedEntry[],
   call: CallOptions,
 ): Promise<Uint8Array[]> {
   const byAdapter = new Map<string, Uint8Array[]>()
@@ -94,8 +94,8 @@ async function generationsOf(
   cache: ScannedCache,
   prefixStrings: readonly string[],
   call: CallOptions,
-): Promise<ScannedKey[]> {
-  const found = new KeyMap<string, ScannedKey>()
+): Promise<InspectedEntry[]> {
+  const found = new KeyMap<string, InspectedEntry>()
   for (const [prefix, rest] of prefixStrings.flatMap(splitsOf)) {
     const longer = Buffer.from(generationKeyOf({ prefix, namespace: rest }))
     for await (const entry of scanCompanions(cache, longer, call))
@@ -115,7 +115,7 @@ async function* scanCompanions(
   cache: ScannedCache,
   prefix: Uint8Array,
   call: CallOptions,
-): AsyncGenerator<ScannedKey> {
+): AsyncGenerator<InspectedEntry> {
   if (exceedsKeyLimit(prefix)) return
   let hasStarted = false
   try {

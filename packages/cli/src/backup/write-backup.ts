@@ -4,8 +4,8 @@ import type { ClockLeads } from '@quorate/inspection'
 import { BackupReader } from './backup-reader.ts'
 import { BackupWriter } from './backup-writer.ts'
 import type { ClusterRpc } from './cluster-rpc.ts'
-import { copyCluster, type CopyStep } from './copy-cluster.ts'
-import type { Destination } from './destination.ts'
+import { copyCluster, type BackupStep } from './copy-cluster.ts'
+import type { BackupSink } from './destination.ts'
 import type { BackupHeader } from './format.ts'
 import type { EntryRateLimiter } from './rate-limiter.ts'
 import { countWithoutPages, withPagesOf } from './saved-collections.ts'
@@ -29,7 +29,7 @@ export interface BackupDeps {
   readonly header: BackupHeader
   readonly select: Selection
   readonly rateLimiter: EntryRateLimiter
-  readonly destination: Destination
+  readonly destination: BackupSink
   /** The file holds deadlines on the wall clock. By default, no log clock is ahead of it. */
   readonly clockLeads?: ClockLeads
 }
@@ -84,7 +84,7 @@ const onWallClock = (entry: CopiedEntry, leadMs: number): CopiedEntry =>
   entry.expiresAt === 0 ? entry : { ...entry, expiresAt: entry.expiresAt - leadMs }
 
 function recordOf(
-  step: CopyStep,
+  step: BackupStep,
   writer: BackupWriter,
   isSelected: (entry: CopiedEntry) => boolean,
   counts: BackupCounts,

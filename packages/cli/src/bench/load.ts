@@ -1,7 +1,7 @@
 // Puts load on a running cluster for a bounded time and number of operations, and measures it.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { QuorateError } from '@quorate/protocol'
-import type { Cache } from '../context.ts'
+import type { CliCache } from '../context.ts'
 import type { CallOptions } from '@quorate/inspection'
 import { Latencies, type Percentiles } from './latencies.ts'
 
@@ -20,7 +20,7 @@ export interface LoadOptions {
   readonly prefix: string
 }
 
-export interface LoadResult {
+export interface BenchReport {
   readonly seconds: number
   readonly operations: number
   readonly operationsPerSecond: number
@@ -58,7 +58,7 @@ export class BenchLoadGenerator {
   }
 
   /** Writes every key once, so that reads do not miss. Rejects with the first failure. */
-  async fill(cache: Cache, call: CallOptions): Promise<void> {
+  async fill(cache: CliCache, call: CallOptions): Promise<void> {
     let next = 0
     const work = async (): Promise<void> => {
       while (next < this.#options.keys && !call.signal.aborted) {
@@ -71,7 +71,7 @@ export class BenchLoadGenerator {
   }
 
   /** Runs until the time limit or operation limit is reached or `call.signal` is aborted, then waits for the operations in flight. */
-  async run(caches: readonly Cache[], call: CallOptions): Promise<LoadResult> {
+  async run(caches: readonly CliCache[], call: CallOptions): Promise<BenchReport> {
     const start = performance.now()
     const end = start + this.#options.seconds * 1000
     this.#dueAt = start
@@ -91,7 +91,7 @@ export class BenchLoadGenerator {
     }
   }
 
-  async #work(cache: Cache, call: CallOptions, end: number): Promise<void> {
+  async #work(cache: CliCache, call: CallOptions, end: number): Promise<void> {
     const { operations, rate } = this.#options
     while (this.#started < operations && !call.signal.aborted && performance.now() < end) {
       this.#started += 1
@@ -115,7 +115,7 @@ export class BenchLoadGenerator {
     return waitMs > 0 ? performance.now() : dueAt
   }
 
-  async #operate(cache: Cache, call: CallOptions, start: number): Promise<boolean> {
+  async #operate(cache: CliCache, call: CallOptions, start: number): Promise<boolean> {
     const key = this.#key(Math.floor(Math.random() * this.#options.keys))
     const reads = Math.random() < this.#options.readRatio
     try {

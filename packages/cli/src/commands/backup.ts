@@ -23,7 +23,7 @@ import {
   humanBytes,
   escapeLine,
 } from '@quorate/inspection'
-import type { AddCommand, Cache, CliContext } from '../context.ts'
+import type { AddCommand, CliCache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
 import { printOne } from '../terminal/output.ts'
@@ -72,7 +72,7 @@ async function backup(
   context: CliContext,
   options: BackupFlags,
   file: string,
-  cache: Cache,
+  cache: CliCache,
   { signal, timeout }: CallOptions,
 ): Promise<ExitCode> {
   const { prefix, except, rate, force = false } = options

@@ -5,7 +5,7 @@
 import { limits } from '@quorate/protocol'
 import { InvalidArgumentError, Option } from 'commander'
 import { integerBetween } from '../usage/arguments.ts'
-import { BenchLoadGenerator, type LoadOptions, type LoadResult } from '../bench/load.ts'
+import { BenchLoadGenerator, type LoadOptions, type BenchReport } from '../bench/load.ts'
 import type { Percentiles } from '../bench/latencies.ts'
 import {
   addClientOptions,
@@ -14,14 +14,14 @@ import {
   useStdoutColor,
   reportFailure,
 } from '../connection/client-options.ts'
-import type { AddCommand, Cache, CliContext } from '../context.ts'
+import type { AddCommand, CliCache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
 import { pluralize } from '@quorate/inspection'
 import { printOne } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
 import { letHeapGrow } from '@quorate/server'
-import { type Progress, showProgress } from '../terminal/progress.ts'
+import { type ProgressDisplay, showProgress } from '../terminal/progress.ts'
 
 interface BenchOptions extends ClientOptions, Omit<LoadOptions, 'readRatio'> {
   readonly connections: number
@@ -98,9 +98,9 @@ async function bench(context: CliContext, options: BenchOptions): Promise<ExitCo
   const call = { timeout, signal: context.signal }
   letHeapGrow()
   const load = new BenchLoadGenerator({ ...options, readRatio: mix })
-  const caches: Cache[] = []
-  let progress: Progress | null = null
-  let result: LoadResult
+  const caches: CliCache[] = []
+  let progress: ProgressDisplay | null = null
+  let result: BenchReport
   try {
     // Connect sequentially, so that the first failure is the one reported.
     while (caches.length < connections) caches.push(await openCache(context, options, call))
@@ -131,7 +131,7 @@ function parseMix(text: string): number {
   return reads / (reads + writes)
 }
 
-function table(result: LoadResult, color: boolean): string {
+function table(result: BenchReport, color: boolean): string {
   const { operations, seconds, operationsPerSecond, reads, writes, failures } = result
   const rows = [
     ['READS', ...cells(reads)],

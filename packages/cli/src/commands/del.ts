@@ -3,8 +3,8 @@
 // `--prefix` deletes a thousand keys at a time, without fetching their values.
 import { isDataKind, isDecodedLock, limits, QuorateError, type RawClient } from '@quorate/protocol'
 import { addClientOptions, reportFailure, withCache } from '../connection/client-options.ts'
-import type { AddCommand, Cache, CliContext } from '../context.ts'
-import { type CallOptions, pluralize, keyName, escapeLine } from '@quorate/inspection'
+import type { AddCommand, CliCache, CliContext } from '../context.ts'
+import { type CallOptions, pluralize, displayKey, escapeLine } from '@quorate/inspection'
 import {
   type DatabaseFlags,
   databaseOption,
@@ -82,7 +82,7 @@ async function confirmPrefixDelete(
 function deleteAll(context: CliContext, options: DelFlags, keys: readonly string[]): Promise<ExitCode> {
   const { prefix, output } = options
   const [key] = keys
-  const work = async (cache: Cache, call: CallOptions): Promise<ExitCode> => {
+  const work = async (cache: CliCache, call: CallOptions): Promise<ExitCode> => {
     const names = await fetchKeyNames(cache, options, call)
     if (key !== undefined && keys.length === 1) {
       const deleted = await cache.del(names.storedKey(key), call)
@@ -103,7 +103,7 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
       for await (const batch of batches)
         for await (const deleted of deleteBatch(cache, batch, call)) {
           count += 1
-          if (output === 'name') context.out(nameLine(context, keyName(names.nameOf(deleted) ?? deleted)))
+          if (output === 'name') context.out(nameLine(context, displayKey(names.nameOf(deleted) ?? deleted)))
         }
     } catch (error) {
       if (count === 0) throw error
@@ -135,7 +135,7 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
  * Skips held locks and tallies them in `kept`. Deleting a held lock would let the next waiter acquire it while the holder is still working.
  */
 async function* scanKeyBatches(
-  cache: Cache,
+  cache: CliCache,
   { storedKey, nameOf }: KeyNames,
   prefix: string,
   call: CallOptions,
@@ -152,18 +152,18 @@ async function* scanKeyBatches(
 }
 
 /** A key scan reports the record of `quorate lock --once` as a lock. Nobody holds that record, so it is deleted like any entry. */
-async function isOnceRecord(cache: Cache, key: Uint8Array, call: CallOptions): Promise<boolean> {
+async function isOnceRecord(cache: CliCache, key: Uint8Array, call: CallOptions): Promise<boolean> {
   const name = Buffer.from(key).toString()
   const entry = name.endsWith(':once') ? await cache.getEntry(name, call) : undefined
   return entry !== undefined && !isDecodedLock(entry.value)
 }
 
 /** Every client that `connect` returns has the low-level methods, although its public type hides them. */
-const keyLister = (cache: Cache): Pick<RawClient, 'scanKeys'> => cache as Cache & RawClient
+const keyLister = (cache: CliCache): Pick<RawClient, 'scanKeys'> => cache as CliCache & RawClient
 
 /** Yields the keys that existed. If any delete has failed, it then throws, preferring an error whose outcome is unknown. */
 async function* deleteBatch(
-  cache: Cache,
+  cache: CliCache,
   keys: readonly Uint8Array[],
   call: CallOptions,
 ): AsyncGenerator<Uint8Array> {

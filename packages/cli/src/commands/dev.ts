@@ -107,8 +107,8 @@ async function prepareStart(
 ): Promise<{ readonly chosen: DevOptions; readonly peers: string[]; readonly notices: string[] }> {
   const options = chooseOptions(explicit, stored)
   if (stored === null) return { chosen: options, peers: [], notices: [describeCluster(options)] }
-  const { chooseMembers, describeMembers, readMembers } = await import('../dev/members.ts')
-  const found = readMembers(directory)
+  const { chooseMembers, describeMembers, readStoredMembers } = await import('../dev/members.ts')
+  const found = readStoredMembers(directory)
   const chosen = await chooseMembers(stored, explicit.nodes, found)
   const peers = found.map.nodes.map(({ peerAddress }) => peerAddress)
   return { chosen, peers, notices: describeMembers(stored, chosen, found) }

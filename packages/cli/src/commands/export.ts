@@ -1,7 +1,7 @@
 // `quorate export FILE`
 import path from 'node:path'
 import { warnOfCompressedName } from '../backup/compression.ts'
-import { type Destination, openFileDestination, outputDestination } from '../backup/destination.ts'
+import { type BackupSink, openFileDestination, outputDestination } from '../backup/destination.ts'
 import { hintAtReadRate } from '../backup/rate-hint.ts'
 import { EntryRateLimiter } from '../backup/rate-limiter.ts'
 import { reportProgress } from '../backup/report-progress.ts'
@@ -15,7 +15,7 @@ import {
   escapeLine,
   escapeText,
 } from '@quorate/inspection'
-import type { AddCommand, Cache, CliContext } from '../context.ts'
+import type { AddCommand, CliCache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { pinnedEntriesOf } from '../backup/cluster-stats.ts'
 import { csvFormat } from '../files/csv-writer.ts'
@@ -53,7 +53,7 @@ export const addExport: AddCommand = (program, context, finish) => {
       ),
     )
     .action(async (file: string, options: ExportFlags) => {
-      const work = (cache: Cache, call: CallOptions) => exportTo(context, options, file, cache, call)
+      const work = (cache: CliCache, call: CallOptions) => exportTo(context, options, file, cache, call)
       finish(await withCache(context, options, work, { codec: 'raw' }))
     })
 }
@@ -62,7 +62,7 @@ async function exportTo(
   context: CliContext,
   options: ExportFlags,
   file: string,
-  cache: Cache,
+  cache: CliCache,
   call: CallOptions,
 ): Promise<ExitCode> {
   const { delimiter = extensionOf(file) === '.tsv' ? '\t' : ',', decimal } = options
@@ -124,7 +124,7 @@ async function exportTo(
 }
 
 /** Escapes the output on a terminal, which would otherwise interpret escape sequences in CSV cells. */
-function standardOutput(context: CliContext): Destination {
+function standardOutput(context: CliContext): BackupSink {
   const shown = (bytes: Uint8Array): void =>
     context.out(escapeText(Buffer.from(bytes).toString().replaceAll('\r\n', '\n')))
   return outputDestination(context.screen.outIsTerminal ? { ...context, outBytes: shown } : context, 'export')

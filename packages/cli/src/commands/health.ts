@@ -12,9 +12,9 @@ import {
 import { listNodes, type CallOptions } from '@quorate/inspection'
 import { colorize } from '../terminal/color.ts'
 import { connectHint } from '../connection/connect-hint.ts'
-import type { AddCommand, Cache, CliContext } from '../context.ts'
+import type { AddCommand, CliCache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
-import { type Health, healthOf } from '../operator/cluster-health.ts'
+import { type HealthVerdict, healthOf } from '../operator/cluster-health.ts'
 import { examples } from '../usage/help.ts'
 import { healthOfNode, localNodeAddress } from '../one-node/health.ts'
 import { printOne } from '../terminal/output.ts'
@@ -70,14 +70,14 @@ const probeTimeoutMs = 1000
 async function healthOfCluster(
   context: CliContext,
   options: ClientOptions,
-  cache: Cache,
+  cache: CliCache,
   call: CallOptions,
 ): Promise<ExitCode> {
   const nodes = listNodes(await cache.status(call))
   return report(context, options, healthOf(cache.shardMap(), nodes))
 }
 
-async function report(context: CliContext, options: ClientOptions, health: Health): Promise<ExitCode> {
+async function report(context: CliContext, options: ClientOptions, health: HealthVerdict): Promise<ExitCode> {
   await printOne(context, options, {
     record: { ...health },
     table: table(health, useStdoutColor(context, options)),
@@ -87,11 +87,11 @@ async function report(context: CliContext, options: ClientOptions, health: Healt
 }
 
 /** Keeps only the liveness check and ignores readiness. */
-function livenessOnly({ verdict, checks }: Health): Health {
+function livenessOnly({ verdict, checks }: HealthVerdict): HealthVerdict {
   return { verdict: verdict === 'unhealthy' ? verdict : 'healthy', checks: checks.slice(0, 1) }
 }
 
-function table({ verdict, checks }: Health, color: boolean): string {
+function table({ verdict, checks }: HealthVerdict, color: boolean): string {
   const rows = checks.map(({ name, ok, detail }): Cell[] => [
     name,
     ok ? { text: 'ok', style: 'green' } : { text: 'NOT OK', style: 'red' },

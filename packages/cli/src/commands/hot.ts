@@ -4,7 +4,7 @@ import {
   prefixAccesses,
   prefixSizes,
   unsampledBytes,
-  type HotReport,
+  type HotResponse,
   labelOf,
   escapeLine,
   pluralize,
@@ -71,7 +71,7 @@ export const addHot: AddCommand = (program, context, finish) => {
     })
 }
 
-async function sampleHotKeys(context: CliContext, options: HotOptions): Promise<HotReport[]> {
+async function sampleHotKeys(context: CliContext, options: HotOptions): Promise<HotResponse[]> {
   const { seconds, timeout, prefix = '' } = options
   const progress = showProgress(context, () => `sampling for ${seconds} s`)
   try {
@@ -80,7 +80,7 @@ async function sampleHotKeys(context: CliContext, options: HotOptions): Promise<
       options,
       `/hot?${new URLSearchParams({ seconds: String(seconds), prefix }).toString()}`,
       timeout + seconds * 1000,
-    )) as HotReport[]
+    )) as HotResponse[]
   } finally {
     progress.end()
   }
@@ -89,7 +89,7 @@ async function sampleHotKeys(context: CliContext, options: HotOptions): Promise<
 /** The maximum number of rows per table. */
 const rowsMax = 10
 
-function tables(reports: readonly HotReport[], color: boolean): string {
+function tables(reports: readonly HotResponse[], color: boolean): string {
   const sum = (name: 'operations' | 'entries' | 'entriesSeen'): number =>
     reports.reduce((all, report) => all + report[name], 0)
   const operations = sum('operations')

@@ -16,7 +16,7 @@ import {
   humanDuration,
   escapeLine,
 } from '@quorate/inspection'
-import type { AddCommand, Cache, CliContext } from '../context.ts'
+import type { AddCommand, CliCache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, PartlyDoneError, UsageError } from '../exit-code.ts'
 import { countEvictions } from '../backup/cluster-stats.ts'
 import { type CellType, cellTypes } from '../files/csv-cells.ts'
@@ -24,7 +24,7 @@ import { encodingNamed } from '../files/encodings.ts'
 import { openEntryFile } from '../files/entry-file.ts'
 import { addFileOptions, type FileFlags, formatOf } from '../files/format-options.ts'
 import {
-  type FileIndex,
+  type ImportIndex,
   type ImportCounts,
   type ImportDeps,
   emptyImportCounts,
@@ -134,7 +134,7 @@ function parseTimeZone(text: string): TimeZone {
   }
 }
 
-interface IndexedImport extends ImportDeps, FileIndex {
+interface IndexedImport extends ImportDeps, ImportIndex {
   readonly refusals: RefusalReporter
   readonly startedAt: number
 }
@@ -165,7 +165,7 @@ async function importFrom(context: CliContext, options: ImportFlags, name: strin
     for (const text of warnings.all) context.err(`warning: ${escapeLine(text)}\n`)
     const indexed = { ...deps, ...index, startedAt }
     if (options.check) return await check(context, options, indexed)
-    const work = (cache: Cache, call: CallOptions) => write(context, options, indexed, cache, call)
+    const work = (cache: CliCache, call: CallOptions) => write(context, options, indexed, cache, call)
     return await withCache(context, options, work, { codec: 'raw' })
   } finally {
     await handle.close()
@@ -183,7 +183,7 @@ async function write(
   context: CliContext,
   options: ImportFlags,
   indexed: IndexedImport,
-  cache: Cache,
+  cache: CliCache,
   { signal, timeout }: CallOptions,
 ): Promise<ExitCode> {
   const { counts, last } = indexed

@@ -2,7 +2,7 @@
 import type { ClusterView, NodeView } from '@quorate/client'
 import { normalizeLabelCase, QuorateError } from '@quorate/protocol'
 import { addClientOptions, type ClientOptions, withCache } from '../connection/client-options.ts'
-import type { AddCommand, Cache, CliContext } from '../context.ts'
+import type { AddCommand, CliCache, CliContext } from '../context.ts'
 import { type CallOptions, byName, pluralize, humanBytes } from '@quorate/inspection'
 import { type ExitCode, exitCodes, PartlyDoneError, UsageError } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
@@ -176,7 +176,7 @@ function explainRemoval({ name, replicas }: NodeView): string {
  * it cannot remove a new node of the same name.
  */
 async function removeOne(
-  { admin }: Cache,
+  { admin }: CliCache,
   { name, dirId }: NodeView,
   call: CallOptions & { readonly lost: boolean },
 ): Promise<ClusterView> {

@@ -11,7 +11,7 @@ import {
   useStdoutColor,
   withCache,
 } from '../connection/client-options.ts'
-import type { AddCommand, Cache, CliContext } from '../context.ts'
+import type { AddCommand, CliCache, CliContext } from '../context.ts'
 import type { CallOptions } from '@quorate/inspection'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
@@ -135,7 +135,7 @@ async function buildMoveRequest(
   context: CliContext,
   before: OperatorOverview,
   options: MoveOptions,
-  cache: Cache,
+  cache: CliCache,
   call: CallOptions,
 ): Promise<ProposedChange> {
   const change = movesFor(before, options)

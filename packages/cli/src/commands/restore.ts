@@ -43,7 +43,7 @@ import {
   humanBytes,
   escapeLine,
 } from '@quorate/inspection'
-import type { AddCommand, Cache, CliContext } from '../context.ts'
+import type { AddCommand, CliCache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, PartlyDoneError } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
 import { formatCounts } from '../operator/sizes.ts'
@@ -147,7 +147,7 @@ async function restore(
   context: CliContext,
   options: RestoreFlags,
   source: Source,
-  cache: Cache,
+  cache: CliCache,
   { signal, timeout }: CallOptions,
 ): Promise<ExitCode> {
   const select = restoredSelectionOf(options)

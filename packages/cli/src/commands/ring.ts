@@ -11,7 +11,7 @@ import { exitCodes } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
 import { printList } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
-import { shardSlots, type SlotRange, slotRanges } from '@quorate/inspection'
+import { shardSlots, type OwnedSlots, slotRanges } from '@quorate/inspection'
 
 export const addRing: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('ring'))
@@ -42,7 +42,7 @@ interface RingFlags extends ClientOptions {
 
 const nameOf = (shard: number): string => (shard === 0 ? 'NONE' : String(shard))
 
-const slotsOf = ({ first, last }: SlotRange): string => (first === last ? `${first}` : `${first}-${last}`)
+const slotsOf = ({ first, last }: OwnedSlots): string => (first === last ? `${first}` : `${first}-${last}`)
 
 /** @json ring --slots */
 function listRanges(context: CliContext, options: RingFlags, map: ShardMap): Promise<void> {

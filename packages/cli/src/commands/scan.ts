@@ -10,7 +10,14 @@ import {
 } from '../connection/client-options.ts'
 import { shellCommand } from '../bin-path.ts'
 import type { AddCommand, CliContext } from '../context.ts'
-import { type ScannedKey, escapeLine, humanDuration, formatValue, keyName, toJson } from '@quorate/inspection'
+import {
+  type InspectedEntry,
+  escapeLine,
+  humanDuration,
+  formatValue,
+  displayKey,
+  toJson,
+} from '@quorate/inspection'
 import {
   type DatabaseFlags,
   databaseOption,
@@ -68,10 +75,10 @@ export const addScan: AddCommand = (program, context, finish) => {
 
 /** Yields up to `limit` entries of the selected database, under their names. */
 async function* named(
-  found: AsyncIterable<ScannedKey>,
+  found: AsyncIterable<InspectedEntry>,
   { nameOf }: KeyNames,
   limit: number = Infinity,
-): AsyncGenerator<ScannedKey> {
+): AsyncGenerator<InspectedEntry> {
   let count = 0
   for await (const entry of found) {
     const key = nameOf(entry.key)
@@ -98,7 +105,7 @@ function hintForPattern(pattern: string, options: ScanFlags): string {
 async function printEntries(
   context: CliContext,
   options: ClientOptions,
-  found: AsyncIterable<ScannedKey>,
+  found: AsyncIterable<InspectedEntry>,
 ): Promise<number> {
   const printed = { rows: 0 }
   const print = async (rows: readonly Row[]): Promise<boolean> => {
@@ -139,7 +146,7 @@ interface Row {
   readonly text: string
 }
 
-function rowOf({ key, value, version, expiresAt, ttl, evict }: ScannedKey, output: OutputFormat): Row {
+function rowOf({ key, value, version, expiresAt, ttl, evict }: InspectedEntry, output: OutputFormat): Row {
   if (output === 'name') return { key, version, ttl, text: '' }
   if (output === 'table') return { key, version, ttl, text: formatValue(value) }
   const record = { key: isUtf8(key) ? Buffer.from(key).toString() : key, value, version, expiresAt, evict }
@@ -160,7 +167,7 @@ async function textOf(
       // Scripts take everything after the second column as the value, so a pipe gets no further column.
       const onTerminal = (cell: string): string[] => (context.screen.outIsTerminal ? [cell] : [])
       const cells = rows.map(({ key, version, ttl, text }) => [
-        keyName(key),
+        displayKey(key),
         String(version),
         ...onTerminal(ttlText(ttl)),
         text,
@@ -169,7 +176,7 @@ async function textOf(
       return formatTable(truncateLastColumn(table, context.screen), useStdoutColor(context, options))
     }
     case 'name':
-      return rows.map(({ key }) => nameLine(context, keyName(key))).join('')
+      return rows.map(({ key }) => nameLine(context, displayKey(key))).join('')
     case 'json':
       return `${isFirst ? '' : ','}${strings.join(',')}`
     case 'jsonl':

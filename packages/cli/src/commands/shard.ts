@@ -12,7 +12,7 @@ import {
   nodesOf,
 } from '@quorate/inspection'
 import { shardName } from '../operator/cluster-tables.ts'
-import type { AddCommand, Cache, CliContext } from '../context.ts'
+import type { AddCommand, CliCache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, HintedError, UsageError } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
 import { checkShard, resolveNode, parseShard } from '../operator/names.ts'
@@ -60,7 +60,7 @@ async function transfer(
   context: CliContext,
   options: TransferOptions,
   shard: number,
-  cache: Cache,
+  cache: CliCache,
   call: CallOptions,
 ): Promise<ExitCode> {
   checkShard(cache.shardMap(), shard)
@@ -99,7 +99,7 @@ async function transfer(
 async function warnOfReturn(
   context: CliContext,
   leader: string,
-  cache: Cache,
+  cache: CliCache,
   call: CallOptions,
 ): Promise<void> {
   const view = await cache.admin.view(call).catch(() => null)
@@ -110,21 +110,21 @@ async function warnOfReturn(
   )
 }
 
-async function hostNamed(cache: Cache, call: CallOptions, shard: number, typed: string): Promise<string> {
+async function hostNamed(cache: CliCache, call: CallOptions, shard: number, typed: string): Promise<string> {
   const { name } = resolveNode(await cache.admin.view(call), typed)
   const hosts = nodesOf(cache.shardMap(), shard)
   if (hosts.includes(name)) return name
   throw new UsageError(`${name} does not host shard ${shardName(shard)}`, `its nodes are ${hosts.join(', ')}`)
 }
 
-async function leaderOf(cache: Cache, call: CallOptions, shard: number): Promise<string | null> {
+async function leaderOf(cache: CliCache, call: CallOptions, shard: number): Promise<string | null> {
   const shards = summariseShards(listNodes(await cache.status(call)))
   return shards.find(({ group }) => group === shard)?.leader ?? null
 }
 
 /** Resolves with the new leader, or null if no other node takes over before the timeout. */
 async function nextLeader(
-  cache: Cache,
+  cache: CliCache,
   call: CallOptions,
   shard: number,
   before: string | null,

@@ -9,7 +9,7 @@ import {
   withCache,
 } from '../connection/client-options.ts'
 import { listNodes, type CallOptions, ratesBetween, type Sample } from '@quorate/inspection'
-import type { AddCommand, Cache, CliContext } from '../context.ts'
+import type { AddCommand, CliCache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
 import { movingSlots } from '../operator/moving-slots.ts'
@@ -56,7 +56,7 @@ export const addTop: AddCommand = (program, context, finish) => {
     })
 }
 
-async function takeSample(cache: Cache, call: CallOptions): Promise<Sample> {
+async function takeSample(cache: CliCache, call: CallOptions): Promise<Sample> {
   const nodes = listNodes(await cache.status(call))
   const atMs = performance.now()
   return { atMs, nodes, moving: await movingSlots(nodes, cache, call) }
@@ -65,7 +65,7 @@ async function takeSample(cache: Cache, call: CallOptions): Promise<Sample> {
 async function once(
   context: CliContext,
   options: TopOptions,
-  cache: Cache,
+  cache: CliCache,
   call: CallOptions,
 ): Promise<ExitCode> {
   const before = await takeSample(cache, call)
@@ -83,7 +83,7 @@ async function once(
 async function watch(
   context: CliContext,
   options: TopOptions,
-  cache: Cache,
+  cache: CliCache,
   call: CallOptions,
 ): Promise<ExitCode> {
   let before: Sample | null = null

@@ -1,7 +1,7 @@
 // `quorate touch KEY TTL` and `quorate persist KEY`
 import { parseTtl } from '../usage/arguments.ts'
 import { addClientOptions, type ClientOptions, withCache } from '../connection/client-options.ts'
-import type { AddCommand, Cache, CliContext } from '../context.ts'
+import type { AddCommand, CliCache, CliContext } from '../context.ts'
 import type { CallOptions } from '@quorate/inspection'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
@@ -34,7 +34,7 @@ function change(
   context: CliContext,
   options: ClientOptions,
   key: string,
-  operate: (cache: Cache, call: CallOptions) => Promise<boolean>,
+  operate: (cache: CliCache, call: CallOptions) => Promise<boolean>,
 ): Promise<ExitCode> {
   return withCache(context, options, async (cache, call) => {
     const found = await operate(cache, call)

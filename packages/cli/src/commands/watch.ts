@@ -14,7 +14,7 @@ import {
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
 import { nameLine, toYaml } from '../terminal/output.ts'
-import { formatValue, keyName, toJson, escapeLine } from '@quorate/inspection'
+import { formatValue, displayKey, toJson, escapeLine } from '@quorate/inspection'
 
 interface WatchFlags extends DatabaseFlags {
   readonly key?: true
@@ -118,14 +118,14 @@ async function printEvents(
 
 async function textOf(context: CliContext, { output }: WatchFlags, event: RawWatchEvent): Promise<string> {
   if (output === 'table') return `${escapeLine(lineOf(event))}\n`
-  if (output === 'name') return 'key' in event ? nameLine(context, keyName(event.key)) : ''
+  if (output === 'name') return 'key' in event ? nameLine(context, displayKey(event.key)) : ''
   const record =
-    'key' in event ? { ...event, key: isUtf8(event.key) ? keyName(event.key) : event.key } : event
+    'key' in event ? { ...event, key: isUtf8(event.key) ? displayKey(event.key) : event.key } : event
   // The stream never ends, so `json` prints one line per event, like `jsonl`.
   return output === 'yaml' ? toYaml([record]) : `${toJson(record)}\n`
 }
 
 function lineOf(event: RawWatchEvent): string {
-  if (event.type === 'set') return `set ${keyName(event.key)} ${event.version} ${formatValue(event.value)}`
-  return event.type === 'gone' ? `${event.why} ${keyName(event.key)} ${event.version}` : event.type
+  if (event.type === 'set') return `set ${displayKey(event.key)} ${event.version} ${formatValue(event.value)}`
+  return event.type === 'gone' ? `${event.why} ${displayKey(event.key)} ${event.version}` : event.type
 }

@@ -5,7 +5,7 @@ import { InvalidArgumentError } from 'commander'
 import { type Document, LineCounter, parseDocument } from 'yaml'
 import { UsageError } from '../exit-code.ts'
 import { parserOf, type Setting } from './setting.ts'
-import { entriesOf, type Entry } from './yaml-entries.ts'
+import { entriesOf, type YamlEntry } from './yaml-entries.ts'
 
 /** The maximum file size, which is far larger than any hand-written config. */
 const fileBytesMax = 1_048_576
@@ -61,7 +61,7 @@ function hintFor(name: string, settings: readonly Setting[]): string {
 }
 
 /** @throws InvalidArgumentError for a value that the flag would refuse too. */
-function valueOf(setting: Setting, { form, text, number }: Entry): unknown {
+function valueOf(setting: Setting, { form, text, number }: YamlEntry): unknown {
   const { inFile } = setting
   if (form !== 'text' && form !== inFile && !(form === 'list' && inFile === 'mapping'))
     throw new InvalidArgumentError(`Expected a single value, got a ${form}.`)
@@ -78,13 +78,13 @@ function valueOf(setting: Setting, { form, text, number }: Entry): unknown {
   }
 }
 
-function readEntries(file: string, settings: readonly Setting[]): readonly Entry[] {
+function readEntries(file: string, settings: readonly Setting[]): readonly YamlEntry[] {
   const lines = new LineCounter()
   const document = parseFile(file, lines)
   const sections = new Set(
     settings.flatMap(({ path }) => (path.includes('.') ? [normalizeName(path.split('.', 1)[0] ?? '')] : [])),
   )
-  let entries: Entry[] | null
+  let entries: YamlEntry[] | null
   try {
     entries = entriesOf(document, lines, (name) => sections.has(normalizeName(name)))
   } catch (error) {

@@ -1,7 +1,7 @@
 // Extracts the settings from a YAML document, preserving the source text of each value.
 import { type Document, type LineCounter, type Scalar, visit } from 'yaml'
 
-export interface Entry {
+export interface YamlEntry {
   /** The name as written, prefixed with its section names, such as `log.level`. */
   readonly name: string
   readonly line: number
@@ -32,7 +32,7 @@ export function entriesOf(
   document: Document,
   lines: LineCounter,
   isSection: (name: string) => boolean,
-): Entry[] | null {
+): YamlEntry[] | null {
   visit(document, {
     Scalar: (_, scalar) => {
       scalar.value = new RawScalar(scalar)
@@ -49,7 +49,7 @@ function* entriesBelow(
   above: string,
   lines: LineCounter,
   isSection: (name: string) => boolean,
-): Generator<Entry> {
+): Generator<YamlEntry> {
   for (const [key, value] of map) {
     const name = `${above}${textOf(key)}`
     if (isSection(name) && textOf(value) === '') continue

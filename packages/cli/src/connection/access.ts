@@ -5,7 +5,7 @@ import { decodeText, messageOf } from '@quorate/runtime'
 import { type Command, Option } from 'commander'
 import { parseDirectory } from '../usage/arguments.ts'
 import { UsageError } from '../exit-code.ts'
-import type { Access } from '../context.ts'
+import type { ConnectAccess } from '../context.ts'
 
 export interface AccessFlags {
   readonly tlsCa?: string
@@ -34,7 +34,10 @@ export const requiresTls = (endpoints: readonly string[]): boolean =>
  * Reads the token from a file or the environment, because command-line arguments are visible to every user of the machine.
  * @throws UsageError if the token file cannot be read.
  */
-export function resolveAccess({ tlsCa, tokenFile }: AccessFlags, endpoints: readonly string[] = []): Access {
+export function resolveAccess(
+  { tlsCa, tokenFile }: AccessFlags,
+  endpoints: readonly string[] = [],
+): ConnectAccess {
   const token = tokenFile === undefined ? process.env['QUORATE_TOKEN'] : readTokenFile(tokenFile)
   const tls =
     tlsCa !== undefined

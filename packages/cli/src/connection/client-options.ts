@@ -5,7 +5,7 @@ import { type AccessFlags, resolveAccess, addAccessOptions, rejectTokenInEndpoin
 import { choiceOption, parseDuration, parseEndpoints } from '../usage/arguments.ts'
 import { type ColorChoice, colorChoices, useColor } from '../terminal/color.ts'
 import { connectHint } from './connect-hint.ts'
-import type { Cache, CliContext, CodecChoice } from '../context.ts'
+import type { CliCache, CliContext, CodecChoice } from '../context.ts'
 import type { CallOptions } from '@quorate/inspection'
 import { clientAddresses, devDefaults } from './dev-addresses.ts'
 import { connectFailure, type ExitCode, exitCodeOf, exitCodes } from '../exit-code.ts'
@@ -99,7 +99,7 @@ export async function openCache(
   options: ClientOptions,
   call: CallOptions,
   choice: CodecChoice = {},
-): Promise<Cache> {
+): Promise<CliCache> {
   const { endpoints, timeout, tagScope } = options
   rejectTokenInEndpoints(endpoints)
   const access = resolveAccess(options, endpoints)
@@ -133,7 +133,7 @@ export async function openCache(
 export async function withCache(
   context: CliContext,
   options: ClientOptions,
-  operate: (cache: Cache, call: CallOptions) => Promise<ExitCode>,
+  operate: (cache: CliCache, call: CallOptions) => Promise<ExitCode>,
   choice: CodecChoice = {},
 ): Promise<ExitCode> {
   const call = { timeout: options.timeout, signal: context.signal }

@@ -1,11 +1,11 @@
 // Writes a key unless readers find a value there. `ifAbsent` alone also fails on the placeholder of `getOrSet` or of a Redis WATCH, which
 // readers treat as missing.
 import type { ConditionalResult } from '@quorate/client'
-import type { Cache } from '../context.ts'
+import type { CliCache } from '../context.ts'
 import type { CallOptions } from '@quorate/inspection'
 
-type Setter = Pick<Cache, 'set'>
-type SetOptions = Parameters<Cache['set']>[2]
+type Setter = Pick<CliCache, 'set'>
+type SetOptions = Parameters<CliCache['set']>[2]
 
 /** A version that no entry has. A write conditional on it never applies but returns the current version, without requiring read access. */
 export const NO_VERSION: number = Number.MAX_SAFE_INTEGER

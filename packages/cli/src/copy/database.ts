@@ -5,16 +5,16 @@ import { limits, slotOf } from '@quorate/protocol'
 import type { CallOptions } from '@quorate/inspection'
 import { HintedError } from '../exit-code.ts'
 import { hashOf } from './key-filter.ts'
-import { isSelected, type KeySelection } from './key-selection.ts'
+import { isSelected, type PrefixSelection } from './key-selection.ts'
 import { RedisConnection } from './redis-connection.ts'
 import { formatAddress, type RedisUrl } from './redis-url.ts'
 import {
   bytesOf,
-  type Command,
+  type RespCommand,
   KeyError,
   listOf,
   nullForKeyError,
-  type Reply,
+  type RespReply,
   textOf,
   textsOf,
 } from './resp.ts'
@@ -31,15 +31,15 @@ const QUORATE_CONNECTIONS = 8
 const SPARE_BYTES = 1_048_576
 
 interface Pipeline {
-  readonly commands: Command[]
+  readonly commands: RespCommand[]
   bytesMax: number
-  replies: readonly Reply[]
+  replies: readonly RespReply[]
 }
 
 /** Commands that use only the slot of `key`. */
-export interface KeyCommands {
+export interface SlotCommands {
   readonly key: string
-  readonly commands: readonly Command[]
+  readonly commands: readonly RespCommand[]
   /** The bound for their replies, which the requests on one connection share. Short replies need none. */
   readonly bytesMax?: number
 }
@@ -117,7 +117,7 @@ export class Database {
     }
   }
 
-  async #connectPrimaries(ranges: readonly Reply[], url: RedisUrl, call: CallOptions): Promise<void> {
+  async #connectPrimaries(ranges: readonly RespReply[], url: RedisUrl, call: CallOptions): Promise<void> {
     const byAddress = new Map<string, RedisConnection>()
     for (const [first, last, primary] of ranges.map(listOf)) {
       const [host, port] = listOf(primary)
@@ -196,7 +196,7 @@ export class Database {
     return (await this.sendToAll(['INFO', section])).map(parseInfo)
   }
 
-  sendToAll(command: Command): Promise<Reply[]> {
+  sendToAll(command: RespCommand): Promise<RespReply[]> {
     return Promise.all(this.#primaries.map((connection) => connection.send(command)))
   }
 
@@ -217,7 +217,7 @@ export class Database {
   }
 
   /** Sends one pipeline on each connection. Resolves with the replies of each request, including errors. */
-  async pipeline(requests: readonly KeyCommands[]): Promise<(readonly Reply[])[]> {
+  async pipeline(requests: readonly SlotCommands[]): Promise<(readonly RespReply[])[]> {
     const pipelines = new Map<RedisConnection, Pipeline>()
     const places = requests.map(({ key, commands, bytesMax = 0 }) => {
       const node = this.nodeOf(key)
@@ -265,13 +265,13 @@ export class Database {
   }
 
   /** The temporary keys of a copy do not count. */
-  async hasKeys(selection: KeySelection): Promise<boolean> {
+  async hasKeys(selection: PrefixSelection): Promise<boolean> {
     for await (const keys of this.scan(selection)) if (!keys.every(isTemporaryKey)) return true
     return false
   }
 
   /** Yields the selected keys, in batches that are not empty. As with any SCAN, a key may come twice. */
-  async *scan({ prefixes, excepted }: KeySelection): AsyncGenerator<string[]> {
+  async *scan({ prefixes, excepted }: PrefixSelection): AsyncGenerator<string[]> {
     const distinct = [...new Set(prefixes.length === 0 ? [''] : prefixes)]
     const shortest = distinct.filter(
       (one) => !distinct.some((other) => other !== one && one.startsWith(other)),
@@ -297,7 +297,7 @@ export class Database {
   }
 
   /** A refused SCAN ends the copy, because it concerns no single key. */
-  async #scanOnce(connection: RedisConnection, command: Command): Promise<readonly Reply[]> {
+  async #scanOnce(connection: RedisConnection, command: RespCommand): Promise<readonly RespReply[]> {
     try {
       return listOf(await connection.send(command))
     } catch (error) {

@@ -4,7 +4,7 @@
 // A mirror refuses to start if a database appears twice.
 import { HintedError, UsageError } from '../exit-code.ts'
 import type { Database } from './database.ts'
-import type { KeySelection } from './key-selection.ts'
+import type { PrefixSelection } from './key-selection.ts'
 import { KeyError, nullForKeyError } from './resp.ts'
 import { temporaryKeyFor } from './temporary-key.ts'
 
@@ -15,7 +15,7 @@ const PROBE_TTL_MS = String(10 * 60_000)
 export async function checkDistinct(
   target: Database,
   others: readonly Database[],
-  { prefixes }: KeySelection,
+  { prefixes }: PrefixSelection,
 ): Promise<void> {
   // A token or an ACL may allow only the selected prefixes.
   const probe = temporaryKeyFor(prefixes[0] ?? '', target.slotPrefix)

@@ -2,7 +2,7 @@
 // and DBSIZE before DBSIZE SCAN has run.
 import { DATABASES } from '@quorate/redis-commands'
 import { type Database, ScanError } from './database.ts'
-import type { KeySelection } from './key-selection.ts'
+import type { PrefixSelection } from './key-selection.ts'
 import { nullForKeyError } from './resp.ts'
 
 /** Beyond this many databases, only INFO can name one. Redis has 16 by default. */
@@ -19,7 +19,7 @@ export interface FoundDatabases {
 }
 
 /** Leaves the connections of `server` in another database. */
-export async function findDatabases(server: Database, selection: KeySelection): Promise<FoundDatabases> {
+export async function findDatabases(server: Database, selection: PrefixSelection): Promise<FoundDatabases> {
   const inInfo = server.infos
     .flatMap((info) => [...info.keys()].filter((name) => /^db\d+$/.test(name)))
     .map((name) => Number(name.slice(2)))

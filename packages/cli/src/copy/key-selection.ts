@@ -1,13 +1,13 @@
 // The keys that `--prefix` and `--except` select.
 
 /** Both lists hold prefixes of keys. No `prefixes` means all keys. */
-export interface KeySelection {
+export interface PrefixSelection {
   readonly prefixes: readonly string[]
   readonly excepted: readonly string[]
 }
 
-export const ALL_KEYS: KeySelection = { prefixes: [], excepted: [] }
+export const ALL_KEYS: PrefixSelection = { prefixes: [], excepted: [] }
 
-export const isSelected = ({ prefixes, excepted }: KeySelection, key: string): boolean =>
+export const isSelected = ({ prefixes, excepted }: PrefixSelection, key: string): boolean =>
   (prefixes.length === 0 || prefixes.some((one) => key.startsWith(one))) &&
   !excepted.some((one) => key.startsWith(one))

@@ -1,7 +1,7 @@
 // Finds members that expire by themselves. A copy would make them permanent, and the comparison would not notice.
 import type { Database } from './database.ts'
 import type { PagedKey } from './page.ts'
-import { type Command, KeyError, textOf, textsOf } from './resp.ts'
+import { type RespCommand, KeyError, textOf, textsOf } from './resp.ts'
 import { numberIn } from './server-info.ts'
 
 /** For each database, whether its server has a command. Each server is asked once, because most have neither of the two commands. */
@@ -28,7 +28,7 @@ export async function memberExpiryCommandOf(
 /** @throws KeyError if one of these fields of a hash, or members of a set, has a deadline. */
 export async function checkMemberExpiry(
   { source, key, memberExpiryCommand: command }: PagedKey,
-  members: readonly Command[],
+  members: readonly RespCommand[],
 ): Promise<void> {
   if (command === null || members.length === 0) return
   const names = members.map(([name = '']) => name)
@@ -42,7 +42,7 @@ export async function checkMemberExpiry(
     )
 }
 
-function hasCommand(source: Database, example: Command): Promise<boolean> {
+function hasCommand(source: Database, example: RespCommand): Promise<boolean> {
   const [name, key = ''] = example
   const known = knownCommands.get(source) ?? new Map<string | undefined, Promise<boolean>>()
   const answer =

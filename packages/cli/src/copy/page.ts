@@ -1,14 +1,14 @@
 // The unit in which a value is read, written and compared.
 import type { RedisConnection } from './redis-connection.ts'
-import { type Command, KeyError, type Reply, ReplyTooLarge } from './resp.ts'
+import { type RespCommand, KeyError, type RespReply, ReplyTooLarge } from './resp.ts'
 
-export interface Page {
+export interface SourcePage {
   /** The number of members in this page. */
   readonly members: number
   /** The size of its data. */
   readonly bytes: number
   /** Returns the commands that add this page to `key`, after all earlier pages. */
-  writes(key: string, target: { readonly isBeforeRedis7: boolean }): Command[]
+  writes(key: string, target: { readonly isBeforeRedis7: boolean }): RespCommand[]
   /** Resolves with the name of a part that differs in the target's key of the same name, or with null. */
   difference(target: RedisConnection): Promise<string | null>
 }
@@ -65,7 +65,7 @@ export class KeyPageReader {
   }
 
   /** @throws ReplyTooLarge if not even one member fits, or if the page has an ordinary size and the bound was too low. */
-  async read(commandFor: (count: number) => Command): Promise<Reply> {
+  async read(commandFor: (count: number) => RespCommand): Promise<RespReply> {
     const { source, replyBytesMax, count: planned } = this.#paged
     for (;;) {
       this.count = this.#next

@@ -1,14 +1,14 @@
 // Reads one key page by page, and compares it with the target's key.
 import type { Database } from './database.ts'
 import { checkMemberExpiry } from './member-expiry.ts'
-import { changedWhileRead, type Page, KeyPageReader } from './page.ts'
+import { changedWhileRead, type SourcePage, KeyPageReader } from './page.ts'
 import { ReplyTooLarge } from './resp.ts'
 import { headerCommands, headerOf, isSameDeadline, type SourceKey } from './source-key.ts'
 import { streamPages } from './stream-pages.ts'
 import { bytesOfPage, FIRST_POSITION, type PageFormat, type ValuePage, writesOfPage } from './value-pages.ts'
 
 /** Yields all pages. Throws after the last one if the collection has grown or shrunk, because the pages may then miss members. */
-export async function* pagesOf(described: SourceKey): AsyncGenerator<Page> {
+export async function* pagesOf(described: SourceKey): AsyncGenerator<SourcePage> {
   const { source, key, type, length, lengthCommand, format } = described
   let [pages, members] = [0, 0]
   for await (const page of format === null ? streamPages(described) : valuePages(described, format)) {
@@ -22,7 +22,7 @@ export async function* pagesOf(described: SourceKey): AsyncGenerator<Page> {
   if (!isWhole && Number(await source.send([lengthCommand, key])) !== length) throw changedWhileRead()
 }
 
-async function* valuePages(described: SourceKey, format: PageFormat): AsyncGenerator<Page> {
+async function* valuePages(described: SourceKey, format: PageFormat): AsyncGenerator<SourcePage> {
   const reader = new KeyPageReader(described)
   let previous: ValuePage | null = null
   do {

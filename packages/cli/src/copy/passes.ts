@@ -9,7 +9,7 @@ import { kindOfKey } from './client-lock.ts'
 import type { Database } from './database.ts'
 import { KeyFilter } from './key-filter.ts'
 import { forEachBatch, visitKeys } from './key-reader.ts'
-import type { KeySelection } from './key-selection.ts'
+import type { PrefixSelection } from './key-selection.ts'
 import { isChangeError } from './page.ts'
 import { differenceOf, pagesOf } from './paged-key.ts'
 import { bytesOf, KeyError } from './resp.ts'
@@ -25,7 +25,7 @@ export interface DatabasePair {
 }
 
 export interface CopyOptions {
-  readonly selection: KeySelection
+  readonly selection: PrefixSelection
   readonly isCheck: boolean
   /** Also true for a mirror. */
   readonly replaces: boolean

@@ -8,7 +8,7 @@ import { HintedError } from '../exit-code.ts'
 import { connectError } from './connect-errors.ts'
 import { formatAddress, type RedisUrl } from './redis-url.ts'
 import { ReplyParser } from './reply-parser.ts'
-import { binaryOf, type Command, encodeCommand, KeyError, type Reply } from './resp.ts'
+import { binaryOf, type RespCommand, encodeCommand, KeyError, type RespReply } from './resp.ts'
 
 /** 20 MiB, which holds the longest string, or the two largest entries of a stream in the reply of XINFO. */
 const REPLY_BYTES_MAX = 20_971_520
@@ -17,8 +17,8 @@ interface Request {
   readonly count: number
   readonly bytesMax: number
   /** Fewer than `count`, while the request is pending. */
-  readonly replies: Reply[]
-  readonly resolve: (replies: readonly Reply[]) => void
+  readonly replies: RespReply[]
+  readonly resolve: (replies: readonly RespReply[]) => void
   readonly reject: (error: Error) => void
 }
 
@@ -88,14 +88,17 @@ export class RedisConnection {
   }
 
   /** Resolves with the reply, and rejects with an error reply. */
-  async send(command: Command, bytesMax: number = REPLY_BYTES_MAX): Promise<Reply> {
+  async send(command: RespCommand, bytesMax: number = REPLY_BYTES_MAX): Promise<RespReply> {
     const [reply = null] = await this.pipeline([command], bytesMax)
     if (reply instanceof KeyError) throw reply
     return reply
   }
 
   /** Sends the commands with no others between them. Resolves with their replies, including errors. `bytesMax` bounds them all together. */
-  pipeline(commands: readonly Command[], bytesMax: number = REPLY_BYTES_MAX): Promise<readonly Reply[]> {
+  pipeline(
+    commands: readonly RespCommand[],
+    bytesMax: number = REPLY_BYTES_MAX,
+  ): Promise<readonly RespReply[]> {
     assert(commands.length > 0, 'a request has no command')
     if (this.#failure !== null) return Promise.reject(this.#failure)
     if (this.#unsent === '') setImmediate(() => this.#flush())
@@ -115,7 +118,7 @@ export class RedisConnection {
     this.#unsent = ''
   }
 
-  #receive(reply: Reply): void {
+  #receive(reply: RespReply): void {
     const [request] = this.#requests
     if (request === undefined) throw new Error('it sent a reply without a request')
     if (request.replies.push(reply) < request.count) return

@@ -1,5 +1,5 @@
 // Parses RESP2 replies from chunks that may end anywhere, within a bound on memory.
-import { KeyError, type Reply, ReplyTooLarge } from './resp.ts'
+import { KeyError, type RespReply, ReplyTooLarge } from './resp.ts'
 
 /** Each element of a reply counts as this much besides its text, so that very many empty ones are bounded too. */
 export const ELEMENT_BYTES = 16
@@ -22,10 +22,10 @@ export class ReplyParser {
   /** The size of the current reply so far. */
   #replyBytes = 0
   /** The incomplete arrays, outermost first. */
-  readonly #open: { readonly items: Reply[]; left: number }[] = [];
+  readonly #open: { readonly items: RespReply[]; left: number }[] = [];
 
   /** Yields the replies that the chunk completes. The caller may set `room` between two of them. Throws if the bytes are not RESP2. */
-  *push(chunk: Buffer): Generator<Reply> {
+  *push(chunk: Buffer): Generator<RespReply> {
     const skipped = Math.min(this.#bytesSkipped, chunk.length)
     this.#bytesSkipped -= skipped
     if (skipped === chunk.length) return
@@ -33,7 +33,7 @@ export class ReplyParser {
     this.#bytes += chunk.length - skipped
     if (this.#bytes < this.#bytesNeeded) return
     const bytes = this.#chunks.length === 1 ? chunk.subarray(skipped) : Buffer.concat(this.#chunks)
-    const replies: Reply[] = []
+    const replies: RespReply[] = []
     this.#bytesNeeded = 0
     let at = 0
     while (at < bytes.length) {
@@ -48,7 +48,7 @@ export class ReplyParser {
   }
 
   /** Parses a scalar or the header of an array. Returns the offset after it, or null if it is incomplete. */
-  #parseOne(bytes: Buffer, at: number, replies: Reply[]): number | null {
+  #parseOne(bytes: Buffer, at: number, replies: RespReply[]): number | null {
     const type = String.fromCodePoint(bytes[at] ?? 0)
     const lineEnd = bytes.indexOf(0x0a, at)
     if (!TYPES.includes(type) || (lineEnd === -1 && bytes.length - at > LINE_BYTES_MAX)) throw notResp()
@@ -76,7 +76,7 @@ export class ReplyParser {
     return end
   }
 
-  #complete(reply: Reply, replies: Reply[]): void {
+  #complete(reply: RespReply, replies: RespReply[]): void {
     const array = this.#open.at(-1)
     if (array === undefined) {
       const fits = this.#replyBytes <= this.room

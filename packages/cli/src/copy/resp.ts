@@ -1,9 +1,9 @@
 // The client's side of RESP2 for `quorate copy`. Keys and values are strings with one character for each byte, so they are binary-safe
 // and can be compared with `===`.
 
-export type Command = readonly string[]
+export type RespCommand = readonly string[]
 /** Integers stay strings, because they have 64 bits. */
-export type Reply = string | null | KeyError | readonly Reply[]
+export type RespReply = string | null | KeyError | readonly RespReply[]
 
 /** A failure that concerns one key, such as an error reply. The copy reports the key and goes on. */
 export class KeyError extends Error {
@@ -46,7 +46,7 @@ export function orKeyError<Result>(work: () => Result): Result | KeyError {
   }
 }
 
-export function encodeCommand(command: Command): string {
+export function encodeCommand(command: RespCommand): string {
   let text = `*${command.length}\r\n`
   for (const argument of command) text += `$${argument.length}\r\n${argument}\r\n`
   return text
@@ -56,17 +56,17 @@ export const bytesOf = (binary: string): Buffer => Buffer.from(binary, 'latin1')
 export const binaryOf = (text: string): string => Buffer.from(text).toString('latin1')
 export const sizeOf = (words: readonly string[]): number => words.reduce((sum, word) => sum + word.length, 0)
 
-export function textOf(reply: Reply | undefined): string {
+export function textOf(reply: RespReply | undefined): string {
   if (typeof reply === 'string') return reply
   throw reply instanceof KeyError ? reply : new KeyError('the server sent no string where one was expected')
 }
 
-export function listOf(reply: Reply | undefined): readonly Reply[] {
+export function listOf(reply: RespReply | undefined): readonly RespReply[] {
   if (Array.isArray(reply)) return reply
   throw reply instanceof KeyError ? reply : new KeyError('the server sent no array where one was expected')
 }
 
-export const textsOf = (reply: Reply | undefined): string[] => listOf(reply).map(textOf)
+export const textsOf = (reply: RespReply | undefined): string[] => listOf(reply).map(textOf)
 
 /** Splits a flat array such as `field, value, field, value`. */
 export function pairsOf<Item>(items: readonly Item[]): [Item, Item][] {

@@ -1,6 +1,6 @@
 // Reads what a server says about itself. An ACL or a proxy may refuse INFO, and any of its fields may be absent.
 import type { RedisConnection } from './redis-connection.ts'
-import { listOf, nullForKeyError, pairsOf, type Reply, textOf } from './resp.ts'
+import { listOf, nullForKeyError, pairsOf, type RespReply, textOf } from './resp.ts'
 
 /** The fields of an INFO reply. */
 export type Info = ReadonlyMap<string, string>
@@ -17,7 +17,7 @@ export const wasRefused = (info: Info): boolean => info.has(REFUSED)
 export async function readInfo(server: RedisConnection, sections: readonly string[] = []): Promise<Info> {
   const reply = await server.send(['INFO', ...sections]).catch(nullForKeyError)
   const info = new Map(reply === null ? [[REFUSED, '1']] : parseInfo(reply))
-  const fill = (name: string, value: Reply | undefined): void => {
+  const fill = (name: string, value: RespReply | undefined): void => {
     if (!info.has(name) && typeof value === 'string') info.set(name, value)
   }
   // Valkey has its own name for the mode.
@@ -36,7 +36,7 @@ export async function readInfo(server: RedisConnection, sections: readonly strin
   return info
 }
 
-export function parseInfo(reply: Reply): Info {
+export function parseInfo(reply: RespReply): Info {
   const lines = textOf(reply).matchAll(/^([^#:\r\n]+):(.*)$/gm)
   return new Map([...lines].map(([, name = '', value = '']) => [name, value]))
 }

@@ -4,7 +4,7 @@ import type { Database } from './database.ts'
 import { checkMemberExpiry } from './member-expiry.ts'
 import { PAGE_BYTES } from './page.ts'
 import { ELEMENT_BYTES } from './reply-parser.ts'
-import { bytesOf, type Command, KeyError, nullForKeyError, orKeyError, type Reply } from './resp.ts'
+import { bytesOf, type RespCommand, KeyError, nullForKeyError, orKeyError, type RespReply } from './resp.ts'
 import { deadlineCommand, deadlineOf, isSameDeadline, ESTIMATE_FACTOR, type SourceKey } from './source-key.ts'
 import { temporaryKeyFor } from './temporary-key.ts'
 import { bytesOfPage, FIRST_POSITION, type PageFormat, type ValuePage, writesOfPage } from './value-pages.ts'
@@ -88,10 +88,10 @@ export async function writeSmall(
   return replies.map((own) => (own.length === 1 ? wasSet(own[0]) : orKeyError(() => wasRenamed(own))))
 }
 
-const wasSet = (reply: Reply | undefined): boolean | KeyError =>
+const wasSet = (reply: RespReply | undefined): boolean | KeyError =>
   reply instanceof KeyError ? reply : reply === 'OK' || reply === '1'
 
-function writesOf({ described, page }: SmallValue, target: Database, replaces: boolean): Command[] {
+function writesOf({ described, page }: SmallValue, target: Database, replaces: boolean): RespCommand[] {
   const { key, type, deadline, format } = described
   if (type === 'string') {
     const value = page.members[0]?.[0] ?? ''

@@ -4,7 +4,7 @@ import type { Database } from './database.ts'
 import { memberExpiryCommandOf } from './member-expiry.ts'
 import { PAGE_BYTES, type PagedKey } from './page.ts'
 import { ELEMENT_BYTES } from './reply-parser.ts'
-import { type Command, KeyError, orKeyError, type Reply, textOf } from './resp.ts'
+import { type RespCommand, KeyError, orKeyError, type RespReply, textOf } from './resp.ts'
 import {
   hashFormat,
   listFormat,
@@ -100,7 +100,7 @@ function typedKeyOf(key: string, [type, deadline]: Header): TypedKey | null {
   return { key, type, deadline, lengthCommand: valueType.lengthCommand, format: valueType.format }
 }
 
-const sizeCommands = ({ key, type, lengthCommand }: TypedKey): Command[] =>
+const sizeCommands = ({ key, type, lengthCommand }: TypedKey): RespCommand[] =>
   type === 'string'
     ? [[lengthCommand, key]]
     : [
@@ -111,7 +111,7 @@ const sizeCommands = ({ key, type, lengthCommand }: TypedKey): Command[] =>
 function plan(
   database: Database,
   { key, type, deadline, lengthCommand, format }: TypedKey,
-  [lengthReply, usage]: readonly Reply[],
+  [lengthReply, usage]: readonly RespReply[],
   memberExpiryCommand: PagedKey['memberExpiryCommand'],
 ): SourceKey {
   const length = Number(textOf(lengthReply))
@@ -140,18 +140,18 @@ function plan(
 /** The type of a missing key is `none`. */
 export type Header = readonly [type: string, deadline: number | null]
 
-export const deadlineCommand = ({ isBeforeRedis7 }: Database, key: string): Command => [
+export const deadlineCommand = ({ isBeforeRedis7 }: Database, key: string): RespCommand => [
   isBeforeRedis7 ? 'PTTL' : 'PEXPIRETIME',
   key,
 ]
 
-export const headerCommands = (database: Database, key: string): Command[] => [
+export const headerCommands = (database: Database, key: string): RespCommand[] => [
   ['TYPE', key],
   deadlineCommand(database, key),
 ]
 
 /** @throws KeyError */
-export function headerOf(database: Database, [type, reply]: readonly Reply[]): Header {
+export function headerOf(database: Database, [type, reply]: readonly RespReply[]): Header {
   const name = textOf(type)
   const deadline = deadlineOf(database, reply)
   // The key can expire between the two commands.
@@ -161,7 +161,7 @@ export function headerOf(database: Database, [type, reply]: readonly Reply[]): H
 /** Returns undefined for a missing key. */
 export function deadlineOf(
   { isBeforeRedis7 }: Database,
-  reply: Reply | undefined,
+  reply: RespReply | undefined,
 ): number | null | undefined {
   const time = Number(textOf(reply))
   if (time < 0) return time === -1 ? null : undefined

@@ -1,7 +1,16 @@
 // Reads a stream in pages: first its groups and consumers, then ranges of ids with their entries and pending entries, then its counters.
-import { areEqual, checkMemberSize, type Page, type PagedKey, KeyPageReader } from './page.ts'
+import { areEqual, checkMemberSize, type SourcePage, type PagedKey, KeyPageReader } from './page.ts'
 import type { RedisConnection } from './redis-connection.ts'
-import { type Command, KeyError, listOf, pairsOf, type Reply, sizeOf, textOf, textsOf } from './resp.ts'
+import {
+  type RespCommand,
+  KeyError,
+  listOf,
+  pairsOf,
+  type RespReply,
+  sizeOf,
+  textOf,
+  textsOf,
+} from './resp.ts'
 
 /** The milliseconds in the upper 64 bits, and the sequence number in the lower ones. */
 type StreamId = bigint
@@ -49,7 +58,7 @@ const ID_MAX = 2n ** 128n - 1n
 const DELIVERY_TOLERANCE_MS = 10_000
 const PLACEHOLDER_FIELDS = ['', '']
 
-export async function* streamPages(paged: PagedKey): AsyncGenerator<Page> {
+export async function* streamPages(paged: PagedKey): AsyncGenerator<SourcePage> {
   const { source, key, replyBytesMax } = paged
   const reader = new KeyPageReader(paged)
   const header = await readHeader(source, key)
@@ -98,7 +107,7 @@ function checkConsumer({ groups }: Header, { id, group, consumer }: PendingEntry
     )
 }
 
-function groupsPage(key: string, header: Header): Page {
+function groupsPage(key: string, header: Header): SourcePage {
   return {
     members: 0,
     bytes: 0,
@@ -122,7 +131,7 @@ function rangeWrites(
   { firstId }: Header,
   entries: readonly Entry[],
   pending: readonly PendingEntry[],
-): Command[] {
+): RespCommand[] {
   const existing = new Set(entries.map(({ id }) => id))
   const deleted = [...new Set(pending.map(({ id }) => id))].filter((id) => !existing.has(id))
   const added = [...entries, ...deleted.map((id) => ({ id, fields: PLACEHOLDER_FIELDS }))]
@@ -139,7 +148,7 @@ function rangeWrites(
   ]
 }
 
-function finalWrites(key: string, { firstId, lastId, counters, groups }: Header): Command[] {
+function finalWrites(key: string, { firstId, lastId, counters, groups }: Header): RespCommand[] {
   const isMissing = firstId === null && groups.length === 0
   return [
     ...(isMissing ? [['XADD', key, '0-1', ...PLACEHOLDER_FIELDS]] : []),
@@ -210,7 +219,11 @@ async function readHeader(server: RedisConnection, key: string): Promise<Header>
   }
 }
 
-async function readGroup(server: RedisConnection, key: string, info: Map<Reply, Reply>): Promise<Group> {
+async function readGroup(
+  server: RedisConnection,
+  key: string,
+  info: Map<RespReply, RespReply>,
+): Promise<Group> {
   const name = textOf(info.get('name'))
   const entriesRead = info.get('entries-read') ?? null
   const consumers = listOf(await server.send(['XINFO', 'CONSUMERS', key, name]))
@@ -223,7 +236,7 @@ async function readGroup(server: RedisConnection, key: string, info: Map<Reply, 
   }
 }
 
-const rangeCommand = (key: string, { start, end }: Range, count: number): Command => [
+const rangeCommand = (key: string, { start, end }: Range, count: number): RespCommand => [
   'XRANGE',
   key,
   formatId(start),
@@ -232,7 +245,7 @@ const rangeCommand = (key: string, { start, end }: Range, count: number): Comman
   String(count),
 ]
 
-const entriesOf = (rows: Reply): Entry[] =>
+const entriesOf = (rows: RespReply): Entry[] =>
   listOf(rows)
     .map(listOf)
     .map(([id, fields]) => ({ id: parseId(id), fields: textsOf(fields) }))
@@ -259,9 +272,9 @@ function readPending(
   return Promise.all(groups.map(readOne))
 }
 
-const fieldsOf = (reply: Reply): Map<Reply, Reply> => new Map(pairsOf(listOf(reply)))
+const fieldsOf = (reply: RespReply): Map<RespReply, RespReply> => new Map(pairsOf(listOf(reply)))
 
-function parseId(reply: Reply | undefined): StreamId {
+function parseId(reply: RespReply | undefined): StreamId {
   const [ms = '', sequence = ''] = textOf(reply).split('-')
   return (BigInt(ms) << 64n) | BigInt(sequence)
 }

@@ -8,7 +8,7 @@
 // stop. A write can evict an equal key, but not change it. A second Bloom filter holds the keys that differed; a false positive there
 // only causes a further comparison.
 import { limits } from '@quorate/protocol'
-import { pluralize, keyName } from '@quorate/inspection'
+import { pluralize, displayKey } from '@quorate/inspection'
 import { kindOfKey } from './client-lock.ts'
 import { type Database, ScanError } from './database.ts'
 import { forEachBatch } from './key-reader.ts'
@@ -37,7 +37,7 @@ interface Survey {
 
 const EXAMPLES_MAX = 100
 
-const shown = (key: string): string => keyName(bytesOf(shortName(key)))
+const shown = (key: string): string => displayKey(bytesOf(shortName(key)))
 
 export class Sweep {
   /** The first of the keys that only the target had. */

@@ -1,24 +1,38 @@
 // The commands that read, write and compare a page of a string, hash, set, list or sorted set. This module does no I/O.
 import { areEqual, changedWhileRead, checkMemberSize, PAGE_BYTES, type PagedKey } from './page.ts'
-import { type Command, KeyError, listOf, pairsOf, type Reply, sizeOf, textOf, textsOf } from './resp.ts'
+import {
+  type RespCommand,
+  KeyError,
+  listOf,
+  pairsOf,
+  type RespReply,
+  sizeOf,
+  textOf,
+  textsOf,
+} from './resp.ts'
 
 export interface ValuePage {
   /** Each member as its arguments of the command that writes it. A string is one member. */
-  readonly members: readonly Command[]
+  readonly members: readonly RespCommand[]
   /** The cursor or index of the next page, or null. */
   readonly next: string | null
   /** Reads the same part of the target's key. */
-  readonly check: Command
+  readonly check: RespCommand
   /** Returns true if the reply to `check` shows the same members. */
-  readonly matches: (reply: Reply) => boolean
+  readonly matches: (reply: RespReply) => boolean
 }
 
 export interface PageFormat {
   /** What a difference is said to be in. */
   readonly part: string
   readonly writeCommand: string
-  readonly read: (key: string, position: string, count: number) => Command
-  readonly parse: (reply: Reply, paged: PagedKey, position: string, previous: ValuePage | null) => ValuePage
+  readonly read: (key: string, position: string, count: number) => RespCommand
+  readonly parse: (
+    reply: RespReply,
+    paged: PagedKey,
+    position: string,
+    previous: ValuePage | null,
+  ) => ValuePage
 }
 
 export const FIRST_POSITION = '0'
@@ -104,7 +118,7 @@ export const sortedSetFormat: PageFormat = {
 const withNumbers = (words: readonly string[]): (string | number)[] =>
   words.map((word, at) => (at % 2 === 0 ? word : Number(word.replace('inf', 'Infinity'))))
 
-function checked<Member extends Command>(members: Member[]): Member[] {
+function checked<Member extends RespCommand>(members: Member[]): Member[] {
   for (const member of members) checkMemberSize(sizeOf(member))
   return members
 }
@@ -114,7 +128,7 @@ const singlesOf = (members: readonly string[]): string[][] => checked(members.ma
 const nextIndex = (start: string, count: number, length: number): string | null =>
   count > 0 && Number(start) + count < length ? String(Number(start) + count) : null
 
-function scanned(reply: Reply): [next: string | null, words: string[]] {
+function scanned(reply: RespReply): [next: string | null, words: string[]] {
   const [cursor, words] = listOf(reply)
   return [cursor === FIRST_POSITION ? null : textOf(cursor), textsOf(words)]
 }
@@ -123,7 +137,11 @@ export const bytesOfPage = ({ members }: ValuePage): number =>
   members.reduce((sum, member) => sum + sizeOf(member), 0)
 
 /** A page can be larger than planned if its members vary in size, so it may need several commands. */
-export function writesOfPage({ writeCommand }: PageFormat, { members }: ValuePage, key: string): Command[] {
+export function writesOfPage(
+  { writeCommand }: PageFormat,
+  { members }: ValuePage,
+  key: string,
+): RespCommand[] {
   const commands: string[][] = []
   let bytes = Infinity
   for (const member of members) {

@@ -2,7 +2,7 @@
 import type { Database } from './database.ts'
 import { PAGE_BYTES } from './page.ts'
 import { pagesOf } from './paged-key.ts'
-import { type Command, KeyError, listOf, type Reply, sizeOf } from './resp.ts'
+import { type RespCommand, KeyError, listOf, type RespReply, sizeOf } from './resp.ts'
 import type { SourceKey } from './source-key.ts'
 import { temporaryKeyFor } from './temporary-key.ts'
 
@@ -38,7 +38,7 @@ class TemporaryKey {
   readonly name: string
   readonly #key: string
   readonly #target: Database
-  #queued: Command[] = []
+  #queued: RespCommand[] = []
   #queuedBytes = 0
   /** If true, the key has been created, and has a time to live. */
   #exists = false
@@ -49,7 +49,7 @@ class TemporaryKey {
     this.name = temporaryKeyFor(key, target.slotPrefix)
   }
 
-  async add(commands: readonly Command[]): Promise<void> {
+  async add(commands: readonly RespCommand[]): Promise<void> {
     for (const command of commands) {
       const bytes = sizeOf(command)
       const isFull = this.#queuedBytes + bytes > PAGE_BYTES || this.#queued.length >= MULTI_COMMANDS_MAX
@@ -69,7 +69,7 @@ class TemporaryKey {
     return wasRenamed(await this.#send(renaming(writes, this.name, { key: this.#key, deadline }, replaces)))
   }
 
-  #send(commands: readonly Command[]): Promise<readonly Reply[]> {
+  #send(commands: readonly RespCommand[]): Promise<readonly RespReply[]> {
     return this.#target.nodeOf(this.#key).pipeline(commands)
   }
 
@@ -88,11 +88,11 @@ class TemporaryKey {
 
 /** Returns the transaction that completes a temporary key with `writes`, and gives it the key's name. */
 export const renaming = (
-  writes: readonly Command[],
+  writes: readonly RespCommand[],
   name: string,
   { key, deadline }: Pick<SourceKey, 'key' | 'deadline'>,
   replaces: boolean,
-): Command[] => [
+): RespCommand[] => [
   ['MULTI'],
   ...writes,
   ...(deadline === null ? [] : [['PEXPIREAT', name, String(deadline)]]),
@@ -102,10 +102,10 @@ export const renaming = (
 ]
 
 /** Takes the replies to `renaming`. */
-export const wasRenamed = (replies: readonly Reply[]): boolean => executed(replies).at(-2) !== '0'
+export const wasRenamed = (replies: readonly RespReply[]): boolean => executed(replies).at(-2) !== '0'
 
 /** Takes the replies from MULTI to EXEC, and returns those of the commands. Throws the first error, which is the cause of any others. */
-function executed(replies: readonly Reply[]): readonly Reply[] {
+function executed(replies: readonly RespReply[]): readonly RespReply[] {
   const last = replies.at(-1)
   const error = [...replies, ...(Array.isArray(last) ? last : [])].find((reply) => reply instanceof KeyError)
   if (error !== undefined) throw error

@@ -112,7 +112,7 @@ async function openPage(
   nodes: DevNodes,
 ): Promise<HttpPort | null> {
   if (pageAddress === null) return null
-  const { openDevPage } = await import('./dashboard-server.ts')
+  const { openDevDashboard } = await import('./dashboard-server.ts')
   const token = secured?.token() ?? null
   const access = { ...secured?.access, ...(token === null ? {} : { token }) }
   const addresses = plan.map(({ clientAddress }) => clientAddress)
@@ -124,7 +124,7 @@ async function openPage(
     ...secured?.accessFlags,
   } as const
   try {
-    const page = await openDevPage({
+    const page = await openDevDashboard({
       address: pageAddress,
       allowHosts,
       nodes,

@@ -3,13 +3,13 @@ import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import type { AccessFlags } from '../connection/access.ts'
-import type { Access, CliContext } from '../context.ts'
+import type { ConnectAccess, CliContext } from '../context.ts'
 import { makeAuthority, makeNodeCertificate } from '../certificate/files.ts'
 import { AUTHORITY, certificateFile } from '../certificate/names.ts'
 import { ADMIN_TOKEN_FILE } from '@quorate/server'
 import { writeSecret } from '@quorate/runtime'
 import type { PlannedNode } from './plan.ts'
-import { certificatesIn } from './tls-flags.ts'
+import { certificateDirectory } from './tls-flags.ts'
 
 /** The validity is long, because certificates of a development cluster are never renewed. */
 const DAYS = 3_650
@@ -17,13 +17,13 @@ const CONNECT_TIMEOUT_MS = 10_000
 
 export class DevCredentials {
   /** The credentials that `quorate dev` itself uses. They grant only the admin right. */
-  readonly access: Access
+  readonly access: ConnectAccess
   readonly #authority: string
   readonly #tokenFile: string
 
   constructor(directory: string, secret: string) {
     this.#tokenFile = path.join(directory, 'token')
-    this.#authority = certificateFile(certificatesIn(directory), AUTHORITY)
+    this.#authority = certificateFile(certificateDirectory(directory), AUTHORITY)
     this.access = { tls: { ca: this.#authority }, token: secret }
   }
 
@@ -59,7 +59,7 @@ export async function ensureDevCredentials(
   directory: string,
   plan: readonly PlannedNode[],
 ): Promise<DevCredentials> {
-  const certificates = certificatesIn(directory)
+  const certificates = certificateDirectory(directory)
   if (!existsSync(certificateFile(certificates, AUTHORITY))) await makeAuthority(certificates, DAYS)
   for (const { id } of plan)
     if (!existsSync(certificateFile(certificates, id))) await makeNodeCertificate(certificates, id, [], DAYS)

@@ -3,17 +3,17 @@ import { randomBytes, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { messageOf } from '@quorate/runtime'
 import { bearerOf, OriginGuard } from '@quorate/transport'
-import type { Cache } from '../context.ts'
+import type { CliCache } from '../context.ts'
 import {
-  compressed,
-  pageFile,
-  type Reply,
+  gzipReply,
+  dashboardFile,
+  type HttpReply,
   jsonReply,
   handleKeyRequest,
   isKeyPost,
   textReply,
   unreachableOverview,
-  PageClusterMonitor,
+  ClusterMonitor,
   HostGuard,
   type HttpPort,
   openHttpPort,
@@ -22,12 +22,12 @@ import { withProcesses } from './demo-overview.ts'
 import type { DevNodes } from './nodes.ts'
 import { DemoLoad } from './demo-load.ts'
 
-export interface DevPageDeps {
+export interface DevDashboardDeps {
   /** The address to listen on, `127.0.0.1:port`. */
   readonly address: string
   readonly allowHosts: readonly string[]
   readonly nodes: Pick<DevNodes, 'processStates' | 'kills' | 'kill' | 'start'>
-  readonly connect: () => Promise<Cache>
+  readonly connect: () => Promise<CliCache>
   /** Requests `path` from each node's operator port, and resolves with the responses of the reachable nodes. */
   readonly queryNodes: (path: string) => Promise<readonly unknown[]>
   /** The token that users must present, or null if the cluster does not use tokens. */
@@ -35,9 +35,9 @@ export interface DevPageDeps {
 }
 
 /** Rejects with the underlying network error, such as `EADDRINUSE`. */
-export async function openDevPage(deps: DevPageDeps): Promise<HttpPort> {
+export async function openDevDashboard(deps: DevDashboardDeps): Promise<HttpPort> {
   const { address, connect } = deps
-  const monitor = new PageClusterMonitor(connect)
+  const monitor = new ClusterMonitor(connect)
   const load = new DemoLoad(connect, () => monitor.hasViewers)
   const secret = randomBytes(24).toString('base64url')
   const server = await openHttpPort({
@@ -56,25 +56,25 @@ export async function openDevPage(deps: DevPageDeps): Promise<HttpPort> {
   }
 }
 
-interface HandlerContext extends DevPageDeps {
-  readonly monitor: PageClusterMonitor
+interface HandlerContext extends DevDashboardDeps {
+  readonly monitor: ClusterMonitor
   readonly load: DemoLoad
   readonly secret: string
 }
 
-async function handleRequest(request: IncomingMessage, context: HandlerContext): Promise<Reply> {
+async function handleRequest(request: IncomingMessage, context: HandlerContext): Promise<HttpReply> {
   const { method, headers } = request
   const [path = '/', query = ''] = (request.url ?? '/').split('?', 2)
   const isAction = method === 'POST' && !isKeyPost(request)
   if (method !== 'POST' && method !== 'GET' && method !== 'HEAD')
     return textReply(405, 'only GET, HEAD and POST are allowed')
   if (!isAction && path === '/' && context.token === null) context.monitor.prefetch()
-  const file = isAction ? null : await pageFile(path, context.secret)
+  const file = isAction ? null : await dashboardFile(path, context.secret)
   if (file !== null) return file
   if (context.token !== null && !matchesSecret(bearerOf(headers), context.token))
     return textReply(401, 'a token is required')
   if (!isAction) {
-    if (path === '/page/picture') return compressed(await overview(context), headers)
+    if (path === '/page/picture') return gzipReply(await overview(context), headers)
     if (path === '/page/events') return events(query, context)
     if (path === '/page/hot') return jsonReply(await context.queryNodes(`/hot?${query}`))
     if (path === '/page/clients') return jsonReply(await context.queryNodes('/clients'))
@@ -90,7 +90,7 @@ async function handleRequest(request: IncomingMessage, context: HandlerContext):
   return refusal === null ? textReply(200, 'done') : textReply(409, refusal)
 }
 
-async function overview({ monitor, nodes, load }: HandlerContext): Promise<Reply> {
+async function overview({ monitor, nodes, load }: HandlerContext): Promise<HttpReply> {
   const processes = nodes.processStates()
   const names = processes.map(({ name }) => name)
   const seen = await monitor.poll().catch((error: unknown) => unreachableOverview(names, messageOf(error)))
@@ -102,7 +102,7 @@ async function overview({ monitor, nodes, load }: HandlerContext): Promise<Reply
 }
 
 /** A node cannot log that it was killed, so `dev` adds its own kill events. They are returned even if no node responds. */
-async function events(query: string, { queryNodes, nodes }: HandlerContext): Promise<Reply> {
+async function events(query: string, { queryNodes, nodes }: HandlerContext): Promise<HttpReply> {
   const reports = await queryNodes(`/events?${query}`).catch(() => [])
   return jsonReply([...reports, { node: 'dev', events: nodes.kills }])
 }

@@ -2,7 +2,7 @@
 // failures.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { LoadOverview } from '@quorate/dashboard'
-import type { Cache } from '../context.ts'
+import type { CliCache } from '../context.ts'
 
 /** Each worker has its own key, so it knows which value a read must return. */
 const WORKERS = 4
@@ -13,7 +13,7 @@ const TIMEOUT_MS = 10_000
 const TTL_MS = 60_000
 
 export class DemoLoad {
-  readonly #connect: () => Promise<Cache>
+  readonly #connect: () => Promise<CliCache>
   /** Returns whether the status page has any viewers. The load stops when it has none. */
   readonly #isWatched: () => boolean
   #controller: AbortController | null = null
@@ -22,7 +22,7 @@ export class DemoLoad {
   /** The start time of each operation in flight. */
   readonly #inFlight = new Set<{ readonly startMs: number }>()
 
-  constructor(connect: () => Promise<Cache>, isWatched: () => boolean) {
+  constructor(connect: () => Promise<CliCache>, isWatched: () => boolean) {
     this.#connect = connect
     this.#isWatched = isWatched
   }
@@ -56,7 +56,7 @@ export class DemoLoad {
     this.#controller = null
   }
 
-  async #work(cache: Cache, index: number, signal: AbortSignal): Promise<void> {
+  async #work(cache: CliCache, index: number, signal: AbortSignal): Promise<void> {
     const key = `page-load:${index}`
     const call = { timeout: TIMEOUT_MS, signal }
     for (let count = 1; !signal.aborted; count += 1) {

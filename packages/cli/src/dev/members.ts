@@ -16,7 +16,7 @@ export interface StoredMembers {
   readonly directories: ReadonlyMap<number, { readonly dirId: DirId; readonly isLocked: boolean }>
 }
 
-export function readMembers(data: string): StoredMembers {
+export function readStoredMembers(data: string): StoredMembers {
   const disk = createRealDisk()
   const directories = new Map<number, { dirId: DirId; isLocked: boolean }>()
   const maps: ShardMap[] = []

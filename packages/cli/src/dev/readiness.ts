@@ -3,7 +3,7 @@ import type { ShardMap } from '@quorate/client'
 import { messageOf } from '@quorate/runtime'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type ListedNode, listNodes, type CallOptions } from '@quorate/inspection'
-import type { Access, CliContext } from '../context.ts'
+import type { ConnectAccess, CliContext } from '../context.ts'
 import { META_GROUP, QuorateError, unservedGroups } from '@quorate/protocol'
 import { showProgress } from '../terminal/progress.ts'
 import type { DevNodes } from './nodes.ts'
@@ -19,7 +19,7 @@ export async function waitUntilServed(
   context: CliContext,
   own: Pick<DevNodes, 'members'>,
   signal: AbortSignal,
-  access: Access,
+  access: ConnectAccess,
 ): Promise<boolean> {
   const call = { timeout: attemptTimeoutMs, signal, ...access }
   let missing: string | null = 'waiting for the nodes'
@@ -46,7 +46,7 @@ export async function waitUntilServed(
 async function readinessBlocker(
   context: CliContext,
   own: readonly PlannedNode[],
-  call: CallOptions & Access,
+  call: CallOptions & ConnectAccess,
 ): Promise<string | null> {
   try {
     const addresses = own.map(({ clientAddress }) => clientAddress)
@@ -75,7 +75,7 @@ interface ObservedState {
 async function fetchState(
   context: CliContext,
   addresses: readonly string[],
-  call: CallOptions & Access,
+  call: CallOptions & ConnectAccess,
 ): Promise<ObservedState> {
   const cache = await context.connect(addresses, call)
   try {

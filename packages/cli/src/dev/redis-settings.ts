@@ -1,6 +1,6 @@
 // Applies the Redis flags of `quorate dev` to its running cluster. Settings without a flag stay as the cluster has stored them.
 import { defaultRedisSettings, isDefaultRedisSettings } from '@quorate/protocol'
-import type { Access, CliContext } from '../context.ts'
+import type { ConnectAccess, CliContext } from '../context.ts'
 import { escapeLine } from '@quorate/inspection'
 import {
   describeRedisSettings,
@@ -14,7 +14,7 @@ const TIMEOUT_MS = 10_000
 export async function applyRedisFlags(
   context: CliContext,
   addresses: readonly string[],
-  access: Access,
+  access: ConnectAccess,
   flags: RedisFlags,
 ): Promise<void> {
   const call = { timeout: TIMEOUT_MS, signal: context.signal }

@@ -13,7 +13,7 @@ export interface LayoutFlags {
   readonly skipLines?: number | undefined
 }
 
-export interface Layout {
+export interface CsvLayout {
   readonly delimiter: string
   /** `other` marks a column with an unrecognized name. After the first named column, the cells of an `unnamed` one must be empty. */
   readonly columns: readonly (Field | 'other' | 'unnamed')[]
@@ -50,7 +50,7 @@ const STRAY_QUOTES: Options = { relax_quotes: true }
  * `head` is the start of the file's text.
  * @throws UsageError if the layout is ambiguous or cannot be detected.
  */
-export function detectLayout(head: string, flags: LayoutFlags, note: (text: string) => void): Layout {
+export function detectLayout(head: string, flags: LayoutFlags, note: (text: string) => void): CsvLayout {
   const all = head.match(/[^\r\n]*(?:\r\n|\n|\r)|[^\r\n]+/g) ?? []
   // By Excel's convention, a first line such as `sep=;` declares the delimiter.
   const [, declaredDelimiter] = /^"?sep=(.)"?[,;\t]*[\r\n]*$/i.exec(all[0] ?? '') ?? []
@@ -147,7 +147,7 @@ function noHeader(text: string, line: number, { columns }: LayoutFlags): UsageEr
   )
 }
 
-function columnsOf(names: readonly string[], note: (text: string) => void): Layout['columns'] {
+function columnsOf(names: readonly string[], note: (text: string) => void): CsvLayout['columns'] {
   const columns = names.map((name) => {
     const field = fieldOf(name)
     if (field !== undefined) return field

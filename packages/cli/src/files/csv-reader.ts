@@ -10,7 +10,7 @@ import { type CellType, cellTypes, type DecimalMark, parseKeyCell, parseValueCel
 import {
   CELLS_MAX,
   isHeader,
-  type Layout,
+  type CsvLayout,
   type LayoutFlags,
   detectLayout,
   rowOptions,
@@ -72,7 +72,7 @@ export async function* readCsv(
  *   with a quote, as a spreadsheet would write it.
  */
 export async function usesQuotes(chunks: AsyncIterable<string>, options: CsvReadOptions): Promise<boolean> {
-  let layout: Layout | null = null
+  let layout: CsvLayout | null = null
   let previous = '\n'
   for await (const text of options.backslashEscapes ? withHexEscapes(chunks) : chunks) {
     layout ??= detectLayout(text, options, options.note)
@@ -92,7 +92,7 @@ const endsLine = (text: string): boolean => text.endsWith('\n') || text.endsWith
 const ROW_COUNT = /^\(\d+ rows?\)$/
 
 class CsvRowParser {
-  readonly #layout: Layout
+  readonly #layout: CsvLayout
   readonly #options: CsvReadOptions
   readonly #parser: ReturnType<typeof parse>
   readonly #warnings: CellWarnings
@@ -113,7 +113,7 @@ class CsvRowParser {
   /** How many of the empty lines skipped by the parser have already been added to `#line`. */
   #emptyLines = 0
 
-  constructor(layout: Layout, options: CsvReadOptions) {
+  constructor(layout: CsvLayout, options: CsvReadOptions) {
     this.#layout = layout
     this.#options = options
     this.#warnings = new CellWarnings(options.note)

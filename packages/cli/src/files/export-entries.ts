@@ -6,7 +6,7 @@
 // A scan shows no single moment, as a backup does. In return, an export reads only one prefix, and works with a token for that prefix.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { QuorateError } from '@quorate/protocol'
-import type { Destination } from '../backup/destination.ts'
+import type { BackupSink } from '../backup/destination.ts'
 import type { EntryRateLimiter } from '../backup/rate-limiter.ts'
 import { type ScannedCache, scanSelected } from '../backup/scan-selected.ts'
 import { type SelectionFlags, selectionOf } from '../backup/selection.ts'
@@ -40,7 +40,7 @@ export interface ExportSource {
 
 export interface ExportDeps extends ExportSource {
   readonly format: Format
-  readonly destination: Destination
+  readonly destination: BackupSink
   readonly counts: ExportCounts
   readonly refusals: Pick<RefusalReporter, 'add'>
   /** Returns how far the log clock of the key's shard is ahead of the wall clock, in ms. */

@@ -8,7 +8,7 @@ import { type BulkWriteDeps, FAILED_MAX, writeEntries } from '../backup/bulk-wri
 import { chargeOf } from '../backup/rate-limiter.ts'
 import type { SavedGenerations } from '../backup/saved-generations.ts'
 import type { KeySelection } from '../backup/selection.ts'
-import type { Cache } from '../context.ts'
+import type { CliCache } from '../context.ts'
 import type { CallOptions } from '@quorate/inspection'
 import type { Line } from './entry.ts'
 import type { EntryFile } from './entry-file.ts'
@@ -62,7 +62,7 @@ export interface ImportDeps {
 
 type EntryLine = Extract<Line, { type: 'entry' }>
 
-export interface FileIndex {
+export interface ImportIndex {
   readonly last: LastLineIndex
   /** An estimate of the bytes that the rate limiter will charge. It counts a repeated key by its first line. */
   readonly chargedBytes: number
@@ -75,7 +75,7 @@ export interface FileIndex {
 export async function indexFile(
   { file, select, generations, counts }: ImportDeps,
   ttl: number | undefined,
-): Promise<FileIndex> {
+): Promise<ImportIndex> {
   const last = new LastLineIndex(file.bytes)
   const expiredUntil = ttl === undefined ? Date.now() : -Infinity
   let chargedBytes = 0
@@ -120,7 +120,7 @@ export async function* selectedEntries(deps: ImportDeps, last: LastLineIndex): A
 
 export interface ImportTarget extends Pick<BulkWriteDeps<EntryLine>, 'call' | 'rateLimiter' | 'replace'> {
   /** Must use the `raw` codec. */
-  readonly cache: Pick<Cache, 'set' | 'shardMap'>
+  readonly cache: Pick<CliCache, 'set' | 'shardMap'>
   readonly evict: boolean
   /** A TTL in ms that overrides each entry's own expiry. */
   readonly ttl: number | undefined

@@ -2,9 +2,9 @@
 import type { Outcome } from '@quorate/protocol'
 import type { CliContext } from '../context.ts'
 import type { OutputFormat } from '../terminal/output.ts'
-import { keyName, toJson, escapeLine } from '@quorate/inspection'
+import { displayKey, toJson, escapeLine } from '@quorate/inspection'
 
-export interface Refusal {
+export interface RefusedLine {
   /** Null in an export or a copy. */
   readonly line: number | null
   /** Null if the line has no readable key. A key that is not UTF-8 is shown in hex with a `0x` prefix. */
@@ -24,7 +24,7 @@ const KEPT_MAX = 100
 export class RefusalReporter {
   readonly #context: Pick<CliContext, 'err' | 'screen'>
   readonly #output: OutputFormat
-  readonly #kept: Refusal[] = []
+  readonly #kept: RefusedLine[] = []
   #count = 0
 
   constructor(context: Pick<CliContext, 'err' | 'screen'>, output: OutputFormat) {
@@ -32,12 +32,12 @@ export class RefusalReporter {
     this.#output = output
   }
 
-  get first(): readonly Refusal[] {
+  get first(): readonly RefusedLine[] {
     return this.#kept.toSorted((one, other) => (one.line ?? 0) - (other.line ?? 0))
   }
 
   add(line: number | null, key: Uint8Array | null, reason: string, outcome: Outcome = 'not-done'): void {
-    const refusal = { line, key: key === null ? null : keyName(key), reason, outcome }
+    const refusal = { line, key: key === null ? null : displayKey(key), reason, outcome }
     this.#count += 1
     if (this.#count <= KEPT_MAX) this.#kept.push(refusal)
     if (!this.#context.screen.errIsTerminal) this.#print(refusal)
@@ -52,7 +52,7 @@ export class RefusalReporter {
   }
 
   /** @json export, import, copy: a refusal on standard error */
-  #print(refusal: Refusal): void {
+  #print(refusal: RefusedLine): void {
     if (this.#output === 'json' || this.#output === 'jsonl') return this.#context.err(`${toJson(refusal)}\n`)
     const { line, key, reason } = refusal
     const place = [...(line === null ? [] : [`line ${line}`]), ...(key === null ? [] : [`key ${key}`])]

@@ -1,18 +1,18 @@
 // Reads the shards' log clocks. They are used to convert expiry times to TTLs, because the local clock may be hours off.
 import type { OperationEvent } from '@quorate/client'
 import { type GroupId, slotOf } from '@quorate/protocol'
-import type { Cache } from '../context.ts'
+import type { CliCache } from '../context.ts'
 import type { CallOptions } from '@quorate/inspection'
 
 /** How long a clock reading stays valid. Its age is measured on the wall clock, because the monotonic clock stops while a laptop sleeps. */
 const READING_MS_MAX = 10_000
 
 export class ShardClocks {
-  readonly #cache: Pick<Cache, 'set' | 'shardMap'>
+  readonly #cache: Pick<CliCache, 'set' | 'shardMap'>
   /** `offset` is the log clock minus `performance.now()`. Response latency makes it an underestimate, so no entry expires early. */
   readonly #readings = new Map<GroupId, { readonly offset: number; readonly readAt: number }>()
 
-  constructor(cache: Pick<Cache, 'set' | 'shardMap'>) {
+  constructor(cache: Pick<CliCache, 'set' | 'shardMap'>) {
     this.#cache = cache
   }
 

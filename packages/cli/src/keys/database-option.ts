@@ -4,7 +4,7 @@ import { Option } from 'commander'
 import { integerBetween } from '../usage/arguments.ts'
 import { fetchRedisSettings } from '../backup/redis-settings.ts'
 import type { ClientOptions } from '../connection/client-options.ts'
-import type { Cache, CliContext } from '../context.ts'
+import type { CliCache, CliContext } from '../context.ts'
 import type { CallOptions } from '@quorate/inspection'
 
 export interface DatabaseFlags extends ClientOptions {
@@ -25,7 +25,7 @@ export interface KeyNames {
 
 /** Without `--db`, the names are the stored keys. */
 export async function fetchKeyNames(
-  cache: Cache,
+  cache: CliCache,
   { db }: DatabaseFlags,
   call: CallOptions,
 ): Promise<KeyNames> {
@@ -49,7 +49,7 @@ export const databaseWords = ({ db }: DatabaseFlags): string[] =>
 /** Points to `--db` in standalone mode. It asks the nodes for the mode, so it spares the formats that scripts use. */
 export async function hintAtDatabases(
   context: CliContext,
-  cache: Cache,
+  cache: CliCache,
   { db, output }: DatabaseFlags,
   call: CallOptions,
 ): Promise<void> {
@@ -60,7 +60,7 @@ export async function hintAtDatabases(
 }
 
 /** Never guesses, because `del` would then delete the keys of another database. */
-async function fetchIsStandalone(cache: Cache, call: CallOptions): Promise<boolean> {
+async function fetchIsStandalone(cache: CliCache, call: CallOptions): Promise<boolean> {
   const settings = await fetchRedisSettings(cache, call)
   if (settings !== null) return settings.standalone
   throw new QuorateError('CANNOT_CONNECT', 'not-done', 'no node has said whether standalone mode is on', {

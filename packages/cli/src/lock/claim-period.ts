@@ -5,7 +5,7 @@
 // `evict: false` entry, and cannot use the reserve for locks. While such entries fill their tenth of `--max-bytes`, the command does not
 // run: `quorate lock` reports `OVERLOADED` and exits 1.
 import { limits, QuorateError } from '@quorate/protocol'
-import type { Cache } from '../context.ts'
+import type { CliCache } from '../context.ts'
 import type { CallOptions } from '@quorate/inspection'
 import { HintedError } from '../exit-code.ts'
 import { setIfMissing } from '../connection/set-if-missing.ts'
@@ -41,7 +41,7 @@ export interface PeriodClaim {
  * Otherwise cron on a host whose clock is an hour slow would repeat the previous hour's run.
  */
 export async function claimPeriod(
-  cache: Pick<Cache, 'getEntry' | 'set' | 'del'>,
+  cache: Pick<CliCache, 'getEntry' | 'set' | 'del'>,
   call: CallOptions,
   { name, periodMs, wallMs }: Period,
 ): Promise<PeriodClaim | null> {

@@ -10,13 +10,13 @@ import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Lock } from '@quorate/client'
 import { withCache } from '../connection/client-options.ts'
-import type { Cache, CliContext } from '../context.ts'
+import type { CliCache, CliContext } from '../context.ts'
 import type { CallOptions } from '@quorate/inspection'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { formatError } from '../terminal/output.ts'
 import { claimPeriod } from './claim-period.ts'
 import { LockedJob } from './job.ts'
-import { SUPERVISOR_SOCKET_FD, type LockRequest, type ToSupervisor, type ToWrapper } from './messages.ts'
+import { SUPERVISOR_SOCKET_FD, type LockCommand, type ToSupervisor, type ToWrapper } from './messages.ts'
 import type { ProcessRow } from './process-table.ts'
 import { forwardedSignals } from './signals.ts'
 import { startWatchdog } from './watchdog.ts'
@@ -71,7 +71,7 @@ class WrapperChannel {
   readonly #cancel = new AbortController()
   /** Aborted when the wrapper cancels or disconnects. */
   readonly cancelled: AbortSignal = this.#cancel.signal
-  readonly request: Promise<LockRequest | null> = this.next('request').then((got) => got?.request ?? null)
+  readonly request: Promise<LockCommand | null> = this.next('request').then((got) => got?.request ?? null)
   /** Resolves with the command's process, or with null if the wrapper died before reporting it. */
   readonly started: Promise<ProcessRow | 'never' | null> = Promise.race([
     this.next('started').then((got) => got?.command ?? null),
@@ -112,10 +112,10 @@ class WrapperChannel {
 
 interface LockSupervisorDeps {
   readonly context: CliContext
-  readonly cache: Cache
+  readonly cache: CliCache
   readonly call: CallOptions
   readonly wrapper: WrapperChannel
-  readonly request: LockRequest
+  readonly request: LockCommand
 }
 
 class LockSupervisor {

@@ -5,14 +5,14 @@ import { QuorateError } from '@quorate/protocol'
 import { canBeBearer, Credentials, dnsProblemOf, isLoopback } from '@quorate/transport'
 import { type Command, Option } from 'commander'
 import { type AccessFlags, resolveAccess, addAccessOptions } from '../connection/access.ts'
-import type { Access, CliContext } from '../context.ts'
+import type { ConnectAccess, CliContext } from '../context.ts'
 import { parseAddresses, parseDuration, parseEndpoints } from '../usage/arguments.ts'
 import { addOutputOption, type OutputOptions } from '../connection/client-options.ts'
 import { connectHint } from '../connection/connect-hint.ts'
 import { devDefaults, httpAddresses } from '../connection/dev-addresses.ts'
 import { UsageError } from '../exit-code.ts'
 import { escapeLine } from '@quorate/inspection'
-import { badRequest, request, upgradeRequired } from './probe-http.ts'
+import { BAD_REQUEST_STATUS, request, upgradeRequired } from './probe-http.ts'
 import { localNodeAddress } from './health.ts'
 import { findOperatorPorts } from './operator-ports.ts'
 
@@ -122,13 +122,13 @@ async function fetchReport(
   address: string,
   path: string,
   signal: AbortSignal,
-  access: Access,
+  access: ConnectAccess,
 ): Promise<unknown> {
   const { tls: given } = access
   // Probe with plain HTTP, which a TLS port answers with 400. The token is not sent until we know whether the port uses TLS.
   const probe = await request(address, '/healthz', signal, null)
   if (probe.status === upgradeRequired) throw new Error(`${address} is a client port, not an operator port`)
-  const isSecure = probe.status === badRequest
+  const isSecure = probe.status === BAD_REQUEST_STATUS
   const tls = isSecure ? new Credentials(given === undefined || given === false ? {} : given).context : null
   const isSafe = isSecure || given === false || isLoopback(address)
   const secret = access.token?.trim()

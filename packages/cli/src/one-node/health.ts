@@ -3,9 +3,9 @@
 import { connectCodeOf, messageOf } from '@quorate/runtime'
 import { BadFrameError, healthCheck } from '@quorate/protocol'
 import { createWebSocketNetwork, Credentials, dnsProblemOf, isLoopback, isWildcard } from '@quorate/transport'
-import type { Access } from '../context.ts'
+import type { ConnectAccess } from '../context.ts'
 import { parseAddress } from '../usage/arguments.ts'
-import type { Health } from '../operator/cluster-health.ts'
+import type { HealthVerdict } from '../operator/cluster-health.ts'
 import { probeHttp } from './probe-http.ts'
 import type { NodeHealth } from './evaluate-health.ts'
 
@@ -14,8 +14,8 @@ export async function healthOfNode(
   address: string,
   timeoutMs: number,
   aborted: AbortSignal,
-  access: Access = {},
-): Promise<Health> {
+  access: ConnectAccess = {},
+): Promise<HealthVerdict> {
   // Use a plain timer, because `AbortSignal.any` with `AbortSignal.timeout` may never fire after a garbage collection (nodejs/node#57736).
   const end = new AbortController()
   const abort = (): void => end.abort()
@@ -37,7 +37,11 @@ export async function healthOfNode(
   }
 }
 
-async function probe(address: string, signal: AbortSignal, { tls, token }: Access): Promise<NodeHealth> {
+async function probe(
+  address: string,
+  signal: AbortSignal,
+  { tls, token }: ConnectAccess,
+): Promise<NodeHealth> {
   const credentials = tls === undefined || tls === false ? null : new Credentials(tls)
   const answer = await probeHttp(address, signal, credentials?.context ?? null)
   if (typeof answer === 'object') return answer

@@ -10,7 +10,7 @@ import type { NodeHealth } from './evaluate-health.ts'
 const bodyBytesMax = 1_048_576
 
 /** The status that a TLS port returns for a plain HTTP request. */
-export const badRequest = 400
+export const BAD_REQUEST_STATUS = 400
 
 /** The status that a WebSocket port returns for an ordinary HTTP request. */
 export const upgradeRequired = 426
@@ -29,7 +29,7 @@ export async function probeHttp(
 ): Promise<NodeHealth | 'plain' | 'tls'> {
   // Detect TLS by trying plain HTTP first, so that a probe needs only the address and not the node's settings.
   let health = await request(address, '/healthz', signal, null)
-  const isSecure = health.status === badRequest
+  const isSecure = health.status === BAD_REQUEST_STATUS
   const tls = isSecure ? (credentials ?? {}) : null
   if (isSecure) health = await request(address, '/healthz', signal, tls)
   if (health.status === upgradeRequired) return tls === null ? 'plain' : 'tls'

@@ -9,7 +9,7 @@ import {
   useStdoutColor,
   withCache,
 } from '../connection/client-options.ts'
-import type { Cache, CliContext } from '../context.ts'
+import type { CliCache, CliContext } from '../context.ts'
 import {
   type CallOptions,
   escapeLine,
@@ -64,7 +64,7 @@ export function changeCluster(
   options: ChangeOptions,
   buildRequest: (
     before: OperatorOverview,
-    cache: Cache,
+    cache: CliCache,
     call: CallOptions,
   ) => ClusterChangeRequest | Promise<ClusterChangeRequest>,
 ): Promise<ExitCode> {

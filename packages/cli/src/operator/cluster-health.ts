@@ -5,14 +5,14 @@ import { assessGroups, type GroupHealth, type HealthCheck, laggingVoters } from 
 import { type ListedNode, type ShardSummary, summariseShards, pluralize, nodesOf } from '@quorate/inspection'
 import { shardName } from './cluster-tables.ts'
 
-export interface Health {
+export interface HealthVerdict {
   /** `healthy`; `degraded`: every shard is served, but a node or replica is missing or far behind; `unhealthy`: a shard is not served. */
   readonly verdict: 'healthy' | 'degraded' | 'unhealthy'
   readonly checks: readonly HealthCheck[]
 }
 
 /** Checks each node, and each group that is reported by a node or listed in the map. */
-export function healthOf(map: ShardMap, nodes: readonly ListedNode[]): Health {
+export function healthOf(map: ShardMap, nodes: readonly ListedNode[]): HealthVerdict {
   const shards = summariseShards(nodes, map)
   const served = shards.every(({ leader }) => leader !== null)
   const lags = new Map(assessGroups<ShardStatus>(nodes).map((health) => [health.group, describeLag(health)]))

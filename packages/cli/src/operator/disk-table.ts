@@ -1,5 +1,5 @@
 // The table of the nodes' disks in `quorate status`.
-import { humanBytes, diskParts, usedBytesOf, type ListedNode } from '@quorate/inspection'
+import { humanBytes, diskUsageCategories, usedBytesOf, type ListedNode } from '@quorate/inspection'
 import { type Cell, formatTable } from '../terminal/table.ts'
 
 /** Returns the table after an empty line, or nothing if no node reports its disk. */
@@ -11,11 +11,11 @@ export function diskTable(nodes: readonly ListedNode[], color: boolean): string 
     const sizes = [
       disk.reserveBytes,
       usedBytesOf(disk),
-      ...diskParts.map((part) => disk.used?.[part] ?? null),
+      ...diskUsageCategories.map((part) => disk.used?.[part] ?? null),
     ]
     const cells = sizes.map((bytes) => (bytes === null ? '-' : humanBytes(bytes)))
     return [[id, lowOnSpace ? { text: free, style: 'red' } : free, ...cells]]
   })
-  const head = ['DISK', 'FREE', 'RESERVE', 'USED', ...diskParts.map((part) => part.toUpperCase())]
+  const head = ['DISK', 'FREE', 'RESERVE', 'USED', ...diskUsageCategories.map((part) => part.toUpperCase())]
   return rows.length === 0 ? '' : `\n${formatTable([head, ...rows], color)}`
 }

@@ -3,10 +3,10 @@ import type { ClusterView } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
 import type { ClientOptions } from '../connection/client-options.ts'
 import { listNodes, type CallOptions, escapeLine, toJson } from '@quorate/inspection'
-import type { Cache, CliContext } from '../context.ts'
+import type { CliCache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { printOne } from '../terminal/output.ts'
-import { type Progress, showProgress } from '../terminal/progress.ts'
+import { type ProgressDisplay, showProgress } from '../terminal/progress.ts'
 import { type Hosts, hostsInMap, reportedHosts } from './hosts.ts'
 import { blockedMoves, dependsOnHosts, type Order, type Unfinished, checkOrder } from './order.ts'
 import { type MoveProgress, ProgressMeter } from './progress.ts'
@@ -27,7 +27,7 @@ export interface WaitResult {
 export async function waitForMoves(
   context: CliContext,
   { output }: Pick<ClientOptions, 'output'>,
-  cache: Cache,
+  cache: CliCache,
   call: CallOptions,
   { sizes, order }: { readonly sizes: Sizes; readonly order?: Order },
 ): Promise<WaitResult> {
@@ -90,7 +90,7 @@ const COPY_LINE_MS = 5_000
 class ProgressPrinter {
   readonly #context: CliContext
   readonly #output: ClientOptions['output']
-  #bar: Progress | null = null
+  #bar: ProgressDisplay | null = null
   #latest: MoveProgress | null = null
   #printed = { step: '', atMs: 0 }
 

@@ -1,7 +1,7 @@
 // Fetches the shard maps of the surviving nodes before the meta group is recovered from a single replica.
 import type { MapNode, ShardMap } from '@quorate/protocol'
 import { messageOf } from '@quorate/runtime'
-import type { Access, CliContext } from '../context.ts'
+import type { ConnectAccess, CliContext } from '../context.ts'
 
 /** A short timeout is enough, because a live node responds within milliseconds. */
 const CONNECT_TIMEOUT_MS = 3_000
@@ -22,7 +22,7 @@ export async function fetchKnownMaps(
   context: Pick<CliContext, 'connect' | 'signal'>,
   map: ShardMap,
   excluded: readonly string[],
-  access: Access,
+  access: ConnectAccess,
 ): Promise<KnownMaps> {
   const answers = new Map<string, ShardMap | string>()
   for (let known = map; ;) {
@@ -45,7 +45,7 @@ export async function fetchKnownMaps(
 async function fetchMap(
   context: Pick<CliContext, 'connect' | 'signal'>,
   node: MapNode,
-  access: Access,
+  access: ConnectAccess,
 ): Promise<ShardMap | string> {
   try {
     const cache = await context.connect([node.clientAddress], {

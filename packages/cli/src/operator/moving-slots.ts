@@ -1,12 +1,12 @@
 // Reports the slot moves in progress, for `quorate status` and `quorate top`.
 import { type ListedNode, type CallOptions, pluralize, type MovingSlots, movesOf } from '@quorate/inspection'
-import type { Cache } from '../context.ts'
+import type { CliCache } from '../context.ts'
 import { type Cell, formatTable } from '../terminal/table.ts'
 
 /** Returns null if no slots are moving. */
 export async function movingSlots(
   nodes: readonly ListedNode[],
-  cache: Cache,
+  cache: CliCache,
   call: CallOptions,
 ): Promise<MovingSlots | null> {
   const moves = movesOf(nodes)

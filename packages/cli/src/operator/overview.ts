@@ -9,7 +9,7 @@ import {
   byName,
 } from '@quorate/inspection'
 import { shardName } from './cluster-tables.ts'
-import type { Cache } from '../context.ts'
+import type { CliCache } from '../context.ts'
 import { type Cell, formatTable } from '../terminal/table.ts'
 import { bytesToCopy, type Sizes, sizesOf } from './sizes.ts'
 
@@ -19,7 +19,7 @@ export interface OperatorOverview {
   readonly sizes: Sizes
 }
 
-export async function fetchOverview(cache: Cache, call: CallOptions): Promise<OperatorOverview> {
+export async function fetchOverview(cache: CliCache, call: CallOptions): Promise<OperatorOverview> {
   const [view, reports] = await Promise.all([cache.admin.view(call), cache.status(call)])
   const nodes = listNodes(reports)
   return { view, nodes, sizes: sizesOf(nodes) }

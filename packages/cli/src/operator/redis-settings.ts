@@ -11,7 +11,7 @@ import {
 } from '@quorate/protocol'
 import { InvalidArgumentError } from 'commander'
 import { parseChoice } from '../usage/arguments.ts'
-import type { Cache } from '../context.ts'
+import type { CliCache } from '../context.ts'
 import { UsageError } from '../exit-code.ts'
 import { pluralize } from '@quorate/inspection'
 
@@ -76,10 +76,10 @@ function policiesOf(flag: PolicyFlag, isStandalone: boolean): RedisSettings['pol
  * Refuses a change of standalone mode while any database holds keys. No key moves, so Redis clients would lose sight of some keys, and
  * their FLUSHDB could reach the keys of other programs.
  */
-export async function requireEmptyDatabases(cache: Cache, timeout: number, hint: string): Promise<void> {
+export async function requireEmptyDatabases(cache: CliCache, timeout: number, hint: string): Promise<void> {
   const range = { prefix: new Uint8Array(), slots: [{ first: 0, last: limits.slots - 1 }] }
   // Every client that `connect` returns is also a `RawClient`.
-  const counts = await (cache as Cache & RawClient).countKeys(range, timeout).catch((error: unknown) => {
+  const counts = await (cache as CliCache & RawClient).countKeys(range, timeout).catch((error: unknown) => {
     if (error instanceof QuorateError && error.code === 'NOT_ALLOWED')
       return 'the token may not read all keys'
     throw error

@@ -9,7 +9,7 @@ import {
   trafficByShard,
   waitForTraffic,
 } from '@quorate/inspection'
-import type { Cache, CliContext } from '../context.ts'
+import type { CliCache, CliContext } from '../context.ts'
 import type { OperatorOverview } from './overview.ts'
 import { type ShardLoad, type SlotSuggestion, suggestSlotMove } from './imbalance.ts'
 
@@ -17,7 +17,7 @@ import { type ShardLoad, type SlotSuggestion, suggestSlotMove } from './imbalanc
 export async function suggestSlots(
   { signal }: Pick<CliContext, 'signal'>,
   { view }: OperatorOverview,
-  cache: Cache,
+  cache: CliCache,
   call: CallOptions,
 ): Promise<SlotSuggestion | null> {
   await waitForTraffic(signal)

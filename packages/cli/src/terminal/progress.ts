@@ -5,13 +5,17 @@ import { escapeLine } from '@quorate/inspection'
 const intervalMs = 250
 const backAndErase = '\r\u001b[K'
 
-export interface Progress {
+export interface ProgressDisplay {
   /** Erases the line. */
   end(): void
 }
 
 /** Repeatedly draws the result of `line` on standard error, if that is a terminal. Nothing is shown during the first `afterMs`. */
-export function showProgress({ err, screen }: CliContext, line: () => string, afterMs: number = 0): Progress {
+export function showProgress(
+  { err, screen }: CliContext,
+  line: () => string,
+  afterMs: number = 0,
+): ProgressDisplay {
   if (!screen.errIsTerminal) return { end: () => undefined }
   const start = performance.now()
   let shown = false

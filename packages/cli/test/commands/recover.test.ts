@@ -2,7 +2,7 @@
 import { emptyShardMap, type ShardMap } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { selectGroups } from '../../src/commands/recover.ts'
-import type { Cache } from '../../src/context.ts'
+import type { CliCache } from '../../src/context.ts'
 import { fetchKnownMaps } from '../../src/operator/known-maps.ts'
 
 const lost = (group: number, others: readonly string[] = []) => ({
@@ -42,7 +42,7 @@ test('recover asks every live node for its map, including nodes that only other 
       expect(members).toMatchObject([{ clientAddress: address, peerAddress: address.replace(':1', ':2') }])
       const map = maps[address]
       if (map === undefined) throw Object.assign(new Error('nobody listens'), { outcome: 'not-done' })
-      return { shardMap: () => map, close: async () => {} } as unknown as Cache
+      return { shardMap: () => map, close: async () => {} } as unknown as CliCache
     },
   }
   const known = await fetchKnownMaps(context, mapOf(5, 'n1', 'n2', 'n3', 'n4', 'n5'), ['n1', 'n2'], {})

@@ -10,7 +10,7 @@ import { runInNewContext } from 'node:vm'
 import { createAuthority } from '@quorate/certificates'
 import type { ReadinessCheck } from '@quorate/node'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import type { Health } from '../../src/operator/cluster-health.ts'
+import type { HealthVerdict } from '../../src/operator/cluster-health.ts'
 import { localNodeAddress } from '../../src/one-node/health.ts'
 import { evaluateHealth } from '../../src/one-node/evaluate-health.ts'
 import type { HttpPort } from '../../../server/src/http/http-port.ts'
@@ -19,13 +19,13 @@ import { openTerminal } from '../support/fake-cache.ts'
 import { nodeStatus, shardMap, shardStatus } from '../../../inspection/test/support/reports.ts'
 import { operatorDeps, quietNode } from '../../../server/test/support/operator-deps.ts'
 
-async function health(...args: string[]): Promise<Health & { code: number }> {
+async function health(...args: string[]): Promise<HealthVerdict & { code: number }> {
   const terminal = openTerminal()
   const { code, out, err } = await terminal.type('health', ...args, '-o', 'json')
   expect(err).toBe('')
   // The command does not ask the cluster.
   expect(terminal.connections).toEqual([])
-  return { code, ...(JSON.parse(out) as Health) }
+  return { code, ...(JSON.parse(out) as HealthVerdict) }
 }
 
 describe('health --node at the operator port', () => {

@@ -2,7 +2,7 @@
 import type { ClusterView } from '@quorate/client'
 import type { NodeStatus, ShardStatus } from '@quorate/node'
 import { expect, test } from 'vitest'
-import type { Cache } from '../../src/context.ts'
+import type { CliCache } from '../../src/context.ts'
 import type { OperatorOverview } from '../../src/operator/overview.ts'
 import { suggestSlots } from '../../src/operator/sample-load.ts'
 import { answered, nodeStatus, shardStatus } from '../../../inspection/test/support/reports.ts'
@@ -29,7 +29,7 @@ async function isMoveSuggested({
   const cache = {
     status: async () => nodes.map((node) => answered(node)),
     admin: { plan: async () => (forecast === null ? {} : { forecast }) },
-  } as unknown as Cache
+  } as unknown as CliCache
   // An aborted signal skips the wait for the sample.
   const call = { signal: AbortSignal.abort(), timeout: 1_000 }
   return (await suggestSlots(call, { view: { maxBytes: 4e9 } } as OperatorOverview, cache, call)) !== null

@@ -1,13 +1,13 @@
 // The command line without a cluster: a terminal that remembers what was written, and a cache that is a map.
 import type { ConditionalResult, NodeReport, ReadOptions, ScanOptions, ShardMap } from '@quorate/client'
 import { isDecodedLock, type KeyPage, type KeyRange, QuorateError } from '@quorate/protocol'
-import type { Cache, CliContext, Screen, WriteCondition } from '../../src/context.ts'
-import type { CacheEntry, CallOptions, ScannedKey } from '../../../inspection/src/inspected-client.ts'
+import type { CliCache, CliContext, Screen, WriteCondition } from '../../src/context.ts'
+import type { CacheEntry, CallOptions, InspectedEntry } from '../../../inspection/src/inspected-client.ts'
 import { run } from '../../src/run.ts'
 import { FakeAdmin } from '../../../inspection/test/support/fake-admin.ts'
 import { shardMap } from '../../../inspection/test/support/reports.ts'
 
-export class FakeCache implements Cache {
+export class FakeCache implements CliCache {
   readonly entries = new Map<string, CacheEntry>()
   readonly admin = new FakeAdmin()
   reports: NodeReport[] = []
@@ -88,7 +88,7 @@ export class FakeCache implements Cache {
   async *scan(
     prefix: Uint8Array,
     { limit }: Pick<ScanOptions, 'limit' | 'slots'>,
-  ): AsyncGenerator<ScannedKey> {
+  ): AsyncGenerator<InspectedEntry> {
     this.failIfConfigured()
     const found = [...this.entries].filter(([key]) => key.startsWith(Buffer.from(prefix).toString()))
     for (const [key, { value, version, expiresAt, ttl }] of found.slice(0, limit))
@@ -114,7 +114,7 @@ export class FakeCache implements Cache {
       })
     yield { keys, examined: keys.length, next: null }
   }
-  watch: Cache['watch'] = () => {
+  watch: CliCache['watch'] = () => {
     throw new Error('nothing can be watched here')
   }
   /** `quorate lock` takes its lock in another process, which needs a real cluster. */

@@ -1,6 +1,6 @@
 // A terminal whose cache keeps stored values and deadlines, as a client with the codec `raw` sees a cluster.
 import { type OperationEvent, resolveCodec } from '@quorate/client'
-import type { Cache } from '../../src/context.ts'
+import type { CliCache } from '../../src/context.ts'
 import type { StoredValue } from '../../src/files/entry.ts'
 import { openTerminal, type Terminal } from './fake-cache.ts'
 
@@ -41,7 +41,7 @@ export function openStored(
     values,
     before: (_name: string): unknown => null,
   })
-  const cache: Cache = terminal.cache
+  const cache: CliCache = terminal.cache
   cache.set = async (key, value, { ifAbsent, ifVersion, ttl, evict, observer }) => {
     const name = Buffer.from(key as Uint8Array).toString('latin1')
     await terminal.before(name)

@@ -11,7 +11,7 @@ import { ATTEMPTS_PER_DEADLINE, BACKOFF_MS_MAX, BACKOFF_MS_MIN, CONNECT_STAGGER_
 import type { NodeAnswer } from '../observe/status.ts'
 import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
-import { type Refusal, errorOf, parseAdminAnswer } from './answer.ts'
+import { type AdminRefusal, errorOf, parseAdminAnswer } from './answer.ts'
 
 export interface AdminContext {
   readonly runtime: Pick<ClientRuntime, 'clock' | 'random' | 'timers'>
@@ -38,15 +38,15 @@ const retryablePriorities: ReadonlyMap<ErrorCode, number> = new Map([
   ['NO_LEADER', 4],
 ])
 
-const moreInformative = (one: Refusal, other: Refusal): Refusal =>
+const moreInformative = (one: AdminRefusal, other: AdminRefusal): AdminRefusal =>
   (retryablePriorities.get(other.code) ?? 0) > (retryablePriorities.get(one.code) ?? 0) ? other : one
 
-const timedOut: Refusal = { code: 'TIMEOUT', outcome: 'not-done', message: 'no node answered in time' }
+const timedOut: AdminRefusal = { code: 'TIMEOUT', outcome: 'not-done', message: 'no node answered in time' }
 
 const neverSent = (): boolean => false
 
 /** The result of one attempt: the cluster view (null if the operation returns none), or the reason for the failure. */
-type AttemptResult = { readonly view: ClusterView | null; readonly address: string } | Refusal
+type AttemptResult = { readonly view: ClusterView | null; readonly address: string } | AdminRefusal
 
 export class AdminRpcClient {
   readonly #context: AdminContext
@@ -94,7 +94,7 @@ export class AdminRpcClient {
    */
   async #fetchView(scope: DeadlineScope, json: string): Promise<AttemptResult> {
     const { links, topology } = this.#context
-    const failures: Refusal[] = []
+    const failures: AdminRefusal[] = []
     let readOnlyAnswer: AttemptResult | null = null
     for (const address of new Set([...links.connected, ...topology.allAddresses()])) {
       if (scope.remainingMs <= 0) break

@@ -10,7 +10,7 @@ import {
 import { REPLACED_HINT } from '../calls/failures.ts'
 
 /** The reason why an admin operation failed. */
-export interface Refusal {
+export interface AdminRefusal {
   readonly code: ErrorCode
   readonly outcome: Outcome
   readonly message: string
@@ -35,7 +35,7 @@ const codes: Readonly<Record<OperationRefusal, ErrorCode>> = {
  * Validates the response, because it may come from a newer version. A malformed response proves nothing about the operation, so the outcome
  * is `unknown`.
  */
-export function parseAdminAnswer(json: string): { readonly view: ClusterView | null } | Refusal {
+export function parseAdminAnswer(json: string): { readonly view: ClusterView | null } | AdminRefusal {
   const { ok, view, code, message } = fieldsOf(json)
   if (ok === true && (view === null || isView(view))) return { view }
   if (ok !== false || typeof code !== 'string' || typeof message !== 'string')
@@ -64,7 +64,7 @@ function isView(view: unknown): view is ClusterView {
   return typeof basis === 'string' && [nodes, underWay, next].every(Array.isArray)
 }
 
-export function errorOf({ code, outcome, message, cause }: Refusal): QuorateError {
+export function errorOf({ code, outcome, message, cause }: AdminRefusal): QuorateError {
   const hint =
     outcome === 'unknown'
       ? 'the change may still take effect: check the state of the cluster before you retry'

@@ -1,5 +1,5 @@
 // Transactions (atomic changes to several keys): the public types and their conversion to the wire format.
-import { type Change as WireChange, limits, QuorateError, slotOf } from '@quorate/protocol'
+import { type TransactionChange, limits, QuorateError, slotOf } from '@quorate/protocol'
 import type { Codec } from '../values/codec.ts'
 import { encodeUserValue } from '../values/value.ts'
 import { argumentInvalid } from './argument-invalid.ts'
@@ -50,7 +50,7 @@ const HINT = 'give the keys the same hash tag in braces: {user7}name, {user7}mai
  * Validates and encodes the changes, and returns them in wire order (sorted by key).
  * @throws QuorateError `ARGUMENT_INVALID`, or any validation error of a single write; `not-done`.
  */
-export function wireChanges(changes: Iterable<Change<unknown, Duration>>, codec: Codec): WireChange[] {
+export function wireChanges(changes: Iterable<Change<unknown, Duration>>, codec: Codec): TransactionChange[] {
   // Copy each encoded value, because a codec may reuse its output buffer.
   const wanted = [...changes].map((change) => copied(wireChange(change, codec)))
   if (wanted.length === 0 || wanted.length > limits.sectionCommands)
@@ -76,16 +76,16 @@ export function wireChanges(changes: Iterable<Change<unknown, Duration>>, codec:
   return wanted
 }
 
-const copied = (change: WireChange): WireChange =>
+const copied = (change: TransactionChange): TransactionChange =>
   change.op === 'set' && change.value.type === 'bytes'
     ? { ...change, value: { type: 'bytes', bytes: Uint8Array.from(change.value.bytes) } }
     : change
 
-const bytesOf = (change: WireChange): number =>
+const bytesOf = (change: TransactionChange): number =>
   change.key.length +
   (change.op === 'set' && change.value.type === 'bytes' ? change.value.bytes.byteLength : 0)
 
-function wireChange(change: Change<unknown, Duration>, codec: Codec): WireChange {
+function wireChange(change: Change<unknown, Duration>, codec: Codec): TransactionChange {
   const common = { key: keyBytes(change.key), condition: conditionOf(change) }
   switch (change.op) {
     case 'set': {

@@ -1,7 +1,7 @@
 // Manages the memory for drafts: the keys and values of operations, already encoded in wire format.
 import {
   type CommandBody,
-  type Draft,
+  type DraftLocation,
   DraftChunk,
   type GroupId,
   commandDraftBytes,
@@ -15,7 +15,7 @@ import { DRAFT_CHUNK_BYTES_MAX, DRAFT_CHUNK_BYTES_MIN } from '../limits.ts'
 import type { OperationBody } from './operation-body.ts'
 
 /** The empty draft, used by finished calls and by calls that carry no user command. Copying from it fails an assertion. */
-export const NO_DRAFT: Draft & Pick<DraftOwner, 'extraOffsets'> = {
+export const NO_DRAFT: DraftLocation & Pick<DraftOwner, 'extraOffsets'> = {
   chunk: new DraftChunk(0),
   offset: 0,
   length: 0,

@@ -1,5 +1,5 @@
 // The body of an operation: the read or write to perform on its key.
-import type { Change, CommandBody, RelaxedRead } from '@quorate/protocol'
+import type { TransactionChange, CommandBody, RelaxedRead } from '@quorate/protocol'
 import { isKeyCommand } from '@quorate/protocol'
 import type { CommandSequence } from '../api/command-sequence.ts'
 import type { Key } from '../api/options.ts'
@@ -36,7 +36,7 @@ export function isConditional(body: Exclude<OperationBody, ReadBody>): boolean {
 }
 
 /** Returns the payload size of the operation, excluding its key. */
-export function valueBytesOf(body: OperationBody | Change): number {
+export function valueBytesOf(body: OperationBody | TransactionChange): number {
   if (body.op === 'transact')
     return body.changes.reduce((sum, change) => sum + change.key.length + valueBytesOf(change), 0)
   const own = body.op === 'set' && body.value.type === 'bytes' ? body.value.bytes.byteLength : 0

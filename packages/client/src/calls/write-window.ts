@@ -10,7 +10,12 @@
 import assert from 'node:assert/strict'
 import type { GroupId } from '@quorate/protocol'
 import { LateRule } from '@quorate/runtime'
-import { BATCH_BYTES_MAX, WRITE_SLOW_MS, WRITE_WINDOW_BYTES_MAX, WRITE_WINDOW_BYTES_MIN } from '../limits.ts'
+import {
+  BATCH_WINDOW_BYTES,
+  WRITE_SLOW_MS,
+  WRITE_WINDOW_BYTES_MAX,
+  WRITE_WINDOW_BYTES_MIN,
+} from '../limits.ts'
 
 export interface WindowedWrite<Write extends WindowedWrite<Write>> {
   /** Invariant: it does not change between `admits` and `release`. */
@@ -80,7 +85,7 @@ export class QueueEntry<Write> {
   }
 }
 
-/** The writes of one `setMany`. Only `BATCH_BYTES_MAX` of them are queued or in flight at a time, so that other writes can pass the rest. */
+/** The writes of one `setMany`. Only `BATCH_WINDOW_BYTES` of them are queued or in flight at a time, so that other writes can pass the rest. */
 class BatchWindow<Write> {
   readonly waiting: QueueEntry<Write> = new QueueEntry<Write>(null)
   bytes = 0
@@ -159,7 +164,7 @@ export class WriteWindow<Write extends WindowedWrite<Write>> {
     if (write.batch === null) return false
     let window = this.#batchWindows.get(write.batch.id)
     if (window === undefined) this.#batchWindows.set(write.batch.id, (window = new BatchWindow<Write>()))
-    if (window.bytes < BATCH_BYTES_MAX) {
+    if (window.bytes < BATCH_WINDOW_BYTES) {
       window.bytes += write.batch.bytes
       return false
     }
@@ -198,7 +203,7 @@ export class WriteWindow<Write extends WindowedWrite<Write>> {
     window.bytes -= bytes
     for (
       let next = window.waiting.next;
-      next.write !== null && window.bytes < BATCH_BYTES_MAX;
+      next.write !== null && window.bytes < BATCH_WINDOW_BYTES;
       next = window.waiting.next
     ) {
       window.bytes += next.write.batch?.bytes ?? 0

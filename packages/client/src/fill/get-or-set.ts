@@ -6,7 +6,7 @@ import { Budget } from './budget.ts'
 import { type Fill, type FillResult, isServable, isStale } from './fill.ts'
 import { Miss } from './miss.ts'
 import { checkNotRecursive, outerBudget } from './recursion-guard.ts'
-import { serve } from './revalidate.ts'
+import { serveAndRevalidate } from './revalidate.ts'
 import { loaderTimeout } from './timeout-errors.ts'
 
 /** Resolves with the key's value, loading it on a miss. */
@@ -16,7 +16,7 @@ export async function getOrSet<V>(fill: Fill<V>, scope: DeadlineScope): Promise<
   const readAt = scope.now
   const budget = new Budget(scope, times, waiters.runtime.timers, outerBudget())
   const entry = await budget.read(access, (seen) => seen !== null && isServable(seen, times))
-  if (entry !== null && isServable(entry, times)) return serve(fill, entry, 'hit')
+  if (entry !== null && isServable(entry, times)) return serveAndRevalidate(fill, entry, 'hit')
   checkNotRecursive(waiters, key)
   const miss = (own: DeadlineScope): Promise<FillResult<V>> =>
     new Miss(fill, own, knownLoads).run(entry, readAt)

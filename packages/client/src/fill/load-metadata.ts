@@ -14,7 +14,7 @@ import { checkedTtl } from '../api/ttl.ts'
 import { isUnavailable } from '../api/unavailable.ts'
 import type { KeyState } from '../compound/key-handle.ts'
 import type { Events } from '../observe/events.ts'
-import { stateReads } from '../tags/state-store.ts'
+import { stateReads } from '../tags/tag-state-store.ts'
 import { IS_REFILLED, type RefilledOption } from '../tags/refilled-option.ts'
 import {
   type CheckOptions,

@@ -14,7 +14,7 @@ import { isMarkedUncacheable, leaseUntilOf } from './lease.ts'
 import { Load, type NoLease } from './load.ts'
 import { afterRead, nextStep, NO_LEASES, type SeenLeases, type Situation } from './next-step.ts'
 import { outerBudget } from './recursion-guard.ts'
-import { serve } from './revalidate.ts'
+import { serveAndRevalidate } from './revalidate.ts'
 import { loaderTimeout, waiterTimeout } from './timeout-errors.ts'
 import { redated, waitForPlace } from './wait-for-place.ts'
 import type { Waiter } from './waiter.ts'
@@ -64,7 +64,7 @@ export class Miss<V> {
       const step = nextStep(this.#situation(seen))
       switch (step.name) {
         case 'serve':
-          return serve(this.#fill, required(seen).entry, 'waited')
+          return serveAndRevalidate(this.#fill, required(seen).entry, 'waited')
         case 'share':
           return this.#sharedResult(false) ?? required(this.#sharedResult(true))
         case 'load-without-lease':

@@ -54,12 +54,12 @@ export interface Situation {
   readonly isOuterSpent: boolean
 }
 
-export type Step =
+export type FillStep =
   | { readonly name: 'serve' | 'share' | 'wait-for-lease' | 'pause' | 'give-up' }
   | { readonly name: 'acquire' | 'load-beside-lease' | 'load-without-lease' }
   | { readonly name: 'wait-for-turn'; readonly ms: number }
 
-export function nextStep(situation: Situation): Step {
+export function nextStep(situation: Situation): FillStep {
   const { times, found, leases, local, budgetMs } = situation
   if (found === 'value') return { name: 'serve' }
   if (local.result === 'ready') return { name: 'share' }

@@ -13,7 +13,11 @@ import { redated, waitForPlace } from './wait-for-place.ts'
 import type { Waiter } from './waiter.ts'
 
 /** Returns a servable value. A client runs at most one revalidation of a key, however many reads find the value stale. */
-export function serve<V>(fill: Fill<V>, seen: KeyState<V>, outcome: 'hit' | 'waited'): FillResult<V> {
+export function serveAndRevalidate<V>(
+  fill: Fill<V>,
+  seen: KeyState<V>,
+  outcome: 'hit' | 'waited',
+): FillResult<V> {
   const { leaseKey, waiters, times } = fill
   const value = seen.value as V
   if (!isStale(seen, times)) return { outcome, value }

@@ -10,9 +10,9 @@ import {
   encodeClientFrame,
 } from '@quorate/protocol'
 import type { NodeAnswer } from '../observe/status.ts'
-import type { Wire } from './wire.ts'
+import type { FrameChannel } from './frame-channel.ts'
 
-export type AdminRequest =
+export type ControlRequest =
   | { readonly type: 'status' }
   | { readonly type: 'operate'; readonly json: string }
   | { readonly type: 'copy'; readonly request: ShardCopyRequest }
@@ -22,21 +22,21 @@ export type AnswerTo<Asked> =
   | (Asked extends { type: 'copy' } ? CopyAnswer : NodeAnswer)
 
 interface PendingRequest {
-  readonly request: AdminRequest
-  readonly answered: (answer: AnswerTo<AdminRequest>) => void
+  readonly request: ControlRequest
+  readonly answered: (answer: AnswerTo<ControlRequest>) => void
   isSent: boolean
 }
 
 /** The unanswered requests to one node. They are sent as soon as the handshake completes. */
 export class PendingAdminRequests {
-  readonly #wire: Wire
+  readonly #wire: FrameChannel
   readonly #pending = new Map<number, PendingRequest>()
   /** The node's feature bits; null until the handshake completes. */
   #features: number | null = null
   /** The node's address and name, for messages. */
   #node = ''
 
-  constructor(wire: Wire) {
+  constructor(wire: FrameChannel) {
     this.#wire = wire
   }
 
@@ -46,7 +46,7 @@ export class PendingAdminRequests {
   }
 
   /** Returns a cancel function, which in turn returns whether the request had already been sent. */
-  submit<Asked extends AdminRequest>(
+  submit<Asked extends ControlRequest>(
     request: Asked,
     answered: (answer: AnswerTo<Asked>) => void,
   ): () => boolean {

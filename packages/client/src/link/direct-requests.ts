@@ -1,6 +1,6 @@
 // Requests that belong to no call, and are sent once to one node: the closing of a session, and the probe for a shard's leader.
 import { type ClientReply, type ClientRequest, encodeClientFrame } from '@quorate/protocol'
-import type { Wire } from './wire.ts'
+import type { FrameChannel } from './frame-channel.ts'
 
 export interface DirectRequest {
   /** `features` are the node's feature bits. */
@@ -10,14 +10,14 @@ export interface DirectRequest {
 }
 
 export class DirectRequests {
-  readonly #wire: Wire
+  readonly #wire: FrameChannel
   readonly #mapEpoch: () => number
   /** The unanswered requests, by id. */
   readonly #pending = new Map<number, DirectRequest>()
   /** The node's feature bits; null until the handshake completes. */
   #features: number | null = null
 
-  constructor(wire: Wire, mapEpoch: () => number) {
+  constructor(wire: FrameChannel, mapEpoch: () => number) {
     this.#wire = wire
     this.#mapEpoch = mapEpoch
   }

@@ -12,7 +12,7 @@ import {
 import type { Timer } from '@quorate/runtime'
 import { LOCK_PING_MS } from '../limits.ts'
 import type { ClientRuntime } from '../runtime.ts'
-import type { Wire } from './wire.ts'
+import type { FrameChannel } from './frame-channel.ts'
 
 interface PendingLockRequest {
   readonly group: GroupId
@@ -23,7 +23,7 @@ export class LockChannel {
   /** When the last lock frame arrived from the node, in monotonic ms. */
   lastContactAt: number = Number.NEGATIVE_INFINITY
   readonly #runtime: ClientRuntime
-  readonly #wire: Wire
+  readonly #wire: FrameChannel
   /** Both maps are keyed by request number. `#open` has all requests that await an answer, and `#unsent` has the subset not yet sent. */
   readonly #open = new Map<number, PendingLockRequest>()
   readonly #unsent = new Map<number, LockRequest>()
@@ -35,7 +35,7 @@ export class LockChannel {
   #isFlushDue = false
   #pingTimer: Timer | null = null
 
-  constructor(runtime: ClientRuntime, wire: Wire) {
+  constructor(runtime: ClientRuntime, wire: FrameChannel) {
     this.#runtime = runtime
     this.#wire = wire
   }

@@ -53,12 +53,12 @@ import { type LinkState, NEXT_STATES, type Retirement } from './link-state.ts'
 import { LockChannel } from './lock-channel.ts'
 import { RequestBatcher } from './request-batcher.ts'
 import { bytesMaxOf, correctionFrame, frameOf, packFrames } from './pack.ts'
-import { type AdminRequest, type AnswerTo, PendingAdminRequests } from './admin-requests.ts'
+import { type ControlRequest, type AnswerTo, PendingAdminRequests } from './admin-requests.ts'
 import { SilenceDetector } from './silence-detector.ts'
 import { unsupportedBy } from './unsupported.ts'
 import { validateReply } from './validate-reply.ts'
 import { WatchLink } from './watch-link.ts'
-import type { Wire } from './wire.ts'
+import type { FrameChannel } from './frame-channel.ts'
 
 export interface NodeLinkDeps {
   readonly runtime: ClientRuntime
@@ -92,7 +92,7 @@ const BLOCKED: Retirement = {
   reason: 'the connection is too slow for the calls that have timed out on it',
 }
 
-export class NodeLink implements Destination, Wire {
+export class NodeLink implements Destination, FrameChannel {
   readonly address: string
   readonly locks: LockChannel
   readonly watches: WatchLink
@@ -230,7 +230,7 @@ export class NodeLink implements Destination, Wire {
   }
 
   /** Sends an admin, status or copy request. Returns a cancel function, which in turn returns whether the request had already been sent. */
-  requestAdmin<T extends AdminRequest>(request: T, answered: (answer: AnswerTo<T>) => void): () => boolean {
+  requestAdmin<T extends ControlRequest>(request: T, answered: (answer: AnswerTo<T>) => void): () => boolean {
     if (this.state === 'overdue') {
       answered({ failure: new QuorateError('CANNOT_CONNECT', 'not-done', `${this.address}: ${UNANSWERED}`) })
       return () => false

@@ -16,7 +16,7 @@ import {
   isLongKey,
 } from '@quorate/protocol'
 import type { ClientRuntime } from '../runtime.ts'
-import type { Wire } from './wire.ts'
+import type { FrameChannel } from './frame-channel.ts'
 
 export type StreamSpec = Omit<Extract<WatchRequest, { type: 'watch' }>, 'type' | 'stream'>
 
@@ -38,13 +38,13 @@ interface OpenStream {
 
 export class WatchLink {
   readonly #timers: ClientRuntime['timers']
-  readonly #wire: Wire
+  readonly #wire: FrameChannel
   readonly #streams = new Map<number, OpenStream>()
   #lastStream = 0
   /** The node's feature bits; null while the connection is not ready. */
   #features: number | null = null
 
-  constructor(timers: ClientRuntime['timers'], wire: Wire) {
+  constructor(timers: ClientRuntime['timers'], wire: FrameChannel) {
     this.#timers = timers
     this.#wire = wire
   }

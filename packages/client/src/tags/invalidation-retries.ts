@@ -19,7 +19,7 @@ import type { Events } from '../observe/events.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import {
   EVERY_TAG,
-  type Invalidation,
+  type TagInvalidation,
   type InvalidationKind,
   PendingInvalidations,
 } from './pending-invalidations.ts'
@@ -34,7 +34,7 @@ export interface InvalidationRetriesDeps {
 }
 
 /** The part of `TagScope` that sends invalidations. */
-export interface InvalidationTarget {
+export interface InvalidationSender {
   readonly name: string
   invalidate(
     tags: readonly string[],
@@ -47,7 +47,7 @@ export interface InvalidationTarget {
 
 /** Invariant: while the client is open and tags are waiting, either `timer` is set or `isRetrying` is true. */
 interface Queue {
-  readonly scope: InvalidationTarget
+  readonly scope: InvalidationSender
   readonly overflowTag: string
   readonly pending: PendingInvalidations
   /** Keeps the process alive until `close`, as the client's connections do. Otherwise an outage would let it exit with tags waiting. */
@@ -94,9 +94,9 @@ export class InvalidationRetries {
 
   /** Runs the first attempt of an invalidation and settles as it does. With the option, the invalidation is pending from now on. */
   run(
-    scope: InvalidationTarget,
+    scope: InvalidationSender,
     option: RetryInvalidations,
-    invalidation: Invalidation,
+    invalidation: TagInvalidation,
     send: () => Promise<void>,
   ): Promise<void> {
     const { work } = this.#deps
@@ -149,7 +149,7 @@ export class InvalidationRetries {
     this.onIdle?.()
   }
 
-  #queueOf(scope: InvalidationTarget, overflowTag: string): Queue {
+  #queueOf(scope: InvalidationSender, overflowTag: string): Queue {
     const queues = this.#queues.get(scope.name) ?? []
     const known = queues.find((queue) => queue.overflowTag === overflowTag)
     if (known !== undefined) return known
@@ -169,7 +169,7 @@ export class InvalidationRetries {
 
   async #attempt(
     queue: Queue,
-    invalidation: Invalidation,
+    invalidation: TagInvalidation,
     send: () => Promise<void>,
     isKept: (error: unknown) => boolean,
   ): Promise<void> {
@@ -185,7 +185,7 @@ export class InvalidationRetries {
     }
   }
 
-  #keep(queue: Queue, invalidation: Invalidation): void {
+  #keep(queue: Queue, invalidation: TagInvalidation): void {
     const { scope, pending } = queue
     const wasEveryTagPending = pending.has(EVERY_TAG, 'hard')
     pending.keep(invalidation)
@@ -239,7 +239,7 @@ export class InvalidationRetries {
     }
   }
 
-  #send(scope: InvalidationTarget, { tags, kind }: Invalidation): Promise<void> {
+  #send(scope: InvalidationSender, { tags, kind }: TagInvalidation): Promise<void> {
     if (tags[0] === EVERY_TAG) return scope.invalidateAll({})
     const { scopes, timeoutMs } = this.#deps
     return scopes.run({ timeoutMs, signal: undefined }, (deadline) =>

@@ -11,7 +11,7 @@ export const EVERY_TAG = ''
 
 export type InvalidationKind = 'hard' | 'soft'
 
-export interface Invalidation {
+export interface TagInvalidation {
   readonly tags: readonly string[]
   readonly kind: InvalidationKind
 }
@@ -44,12 +44,12 @@ export class PendingInvalidations {
     return isNamed(tag) || isNamed(EVERY_TAG)
   }
 
-  begin({ tags, kind }: Invalidation): void {
+  begin({ tags, kind }: TagInvalidation): void {
     const counts = this.#running[kind]
     for (const tag of tags) counts.set(tag, (counts.get(tag) ?? 0) + 1)
   }
 
-  end({ tags, kind }: Invalidation): void {
+  end({ tags, kind }: TagInvalidation): void {
     const counts = this.#running[kind]
     for (const tag of tags) {
       const count = counts.get(tag) ?? 0
@@ -59,7 +59,7 @@ export class PendingInvalidations {
   }
 
   /** Adds a failed invalidation to the waiting tags. */
-  keep({ tags, kind }: Invalidation): void {
+  keep({ tags, kind }: TagInvalidation): void {
     const waiting = this.#waiting
     for (const tag of tags) if (waiting.get(tag) !== 'hard') waiting.set(tag, kind)
     if (waiting.size <= PENDING_TAGS_MAX) return
@@ -70,7 +70,7 @@ export class PendingInvalidations {
   }
 
   /** Removes one transaction's worth of waiting tags, so that a long queue shrinks even if requests often fail. Call `begin` at once. */
-  takeNext(): Invalidation | null {
+  takeNext(): TagInvalidation | null {
     const waiting = this.#waiting
     if (waiting.delete(EVERY_TAG)) return { tags: [EVERY_TAG], kind: 'hard' }
     const [kind] = waiting.values()

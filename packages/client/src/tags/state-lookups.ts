@@ -13,7 +13,7 @@ import { runMany } from '../dispatch/run-many.ts'
 import type { UserOperations } from '../dispatch/user-operations.ts'
 import { TAG_STATE_TTL_MS_MIN } from '../limits.ts'
 import { inCurrentContext } from '../observe/async-context.ts'
-import { type SeenState, type StateEntry, stateReads, type StateStore } from './state-store.ts'
+import { type SeenState, type StateEntry, stateReads, type TagStateStore } from './tag-state-store.ts'
 
 export interface LookupOptions {
   readonly read: ReadBody
@@ -65,13 +65,13 @@ interface StateWrite extends Pick<Validity, 'validSince' | 'ttlMs'> {
 }
 
 export class StateLookups {
-  readonly #store: StateStore
+  readonly #store: TagStateStore
   readonly #operations: UserOperations
   /** Invariant: none of these lookups has started. A caller that joined a running lookup could miss an invalidation. */
   readonly #queued = new KeyMap<string, QueuedLookup>()
   readonly #writes = new KeyMap<string, StateWrite>()
 
-  constructor(store: StateStore, operations: UserOperations) {
+  constructor(store: TagStateStore, operations: UserOperations) {
     this.#store = store
     this.#operations = operations
   }

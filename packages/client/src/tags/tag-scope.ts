@@ -15,7 +15,7 @@ import type { InvalidationRetries } from './invalidation-retries.ts'
 import type { InvalidationKind } from './pending-invalidations.ts'
 import { StateKeys } from './state-keys.ts'
 import { type LookupOptions, NEW_HEAD, StateLookups, type Validity } from './state-lookups.ts'
-import { StateStore, type StateStoreDeps } from './state-store.ts'
+import { TagStateStore, type TagStateStoreDeps } from './tag-state-store.ts'
 
 /** `stale` means that all invalidations since the entry's moment were soft. */
 export type Freshness = 'fresh' | 'stale' | 'dead'
@@ -38,7 +38,7 @@ export interface CheckOptions extends LookupOptions {
   readonly prefetched?: Prefetched | undefined
 }
 
-export interface TagScopeDeps extends StateStoreDeps {
+export interface TagScopeDeps extends TagStateStoreDeps {
   readonly retries: InvalidationRetries
 }
 
@@ -47,7 +47,7 @@ export class TagScope {
   readonly #retries: InvalidationRetries
   readonly #topology: Topology
   readonly #keys: StateKeys
-  readonly #store: StateStore
+  readonly #store: TagStateStore
   readonly #lookups: StateLookups
   #knownOrigin: string | null = null
 
@@ -56,7 +56,7 @@ export class TagScope {
     this.#retries = deps.retries
     this.#topology = deps.topology
     this.#keys = new StateKeys(name)
-    this.#store = new StateStore(deps)
+    this.#store = new TagStateStore(deps)
     this.#lookups = new StateLookups(this.#store, deps.operations)
   }
 

@@ -1,7 +1,7 @@
 // Returns binary data in values as `Buffer`, for programs that opt in.
 import { QuorateError } from '@quorate/protocol'
 import type { Codec } from './codec.ts'
-import { isCollection, mapMembers } from './collections.ts'
+import { isMapOrSet, mapMembers } from './collections.ts'
 import { isArrayPrototype, isBytes, isObjectPrototype } from './realm.ts'
 
 /** The type in which binary data in values is returned. */
@@ -36,7 +36,7 @@ export function buffersIn(value: unknown, isBuiltIn: boolean): unknown {
   if (isBytes(value)) return Buffer.from(value.buffer, value.byteOffset, value.byteLength)
   const prototype: unknown = Object.getPrototypeOf(value)
   if (!isArrayPrototype(prototype) && !isObjectPrototype(prototype))
-    return isBuiltIn && isCollection(value)
+    return isBuiltIn && isMapOrSet(value)
       ? mapMembers(value, (member) => buffersIn(member, isBuiltIn))
       : value
   // Unlike `Object.entries`, these loops allocate nothing. Only the arrays of a custom codec can have properties besides their items.

@@ -2,7 +2,7 @@
 // other's modifications.
 import { ownedCopy, type TaggedValue, type Value } from '@quorate/protocol'
 import type { Codec } from './codec.ts'
-import { isCollection, mapMembers, membersOf } from './collections.ts'
+import { isMapOrSet, mapMembers, membersOf } from './collections.ts'
 import { DEPTH_MAX } from './plain-data.ts'
 import { isArrayPrototype, isObjectPrototype, isPlainDate } from './realm.ts'
 import { decodeUserValue } from './value.ts'
@@ -86,11 +86,11 @@ function isFreezable(value: unknown, depth: number): boolean {
 
 function isCloneable(value: unknown, depth: number): boolean {
   if (!isObject(value)) return true
-  if (!isPlain(value) && !isCollection(value)) return isPlainDate(value)
+  if (!isPlain(value) && !isMapOrSet(value)) return isPlainDate(value)
   return depth >= 0 && partsOf(value).every((part) => isCloneable(part, depth - 1))
 }
 
-const partsOf = (value: object): unknown[] => (isCollection(value) ? membersOf(value) : Object.values(value))
+const partsOf = (value: object): unknown[] => (isMapOrSet(value) ? membersOf(value) : Object.values(value))
 
 /** Shallow-copies each level and then replaces the nested objects, which is twice as fast as copying property by property. */
 function cloneOf(value: unknown, isFrozen: boolean): unknown {
@@ -110,7 +110,7 @@ function cloneOf(value: unknown, isFrozen: boolean): unknown {
 
 function cloneOfInstance(value: object, isFrozen: boolean): object {
   // oxlint-disable-next-line no-restricted-globals -- This reads no clock.
-  if (!isCollection(value)) return new Date((value as Date).getTime())
+  if (!isMapOrSet(value)) return new Date((value as Date).getTime())
   return mapMembers(value, (member) => (isObject(member) ? cloneOf(member, isFrozen) : member))
 }
 
@@ -119,7 +119,7 @@ function freezeAll(value: unknown, seen: Set<object>, isBuiltIn: boolean): unkno
   if (!isObject(value) || seen.has(value)) return value
   seen.add(value)
   if (isPlain(value)) for (const part of Object.values(Object.freeze(value))) freezeAll(part, seen, isBuiltIn)
-  else if (isBuiltIn && isCollection(value))
+  else if (isBuiltIn && isMapOrSet(value))
     for (const member of membersOf(value)) freezeAll(member, seen, isBuiltIn)
   return value
 }

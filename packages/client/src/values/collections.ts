@@ -3,7 +3,7 @@ import { isPlainMap, isPlainSet } from './realm.ts'
 
 type Collection = Map<unknown, unknown> | Set<unknown>
 
-export const isCollection = (value: object): value is Collection => isPlainMap(value) || isPlainSet(value)
+export const isMapOrSet = (value: object): value is Collection => isPlainMap(value) || isPlainSet(value)
 
 /** Returns the members of a set, or the keys and values of a map. */
 export const membersOf = (collection: Collection): unknown[] =>

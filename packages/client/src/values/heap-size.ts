@@ -1,6 +1,6 @@
 // Estimates the heap size of decoded data, based on V8's 64-bit layout. The encoded size is a poor guide: an empty object is one byte of
 // MessagePack, but 64 bytes as an array element on the heap.
-import { isCollection, membersOf } from './collections.ts'
+import { isMapOrSet, membersOf } from './collections.ts'
 import { isPlainDate } from './realm.ts'
 
 const SLOT_BYTES = 8
@@ -42,7 +42,7 @@ export class HeapSizeEstimator {
     if (typeof value === 'bigint') return BIGINT_BYTES
     if (typeof value !== 'object' || value === null) return 0
     if (isPlainDate(value)) return DATE_BYTES
-    if (isCollection(value))
+    if (isMapOrSet(value))
       return membersOf(value).reduce<number>(
         (sum, member) => sum + MEMBER_BYTES + this.of(member),
         COLLECTION_BYTES,

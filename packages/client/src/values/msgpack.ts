@@ -4,7 +4,7 @@ import { createValuePacker, packableInstance, toPackable } from '@quorate/protoc
 import { type BytesAs, buffersIn } from './buffers.ts'
 import { ClassRegistry } from './classes.ts'
 import type { Codec } from './codec.ts'
-import { isCollection, mapMembers } from './collections.ts'
+import { isMapOrSet, mapMembers } from './collections.ts'
 import { type EncodedInstances, plainData, type SupportedTypes } from './plain-data.ts'
 import { isBytes, isPlainDate } from './realm.ts'
 
@@ -35,7 +35,7 @@ export function createMsgpackCodec({
       return packableInstance(entry.name, replace(instances.get(value)))
     }
     if (Array.isArray(value)) return Array.from(value, replace)
-    if (isCollection(value)) return mapMembers(value, replace)
+    if (isMapOrSet(value)) return mapMembers(value, replace)
     if (isPlainDate(value)) return value
     return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, replace(part)]))
   }

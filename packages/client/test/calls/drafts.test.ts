@@ -1,5 +1,5 @@
 // Drafts are kept in memory that is used again, but never while a draft in it is needed.
-import { type CommandBody, type Draft, DraftChunk, commandDraftBytes } from '@quorate/protocol'
+import { type CommandBody, type DraftLocation, DraftChunk, commandDraftBytes } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
 import { type DraftOwner, Drafts, NO_DRAFT } from '../../src/calls/drafts.ts'
@@ -150,7 +150,7 @@ function sizes(): fc.Arbitrary<number> {
   return fc.oneof(fc.nat(300), fc.constantFrom(DRAFT_CHUNK_BYTES_MAX - 30, DRAFT_CHUNK_BYTES_MAX + 1))
 }
 
-function written({ chunk, offset, length }: Draft): Uint8Array {
+function written({ chunk, offset, length }: DraftLocation): Uint8Array {
   return chunk.writer.written(offset, offset + length).slice()
 }
 

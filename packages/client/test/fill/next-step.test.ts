@@ -8,7 +8,7 @@ import {
   NO_LEASES,
   type SeenLeases,
   type Situation,
-  type Step,
+  type FillStep,
 } from '../../src/fill/next-step.ts'
 
 type Given = Partial<Situation & LocalLoads & SeenLeases>
@@ -19,7 +19,7 @@ const earlier = { name: 'unstored', number: 20 } as const
 const later = { name: 'unstored', number: 21 } as const
 const leasedAt = (heldAt: number) => ({ name: 'leased', number: 20, heldAt }) as const
 
-function stepOf(given: Given): Step {
+function stepOf(given: Given): FillStep {
   const local: LocalLoads = { running: [], knownLoads: 20, result: 'none', loaderMs: Infinity, ...given }
   const leases = { ...NO_LEASES, ...given }
   return nextStep({
@@ -35,7 +35,7 @@ function stepOf(given: Given): Step {
   })
 }
 
-test.each<[string, Step['name'], Given]>([
+test.each<[string, FillStep['name'], Given]>([
   ['a value', 'serve', { found: 'value', result: 'ready' }],
   ['a result', 'share', { found: 'lease', result: 'ready' }],
   ['a lease', 'wait-for-lease', { found: 'lease', budgetMs: 0 }],

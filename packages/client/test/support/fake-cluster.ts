@@ -2,7 +2,7 @@
 import {
   type Answer,
   type ClientReply,
-  type Change,
+  type TransactionChange,
   type Command,
   type Condition,
   FEATURE_CLUSTER_PLAN,
@@ -439,7 +439,7 @@ function applySection(cluster: FakeCluster, group: FakeGroup, section: Section):
   })
 }
 
-function transact(group: FakeGroup, changes: readonly Change[], clock: number): Result {
+function transact(group: FakeGroup, changes: readonly TransactionChange[], clock: number): Result {
   for (const { key, condition } of changes) {
     const entry = liveEntry(group, nameOf(key), clock)
     if (!isMet(condition, entry))

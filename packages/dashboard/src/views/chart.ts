@@ -5,7 +5,7 @@ import { movesReplicas } from '../annotations.ts'
 import { percent, timeOfDay } from '../format.ts'
 import { humanBytes } from '@quorate/inspection/browser'
 import { html, type Markup } from '../html.ts'
-import type { Line, Sample } from '../time-series.ts'
+import type { ChartLine, OverviewSample } from '../time-series.ts'
 import { literal, Panel } from './parts.ts'
 
 /** The time axis spans at least this long, so that the first samples do not stretch across the chart. */
@@ -16,8 +16,8 @@ const BYTE_STEPS = Array.from({ length: 50 }, (_, power) => 2 ** power)
 
 export interface ChartProps {
   readonly title: string
-  readonly samples: readonly Sample[]
-  readonly lines: readonly Line[]
+  readonly samples: readonly OverviewSample[]
+  readonly lines: readonly ChartLine[]
   readonly textOf: (value: number | null) => string
 }
 
@@ -124,7 +124,7 @@ function optionsOf({ lines, textOf }: ChartProps): Omit<uPlot.Options, 'width' |
   }
 }
 
-function drawAnnotations(chart: uPlot, samples: readonly Sample[]): void {
+function drawAnnotations(chart: uPlot, samples: readonly OverviewSample[]): void {
   const { ctx, bbox } = chart
   const unit = devicePixelRatio
   ctx.save()

@@ -3,14 +3,17 @@ import { formatCount, milliseconds, percent, timeOfDay } from '../format.ts'
 import { humanBytes, totalSize } from '@quorate/inspection/browser'
 import { html, type Markup } from '../html.ts'
 import type { ClusterOverview, NodeOverview } from '../overview.ts'
-import { hitRateOf, type Line, linesOf, rateOf, type Sample } from '../time-series.ts'
+import { hitRateOf, type ChartLine, linesOf, rateOf, type OverviewSample } from '../time-series.ts'
 import { Chart, type ChartProps } from './chart.ts'
 import { literal } from './parts.ts'
 
 const ANNOTATIONS_SHOWN = 5
 
-export function cacheCharts(samples: readonly Sample[]): Markup {
-  const line = (name: string, valueOf: (picture: ClusterOverview) => number | null | undefined): Line => ({
+export function cacheCharts(samples: readonly OverviewSample[]): Markup {
+  const line = (
+    name: string,
+    valueOf: (picture: ClusterOverview) => number | null | undefined,
+  ): ChartLine => ({
     name,
     values: samples.map(({ picture }) => valueOf(picture) ?? null),
   })
@@ -55,8 +58,9 @@ export function cacheCharts(samples: readonly Sample[]): Markup {
   ])
 }
 
-export function nodeCharts(samples: readonly Sample[]): Markup {
-  const lines = (valueOf: (node: NodeOverview) => number | null): readonly Line[] => linesOf(samples, valueOf)
+export function nodeCharts(samples: readonly OverviewSample[]): Markup {
+  const lines = (valueOf: (node: NodeOverview) => number | null): readonly ChartLine[] =>
+    linesOf(samples, valueOf)
   return chartGrid('By node', samples, [
     { title: 'Reads/s', textOf: formatCount, lines: lines((node) => node.readsPerSecond) },
     { title: 'Writes/s', textOf: formatCount, lines: lines((node) => node.writesPerSecond) },
@@ -69,7 +73,7 @@ export function nodeCharts(samples: readonly Sample[]): Markup {
 
 function chartGrid(
   title: string,
-  samples: readonly Sample[],
+  samples: readonly OverviewSample[],
   charts: readonly Omit<ChartProps, 'samples'>[],
 ): Markup {
   const marks = samples

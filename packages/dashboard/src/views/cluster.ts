@@ -19,7 +19,7 @@ import {
   table,
   type ViewProps,
 } from './parts.ts'
-import { copyChip, nodeCard, Topology } from './topology.ts'
+import { copyChip, nodeCard, TopologyPicture } from './topology.ts'
 
 const SHARDS_SHOWN = 16
 
@@ -31,7 +31,7 @@ export function Cluster(props: ViewProps): Markup {
   const shards =
     name === '' ? placement : placement.filter(({ copies }) => copies.some(({ node }) => names.has(node)))
   const title = name === '' ? 'Nodes in trouble, and the busiest' : 'Matching nodes'
-  return html`<${Topology} ...${props} />
+  return html`<${TopologyPicture} ...${props} />
     ${
       (nodes.length > NODES_MAX || name !== '') &&
       html`<${Panel}

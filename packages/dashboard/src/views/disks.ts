@@ -1,5 +1,5 @@
 // The table of the nodes' disks, with the columns of `quorate status`.
-import { type DiskOverview, diskParts, usedBytesOf, humanBytes } from '@quorate/inspection/browser'
+import { type DiskOverview, diskUsageCategories, usedBytesOf, humanBytes } from '@quorate/inspection/browser'
 import { html, type Markup } from '../html.ts'
 import type { NodeOverview } from '../overview.ts'
 import { badge, bar, type Column, literal, Panel, table } from './parts.ts'
@@ -31,7 +31,7 @@ const columns: readonly Column<Row>[] = [
   sizeColumn('Free', ({ freeBytes }) => freeBytes),
   sizeColumn('Reserve', ({ reserveBytes }) => reserveBytes),
   sizeColumn('Used', usedBytesOf),
-  ...diskParts.map((part) =>
+  ...diskUsageCategories.map((part) =>
     sizeColumn(part.charAt(0).toUpperCase() + part.slice(1), ({ used }) => used?.[part] ?? null),
   ),
 ]

@@ -53,7 +53,7 @@ export function tagBadge(row: EntryRow): Markup | null {
   return mark && badge(mark.label, mark.tone)
 }
 
-export function Entry({ query }: { readonly query: Query }): Markup {
+export function EntryView({ query }: { readonly query: Query }): Markup {
   const { key = '', from = '' } = query
   const [round, setRound] = useState(0)
   const { data, error, isLoading } = useRequest(() => fetchEntry(key, from), [key, from, round])

@@ -39,7 +39,7 @@ const columns: readonly Column<FoldedEvent>[] = [
   { title: 'Code', cell: ({ event: { code } }) => html`<code class="note">${code}</code>` },
 ]
 
-export function Events({ events, query, picture: { servedBy } }: ViewProps): Markup {
+export function EventsView({ events, query, picture: { servedBy } }: ViewProps): Markup {
   const [count, setCount] = useState(PAGE_SIZE)
   const { filter = '', level = '' } = query
   const problemsOnly = level === 'warn'

@@ -5,7 +5,7 @@ import type { LoadOverview } from '../overview.ts'
 import { linkTo, type ViewName, viewTitles } from '../route.ts'
 import { Clients } from './clients.ts'
 import { Cluster } from './cluster.ts'
-import { Events } from './events.ts'
+import { EventsView } from './events.ts'
 import { verdict } from './health.ts'
 import { Hot } from './hot.ts'
 import { Keys } from './keys.ts'
@@ -18,7 +18,7 @@ const views: Readonly<Record<ViewName, (props: ViewProps) => Markup | null>> = {
   keys: Keys,
   hot: Hot,
   clients: Clients,
-  events: Events,
+  events: EventsView,
 }
 
 /** The demo load is shown as waiting after this long. Shorter waits are normal, because an operation is always in flight. */

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks'
 import { fetchHot } from '../api.ts'
 import { formatCount, percent, pluralize } from '../format.ts'
 import { humanBytes, labelOf, type Accesses } from '@quorate/inspection/browser'
-import { type HotSummary, linkBelow, type Row, searchFor, summarizeHot } from '../hot.ts'
+import { type HotSummary, linkBelow, type HotRow, searchFor, summarizeHot } from '../hot.ts'
 import { html, type Markup } from '../html.ts'
 import { linkTo } from '../route.ts'
 import { bar, emptyState, errorBanner, literal, Panel, type ViewProps } from './parts.ts'
@@ -84,12 +84,12 @@ function keyLabel(key: string, isStandalone: boolean): Markup {
 
 function ranking(
   title: string,
-  rows: readonly Row[] | undefined,
+  rows: readonly HotRow[] | undefined,
   textOf: (amount: number) => string,
   { isStandalone, linkOf }: { readonly isStandalone: boolean; readonly linkOf: (name: string) => string },
 ): Markup {
   const most = Math.max(...(rows ?? []).map(({ amount }) => amount ?? 0)) || 1
-  const item = ({ name, amount, accesses }: Row): Markup =>
+  const item = ({ name, amount, accesses }: HotRow): Markup =>
     html`<li key=${name}>
       <a href=${linkOf(name)}>${keyLabel(name, isStandalone)}</a>${
         amount === null

@@ -8,7 +8,7 @@ import { html, type Markup } from '../html.ts'
 import { linkTo, type Query } from '../route.ts'
 import { fillPage } from '../search.ts'
 import { escapeSearch } from '../text.ts'
-import { Entry, tagBadge, typeBadge } from './entry.ts'
+import { EntryView, tagBadge, typeBadge } from './entry.ts'
 import { Pager } from './pager.ts'
 import {
   badge,
@@ -76,7 +76,7 @@ function KeyBrowser({ query, isStandalone }: BrowserProps): Markup {
         ${data && html`<${KeyTable} key=${linkTo('keys', { db, match, cursor })} page=${data} query=${query} isStandalone=${isStandalone} />`}
         ${data && html`<${Pager} key=${`${db} ${match}`} cursor=${cursor} next=${data.next} status=${(isLoading ? 'Searching… ' : '') + describePage(data)} linkOf=${(to: string) => linkTo('keys', { ...query, cursor: to })} />`}
       </section>
-      ${key === '' ? html`<section class="panel entry">${emptyState('No key selected', 'Choose a key to see its value. This page never changes one.')}</section>` : html`<${Entry} key=${key} query=${query} />`}
+      ${key === '' ? html`<section class="panel entry">${emptyState('No key selected', 'Choose a key to see its value. This page never changes one.')}</section>` : html`<${EntryView} key=${key} query=${query} />`}
     </div>`
 }
 

@@ -7,7 +7,7 @@ import { eventText, eventTime } from './events.ts'
 import { findingItem } from './health.ts'
 import { literal, Panel, type ViewProps } from './parts.ts'
 import { Tiles } from './tiles.ts'
-import { Topology } from './topology.ts'
+import { TopologyPicture } from './topology.ts'
 
 const EVENTS_SHOWN = 10
 
@@ -17,7 +17,7 @@ export function Overview(props: ViewProps): Markup {
   // Show the findings beside the nodes. If they were above, a new finding could move a button just as the user clicks it.
   return html`<${Tiles} ...${props} />
     <div class="health">
-      <${Topology} ...${props} />
+      <${TopologyPicture} ...${props} />
       <${Panel} title=${title} aside=${html`<a href=${linkTo('events')}>All events</a>`}>
         <ul class="feed" tabindex="0" aria-label=${title}>
           ${picture.findings.map(findingItem)}

@@ -5,11 +5,11 @@ import type { ClusterOverview } from '../overview.ts'
 import type { LoggedEvent } from '@quorate/inspection/browser'
 import type { Query } from '../route.ts'
 import { escapeInvisible } from '../text.ts'
-import type { Sample } from '../time-series.ts'
+import type { OverviewSample } from '../time-series.ts'
 
 export interface ViewProps {
   readonly picture: ClusterOverview
-  readonly samples: readonly Sample[]
+  readonly samples: readonly OverviewSample[]
   readonly events: readonly LoggedEvent[]
   readonly query: Query
   readonly onAction: (path: string) => void

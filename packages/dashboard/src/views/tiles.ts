@@ -4,7 +4,7 @@ import { humanBytes, selectedNumber, type CacheTotals, totalSize } from '@quorat
 import { html, type Markup } from '../html.ts'
 import type { ClusterOverview } from '../overview.ts'
 import { linkTo } from '../route.ts'
-import { hitRateOf, rateOf, recentReads, type Sample } from '../time-series.ts'
+import { hitRateOf, rateOf, recentReads, type OverviewSample } from '../time-series.ts'
 import { bar, type ViewProps } from './parts.ts'
 
 const SPARKLINE_SAMPLES = 60
@@ -78,7 +78,7 @@ function tile(title: string, value: string, note: string, figure: Markup): Marku
   </div>`
 }
 
-function sparkline(samples: readonly Sample[], measure: Measure): Markup {
+function sparkline(samples: readonly OverviewSample[], measure: Measure): Markup {
   const values = samples.slice(-SPARKLINE_SAMPLES).flatMap(({ picture }) => measure(picture) ?? [])
   const highest = Math.max(1, ...values)
   const points = values.map((value, at) => `${at},${(19 - (17 * value) / highest).toFixed(1)}`).join(' ')

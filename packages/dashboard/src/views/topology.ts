@@ -25,7 +25,7 @@ const copyLabels: Readonly<Record<CopyState, string>> = {
   down: 'down',
 }
 
-export function Topology(props: ViewProps): Markup {
+export function TopologyPicture(props: ViewProps): Markup {
   const { nodes, shards, replicaMoves, slotMoves, demo } = props.picture
   const isLarge = nodes.length > NODES_MAX
   const busiest = Math.max(1, ...nodes.map((node) => operationsOf(node) ?? 0))

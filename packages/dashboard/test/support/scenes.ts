@@ -7,27 +7,27 @@ import type {
   EntryRow,
   ShardOverview,
 } from '../../src/index.ts'
-import type { HotReport, LoggedEvent, ClientsReport } from '../../../inspection/src/reports.ts'
+import type { HotResponse, LoggedEvent, ClientsReport } from '../../../inspection/src/reports.ts'
 import type { CacheActivity, CacheTotals } from '../../../inspection/src/cluster/cache-counts.ts'
-import { appendSample, type Sample } from '../../src/time-series.ts'
+import { appendSample, type OverviewSample } from '../../src/time-series.ts'
 import { node, overview } from '../fixtures.ts'
 
 export interface Scene {
-  readonly samples: readonly Sample[]
+  readonly samples: readonly OverviewSample[]
   readonly events: readonly LoggedEvent[]
   /** By path below `/page/`. */
   readonly answers: {
     readonly entries?: EntryPage | Response
     readonly entry?: EntryDetails | Response | null
-    readonly hot?: readonly HotReport[] | Response
+    readonly hot?: readonly HotResponse[] | Response
     readonly clients?: readonly ClientsReport[] | Response
   }
 }
 
 const MIB = 2 ** 20
 
-export const samplesOf = (...pictures: readonly ClusterOverview[]): readonly Sample[] =>
-  pictures.reduce<readonly Sample[]>(
+export const samplesOf = (...pictures: readonly ClusterOverview[]): readonly OverviewSample[] =>
+  pictures.reduce<readonly OverviewSample[]>(
     (all, picture, at) => appendSample(all, { at: 1_800_000_000 + at, picture }),
     [],
   )
@@ -188,7 +188,7 @@ export const details = (fields: Partial<EntryDetails> = {}): EntryDetails => ({
   ...fields,
 })
 
-export const nothingHot: HotReport = {
+export const nothingHot: HotResponse = {
   node: 'n1',
   seconds: 5,
   shards: [1, 2],

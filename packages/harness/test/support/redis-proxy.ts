@@ -3,15 +3,27 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { onTestFinished } from 'vitest'
 import { ReplyParser } from '../../../cli/src/copy/reply-parser.ts'
-import { type Command, encodeCommand, KeyError, type Reply, textsOf } from '../../../cli/src/copy/resp.ts'
+import {
+  type RespCommand,
+  encodeCommand,
+  KeyError,
+  type RespReply,
+  textsOf,
+} from '../../../cli/src/copy/resp.ts'
 
 /** By the name of a command. `forward` resolves with the reply of the real server. */
 export type Overrides = Readonly<
-  Record<string, (args: Command, forward: (command?: Command) => Promise<Reply>) => Reply | Promise<Reply>>
+  Record<
+    string,
+    (
+      args: RespCommand,
+      forward: (command?: RespCommand) => Promise<RespReply>,
+    ) => RespReply | Promise<RespReply>
+  >
 >
 
 /** Integers become strings, which the copy does not tell apart. */
-function encodeReply(reply: Reply): string {
+function encodeReply(reply: RespReply): string {
   if (reply === null) return '$-1\r\n'
   if (reply instanceof KeyError) return `-${reply.message}\r\n`
   if (typeof reply === 'string') return `$${reply.length}\r\n${reply}\r\n`
@@ -23,15 +35,15 @@ export async function startProxy(port: number, overrides: Overrides): Promise<st
   const server = createServer({ noDelay: true }, (client) => {
     const upstream = connect({ host: '127.0.0.1', port, noDelay: true })
     const [commands, replies] = [new ReplyParser(), new ReplyParser()]
-    const waiting: ((reply: Reply) => void)[] = []
-    const send = (command: Command): Promise<Reply> =>
+    const waiting: ((reply: RespReply) => void)[] = []
+    const send = (command: RespCommand): Promise<RespReply> =>
       new Promise((resolve) => {
         waiting.push(resolve)
         upstream.write(encodeCommand(command), 'latin1')
       })
-    const answer = async (before: Promise<void>, command: Command): Promise<void> => {
+    const answer = async (before: Promise<void>, command: RespCommand): Promise<void> => {
       await before
-      const forward = (other = command): Promise<Reply> => send(other)
+      const forward = (other = command): Promise<RespReply> => send(other)
       const override = overrides[command[0] ?? '']
       client.write(
         encodeReply(await (override === undefined ? forward() : override(command.slice(1), forward))),

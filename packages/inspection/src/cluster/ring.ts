@@ -1,7 +1,7 @@
 // Lists the slot ranges that each shard owns.
 import type { ShardMap } from '@quorate/client'
 
-export interface SlotRange {
+export interface OwnedSlots {
   readonly first: number
   readonly last: number
   /** 0 while the cluster is still forming. */
@@ -9,7 +9,7 @@ export interface SlotRange {
   readonly nodes: readonly string[]
 }
 
-export function slotRanges(map: ShardMap): SlotRange[] {
+export function slotRanges(map: ShardMap): OwnedSlots[] {
   const ranges: { first: number; last: number; shard: number }[] = []
   for (const [slot, shard] of map.slots.entries()) {
     const open = ranges.at(-1)
@@ -19,7 +19,7 @@ export function slotRanges(map: ShardMap): SlotRange[] {
   return ranges.map((range) => ({ ...range, nodes: nodesOf(map, range.shard) }))
 }
 
-interface ShardSlots extends Omit<SlotRange, 'first' | 'last'> {
+interface ShardSlots extends Omit<OwnedSlots, 'first' | 'last'> {
   /** Number of slots. */
   readonly slots: number
 }

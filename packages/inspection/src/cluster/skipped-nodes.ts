@@ -2,7 +2,7 @@
 import type { ClusterView, NodeView } from '@quorate/client'
 import { humanBytes } from '../text/units.ts'
 
-export type SkipReason = NonNullable<NodeView['skipped']>
+export type NodeSkipReason = NonNullable<NodeView['skipped']>
 
 /** The keys are strings, because a newer node may report further reasons. */
 const reasons: Readonly<Record<string, string>> = {
@@ -11,9 +11,9 @@ const reasons: Readonly<Record<string, string>> = {
   unfit: 'its disk hangs or is damaged',
   'not-ready': 'it is starting, stopping or busy',
   'too-few-nodes': 'a shard with one copy gets more only once three nodes can host it',
-} satisfies Record<SkipReason['why'], string>
+} satisfies Record<NodeSkipReason['why'], string>
 
-export function explainSkip(name: string, { why, freeBytes, neededBytes }: SkipReason): string {
+export function explainSkip(name: string, { why, freeBytes, neededBytes }: NodeSkipReason): string {
   const reason =
     freeBytes === undefined || neededBytes === undefined
       ? (reasons[why] ?? why)

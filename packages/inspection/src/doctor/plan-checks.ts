@@ -1,7 +1,7 @@
 // Checks the cluster plan, which holds the settings made by operators.
 import type { ClusterView } from '@quorate/client'
 import { META_GROUP } from '@quorate/protocol'
-import { explainSkip, type SkipReason } from '../cluster/skipped-nodes.ts'
+import { explainSkip, type NodeSkipReason } from '../cluster/skipped-nodes.ts'
 import { freeUpTo } from './disk-checks.ts'
 import { type Check, type ClusterInfo, type Finding, withPlan } from './finding.ts'
 import {
@@ -114,7 +114,7 @@ export const skippedNodes: Check = withPlan(({ nodes }, info) =>
   ),
 )
 
-function endSkip(name: string, { why, neededBytes, freeBytes }: SkipReason, info: ClusterInfo): string {
+function endSkip(name: string, { why, neededBytes, freeBytes }: NodeSkipReason, info: ClusterInfo): string {
   if (why === 'space') return freeUpTo(name, neededBytes, freeBytes)
   if (why === 'unreachable')
     return `${startAgain([name])}; if it is gone for good: quorate node drain ${name}`

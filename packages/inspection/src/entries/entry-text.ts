@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer'
 import { escapeJson } from '../text/escape-controls.ts'
 
 /** Returns a key as text. A key that is not valid UTF-8 is shown in hex with a `0x` prefix. */
-export const keyName = (key: string | Uint8Array): string =>
+export const displayKey = (key: string | Uint8Array): string =>
   typeof key === 'string'
     ? key
     : isUtf8(key)

@@ -1,5 +1,5 @@
 // Merges what several nodes report about prefixes, and decides which figures hold. `quorate hot` shares this with the page.
-import type { Accesses, HotReport } from '../reports.ts'
+import type { Accesses, HotResponse } from '../reports.ts'
 
 /** With a standard error of up to this fraction, an estimate is within a fifth of the truth 19 times in 20. */
 const ERROR_MAX = 0.1
@@ -8,14 +8,14 @@ const UNKNOWN_SHARE_MIN = 0.1
 /** A node lists no more prefixes than this. */
 const LISTED_MAX = 20
 
-export interface PrefixSize {
+export interface MergedPrefixSize {
   readonly name: string
   /** Null if too few of the prefix's entries were sampled. */
   readonly bytes: number | null
 }
 
 /** Returns the largest prefixes first. */
-export function prefixSizes(reports: readonly HotReport[]): PrefixSize[] {
+export function prefixSizes(reports: readonly HotResponse[]): MergedPrefixSize[] {
   const sums = new Map<string, { bytes: number; variance: number }>()
   for (const { prefix, bytes, standardError = 0 } of reports.flatMap((one) => one.largestPrefixes)) {
     const sum = sums.get(prefix) ?? { bytes: 0, variance: 0 }
@@ -23,7 +23,7 @@ export function prefixSizes(reports: readonly HotReport[]): PrefixSize[] {
   }
   const sorted = [...sums].toSorted(([, one], [, other]) => other.bytes - one.bytes)
   const largest = sorted[0]?.[1].bytes ?? 0
-  return sorted.flatMap(([name, { bytes, variance }]): PrefixSize[] => {
+  return sorted.flatMap(([name, { bytes, variance }]): MergedPrefixSize[] => {
     if (Math.sqrt(variance) + unlistedBytesMax(reports, name) / 2 <= ERROR_MAX * bytes)
       return [{ name, bytes }]
     return bytes >= UNKNOWN_SHARE_MIN * largest ? [{ name, bytes: null }] : []
@@ -31,15 +31,15 @@ export function prefixSizes(reports: readonly HotReport[]): PrefixSize[] {
 }
 
 /** A node whose full list lacks the prefix may hold as much of it as of its last one. This bound counts as two standard errors. */
-const unlistedBytesMax = (reports: readonly HotReport[], name: string): number =>
+const unlistedBytesMax = (reports: readonly HotResponse[], name: string): number =>
   reports
     .filter(({ largestPrefixes }) => !largestPrefixes.some(({ prefix }) => prefix === name))
     .reduce((sum, { largestPrefixes }) => sum + (largestPrefixes[LISTED_MAX - 1]?.bytes ?? 0), 0)
 
 /** Returns the prefixes with the most misses first. Returns none if a node does not count accesses, because the sums would be too low. */
 export function prefixAccesses(
-  reports: readonly HotReport[],
-  scaleOf: (report: HotReport) => number = () => 1,
+  reports: readonly HotResponse[],
+  scaleOf: (report: HotResponse) => number = () => 1,
 ): Map<string, Accesses> {
   if (reports.some(isOlder)) return new Map()
   const sums = new Map<string, Accesses>()
@@ -52,15 +52,15 @@ export function prefixAccesses(
   return new Map([...sums].toSorted(([, one], [, other]) => other.misses - one.misses))
 }
 
-export const unsampledBytes = (reports: readonly HotReport[]): number =>
+export const unsampledBytes = (reports: readonly HotResponse[]): number =>
   reports.reduce((sum, one) => sum + (one.unsampledBytes ?? 0), 0)
 
 /** Returns a sentence on what the nodes of older releases cannot report, or null if there are none. */
-export function olderNodesNote(reports: readonly HotReport[]): string | null {
+export function olderNodesNote(reports: readonly HotResponse[]): string | null {
   const names = reports.filter(isOlder).map(({ node }) => node)
   if (names.length === 0) return null
   const lacks = 'It cannot group below a prefix or count misses, and may misjudge the sizes in a large slot.'
   return `An older release runs on ${names.join(', ')}. ${lacks}`
 }
 
-const isOlder = ({ accesses }: HotReport): boolean => accesses === undefined
+const isOlder = ({ accesses }: HotResponse): boolean => accesses === undefined

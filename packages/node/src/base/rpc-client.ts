@@ -11,14 +11,14 @@ export interface FrameSender {
   send(node: DirId, frame: PeerFrame): void
 }
 
-export interface Reply<Answer> {
+export interface PeerAnswer<Answer> {
   readonly from: DirId
   readonly answer: Answer
 }
 
 interface PendingRpc<Answer> {
   readonly nodes: readonly DirId[]
-  readonly resolve: (reply: Reply<Answer>) => void
+  readonly resolve: (reply: PeerAnswer<Answer>) => void
 }
 
 export class RpcClient<Answer> {
@@ -39,10 +39,10 @@ export class RpcClient<Answer> {
     nodes: readonly DirId[],
     timeoutMs: number,
     frameOf: (requestId: number) => PeerFrame,
-  ): Promise<Reply<Answer> | null> {
+  ): Promise<PeerAnswer<Answer> | null> {
     this.#lastId += 1
     const requestId = this.#lastId
-    const reply = new Promise<Reply<Answer>>((resolve) => {
+    const reply = new Promise<PeerAnswer<Answer>>((resolve) => {
       this.#inFlight.set(requestId, { nodes, resolve })
     })
     for (const node of nodes) this.#sender.send(node, frameOf(requestId))

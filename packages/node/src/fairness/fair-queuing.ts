@@ -5,7 +5,7 @@ import type { ShareMeasures } from '../measures.ts'
 import type { HeldClient } from '../status.ts'
 import { ClientMeters } from './client-meters.ts'
 import { ThrottledClients } from './throttled-clients.ts'
-import { type Backlog, RequestQueue } from './request-queue.ts'
+import { type QueuedRequests, RequestQueue } from './request-queue.ts'
 import { Scheduler } from './scheduler.ts'
 import { type PortQueue, Flow } from './flow.ts'
 
@@ -22,7 +22,7 @@ export class FairQueuing {
   /** Each port has its own scheduler, because a Redis command in flight also needs capacity on the native port. */
   readonly #native: PortQueue
   readonly #redis: PortQueue
-  readonly #backlog: Backlog = { queues: new Set(), requests: 0, bytes: 0 }
+  readonly #backlog: QueuedRequests = { queues: new Set(), requests: 0, bytes: 0 }
   #periodEndsAt = -Infinity
 
   constructor(deps: FairQueuingDeps) {

@@ -30,7 +30,7 @@ export interface Queued {
  * The queued requests of all connections of a node. Invariant: `queues` holds exactly the non-empty queues, and `requests` and `bytes` are
  * their totals.
  */
-export interface Backlog {
+export interface QueuedRequests {
   readonly queues: Set<RequestQueue>
   requests: number
   bytes: number
@@ -45,12 +45,12 @@ interface Link {
 export class RequestQueue {
   readonly flow: Flow
   readonly #port: Pick<PortQueue, 'throttled'>
-  readonly #backlog: Backlog
+  readonly #backlog: QueuedRequests
   #first: Link | null = null
   #last: Link | null = null
   #bytes = 0
 
-  constructor(port: PortQueue, backlog: Backlog, address: string) {
+  constructor(port: PortQueue, backlog: QueuedRequests, address: string) {
     this.flow = new Flow(port, address, () => this.#resume())
     this.#port = port
     this.#backlog = backlog

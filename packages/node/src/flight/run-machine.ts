@@ -10,7 +10,7 @@ import { BadRecordingError } from './recording.ts'
 const ENTRIES_PER_YIELD = 16
 
 /** The source of the rows that a state machine reads. */
-export interface RowSource {
+export interface RecordedRows {
   /** Returns the rows that precede the user entries: slots and sessions, or the map. */
   beginning(): Promise<readonly StateRow[]>
   /** Returns the values, in the order of the keys. */
@@ -23,7 +23,7 @@ export function recordedStore(
   store: StateStore,
   replica: { readonly group: number; readonly generation: number },
   reads: StoreRead[],
-): RowSource {
+): RecordedRows {
   const { group, generation } = replica
   return {
     async beginning() {
@@ -45,7 +45,7 @@ export function recordedStore(
 }
 
 /** Replays recorded reads instead of reading the store. Each read returns its recorded result. */
-export function replayedStore(reads: readonly StoreRead[]): RowSource {
+export function replayedStore(reads: readonly StoreRead[]): RecordedRows {
   let at = 0
   const next = <Type extends StoreRead['type']>(type: Type): Extract<StoreRead, { type: Type }> => {
     const read = reads[at]
@@ -65,7 +65,7 @@ export function replayedStore(reads: readonly StoreRead[]): RowSource {
 export async function runMachine(
   group: number,
   { clusterId, head, entries }: Pick<MachineRecording, 'clusterId' | 'head' | 'entries'>,
-  source: RowSource,
+  source: RecordedRows,
   yieldToEventLoop: () => Promise<void>,
 ): Promise<MachineEnd> {
   const rows = head === null ? [] : await source.beginning()
@@ -86,7 +86,11 @@ export async function runMachine(
  * Applies one entry. Returns the state machine's error message, or null on success. An error from `source` rejects instead, because it is
  * not the state machine's fault.
  */
-async function applyOne(state: ReplicatedState, entry: LogEntry, source: RowSource): Promise<string | null> {
+async function applyOne(
+  state: ReplicatedState,
+  entry: LogEntry,
+  source: RecordedRows,
+): Promise<string | null> {
   let prefetched = tryCatch(() => state.prefetch(entry))
   while (prefetched.broken === null && state.scan !== null) {
     const { scan } = state

@@ -29,7 +29,7 @@ export interface ReadinessInfo {
   /** The names of the members that are too old, or null once the cluster has `LEVEL_MIN`. */
   readonly tooOld: readonly string[] | null
   readonly isReachable: (node: DirId) => boolean
-  readonly replicaOf: (group: number) => HostedReplica | undefined
+  readonly replicaOf: (group: number) => ReadinessReplica | undefined
   /** Returns true if the group's replica has caught up with the commit index at least once since this process started. */
   readonly hasCaughtUp: (group: number) => boolean
   readonly isDeclining: (group: number) => boolean
@@ -44,7 +44,7 @@ export interface ReadinessInfo {
   readonly missing: () => readonly MissingCopy[]
 }
 
-export type HostedReplica = Pick<Replica, 'group' | 'condition' | 'reason'> & {
+export type ReadinessReplica = Pick<Replica, 'group' | 'condition' | 'reason'> & {
   readonly raft: Pick<Replica['raft'], 'role' | 'leader' | 'servesReads'>
 }
 
@@ -149,7 +149,7 @@ function groupCheck(
 }
 
 function replicaReadinessOf(
-  { condition, reason, raft }: HostedReplica,
+  { condition, reason, raft }: ReadinessReplica,
   declining: boolean,
 ): ReplicaReadiness {
   return {

@@ -16,7 +16,7 @@ import type { AccessControl } from '../access/access.ts'
 import { type Caller, haveSameReadAccess } from '../access/caller.ts'
 import type { Broker } from './broker.ts'
 import { mayList, mayPublish, mayReceive, maySetEvents, maySubscribe } from '../access/channel-rights.ts'
-import type { Job } from './jobs.ts'
+import type { InterruptibleWork } from './jobs.ts'
 import { topicMessage } from './cluster-bus.ts'
 import type { Receiver, Topic } from './topics.ts'
 
@@ -208,7 +208,7 @@ export class BrokerClient implements PubSubClient {
     return receiver
   }
 
-  *#leave(topics: readonly Iterable<Topic>[], receiver: Receiver): Job {
+  *#leave(topics: readonly Iterable<Topic>[], receiver: Receiver): InterruptibleWork {
     for (const ofKind of topics)
       for (const topic of ofKind) {
         this.#broker.topics.leave(topic, receiver)
@@ -234,7 +234,7 @@ export class BrokerClient implements PubSubClient {
     this.#broker.checkCapacity(message)
   }
 
-  *#list(kind: TopicKind, glob: Glob | null, scope: TopicScope): Job<Uint8Array[]> {
+  *#list(kind: TopicKind, glob: Glob | null, scope: TopicScope): InterruptibleWork<Uint8Array[]> {
     const caller = this.#caller()
     const names: Uint8Array[] = []
     for (const topic of this.#broker.topics.all(kind)) {

@@ -12,7 +12,7 @@ import {
 import type { NodeContext } from '../base/context.ts'
 import type { PubSubMeasures } from '../measures.ts'
 import { KeyspaceEventConfig } from './keyspace-event-config.ts'
-import { type Job, PubSubJobQueue } from './jobs.ts'
+import { type InterruptibleWork, PubSubJobQueue } from './jobs.ts'
 import { ClusterBus, type ClusterBusDeps, type BusTargets } from './cluster-bus.ts'
 import type { BusPeer } from './bus-peer.ts'
 import { PortRequests } from './port-requests.ts'
@@ -72,7 +72,7 @@ export class Broker implements BusTargets {
   readonly subscribers: Set<{ checkRights(): void }> = new Set()
   readonly #deps: BrokerDeps
   /** Client jobs that are waiting for the peer links during startup. Null once startup is complete. */
-  #startupQueue: [job: Job, bytes: number][] | null = []
+  #startupQueue: [job: InterruptibleWork, bytes: number][] | null = []
   #startupBytes = 0
   #ticks = 0
   /** For each call whose job has not finished, the function that rejects the call when the node stops. */
@@ -164,7 +164,7 @@ export class Broker implements BusTargets {
     else this.jobs.add(this.#notify(message), bytesOf(message))
   }
 
-  *deliver(message: ChannelMessage): Job<Delivery> {
+  *deliver(message: ChannelMessage): InterruptibleWork<Delivery> {
     const topics = yield* this.topics.matching(message)
     let localReceivers = 0
     for (const { receivers, glob, name } of topics) {
@@ -209,12 +209,12 @@ export class Broker implements BusTargets {
   }
 
   /** Runs a client's job after all earlier jobs. */
-  run<Result>(job: Job<Result>, bytes = 0): Promise<Result> {
+  run<Result>(job: InterruptibleWork<Result>, bytes = 0): Promise<Result> {
     if (this.#isClosed) return Promise.reject(stoppingError())
     this.bus.open()
     const unfinished = this.#unfinished
     return new Promise((resolve, reject) => {
-      function* answer(): Job {
+      function* answer(): InterruptibleWork {
         resolve(yield* job)
         unfinished.delete(reject)
       }
@@ -228,14 +228,14 @@ export class Broker implements BusTargets {
     })
   }
 
-  *#fanOut(message: ChannelMessage): Job<FanOut> {
+  *#fanOut(message: ChannelMessage): InterruptibleWork<FanOut> {
     const { topics, here: localReceivers } = yield* this.deliver(message)
     const peers = this.#forward(message, topics)
     const hasUnsyncedPeer = peers.some(({ isSynced }) => !isSynced)
     return { topics, here: localReceivers, hasUnsyncedPeer, confirmed: this.bus.confirmedBy(peers) }
   }
 
-  *#notify(message: ChannelMessage): Job {
+  *#notify(message: ChannelMessage): InterruptibleWork {
     this.#forward(message, (yield* this.deliver(message)).topics)
   }
 
@@ -258,6 +258,6 @@ export class Broker implements BusTargets {
 }
 
 /** An empty job, used to wait until all earlier jobs have finished. */
-function* noopJob(): Job {
+function* noopJob(): InterruptibleWork {
   yield
 }

@@ -1,6 +1,6 @@
 // The pub/sub state for one run of a peer: the streams in both directions, and the topics for which the peer has subscribers.
 import type { DirId, BusMessage, BusFrame } from '@quorate/protocol'
-import type { Job } from './jobs.ts'
+import type { InterruptibleWork } from './jobs.ts'
 import type { BusStream } from './bus-stream.ts'
 import type { Topic, Topics } from './topics.ts'
 
@@ -55,7 +55,7 @@ export class BusPeer {
   }
 
   /** Runs as an interruptible job, because a peer may have 200,000 topics. */
-  *forgetTopics(): Job {
+  *forgetTopics(): InterruptibleWork {
     this.syncedStream = 0
     for (const topic of this.#counts.keys()) {
       this.#counts.delete(topic)

@@ -17,7 +17,7 @@ import {
 } from '@quorate/protocol'
 import type { NodeContext } from '../base/context.ts'
 import type { KeyspaceEventConfig } from './keyspace-event-config.ts'
-import type { Job, PubSubJobQueue } from './jobs.ts'
+import type { InterruptibleWork, PubSubJobQueue } from './jobs.ts'
 import { BusPeer } from './bus-peer.ts'
 import { busMessageBytes, BusStream } from './bus-stream.ts'
 import type { Topic, Topics } from './topics.ts'
@@ -41,7 +41,7 @@ export interface BusTargets {
   readonly counts: { dropped: number }
   readonly ports: { received(peer: BusPeer, message: PortMessage): void }
   /** Delivers a message to the subscribers on this node. */
-  deliver(message: ChannelMessage): Job<unknown>
+  deliver(message: ChannelMessage): InterruptibleWork<unknown>
 }
 
 export const topicMessage = ({ kind, name, receivers }: Topic): BusMessage => ({
@@ -163,7 +163,7 @@ export class ClusterBus {
   *#execute(
     peer: BusPeer,
     { stream, sequence, busMessages: messages }: Extract<BusFrame, { type: 'bus' }>,
-  ): Job {
+  ): InterruptibleWork {
     if (sequence === 1) {
       yield* peer.forgetTopics()
       this.enqueue(peer, { type: 'current', stream })

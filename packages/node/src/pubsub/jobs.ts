@@ -11,12 +11,12 @@ import type { NodeContext } from '../base/context.ts'
 const SLICE_MS = 4
 
 /** Work that may be interrupted at each `yield`. */
-export type Job<Result = void> = Generator<void, Result, void>
+export type InterruptibleWork<Result = void> = Generator<void, Result, void>
 
 export class PubSubJobQueue {
   readonly #deps: Pick<NodeContext, 'turn' | 'now'>
   /** The jobs, oldest first, with the bytes that each keeps in memory. */
-  readonly #queue = new Map<Job, number>()
+  readonly #queue = new Map<InterruptibleWork, number>()
   #bytes = 0
 
   constructor(deps: Pick<NodeContext, 'turn' | 'now'>) {
@@ -27,7 +27,7 @@ export class PubSubJobQueue {
     return this.#bytes
   }
 
-  add(job: Job, bytes: number): void {
+  add(job: InterruptibleWork, bytes: number): void {
     this.#queue.set(job, bytes)
     this.#bytes += bytes
     this.#deps.turn.at('clients', this.#run)

@@ -1,7 +1,7 @@
 // The channels and patterns that have subscribers, on this node or on a peer.
 import { type ChannelMessage, Glob, type TopicKind } from '@quorate/protocol'
 import { keyName } from '@quorate/state-machine'
-import type { Job } from './jobs.ts'
+import type { InterruptibleWork } from './jobs.ts'
 
 /** Subscription limits per node. The limit for patterns is lower, because every message is matched against all patterns. */
 const bounds = {
@@ -49,7 +49,7 @@ export class Topics {
   }
 
   /** Returns the topics whose subscribers get the message. */
-  *matching({ kind, channel }: ChannelMessage): Job<Topic[]> {
+  *matching({ kind, channel }: ChannelMessage): InterruptibleWork<Topic[]> {
     const exact = this.find(kind, channel)
     const found = exact === undefined ? [] : [exact]
     if (kind === 'sharded') return found

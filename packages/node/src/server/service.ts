@@ -46,7 +46,7 @@ export interface Service {
    * Opens a frozen copy of the local replica for a backup. `slots` is a bitmap of the slots to copy. This call and the copy's methods
    * reject with errors that have a `code`.
    */
-  copyShard(group: GroupId, slots: Uint8Array): Promise<ShardCopy>
+  copyShard(group: GroupId, slots: Uint8Array): Promise<ServedCopy>
   /**
    * Raises the shard's version counter above all existing versions. For `ahead`, see `ShardCopyRequest`. Resolves with a refusal code on
    * failure.
@@ -57,7 +57,7 @@ export interface Service {
 }
 
 /** A point-in-time copy of a shard. */
-export interface ShardCopy {
+export interface ServedCopy {
   readonly index: number
   readonly content: Pick<StartedCopy, 'clock' | 'lastVersion' | 'slots' | 'count' | 'bytes'>
   /** Resolves with the next entries. Calls must not overlap. */

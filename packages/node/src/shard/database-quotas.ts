@@ -5,7 +5,7 @@
 // new leader assumes this until it has examined the slot's owner records. A program that makes at least twice as much garbage as it
 // writes, such as a large trim, is admitted beyond the quota and on a full disk.
 import {
-  type Change,
+  type TransactionChange,
   CommandCursor,
   decodeSection,
   isCommandSection,
@@ -119,5 +119,5 @@ export function pinnedGrowthBySlot(bytes: Uint8Array, lockGrowth: number): Map<n
   return growth
 }
 
-const bytesOf = (change: Change): number =>
+const bytesOf = (change: TransactionChange): number =>
   'value' in change ? change.key.length + valueLength(change.value) + ENTRY_OVERHEAD_BYTES : 0

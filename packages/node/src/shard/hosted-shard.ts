@@ -16,7 +16,7 @@ import type { ShardBarriers } from './near/shard-barriers.ts'
 import type { Requester } from '../base/requests.ts'
 import { DirtyKeys } from './dirty-keys.ts'
 import { lookUpEntries } from './look-up-entries.ts'
-import { PAGE_BYTES, type MovingShard, type RowPage, type RowRange, type RowVersion } from './moving-shard.ts'
+import { PAGE_BYTES, type MovingShard, type RowPage, type SlotRows, type RowVersion } from './moving-shard.ts'
 
 /** Clients wait for these steps, because their slots are frozen. */
 const urgentSteps: ReadonlySet<MoveStep> = new Set(['accept', 'thaw', 'own'])
@@ -106,11 +106,11 @@ export class HostedShard implements MovingShard {
     })
   }
 
-  versions(range: RowRange): Promise<RowPage<RowVersion> | null> {
+  versions(range: SlotRows): Promise<RowPage<RowVersion> | null> {
     return this.#copy(range, false)
   }
 
-  entries(range: RowRange): Promise<RowPage<StagedEntry> | null> {
+  entries(range: SlotRows): Promise<RowPage<StagedEntry> | null> {
     return this.#copy(range, true) as Promise<RowPage<StagedEntry> | null>
   }
 
@@ -141,7 +141,7 @@ export class HostedShard implements MovingShard {
     return replica.condition === 'live' && replica.state === state
   }
 
-  async #copy(range: RowRange, values: boolean): Promise<CopiedPage | null> {
+  async #copy(range: SlotRows, values: boolean): Promise<CopiedPage | null> {
     const replica = this.#replica
     const { group, generation, state } = replica
     try {

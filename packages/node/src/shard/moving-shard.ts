@@ -12,7 +12,7 @@ import type { ShardState } from '@quorate/state-machine'
 import type { DirtyKeys } from './dirty-keys.ts'
 
 /** The rows to read: the rows of `slots` in ascending order, starting after the key `after` in the first slot. */
-export interface RowRange {
+export interface SlotRows {
   readonly slots: readonly number[]
   /** An empty key starts at the beginning of the first slot. */
   readonly after: Uint8Array
@@ -59,8 +59,8 @@ export interface MovingShard {
    * Reads rows regardless of their slots' ownership state. Resolves with null if the replica stopped or its state was replaced during the
    * read.
    */
-  versions(range: RowRange): Promise<RowPage<RowVersion> | null>
-  entries(range: RowRange): Promise<RowPage<StagedEntry> | null>
+  versions(range: SlotRows): Promise<RowPage<RowVersion> | null>
+  entries(range: SlotRows): Promise<RowPage<StagedEntry> | null>
   /** Like `entries`, but returns the entry of each key, or null if it has none. Omits the remaining keys after `CHANGES_BYTES`. */
   lookUp(keys: readonly Uint8Array[]): Promise<readonly (StagedEntry | null)[] | null>
 }

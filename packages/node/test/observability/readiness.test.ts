@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest'
 import { TestCluster } from '../support/cluster.ts'
 import type { Machine } from '../support/machine.ts'
 import { TRANSFER_MS_MAX } from '../../src/replication/group/transfer-tracker.ts'
-import { type HostedReplica, type ReadinessInfo, readinessOf } from '../../src/observability/readiness.ts'
+import { type ReadinessReplica, type ReadinessInfo, readinessOf } from '../../src/observability/readiness.ts'
 
 const failing = (machine: Machine): string[] =>
   (machine.node?.readiness() ?? []).filter(({ ok }) => !ok).map(({ name, detail }) => `${name}: ${detail}`)
@@ -97,7 +97,7 @@ describe('readiness', () => {
   })
 
   it('a transfer of leadership does not excuse a replica that has stopped or has never caught up', () => {
-    const leaderless: HostedReplica = { ...replica, raft: { ...replica.raft, leader: null } }
+    const leaderless: ReadinessReplica = { ...replica, raft: { ...replica.raft, leader: null } }
     const during = { isTransferring: () => true, replicaOf: () => leaderless }
     expect(wrong(during)).toEqual([])
     expect(wrong({ ...during, hasCaughtUp: () => false })).toEqual(['shard 1: no contact with a leader'])
@@ -106,7 +106,7 @@ describe('readiness', () => {
     ])
   })
 
-  const replica: HostedReplica = {
+  const replica: ReadinessReplica = {
     group: 1,
     condition: 'live',
     reason: null,

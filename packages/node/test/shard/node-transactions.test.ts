@@ -1,5 +1,5 @@
 // Changes of several keys at once, in clusters of real nodes.
-import type { Change, ClientReply } from '@quorate/protocol'
+import type { TransactionChange, ClientReply } from '@quorate/protocol'
 import { expect, it, vi } from 'vitest'
 import { TestCluster } from '../support/cluster.ts'
 import { type TestClient, valueIn } from '../support/test-client.ts'
@@ -10,7 +10,7 @@ vi.setConfig({ testTimeout: 60_000 })
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 const names = ['{t}a', '{t}b', '{t}c'] as const
 
-const set = (name: string, value: string): Change => ({
+const set = (name: string, value: string): TransactionChange => ({
   op: 'set',
   key: bytes(name),
   value: { type: 'bytes', bytes: bytes(value) },
@@ -18,7 +18,7 @@ const set = (name: string, value: string): Change => ({
   ttl: 0,
 })
 
-const transact = (client: TestClient, changes: readonly Change[]): Promise<ClientReply> =>
+const transact = (client: TestClient, changes: readonly TransactionChange[]): Promise<ClientReply> =>
   client.commands((sequence) => [
     {
       op: 'transact',

@@ -10,7 +10,7 @@ import {
   type PeerHello,
   PROTOCOL_VERSION,
 } from '@quorate/protocol'
-import { type Connection, createSeededRandom, type Listener, VirtualTime } from '@quorate/runtime'
+import { type Connection, createSeededRandom, type NetworkListener, VirtualTime } from '@quorate/runtime'
 import { createMemoryNetwork, type MemoryHub } from '@quorate/transport'
 import {
   type InboundPeer,
@@ -86,7 +86,7 @@ export class LinkWorld {
   readonly near: VirtualProcess
   readonly far: VirtualProcess
   acceptor: PeerAcceptor
-  listener: Listener | null = null
+  listener: NetworkListener | null = null
   readonly level = { needed: 0, known: 0 }
   readonly members = new Set<DirId>()
   readonly removed = new Set<DirId>()

@@ -10,7 +10,7 @@ import {
   type MovingShard,
   PAGE_BYTES,
   type RowPage,
-  type RowRange,
+  type SlotRows,
   type RowVersion,
 } from '../../src/shard/moving-shard.ts'
 import type { Dice } from './dice.ts'
@@ -197,11 +197,11 @@ export class SimulatedReplica implements MovingShard {
     return this.leads ? this.#group.propose(section, this) : Promise.resolve(null)
   }
 
-  versions(range: RowRange): Promise<RowPage<RowVersion> | null> {
+  versions(range: SlotRows): Promise<RowPage<RowVersion> | null> {
     return this.#rows(range, false)
   }
 
-  entries(range: RowRange): Promise<RowPage<StagedEntry> | null> {
+  entries(range: SlotRows): Promise<RowPage<StagedEntry> | null> {
     return this.#rows(range, true) as Promise<RowPage<StagedEntry> | null>
   }
 
@@ -221,7 +221,7 @@ export class SimulatedReplica implements MovingShard {
     })
   }
 
-  async #rows(range: RowRange, values: boolean): Promise<CopiedPage | null> {
+  async #rows(range: SlotRows, values: boolean): Promise<CopiedPage | null> {
     const { state } = this
     let step = state.beginCopy({ ...range, bytesMax: PAGE_BYTES, values })
     while (step.type === 'fetch') {

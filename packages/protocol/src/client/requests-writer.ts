@@ -12,7 +12,12 @@ import type { ProgramSection } from '../command/program.ts'
 import type { ScanSection } from '../scan/scan.ts'
 import { writeScanSection, scanSectionBytes } from '../scan/scan-codec.ts'
 import { SETTLES } from '../section/command-flags.ts'
-import { type Draft, FLAGS_OFFSET, NOT_AFTER_OFFSET, SEQUENCE_OFFSET } from '../section/draft-chunk.ts'
+import {
+  type DraftLocation,
+  FLAGS_OFFSET,
+  NOT_AFTER_OFFSET,
+  SEQUENCE_OFFSET,
+} from '../section/draft-chunk.ts'
 import {
   COMMANDS_HEADER_BYTES,
   SECTION_HEADER_BYTES,
@@ -47,7 +52,7 @@ export const scanRequestBytes = (section: ScanSection): number =>
   TYPE_AND_ID_BYTES + REMAINING_MS_BYTES + scanSectionBytes(section)
 
 /** An encoded command, or several that must be sent together, with the sequence number for this attempt. */
-export interface SequencedDraft extends Draft {
+export interface SequencedDraft extends DraftLocation {
   readonly sequence: number
   /**
    * If the draft holds several commands, the offsets of all but the first. Their sequence numbers are `sequence + 1`, `sequence + 2`, and
@@ -139,7 +144,7 @@ export class RequestsWriter {
   keys(
     requestId: number,
     group: GroupId,
-    drafts: readonly Draft[],
+    drafts: readonly DraftLocation[],
     how: RelaxedRead | null,
     count: number = drafts.length,
   ): void {
@@ -152,7 +157,12 @@ export class RequestsWriter {
   }
 
   /** Like `keys`, but asks only for the headers of the values. */
-  headerKeys(requestId: number, group: GroupId, drafts: readonly Draft[], how: RelaxedRead | null): void {
+  headerKeys(
+    requestId: number,
+    group: GroupId,
+    drafts: readonly DraftLocation[],
+    how: RelaxedRead | null,
+  ): void {
     checkCount(drafts.length)
     writeRequestHead(this.#writer, HEADER_READ, requestId, this.remainingMs)
     writeConsistency(this.#writer, how)
@@ -164,7 +174,7 @@ export class RequestsWriter {
   /** Like `keys`, but for a client with a near cache. */
   nearKeys(
     { requestId, group }: { readonly requestId: number; readonly group: GroupId },
-    drafts: readonly Draft[],
+    drafts: readonly DraftLocation[],
     how: RelaxedRead | null,
     { versions, wantsTracking }: NearRead,
   ): void {
@@ -205,8 +215,8 @@ export class RequestsWriter {
   }
 
   /** Copies drafts that are adjacent in the same chunk in one operation. Usually all drafts are adjacent. */
-  #writeDrafts(drafts: readonly Draft[]): void {
-    let chunk: Draft['chunk'] | null = null
+  #writeDrafts(drafts: readonly DraftLocation[]): void {
+    let chunk: DraftLocation['chunk'] | null = null
     let start = 0
     let end = 0
     for (const draft of drafts) {

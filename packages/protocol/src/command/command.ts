@@ -13,7 +13,7 @@ export type CommandBody =
   /** Counts `cost` for `windowMs`, unless the key's total would exceed `max`. */
   | { readonly op: 'limit'; readonly max: number; readonly windowMs: number; readonly cost: number }
   /** Applies all of the changes, or none of them if any condition fails. */
-  | { readonly op: 'transact'; readonly changes: readonly Change[] }
+  | { readonly op: 'transact'; readonly changes: readonly TransactionChange[] }
 
 /**
  * The operation that a command performs on its key. `ttl` is an integer in ms, from 1 to `limits.ttlMs`. The entry expires `ttl` ms after
@@ -40,7 +40,7 @@ export type KeyCommandBody =
  * One change in a transaction. All keys of a transaction are in the same slot and in ascending order. A `check` writes nothing, but makes
  * the other changes conditional on its key. The first key serves as the key of the whole command.
  */
-export type Change = { readonly key: Uint8Array } & (
+export type TransactionChange = { readonly key: Uint8Array } & (
   | (KeyCommandBody & {
       /** If set, an existing entry keeps its deadline and its eviction setting. Only valid on a `set` without `ttl` and `evict`. */
       readonly keeps?: true | undefined

@@ -12,7 +12,7 @@ const PAUSE_MS_MAX = 32
 
 const noBytes = new Uint8Array(0)
 
-export interface Transfer {
+export interface FragmentedBody {
   /** The frame to which the payload belongs, encoded with an empty payload. */
   readonly head: Uint8Array
   /** It is not copied, so it must not change until the transfer has ended or is abandoned. */
@@ -38,7 +38,7 @@ export interface FragmentSenderDeps {
 export class FragmentSender {
   readonly #deps: FragmentSenderDeps
   /** Only the first transfer is in progress. A run of `#pump` is scheduled whenever the queue is not empty. */
-  readonly #queue: Transfer[] = []
+  readonly #queue: FragmentedBody[] = []
   #transfer = 1
   #offset = 0
   /**
@@ -55,7 +55,7 @@ export class FragmentSender {
     this.#deps = deps
   }
 
-  add(transfer: Transfer): void {
+  add(transfer: FragmentedBody): void {
     assert.ok(transfer.payload.length > 0, 'an empty payload needs no fragments')
     this.#queue.push(transfer)
     if (this.#isScheduled) return
@@ -102,7 +102,7 @@ export class FragmentSender {
     return true
   }
 
-  #send({ head, payload }: Transfer, bytes: Uint8Array): void {
+  #send({ head, payload }: FragmentedBody, bytes: Uint8Array): void {
     const { connection, frameType } = this.#deps
     const offset = this.#offset
     const fragment = { transfer: this.#transfer, totalBytes: payload.length, offset, bytes }

@@ -7,7 +7,7 @@ import { limits } from '../limits.ts'
 import type { MapChange, MapGroup, MapNode, MapReplica, ShardMap } from './shard-map.ts'
 import { validateShardMap } from './check-shard-map.ts'
 import { packSlots, readPackedSlots } from './packed-slots.ts'
-import { encodeSlots, readSlots } from './slot-runs.ts'
+import { encodeSlotRuns, readSlotRuns } from './slot-runs.ts'
 
 const SHARD_MAP_VERSION = 2
 /** Map format 3 is format 2 with `bytesMax` after the slots. Used only for clusters with a size limit. */
@@ -67,7 +67,7 @@ function encode(map: ShardMap, isPacked: boolean): Uint8Array {
   writeDirectories(writer, map.removed)
   writer.u16(map.groups.length, 'groups')
   for (const group of map.groups) writeGroup(writer, group)
-  writer.raw(isPacked ? packSlots(map.slots, idsOf(map.groups)) : encodeSlots(map.slots))
+  writer.raw(isPacked ? packSlots(map.slots, idsOf(map.groups)) : encodeSlotRuns(map.slots))
   if (isPacked) writer.natural(map.bytesMax, 'bytesMax')
   else if (isBounded) writer.positive(map.bytesMax, 'bytesMax')
   return writer.finish()
@@ -104,7 +104,7 @@ function decode(bytes: Uint8Array): ShardMap {
   const removed = readDirectories(reader)
   const groups: MapGroup[] = []
   for (let left = reader.u16(); left > 0; left -= 1) groups.push(readGroup(reader))
-  const slots = version === PACKED_MAP_VERSION ? readPackedSlots(reader, idsOf(groups)) : readSlots(reader)
+  const slots = version === PACKED_MAP_VERSION ? readPackedSlots(reader, idsOf(groups)) : readSlotRuns(reader)
   const bytesMax = readBytesMax(reader, version)
   const map: ShardMap = {
     clusterId,

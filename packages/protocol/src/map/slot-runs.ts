@@ -14,7 +14,7 @@ const groups = new WeakMap<Uint32Array, ReadonlySet<number>>()
 let last: { readonly runs: Buffer; readonly slots: Uint32Array } | null = null
 
 /** Returns `runs u16`, then `length u16 | group u32` for each run. The returned bytes are shared, so do not modify them. */
-export function encodeSlots(slots: Uint32Array): Uint8Array {
+export function encodeSlotRuns(slots: Uint32Array): Uint8Array {
   const before = written.get(slots)
   if (before !== undefined) return before
   const writer = new ByteWriter(2 + RUN_BYTES * slots.length)
@@ -30,8 +30,8 @@ export function encodeSlots(slots: Uint32Array): Uint8Array {
   return bytes
 }
 
-/** Decodes the output of `encodeSlots`. The returned array is cached and shared between callers, so do not modify it. */
-export function readSlots(reader: ByteReader): Uint32Array {
+/** Decodes the output of `encodeSlotRuns`. The returned array is cached and shared between callers, so do not modify it. */
+export function readSlotRuns(reader: ByteReader): Uint32Array {
   const runs = reader.view(reader.u16() * RUN_BYTES)
   if (last?.runs.equals(runs) === true) return last.slots
   const slots = new Uint32Array(limits.slots)

@@ -5,7 +5,7 @@
 import { BadFrameError } from '../bytes/bad-frame-error.ts'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { isInteger, isNatural, U8_MAX } from '../bytes/numbers.ts'
-import type { Change, Command, Condition, NumericCommandBody } from '../command/command.ts'
+import type { TransactionChange, Command, Condition, NumericCommandBody } from '../command/command.ts'
 import type { GroupId, SessionId } from '../identity.ts'
 import { limits } from '../limits.ts'
 import { INTEGER_LENGTH, TAG_INTEGER, type Value, VALUE_LENGTH_MAX } from '../values/value.ts'
@@ -69,7 +69,7 @@ export class CommandCursor {
   /** True if the command has the `Command.settles` flag. */
   settles = false
   /** The changes of a transaction; null for every other command. */
-  changes: readonly Change[] | null = null
+  changes: readonly TransactionChange[] | null = null
   /** The offset of a set's tagged value, which can be stored without re-encoding. */
   valueAt = 0
   valueLength = 0
@@ -243,7 +243,7 @@ export class CommandCursor {
     return nextOffset + FLOAT_BYTES
   }
 
-  #readChanges(): readonly Change[] {
+  #readChanges(): readonly TransactionChange[] {
     const { bytes, keyAt, valueAt, valueLength } = this
     return readChanges(new ByteReader(bytes, valueAt), valueLength, bytes.subarray(keyAt, valueAt))
   }

@@ -1,7 +1,12 @@
 // The wire encoding that commands and transaction changes have in common: opcodes, flags, and the optional fields that flags enable.
 import assert from 'node:assert/strict'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
-import { type Change, commandForms, type Condition, type KeyCommandBody } from '../command/command.ts'
+import {
+  type TransactionChange,
+  commandForms,
+  type Condition,
+  type KeyCommandBody,
+} from '../command/command.ts'
 import { limits } from '../limits.ts'
 import { unreachable } from '../unreachable.ts'
 import { conditionTypes } from '../command/write-options.ts'
@@ -28,7 +33,7 @@ export const KEEPS = 0b10_0000
 
 export const FLOAT_BYTES = 8
 
-export type KeyBody = KeyCommandBody | Omit<Extract<Change, { op: 'check' }>, 'key'>
+export type KeyBody = KeyCommandBody | Omit<Extract<TransactionChange, { op: 'check' }>, 'key'>
 
 export function hasTtl(command: KeyBody): command is Extract<KeyCommandBody, { op: 'set' | 'touch' }> {
   return command.op === 'touch' || (command.op === 'set' && command.ttl !== 0)

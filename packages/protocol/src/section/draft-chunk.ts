@@ -6,7 +6,7 @@ import { CommandCursor } from './command-cursor.ts'
 import { commandBytes, writeCommand } from './command-layout.ts'
 
 /** The location of one draft: bytes `[offset, offset + length)` of its chunk. */
-export interface Draft {
+export interface DraftLocation {
   readonly chunk: DraftChunk
   readonly offset: number
   readonly length: number
@@ -54,7 +54,7 @@ export class DraftChunk {
   }
 
   /** Appends a copy of another chunk's draft. */
-  copy({ chunk, offset, length }: Draft): void {
+  copy({ chunk, offset, length }: DraftLocation): void {
     this.writer.copy(chunk.writer, offset, offset + length)
   }
 
@@ -76,7 +76,7 @@ export function keyDraftBytes(key: Uint8Array): number {
 const cursor = new CommandCursor()
 
 /** Returns a copy of a draft's key. */
-export function keyOfDraft({ chunk, offset, length }: Draft, kind: 'write' | 'read'): Uint8Array {
+export function keyOfDraft({ chunk, offset, length }: DraftLocation, kind: 'write' | 'read'): Uint8Array {
   const bytes = chunk.writer.written(offset, offset + length)
   if (kind === 'read') return bytes.slice(KEY_LENGTH_BYTES)
   cursor.attach(bytes)
@@ -88,7 +88,7 @@ export function keyOfDraft({ chunk, offset, length }: Draft, kind: 'write' | 're
 }
 
 /** Returns copies of all keys of a transaction's draft. */
-export function keysOfTransactionDraft({ chunk, offset, length }: Draft): Uint8Array[] {
+export function keysOfTransactionDraft({ chunk, offset, length }: DraftLocation): Uint8Array[] {
   cursor.attach(chunk.writer.written(offset, offset + length))
   cursor.beginDraft()
   cursor.next()

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import type { ByteReader } from '../bytes/byte-reader.ts'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
-import type { Change } from '../command/command.ts'
+import type { TransactionChange } from '../command/command.ts'
 import { limits } from '../limits.ts'
 import { slotOf } from '../keys/slot.ts'
 import { readValue, valueLength, writeValue } from '../values/value.ts'
@@ -30,17 +30,18 @@ const FIXED_BYTES = 8
 
 const ops = { set: OP_SET, del: OP_DEL, touch: OP_TOUCH, persist: OP_PERSIST, check: OP_CHECK } as const
 
-const valueBytesOf = (change: Change): number => (change.op === 'set' ? valueLength(change.value) : 0)
+const valueBytesOf = (change: TransactionChange): number =>
+  change.op === 'set' ? valueLength(change.value) : 0
 
-const keeps = (change: Change): boolean => change.op === 'set' && change.keeps === true
+const keeps = (change: TransactionChange): boolean => change.op === 'set' && change.keeps === true
 
-export const changesBytes = (changes: readonly Change[]): number =>
+export const changesBytes = (changes: readonly TransactionChange[]): number =>
   changes.reduce(
     (sum, change) => sum + FIXED_BYTES + optionBytes(change) + change.key.length + valueBytesOf(change),
     COUNT_BYTES,
   )
 
-export function writeChanges(writer: ByteWriter, changes: readonly Change[]): void {
+export function writeChanges(writer: ByteWriter, changes: readonly TransactionChange[]): void {
   if (changes.length === 0 || changes.length > limits.sectionCommands)
     assert.fail(`number of changes in a transaction out of range: ${changes.length}`)
   writer.u16(changes.length, 'changes')
@@ -62,11 +63,11 @@ export function writeChanges(writer: ByteWriter, changes: readonly Change[]): vo
  * Reads the changes in the next `length` bytes. Keys and values are views. `key` is the key of the enclosing command, and must equal the
  * first change's key.
  */
-export function readChanges(reader: ByteReader, length: number, key: Uint8Array): Change[] {
+export function readChanges(reader: ByteReader, length: number, key: Uint8Array): TransactionChange[] {
   const end = reader.offset + length
   const count = reader.u16()
   if (count === 0 || count > limits.sectionCommands) reader.fail('number of changes out of range')
-  const changes: Change[] = []
+  const changes: TransactionChange[] = []
   const slot = slotOf(key)
   for (let left = count; left > 0; left -= 1) {
     const change = readChange(reader)
@@ -82,7 +83,7 @@ export function readChanges(reader: ByteReader, length: number, key: Uint8Array)
 
 const isSame = (one: Uint8Array, other: Uint8Array): boolean => Buffer.compare(one, other) === 0
 
-function readChange(reader: ByteReader): Change {
+function readChange(reader: ByteReader): TransactionChange {
   const op = reader.u8()
   const flags = readFlags(reader, op)
   const keyBytes = reader.u16()

@@ -5,7 +5,7 @@ import { runsOf } from '../../../../scripts/property-runs.ts'
 import {
   type ClientRequest,
   type Command,
-  type Draft,
+  type DraftLocation,
   DraftChunk,
   type SequencedDraft,
   RequestsWriter,
@@ -177,7 +177,7 @@ function commandDraft(chunk: DraftChunk, command: Command): CommandDraft {
   return { chunk, offset, length, sequence: command.sequence, notAfter: command.notAfter }
 }
 
-function keyDraft(chunk: DraftChunk, bytes: Uint8Array): Draft {
+function keyDraft(chunk: DraftChunk, bytes: Uint8Array): DraftLocation {
   const offset = chunk.length
   chunk.key(bytes)
   return { chunk, offset, length: keyDraftBytes(bytes) }

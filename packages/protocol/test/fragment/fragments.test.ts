@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { encodeFragment, type Fragment } from '../../src/fragment/fragment-codec.ts'
-import type { Transfer } from '../../src/fragment/fragment-sender.ts'
+import type { FragmentedBody } from '../../src/fragment/fragment-sender.ts'
 import { BadFrameError, FRAGMENT_BYTES, FragmentReceiver, FragmentSender } from '../../src/index.ts'
 
 /** A sender whose connection buffers every frame until the test drains it. */
@@ -39,7 +39,7 @@ function senderOf(fragmentBytes: number) {
 
 const receiverOf = () => new FragmentReceiver(1_000, (head) => head[0] ?? null)
 const payloads = fc.array(fc.uint8Array({ minLength: 1, maxLength: 40 }), { minLength: 1, maxLength: 5 })
-const transferOf = (payload: Uint8Array, at: number): Transfer => ({ head: Uint8Array.of(at), payload })
+const transferOf = (payload: Uint8Array, at: number): FragmentedBody => ({ head: Uint8Array.of(at), payload })
 
 it('every payload that is not abandoned arrives whole and in order, and every transfer ends once', () => {
   const patience = fc.array(fc.nat(8), { maxLength: 5 })

@@ -3,7 +3,7 @@ import type { Configuration } from '@quorate/raft'
 import fc from 'fast-check'
 import type {
   Answer,
-  Change,
+  TransactionChange,
   Command,
   Condition,
   MoveSection,
@@ -73,7 +73,7 @@ const ttl = fc.oneof(fc.integer({ min: 1, max: 1000 }), fc.constantFrom(1, limit
 const ttl0 = fc.oneof(ttl, fc.constant(0))
 
 /** Changes of keys in one slot, ascending, as a transaction has them. */
-const changes: fc.Arbitrary<readonly Change[]> = fc
+const changes: fc.Arbitrary<readonly TransactionChange[]> = fc
   .uniqueArray(bytes(4), { minLength: 1, maxLength: 5, selector: (end) => Buffer.from(end).toString('hex') })
   .chain((ends) =>
     fc.tuple(
@@ -84,7 +84,7 @@ const changes: fc.Arbitrary<readonly Change[]> = fc
     ),
   )
 
-function changeOf(own: Uint8Array): fc.Arbitrary<Change> {
+function changeOf(own: Uint8Array): fc.Arbitrary<TransactionChange> {
   const common = { key: fc.constant(own), condition }
   return fc.oneof(
     fc.record(

@@ -6,7 +6,7 @@ import type { Edit } from './tree/edit.ts'
 import { PrefixedItem } from '../formats/prefixed-item.ts'
 import { compareBytes } from '../formats/byte-ranges.ts'
 import { type Item, itemBytes, type ItemCursor, itemOf, NO_BYTES } from '../formats/page.ts'
-import { type Position, SORT_WORK, type Tree } from './tree/tree.ts'
+import { type RankedValue, SORT_WORK, type Tree } from './tree/tree.ts'
 
 const HASH_BYTES = 6
 const HASH_END = 2 ** (8 * HASH_BYTES)
@@ -152,8 +152,8 @@ export class Dictionary {
     return true
   }
 
-  #findInHead(key: Buffer): Position {
-    let position: Position = { rank: this.length, value: null }
+  #findInHead(key: Buffer): RankedValue {
+    let position: RankedValue = { rank: this.length, value: null }
     this.tree.forEach(0, this.length, (cursor, rank) => {
       if (cursor.hasKey(key, 0)) position = { rank, value: cursor.value }
     })

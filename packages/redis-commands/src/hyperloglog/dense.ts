@@ -1,6 +1,6 @@
 // The dense encoding of a HyperLogLog. Three bytes hold four registers of six bits, from the least significant bit on.
 import { DENSE_BYTES, HEADER_BYTES, markDense } from './header.ts'
-import { type Observation, REGISTERS } from './registers.ts'
+import { type RegisterUpdate, REGISTERS } from './registers.ts'
 
 const RANK_MASK = 0b11_1111
 
@@ -12,7 +12,7 @@ const groupAt = (value: Buffer, at: number): number =>
 export const denseRankAt = (value: Buffer, index: number): number =>
   (groupAt(value, offsetOf(index)) >>> shiftOf(index)) & RANK_MASK
 
-export function writeDenseRank(value: Buffer, { index, rank }: Observation): void {
+export function writeDenseRank(value: Buffer, { index, rank }: RegisterUpdate): void {
   const [at, shift] = [offsetOf(index), shiftOf(index)]
   value.writeUIntLE((groupAt(value, at) & ~(RANK_MASK << shift)) | (rank << shift), at, 3)
 }

@@ -1,6 +1,6 @@
 // Austin Appleby's MurmurHash64A. It computes on halves of 32 bits, because BigInt would allocate in every step.
 
-export interface Hash {
+export interface MurmurHash {
   high: number
   low: number
 }
@@ -11,7 +11,7 @@ const MULTIPLIER_LOW = 0x5bd1e995
 const HIGH_SHIFT = 47 - 32
 
 /** `seed` has 32 bits. Both halves of the result are signed. */
-export function murmurHash64A(bytes: Buffer, seed: number): Hash {
+export function murmurHash64A(bytes: Buffer, seed: number): MurmurHash {
   const hash = { high: 0, low: bytes.length }
   multiply(hash)
   hash.low ^= seed
@@ -40,7 +40,7 @@ export function murmurHash64A(bytes: Buffer, seed: number): Hash {
 }
 
 /** Multiplies in place, modulo 2^64. */
-function multiply(word: Hash): void {
+function multiply(word: MurmurHash): void {
   const { high, low } = word
   // Each product has at most 48 bits, so a double holds it exactly.
   const lower = Math.floor(((low & 0xffff) * MULTIPLIER_LOW) / 0x1_0000)

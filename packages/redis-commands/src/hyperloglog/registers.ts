@@ -11,13 +11,13 @@ const ALPHA = Math.LOG2E / 2
 const COUNT_MAX = 2n ** 63n - 1n
 
 /** Asks that the register at `index` holds at least `rank`. */
-export interface Observation {
+export interface RegisterUpdate {
   readonly index: number
   readonly rank: number
 }
 
 /** The low bits of the hash select the register. The rank is the position of the lowest 1 among the other bits, from 1 to 51. */
-export function observationOf(element: Buffer): Observation {
+export function registerUpdateOf(element: Buffer): RegisterUpdate {
   const { high, low } = murmurHash64A(element, SEED)
   const rest = low >>> INDEX_BITS
   const zeros = rest === 0 ? 32 - INDEX_BITS + trailingZeros(high) : trailingZeros(rest)

@@ -7,7 +7,7 @@
 // The same registers have several encodings. An edit changes only the opcodes around its register, and so produces the bytes of Redis.
 import { CommandError } from '../errors.ts'
 import { HEADER_BYTES, newHeader } from './header.ts'
-import { type Observation, REGISTERS } from './registers.ts'
+import { type RegisterUpdate, REGISTERS } from './registers.ts'
 
 const XZERO = 0x40
 const VAL = 0x80
@@ -62,7 +62,7 @@ export function mergeSparse(value: Buffer, registers: Uint8Array): void {
  * Returns a copy with the raised register, `value` itself if the register is high enough, or null if the result must be dense.
  * @throws CommandError if no run covers the register.
  */
-export function raiseSparse(value: Buffer, { index, rank }: Observation): Buffer | null {
+export function raiseSparse(value: Buffer, { index, rank }: RegisterUpdate): Buffer | null {
   if (value.length > VALID_BYTES_MAX) throw corrupt()
   if (rank > VAL_RANK_MAX) return null
   let [previousAt, at, first] = [HEADER_BYTES, HEADER_BYTES, 0]

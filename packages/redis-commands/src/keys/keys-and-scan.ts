@@ -7,7 +7,7 @@ import { sampleOf } from '../draft-entry.ts'
 import type { Draft } from '../draft.ts'
 import { CommandError, TooLarge } from '../errors.ts'
 import type { LargeProgramHost } from '../host.ts'
-import { type KeyKind, KeyListing, type ListedKey } from '../key-listing.ts'
+import { type ListedKind, KeyListing, type ListedKey } from '../key-listing.ts'
 import { limitError, programLimitError } from '../limit-errors.ts'
 import type { Reply } from '../reply.ts'
 import { bufferOf } from '../values.ts'
@@ -71,7 +71,7 @@ function listingOf(
   return listing
 }
 
-function kindOf(draft: Draft, { key, name, kind }: ListedKey): KeyKind | null {
+function kindOf(draft: Draft, { key, name, kind }: ListedKey): ListedKind | null {
   const written = draft.writtenEntry(name)
   if (written === undefined) return kind
   return written === null ? null : keyKindOf(key, sampleOf(written.value))

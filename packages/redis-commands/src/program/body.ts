@@ -1,7 +1,7 @@
 // The body of a program, and its encoding.
 import { ByteWriter } from '@quorate/protocol'
 import { DATABASES } from '../databases.ts'
-import { type CommandSettings, defaultSettings } from '../settings.ts'
+import { type CommandSettings, defaultCommandSettings } from '../settings.ts'
 import { FORMAT, ProgramReader, readBytes, readList, writeBytes, writeList } from './fields.ts'
 
 export interface ProgramCommand {
@@ -53,7 +53,7 @@ export function encodeProgram(
     mayChangeSlot = false,
     blocksIfEmpty = false,
     seed = 0,
-    settings: { isStandalone, lockPrefixes } = defaultSettings,
+    settings: { isStandalone, lockPrefixes } = defaultCommandSettings,
   } = body
   const writer = new ByteWriter(0)
   writer.u8(FORMAT, 'format')
@@ -81,7 +81,7 @@ export function programBytes({
   commands,
   watched = [],
   scripts = [],
-  settings = defaultSettings,
+  settings = defaultCommandSettings,
 }: ProgramBody): number {
   let bytes = 18
   for (const { argv } of commands) {

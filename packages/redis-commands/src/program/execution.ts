@@ -28,7 +28,7 @@ import {
 } from '../reply.ts'
 import { evalCommands, type EvalSpec, runScript, type Script } from '../scripts/eval.ts'
 import { type ScriptLru, shaOf } from '../scripts/script-lru.ts'
-import { defaultSettings } from '../settings.ts'
+import { defaultCommandSettings } from '../settings.ts'
 import {
   callCommand,
   callCommandInSlices,
@@ -237,7 +237,7 @@ export class ProgramExecution {
     const args = argv.slice(1)
     this.#argumentBytes += argumentBytesOf(argv)
     if (!acceptsCount(spec, args)) throw new CommandError(wrongArgumentCount(fullNameOf(name, spec, args)))
-    const { settings = defaultSettings } = this.#body
+    const { settings = defaultCommandSettings } = this.#body
     const context = {
       draft: this.#draft,
       host: this.#host,

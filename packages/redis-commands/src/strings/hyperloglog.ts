@@ -11,7 +11,7 @@ import { OK, type Reply } from '../reply.ts'
 import { readString, replaceString } from './access.ts'
 import { denseRankAt, encodeDense, mergeDense, writeDenseRank } from '../hyperloglog/dense.ts'
 import { cachedCountOf, isDense, isHyperLogLog, markCountStale } from '../hyperloglog/header.ts'
-import { estimate, type Observation, observationOf, REGISTERS } from '../hyperloglog/registers.ts'
+import { estimate, type RegisterUpdate, registerUpdateOf, REGISTERS } from '../hyperloglog/registers.ts'
 import { emptySparse, mergeSparse, raiseSparse } from '../hyperloglog/sparse.ts'
 
 const HASHED_BYTES_PER_WORK = 128
@@ -26,7 +26,7 @@ function pfadd([name = EMPTY_BUFFER, ...elements]: readonly Buffer[], context: C
   let value = stored ?? emptySparse()
   for (const element of elements) {
     charge(context, element.length / HASHED_BYTES_PER_WORK)
-    const observation = observationOf(element)
+    const observation = registerUpdateOf(element)
     if (!isDense(value)) value = raisedSparse(context, value, observation)
     else if (observation.rank > denseRankAt(value, observation.index)) {
       // The stored bytes belong to the shard, so the first change works on a copy.
@@ -104,7 +104,7 @@ function merge(context: CommandContext, value: Buffer, registers: Uint8Array): U
 }
 
 /** Returns `value` itself if its register is high enough, and otherwise a changed copy, which may be dense. */
-function raisedSparse(context: CommandContext, value: Buffer, observation: Observation): Buffer {
+function raisedSparse(context: CommandContext, value: Buffer, observation: RegisterUpdate): Buffer {
   charge(context, SPARSE_EDIT_WORK + value.length / SPARSE_BYTES_PER_WORK)
   const raised = raiseSparse(value, observation)
   if (raised !== null) return raised

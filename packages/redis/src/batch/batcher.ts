@@ -13,14 +13,14 @@ import {
 } from '@quorate/protocol'
 import type { PacerDeps, Timers } from '@quorate/runtime'
 import { PacedBatchQueue } from './batch-queue.ts'
-import { Bundles, type ProgramCall, type ProgramEnd } from './bundles.ts'
+import { Bundles, type ProgramSequence, type ProgramEnd } from './bundles.ts'
 import { type ReadCall, type ReadValues, SharedReads } from './shared-reads.ts'
 import { SharedWrites, type WriteCall } from './shared-writes.ts'
 
 export type BatchClient = Pick<RawClient, 'shardOf' | 'readRaw' | 'writeInOrder' | 'runProgram'> &
   Partial<Pick<RawClient, 'flush'>>
 
-type Call = ReadCall | WriteCall | ProgramCall
+type Call = ReadCall | WriteCall | ProgramSequence
 
 export class Batcher {
   readonly #client: BatchClient
@@ -68,8 +68,8 @@ export class Batcher {
     this.#writeQueue.beforeNextBatch(prepare)
   }
 
-  /** Runs ordinary programs that do not block, as `ProgramCall` describes. Never rejects. */
-  run(programs: ProgramCall['programs']): Promise<readonly ProgramEnd[]> {
+  /** Runs ordinary programs that do not block, as `ProgramSequence` describes. Never rejects. */
+  run(programs: ProgramSequence['programs']): Promise<readonly ProgramEnd[]> {
     const queue = programs[0].isReadOnly ? this.#readQueue : this.#writeQueue
     return new Promise((resolve) => queue.add({ type: 'programs', programs, resolve }))
   }
@@ -77,7 +77,7 @@ export class Batcher {
   #send(calls: readonly Call[]): Promise<unknown> {
     const writes: WriteCall[] = []
     const reads = new Map<GroupId, ReadCall[]>()
-    const programs = new Map<GroupId, ProgramCall[]>()
+    const programs = new Map<GroupId, ProgramSequence[]>()
     for (const call of calls) {
       if (call.type === 'write') writes.push(call)
       else if (call.type === 'read') this.#addByShard(reads, call.keys[0], call)

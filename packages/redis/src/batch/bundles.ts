@@ -20,7 +20,7 @@ import { asError, type Timers } from '@quorate/runtime'
 export type ProgramEnd = ProgramResult | Error
 
 /** Programs of one slot that must run in their order. Either all are read-only, or none is. */
-export interface ProgramCall {
+export interface ProgramSequence {
   readonly type: 'programs'
   readonly programs: readonly [Program, ...Program[]]
   /** Gets the ends of the first programs, and at least one. The others have had no effect. */
@@ -42,27 +42,27 @@ const UNBUNDLED_MS = 10_000
 /** Each bundle has a deadline of its own, so a write that keeps waiting behind slow scripts needs another (rule 19). */
 const RESEND_MS_MAX = 5_000
 
-const awaitsReply = ({ programs }: ProgramCall): boolean =>
+const awaitsReply = ({ programs }: ProgramSequence): boolean =>
   programs.some((one) => one.awaitsReply?.() === true)
 
-const outlastsDeadline = ({ programs }: ProgramCall): boolean =>
+const outlastsDeadline = ({ programs }: ProgramSequence): boolean =>
   programs.some((one) => one.awaitsReply !== undefined)
 
-const bytesOf = ({ programs }: ProgramCall): number =>
+const bytesOf = ({ programs }: ProgramSequence): number =>
   programs.reduce((sum, { key, body }) => sum + PROGRAM_BYTES + key.length + body.length, 0)
 
 /** Serves one shard. */
 export class Bundles {
   readonly #client: Pick<RawClient, 'runProgram'>
   readonly #timers: Timers
-  readonly #requeue: (calls: readonly ProgramCall[]) => void
+  readonly #requeue: (calls: readonly ProgramSequence[]) => void
   #isLeaderOld = false
 
   /** `requeue` gets the writing calls that the leader has not come to. */
   constructor(
     client: Pick<RawClient, 'runProgram'>,
     timers: Timers,
-    requeue: (calls: readonly ProgramCall[]) => void,
+    requeue: (calls: readonly ProgramSequence[]) => void,
   ) {
     this.#client = client
     this.#timers = timers
@@ -70,7 +70,7 @@ export class Bundles {
   }
 
   /** Either all calls are read-only, or none is. The promises never reject. */
-  send(calls: readonly ProgramCall[]): Promise<void>[] {
+  send(calls: readonly ProgramSequence[]): Promise<void>[] {
     if (this.#isLeaderOld) return calls.map((call) => this.#sendAlone(call))
     // A bundle with a pop is resent for minutes, and would apply other writes long after their deadlines.
     const kinds = [calls.filter(outlastsDeadline), calls.filter((call) => !outlastsDeadline(call))]
@@ -84,7 +84,7 @@ export class Bundles {
   }
 
   /** `discardedUs` is the work of the program's run in a bundle that had no room for its result. */
-  #sendAlone({ programs: [first], resolve }: ProgramCall, discardedUs = 0): Promise<void> {
+  #sendAlone({ programs: [first], resolve }: ProgramSequence, discardedUs = 0): Promise<void> {
     return this.#client.runProgram(first).then(
       (result) =>
         resolve([
@@ -106,7 +106,7 @@ export class Bundles {
       for (const { programs, resolve } of calls) resolve(programs.map(() => asError(error)))
       return
     }
-    const unreached: ProgramCall[] = []
+    const unreached: ProgramSequence[] = []
     let at = 0
     for (const call of calls) {
       const firstUs = workUs?.[at]
@@ -123,7 +123,7 @@ export class Bundles {
   }
 
   /** The leader has ended a bundle after `reached` calls, for their work or the size of their replies. */
-  #sendAgain(calls: readonly ProgramCall[], reached: number): void {
+  #sendAgain(calls: readonly ProgramSequence[], reached: number): void {
     if (calls[0]?.programs[0].isReadOnly === true) {
       // Several bundles share a read round, whereas each further batch would need its own.
       const size = Math.max(1, reached)
@@ -147,11 +147,11 @@ export class Bundles {
   }
 }
 
-type Calls = [ProgramCall, ...ProgramCall[]]
+type Calls = [ProgramSequence, ...ProgramSequence[]]
 /** The calls that further attempts leave out, each with its error in case no earlier attempt has run it. No call ever leaves this map. */
-type Skipped = Map<ProgramCall, Error>
+type Skipped = Map<ProgramSequence, Error>
 
-function splitBySize(calls: readonly ProgramCall[]): Calls[] {
+function splitBySize(calls: readonly ProgramSequence[]): Calls[] {
   const bundles: Calls[] = []
   let [bytes, count] = [Infinity, 0]
   for (const call of calls) {
@@ -188,7 +188,7 @@ function bundleOf(calls: Calls, skipped: Skipped): SharedProgram {
   const [{ key, isReadOnly }] = calls[0].programs
   let body = encode()
   /** Returns true if a call is left. */
-  const skip = (isUnwanted: (call: ProgramCall) => boolean, errorOf: () => Error): boolean => {
+  const skip = (isUnwanted: (call: ProgramSequence) => boolean, errorOf: () => Error): boolean => {
     const { size } = skipped
     for (const call of calls) if (!skipped.has(call) && isUnwanted(call)) skipped.set(call, errorOf())
     if (skipped.size > size) body = encode()

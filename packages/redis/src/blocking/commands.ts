@@ -11,7 +11,7 @@ import {
   storedKey,
 } from '@quorate/redis-commands'
 import { checkSlots, commonSlotOf } from '../cluster/slots.ts'
-import type { Command, CommandHandler, Context, Request } from '../context.ts'
+import type { PortCommand, CommandHandler, Context, PortRequest } from '../context.ts'
 import { causeOf } from '../protocol/error-causes.ts'
 import { errorReplyOf } from '../protocol/failure-of.ts'
 import { storedKeysOf } from '../keyspace/split.ts'
@@ -56,7 +56,7 @@ function runCommand(context: Context, command: PreparedCommand): Promise<Command
 }
 
 /** Returns the whole pop if its keys share a slot, and otherwise one pop for each key. */
-function popsOf(request: Request, layout: Layout, context: Context): PreparedCommand[] {
+function popsOf(request: PortRequest, layout: Layout, context: Context): PreparedCommand[] {
   const { argv, keys } = request
   if (
     layout === 'move' ||
@@ -188,6 +188,6 @@ export const xreadgroup: CommandHandler = async (args, context, request) => {
 const hasBlockOption = (args: readonly Buffer[]): boolean =>
   args.some((argument) => keywordOf(argument) === 'BLOCK')
 
-type BlockingPath = Required<Pick<Command, 'mayBlock' | 'run'>>
+type BlockingPath = Required<Pick<PortCommand, 'mayBlock' | 'run'>>
 
 export const blockingStreamRead = (run: CommandHandler): BlockingPath => ({ mayBlock: hasBlockOption, run })

@@ -13,7 +13,14 @@ import { limits } from '@quorate/protocol'
 import { ExpectedSlots, REDIRECTS_TO_RELOAD } from './expected-slots.ts'
 import { ListedKeys } from './listed-keys.ts'
 import type { SlotHistory } from './slot-history.ts'
-import { hasSlot, hasUnreachableNode, type SlotRange, slotsIn, type Topology, unionOf } from './topology.ts'
+import {
+  hasSlot,
+  hasUnreachableNode,
+  type SlotRange,
+  slotsIn,
+  type PortTopology,
+  unionOf,
+} from './topology.ts'
 
 /** A client routes if a plain client would have sent only expected slots with less than this probability: 12 slots, with three nodes. */
 const PROOF_CHANCE = 2e-6
@@ -78,13 +85,13 @@ export class ClusterClient {
   }
 
   /** Returns the slots whose keys the client expects this node to list. When in doubt, it is better to list a key twice than to miss it. */
-  listedRanges(topology: Topology, now: number): readonly SlotRange[] {
+  listedRanges(topology: PortTopology, now: number): readonly SlotRange[] {
     this.#follow(topology, now)
     return this.#expected.ranges
   }
 
   /** Returns the slots for one page of a SCAN. Call `scanEnded` after the last page. */
-  scannedRanges(isFirstPage: boolean, topology: Topology, now: number): readonly SlotRange[] {
+  scannedRanges(isFirstPage: boolean, topology: PortTopology, now: number): readonly SlotRange[] {
     if (isFirstPage && now - (this.#scans?.at ?? now) >= SCAN_IDLE_MS) this.#scans = null
     const { count = 0, ranges = [] } = this.#scans ?? {}
     const all = unionOf([...ranges, ...this.listedRanges(topology, now)])
@@ -93,13 +100,13 @@ export class ClusterClient {
   }
 
   /** Returns true if a listing of these slots can include another node's keys. The caller must then call `listed` for each key. */
-  listsForeignSlots(ranges: readonly SlotRange[], topology: Topology): boolean {
+  listsForeignSlots(ranges: readonly SlotRange[], topology: PortTopology): boolean {
     const own = topology.own?.ranges ?? []
     return slotsIn(unionOf([...own, ...ranges])) > slotsIn(own)
   }
 
   /** Records that a key of this slot was sent to the client, which may now use it on this connection. */
-  listed(slot: number, topology: Topology, now: number): void {
+  listed(slot: number, topology: PortTopology, now: number): void {
     if (!hasSlot(topology.own?.ranges ?? [], slot)) this.#listed.add(slot, now)
   }
 
@@ -109,14 +116,14 @@ export class ClusterClient {
   }
 
   /** Records that this topology was sent to the client. */
-  learned(topology: Topology, now: number): void {
+  learned(topology: PortTopology, now: number): void {
     this.#follow(topology, now)
     this.#expected.learned()
     this.#reloadedInOutage = hasUnreachableNode(topology)
   }
 
   /** Records a command for this slot. Returns the MOVED error to reply with, or null if the command should run. */
-  redirect(slot: number, topology: Topology, now: number): ErrorReply | null {
+  redirect(slot: number, topology: PortTopology, now: number): ErrorReply | null {
     const again = this.#redirected === null ? null : this.redirectAgain(slot, now)
     if (again !== null || topology.own === undefined) return again
     this.#follow(topology, now)
@@ -144,7 +151,7 @@ export class ClusterClient {
     return last?.slot === slot && now - last.at < REDIRECT_MS ? last.reply : null
   }
 
-  #follow(topology: Topology, now: number): void {
+  #follow(topology: PortTopology, now: number): void {
     if (!this.#expected.follow(topology, now)) return
     this.#foreign = null
     this.#series = []

@@ -8,7 +8,7 @@
 // slots, and may repeat keys.
 import { isDeepStrictEqual } from 'node:util'
 import type { FormerSlots, SlotHistory } from './slot-history.ts'
-import { hasSlot, rangesWithin, type SlotRange, slotsIn, type Topology, unionOf } from './topology.ts'
+import { hasSlot, rangesWithin, type SlotRange, slotsIn, type PortTopology, unionOf } from './topology.ts'
 
 /** redis-py corrects only one slot for each MOVED, and reloads its map after this many (`reinitialize_steps`). */
 export const REDIRECTS_TO_RELOAD = 5
@@ -47,7 +47,7 @@ export class ExpectedSlots {
   }
 
   /** Call this before the other methods. Returns true if the slot map has changed since the last call. */
-  follow(topology: Topology, now: number): boolean {
+  follow(topology: PortTopology, now: number): boolean {
     this.#history.observe(topology, now)
     if (this.#version === this.#history.version) return false
     this.#version = this.#history.version

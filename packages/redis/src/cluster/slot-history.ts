@@ -1,6 +1,6 @@
 // Remembers the slots that this node has advertised, because clients keep a slot map until they have a reason to reload it.
 import { isDeepStrictEqual } from 'node:util'
-import { hasUnreachableNode, type SlotRange, type Topology, unionOf } from './topology.ts'
+import { hasUnreachableNode, type SlotRange, type PortTopology, unionOf } from './topology.ts'
 
 /** Beyond this many entries, the two oldest are merged, so that no slot is forgotten. */
 const ENTRIES_MAX = 32
@@ -16,7 +16,7 @@ export interface FormerSlots {
 }
 
 export class SlotHistory {
-  #topology: Topology | null = null
+  #topology: PortTopology | null = null
   #version = 0
   #changedAt = -Infinity
   /** Invariant: in ascending order of version, and all versions are below `#version`. */
@@ -40,7 +40,7 @@ export class SlotHistory {
     return this.#former
   }
 
-  observe(topology: Topology, now: number): void {
+  observe(topology: PortTopology, now: number): void {
     const before = this.#topology
     if (before === topology) return
     this.#topology = topology

@@ -45,7 +45,7 @@ export interface NodeEndpoint {
   readonly ranges: readonly SlotRange[]
 }
 
-export interface Topology {
+export interface PortTopology {
   /** The local node, or undefined if it is not in the shard map. */
   readonly own: NodeEndpoint | undefined
   /** All nodes, sorted identically on every node. */
@@ -54,7 +54,8 @@ export interface Topology {
   readonly bytesMax: number
 }
 
-export const hasUnreachableNode = ({ endpoints }: Topology): boolean => endpoints.some(({ isAway }) => isAway)
+export const hasUnreachableNode = ({ endpoints }: PortTopology): boolean =>
+  endpoints.some(({ isAway }) => isAway)
 
 export interface TopologyDeps {
   /** Returns the address at which Redis clients reach a node. */
@@ -68,13 +69,13 @@ export interface TopologyDeps {
 /** Caches the topology until the shard map or the set of unreachable nodes changes. */
 export class TopologyCache {
   readonly #deps: TopologyDeps
-  #known: { readonly map: ShardMap; readonly away: string; readonly topology: Topology } | null = null
+  #known: { readonly map: ShardMap; readonly away: string; readonly topology: PortTopology } | null = null
 
   constructor(deps: TopologyDeps) {
     this.#deps = deps
   }
 
-  of(map: ShardMap): Topology {
+  of(map: ShardMap): PortTopology {
     const away = map.nodes.filter(({ name }) => this.#deps.isAway(name))
     const names = away.map(({ dirId }) => dirId).join()
     if (this.#known?.map !== map || this.#known.away !== names)
@@ -87,7 +88,7 @@ function topologyOf(
   { nodes, groups, leaving, bytesMax }: ShardMap,
   away: ReadonlySet<MapNode>,
   { endpointOf, ownAddress }: TopologyDeps,
-): Topology {
+): PortTopology {
   const hosts = new Set(
     groups.flatMap(({ group, replicas }) => (group === 0 ? [] : replicas.map(({ node }) => node))),
   )

@@ -10,11 +10,11 @@ import {
 } from '@quorate/redis-commands'
 import { limits, slotOf } from '@quorate/protocol'
 import { isolated } from '../cluster/failure-detector.ts'
-import { slotsIn, type Topology } from '../cluster/topology.ts'
-import type { Command, Commands, Context } from '../context.ts'
+import { slotsIn, type PortTopology } from '../cluster/topology.ts'
+import type { PortCommand, Commands, Context } from '../context.ts'
 import { help } from './help.ts'
 
-const slots = ({ endpoints }: Topology): Reply =>
+const slots = ({ endpoints }: PortTopology): Reply =>
   endpoints
     .flatMap(({ ranges, host, port, id }) =>
       ranges.map(({ first, last }) => [first, last, [host, port, id, []]] as const),
@@ -22,7 +22,7 @@ const slots = ({ endpoints }: Topology): Reply =>
     .toSorted(([one], [other]) => one - other)
 
 /** Reports one shard per node. Redis clients never see Quorate's real shards. */
-const shards = ({ endpoints }: Topology): Reply =>
+const shards = ({ endpoints }: PortTopology): Reply =>
   endpoints.map(({ id, host, port, isAway, ranges }) => {
     const node: readonly (readonly [Reply, Reply])[] = [
       ['id', id],
@@ -39,7 +39,7 @@ const shards = ({ endpoints }: Topology): Reply =>
     ])
   })
 
-const nodes = ({ endpoints, own }: Topology): Reply =>
+const nodes = ({ endpoints, own }: PortTopology): Reply =>
   endpoints
     .map((endpoint) => {
       const { id, host, port, isAway, ranges } = endpoint
@@ -50,7 +50,7 @@ const nodes = ({ endpoints, own }: Topology): Reply =>
     })
     .join('')
 
-const info = ({ endpoints }: Topology, isIsolated: boolean): string => {
+const info = ({ endpoints }: PortTopology, isIsolated: boolean): string => {
   const served = slotsIn(endpoints.flatMap(({ ranges }) => ranges))
   return [
     `cluster_state:${served === limits.slots && !isIsolated ? 'ok' : 'fail'}`,
@@ -109,7 +109,7 @@ function cluster(
 }
 
 /** READONLY and READWRITE are no-ops, because reads are linearizable on every node. */
-const readMode: Command = {
+const readMode: PortCommand = {
   arguments: [0, 0],
   run: (_, { client }) => (client.settings.isStandalone ? new ErrorReply(CLUSTER_DISABLED) : OK),
 }

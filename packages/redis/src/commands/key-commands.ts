@@ -1,7 +1,7 @@
 // The commands of the package `redis-commands`, with what the port adds to each. A command without an entry here is a plain program.
 import { evalCommands, keyCommands, sortDestinationOf } from '@quorate/redis-commands'
 import { blockingPop, blockingStreamRead, xread, xreadgroup } from '../blocking/commands.ts'
-import type { Command, Commands } from '../context.ts'
+import type { PortCommand, Commands } from '../context.ts'
 import { runAsProgram } from '../programs/run-program.ts'
 import { countOf, deleteKeys, mget, mset } from './multi-key.ts'
 import {
@@ -19,7 +19,7 @@ const push = { pushRank: 2 } as const
 const pop = { isPop: true } as const
 const addition = { onlyAdds: true } as const
 
-const atThePort: Readonly<Record<string, Partial<Command>>> = {
+const atThePort: Readonly<Record<string, Partial<PortCommand>>> = {
   get: { native: 'read' },
   set: { native: nativeSet },
   setex: { native: nativeSetWith('EX', 'setex') },
@@ -80,7 +80,7 @@ const atThePort: Readonly<Record<string, Partial<Command>>> = {
 }
 
 export const programCommands: Commands = Object.fromEntries(
-  [...Object.entries(keyCommands), ...evalCommands].map(([name, spec]): [string, Command] => [
+  [...Object.entries(keyCommands), ...evalCommands].map(([name, spec]): [string, PortCommand] => [
     name,
     {
       ...spec,

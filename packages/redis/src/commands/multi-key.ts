@@ -14,7 +14,7 @@ import {
   wrongArgumentCount,
 } from '@quorate/redis-commands'
 import { slotOf } from '@quorate/protocol'
-import { type CommandHandler, type Context, keyOf, type Request } from '../context.ts'
+import { type CommandHandler, type Context, keyOf, type PortRequest } from '../context.ts'
 import { errorReplyOf, failureOf, failureOfSome } from '../protocol/failure-of.ts'
 import { inBatches, startInSlices } from '../keyspace/batches.ts'
 import { clientValueOf, isDecodedLargeHead, stringOfDecoded, typeOfDecoded } from '../keyspace/codec.ts'
@@ -50,7 +50,7 @@ export const mget: CommandHandler = async (names, context, request) => {
   return strings
 }
 
-async function mgetAsProgram(request: Request, context: Context): Promise<readonly (Buffer | null)[]> {
+async function mgetAsProgram(request: PortRequest, context: Context): Promise<readonly (Buffer | null)[]> {
   const command = prepareCommand(request, context.client.database)
   if (command instanceof ErrorReply) throw new CommandError(command)
   const program = programOf([{ ...command, needsDecoding: true }], context, context.earlierAnswered)

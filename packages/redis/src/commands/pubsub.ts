@@ -9,7 +9,7 @@ import {
 } from '@quorate/redis-commands'
 import { type ChannelMessage, QuorateError, slotOf, type TopicKind, type TopicScope } from '@quorate/protocol'
 import { hasSlot } from '../cluster/topology.ts'
-import type { Command, Commands, Context } from '../context.ts'
+import type { PortCommand, Commands, Context } from '../context.ts'
 import { listedSlots } from '../keyspace/list-names.ts'
 import { failureOf } from '../protocol/failure-of.ts'
 import { Confirmations, encodeReply, PushReply } from '../protocol/reply.ts'
@@ -63,7 +63,7 @@ async function changeSubscriptions(
   return new Confirmations(parts)
 }
 
-const subscribe = (word: string, kind: TopicKind): Command => ({
+const subscribe = (word: string, kind: TopicKind): PortCommand => ({
   arguments: [1, Infinity],
   pubsub: 'subscribe',
   run: (names, context) => {
@@ -77,7 +77,7 @@ const subscribe = (word: string, kind: TopicKind): Command => ({
   },
 })
 
-const unsubscribe = (word: string, kind: TopicKind): Command => ({
+const unsubscribe = (word: string, kind: TopicKind): PortCommand => ({
   arguments: [0, Infinity],
   pubsub: 'unsubscribe',
   run: (args, context) => {
@@ -89,7 +89,7 @@ const unsubscribe = (word: string, kind: TopicKind): Command => ({
   },
 })
 
-const publish = (kind: ChannelMessage['kind']): Command => ({
+const publish = (kind: ChannelMessage['kind']): PortCommand => ({
   arguments: [2, 2],
   pubsub: 'publish',
   run: ([channel = EMPTY_BUFFER, payload = EMPTY_BUFFER], { subscriber }) =>

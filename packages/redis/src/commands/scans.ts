@@ -11,11 +11,11 @@ import {
 } from '@quorate/redis-commands'
 import { databaseOfKey, limits, type ScanCursor, slotOf, isLongKey } from '@quorate/protocol'
 import { ALL_SLOTS, rangesWithin, type SlotRange } from '../cluster/topology.ts'
-import { type Command, type Commands, type Context, keyOf } from '../context.ts'
+import { type PortCommand, type Commands, type Context, keyOf } from '../context.ts'
 import { countDatabase } from '../keyspace/count-keys.ts'
 import { areFlushOptions, flushKeys } from '../keyspace/flush.ts'
 import { matcherOf } from '../keyspace/glob.ts'
-import { type KeyFilter, listedSlots, listNames } from '../keyspace/list-names.ts'
+import { type NameFilter, listedSlots, listNames } from '../keyspace/list-names.ts'
 
 const COUNT = 10
 /** The number of slots with which a SCAN begins. */
@@ -42,7 +42,7 @@ const literalPrefixOf = (pattern: Buffer): Buffer => {
   return pattern.subarray(0, Math.min(end === -1 ? pattern.length : end, PREFIX_BYTES_MAX))
 }
 
-function filterOf(whole: Buffer): KeyFilter {
+function filterOf(whole: Buffer): NameFilter {
   const literalPrefix = literalPrefixOf(whole)
   const pattern = whole.subarray(literalPrefix.length)
   return pattern.length > limits.scanPatternBytes ? { literalPrefix } : { literalPrefix, pattern }
@@ -109,7 +109,7 @@ async function pageFrom(
   number: number,
   slots: readonly SlotRange[],
   count: number,
-  filter: KeyFilter,
+  filter: NameFilter,
 ): Promise<{ readonly cursor: string; readonly names: readonly Buffer[] }> {
   const position = await context.cursors.positionOf(number)
   const isResumed = position.after.length > 0
@@ -175,7 +175,7 @@ async function randomKey(_: readonly Buffer[], context: Context): Promise<Reply>
   return noteListed(context, ALL_SLOTS, chosen)[0] ?? null
 }
 
-const flushCommand = (isAll: boolean): Command => ({
+const flushCommand = (isAll: boolean): PortCommand => ({
   arguments: [0, Infinity],
   run: async (given, context) => {
     const reply = areFlushOptions(given) ? await flushKeys(context, isAll) : syntaxError()

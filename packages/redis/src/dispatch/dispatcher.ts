@@ -12,8 +12,8 @@ import { type OpenMeter, type PortAccess, type RawClient, slotOf } from '@quorat
 import { Batcher } from '../batch/batcher.ts'
 import { ClusterClient } from '../cluster/cluster-client.ts'
 import type { SlotHistory } from '../cluster/slot-history.ts'
-import type { SlotRange, Topology } from '../cluster/topology.ts'
-import type { Context, Request } from '../context.ts'
+import type { SlotRange, PortTopology } from '../cluster/topology.ts'
+import type { Context, PortRequest } from '../context.ts'
 import { sparingPlaceholders } from '../multi/own-removals.ts'
 import { ScriptError } from '../protocol/error-causes.ts'
 import { errorReplyOf, failureOf, internalError, isIndeterminate, isOutage } from '../protocol/failure-of.ts'
@@ -46,8 +46,8 @@ export interface DispatcherDeps extends Pick<
   readonly slowLog: SlowLog
   readonly commandStats: CommandStats
   readonly slotHistory: SlotHistory
-  readonly topologyOf: (cache: Cache) => Topology
-  readonly plainTopologyOf: (cache: Cache) => Topology
+  readonly topologyOf: (cache: Cache) => PortTopology
+  readonly plainTopologyOf: (cache: Cache) => PortTopology
   /** Returns the server information that a client with this token is allowed to see. */
   readonly serverInfoFor: (token: string | null) => ServerInfo
   /** Returns false while clients need a token. */
@@ -157,7 +157,7 @@ export class Dispatcher implements JobOwner {
   }
 
   /** Decides what the command has to wait for, if it is the next that the pipeline takes. */
-  jobOf(given: Request, holdsLargeMemory: boolean): Job {
+  jobOf(given: PortRequest, holdsLargeMemory: boolean): Job {
     const { client, subscriber } = this.#owner
     let request = this.#guard.isActive ? this.#admit(given) : given
     if (client.watched.size > 0) request = sparingPlaceholders(request, client)
@@ -170,7 +170,7 @@ export class Dispatcher implements JobOwner {
     })
   }
 
-  #admit(request: Request): Request {
+  #admit(request: PortRequest): PortRequest {
     const isAnonymous = this.#token === null && !this.isUnauthenticated
     return this.#guard.admit(request, { server: this.#context?.server, isAnonymous })
   }
@@ -400,7 +400,7 @@ export class Dispatcher implements JobOwner {
     const { cursors, mapReaders, largeMemory, now, topologyOf, plainTopologyOf, serverInfoFor } = this.#deps
     const { client, subscriber, tracking } = this.#owner
     const server = serverInfoFor(this.#token)
-    const topology = (): Topology => topologyOf(cache)
+    const topology = (): PortTopology => topologyOf(cache)
     if (server.isCluster) subscriber.ownRanges = (): readonly SlotRange[] => topology().own?.ranges ?? []
     const batcher = batchers.get(cache) ?? new Batcher(cache, this.#deps.runtime)
     batchers.set(cache, batcher)

@@ -6,7 +6,7 @@
 import type { ErrorReply } from '@quorate/redis-commands'
 import { failureOfSome, isAbortedWithoutEffect } from '../protocol/failure-of.ts'
 import type { PortReply } from '../protocol/reply.ts'
-import type { Job, Route } from './job.ts'
+import type { Job, SendMode } from './job.ts'
 import type { Pipeline } from './pipeline.ts'
 
 export interface JobOwner {
@@ -23,7 +23,7 @@ export interface JobOwner {
 }
 
 /** How far a call has come. Its sender has given the first `ran` jobs their replies. */
-export type Progress =
+export type CallProgress =
   | { readonly stop: 'complete' }
   /** The leader has not come to the other jobs. */
   | { readonly stop: 'notReached'; readonly ran: number }
@@ -35,10 +35,10 @@ export type Progress =
   | { readonly stop: 'failed'; readonly error: unknown }
 
 /** Shared, so that an ordinary call allocates nothing for its end. */
-export const COMPLETE: Progress = { stop: 'complete' }
+export const COMPLETE: CallProgress = { stop: 'complete' }
 
 /** No sender sends a job again itself, so each further attempt keeps the order and the pauses of the pipeline. */
-export function endCall(jobs: readonly Job[], progress: Progress, owner: JobOwner): void {
+export function endCall(jobs: readonly Job[], progress: CallProgress, owner: JobOwner): void {
   switch (progress.stop) {
     case 'complete':
       break
@@ -60,7 +60,7 @@ export function endCall(jobs: readonly Job[], progress: Progress, owner: JobOwne
   owner.proceed()
 }
 
-function requeue(jobs: readonly Job[], { pipeline }: JobOwner, route?: Route): void {
+function requeue(jobs: readonly Job[], { pipeline }: JobOwner, route?: SendMode): void {
   for (const job of jobs) pipeline.requeue(job, route)
 }
 

@@ -26,7 +26,7 @@ import { scriptCommands } from '../commands/scripts.ts'
 import { sentinelCommands } from '../commands/sentinel.ts'
 import { slowlogCommands } from '../commands/slowlog.ts'
 import { transactionCommands } from '../commands/transactions.ts'
-import type { Command, CommandExecutor, Commands, Context, Request } from '../context.ts'
+import type { PortCommand, CommandExecutor, Commands, Context, PortRequest } from '../context.ts'
 import { introspectionCommands } from '../introspection/command.ts'
 import { exceedsRow } from '../keyspace/values.ts'
 import { tooManyArgumentBytes } from '../programs/leader.ts'
@@ -59,9 +59,9 @@ export const commands: Commands = {
 const definitions = new Map(Object.entries(commands))
 
 /** Returns an equal request that may wait for long. */
-export const unpooledRequest = ({ argv }: Request): Request => requestOf(unpooledWords(argv))
+export const unpooledRequest = ({ argv }: PortRequest): PortRequest => requestOf(unpooledWords(argv))
 
-export function requestOf(argv: readonly Buffer[]): Request {
+export function requestOf(argv: readonly Buffer[]): PortRequest {
   const name = lowerCaseOf(argv[0] ?? EMPTY_BUFFER)
   const definition = definitions.get(name)
   const args = argv.slice(1)
@@ -78,18 +78,18 @@ export function requestOf(argv: readonly Buffer[]): Request {
 }
 
 /** Returns a request that only fails. As any invalid command does, it also makes the EXEC of an open transaction abort. */
-export function requestOfSkipped(skipped: SkippedCommand, commandBytesMax: number): Request {
+export function requestOfSkipped(skipped: SkippedCommand, commandBytesMax: number): PortRequest {
   const refusal =
     skipped.arguments > ARGUMENTS_MAX
       ? new ErrorReply(
           `ERR the command has ${skipped.arguments} arguments, and the limit is ${ARGUMENTS_MAX}; send smaller batches; nothing was done (limit: argument_bytes)`,
         )
       : tooManyArgumentBytes(skipped.bytes, commandBytesMax)
-  const definition: Command = { arguments: [0, 0], refusal, run: () => refusal }
+  const definition: PortCommand = { arguments: [0, 0], refusal, run: () => refusal }
   return { argv: [skipped.name], name: '', definition, args: [], keys: [], bytes: 0 }
 }
 
-const changesSubscriptions = ({ definition }: Request): boolean =>
+const changesSubscriptions = ({ definition }: PortRequest): boolean =>
   definition?.pubsub?.endsWith('subscribe') === true
 
 /** The maximum total size of the commands queued between MULTI and EXEC. */
@@ -103,7 +103,7 @@ const notInTransaction = new ErrorReply('ERR Command not allowed inside a transa
 export const QUEUED: StatusReply = new StatusReply('QUEUED')
 
 /** Executes a command, or queues it if the client is inside MULTI. */
-export function executeCommand(request: Request, context: Context): Promise<PortReply> | PortReply {
+export function executeCommand(request: PortRequest, context: Context): Promise<PortReply> | PortReply {
   const { queue } = context.client
   const { name, definition, argv, bytes } = request
   if (
@@ -132,7 +132,7 @@ export function executeCommand(request: Request, context: Context): Promise<Port
 }
 
 /** Returns an error if the command is unknown or its arguments exceed the limits. */
-export function validateRequest(request: Request): ErrorReply | null {
+export function validateRequest(request: PortRequest): ErrorReply | null {
   const { name, definition, args, keys, bytes } = request
   if (definition === undefined) return new UnsupportedReply(unknownCommandMessage(request))
   if (!acceptsCount(definition, args)) return wrongArgumentCount(fullNameOf(name, definition, args))
@@ -160,7 +160,7 @@ const scriptTooLarge = new ErrorReply(
 const isKey = ({ length }: Buffer): boolean => length > 0 && length <= limits.keyBytes
 
 /** An expected failure becomes the reply. A handler that does not wait has its reply at once. */
-export function runCommand(request: Request, context: Context): Promise<PortReply> | PortReply {
+export function runCommand(request: PortRequest, context: Context): Promise<PortReply> | PortReply {
   try {
     const reply = validateRequest(request) ?? request.definition?.run(request.args, context, request) ?? null
     return reply instanceof Promise ? reply.catch(errorReplyOf) : reply
@@ -169,7 +169,7 @@ export function runCommand(request: Request, context: Context): Promise<PortRepl
   }
 }
 
-function unknownCommandMessage({ argv: [word = Buffer.alloc(0)], name, args }: Request): string {
+function unknownCommandMessage({ argv: [word = Buffer.alloc(0)], name, args }: PortRequest): string {
   let shown = ''
   for (const one of args) {
     if (shown.length >= SHOWN_BYTES) break

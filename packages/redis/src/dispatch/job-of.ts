@@ -5,7 +5,7 @@ import { EMPTY_BUFFER, isPinnedDatabase, prefixOf, storedKey } from '@quorate/re
 import { limits, slotOf } from '@quorate/protocol'
 import { commonSlotOf, groupBySlot } from '../cluster/slots.ts'
 import { mayTakeSteps } from '../commands/pubsub.ts'
-import type { ClientState, MultiQueue, OrderSetting, Request } from '../context.ts'
+import type { ClientState, MultiQueue, OrderSetting, PortRequest } from '../context.ts'
 import { storedKeysOf } from '../keyspace/split.ts'
 import { validateRequest } from './execute-command.ts'
 import { Job, type JobClient, type JobKey } from './job.ts'
@@ -24,12 +24,12 @@ export interface JobSetting extends OrderSetting {
   readonly mayRunEarly: boolean
 }
 
-export function jobOf(request: Request, setting: JobSetting): Job {
+export function jobOf(request: PortRequest, setting: JobSetting): Job {
   return concurrentJobOf(request, setting) ?? new Job(request, 'barrier', setting.client)
 }
 
 /** Returns null for a barrier. */
-function concurrentJobOf(request: Request, setting: JobSetting): Job | null {
+function concurrentJobOf(request: PortRequest, setting: JobSetting): Job | null {
   const { client, servesAllCommands, mayRunEarly } = setting
   const { queue, database, watched } = client
   const { definition, args, argv } = request
@@ -53,7 +53,7 @@ function concurrentJobOf(request: Request, setting: JobSetting): Job | null {
 }
 
 /** Returns null for a command that fails or blocks, and for one with too many keys. */
-function keyJobOf(request: Request, { client, mayRunEarly }: JobSetting): Job | null {
+function keyJobOf(request: PortRequest, { client, mayRunEarly }: JobSetting): Job | null {
   const { database } = client
   const { keys, definition, args } = request
   if (definition === undefined || keys.length > limits.sectionCommands) return null
@@ -73,7 +73,7 @@ function keyJobOf(request: Request, { client, mayRunEarly }: JobSetting): Job | 
 }
 
 /** In each slot, the command takes its only key, or else the slot. A long key takes its slot too, because a `Map` would not hash it. */
-function crossSlotKeysOf(request: Request, database: number): Map<JobKey, number> {
+function crossSlotKeysOf(request: PortRequest, database: number): Map<JobKey, number> {
   const taken = new Map<JobKey, number>()
   for (const [slot, [key = EMPTY_BUFFER, second]] of groupBySlot(
     storedKeysOf(request, database),
@@ -88,7 +88,7 @@ function crossSlotKeysOf(request: Request, database: number): Map<JobKey, number
 
 const pinnedSlots: number[] = []
 
-function slotOfRequest(request: Request, database: number): number | null {
+function slotOfRequest(request: PortRequest, database: number): number | null {
   if (!isPinnedDatabase(database)) return commonSlotOf(storedKeysOf(request, database))
   return (pinnedSlots[database] ??= slotOf(prefixOf(database)))
 }

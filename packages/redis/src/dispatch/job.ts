@@ -1,6 +1,6 @@
 // A command in its connection's pipeline, and the states that it passes through (docs/internals/redis-port.md, "The path of a command").
 import type { ErrorReply } from '@quorate/redis-commands'
-import type { ClientState, MultiQueue, Request } from '../context.ts'
+import type { ClientState, MultiQueue, PortRequest } from '../context.ts'
 import { prepareCommand, type PreparedCommand } from '../programs/prepare.ts'
 import type { PortReply } from '../protocol/reply.ts'
 import type { CommandCounter } from '../state/command-stats.ts'
@@ -14,7 +14,7 @@ import type { CommandWork } from '../state/command-work.ts'
  * - `subscribe`, `unsubscribe`: like a barrier, but consecutive jobs of one kind do not wait for each other.
  * - `barrier`: waits until all earlier jobs are answered, and all later jobs wait for it.
  */
-export type Order = 'key' | 'crossSlot' | 'atOnce' | 'inTurn' | 'subscribe' | 'unsubscribe' | 'barrier'
+export type JobOrdering = 'key' | 'crossSlot' | 'atOnce' | 'inTurn' | 'subscribe' | 'unsubscribe' | 'barrier'
 
 /**
  * - `waiting`: has had no effect, and waits for earlier jobs. It may join the call of the job before it on its key.
@@ -26,7 +26,7 @@ export type Order = 'key' | 'crossSlot' | 'atOnce' | 'inTurn' | 'subscribe' | 'u
 export type JobState = 'waiting' | 'ready' | 'running' | 'awaitingTurn' | 'finished'
 
 /** How a job may be sent: in any way, only in a program, or only as a program of its own. */
-export type Route = 'any' | 'program' | 'alone'
+export type SendMode = 'any' | 'program' | 'alone'
 
 /** A stored key, as a string with one character per byte, or the number of a whole slot. */
 export type JobKey = string | number
@@ -40,8 +40,8 @@ export type JobClient = Pick<ClientState, 'database' | 'queue' | 'replies' | 'wa
 const ARGUMENT_COST_BYTES = 4_096
 
 export class Job {
-  readonly request: Request
-  readonly order: Order
+  readonly request: PortRequest
+  readonly order: JobOrdering
   /** The stored number of the database that was selected when the command arrived. */
   readonly database: number
   /** The key or slot that the job takes. Null unless `order` is `key`. */
@@ -63,7 +63,7 @@ export class Job {
 
   // Only the pipeline changes these, as a `PipelineJob`.
   readonly state: JobState = 'waiting'
-  readonly route: Route = 'any'
+  readonly route: SendMode = 'any'
   /** The command's sequence number on its connection, starting at 1. */
   readonly number: number = 0
   /** Null until the job has finished. */
@@ -92,8 +92,8 @@ export class Job {
 
   /** `client` is the state of the connection after all earlier commands have been added. */
   constructor(
-    request: Request,
-    order: Order,
+    request: PortRequest,
+    order: JobOrdering,
     { database, queue, replies, watched }: JobClient,
     key: Job['key'] = null,
     crossSlotKeys: Job['crossSlotKeys'] = null,
@@ -137,7 +137,7 @@ export class Job {
 export type PipelineJob = { -readonly [Field in keyof Job]: Job[Field] }
 
 /** Returns Infinity for a command that changes no key. */
-const writeRankOf = ({ definition }: Request): number =>
+const writeRankOf = ({ definition }: PortRequest): number =>
   definition?.fitsProgram && definition.isReadOnly !== true ? (definition.pushRank ?? 0) : Infinity
 
 /** Returns the job's command, or those of its transaction, as parts of a program. One that fails before that gives its reply. */

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import type { PortReply } from '../protocol/reply.ts'
 import { Dependencies, unchain } from './dependencies.ts'
-import type { Job, JobState, PipelineJob, Route } from './job.ts'
+import type { Job, JobState, PipelineJob, SendMode } from './job.ts'
 
 /**
  * The initial and maximum number of commands in flight per connection. The limit grows as long as the replies are small. Further commands
@@ -121,7 +121,7 @@ export class Pipeline {
   }
 
   /** Takes back a job that has had no effect. It starts again when the jobs that it waits for have finished. */
-  requeue(job: PipelineJob, route: Route = job.route): void {
+  requeue(job: PipelineJob, route: SendMode = job.route): void {
     move(job, 'running', 'waiting')
     job.route = route
     if (job.awaited === 0) this.#becomeReady(job)

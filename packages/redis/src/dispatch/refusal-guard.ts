@@ -3,7 +3,7 @@
 // have been sent before the client saw the refusal.
 import { EMPTY_BUFFER, ErrorReply, keywordOf, lowerCaseOf } from '@quorate/redis-commands'
 import { isolated, isolatedFailure } from '../cluster/failure-detector.ts'
-import type { ClientState, Command, Request } from '../context.ts'
+import type { ClientState, PortCommand, PortRequest } from '../context.ts'
 import { internalError, isIndeterminate, isOutage } from '../protocol/failure-of.ts'
 import { NO_REPLY, type PortReply } from '../protocol/reply.ts'
 import type { ServerInfo } from '../state/server-info.ts'
@@ -45,7 +45,7 @@ export class RefusalGuard {
   }
 
   /** Returns the request, or a stand-in that refuses it or closes the connection. */
-  admit(request: Request, { server, isAnonymous }: Arrival): Request {
+  admit(request: PortRequest, { server, isAnonymous }: Arrival): PortRequest {
     if (this.#hasLostState && isAnonymous && request.definition?.tokenIn === undefined)
       return standIn(request, closing)
     const isIsolated = server?.isIsolated() === true
@@ -90,7 +90,7 @@ export class RefusalGuard {
   }
 
   /** Handles a valid command that the node has refused. After a mistake such as `SELECT 99`, the connection goes on as in Redis. */
-  #refused(request: Request, error: ErrorReply): void {
+  #refused(request: PortRequest, error: ErrorReply): void {
     const { client } = this.#connection
     const { name, definition } = request
     if (name === 'exec' && client.queue !== null) {
@@ -110,18 +110,18 @@ const isLast = ({ order }: Job): boolean => order === 'barrier' || order === 'at
 const LOCAL_COMMANDS = new Set(['multi', 'discard', 'unwatch', 'select', 'reset'])
 
 /** Returns true if the command only changes the state of a connection that has never reached the cluster. */
-export function needsNoCluster({ name, definition, args }: Request, { queue }: ClientState): boolean {
+export function needsNoCluster({ name, definition, args }: PortRequest, { queue }: ClientState): boolean {
   if (definition?.tokenIn?.(args) !== undefined) return false
   if (queue !== null && definition?.inMulti === undefined) return true
   return LOCAL_COMMANDS.has(name) || (name === 'client' && keywordOf(args[0]) === 'REPLY')
 }
 
-const changesLaterCommands = ({ name, definition, args }: Request): boolean =>
+const changesLaterCommands = ({ name, definition, args }: PortRequest): boolean =>
   LOCAL_COMMANDS.has(name) ||
   definition?.tokenIn !== undefined ||
   (name === 'client' && ['REPLY', 'TRACKING', 'CACHING'].includes(keywordOf(args[0])))
 
-export const mayWrite = ({ definition, keys }: Request): boolean =>
+export const mayWrite = ({ definition, keys }: PortRequest): boolean =>
   definition !== undefined &&
   definition.isReadOnly !== true &&
   definition.pubsub === undefined &&
@@ -131,10 +131,10 @@ const mayHaveEffect = ({ request, transaction }: Job): boolean =>
   transaction !== null || request.definition?.pubsub === 'publish' || mayWrite(request)
 
 /** As any invalid command does, it makes the EXEC of an open transaction abort. */
-const refusing: Command = { arguments: [0, 0], refusal: isolatedFailure, run: () => isolatedFailure }
+const refusing: PortCommand = { arguments: [0, 0], refusal: isolatedFailure, run: () => isolatedFailure }
 
 /** It is a barrier, so all earlier commands have their replies, and no later one starts. */
-const closing: Command = {
+const closing: PortCommand = {
   arguments: [0, 0],
   inMulti: 'runs',
   servesSubscribers: true,
@@ -144,7 +144,7 @@ const closing: Command = {
   },
 }
 
-const standIn = ({ argv }: Request, definition: Command): Request => ({
+const standIn = ({ argv }: PortRequest, definition: PortCommand): PortRequest => ({
   argv,
   name: '',
   definition,

@@ -4,10 +4,10 @@ import { ErrorReply, type PublishedMessage } from '@quorate/redis-commands'
 import type { Context } from '../context.ts'
 import type { PortProgramReply } from '../programs/decode-reply.ts'
 import type { PortProgram } from '../programs/prepare.ts'
-import { type ProgramOutcome, publishAll, runProgram } from '../programs/run-program.ts'
+import { type PortOutcome, publishAll, runProgram } from '../programs/run-program.ts'
 import type { ProgramReplies } from '../programs/transcode.ts'
 import type { CommandReply, PortReply } from '../protocol/reply.ts'
-import { COMPLETE, endCall, type JobOwner, type Progress } from './end-call.ts'
+import { COMPLETE, endCall, type JobOwner, type CallProgress } from './end-call.ts'
 import { type CallJobs, type Job, preparedOf } from './job.ts'
 
 /** One transaction, or consecutive other commands. */
@@ -29,7 +29,7 @@ export function runPart(
   )
 }
 
-function progressOf(jobs: CallJobs, outcome: ProgramOutcome, context: Context, owner: JobOwner): Progress {
+function progressOf(jobs: CallJobs, outcome: PortOutcome, context: Context, owner: JobOwner): CallProgress {
   switch (outcome.type) {
     case 'ran':
       return answer(jobs, outcome, context, owner)
@@ -45,7 +45,7 @@ function answer(
   { replies, messages, versions }: ProgramReplies,
   context: Context,
   owner: JobOwner,
-): Progress {
+): CallProgress {
   const isTransaction = all[0].transaction !== null
   const jobs = replies.length < all.length ? all.slice(0, replies.length) : all
   for (const [at, job] of jobs.entries()) {

@@ -30,7 +30,7 @@ import type { Context } from '../context.ts'
 import { allowsNativeSets } from '../keyspace/memory-use.ts'
 import { exceedsRow, isLargeString, replyOfStored } from '../keyspace/values.ts'
 import type { PortReply } from '../protocol/reply.ts'
-import { COMPLETE, endCall, type JobOwner, type Progress } from './end-call.ts'
+import { COMPLETE, endCall, type JobOwner, type CallProgress } from './end-call.ts'
 import type { CallJobs, Job } from './job.ts'
 
 /** Sends the first job, and removes the others from `jobs` unless they share its call. Returns false if the job needs a program. */
@@ -81,7 +81,7 @@ function startRead(jobs: CallJobs, context: Context, owner: JobOwner): boolean {
   return true
 }
 
-function answerReads(jobs: CallJobs, values: ReadValues, context: Context, owner: JobOwner): Progress {
+function answerReads(jobs: CallJobs, values: ReadValues, context: Context, owner: JobOwner): CallProgress {
   let reply: PortReply = null
   for (let at = 0; at < jobs.length; at += 1) {
     // The GETs of one key share one value.
@@ -175,7 +175,7 @@ function answerWrites(
   results: readonly Result[] | Refused,
   context: Context,
   owner: JobOwner,
-): Progress {
+): CallProgress {
   // The refusal may concern another connection's write, and only programs are admitted one by one.
   if (results === REFUSED) return { stop: 'needsProgram', ran: 0 }
   const tracking = context.tracking.node.isInUse ? context.tracking : null

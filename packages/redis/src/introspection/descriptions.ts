@@ -1,11 +1,11 @@
 // Describes the port's commands as COMMAND INFO of Redis 7.0 does. Their definitions give the arity, the keys and most flags.
 import { commandsByCategory, type Reply, SetReply } from '@quorate/redis-commands'
-import type { Command, Commands } from '../context.ts'
+import type { PortCommand, Commands } from '../context.ts'
 import { subcommands } from '../protocol/subcommands.ts'
-import { type KeyLayout, keyPositionsOf, keySpecsOf, statusSet } from './key-specs.ts'
+import { type KeyPositions, keyPositionsOf, keySpecsOf, statusSet } from './key-specs.ts'
 import { listedTraits, tips } from './traits.ts'
 
-export type Definition = Omit<Command, 'run'>
+export type Definition = Omit<PortCommand, 'run'>
 
 export interface Description {
   /** With their `@`. */
@@ -31,7 +31,7 @@ const implied: Readonly<Record<string, readonly string[]>> = {
 }
 
 /** Any node serves sharded channels, so their definitions name no keys. Cluster clients still expect to route them by slot. */
-const shardedChannels: Readonly<Record<string, KeyLayout>> = {
+const shardedChannels: Readonly<Record<string, KeyPositions>> = {
   spublish: { keyAt: 0 },
   ssubscribe: { keys: 'all' },
   sunsubscribe: { keys: 'all' },
@@ -92,7 +92,7 @@ function describe(
   name: string,
   arity: number,
   derived: readonly string[],
-  keys: KeyLayout,
+  keys: KeyPositions,
   children: readonly Reply[],
 ): Description {
   const traits = new Set([...derived, ...(listedTraits.get(name) ?? [])])

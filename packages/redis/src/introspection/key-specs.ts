@@ -2,12 +2,12 @@
 import { type CommandSpec, MapReply, type Reply, SetReply, StatusReply } from '@quorate/redis-commands'
 import { keyFlags } from './traits.ts'
 
-export type KeyLayout = Pick<CommandSpec, 'keyAt' | 'keys' | 'isReadOnly'>
+export type KeyPositions = Pick<CommandSpec, 'keyAt' | 'keys' | 'isReadOnly'>
 
 type Positions = readonly [first: number, last: number, step: number]
 
 /** Returns the keys at fixed positions. For the others, a command has the flag `movablekeys`. */
-export function keyPositionsOf({ keyAt, keys }: KeyLayout): Positions {
+export function keyPositionsOf({ keyAt, keys }: KeyPositions): Positions {
   if (keys === 'all') return [1, -1, 1]
   if (keys === 'all but the first') return [2, -1, 1]
   if (keys === 'all but the last') return [1, -2, 1]
@@ -17,7 +17,7 @@ export function keyPositionsOf({ keyAt, keys }: KeyLayout): Positions {
   return keyAt === undefined ? [0, 0, 0] : [keyAt + 1, keyAt + 1, 1]
 }
 
-export function keySpecsOf(name: string, layout: KeyLayout): Reply[] {
+export function keySpecsOf(name: string, layout: KeyPositions): Reply[] {
   const flags = keyFlags.get(name) ?? [layout.isReadOnly ? 'RO access' : 'RW update']
   return searchesOf(layout, flags.length).map(
     ([begin, find], at) =>
@@ -35,7 +35,7 @@ export const statusSet = (words: readonly string[]): Reply =>
 type Search = readonly [begin: Reply, find: Reply]
 
 /** `kinds` counts the kinds of keys whose flags differ. With several kinds, the first key gets a search of its own. */
-function searchesOf(layout: KeyLayout, kinds: number): Search[] {
+function searchesOf(layout: KeyPositions, kinds: number): Search[] {
   const [first, last, step] = keyPositionsOf(layout)
   const { keys } = layout
   if (typeof keys === 'function') {
@@ -51,7 +51,7 @@ const range = (first: number, last: number, keystep: number): Search => [
   typed('range', { lastkey: last < 0 ? last : last - first, keystep, limit: 0 }),
 ]
 
-const movable = ({ after, searchFrom = 1 }: Extract<KeyLayout['keys'], object>): Search =>
+const movable = ({ after, searchFrom = 1 }: Extract<KeyPositions['keys'], object>): Search =>
   after === null
     ? [typed('unknown', {}), typed('unknown', {})]
     : typeof after === 'number'

@@ -6,7 +6,7 @@ import type { Context, NamePage } from '../context.ts'
 import { unwantedRead } from '../protocol/failure-of.ts'
 import { nameOf } from './key-read.ts'
 
-export interface KeyFilter {
+export interface NameFilter {
   readonly literalPrefix?: Buffer
   /** A glob for the rest of a name, with which a shard may leave out keys. The caller must still match the names. */
   readonly pattern?: Buffer
@@ -22,7 +22,7 @@ export const listedSlots = ({ clusterClient, topology, now }: Context): readonly
 /** Yields the data keys in the slots. The first slot resumes after the key `last`. */
 export async function* listNames(
   context: Context,
-  { literalPrefix = EMPTY_BUFFER, pattern, type, limit }: KeyFilter = {},
+  { literalPrefix = EMPTY_BUFFER, pattern, type, limit }: NameFilter = {},
   slots: readonly SlotRange[] = listedSlots(context),
   last: Uint8Array = EMPTY_BUFFER,
 ): AsyncGenerator<NamePage> {

@@ -3,7 +3,7 @@ import type { Timers } from '@quorate/runtime'
 import type { Store } from '../state/store.ts'
 import { backgroundTimer } from '../state/port-runtime.ts'
 
-export interface ShardStatus {
+export interface DatabaseSizes {
   readonly group: number
   /** 0 means no limit. */
   readonly databases?: readonly { readonly bytes: number }[]
@@ -12,10 +12,10 @@ export interface ShardStatus {
 /** How long a node may take to answer, and how long its answer is used. Many callers tend to ask at once. */
 const STATUS_MS = 500
 
-const recent = new WeakMap<Store, Promise<readonly ShardStatus[]>>()
+const recent = new WeakMap<Store, Promise<readonly DatabaseSizes[]>>()
 
 /** Resolves with the replicas of the nodes that answer in time. */
-export function shardStatuses(store: Store, timers: Timers): Promise<readonly ShardStatus[]> {
+export function shardStatuses(store: Store, timers: Timers): Promise<readonly DatabaseSizes[]> {
   let shards = recent.get(store)
   if (shards === undefined) {
     shards = fetchStatuses(store).finally(() =>
@@ -26,7 +26,7 @@ export function shardStatuses(store: Store, timers: Timers): Promise<readonly Sh
   return shards
 }
 
-async function fetchStatuses(store: Store): Promise<readonly ShardStatus[]> {
+async function fetchStatuses(store: Store): Promise<readonly DatabaseSizes[]> {
   const reports = (await store.status?.({ timeout: STATUS_MS })) ?? []
-  return reports.flatMap(({ status }) => (status?.['shards'] ?? []) as readonly ShardStatus[])
+  return reports.flatMap(({ status }) => (status?.['shards'] ?? []) as readonly DatabaseSizes[])
 }

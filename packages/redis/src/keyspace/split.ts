@@ -2,12 +2,12 @@
 import { EMPTY_BUFFER, storedKey } from '@quorate/redis-commands'
 import { slotOf } from '@quorate/protocol'
 import { commonSlotOf, groupBySlot } from '../cluster/slots.ts'
-import type { Request } from '../context.ts'
+import type { PortRequest } from '../context.ts'
 import type { TimeSlice } from '../state/time-slice.ts'
 
 /** A whole command, or the part of a command that concerns one slot. */
 export interface Piece {
-  readonly request: Request
+  readonly request: PortRequest
   /** The keys with their database prefix. */
   readonly keys: readonly Buffer[]
   /** If the command was split, the positions of these keys among all its keys. */
@@ -15,7 +15,7 @@ export interface Piece {
 }
 
 /** Leaves out the empty keys that a script may declare. */
-export const storedKeysOf = ({ keys }: Request, database: number): Buffer[] =>
+export const storedKeysOf = ({ keys }: PortRequest, database: number): Buffer[] =>
   keys.filter(({ length }) => length > 0).map((name) => storedKey(database, name))
 
 /** A key with its database prefix, and its position among the keys of its command. */
@@ -39,7 +39,7 @@ export async function keysBySlot(
   return [...groups.values()]
 }
 
-export function splitBySlot(request: Request, database: number): readonly Piece[] {
+export function splitBySlot(request: PortRequest, database: number): readonly Piece[] {
   const { args, definition } = request
   const keys = storedKeysOf(request, database)
   if (definition?.split === undefined || args.length % widthOf(request) !== 0 || commonSlotOf(keys) !== null)
@@ -49,7 +49,7 @@ export function splitBySlot(request: Request, database: number): readonly Piece[
 }
 
 /** Returns the part of a command that concerns these keys. */
-export function pieceOf(request: Request, group: readonly PlacedKey[]): Piece {
+export function pieceOf(request: PortRequest, group: readonly PlacedKey[]): Piece {
   const keys = group.map(({ key }) => key)
   if (keys.length === request.keys.length) return { request, keys }
   const { name, definition, bytes } = request
@@ -66,4 +66,4 @@ export function pieceOf(request: Request, group: readonly PlacedKey[]): Piece {
 }
 
 /** Returns the number of arguments for each key. */
-const widthOf = ({ definition }: Request): number => (definition?.keys === 'every second' ? 2 : 1)
+const widthOf = ({ definition }: PortRequest): number => (definition?.keys === 'every second' ? 2 : 1)

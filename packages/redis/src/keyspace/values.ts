@@ -9,7 +9,7 @@ import {
   wrongType,
 } from '@quorate/redis-commands'
 import { isLargeValueHead, type Value } from '@quorate/protocol'
-import type { Request } from '../context.ts'
+import type { PortRequest } from '../context.ts'
 import { encodeBulk, EncodedReply, LONG_BULK_BYTES, type PortReply } from '../protocol/reply.ts'
 
 /** `encodeBulk` can skip a header of up to this length. */
@@ -33,5 +33,5 @@ export function replyOfStored(value: Value): PortReply {
 }
 
 /** Returns true if an argument is too long for one row, so that only a large program can store it. */
-export const exceedsRow = ({ bytes, args }: Request): boolean =>
+export const exceedsRow = ({ bytes, args }: PortRequest): boolean =>
   bytes > STRING_BYTES_MAX && args.some(({ length }) => length > STRING_BYTES_MAX)

@@ -20,7 +20,7 @@ import {
 import { slotOf } from '@quorate/protocol'
 import { isolated, isolatedFailure } from '../cluster/failure-detector.ts'
 import { checkSlots } from '../cluster/slots.ts'
-import type { Command, CommandExecutor, Context, ListedKey, Request } from '../context.ts'
+import type { PortCommand, CommandExecutor, Context, KeyWithType, PortRequest } from '../context.ts'
 import { causeOf } from '../protocol/error-causes.ts'
 import { errorReplyOf, failureOfSome } from '../protocol/failure-of.ts'
 import { inBatches, startInSlices } from '../keyspace/batches.ts'
@@ -31,14 +31,14 @@ import { publishAll, runProgram } from '../programs/run-program.ts'
 import { cacheScriptOf } from '../state/script-cache.ts'
 import { type CommandReply, TranscodedReply } from '../protocol/reply.ts'
 import { withoutOverwritten } from './placeholders.ts'
-import { type Part, type Plan, planOf, type Step, type Transaction, wavesOf } from './plan.ts'
+import { type CommandPart, type Plan, planOf, type Step, type Transaction, wavesOf } from './plan.ts'
 
 /**
  * Resolves with the reply to EXEC.
  * @throws CommandError if a command needs several slots, and also QuorateError if the MULTI runs as a single transaction that fails.
  */
 export async function executeMulti(
-  requests: readonly Request[],
+  requests: readonly PortRequest[],
   context: Context,
   executor: CommandExecutor,
 ): Promise<readonly CommandReply[] | typeof NULL_ARRAY> {
@@ -61,12 +61,12 @@ export async function executeMulti(
 }
 
 interface SentPart {
-  readonly part: Part
+  readonly part: CommandPart
   readonly command: PreparedCommand
 }
 
 interface PartReply {
-  readonly part: Part
+  readonly part: CommandPart
   readonly reply: CommandReply
 }
 
@@ -81,7 +81,7 @@ class Execution {
   readonly #executor: CommandExecutor
   /** Indexed by the command's position in the MULTI. */
   readonly #replies = new Map<number, PartReply[]>()
-  readonly #overlays = new Map<Part, Map<string, ListedKey>>()
+  readonly #overlays = new Map<CommandPart, Map<string, KeyWithType>>()
   /** The total size of the replies so far. */
   #bytes = 0
   #values = 0
@@ -226,7 +226,7 @@ class Execution {
     )
   }
 
-  async #runAlone(part: Part, context: Context): Promise<void> {
+  async #runAlone(part: CommandPart, context: Context): Promise<void> {
     // The cast is safe: only subscription commands return port-specific replies, and MULTI refuses them.
     const reply = (await this.#executor(part.request, context)) as CommandReply
     // go-redis would send the transaction again if its first reply were CLUSTERDOWN.
@@ -234,7 +234,7 @@ class Execution {
   }
 
   /** Adds a reply to the totals, or replaces it by an error if it does not fit. The command has already run. */
-  #limited(reply: CommandReply, { request: { definition } }: Part): CommandReply {
+  #limited(reply: CommandReply, { request: { definition } }: CommandPart): CommandReply {
     // The limit on values protects the port from decoded ones, so a transcoded reply counts only by its size.
     const { bytes, values } =
       reply instanceof TranscodedReply ? { bytes: reply.contentBytes, values: 0 } : new ReplySize().add(reply)
@@ -258,14 +258,14 @@ class Execution {
    * command runs after the transaction commits, so the store would show it a later state of these keys.
    */
   #addOverlay({ part, reply }: PartReply, transaction: Transaction): void {
-    const overlay = this.#overlays.get(part) ?? new Map<string, ListedKey>()
+    const overlay = this.#overlays.get(part) ?? new Map<string, KeyWithType>()
     for (const key of ownKeysOf(transaction)) overlay.set(nameOf(key), { key, type: null })
     for (const [key, type] of Array.isArray(reply) ? (reply as [Buffer, Buffer | string][]) : [])
       overlay.set(nameOf(key), { key, type: type.toString() })
     this.#overlays.set(part, overlay)
   }
 
-  #wideContext(part: Part): Context {
+  #wideContext(part: CommandPart): Context {
     return { ...inDatabase(this.#context, part), overlay: this.#overlays.get(part) ?? new Map() }
   }
 
@@ -280,11 +280,11 @@ class Execution {
   }
 }
 
-const isWide = ({ request }: Part): boolean => request.definition?.databaseWide !== undefined
+const isWide = ({ request }: CommandPart): boolean => request.definition?.databaseWide !== undefined
 
 /** Returns the command for the slot's program, or its reply if it fails before that. */
 function prepare(
-  { request, database, keys: partKeys }: Part,
+  { request, database, keys: partKeys }: CommandPart,
   transaction: Transaction,
 ): PreparedCommand | ErrorReply {
   const { definition, args } = request
@@ -309,11 +309,11 @@ const keysOf = ({ parts }: Transaction): Buffer[] => parts.flatMap(({ keys }) =>
 const ownKeysOf = (transaction: Transaction): Buffer[] =>
   keysOf(transaction).filter((key) => slotOf(key) === transaction.slot)
 
-const inDatabase = (context: Context, { database }: Part): Context =>
+const inDatabase = (context: Context, { database }: CommandPart): Context =>
   database === context.client.database ? context : { ...context, client: { ...context.client, database } }
 
 /** Merges the per-slot replies of a split command into one reply. */
-function mergeReplies(replies: readonly PartReply[], definition: Command | undefined): CommandReply {
+function mergeReplies(replies: readonly PartReply[], definition: PortCommand | undefined): CommandReply {
   const split = definition?.split
   if (split === undefined || replies.length === 1) return replies[0]?.reply ?? null
   const failed = replies.map(({ reply }) => reply).filter((reply) => reply instanceof ErrorReply)

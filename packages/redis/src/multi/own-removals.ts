@@ -1,7 +1,7 @@
 // Keeps a client's own DEL or EXPIRE of a missing key from aborting its transaction (decision 34). In Redis such a command changes
 // nothing. Here it would delete or touch the placeholder, so the port answers it from a read.
 import { ErrorReply } from '@quorate/redis-commands'
-import type { ClientState, Command, Context, Request } from '../context.ts'
+import type { ClientState, PortCommand, Context, PortRequest } from '../context.ts'
 import { nameOf, readUncounted } from '../keyspace/key-read.ts'
 import { storedKeysOf } from '../keyspace/split.ts'
 import { prepareCommand, programOf } from '../programs/prepare.ts'
@@ -13,14 +13,17 @@ import type { WatchedKey } from '../state/store.ts'
 const REMOVALS = new Set(['del', 'unlink', 'getdel', 'delex', 'expire', 'pexpire', 'expireat', 'pexpireat'])
 
 /** Returns the request, or a barrier in its place if it would change only placeholders that the connection has written. */
-export function sparingPlaceholders(request: Request, { watched, database, queue }: ClientState): Request {
+export function sparingPlaceholders(
+  request: PortRequest,
+  { watched, database, queue }: ClientState,
+): PortRequest {
   const { name, definition, keys } = request
   if (queue !== null || definition === undefined || !REMOVALS.has(name) || keys.length > watched.size)
     return request
   const own = storedKeysOf(request, database).map((key) => watched.get(nameOf(key)))
   if (!own.every((one): one is WatchedKey => one?.hasPlaceholder === true)) return request
   const { fitsProgram: _, ...barrier } = definition
-  const run: Command['run'] = async (args, context) => {
+  const run: PortCommand['run'] = async (args, context) => {
     const reply = await replyIfMissing(request, own, context)
     return reply === undefined ? definition.run(args, context, request) : reply
   }
@@ -32,7 +35,7 @@ export function sparingPlaceholders(request: Request, { watched, database, queue
  * reads began.
  */
 async function replyIfMissing(
-  request: Request,
+  request: PortRequest,
   watched: readonly WatchedKey[],
   context: Context,
 ): Promise<CommandReply | undefined> {

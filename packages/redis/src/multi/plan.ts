@@ -14,18 +14,18 @@ import {
   CommandError,
   type CommandSettings,
   crossSlot,
-  defaultSettings,
+  defaultCommandSettings,
   parseCopy,
 } from '@quorate/redis-commands'
 import { slotOf } from '@quorate/protocol'
 import { checkSlots, commonSlotOf } from '../cluster/slots.ts'
-import type { Request } from '../context.ts'
+import type { PortRequest } from '../context.ts'
 import { type Piece, splitBySlot } from '../keyspace/split.ts'
 import type { TimeSlice } from '../state/time-slice.ts'
 import { databaseAfter } from '../tracking/key-uses.ts'
 
 /** A command, or the part of a command that concerns one slot. */
-export interface Part extends Piece {
+export interface CommandPart extends Piece {
   /** The position of the command in the MULTI. */
   readonly commandIndex: number
   /** The database that is selected at this position. */
@@ -36,13 +36,13 @@ export interface Part extends Piece {
 export interface Transaction {
   /** Undefined if no command in the transaction has a key. */
   readonly slot: number | undefined
-  readonly parts: Part[]
+  readonly parts: CommandPart[]
 }
 
 /** Transactions that run concurrently unless they push (`wavesOf`), followed by an optional database-wide command (`wide`). */
 export interface Step {
   readonly transactions: Transaction[]
-  wide: Part | null
+  wide: CommandPart | null
 }
 
 export interface Plan {
@@ -54,15 +54,15 @@ export interface Plan {
    */
   readonly trial: Transaction | null
   /** Connection and server commands. They run after all commits, because a transaction may be retried and they must run only once. */
-  readonly last: readonly Part[]
+  readonly last: readonly CommandPart[]
 }
 
 /**
  * A MULTI may have at most this many database-wide commands, such as KEYS, between commands on the same slot. The limit exists because each
- * of them adds a `Part` to that slot's transaction.
+ * of them adds a `CommandPart` to that slot's transaction.
  */
 const SPANNED_MAX = 16
-/** The number of values of `Command.pushRank`, including 0. */
+/** The number of values of `PortCommand.pushRank`, including 0. */
 const RANKS = 3
 
 /**
@@ -71,12 +71,12 @@ const RANKS = 3
  */
 export async function planOf(
   slice: TimeSlice,
-  requests: readonly Request[],
+  requests: readonly PortRequest[],
   selected: number,
-  settings: CommandSettings = defaultSettings,
+  settings: CommandSettings = defaultCommandSettings,
 ): Promise<Plan> {
   const planner = new MultiPlanner()
-  const last: Part[] = []
+  const last: CommandPart[] = []
   let database = selected
   await slice.map(requests, (request, commandIndex) => {
     const { definition } = request
@@ -101,11 +101,11 @@ export async function planOf(
 }
 
 /** Returns true if the command runs in a program even without keys. A blocking command would otherwise take the path on which it waits. */
-const joinsTransaction = ({ definition }: Request): boolean =>
+const joinsTransaction = ({ definition }: PortRequest): boolean =>
   definition?.pubsub === 'publish' || definition?.script !== undefined || definition?.mayBlock !== undefined
 
 function usedKeysOf(
-  { request: { definition, args }, keys, database }: Part,
+  { request: { definition, args }, keys, database }: CommandPart,
   settings: CommandSettings,
 ): readonly Buffer[] {
   if (definition?.crossesDatabases !== true) return keys
@@ -137,7 +137,7 @@ function trialOf(steps: readonly Step[]): Transaction | null {
  */
 export function wavesOf(
   transactions: readonly Transaction[],
-  { isStandalone }: CommandSettings = defaultSettings,
+  { isStandalone }: CommandSettings = defaultCommandSettings,
 ): Transaction[][] {
   if (isStandalone && areConsecutive(transactions)) return transactions.map((one) => [one])
   const waves: Transaction[][] = []
@@ -175,10 +175,10 @@ class MultiPlanner {
    * has a transaction, they are collected in `#keyless`.
    */
   #host: Transaction | null = null
-  readonly #keyless: Part[] = []
+  readonly #keyless: CommandPart[] = []
 
   /** A script that declares keys of several slots is assigned to the slot of its first key. */
-  add(part: Part): void {
+  add(part: CommandPart): void {
     const slot = slotOf(part.keys[0] ?? Buffer.alloc(0))
     const step = this.#steps.length - 1
     const known = this.#slots.get(slot) ?? { transaction: this.#begin(slot), firstStep: step, step }
@@ -196,12 +196,12 @@ class MultiPlanner {
     transaction.parts.push(part)
   }
 
-  addKeyless(part: Part): void {
+  addKeyless(part: CommandPart): void {
     this.#keyless.push(part)
     if (this.#host !== null) this.#placeKeyless()
   }
 
-  addWide(part: Part): void {
+  addWide(part: CommandPart): void {
     this.#placeKeyless()
     this.#step.wide = part
     this.#step = { transactions: [], wide: null }

@@ -18,14 +18,17 @@ import { reportProgram } from '../state/command-work.ts'
 import type { PreparedCommand } from './prepare.ts'
 import { type ProgramReplies, TRANSCODED_BYTES_MIN, transcodeProgramReply } from './transcode.ts'
 
-export interface TooLarge {
+export interface TooLargeReply {
   readonly type: 'tooLarge'
   /** Null if the refusal names none. */
   readonly limit: LimitName | null
   readonly error: ErrorReply
 }
 
-export type PortProgramReply = ProgramReplies | TooLarge | Exclude<ProgramReply, { type: 'ran' | 'tooLarge' }>
+export type PortProgramReply =
+  | ProgramReplies
+  | TooLargeReply
+  | Exclude<ProgramReply, { type: 'ran' | 'tooLarge' }>
 
 const pinnedFull = new ErrorReply(
   'OOM locks and other non-evictable entries have reached their limit (10% of --max-bytes); nothing was done',

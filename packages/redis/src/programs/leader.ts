@@ -13,14 +13,14 @@ import { largeProgramLimits, type Program, programLimits } from '@quorate/protoc
 import type { ProgramEnd } from '../batch/bundles.ts'
 import type { Context } from '../context.ts'
 import { causeOf } from '../protocol/error-causes.ts'
-import { decodeResult, type PortProgramReply, type TooLarge } from './decode-reply.ts'
+import { decodeResult, type PortProgramReply, type TooLargeReply } from './decode-reply.ts'
 import { onlyReads, type PortProgram, type PreparedCommand, withScripts } from './prepare.ts'
 import { probeOf, type Route } from './route.ts'
 import type { ProgramReplies } from './transcode.ts'
 
 type SendOptions = Pick<Route, 'place' | 'isReadOnly' | 'shares'> & Pick<Program, 'onOutage'>
 
-const tooLarge = (error: ErrorReply): TooLarge => ({ type: 'tooLarge', limit: limitOf(error), error })
+const tooLarge = (error: ErrorReply): TooLargeReply => ({ type: 'tooLarge', limit: limitOf(error), error })
 
 /** The program must have a slot. */
 export async function runAtLeader(

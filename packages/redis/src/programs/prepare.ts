@@ -15,7 +15,7 @@ import {
 } from '@quorate/redis-commands'
 import { exceedsKeyLimit } from '@quorate/protocol'
 import type { Random } from '@quorate/runtime'
-import type { Context, Request } from '../context.ts'
+import type { Context, PortRequest } from '../context.ts'
 import { errorReplyOf } from '../protocol/failure-of.ts'
 import { storedKeysOf } from '../keyspace/split.ts'
 import type { CommandWork } from '../state/command-work.ts'
@@ -27,7 +27,7 @@ export interface PreparedCommand extends ProgramCommand {
   /** `argv` names the script only by its SHA-1. */
   readonly script: Script | null
   readonly isReadOnly: boolean
-  /** For these three, see `Command`. */
+  /** For these three, see `PortCommand`. */
   readonly isPop?: boolean
   readonly polls?: boolean
   readonly onlyAdds?: boolean
@@ -57,7 +57,7 @@ const [EVALSHA, EVALSHA_RO] = [Buffer.from('evalsha'), Buffer.from('evalsha_ro')
 
 /** The request must be valid. Returns the reply if the command fails without a program. */
 export function prepareCommand(
-  request: Request,
+  request: PortRequest,
   database: number,
   keys: readonly Buffer[] = storedKeysOf(request, database),
 ): PreparedCommand | ErrorReply {

@@ -17,7 +17,7 @@ export interface Route {
 }
 
 /** An attempt that has changed nothing. */
-export type Refusal = Route & { readonly limit: LimitName | null }
+export type RefusedRoute = Route & { readonly limit: LimitName | null }
 
 /** A write with more words would use up `mainThreadBudget` in vain. A leader of 0.8.0 has no budget, and could lose its term. */
 const WORDS_MAX = 20_005
@@ -26,8 +26,8 @@ const WORKER_LIMITS = new Set(['script_memory', 'keys', 'fetches', 'written_byte
 
 /** Returns the route of the next attempt, or null if none is left. */
 export function routeOf(program: PortProgram): Route
-export function routeOf(program: PortProgram, refusals: readonly Refusal[]): Route | null
-export function routeOf(program: PortProgram, refusals: readonly Refusal[] = []): Route | null {
+export function routeOf(program: PortProgram, refusals: readonly RefusedRoute[]): Route | null
+export function routeOf(program: PortProgram, refusals: readonly RefusedRoute[] = []): Route | null {
   const { key, commands } = program
   if (refusals.length === 0) {
     if (key === null) return to(program, 'port', 'it has no slot yet')
@@ -35,7 +35,8 @@ export function routeOf(program: PortProgram, refusals: readonly Refusal[] = [])
       return to(program, 'worker', 'its arguments exceed the budget')
     return isWorthProbing(commands) ? probeOf(program) : to(program, 'leader', 'it may fit the budget')
   }
-  const at = (place: Route['place']): Refusal | undefined => refusals.findLast((one) => one.place === place)
+  const at = (place: Route['place']): RefusedRoute | undefined =>
+    refusals.findLast((one) => one.place === place)
   const first = refusals.find(({ place }) => place !== 'probe')
   if (first === undefined) return to(program, 'leader', 'it may have to write')
   if (key === null || isDivisible(program)) return null

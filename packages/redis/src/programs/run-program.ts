@@ -6,12 +6,12 @@ import assert from 'node:assert/strict'
 import { QuorateError } from '@quorate/client'
 import { CommandError, ErrorReply, type PublishedMessage } from '@quorate/redis-commands'
 import { checkSlots } from '../cluster/slots.ts'
-import type { Context, Request } from '../context.ts'
+import type { Context, PortRequest } from '../context.ts'
 import type { CommandReply } from '../protocol/reply.ts'
-import type { PortProgramReply, TooLarge } from './decode-reply.ts'
+import type { PortProgramReply, TooLargeReply } from './decode-reply.ts'
 import { probe, runAtLeader, runInWorker } from './leader.ts'
 import { isDivisible, type PortProgram, prepareCommand, programOf } from './prepare.ts'
-import { type Refusal, type Route, routeOf } from './route.ts'
+import { type RefusedRoute, type Route, routeOf } from './route.ts'
 import { readAtPort } from './run-at-port.ts'
 import type { ProgramReplies } from './transcode.ts'
 
@@ -20,7 +20,7 @@ const SLOT_CHANGES_MAX = 3
 /** The errors with which a single command can make a program of several commands fail. */
 const COMMAND_REFUSALS = new Set(['NOT_ALLOWED', 'DISK_FULL', 'ARGUMENT_INVALID', 'VALUE_TOO_LARGE'])
 
-export type ProgramOutcome =
+export type PortOutcome =
   /** All commands of a transaction have run, and otherwise at least the first. The caller must publish the messages. */
   | ProgramReplies
   | { readonly type: 'watchFailed' }
@@ -28,7 +28,7 @@ export type ProgramOutcome =
   | { readonly type: 'refused'; readonly error: CommandError | QuorateError }
 
 /** Runs one valid command as a program of its own. */
-export async function runAsProgram(request: Request, context: Context): Promise<CommandReply> {
+export async function runAsProgram(request: PortRequest, context: Context): Promise<CommandReply> {
   const command = prepareCommand(request, context.client.database)
   if (command instanceof ErrorReply) return command
   if (command.script === null) checkSlots(command.keys)
@@ -57,7 +57,7 @@ export async function runProgram(
   context: Context,
   given: PortProgram,
   sent: Promise<PortProgramReply> | null = null,
-): Promise<ProgramOutcome> {
+): Promise<PortOutcome> {
   let program = given
   for (let changes = 0; ;) {
     let reply: PortProgramReply
@@ -103,8 +103,8 @@ async function followRoutes(
   program: PortProgram,
   sent: Promise<PortProgramReply> | null,
 ): Promise<PortProgramReply> {
-  const refusals: Refusal[] = []
-  let shown: TooLarge | null = null
+  const refusals: RefusedRoute[] = []
+  let shown: TooLargeReply | null = null
   for (let route: Route | null = routeOf(program); route !== null; route = routeOf(program, refusals)) {
     const reply = await (sent !== null && refusals.length === 0
       ? sent

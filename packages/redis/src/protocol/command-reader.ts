@@ -27,7 +27,7 @@ export const unauthenticatedLimits: CommandLimits = {
   errorPrefix: 'unauthenticated',
 }
 /** As in Redis. */
-export const defaultLimits: CommandLimits = {
+export const defaultCommandLimits: CommandLimits = {
   arguments: 2_147_483_647,
   bytes: 536_870_912,
   errorPrefix: 'invalid',
@@ -171,7 +171,7 @@ export class CommandReader {
    * Redis.
    * @throws RedisProtocolError
    */
-  next(limits: CommandLimits = defaultLimits): Buffer[] | SkippedCommand | null {
+  next(limits: CommandLimits = defaultCommandLimits): Buffer[] | SkippedCommand | null {
     for (;;) {
       const command = this.#arguments === null ? this.#begin(limits) : this.#continue(limits)
       if (command !== null) {

@@ -13,7 +13,7 @@
 import type { Socket } from 'node:net'
 import { ErrorReply } from '@quorate/redis-commands'
 import { type AbortCheck, slotOf } from '@quorate/protocol'
-import type { ClientState, Request } from '../context.ts'
+import type { ClientState, PortRequest } from '../context.ts'
 import type { Abandonment, WaitingClient } from '../dispatch/abandonment.ts'
 import { validateRequest } from '../dispatch/execute-command.ts'
 import type { Job } from '../dispatch/job.ts'
@@ -176,12 +176,12 @@ function usesSlot({ key, crossSlotKeys, order }: Job, isWanted: (slot: number) =
   return crossSlotKeys === null ? order === 'barrier' : [...crossSlotKeys.values()].some(isWanted)
 }
 
-const usesKeysOrPublishes = ({ definition }: Request): boolean =>
+const usesKeysOrPublishes = ({ definition }: PortRequest): boolean =>
   definition?.fitsProgram === true ||
   definition?.databaseWide !== undefined ||
   definition?.pubsub === 'publish'
 
-function writes(request: Request, database: number): boolean {
+function writes(request: PortRequest, database: number): boolean {
   if (request.definition?.fitsProgram !== true) return mayWrite(request)
   const command = prepareCommand(request, database)
   return command instanceof ErrorReply ? mayWrite(request) : !command.isReadOnly

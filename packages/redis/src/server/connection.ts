@@ -3,7 +3,7 @@ import type { Socket } from 'node:net'
 import { type CommandSettings, ErrorReply, OK } from '@quorate/redis-commands'
 import { limits, type OpenFlow, SENT_BYTES_PER_US } from '@quorate/protocol'
 import type { Timer, Timers } from '@quorate/runtime'
-import { type ClientState, newClient, type Request } from '../context.ts'
+import { type ClientState, newClient, type PortRequest } from '../context.ts'
 import { Dispatcher, type DispatcherDeps, type DispatcherOwner } from '../dispatch/dispatcher.ts'
 import type { Job } from '../dispatch/job.ts'
 import { ANSWERS_BYTES, Pipeline, type PipelineOwner } from '../dispatch/pipeline.ts'
@@ -60,7 +60,7 @@ const COMMANDS_PER_CHECK = 256
 /** A longer reply counts against the node's memory for large replies until the client has read it. */
 const LARGE_REPLY_BYTES = 4_194_304
 
-export class Connection
+export class RespConnection
   implements PipelineOwner, DispatcherOwner, LargeHolderOwner, BackpressureOwner, CloserOwner
 {
   readonly client: ClientState
@@ -288,7 +288,7 @@ export class Connection
   }
 
   /** Returns true if the command calls a script that is not in memory. Later commands wait behind it while the node searches. */
-  #fetchesScript(request: Request): boolean {
+  #fetchesScript(request: PortRequest): boolean {
     const sha = this.#deps.scripts.missingIn(request)
     if (sha === null) return false
     this.#isSuspended = true

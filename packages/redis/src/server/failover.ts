@@ -21,11 +21,11 @@ import type { ClusterContact } from '@quorate/protocol'
 import { FailureDetector } from '../cluster/failure-detector.ts'
 import type { TopologyDeps } from '../cluster/topology.ts'
 import { switchMasterMessage } from '../commands/sentinel.ts'
-import type { Connection } from './connection.ts'
+import type { RespConnection } from './connection.ts'
 
 export interface FailoverDeps {
   readonly contact: ClusterContact
-  readonly connections: ReadonlySet<Connection>
+  readonly connections: ReadonlySet<RespConnection>
   readonly masters: readonly string[]
   readonly endpointOf: TopologyDeps['endpointOf']
   readonly isolationChanged: (isIsolated: boolean) => void
@@ -34,7 +34,7 @@ export interface FailoverDeps {
 export class Failover {
   readonly #detector: FailureDetector
   /** The connections from before the isolation that are still open. Later ones stay, or their clients would connect in a loop. */
-  readonly #draining = new Set<Connection>()
+  readonly #draining = new Set<RespConnection>()
 
   constructor({ contact, connections, masters, endpointOf, isolationChanged }: FailoverDeps) {
     this.#detector = new FailureDetector(contact, {

@@ -3,7 +3,7 @@
 // A short script may send INCR and EXPIRE, and exit without reading the replies. Its commands run in their order, up to the first that may
 // take an element, because nobody would receive that element. No later command runs either, because it may rely on the one that is missing.
 import { ErrorReply } from '@quorate/redis-commands'
-import type { ClientState, Request } from '../context.ts'
+import type { ClientState, PortRequest } from '../context.ts'
 import type { Job } from '../dispatch/job.ts'
 import type { Pipeline } from '../dispatch/pipeline.ts'
 import { prepareCommand } from '../programs/prepare.ts'
@@ -42,7 +42,7 @@ export class LeftoverCommands {
   }
 }
 
-function mayTakeElement(request: Request, database: number): boolean {
+function mayTakeElement(request: PortRequest, database: number): boolean {
   const { name, definition, args } = request
   if (definition?.script === undefined)
     return definition?.isPop === true || definition?.mayBlock?.(args) === true || MOVES_AND_CLAIMS.has(name)

@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net'
 import { isSubscriber } from '../peers/client-directory.ts'
 import { CommandStats } from '../state/command-stats.ts'
-import type { Connection } from './connection.ts'
+import type { RespConnection } from './connection.ts'
 import {
   emptyStats,
   type KeyspaceStats,
@@ -29,7 +29,7 @@ function addTo(traffic: Traffic, socket: Socket): void {
 export class PortCounters {
   readonly commands: CommandStats = new CommandStats()
   readonly #numbers: () => KeyspaceStats
-  readonly #open = new Map<Connection, Socket>()
+  readonly #open = new Map<RespConnection, Socket>()
   /** The bytes of the closed connections, less all bytes before the last reset. Open connections are added on demand. */
   readonly #traffic: Traffic = { inputBytes: 0, outputBytes: 0 }
   /** Null until the connections have been added up since the last sample. */
@@ -44,7 +44,7 @@ export class PortCounters {
     this.#numbers = numbers
   }
 
-  add(connection: Connection, socket: Socket): void {
+  add(connection: RespConnection, socket: Socket): void {
     this.#accepted += 1
     this.#open.set(connection, socket)
     socket.once('close', () => {

@@ -2,7 +2,7 @@
 //
 // Each program carries the mode and the prefixes of locks. When the mode changes, the port finishes the commands that have started,
 // refuses the others, and closes the connection.
-import { type CommandSettings, defaultSettings } from '@quorate/redis-commands'
+import { type CommandSettings, defaultCommandSettings } from '@quorate/redis-commands'
 import {
   defaultRedisSettings,
   type EvictionPolicy,
@@ -28,7 +28,7 @@ export interface PortSettingsDeps {
 export const PLAN_WAIT_MS = 2_500
 
 export class PortSettings {
-  #current = defaultSettings
+  #current = defaultCommandSettings
   #redis = defaultRedisSettings
   readonly #after: PortSettingsDeps['after']
   #confirm: () => void = () => undefined

@@ -1,5 +1,5 @@
 // Turns the input of one connection into requests, and reserves memory for large ones.
-import type { ClientState, Request } from '../context.ts'
+import type { ClientState, PortRequest } from '../context.ts'
 import {
   QUEUED_BYTES_MAX,
   requestOf,
@@ -9,7 +9,7 @@ import {
 import type { Pipeline } from '../dispatch/pipeline.ts'
 import {
   CommandReader,
-  defaultLimits,
+  defaultCommandLimits,
   LARGE_COMMAND_BYTES,
   RedisProtocolError,
   unauthenticatedLimits,
@@ -22,7 +22,7 @@ const SEARCHED_BYTES_MAX = 1_048_576
 export class RequestSource {
   readonly reader: CommandReader
   /** A command that has been parsed but cannot start yet. */
-  waiting: Request | null = null
+  waiting: PortRequest | null = null
   /** True if the reader has no complete command left. */
   needsInput = true
   /** The size of all input so far. */
@@ -79,13 +79,13 @@ export class RequestSource {
    * Returns the next request, or null if it is incomplete or waits for memory.
    * @throws RedisProtocolError
    */
-  parse(isUnauthenticated: boolean): Request | null {
+  parse(isUnauthenticated: boolean): PortRequest | null {
     const { reader } = this
     const { queue } = this.#client
     // A reservation covers one command, or one transaction with its EXEC.
     const isCovered = this.#large.hasRoom && (queue !== null || this.#large.lastJob === 0)
     reader.room = isCovered ? Infinity : LARGE_COMMAND_BYTES - (queue?.bytes ?? 0)
-    const command = reader.next(isUnauthenticated ? unauthenticatedLimits : defaultLimits)
+    const command = reader.next(isUnauthenticated ? unauthenticatedLimits : defaultCommandLimits)
     if (Array.isArray(command)) {
       const request = requestOf(command)
       return request.definition?.mayBlock?.(request.args) === true ? unpooledRequest(request) : request

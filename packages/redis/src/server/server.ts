@@ -10,7 +10,7 @@ import { MovedChannels } from './moved-channels.ts'
 import { ClientPool, type Connect } from '../state/client-pool.ts'
 import { AcceptBacklog } from './accept-backlog.ts'
 import type { ConnectionReport } from './client-report.ts'
-import { Connection, type ConnectionDeps } from './connection.ts'
+import { RespConnection, type ConnectionDeps } from './connection.ts'
 import { Failover } from './failover.ts'
 import { createListener, type LimitConnections, type ListenerTls } from './listener.ts'
 import { PortSettings, type WatchSettings } from './port-settings.ts'
@@ -103,7 +103,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
   const { tls = null, allowsAnonymous = () => true, isCluster = false } = options
   const { numbers = () => emptyStats, masters = [] } = options
   const { shared = createSharedState() } = options
-  const connections = new Set<Connection>()
+  const connections = new Set<RespConnection>()
   const { failover, movedChannels, check, ...topologies } = followCluster(options, connections, shared)
   const counters = new PortCounters(numbers)
   const { clientDirectory, runtime, runId } = shared
@@ -143,7 +143,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
   }
   const backlog = new AcceptBacklog(timers)
   const { server, close } = createListener(runtime, tls, options.bound, (socket) => {
-    const connection = new Connection(socket, clientDirectory.nextId(), deps)
+    const connection = new RespConnection(socket, clientDirectory.nextId(), deps)
     if (backlog.mayHoldOldConnections) connection.processStalled()
     counters.add(connection, socket)
     connections.add(connection)
@@ -181,7 +181,7 @@ const alone: ClusterContact = {
 function watchStalls(
   { contact = alone }: RedisServerOptions,
   { stalls, runtime }: SharedState,
-  connections: ReadonlySet<Connection>,
+  connections: ReadonlySet<RespConnection>,
   backlog: AcceptBacklog,
 ): () => void {
   const unwatch = stalls.watch(
@@ -201,7 +201,7 @@ function watchStalls(
 /** Follows which nodes this node reaches, and tells clients so. The caller runs `check` every `CHECK_MS`. */
 function followCluster(
   options: RedisServerOptions,
-  connections: ReadonlySet<Connection>,
+  connections: ReadonlySet<RespConnection>,
   { scripts, shardedSubscriptions, now: sharedNow }: SharedState,
 ): Pick<ConnectionDeps, 'topologyOf' | 'plainTopologyOf' | 'slotHistory'> & {
   readonly failover: Failover
@@ -273,7 +273,7 @@ function statisticsFor(
 /** Follows the cluster's settings and tokens. Every command waits for its pooled client, so none runs before the settings are known. */
 function followPlan(
   { access, connect, watchSettings: watch, isCluster = false }: RedisServerOptions,
-  connections: ReadonlySet<Connection>,
+  connections: ReadonlySet<RespConnection>,
   { clientDirectory, runtime: { timers } }: SharedState,
 ): Pick<ConnectionDeps, 'access' | 'after' | 'clientPool' | 'settings'> & Pick<ServerInfo, 'policyOf'> {
   const after = (ms: number, run: () => void): void => void backgroundTimer(timers, ms, run)

@@ -10,7 +10,7 @@ const ERROR_CODE = /^[A-Z][A-Z_]{0,31}(?= |$)/
 /** Redis gives these errors before it executes a command, so it counts no call. */
 const REJECTION = /^(?:NOAUTH|NOPERM|OOM|MOVED|CROSSSLOT|ERR wrong number of arguments|ERR Can't execute)\b/
 
-/** The part of a `Request` that says which command it is. */
+/** The part of a `PortRequest` that says which command it is. */
 interface NamedCommand {
   /** In lower case. It is empty for a command that was too large to read. */
   readonly name: string

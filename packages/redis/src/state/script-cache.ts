@@ -12,7 +12,7 @@ import {
   STRING_BYTES_MAX,
 } from '@quorate/redis-commands'
 
-/** The part of a `Request` that says which script it uses. */
+/** The part of a `PortRequest` that says which script it uses. */
 export interface ScriptRequest {
   readonly name: string
   readonly args: readonly Buffer[]

@@ -19,7 +19,7 @@ const REPEAT_TICKS = 4
 /** A feed outlives its last listener by five seconds, because many programs reconnect for each request. */
 const IDLE_TICKS = 20
 
-export interface FeedDeps {
+export interface ChangeFeedDeps {
   readonly clientPool: Pick<ClientPool, 'acquire' | 'release'>
   /** Returns the prefixes of the stored keys that the token may read. Default: the empty prefix. */
   readonly readablePrefixes?: ((token: string | null) => readonly Uint8Array[]) | undefined
@@ -49,7 +49,7 @@ export class ChangeFeed<Listener extends FeedListener> {
   /** Each notes the changes during one large command. */
   readonly recordings: Set<ChangedKeys> = new Set()
   readonly #token: string | null
-  readonly #deps: FeedDeps
+  readonly #deps: ChangeFeedDeps
   readonly #owner: FeedOwner
   /** Null until the token's client has connected. */
   #client: Pick<RawClient, 'watchKeys'> | null = null
@@ -67,7 +67,7 @@ export class ChangeFeed<Listener extends FeedListener> {
   #hasEnded = false
   readonly #waiters: { readonly resolve: () => void; readonly reject: (error: unknown) => void }[] = []
 
-  constructor(token: string | null, deps: FeedDeps, owner: FeedOwner) {
+  constructor(token: string | null, deps: ChangeFeedDeps, owner: FeedOwner) {
     this.#token = token
     this.#deps = deps
     this.#owner = owner

@@ -11,16 +11,16 @@ import {
 import type { PortReply } from '../protocol/reply.ts'
 import type { Subscriber } from '../pubsub/subscriber.ts'
 import type { KnownClient, ListedTracking } from '../state/server-info.ts'
-import type { FeedDeps } from './change-feed.ts'
+import type { ChangeFeedDeps } from './change-feed.ts'
 import { keyUsesOf, type TrackedRequest } from './key-uses.ts'
 import type { NodeTracking } from './node-tracking.ts'
 import { noSuchClient, parseTracking, type TrackingOptions } from './options.ts'
-import type { Invalidation, Recipient, Sender, Target } from './redirects.ts'
+import type { InvalidatedNames, Recipient, Sender, RedirectTarget } from './redirects.ts'
 import { KEY_COST_BYTES } from './slice-queue.ts'
 import { Tracker } from './tracker.ts'
 import type { PortRuntime } from '../state/port-runtime.ts'
 
-export interface TrackingDeps extends FeedDeps {
+export interface TrackingDeps extends ChangeFeedDeps {
   readonly nodeTracking: NodeTracking
   readonly runtime: PortRuntime
 }
@@ -43,13 +43,13 @@ export class ClientTracking implements Recipient, Sender {
   /** Null while tracking is off. The connection then calls neither `added` nor `answered`. */
   tracker: Tracker | null = null
   readonly node: NodeTracking
-  readonly after: FeedDeps['after']
+  readonly after: ChangeFeedDeps['after']
   readonly #deps: TrackingDeps
   readonly #owner: TrackingOwner
   /** The token that `tracker` was made for. */
   #trackedToken: string | null = null
   /** Null without REDIRECT, and once the target is gone. */
-  #target: Target | null = null
+  #target: RedirectTarget | null = null
   #isBroken = false
   /** True from CLIENT CACHING until the next command or transaction. */
   #isCaching = false
@@ -216,14 +216,14 @@ export class ClientTracking implements Recipient, Sender {
   }
 
   /** As in Redis, a RESP2 connection gets invalidations only while it is a subscriber. */
-  invalidate(names: Invalidation): boolean {
+  invalidate(names: InvalidatedNames): boolean {
     const { client, subscriber } = this.#owner
     const keys = names?.map(bytesOf) ?? null
     if (client.version === 3) return subscriber.push(['invalidate', keys])
     return subscriber.isInSubscriberMode ? subscriber.push(['message', CHANNEL, keys]) : subscriber.isWritable
   }
 
-  #send(names: Invalidation): void {
+  #send(names: InvalidatedNames): void {
     if (this.#target !== null) this.#target.send(names)
     else if (this.#isBroken) this.#reportBroken()
     else if (this.#owner.client.version === 3) this.invalidate(names)

@@ -1,7 +1,7 @@
 // The tracking state that all connections of a node share: the tables, a feed for each token, and the redirects.
 import type { TurnBudget } from '@quorate/runtime'
 import type { Peers } from '../peers/peers.ts'
-import { ChangeFeed, type FeedDeps } from './change-feed.ts'
+import { ChangeFeed, type ChangeFeedDeps } from './change-feed.ts'
 import { Redirects } from './redirects.ts'
 import { SliceQueue } from './slice-queue.ts'
 import { nameOfStored } from './stored-keys.ts'
@@ -43,7 +43,7 @@ export class NodeTracking {
   }
 
   /** Starts the token's feed unless it runs. */
-  feedOf(token: string | null, deps: FeedDeps): ChangeFeed<Tracker> {
+  feedOf(token: string | null, deps: ChangeFeedDeps): ChangeFeed<Tracker> {
     const feed: ChangeFeed<Tracker> =
       this.#feeds.get(token) ??
       new ChangeFeed(token, deps, {

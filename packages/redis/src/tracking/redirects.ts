@@ -7,7 +7,7 @@ import { ownerOf } from '../peers/client-directory.ts'
 import type { Peers } from '../peers/peers.ts'
 
 /** Key names with one character per byte. Null stands for all keys. */
-export type Invalidation = readonly string[] | null
+export type InvalidatedNames = readonly string[] | null
 
 /** Calls `run` after a delay, without keeping the process alive. */
 type After = (ms: number, run: () => void) => void
@@ -18,7 +18,7 @@ export interface Recipient {
   readonly token: string | null
   readonly after: After
   /** Returns false if the connection has closed. */
-  invalidate(names: Invalidation): boolean
+  invalidate(names: InvalidatedNames): boolean
 }
 
 export interface Sender {
@@ -28,8 +28,8 @@ export interface Sender {
   targetUnreachable(): void
 }
 
-export interface Target {
-  send(names: Invalidation): void
+export interface RedirectTarget {
+  send(names: InvalidatedNames): void
   /** The sender has stopped using the target. */
   release(): void
 }
@@ -49,7 +49,7 @@ type PeerRequest = readonly [
   owner: string,
   node: number,
   runId: string | null,
-  invalidations: readonly Invalidation[],
+  invalidations: readonly InvalidatedNames[],
 ]
 
 interface Lease {
@@ -75,19 +75,26 @@ export class Redirects {
   }
 
   /** Resolves with a function that opens the target for a sender, or with null if no node in reach has the connection. */
-  async find(id: number, token: string | null, after: After): Promise<((sender: Sender) => Target) | null> {
+  async find(
+    id: number,
+    token: string | null,
+    after: After,
+  ): Promise<((sender: Sender) => RedirectTarget) | null> {
     const local = this.#localOf(id)
     if (local !== undefined)
       return local.token === token ? (sender) => localTarget(local, token, sender) : null
     const owner = ownerOf(token)
-    const send = (runId: string | null, invalidations: readonly Invalidation[]): Promise<Buffer | null> => {
+    const send = (
+      runId: string | null,
+      invalidations: readonly InvalidatedNames[],
+    ): Promise<Buffer | null> => {
       const request: PeerRequest = [id, owner, this.#peers.nodeNumber, runId, invalidations]
       return this.#peers.askAny('invalidate', Buffer.from(JSON.stringify(request)))
     }
     const found = await send(null, [])
     if (found?.[0] !== DELIVERED) return null
     const runId = found.subarray(1).toString()
-    const ask = async (invalidations: readonly Invalidation[]): Promise<number | undefined> =>
+    const ask = async (invalidations: readonly InvalidatedNames[]): Promise<number | undefined> =>
       (await send(runId, invalidations))?.[0]
     return (sender) => {
       const name = `${id} ${owner} ${runId}`
@@ -132,7 +139,7 @@ export class Redirects {
   }
 }
 
-const localTarget = (recipient: Recipient, token: string | null, sender: Sender): Target => ({
+const localTarget = (recipient: Recipient, token: string | null, sender: Sender): RedirectTarget => ({
   send: (names) => {
     const hasToken = recipient.token === token
     if (!recipient.invalidate(hasToken ? names : null)) sender.targetGone()
@@ -143,18 +150,18 @@ const localTarget = (recipient: Recipient, token: string | null, sender: Sender)
 
 /** A connection at another node. All connections of this node that redirect to it share this object. */
 class RemoteTarget {
-  readonly #ask: (invalidations: readonly Invalidation[]) => Promise<number | undefined>
+  readonly #ask: (invalidations: readonly InvalidatedNames[]) => Promise<number | undefined>
   readonly #after: After
   readonly #ended: () => void
   readonly #senders = new Set<Sender>()
-  #backlog: Invalidation[] = []
+  #backlog: InvalidatedNames[] = []
   #backlogLength = 0
   #isSending = false
   #silentHeartbeats = 0
   #hasEnded = false
 
   constructor(
-    ask: (invalidations: readonly Invalidation[]) => Promise<number | undefined>,
+    ask: (invalidations: readonly InvalidatedNames[]) => Promise<number | undefined>,
     after: After,
     ended: () => void,
   ) {
@@ -164,7 +171,7 @@ class RemoteTarget {
     after(HEARTBEAT_MS, this.#heartbeat)
   }
 
-  openFor(sender: Sender): Target {
+  openFor(sender: Sender): RedirectTarget {
     // Each call gets its own member, because a sender opens its new target before it releases the old one, which may be the same.
     const member = {
       targetGone: () => sender.targetGone(),
@@ -174,7 +181,7 @@ class RemoteTarget {
     return { send: (names) => this.#add(names), release: () => void this.#senders.delete(member) }
   }
 
-  #add(names: Invalidation): void {
+  #add(names: InvalidatedNames): void {
     if (this.#hasEnded) return
     for (const name of names ?? ['']) this.#backlogLength += name.length + NAME_OVERHEAD
     if (this.#backlogLength > BACKLOG_LENGTH_MAX) [this.#backlog, this.#backlogLength] = [[null], 0]

@@ -23,7 +23,7 @@ import { errorIn, type KeyUse } from './key-uses.ts'
 import { LargeCommands } from './large-commands.ts'
 import type { TrackingOptions } from './options.ts'
 import { includes, OwnChanges } from './own-changes.ts'
-import type { Invalidation } from './redirects.ts'
+import type { InvalidatedNames } from './redirects.ts'
 import type { SliceQueue } from './slice-queue.ts'
 import { databaseOf, nameOfStored } from './stored-keys.ts'
 import type { PrefixTable, TrackingTable } from './table.ts'
@@ -34,7 +34,7 @@ export interface TrackerDeps {
   readonly prefixes: PrefixTable<Tracker>
   readonly slices: SliceQueue
   readonly settings: CommandSettings
-  readonly send: (names: Invalidation) => void
+  readonly send: (names: InvalidatedNames) => void
   readonly endOfTurn: (run: () => void) => void
   /** Closes the connection. */
   readonly close: () => void

@@ -3,10 +3,10 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import type { ClusterClient } from '../../src/cluster/cluster-client.ts'
 import { SlotHistory } from '../../src/cluster/slot-history.ts'
-import { type Topology, assignSlots, slotsIn, unionOf } from '../../src/cluster/topology.ts'
+import { type PortTopology, assignSlots, slotsIn, unionOf } from '../../src/cluster/topology.ts'
 import { newClusterClient } from '../support/cluster-clients.ts'
 
-function layoutOf(...present: readonly boolean[]): Topology {
+function layoutOf(...present: readonly boolean[]): PortTopology {
   const endpoints = assignSlots(present).map((ranges, at) => ({
     id: '',
     host: `n${at + 1}`,
@@ -21,7 +21,7 @@ const [whole, reduced] = [layoutOf(true, true, true), layoutOf(true, true, false
 /** A slot of n3 that n1 has while n3 is away. */
 const BORROWED = 11_000
 
-function useOwnSlots(client: ClusterClient, layout: Topology, count = 20): ClusterClient {
+function useOwnSlots(client: ClusterClient, layout: PortTopology, count = 20): ClusterClient {
   for (let slot = 0; slot < count; slot += 1) client.redirect(slot, layout, 0)
   return client
 }

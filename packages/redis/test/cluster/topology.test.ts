@@ -1,11 +1,11 @@
 // Clients in cluster mode are told little of the slots, the same by all nodes, and as seldom something new as possible.
-import { defaultSettings } from '@quorate/redis-commands'
+import { defaultCommandSettings } from '@quorate/redis-commands'
 import type { ShardMap } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { clusterCommands } from '../../src/commands/cluster.ts'
 import type { Context } from '../../src/context.ts'
-import { type Topology, TopologyCache, type SlotRange, assignSlots } from '../../src/cluster/topology.ts'
+import { type PortTopology, TopologyCache, type SlotRange, assignSlots } from '../../src/cluster/topology.ts'
 import { encodeReply } from '../../src/protocol/reply.ts'
 
 const SLOTS = 16_384
@@ -40,10 +40,10 @@ function layoutsOf(own: number, away: ReadonlySet<string> = new Set()): Topology
   })
 }
 
-function reported(part: string, layout: Topology): string {
+function reported(part: string, layout: PortTopology): string {
   const context = {
     topology: () => layout,
-    client: { library: '', name: '', settings: defaultSettings },
+    client: { library: '', name: '', settings: defaultCommandSettings },
     server: { isIsolated: () => false },
     mapReaders: { add: () => {} },
   } as unknown as Context

@@ -1,13 +1,13 @@
 // No reply makes a client repeat a write that was applied (docs/internals/redis-errors.md).
 import { describe, expect, it } from 'vitest'
-import { assignSlots, type Topology } from '../../src/cluster/topology.ts'
+import { assignSlots, type PortTopology } from '../../src/cluster/topology.ts'
 import { tryAgain } from '../../src/keyspace/retry.ts'
 import { startNodes } from '../support/node-ports.ts'
 
 const NO_LEADER = expect.stringMatching(/^-ERR NO_LEADER: .*nothing was done$/)
 const CLUSTERDOWN = expect.stringMatching(/^-CLUSTERDOWN /)
 
-const layoutOf = (...present: boolean[]): Topology => {
+const layoutOf = (...present: boolean[]): PortTopology => {
   const endpoints = assignSlots(present).map((ranges, at) => ({
     id: '',
     host: `n${at + 1}`,

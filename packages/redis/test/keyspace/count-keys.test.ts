@@ -1,7 +1,7 @@
 // DBSIZE and INFO keyspace, on real nodes in virtual time.
 import type { RawClient } from '@quorate/protocol'
 import { expect, it, vi } from 'vitest'
-import { assignSlots, type Topology } from '../../src/cluster/topology.ts'
+import { assignSlots, type PortTopology } from '../../src/cluster/topology.ts'
 import { newClusterClient } from '../support/cluster-clients.ts'
 import { TIMEOUT_MS } from '../support/fake-port.ts'
 import { modelClient } from '../support/model-client.ts'
@@ -102,7 +102,7 @@ it('on the cluster port, the counts of all nodes add up to the keys', async () =
   store.write(names.map((name) => [name, 1]))
   let [sizes, reported] = [0, 0]
   for (const ranges of assignSlots([true, true, true])) {
-    const topology = () => ({ own: { ranges }, endpoints: [] }) as unknown as Topology
+    const topology = () => ({ own: { ranges }, endpoints: [] }) as unknown as PortTopology
     const { send } = modelClient(store, { clusterClient: newClusterClient(), topology })
     sizes += Number(await send('dbsize'))
     reported += Number(/db0:keys=(\d+)/.exec(String(await send('info', 'keyspace')))?.[1])

@@ -1,5 +1,5 @@
 // Commands with many keys leave turns of the event loop to other work (docs/correctness.md, rule 20).
-import { defaultSettings, OK } from '@quorate/redis-commands'
+import { defaultCommandSettings, OK } from '@quorate/redis-commands'
 import { expect, it, vi } from 'vitest'
 import type { Context } from '../../src/context.ts'
 import { executeCommand, requestOf } from '../../src/dispatch/execute-command.ts'
@@ -23,7 +23,7 @@ async function run(store: ModelStore, words: readonly string[], betweenTurns = (
   let immediate = setImmediate(nextTurn)
   const slice = new TimeSlice(testRuntime)
   vi.spyOn(slice, 'isOver').mockImplementation(() => operations >= 100)
-  const client = { slice, database: 0, settings: defaultSettings, queue: null, watched: new Map() }
+  const client = { slice, database: 0, settings: defaultCommandSettings, queue: null, watched: new Map() }
   let now = 0
   const context = {
     cache: store,

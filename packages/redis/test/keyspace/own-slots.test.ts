@@ -1,7 +1,7 @@
 // Programs in cluster mode ask each node, and add up what they hear.
 import { slotOf } from '@quorate/protocol'
 import { expect, it } from 'vitest'
-import { type Topology, assignSlots } from '../../src/cluster/topology.ts'
+import { type PortTopology, assignSlots } from '../../src/cluster/topology.ts'
 import { newClusterClient } from '../support/cluster-clients.ts'
 import { modelClient } from '../support/model-client.ts'
 import { ModelStore } from '../support/model-store.ts'
@@ -16,7 +16,7 @@ function nodesOf(present: readonly boolean[]) {
     nodes: assignSlots(present).map((ranges) =>
       modelClient(store, {
         clusterClient: newClusterClient(),
-        topology: () => ({ own: { ranges }, endpoints: [] }) as unknown as Topology,
+        topology: () => ({ own: { ranges }, endpoints: [] }) as unknown as PortTopology,
       }),
     ),
   }
@@ -49,9 +49,9 @@ it('FLUSHALL at one node deletes the keys of all nodes, because its client may n
   expect(store.state.size).toBe(0)
 })
 
-function topologyOf(last: number): Topology {
+function topologyOf(last: number): PortTopology {
   const own = { ranges: [{ first: 0, last }] }
-  return { own, endpoints: [own, { ranges: [{ first: last + 1, last: 16_383 }] }] } as unknown as Topology
+  return { own, endpoints: [own, { ranges: [{ first: last + 1, last: 16_383 }] }] } as unknown as PortTopology
 }
 
 it.each<[string, typeof scanned]>([

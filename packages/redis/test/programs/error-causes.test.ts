@@ -1,5 +1,5 @@
 // The words in a script's error or in a value choose no route.
-import { crossSlot, defaultSettings, ErrorReply, limitError } from '@quorate/redis-commands'
+import { crossSlot, defaultCommandSettings, ErrorReply, limitError } from '@quorate/redis-commands'
 import type { Program } from '@quorate/protocol'
 import { describe, expect, it, vi } from 'vitest'
 import { replied, scriptedPort, tooLarge } from '../support/scripted-port.ts'
@@ -31,7 +31,7 @@ describe('at one node', async () => {
   })
 
   it("in standalone mode, a script's own CROSSSLOT stays, and a real one names the databases", async () => {
-    const { ask } = await open({ settings: () => ({ ...defaultSettings, isStandalone: true }) })
+    const { ask } = await open({ settings: () => ({ ...defaultCommandSettings, isStandalone: true }) })
     const crossing = `"redis.call('get', 'a') redis.call('select', 1) redis.call('get', 'b')"`
     expect(await ask(`EVAL ${failing(crossSlot.text)} 0`)).toEqual([`-${crossSlot.text}`])
     expect(await ask(`EVAL ${crossing} 0`)).toEqual([expect.stringMatching(/^-ERR .* only one database$/)])
@@ -86,7 +86,7 @@ it("only the limit that the leader has appended to a refusal chooses the program
 
 it("in standalone mode, a command's CROSSSLOT from a leader of 0.6.0 names the databases", async () => {
   const { open } = await startNodes(['n1'])
-  const { cache, ask } = await open({ settings: () => ({ ...defaultSettings, isStandalone: true }) })
+  const { cache, ask } = await open({ settings: () => ({ ...defaultCommandSettings, isStandalone: true }) })
   vi.spyOn(cache, 'runProgram').mockResolvedValue(replied(new ErrorReply(crossSlot.text)))
   expect(await ask('APPEND a x')).toEqual([expect.stringMatching(/^-ERR .* only one database$/)])
 })

@@ -1,17 +1,20 @@
 // The table of routes (docs/internals/redis-port.md, "Routes").
-import { defaultSettings, limitNames } from '@quorate/redis-commands'
+import { defaultCommandSettings, limitNames } from '@quorate/redis-commands'
 import { limits, programLimits } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { requestOf } from '../../src/dispatch/execute-command.ts'
 import { type PortProgram, prepareCommand, programOf } from '../../src/programs/prepare.ts'
-import { type Refusal, routeOf } from '../../src/programs/route.ts'
+import { type RefusedRoute, routeOf } from '../../src/programs/route.ts'
 import { testRuntime } from '../support/test-runtime.ts'
 
 function program(text: string, more: Partial<PortProgram> = {}): PortProgram {
   const commands = text
     .split('; ')
     .map((one) => prepareCommand(requestOf(one.split(' ').map((word) => Buffer.from(word))), 0))
-  return { ...programOf(commands, { client: { settings: defaultSettings }, runtime: testRuntime }), ...more }
+  return {
+    ...programOf(commands, { client: { settings: defaultCommandSettings }, runtime: testRuntime }),
+    ...more,
+  }
 }
 
 const words = (count: number): string => Array.from({ length: count }, (_, at) => at).join(' ')
@@ -61,8 +64,8 @@ it.each([
 })
 
 /** Returns the routes of a program whose attempts are all refused, the first ones for these limits. */
-function refuse(refused: PortProgram, exceeded: readonly Refusal['limit'][]): Refusal[] {
-  const refusals: Refusal[] = []
+function refuse(refused: PortProgram, exceeded: readonly RefusedRoute['limit'][]): RefusedRoute[] {
+  const refusals: RefusedRoute[] = []
   for (
     let route = routeOf(refused, refusals);
     route !== null && refusals.length < 9;

@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net'
 import { ErrorReply, OK } from '@quorate/redis-commands'
 import { expect, it } from 'vitest'
-import type { Connection } from '../../src/server/connection.ts'
+import type { RespConnection } from '../../src/server/connection.ts'
 import { PortCounters } from '../../src/server/port-counters.ts'
 import { emptyStats } from '../../src/state/server-info.ts'
 
@@ -48,7 +48,7 @@ it('a port with many connections adds them up only once for each sample', () => 
   const connection = { client: { unblock: null }, subscriber: { count: () => 0 } }
   const socket = { bytesRead: 1, bytesWritten: 0, once: () => undefined }
   const add = (): void =>
-    counters.add({ ...connection } as unknown as Connection, socket as unknown as Socket)
+    counters.add({ ...connection } as unknown as RespConnection, socket as unknown as Socket)
   for (let at = 0; at < 1_000; at += 1) add()
   expect(counters.activity).toMatchObject({ connected: 1_000, inputBytes: 1_000 })
   add()

@@ -1,9 +1,9 @@
 // A client that has not said who it is.
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
-import { defaultSettings } from '@quorate/redis-commands'
+import { defaultCommandSettings } from '@quorate/redis-commands'
 import { expect, test } from 'vitest'
-import { Connection, type ConnectionDeps } from '../../src/server/connection.ts'
+import { RespConnection, type ConnectionDeps } from '../../src/server/connection.ts'
 import { CommandStats } from '../../src/state/command-stats.ts'
 import { createSharedState } from '../../src/server/shared-state.ts'
 import { PushWriter } from '../../src/pubsub/pushes.ts'
@@ -49,11 +49,11 @@ test('an unauthenticated command gets NOAUTH at once, without a request to the n
     commandStats: new CommandStats(),
     openShare: unthrottledFlow,
     allowsAnonymous: () => false,
-    settings: () => defaultSettings,
+    settings: () => defaultCommandSettings,
     now: () => 0,
     failed: () => {},
   }
-  const connection = new Connection(socket, 1, deps as unknown as ConnectionDeps)
+  const connection = new RespConnection(socket, 1, deps as unknown as ConnectionDeps)
   expect(await answered).toBe('-NOAUTH Authentication required.\r\n')
   expect(requests).toBe(0)
   socket.destroy()

@@ -2,13 +2,13 @@
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { type Cache, connect } from '@quorate/client'
-import { defaultSettings } from '@quorate/redis-commands'
+import { defaultCommandSettings } from '@quorate/redis-commands'
 import { createSeededRandom } from '@quorate/runtime'
 import { expect } from 'vitest'
 import type { FakeCluster } from '../../../client/test/support/fake-cluster.ts'
 import { ClientPool } from '../../src/state/client-pool.ts'
 import { redisCodec } from '../../src/keyspace/codec.ts'
-import { Connection, type ConnectionDeps } from '../../src/server/connection.ts'
+import { RespConnection, type ConnectionDeps } from '../../src/server/connection.ts'
 import { CommandStats } from '../../src/state/command-stats.ts'
 import { SlotHistory } from '../../src/cluster/slot-history.ts'
 import { createSharedState } from '../../src/server/shared-state.ts'
@@ -51,7 +51,7 @@ export async function connectFake(
     random: createSeededRandom(1),
     idleMs: () => time.nowMs,
   }
-  const connection = new Connection(
+  const connection = new RespConnection(
     Object.assign(socket, {
       setNoDelay: () => socket,
       setTimeout: () => socket,
@@ -80,7 +80,7 @@ export async function connectFake(
       missing: () => undefined,
       ...createSharedState(undefined, { runtime: portRuntime }),
       commandStats,
-      settings: () => defaultSettings,
+      settings: () => defaultCommandSettings,
       after: (ms: number, run: () => void) => void time.timers.after(ms, run),
       pushWriter: new PushWriter(portRuntime),
       openShare: unthrottledFlow,

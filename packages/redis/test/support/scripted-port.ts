@@ -3,14 +3,19 @@ import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Cache } from '@quorate/client'
-import { defaultSettings, encodeLimitError, type ErrorReply, type Reply } from '@quorate/redis-commands'
+import {
+  defaultCommandSettings,
+  encodeLimitError,
+  type ErrorReply,
+  type Reply,
+} from '@quorate/redis-commands'
 import type { ProgramResult, RawClient } from '@quorate/protocol'
 import { expect, onTestFinished } from 'vitest'
 import { encodeProgramReply } from '../../../redis-commands/src/program/program-reply.ts'
 import type { Store } from '../../src/state/store.ts'
 import { PushWriter } from '../../src/pubsub/pushes.ts'
 import { ClientPool } from '../../src/state/client-pool.ts'
-import { Connection, type ConnectionDeps } from '../../src/server/connection.ts'
+import { RespConnection, type ConnectionDeps } from '../../src/server/connection.ts'
 import { CommandStats } from '../../src/state/command-stats.ts'
 import { createSharedState } from '../../src/server/shared-state.ts'
 import { mockLeader } from './mock-leader.ts'
@@ -72,7 +77,7 @@ export function scriptedPort(
         () => token === 'writer' || token === 'root',
       ),
     }),
-    settings: () => defaultSettings,
+    settings: () => defaultCommandSettings,
     now: () => 7_000,
     after: (_: number, run: () => void) => void timers.push(run),
     pushWriter: new PushWriter(runtime),
@@ -95,7 +100,7 @@ export function scriptedPort(
       },
     })
     Object.assign(socket, { setNoDelay: () => socket, remoteAddress: 'app', remotePort: 1 })
-    const connection = new Connection(socket as Socket, 1, deps)
+    const connection = new RespConnection(socket as Socket, 1, deps)
     onTestFinished(() => void socket.destroy())
     /** Resolves with what the port has sent since the last call. */
     const send = async (...input: readonly string[]): Promise<string> => {

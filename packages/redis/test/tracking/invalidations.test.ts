@@ -1,5 +1,5 @@
 // Which invalidations a tracking connection gets, and their order with its replies (docs/correctness.md, rule 45).
-import { defaultSettings } from '@quorate/redis-commands'
+import { defaultCommandSettings } from '@quorate/redis-commands'
 import { pinnedDatabases, type RawClient } from '@quorate/protocol'
 import { describe, expect, it, vi } from 'vitest'
 import { createSharedState } from '../../src/server/shared-state.ts'
@@ -176,7 +176,7 @@ describe('at one node', async () => {
   })
 
   it('BCAST reports the keys of its prefixes, in the databases that the client can select', async () => {
-    const settings = () => ({ ...defaultSettings, isStandalone: true })
+    const settings = () => ({ ...defaultCommandSettings, isStandalone: true })
     const [all, standalone] = [await track('BCAST PREFIX p:'), await track('BCAST PREFIX p:', { settings })]
     const writer = await open()
     await writer.ask('SET p:1 x', 'SET q:1 x')

@@ -1,5 +1,5 @@
 // Tracking covers every key that a token with prefixes may read (docs/internals/redis-port.md, "Client tracking").
-import { defaultSettings } from '@quorate/redis-commands'
+import { defaultCommandSettings } from '@quorate/redis-commands'
 import { describe, expect, it } from 'vitest'
 import { startTrackingNodes } from '../support/tracking-ports.ts'
 
@@ -13,7 +13,7 @@ describe('a token with prefixes', async () => {
     const create = (prefixes: string[]) =>
       cluster.wait(admin.createToken(`t${(tokens += 1)}`, { rights: ['read', 'write'], prefixes }))
     const token = await create(['web:', 'app:'])
-    const settings = () => ({ ...defaultSettings, isStandalone })
+    const settings = () => ({ ...defaultCommandSettings, isStandalone })
     const readablePrefixes = () => cluster.machine('n1').node?.readablePrefixes(token) ?? []
     return {
       writer: await open({ token: await create([]), settings }),

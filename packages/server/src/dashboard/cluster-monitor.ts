@@ -14,7 +14,7 @@ const PLAN_GRACE_MS = 10_000
 /** The cached overview expires this much early, so that a browser that polls slightly ahead of time still gets fresh data. */
 const EARLY_MS = 100
 
-export class PageClusterMonitor {
+export class ClusterMonitor {
   readonly #connect: () => Promise<InspectedClient>
   readonly #closed = new AbortController()
   #cache: Promise<InspectedClient> | null = null

@@ -4,7 +4,7 @@ import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 
-export interface Reply {
+export interface HttpReply {
   readonly status: number
   readonly body: string | Buffer
   readonly type?: string
@@ -38,7 +38,7 @@ const policy = [
  * Every response closes its connection. The port limits its connections, so the keep-alive connections of browsers could lock out
  * scrapers and probes.
  */
-export const pageHeaders: OutgoingHttpHeaders = {
+export const dashboardHeaders: OutgoingHttpHeaders = {
   connection: 'close',
   'content-security-policy': policy,
   'cross-origin-opener-policy': 'same-origin',
@@ -48,23 +48,23 @@ export const pageHeaders: OutgoingHttpHeaders = {
 }
 
 /** Returns true if the request accepts HTML, which distinguishes a user opening the URL in a browser from other programs. */
-export const wantsPage = ({ accept = '' }: IncomingHttpHeaders): boolean => accept.includes('text/html')
+export const wantsDashboard = ({ accept = '' }: IncomingHttpHeaders): boolean => accept.includes('text/html')
 
 /** Returns the static file for a path, or null if there is none. `secret` is embedded in the page to authorize its actions. */
-export async function pageFile(path: string, secret: string | null = null): Promise<Reply | null> {
+export async function dashboardFile(path: string, secret: string | null = null): Promise<HttpReply | null> {
   const name = path === '/' ? 'index.html' : path.replace(/^\/page\//, '')
   const type = Object.hasOwn(types, name) ? types[name] : undefined
   if (type === undefined || (name === 'index.html') !== (path === '/')) return null
   const body =
     name === 'index.html' ? await gzipIndex(secret) : (gzipCache.get(name) ?? (await gzipFile(name)))
-  return { status: 200, body, type, headers: { ...pageHeaders, 'content-encoding': 'gzip' } }
+  return { status: 200, body, type, headers: { ...dashboardHeaders, 'content-encoding': 'gzip' } }
 }
 
 /** The overview of a small cluster is shorter than this, and not worth compressing. */
 const COMPRESSED_LENGTH_MIN = 16_384
 
 /** Compresses a long reply if the request allows it. */
-export async function compressed(reply: Reply, headers: IncomingHttpHeaders): Promise<Reply> {
+export async function gzipReply(reply: HttpReply, headers: IncomingHttpHeaders): Promise<HttpReply> {
   if (reply.body.length < COMPRESSED_LENGTH_MIN || !/\bgzip\b(?!;)/.test(String(headers['accept-encoding'])))
     return reply
   const body = await promisify(gzip)(reply.body, { level: 1 })

@@ -3,15 +3,15 @@ import type { IncomingMessage } from 'node:http'
 import { text as readText } from 'node:stream/consumers'
 import { exceedsKeyLimit, limits } from '@quorate/protocol'
 import { messageOf } from '@quorate/runtime'
-import { type Reply, pageHeaders } from './files.ts'
+import { type HttpReply, dashboardHeaders } from './files.ts'
 import type { InspectedClient, CallOptions } from '@quorate/inspection'
 import { databasePrefixes } from './databases.ts'
 import { type EntryClient, listEntries, openEntry, parseCursor, refusalOfSearch } from './entries.ts'
 import { inspectKey, searchKeys } from './keys.ts'
-import type { PageClusterMonitor } from './cluster-monitor.ts'
+import type { ClusterMonitor } from './cluster-monitor.ts'
 
 /** The monitors with a search in progress. Only one search runs at a time, because each one queries all shards. */
-const searched = new WeakSet<PageClusterMonitor>()
+const searched = new WeakSet<ClusterMonitor>()
 
 export const keyPaths: readonly string[] = ['/page/key', '/page/keys', '/page/entry', '/page/entries']
 
@@ -25,8 +25,8 @@ export const isKeyPost = ({ method, url = '' }: IncomingMessage): boolean =>
 /** Returns null if the path is not a key route. Call it only for a caller who may see keys, because it reads the body. */
 export async function handleKeyRequest(
   request: IncomingMessage,
-  monitor: PageClusterMonitor,
-): Promise<Reply | null> {
+  monitor: ClusterMonitor,
+): Promise<HttpReply | null> {
   const [path = '/', text = ''] = (request.url ?? '/').split('?', 2)
   const isPost = isKeyPost(request)
   // Node ends the body at the announced length. A body without a length fails this comparison.
@@ -47,7 +47,7 @@ export async function handleKeyRequest(
   }
 }
 
-async function search(query: URLSearchParams, monitor: PageClusterMonitor): Promise<Reply> {
+async function search(query: URLSearchParams, monitor: ClusterMonitor): Promise<HttpReply> {
   const prefix = query.get('prefix') ?? ''
   const slot = Number(query.get('slot') ?? 0)
   if (!Number.isInteger(slot) || slot < 0 || slot >= limits.slots)
@@ -55,7 +55,7 @@ async function search(query: URLSearchParams, monitor: PageClusterMonitor): Prom
   return searchAlone(monitor, (cache, call) => searchKeys(cache, call, { prefix, slot }))
 }
 
-async function list(query: URLSearchParams, monitor: PageClusterMonitor): Promise<Reply> {
+async function list(query: URLSearchParams, monitor: ClusterMonitor): Promise<HttpReply> {
   const [db, pattern, from] = [query.get('db') || '0', query.get('match') ?? '', query.get('cursor') ?? '']
   const database = db === 'all' ? null : Number(db)
   if (database !== null && databasePrefixes[database] === undefined)
@@ -69,7 +69,7 @@ async function list(query: URLSearchParams, monitor: PageClusterMonitor): Promis
   )
 }
 
-async function open(query: URLSearchParams, monitor: PageClusterMonitor): Promise<Reply> {
+async function open(query: URLSearchParams, monitor: ClusterMonitor): Promise<HttpReply> {
   const id = query.get('id') ?? ''
   const key = Buffer.from(id, 'hex')
   if (!/^(?:[\da-f]{2})+$/.test(id) || exceedsKeyLimit(key))
@@ -84,26 +84,26 @@ async function open(query: URLSearchParams, monitor: PageClusterMonitor): Promis
 const entryClient = (cache: InspectedClient): EntryClient => cache as InspectedClient & EntryClient
 
 async function searchAlone(
-  monitor: PageClusterMonitor,
+  monitor: ClusterMonitor,
   work: (cache: InspectedClient, call: CallOptions) => Promise<unknown>,
-): Promise<Reply> {
+): Promise<HttpReply> {
   if (searched.has(monitor)) return textReply(503, 'another search is in progress; try again in a second')
   searched.add(monitor)
   return toReply(monitor.withClient(work).finally(() => searched.delete(monitor)))
 }
 
-const toReply = (answer: Promise<unknown>): Promise<Reply> =>
+const toReply = (answer: Promise<unknown>): Promise<HttpReply> =>
   answer.then(jsonReply, (error: unknown) => textReply(503, messageOf(error)))
 
-export const jsonReply = (document: unknown): Reply => ({
+export const jsonReply = (document: unknown): HttpReply => ({
   status: 200,
   body: JSON.stringify(document),
   type: 'application/json',
-  headers: pageHeaders,
+  headers: dashboardHeaders,
 })
 
-export const textReply = (status: number, text: string): Reply => ({
+export const textReply = (status: number, text: string): HttpReply => ({
   status,
   body: `${text}\n`,
-  headers: pageHeaders,
+  headers: dashboardHeaders,
 })

@@ -5,7 +5,7 @@ import {
   type InspectedClient,
   type CallOptions,
   formatValue,
-  keyName,
+  displayKey,
   type CacheEntry,
 } from '@quorate/inspection'
 
@@ -32,7 +32,7 @@ export async function searchKeys(
   while (next < limits.slots && keys.length < KEYS_MAX && (next === slot || performance.now() < end)) {
     const last = Math.min(next + SLOT_BATCH_SIZE, limits.slots) - 1
     for await (const entry of cache.scan(bytes, { ...call, limit: KEYS_MAX, slots: [next, last] })) {
-      const key = keyName(entry.key)
+      const key = displayKey(entry.key)
       if (key !== prefix && keys.length < KEYS_MAX) keys.push(keyOverview(key, entry, PREVIEW_MAX))
     }
     next = last + 1

@@ -9,7 +9,7 @@ import {
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http'
 import type { AddressInfo, Server } from 'node:net'
 import type { HostGuard } from './host-guard.ts'
-import type { Reply } from '../dashboard/files.ts'
+import type { HttpReply } from '../dashboard/files.ts'
 
 /** A browser opens up to six connections at once. In an incident many people open the page together, and probes must still get through. */
 const connectionsMax = 512
@@ -35,7 +35,7 @@ export interface HttpPortDeps {
   readonly tls: NetworkTls | null
   /** Default: one minute. */
   readonly requestTimeoutMs?: number
-  readonly answer: (request: IncomingMessage) => Promise<Reply>
+  readonly answer: (request: IncomingMessage) => Promise<HttpReply>
 }
 
 /** Starts listening. Rejects with the underlying network error, such as `EADDRINUSE`. */
@@ -106,7 +106,7 @@ function hostAndPort(address: string): { readonly host: string; readonly port: n
   return { host: address.slice(0, at).replace(/^\[(.*)\]$/, '$1'), port: Number(address.slice(at + 1)) }
 }
 
-const failed = (error: unknown): Reply => ({
+const failed = (error: unknown): HttpReply => ({
   status: 500,
   body: `${messageOf(error)}\n`,
 })
@@ -114,7 +114,7 @@ const failed = (error: unknown): Reply => ({
 function send(
   request: IncomingMessage,
   response: ServerResponse,
-  { status, body, type, headers }: Reply,
+  { status, body, type, headers }: HttpReply,
 ): void {
   response.writeHead(status, {
     'content-type': type ?? 'text/plain; charset=utf-8',

@@ -6,7 +6,7 @@ import { levelOf } from './event-codes.ts'
 import { escapeJson } from '@quorate/inspection'
 import type { LogLevel } from './log-options.ts'
 
-export interface LogOptions {
+export interface EventLogOptions {
   readonly node: string
   readonly pretty: boolean
   readonly color: boolean
@@ -15,7 +15,7 @@ export interface LogOptions {
   readonly write: (line: string) => void
 }
 
-export async function createLog(options: LogOptions): Promise<(event: NodeEvent) => void> {
+export async function createLog(options: EventLogOptions): Promise<(event: NodeEvent) => void> {
   const { node, pretty, color, level } = options
   // Escape control characters, because some logged text comes from peers and clients.
   const write = (line: string): void => options.write(escapeJson(line))

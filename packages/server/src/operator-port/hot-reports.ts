@@ -4,7 +4,7 @@
 // collection is one entry, with the size of all its pages. Keys that are not UTF-8 appear as `0x` and hex digits.
 import type { HotReport } from '@quorate/node'
 import { messageOf } from '@quorate/runtime'
-import { keyName, escapeJson } from '@quorate/inspection'
+import { displayKey, escapeJson } from '@quorate/inspection'
 import { json, type ReportRequest, type Report, type ReportDeps, unauthorizedReply } from './reports.ts'
 
 const secondsDefault = 10
@@ -55,10 +55,10 @@ export class HotReports {
   }
 }
 
-const withKey = <T extends { readonly key: Uint8Array }>(one: T) => ({ ...one, key: keyName(one.key) })
+const withKey = <T extends { readonly key: Uint8Array }>(one: T) => ({ ...one, key: displayKey(one.key) })
 const withPrefix = <T extends { readonly prefix: Uint8Array }>(one: T) => ({
   ...one,
-  prefix: keyName(one.prefix),
+  prefix: displayKey(one.prefix),
 })
 
 /** `T` with all byte arrays replaced by strings. */

@@ -4,9 +4,9 @@ import type { QuorateNode } from '@quorate/node'
 import { messageOf } from '@quorate/runtime'
 import { bearerOf } from '@quorate/transport'
 import type { InspectedClient } from '@quorate/inspection'
-import { compressed, pageFile, wantsPage, type Reply } from '../dashboard/files.ts'
+import { gzipReply, dashboardFile, wantsDashboard, type HttpReply } from '../dashboard/files.ts'
 import { jsonReply, handleKeyRequest, keyPaths, textReply } from '../dashboard/key-routes.ts'
-import { PageClusterMonitor } from '../dashboard/cluster-monitor.ts'
+import { ClusterMonitor } from '../dashboard/cluster-monitor.ts'
 import { isLocalRequest } from './local-request.ts'
 
 /**
@@ -16,11 +16,11 @@ const TOKENS_MAX = 8
 
 const apiPaths: ReadonlySet<string> = new Set(['/page/picture', ...keyPaths])
 
-export class NodePage {
+export class NodeDashboard {
   readonly #name: string
   readonly #node: Pick<QuorateNode, 'admits'>
   readonly #connect: (token: string | null) => Promise<InspectedClient>
-  readonly #monitors = new Map<string | null, PageClusterMonitor>()
+  readonly #monitors = new Map<string | null, ClusterMonitor>()
 
   constructor(
     name: string,
@@ -33,12 +33,12 @@ export class NodePage {
   }
 
   /** Returns null for paths that do not belong to the status page, and for non-browser requests to `/`. */
-  async answer(request: IncomingMessage): Promise<Reply | null> {
+  async answer(request: IncomingMessage): Promise<HttpReply | null> {
     const { headers } = request
     const [path = '/'] = (request.url ?? '/').split('?', 1)
-    if (path === '/' && !wantsPage(headers)) return null
+    if (path === '/' && !wantsDashboard(headers)) return null
     if (path === '/' && this.#node.admits(undefined)) this.#monitorFor(null)?.prefetch()
-    const file = await pageFile(path)
+    const file = await dashboardFile(path)
     if (file !== null || !apiPaths.has(path)) return file
     const token = bearerOf(headers)
     if (!this.#node.admits(token)) return textReply(401, 'a token is required')
@@ -48,7 +48,7 @@ export class NodePage {
     const showsKeys = !this.#node.admits(undefined) || isLocalRequest(request)
     if (path === '/page/picture')
       return monitor.poll().then(
-        (overview) => compressed(jsonReply({ ...overview, showsKeys, servedBy: this.#name }), headers),
+        (overview) => gzipReply(jsonReply({ ...overview, showsKeys, servedBy: this.#name }), headers),
         (error: unknown) => textReply(503, `this node cannot reach the cluster: ${messageOf(error)}`),
       )
     return showsKeys ? handleKeyRequest(request, monitor) : null
@@ -58,12 +58,12 @@ export class NodePage {
     await Promise.all([...this.#monitors.values()].map((monitor) => monitor.close()))
   }
 
-  #monitorFor(token: string | null): PageClusterMonitor | null {
+  #monitorFor(token: string | null): ClusterMonitor | null {
     const known = this.#monitors.get(token)
     if (known !== undefined) return known
     for (const [other, monitor] of this.#monitors) if (!monitor.hasViewers) this.#monitors.delete(other)
     if (this.#monitors.size >= TOKENS_MAX) return null
-    const monitor = new PageClusterMonitor(() => this.#connect(token))
+    const monitor = new ClusterMonitor(() => this.#connect(token))
     this.#monitors.set(token, monitor)
     return monitor
   }

@@ -4,14 +4,14 @@ import type { IncomingMessage } from 'node:http'
 import type { NodeEvent, QuorateNode, ReadinessCheck } from '@quorate/node'
 import { bearerOf, type NetworkTls, OriginGuard } from '@quorate/transport'
 import type { InspectedClient } from '@quorate/inspection'
-import { pageHeaders, type Reply } from '../dashboard/files.ts'
+import { dashboardHeaders, type HttpReply } from '../dashboard/files.ts'
 import { isKeyPost } from '../dashboard/key-routes.ts'
 import { isLocalRequest } from './local-request.ts'
 import { HostGuard } from '../http/host-guard.ts'
 import { HotReports } from './hot-reports.ts'
 import { type HttpPort, openHttpPort } from '../http/http-port.ts'
 import { createMetrics, type Metrics } from '../metrics/metrics.ts'
-import { NodePage } from './node-dashboard.ts'
+import { NodeDashboard } from './node-dashboard.ts'
 import {
   unauthorizedReply,
   type ReportRequest,
@@ -52,7 +52,7 @@ export async function openOperatorHttp(deps: OperatorHttpDeps): Promise<HttpPort
   }
   const metrics = createMetrics({ measures: () => node.measures(), readiness: lastChecks }, name)
   const hot = new HotReports()
-  const page = new NodePage(name, node, deps.connect)
+  const page = new NodeDashboard(name, node, deps.connect)
   let halted = false
   void node.halted.then(() => {
     halted = true
@@ -77,11 +77,11 @@ interface HandlerContext extends ReportDeps {
   readonly check: () => Promise<readonly ReadinessCheck[]>
   readonly node: OperatorHttpDeps['node']
   readonly metrics: Metrics
-  readonly page: NodePage
+  readonly page: NodeDashboard
   readonly halted: boolean
 }
 
-async function handleRequest(request: IncomingMessage, context: HandlerContext): Promise<Reply> {
+async function handleRequest(request: IncomingMessage, context: HandlerContext): Promise<HttpReply> {
   const { node, metrics, page, halted } = context
   if (request.method !== 'GET' && request.method !== 'HEAD' && !isKeyPost(request))
     return { status: 405, body: 'only GET and HEAD are allowed\n' }
@@ -113,14 +113,22 @@ async function handleRequest(request: IncomingMessage, context: HandlerContext):
  * Serves a regular report to the status page, wrapped in an array. The page expects an array because under `quorate dev` it receives the
  * reports of all nodes.
  */
-async function reportOfPage(path: string, request: ReportRequest, deps: ReportDeps): Promise<Reply | null> {
+async function reportOfPage(
+  path: string,
+  request: ReportRequest,
+  deps: ReportDeps,
+): Promise<HttpReply | null> {
   if (!path.startsWith('/page/')) return null
   const report = await handleReport(path.slice('/page'.length), request, deps)
   if (report === null) return null
-  return { ...report, body: report.status === 200 ? `[${report.body}]` : report.body, headers: pageHeaders }
+  return {
+    ...report,
+    body: report.status === 200 ? `[${report.body}]` : report.body,
+    headers: dashboardHeaders,
+  }
 }
 
-const fallbackReply = (path: string): Reply =>
+const fallbackReply = (path: string): HttpReply =>
   path === '/'
     ? {
         status: 200,
@@ -132,7 +140,7 @@ const fallbackReply = (path: string): Reply =>
       }
 
 /** Builds the `/readyz` response: one line per check if `verbose` is set, followed by the verdict. */
-export function readiness(checks: readonly ReadinessCheck[], verbose: boolean): Reply {
+export function readiness(checks: readonly ReadinessCheck[], verbose: boolean): HttpReply {
   const failing = checks.filter(({ ok }) => !ok)
   const lines = checks.map(({ name, ok, detail }) => `[${ok ? '+' : '-'}] ${name}: ${detail}\n`)
   const verdict = failing.length === 0 ? 'ready' : `not ready: ${failing.map(({ name }) => name).join(', ')}`

@@ -2,7 +2,7 @@
 import type { ClusterOverview } from '@quorate/dashboard'
 import { QuorateError } from '@quorate/protocol'
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { openDevPage } from '../../../cli/src/dev/dashboard-server.ts'
+import { openDevDashboard } from '../../../cli/src/dev/dashboard-server.ts'
 import type { HttpPort } from '../../src/http/http-port.ts'
 import { openOperatorHttp } from '../../src/operator-port/operator-http.ts'
 import { FakeCache } from '../../../cli/test/support/fake-cache.ts'
@@ -190,7 +190,7 @@ describe('the dashboard of quorate dev', () => {
   beforeEach(async () => {
     orders = []
     stopped = []
-    port = await openDevPage({
+    port = await openDevDashboard({
       address: '127.0.0.1:0',
       allowHosts: [],
       token: null,

@@ -2,10 +2,10 @@ import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, test } from 'vitest'
 import { eventCodes, levelOf } from '../../src/log/event-codes.ts'
-import { createLog, type LogOptions } from '../../src/log/log.ts'
+import { createLog, type EventLogOptions } from '../../src/log/log.ts'
 
 async function logged(
-  change: Partial<LogOptions>,
+  change: Partial<EventLogOptions>,
   ...events: Parameters<Awaited<ReturnType<typeof createLog>>>[0][]
 ) {
   let text = ''
@@ -37,7 +37,7 @@ test('a log event is one line of JSON with its level, time, node, code and field
 
 test('events below the log level are dropped, and an unknown code has the level info', async () => {
   const events = [{ code: 'scrubbed' }, { code: 'listening' }, { code: 'peer_lost' }, { code: 'new_one' }]
-  const codes = async (level: LogOptions['level']) =>
+  const codes = async (level: EventLogOptions['level']) =>
     (await logged({ level }, ...events)).match(/(?<="code":")\w+/g) ?? []
   expect(await codes('debug')).toEqual(['scrubbed', 'listening', 'peer_lost', 'new_one'])
   expect(await codes('info')).toEqual(['listening', 'peer_lost', 'new_one'])

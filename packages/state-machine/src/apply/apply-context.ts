@@ -6,7 +6,7 @@ import type { DeadlineIndex } from '../deadlines/deadline-index.ts'
 import { type S3Fifo, skipsSmallQueue } from '../eviction/s3-fifo.ts'
 import type { ShardLoader } from '../loading/shard-loader.ts'
 import { contentOf } from '../entries/entry-content.ts'
-import { type Entry, entryBytes, type MaybeEntry, pinnedBytes } from '../entries/entry.ts'
+import { type ShardEntry, entryBytes, type MaybeEntry, pinnedBytes } from '../entries/entry.ts'
 import { keyName } from '../entries/key-name.ts'
 import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
 import type { EntryChange, Removal, SlotChange } from '../replicated-state.ts'
@@ -106,7 +106,7 @@ export function storedEntry(
 }
 
 /** Locks are pinned. So are the collections of a pinned database, which change far more often. */
-const mayBeLock = (key: Uint8Array, entry: MaybeEntry): entry is Entry =>
+const mayBeLock = (key: Uint8Array, entry: MaybeEntry): entry is ShardEntry =>
   entry?.pinned === true && !isCollectionKey(key) && !isCollectionHead(entry.value, 1)
 
 /** Replaces a key's entry, keeping the slot totals, the deadline index and the overlay consistent. */

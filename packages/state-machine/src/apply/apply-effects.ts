@@ -9,7 +9,7 @@ import {
 } from '@quorate/protocol'
 import { assert } from '../assert.ts'
 import { type MaybeEntry, makeEntry } from '../entries/entry.ts'
-import type { AppliedAnswer } from '../sessions/stored-answer.ts'
+import type { ExecutedAnswer } from '../sessions/stored-answer.ts'
 import { type ApplyContext, getEntry, putEntry, viewEntry } from './apply-context.ts'
 import { checkAttempt, positionOf, refused } from './check-attempt.ts'
 import { reportChange } from './entry-change.ts'
@@ -49,7 +49,7 @@ function applyProgram({ attempt, slot, result, effects }: LoggedProgram, context
   if (result === null) return instead ?? refused(context, 'SESSION_WINDOW', owner.epoch)
   assert(session !== undefined && instead === null, 'the leader ran a program that apply refuses')
   applyAll(effects, slot, context)
-  const answer: AppliedAnswer = { type: 'applied', position: positionOf(context, owner.epoch), result }
+  const answer: ExecutedAnswer = { type: 'applied', position: positionOf(context, owner.epoch), result }
   context.sessions.store(session, attempt.sequence, answer)
   return answer
 }

@@ -16,8 +16,8 @@ import { changeKinds, execute, isUnknownCommand, type SingleCommand } from './ex
 import { applyLock } from './lock.ts'
 import { moveSlots, purgeRows, stageRows } from './move-slots.ts'
 import type { PreparedCommands, PreparedEntry, PreparedSection } from './prepared-entry.ts'
-import type { Session } from '../sessions/session.ts'
-import type { AppliedAnswer, StoredResult } from '../sessions/stored-answer.ts'
+import type { StoredSession } from '../sessions/session.ts'
+import type { ExecutedAnswer, StoredResult } from '../sessions/stored-answer.ts'
 import { sweep } from './sweep.ts'
 import { transact } from './transact.ts'
 
@@ -113,7 +113,7 @@ function applyCommand(
   hash: number,
   ref: number,
   slot: number,
-  session: Session,
+  session: StoredSession,
   context: ApplyContext,
 ): Answer {
   const { sequence } = cursor
@@ -146,7 +146,7 @@ function applySlowPath(
   cursor: CommandCursor,
   hash: number,
   slot: number,
-  session: Session,
+  session: StoredSession,
   context: ApplyContext,
 ): Answer {
   const command = cursor.command()
@@ -154,7 +154,7 @@ function applySlowPath(
   if (isUnknownCommand(command)) return refused(context, 'UNKNOWN_COMMAND', epoch)
   const result =
     command.op === 'transact' ? transact(command, slot, context) : executeAt(command, hash, slot, context)
-  const answer: AppliedAnswer = { type: 'applied', position: positionOf(context, epoch), result }
+  const answer: ExecutedAnswer = { type: 'applied', position: positionOf(context, epoch), result }
   // A replica that restores the session from disk would not have the flag, and all replicas must give a retry the same answer.
   context.sessions.store(session, command.sequence, withoutPlaceholderFlag(answer))
   return context.needsAnswers ? limitReturnedValue(answer, context) : discardedAnswer
@@ -190,7 +190,7 @@ const RETURNED_VALUE_BYTES_MAX = 4 * limits.frameBytes
  * Once the byte limit is exceeded, strips the entry's current value from the answer to a failed conditional command. The command is still
  * answered. The answer to a retried command can omit the value in the same way (docs/internals/sessions.md).
  */
-function limitReturnedValue(answer: AppliedAnswer, context: ApplyContext): Answer {
+function limitReturnedValue(answer: ExecutedAnswer, context: ApplyContext): Answer {
   const { result } = answer
   if (result.type !== 'lost' || result.value?.type !== 'bytes') return answer
   context.returnedValueBytes += result.value.bytes.byteLength

@@ -6,7 +6,7 @@
 // When a slot has moved, `MOVED` proves nothing about earlier attempts, unless the attempt had the flag `settles` and went through the old
 // shard's log. The client sets the flag only after it learns of a move, and only for nodes with `FEATURE_SLOT_MOVES`.
 import { type Answer, limits, type Position, type ProgramAttempt, type RefusalCode } from '@quorate/protocol'
-import type { Session } from '../sessions/session.ts'
+import type { StoredSession } from '../sessions/session.ts'
 import type { MovedAnswer } from '../sessions/stored-answer.ts'
 import { isServed, type SlotOwner } from '../slots/slot-owner.ts'
 import type { ApplyContext } from './apply-context.ts'
@@ -15,7 +15,7 @@ import type { ApplyContext } from './apply-context.ts'
 export function checkAttempt(
   attempt: Pick<ProgramAttempt, 'sequence' | 'notAfter' | 'settles'>,
   { epoch, state }: SlotOwner,
-  session: Session,
+  session: StoredSession,
   context: ApplyContext,
 ): Answer | null {
   const { sequence } = attempt
@@ -36,7 +36,12 @@ export function checkAttempt(
  * execute, even if the slot moves back. A sequence number beyond the session's window is refused without being stored, so that the session
  * cannot grow without bound.
  */
-function storeMovedRefusal(sequence: number, epoch: number, session: Session, context: ApplyContext): Answer {
+function storeMovedRefusal(
+  sequence: number,
+  epoch: number,
+  session: StoredSession,
+  context: ApplyContext,
+): Answer {
   if (sequence > session.ackedUpTo + limits.sessionWindow) return refused(context, 'SESSION_WINDOW', epoch)
   const answer: MovedAnswer = { type: 'refused', code: 'MOVED', position: positionOf(context, epoch) }
   context.sessions.store(session, sequence, answer)

@@ -1,7 +1,7 @@
 // Evicts the entries that the leader chose (docs/internals/eviction.md). An entry is removed only if its version has not changed
 // since it was chosen, so that a newer write survives.
 import { type EvictSection, keyKindOf, pinnedDatabaseOf, slotOf } from '@quorate/protocol'
-import { type Entry, entryValue } from '../entries/entry.ts'
+import { type ShardEntry, entryValue } from '../entries/entry.ts'
 import { type ApplyContext, putEntry, viewEntry } from './apply-context.ts'
 import { reportChange } from './entry-change.ts'
 
@@ -33,7 +33,7 @@ export function evict({ victims, inDatabases }: EvictSection, context: ApplyCont
 }
 
 /** Lists and streams without a deadline usually hold jobs or events, whose loss an operator should hear of. */
-function isLastingQueue(key: Uint8Array, entry: Entry): boolean {
+function isLastingQueue(key: Uint8Array, entry: ShardEntry): boolean {
   if (entry.deadline !== 0) return false
   const kind = keyKindOf(key, entryValue(entry))
   return kind === 'list' || kind === 'stream'

@@ -1,5 +1,11 @@
 // Computes the effect of a command on one entry. These functions are pure, and independent of sessions, slots and the store.
-import type { Change, Command, Condition, KeyCommandBody, NumericCommandBody } from '@quorate/protocol'
+import type {
+  TransactionChange,
+  Command,
+  Condition,
+  KeyCommandBody,
+  NumericCommandBody,
+} from '@quorate/protocol'
 import {
   conditionHolds,
   deadlineAfter,
@@ -9,7 +15,7 @@ import {
   limits,
 } from '@quorate/protocol'
 import { unreachable } from '../assert.ts'
-import { type Entry, entryValue, type MaybeEntry, makeEntry } from '../entries/entry.ts'
+import { type ShardEntry, entryValue, type MaybeEntry, makeEntry } from '../entries/entry.ts'
 import type { EntryChange } from '../replicated-state.ts'
 import type { StoredResult } from '../sessions/stored-answer.ts'
 import { decideLimit } from './sliding-window.ts'
@@ -33,7 +39,7 @@ export interface WriteContext {
  * Returns true if a command is well-formed on the wire but invalid. For example, `ifVersion` 0 is invalid: a missing entry is reported as
  * version 0, but callers must test for it with `ifAbsent`.
  */
-export function isUnknownCommand(command: Command | Change): boolean {
+export function isUnknownCommand(command: Command | TransactionChange): boolean {
   switch (command.op) {
     case 'set':
       return (
@@ -140,7 +146,7 @@ function limit(
   return { changed: true, entry: makeEntry(command.key, encoded, version, deadline, false), result }
 }
 
-function conditionFailed(before: Entry | null): Execution {
+function conditionFailed(before: ShardEntry | null): Execution {
   const value = before === null ? null : entryValue(before)
   return {
     changed: false,

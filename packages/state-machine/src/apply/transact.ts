@@ -1,13 +1,13 @@
 // Executes a transaction atomically: either all of its changes are applied, or none.
-import { type Change, type Command, conditionHolds } from '@quorate/protocol'
-import { type Entry, isExpired, type MaybeEntry, makeEntry } from '../entries/entry.ts'
+import { type TransactionChange, type Command, conditionHolds } from '@quorate/protocol'
+import { type ShardEntry, isExpired, type MaybeEntry, makeEntry } from '../entries/entry.ts'
 import type { StoredResult } from '../sessions/stored-answer.ts'
 import { type ApplyContext, type HashedKey, getEntry, putEntry } from './apply-context.ts'
 import { reportChange } from './entry-change.ts'
 import { changeKinds, execute } from './execute.ts'
 
 interface LookedUpChange {
-  readonly change: Change
+  readonly change: TransactionChange
   readonly hashedKey: HashedKey
   readonly before: MaybeEntry
   /** The same as `before`, but null if the entry has expired. */
@@ -49,11 +49,14 @@ export function transact(
 }
 
 /** Returns the new entry with the old entry's deadline and pinned flag. */
-const keepTtlAndPin = ({ deadline, pinned }: Entry, key: Uint8Array, { value, version }: Entry): Entry =>
-  makeEntry(key, value, version, deadline, pinned)
+const keepTtlAndPin = (
+  { deadline, pinned }: ShardEntry,
+  key: Uint8Array,
+  { value, version }: ShardEntry,
+): ShardEntry => makeEntry(key, value, version, deadline, pinned)
 
 /** The result omits the current value, because a client that needs it must read all keys of the transaction atomically anyway. */
-const conditionFailed = (seen: Entry | null): StoredResult => ({
+const conditionFailed = (seen: ShardEntry | null): StoredResult => ({
   type: 'lost',
   version: seen?.version ?? 0,
   value: null,

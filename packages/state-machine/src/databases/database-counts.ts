@@ -14,7 +14,7 @@ import {
   TAG_BYTES,
 } from '@quorate/protocol'
 import { failInvariant } from '../assert.ts'
-import type { Entry } from '../entries/entry.ts'
+import type { ShardEntry } from '../entries/entry.ts'
 import type { LoadListener } from '../loading/shard-loader.ts'
 
 /** What an entry adds to its database if its key is counted at all: 0 for nothing, 1 for a key, 3 for a key with a deadline. */
@@ -43,7 +43,7 @@ export function weightAt(
   return deadline === 0 ? 1 : 3
 }
 
-type WeighedEntry = Pick<Entry, 'value' | 'deadline'>
+type WeighedEntry = Pick<ShardEntry, 'value' | 'deadline'>
 
 export const weightOf = (key: Uint8Array, entry: WeighedEntry | null): Weight =>
   entry === null ? 0 : weightAt(key, 0, key.length, entry.value, 0, entry.value.length, entry.deadline)

@@ -4,7 +4,7 @@
  * checkpoint reads it, and all reads return copies.
  */
 import { ownedCopy } from '@quorate/protocol'
-import { type Entry, type EntryFields, type MaybeEntry, PIN_HASHED } from './entry.ts'
+import { type ShardEntry, type EntryFields, type MaybeEntry, PIN_HASHED } from './entry.ts'
 import { copyAndHashInto, finishHash, hashNumberInto, hashRangeInto, type Lanes, laneSeeds } from '../hash.ts'
 import { RecordArena } from './record-arena.ts'
 import type { ChunkSource } from './record-chunk.ts'
@@ -107,7 +107,7 @@ export class EntryTable {
     return ref
   }
 
-  /** Stores an `Entry` object, or marks the key as absent, and returns the record. */
+  /** Stores an `ShardEntry` object, or marks the key as absent, and returns the record. */
   putEntry(key: Uint8Array, hash: number, known: EntryFields | null): number {
     const before = this.find(key, 0, key.length, hash)
     if (known === null) return this.putAbsent(before, key, 0, key.length, hash)
@@ -117,7 +117,11 @@ export class EntryTable {
   }
 
   /** Like `putEntry`, but keeps the entry's own hash, which must have been made with this key. */
-  putHashed(key: Uint8Array, hash: number, { value, version, deadline, low, high, pinned }: Entry): number {
+  putHashed(
+    key: Uint8Array,
+    hash: number,
+    { value, version, deadline, low, high, pinned }: ShardEntry,
+  ): number {
     const { records } = this
     const ref = this.#allocateRecord(
       this.find(key, 0, key.length, hash),
@@ -193,7 +197,7 @@ export class EntryTable {
   known(ref: number): MaybeEntry {
     const { records } = this
     if (records.isAbsent(ref)) return null
-    const entry: Entry = {
+    const entry: ShardEntry = {
       value: this.value(ref),
       version: records.version(ref),
       deadline: records.deadline(ref),

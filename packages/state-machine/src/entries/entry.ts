@@ -7,7 +7,7 @@ import { rowKind } from '../rows/row-kind.ts'
 import { rowReader } from '../rows/row-reader.ts'
 
 /** An entry as a standalone immutable object, used by slow-path commands. */
-export interface Entry {
+export interface ShardEntry {
   /** The encoded value (type tag and bytes). It is always a copy, never a view of a frame or payload. */
   readonly value: Uint8Array
   readonly version: number
@@ -24,10 +24,10 @@ export interface Entry {
 }
 
 /** An entry without its hash. The value may be a view of a row. */
-export type EntryFields = Pick<Entry, 'value' | 'version' | 'deadline' | 'pinned'>
+export type EntryFields = Pick<ShardEntry, 'value' | 'version' | 'deadline' | 'pinned'>
 
 /** An entry, or null if the key is known to be absent. In an overlay, null marks a deletion. */
-export type MaybeEntry = Entry | null
+export type MaybeEntry = ShardEntry | null
 
 /**
  * The bytes charged to each entry on top of its key and value, covering the row header, the store's key prefix and checksum, and in-memory
@@ -46,7 +46,7 @@ export function makeEntry(
   version: number,
   deadline: number,
   pinned = false,
-): Entry {
+): ShardEntry {
   lanes.low = laneSeeds.low
   lanes.high = laneSeeds.high
   hashBytesInto(lanes, key)
@@ -86,7 +86,7 @@ export function collectionOf(value: Uint8Array): CollectionHeader | null {
   return isCollectionHead(value, 1) ? decodeCollectionHeader(value.subarray(1)) : null
 }
 
-export function entryValue(entry: Pick<Entry, 'value'>): Value {
+export function entryValue(entry: Pick<ShardEntry, 'value'>): Value {
   return decodeValue(entry.value)
 }
 
@@ -98,7 +98,7 @@ export function isExpired(deadline: number, clock: number): boolean {
   return deadline !== 0 && deadline <= clock
 }
 
-export function decodeEntryRow(key: Uint8Array, bytes: Uint8Array): Entry {
+export function decodeEntryRow(key: Uint8Array, bytes: Uint8Array): ShardEntry {
   const row = rowReader(bytes, 'entry row')
   const format = row.u8()
   if (format !== ENTRY_FORMAT && format !== PINNED_ENTRY_FORMAT)

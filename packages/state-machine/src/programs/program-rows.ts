@@ -7,12 +7,12 @@ import { keyName } from '../entries/key-name.ts'
 import type { S3Fifo } from '../eviction/s3-fifo.ts'
 import type { RowKey } from '../replicated-state.ts'
 import { rowKind } from '../rows/row-kind.ts'
-import type { AccessListener, KeyAccess } from '../reads/read-state.ts'
+import type { AccessListener, AccessKind } from '../reads/read-state.ts'
 import type { ShardCounts } from '../shard-counts.ts'
 
 interface ListedAccess {
   readonly key: Uint8Array
-  readonly access: KeyAccess
+  readonly access: AccessKind
   readonly previous: ListedAccess | null
 }
 

@@ -7,7 +7,7 @@
 // `SESSION_WINDOW`, and the client sends it again. An idle client acknowledges such a reply after a second.
 import { limits, type LoggedProgram, type ProgramAttempt } from '@quorate/protocol'
 import type { SessionTable } from '../sessions/session-table.ts'
-import { type Session, sessionName } from '../sessions/session.ts'
+import { type StoredSession, sessionName } from '../sessions/session.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
 import { PendingAttempts } from './pending-attempts.ts'
 
@@ -26,7 +26,7 @@ const SHARD_BYTES_MAX = limits.storedAnswersBytesPerShard / 2
 
 /** A session as it will be directly before an attempt. */
 interface PredictedSession {
-  readonly applied: Session
+  readonly applied: StoredSession
   readonly ackedUpTo: number
   /** True if an unapplied attempt has the same sequence. */
   readonly isRepeated: boolean

@@ -16,12 +16,12 @@ import {
   stagedEntryBytes,
   startsWith,
 } from '@quorate/protocol'
-import { decodeEntryRow, type Entry, entryValue, isExpired, viewEntryRow } from '../entries/entry.ts'
+import { decodeEntryRow, type ShardEntry, entryValue, isExpired, viewEntryRow } from '../entries/entry.ts'
 import type { EntryTable } from '../entries/entry-table.ts'
 import type { Overlay } from '../entries/overlay.ts'
-import type { CopiedEntry, CopiedPage, CopyRequest } from './shard-copy.ts'
+import type { CopyPageEntry, CopiedPage, CopyRequest } from './shard-copy.ts'
 import { RecordsBySlot } from './records-by-slot.ts'
-import { type KeyRange, recordsInOrder } from './records-in-order.ts'
+import { type KeyBounds, recordsInOrder } from './records-in-order.ts'
 import type { EntryWalk, ScanTicket, WalkedEntries } from './shard-scan.ts'
 import { rowKind } from '../rows/row-kind.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
@@ -38,7 +38,7 @@ export interface PagePlan {
   readonly walk: EntryWalk | null
 }
 
-type PagedEntry = Pick<Entry, 'value' | 'version' | 'deadline' | 'pinned'>
+type PagedEntry = Pick<ShardEntry, 'value' | 'version' | 'deadline' | 'pinned'>
 
 /** A `view` of a value is valid only until the next write. */
 type Take = 'copy' | 'view'
@@ -131,7 +131,7 @@ export class PageReader {
   ): CopiedPage {
     const section = { slots: bitmapOf(slots), after, prefix }
     const take = areViews ? 'view' : 'copy'
-    const entries: CopiedEntry[] = []
+    const entries: CopyPageEntry[] = []
     let bytes = 0
     for (const { slot, key, entry } of this.#walk(section, limits.slots, { rows, isWhole }, take)) {
       const { version, deadline, pinned } = entry
@@ -196,7 +196,7 @@ export class PageReader {
   }
 
   /** Yields the slot's entries in one table of the overlay, sorted by key. */
-  *#dirty(table: EntryTable, slot: number, range: KeyRange): Generator<Candidate> {
+  *#dirty(table: EntryTable, slot: number, range: KeyBounds): Generator<Candidate> {
     for (const ref of recordsInOrder(table.records, this.#recordsOf(table).of(slot), range))
       yield {
         key: table.key(ref),

@@ -12,10 +12,10 @@ export interface ReadState {
   readonly releases: number
 }
 
-export type KeyAccess = 'hit' | 'miss' | 'write'
+export type AccessKind = 'hit' | 'miss' | 'write'
 
 /** `key` is valid only during the call. */
-export type AccessListener = (key: Uint8Array, access: KeyAccess) => void
+export type AccessListener = (key: Uint8Array, access: AccessKind) => void
 
 /** Learns of each hit, by the key's hash, so that eviction can spare the entry. */
 export interface UseListener {

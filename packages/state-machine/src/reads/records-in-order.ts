@@ -2,7 +2,7 @@
 // only the first few, so they are compared in place and sorted only as far as they are read.
 import type { RecordArena } from '../entries/record-arena.ts'
 
-export interface KeyRange {
+export interface KeyBounds {
   readonly prefix: Uint8Array
   /** Exclusive. */
   readonly after: Uint8Array
@@ -19,7 +19,7 @@ const SAMPLES = 32
 export function* recordsInOrder(
   records: RecordArena,
   refs: readonly number[],
-  { prefix, after, last }: KeyRange,
+  { prefix, after, last }: KeyBounds,
 ): Generator<number> {
   const compare = (left: number, right: number): number =>
     compareKey(records, left, records.chunk(right).bytes, records.keyAt(right), records.keyLength(right))

@@ -28,11 +28,11 @@ export interface CopyRequest {
 }
 
 /** A copied entry. If the request's `values` is false, only the key and version are set. */
-export type CopiedEntry = Pick<StagedEntry, 'key' | 'version'> & Partial<StagedEntry>
+export type CopyPageEntry = Pick<StagedEntry, 'key' | 'version'> & Partial<StagedEntry>
 
 export interface CopiedPage {
   /** The entries in (slot, key) order, including expired entries. Empty only if nothing is left to copy. */
-  readonly entries: readonly CopiedEntry[]
+  readonly entries: readonly CopyPageEntry[]
   /** The cursor for the next page, or null if this is the last page. */
   readonly next: ScanCursor | null
 }

@@ -8,7 +8,7 @@ import { limits } from '@quorate/protocol'
 import { failInvariant } from '../assert.ts'
 import { addHash, emptySum, type Hash } from '../hash.ts'
 import {
-  type AppliedAnswer,
+  type ExecutedAnswer,
   type MovedAnswer,
   type StoredAnswer,
   storedAnswerHash,
@@ -46,7 +46,7 @@ export class AnswerWindow {
     return bytes
   }
 
-  get(sequence: number): AppliedAnswer | MovedAnswer | undefined {
+  get(sequence: number): ExecutedAnswer | MovedAnswer | undefined {
     const at = this.#offsetOf(sequence)
     if (at >= 0) return this.#written(at)
     return this.#others.size === 0 ? undefined : this.#others.get(sequence)?.answer
@@ -68,7 +68,7 @@ export class AnswerWindow {
   /** Stores a `written` answer for a new sequence number. `version` is used for both the result and the position. */
   setWritten(sequence: number, epoch: number, version: number, t: number): void {
     if (!this.#ensureCapacity(sequence)) {
-      const answer: AppliedAnswer = {
+      const answer: ExecutedAnswer = {
         type: 'applied',
         position: { epoch, version, t },
         result: { type: 'written', version },
@@ -147,7 +147,7 @@ export class AnswerWindow {
     this.#others.delete(sequence)
   }
 
-  #written(at: number): AppliedAnswer {
+  #written(at: number): ExecutedAnswer {
     const [epoch, version, t] = [this.#ring[at + 1] ?? 0, this.#ring[at + 2] ?? 0, this.#ring[at + 3] ?? 0]
     return { type: 'applied', position: { epoch, version, t }, result: { type: 'written', version } }
   }

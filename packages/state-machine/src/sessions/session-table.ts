@@ -13,16 +13,19 @@ import {
   decodeSessionRow,
   encodeSessionRow,
   hashSession,
-  type Session,
+  type StoredSession,
   sessionName,
   sessionRowKey,
   storeAnswer,
 } from './session.ts'
-import { type AppliedAnswer, type MovedAnswer, storedAnswer, WRITTEN_BYTES } from './stored-answer.ts'
+import { type ExecutedAnswer, type MovedAnswer, storedAnswer, WRITTEN_BYTES } from './stored-answer.ts'
 import { CopyOnWriteRecords } from './copy-on-write-records.ts'
 
 export class SessionTable {
-  readonly #sessions: CopyOnWriteRecords<string, Session> = new CopyOnWriteRecords<string, Session>({
+  readonly #sessions: CopyOnWriteRecords<string, StoredSession> = new CopyOnWriteRecords<
+    string,
+    StoredSession
+  >({
     clone: cloneSession,
     hash: hashSession,
     name: (session) => `session ${session}`,
@@ -58,7 +61,7 @@ export class SessionTable {
   }
 
   /** Returns the session if it will still exist at `clock`, without using it. The caller must not modify it. */
-  peek(id: SessionId, clock: number): Session | undefined {
+  peek(id: SessionId, clock: number): StoredSession | undefined {
     const session = this.#sessions.records.get(this.#nameOf(id))
     return session !== undefined && session.lastUse + limits.sessionIdleMs > clock ? session : undefined
   }
@@ -74,7 +77,7 @@ export class SessionTable {
    * Marks the session as used and drops its acknowledged answers. Returns undefined if the session does not exist, and never creates a
    * session.
    */
-  use(id: SessionId, ackedUpTo: number, clock: number): Session | undefined {
+  use(id: SessionId, ackedUpTo: number, clock: number): StoredSession | undefined {
     const name = this.#nameOf(id)
     const session = this.#sessions.change(name)
     if (session === undefined) return undefined
@@ -99,7 +102,7 @@ export class SessionTable {
     return known?.group === id.group ? known.name : sessionName(id)
   }
 
-  #acknowledge(session: Session, ackedUpTo: number): void {
+  #acknowledge(session: StoredSession, ackedUpTo: number): void {
     const { answers } = session
     const before = answers.bytes
     answers.forget(session.ackedUpTo + 1, ackedUpTo)
@@ -108,14 +111,20 @@ export class SessionTable {
   }
 
   /** Stores an answer. `session` comes from `use` for this section, and has no answer for `sequence`. */
-  store(session: Session, sequence: number, answer: AppliedAnswer | MovedAnswer): void {
+  store(session: StoredSession, sequence: number, answer: ExecutedAnswer | MovedAnswer): void {
     const stored = storedAnswer(answer)
     storeAnswer(session, sequence, stored)
     this.#answerBytes += stored.bytes
   }
 
   /** A faster `store` for `written`, the most common answer. */
-  storeWritten({ answers }: Session, sequence: number, epoch: number, version: number, t: number): void {
+  storeWritten(
+    { answers }: StoredSession,
+    sequence: number,
+    epoch: number,
+    version: number,
+    t: number,
+  ): void {
     answers.setWritten(sequence, epoch, version, t)
     this.#answerBytes += WRITTEN_BYTES
   }
@@ -149,7 +158,7 @@ export class SessionTable {
   restore(
     rows: Iterable<{ readonly slot: number; readonly key: Uint8Array; readonly value: Uint8Array }>,
   ): void {
-    const sessions: Session[] = []
+    const sessions: StoredSession[] = []
     for (const row of rows) {
       if (row.slot !== 0) throw new BadStateError(`session row is in slot ${row.slot}, expected slot 0`)
       sessions.push(decodeSessionRow(row.key, row.value))

@@ -8,7 +8,7 @@ import { rowReader } from '../rows/row-reader.ts'
 import { rowWriter } from '../rows/row-writer.ts'
 import { decodeStoredAnswer, encodeStoredAnswer, type StoredAnswer, withOwnBytes } from './stored-answer.ts'
 
-export interface Session {
+export interface StoredSession {
   readonly id: SessionId
   /** The client has received an answer for, or given up on, every sequence number up to this value. Never decreases. */
   ackedUpTo: number
@@ -26,12 +26,12 @@ export function sessionName(id: SessionId): string {
 }
 
 /** With a spread, V8 would give the clones of each checkpoint a new hidden class, and discard the optimized code that applies commands. */
-export function cloneSession({ id, ackedUpTo, lastUse, answers }: Session): Session {
+export function cloneSession({ id, ackedUpTo, lastUse, answers }: StoredSession): StoredSession {
   return { id, ackedUpTo, lastUse, answers: answers.clone() }
 }
 
 /** Stores an answer for a new sequence. */
-export function storeAnswer({ answers }: Session, sequence: number, stored: StoredAnswer): void {
+export function storeAnswer({ answers }: StoredSession, sequence: number, stored: StoredAnswer): void {
   const { answer } = stored
   const { epoch, version, t } = answer.position
   if (answer.type === 'applied' && answer.result.type === 'written' && answer.result.version === version)
@@ -39,7 +39,7 @@ export function storeAnswer({ answers }: Session, sequence: number, stored: Stor
   else answers.setOther(sequence, withOwnBytes(stored))
 }
 
-export function hashSession({ id, ackedUpTo, lastUse, answers }: Session): Hash {
+export function hashSession({ id, ackedUpTo, lastUse, answers }: StoredSession): Hash {
   const { low, high } = answers.hash()
   return hashOf([id.group, id.version, ackedUpTo, lastUse, answers.size, low, high], [])
 }
@@ -53,7 +53,7 @@ export function sessionRowKey(id: SessionId): Uint8Array {
   return key
 }
 
-export function encodeSessionRow(session: Session): Uint8Array {
+export function encodeSessionRow(session: StoredSession): Uint8Array {
   const row = rowWriter(SESSION_HEAD_BYTES + session.answers.bytes)
   row.u8(SESSION_FORMAT)
   row.number(session.ackedUpTo)
@@ -66,13 +66,18 @@ export function encodeSessionRow(session: Session): Uint8Array {
   return row.finish()
 }
 
-export function decodeSessionRow(key: Uint8Array, bytes: Uint8Array): Session {
+export function decodeSessionRow(key: Uint8Array, bytes: Uint8Array): StoredSession {
   const id = decodeSessionKey(key)
   const name = `session row ${sessionName(id)}`
   const row = rowReader(bytes, name)
   const format = row.u8()
   if (format !== SESSION_FORMAT) throw new BadStateError(`${name}: unknown format ${format}`)
-  const session: Session = { id, ackedUpTo: row.number(), lastUse: row.number(), answers: new AnswerWindow() }
+  const session: StoredSession = {
+    id,
+    ackedUpTo: row.number(),
+    lastUse: row.number(),
+    answers: new AnswerWindow(),
+  }
   const count = row.u32()
   if (count > limits.sessionWindow) throw new BadStateError(`${name}: too many stored answers (${count})`)
   for (let answer = 0; answer < count; answer++) {

@@ -12,7 +12,7 @@ import { type RowWriter, rowWriter } from '../rows/row-writer.ts'
 export type StoredResult = Extract<Result, { type: keyof typeof tag }>
 
 /** The answer to an executed command. */
-export interface AppliedAnswer extends Extract<Answer, { type: 'applied' }> {
+export interface ExecutedAnswer extends Extract<Answer, { type: 'applied' }> {
   readonly result: StoredResult
 }
 
@@ -25,7 +25,7 @@ export interface MovedAnswer extends Extract<Answer, { type: 'refused' }> {
 }
 
 export interface StoredAnswer {
-  readonly answer: AppliedAnswer | MovedAnswer
+  readonly answer: ExecutedAnswer | MovedAnswer
   /** The encoded size of the answer, including its sequence number. */
   readonly bytes: number
   /** Computed lazily, because most answers are acknowledged before their hash is needed. */
@@ -56,14 +56,14 @@ const HEAD_BYTES = 33
 export const WRITTEN_BYTES: number = HEAD_BYTES + 8
 
 /** Prepares an answer for storage. An answer larger than 1 KiB is stored without its value, but a program's reply stays whole. */
-export function storedAnswer(answer: AppliedAnswer | MovedAnswer): StoredAnswer {
+export function storedAnswer(answer: ExecutedAnswer | MovedAnswer): StoredAnswer {
   if (answer.type === 'refused') return { answer, bytes: HEAD_BYTES, hash: null }
   const bytes = answerBytes(answer.result)
   if (bytes <= limits.storedAnswerBytes || answer.result.type === 'program')
     return { answer, bytes, hash: null }
   const { result } = answer
   assert(result.type === 'lost', `result of type ${result.type} is too large to store: ${bytes} bytes`)
-  const short: AppliedAnswer = { ...answer, result: { ...result, value: null, valueOmitted: true } }
+  const short: ExecutedAnswer = { ...answer, result: { ...result, value: null, valueOmitted: true } }
   return { answer: short, bytes: answerBytes(short.result), hash: null }
 }
 
@@ -115,7 +115,7 @@ function encodeAlone(sequence: number, stored: StoredAnswer): Uint8Array {
 export function encodeStoredAnswer(
   row: RowWriter,
   sequence: number,
-  answer: AppliedAnswer | MovedAnswer,
+  answer: ExecutedAnswer | MovedAnswer,
 ): void {
   const { position } = answer
   row.number(sequence)

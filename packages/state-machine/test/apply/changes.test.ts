@@ -1,6 +1,6 @@
 // The report of what a log entry has changed.
 import {
-  type Change,
+  type TransactionChange,
   type Command,
   decodeValue,
   PLACEHOLDER_BYTES,
@@ -17,7 +17,7 @@ const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text)
 const placeholder = new Uint8Array(PLACEHOLDER_BYTES)
 placeholder.set(PLACEHOLDER_MARK)
 
-const set = (key: string, value: number | Uint8Array, ttl = 0): Change => ({
+const set = (key: string, value: number | Uint8Array, ttl = 0): TransactionChange => ({
   op: 'set',
   key: bytesOf(key),
   value: typeof value === 'number' ? { type: 'integer', integer: value } : { type: 'bytes', bytes: value },

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { runsOf } from '../../../../scripts/property-runs.ts'
-import { type Entry, entryBytes, type MaybeEntry, makeEntry } from '../../src/entries/entry.ts'
+import { type ShardEntry, entryBytes, type MaybeEntry, makeEntry } from '../../src/entries/entry.ts'
 import { byteSource, EntryTable } from '../../src/entries/entry-table.ts'
 import { InMemoryEntries } from '../../src/entries/in-memory-entries.ts'
 import { keyHash } from '../../src/entries/key-hash.ts'
@@ -11,7 +11,12 @@ import { keyHash } from '../../src/entries/key-hash.ts'
 const seed = { low: 0x1234_5678, high: 0x0bad_cafe }
 
 /** Puts a key that lies in the middle of its source, as in a payload. */
-function put(table: EntryTable, key: Uint8Array, hash: number, { value, version, deadline }: Entry): number {
+function put(
+  table: EntryTable,
+  key: Uint8Array,
+  hash: number,
+  { value, version, deadline }: ShardEntry,
+): number {
   const payload = new Uint8Array(7 + key.length + value.length)
   payload.set(key, 3)
   payload.set(value, 5 + key.length)

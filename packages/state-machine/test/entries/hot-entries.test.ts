@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { runsOf } from '../../../../scripts/property-runs.ts'
 import { ChunkPool } from '../../src/entries/chunk-pool.ts'
-import { type Entry, entryBytes, type MaybeEntry, makeEntry } from '../../src/entries/entry.ts'
+import { type ShardEntry, entryBytes, type MaybeEntry, makeEntry } from '../../src/entries/entry.ts'
 import { EntryTable } from '../../src/entries/entry-table.ts'
 import { InMemoryEntries } from '../../src/entries/in-memory-entries.ts'
 import { Overlay } from '../../src/entries/overlay.ts'
@@ -11,7 +11,7 @@ import { Overlay } from '../../src/entries/overlay.ts'
 const MIB = 1_048_576
 const bytesOf = (name: string): Uint8Array => new Uint8Array(Buffer.from(name))
 
-function entry(name: string, version: number, size = 1): Entry {
+function entry(name: string, version: number, size = 1): ShardEntry {
   return makeEntry(bytesOf(name), new Uint8Array(size).fill(version), version, 0)
 }
 

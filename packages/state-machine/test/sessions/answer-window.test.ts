@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { AnswerWindow } from '../../src/sessions/answer-window.ts'
 import { storeAnswer } from '../../src/sessions/session.ts'
 import { addHash, emptySum } from '../../src/hash.ts'
-import { type AppliedAnswer, storedAnswer, storedAnswerHash } from '../../src/sessions/stored-answer.ts'
+import { type ExecutedAnswer, storedAnswer, storedAnswerHash } from '../../src/sessions/stored-answer.ts'
 
 const step = fc.oneof(
   {
@@ -35,13 +35,13 @@ const step = fc.oneof(
   fc.record({ do: fc.constant('clone' as const) }),
 )
 
-const answerOf = (sequence: number, isWritten: boolean): AppliedAnswer => ({
+const answerOf = (sequence: number, isWritten: boolean): ExecutedAnswer => ({
   type: 'applied',
   position: { epoch: 2, version: sequence + 5, t: 1_700_000_000_000 + sequence },
   result: isWritten ? { type: 'written', version: sequence + 5 } : { type: 'deleted', existed: true },
 })
 
-function expectSame(window: AnswerWindow, truth: ReadonlyMap<number, AppliedAnswer>): void {
+function expectSame(window: AnswerWindow, truth: ReadonlyMap<number, ExecutedAnswer>): void {
   const sum = emptySum()
   let bytes = 0
   for (const [sequence, answer] of truth) {
@@ -65,11 +65,11 @@ test('E1: an AnswerWindow matches a plain map through any sequence of reservatio
       fc.constantFrom(0, 2 ** 31 - 500, 2 ** 33 + 7, 2 ** 52),
       (steps, start) => {
         let window = new AnswerWindow()
-        let truth = new Map<number, AppliedAnswer>()
+        let truth = new Map<number, ExecutedAnswer>()
         let ackedUpTo = start
         const clones: {
           readonly window: AnswerWindow
-          readonly truth: ReadonlyMap<number, AppliedAnswer>
+          readonly truth: ReadonlyMap<number, ExecutedAnswer>
         }[] = []
         for (const one of steps) {
           if (one.do === 'store') {

@@ -1,7 +1,7 @@
 // A naive model of a shard's semantics, written from the rules. It shares no code with the implementation.
 import type {
   Answer,
-  Change,
+  TransactionChange,
   Command,
   Condition,
   LockSection,
@@ -349,7 +349,8 @@ export class ShardModel {
     }
     if (stamp > command.notAfter) return this.#refuse('LATE', epoch)
     if (sequence > session.ackedUpTo + 1024) return this.#refuse('SESSION_WINDOW', epoch)
-    const parts: readonly (Command | Change)[] = command.op === 'transact' ? command.changes : [command]
+    const parts: readonly (Command | TransactionChange)[] =
+      command.op === 'transact' ? command.changes : [command]
     if (
       parts.some(
         (one) => 'condition' in one && one.condition.type === 'ifVersion' && one.condition.version === 0,
@@ -367,7 +368,7 @@ export class ShardModel {
   }
 
   /** All or nothing: first each condition is asked, and then each change made as if it came alone. */
-  #transact(changes: readonly Change[]): Result {
+  #transact(changes: readonly TransactionChange[]): Result {
     for (const { key, condition } of changes) {
       const before = this.#visible(nameOf(key), this.clock)
       if (!isMet(condition, before))

@@ -1,5 +1,13 @@
 // Random histories: what clients and a host may do to a shard, in any order.
-import type { Change, Command, Condition, MoveStep, Section, SessionId, Value } from '@quorate/protocol'
+import type {
+  TransactionChange,
+  Command,
+  Condition,
+  MoveStep,
+  Section,
+  SessionId,
+  Value,
+} from '@quorate/protocol'
 import fc from 'fast-check'
 import { foundFor, GROUP } from './replica.ts'
 
@@ -89,7 +97,7 @@ const sameSlotKeys = ['user:{1}', '{1}', '{1}b']
   .map((text) => new TextEncoder().encode(text))
   .toSorted((one, other) => Buffer.compare(one, other))
 
-const change = (own: Uint8Array): fc.Arbitrary<Change | null> => {
+const change = (own: Uint8Array): fc.Arbitrary<TransactionChange | null> => {
   const common = { key: fc.constant(own), condition }
   return fc.oneof(
     fc.constant(null),

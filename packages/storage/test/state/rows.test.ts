@@ -4,7 +4,7 @@ import { createSeededRandom, VirtualTime } from '@quorate/runtime'
 import { describe, expect, it } from 'vitest'
 import { createMemoryStateWorld } from '../../src/index.ts'
 import { contents, head, row } from '../../src/state/conformance/world.ts'
-import { decodeHead, encodeHead, MalformedHeadError } from '../../src/state/checked/head-row.ts'
+import { decodeHeadRow, encodeHead, MalformedHeadError } from '../../src/state/checked/head-row.ts'
 import { MemoryDirectory, type RowOperation } from '../../src/state/memory/directory.ts'
 import { MemoryEngine } from '../../src/state/memory/engine.ts'
 import { OrderedRows } from '../../src/state/memory/ordered-rows.ts'
@@ -71,7 +71,7 @@ describe('row checksums', () => {
 
 function outcome(noise: Uint8Array): string {
   try {
-    decodeHead(noise)
+    decodeHeadRow(noise)
     return 'a head'
   } catch (error) {
     return error instanceof Error ? error.name : 'no error'
@@ -93,7 +93,7 @@ describe('head rows', () => {
             numbers
           const heads = { incarnation, generation, appliedIndex, appliedTerm, configurationIndex }
           const whole = { group: 7, ...heads, configuration: members, machine }
-          expect(decodeHead(encodeHead(whole))).toEqual(whole)
+          expect(decodeHeadRow(encodeHead(whole))).toEqual(whole)
         },
       ),
     )
@@ -102,7 +102,7 @@ describe('head rows', () => {
   it('decodeHead throws MalformedHeadError for truncated or malformed bytes', () => {
     const bytes = encodeHead({ ...head(1, 2, 3), machine: new Uint8Array(0) })
     for (let length = 0; length < bytes.length; length += 1) {
-      expect(() => decodeHead(bytes.subarray(0, length))).toThrow(MalformedHeadError)
+      expect(() => decodeHeadRow(bytes.subarray(0, length))).toThrow(MalformedHeadError)
     }
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (noise) => {

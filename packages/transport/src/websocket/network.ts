@@ -5,7 +5,7 @@ import {
   type Connection,
   type ConnectionHandlers,
   LISTEN_BACKLOG,
-  type Listener,
+  type NetworkListener,
   type Network,
   NetworkError,
   openSockets,
@@ -52,7 +52,7 @@ async function listen(
   address: string,
   accept: (connection: Connection) => ConnectionHandlers,
   settings: WebSocketSettings,
-): Promise<Listener> {
+): Promise<NetworkListener> {
   const { host, port } = parseAddress(address)
   let bound = address
   let listensAt: string | undefined

@@ -63,7 +63,10 @@ const repetitions = (seed: number): Job[] => [
   }),
   tests('rollouts', 'node:unit', 'lifecycle/node-rollout', { ROLLOUT_SEEDS: 6 }),
   tests('slot-states', 'state-machine:unit', 'slots/', { SLOT_RUNS: 1_000, PROPERTY_SEED: seed }),
-  tests('simulation', 'harness:system', 'simulator/command-line/simulation.system', { SIM_SECONDS: 60, SIM_TWICE: 3 }),
+  tests('simulation', 'harness:system', 'simulator/command-line/simulation.system', {
+    SIM_SECONDS: 60,
+    SIM_TWICE: 3,
+  }),
 ]
 
 function tests(name: string, project: string, file: string, environment: Record<string, number>): Job {

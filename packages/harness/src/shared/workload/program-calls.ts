@@ -1,7 +1,7 @@
 // Sends Redis commands as programs through the batches of the Redis port, and records them in the history.
 import {
   decodeProgramReply,
-  defaultSettings,
+  defaultCommandSettings,
   encodeProgram,
   ErrorReply,
   MapReply,
@@ -205,7 +205,7 @@ export function programOf(
   const body = encodeProgram({
     commands: commands.map((argv) => ({ database, argv: argv.map((one) => Buffer.from(String(one))) })),
     isTransaction: commands.length > 1,
-    settings: { ...defaultSettings, isStandalone: tenant.isStandalone },
+    settings: { ...defaultCommandSettings, isStandalone: tenant.isStandalone },
     watched: watchedVersion === undefined ? [] : [{ key, version: watchedVersion }],
   })
   return { key, body, isReadOnly }

@@ -2,7 +2,7 @@
 //
 // Each client writes to a key of its own, and each resend has a newer value. After a resend it takes another key, so that an old write
 // which lands late is still there at the end. `../check/resends.ts` says which of these fail the run.
-import { defaultSettings, isPinnedDatabase, storedDatabase, storedKey } from '@quorate/redis-commands'
+import { defaultCommandSettings, isPinnedDatabase, storedDatabase, storedKey } from '@quorate/redis-commands'
 import { slotOf } from '@quorate/protocol'
 import {
   checkResends,
@@ -160,7 +160,7 @@ class ResendLoad implements Load {
     const { connection } = client
     if (connection === null) return false
     const database = storedDatabase(client.database, {
-      ...defaultSettings,
+      ...defaultCommandSettings,
       isStandalone: tenant.isStandalone,
     })
     const value = `<resent ${this.#writes.size}>`

@@ -4,7 +4,7 @@
 // The token covers only the workloads' `keyPrefixes`, and the run fails unless it is refused another key. Queues, streams and long strings
 // stay in their pinned databases. Only `tracking`, `resends` and `buffers` open the port's sockets; the other workloads send programs
 // through its batches.
-import { defaultSettings, prefixOf, storedDatabase } from '@quorate/redis-commands'
+import { defaultCommandSettings, prefixOf, storedDatabase } from '@quorate/redis-commands'
 import type { SeededRandom } from '../seeded-random.ts'
 
 export interface Tenant {
@@ -50,7 +50,7 @@ export function drawTenant(random: SeededRandom, overrides: TenantOverrides = {}
 
 /** Returns the number under which the cluster stores the tenant's database. */
 export const storedDatabaseOf = ({ database, isStandalone }: Tenant): number =>
-  storedDatabase(database, { ...defaultSettings, isStandalone })
+  storedDatabase(database, { ...defaultCommandSettings, isStandalone })
 
 /** Returns the name by which Quorate's client, and so the history, knows a key of the tenant's database. */
 export const nativeKeyOf = (tenant: Tenant, name: string): string =>

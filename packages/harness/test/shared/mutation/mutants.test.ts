@@ -10,7 +10,7 @@ const text = `# A comment.
 
 mutant: a vote is forgotten
 breaks: A3
-file: raft/src/replica.ts
+file: raft/src/raft-state.ts
 tests: raft/test/terms.test.ts raft/test/paper.test.ts
 short
 <<<
@@ -40,7 +40,7 @@ describe('mutant files', () => {
       {
         name: 'a vote is forgotten',
         breaks: 'A3',
-        file: 'raft/src/replica.ts',
+        file: 'raft/src/raft-state.ts',
         original: '  keep(vote)\n\n  more()',
         replacement: '',
         tests: ['raft/test/terms.test.ts', 'raft/test/paper.test.ts'],

@@ -13,7 +13,7 @@ import {
   type PeerFrame,
 } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
-import { type Reply, RpcClient } from '../../base/rpc-client.ts'
+import { type PeerAnswer, RpcClient } from '../../base/rpc-client.ts'
 import type { NodeContext } from '../../base/context.ts'
 import type { Replicas } from '../hosting/replicas.ts'
 import type { PeerTransport } from '../../replication/links/peer-transport.ts'
@@ -160,7 +160,7 @@ export class OperationRouter {
   }
 
   /** Resolves with the reply of the node that leads the group, or with null if no leader responds in time. */
-  #askLeader(group: GroupId, timeoutMs: number, query?: MoveQuery): Promise<Reply<string> | null> {
+  #askLeader(group: GroupId, timeoutMs: number, query?: MoveQuery): Promise<PeerAnswer<string> | null> {
     const { self, map } = this.#deps
     // This list may be empty for a moment after startup.
     const others = map.hostsOf(group).filter((node) => node !== self)

@@ -6,7 +6,7 @@ import {
   type RowCursor,
   noKey,
   type RowPage,
-  type RowRange,
+  type SlotRows,
   type RowVersion,
 } from '../../shard/moving-shard.ts'
 
@@ -34,8 +34,8 @@ export interface PickedEntries {
 export interface CopyDeps {
   readonly target: Pick<MovingShard, 'state' | 'versions'>
   /** `versions` and `entries` query the source. They resolve with null on timeout or on an unexpected response. */
-  readonly versions: (range: RowRange) => Promise<RowPage<RowVersion> | null>
-  readonly entries: (range: RowRange) => Promise<RowPage<StagedEntry> | null>
+  readonly versions: (range: SlotRows) => Promise<RowPage<RowVersion> | null>
+  readonly entries: (range: SlotRows) => Promise<RowPage<StagedEntry> | null>
   /**
    * Fetches from the source the first entry, if any, after each cursor in `places`. The result's `cursors` is the number of cursors
    * processed.
@@ -89,7 +89,7 @@ async function compareAll(deps: CopyDeps, slots: readonly number[], compare: Com
 }
 
 /** Stages the differences in one page of the range. Resolves with the cursor of the next page, null at the end, or undefined on failure. */
-type Compare = (deps: CopyDeps, range: Omit<RowRange, 'limit'>) => Promise<RowCursor | null | undefined>
+type Compare = (deps: CopyDeps, range: Omit<SlotRows, 'limit'>) => Promise<RowCursor | null | undefined>
 
 const compareVersions: Compare = async (deps, range) => {
   const remote = await deps.versions({ ...range, limit: VERSIONS_PER_PAGE })
@@ -122,7 +122,7 @@ function countThatFits(keys: readonly Uint8Array[]): number {
 }
 
 /** Returns the range of the slots from `next` on; null if there is none. */
-export function rangeFrom(slots: readonly number[], next: RowCursor | null): Omit<RowRange, 'limit'> | null {
+export function rangeFrom(slots: readonly number[], next: RowCursor | null): Omit<SlotRows, 'limit'> | null {
   const left = next === null ? slots : slots.filter((slot) => slot >= next.slot)
   const [first] = left
   if (first === undefined) return null
@@ -134,13 +134,13 @@ export function rangeFrom(slots: readonly number[], next: RowCursor | null): Omi
  */
 async function versionsUpTo(
   target: CopyDeps['target'],
-  range: Omit<RowRange, 'limit'>,
+  range: Omit<SlotRows, 'limit'>,
   end: RowCursor | null,
 ): Promise<Map<string, RowVersion> | null> {
   const rows = new KeyMap<string, RowVersion>()
   const isWithin = (slot: number, key: Uint8Array): boolean =>
     end === null || slot < end.slot || (slot === end.slot && Buffer.compare(key, end.after) <= 0)
-  for (let from: Omit<RowRange, 'limit'> | null = range; from !== null;) {
+  for (let from: Omit<SlotRows, 'limit'> | null = range; from !== null;) {
     const page: RowPage<RowVersion> | null = await target.versions({ ...from, limit: VERSIONS_PER_PAGE })
     if (page === null) return null
     for (const row of page.entries) {
@@ -171,7 +171,7 @@ function differences<Row extends RowVersion>(
 function cursorsOf(
   rows: ReadonlySet<RowVersion>,
   remote: readonly RowVersion[],
-  { slots: [first], after }: Omit<RowRange, 'limit'>,
+  { slots: [first], after }: Omit<SlotRows, 'limit'>,
 ): RowCursor[] {
   const places: RowCursor[] = []
   let before: RowCursor = { slot: first ?? 0, after }
@@ -186,7 +186,7 @@ function cursorsOf(
 /** Stages the differences between the source's rows and the local rows. */
 async function repair(
   { picked, stage }: CopyDeps,
-  range: Omit<RowRange, 'limit'>,
+  range: Omit<SlotRows, 'limit'>,
   remote: readonly RowVersion[],
   local: Map<string, RowVersion>,
 ): Promise<boolean> {

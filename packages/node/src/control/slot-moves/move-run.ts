@@ -16,7 +16,7 @@ import type { CancellableTimeouts } from '../../base/timeouts.ts'
 import { copySlots } from './copy-slots.ts'
 import { deleteRows } from './delete-rows.ts'
 import { IncrementalCopy, type IncrementalCopyDeps } from './incremental-copy.ts'
-import { decidedSlots, type MoveTask, type MoveView, nextTask, SlotMoveProgress } from './next-task.ts'
+import { decidedSlots, type MoveTask, type SlotMoveState, nextTask, SlotMoveProgress } from './next-task.ts'
 import type { SlotRpcClient } from './slot-rpc-client.ts'
 
 /** The pause before retrying a step or rechecking the move's record. */
@@ -129,7 +129,7 @@ export class MoveRun {
    * Clears the freeze deadline if the batch's `accept` was applied after this leader's wait for it timed out. No slot is frozen any more,
    * so the deadline must not limit later steps.
    */
-  #forgetDecided({ move, slots }: MoveView): void {
+  #forgetDecided({ move, slots }: SlotMoveState): void {
     if (this.#progress.frozenAt !== null && !slots.some((slot) => this.#isArriving(slot, move.id)))
       this.#endBatch()
   }
@@ -162,7 +162,7 @@ export class MoveRun {
     return this.#deps.slotMoves.moves.find(({ id }) => id === this.#id) ?? null
   }
 
-  #view(): MoveView | null {
+  #view(): SlotMoveState | null {
     const target = this.#target
     const move = this.#record()
     if (move === null || !target.leads || target.term !== this.#term) return null
@@ -189,7 +189,7 @@ export class MoveRun {
     return state === 'arriving' && move === id
   }
 
-  async #execute(task: MoveTask, view: MoveView): Promise<TaskResult> {
+  async #execute(task: MoveTask, view: SlotMoveState): Promise<TaskResult> {
     const { move } = view
     switch (task.do) {
       case 'look':
@@ -400,7 +400,7 @@ export class MoveRun {
     return 'done'
   }
 
-  async #drop({ move, now }: MoveView, slots: readonly number[]): Promise<TaskResult> {
+  async #drop({ move, now }: SlotMoveState, slots: readonly number[]): Promise<TaskResult> {
     const { frozenAt, mismatches } = this.#progress
     const isFrozenTooLong = frozenAt !== null && now - frozenAt >= move.maxPauseMs
     const cause = move.back

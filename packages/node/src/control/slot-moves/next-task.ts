@@ -52,7 +52,7 @@ export class SlotMoveProgress {
   rollbackReason: string | null = null
 }
 
-export interface MoveView {
+export interface SlotMoveState {
   readonly move: SlotMove
   /** The slots that the move has touched at the target, plus the undecided slots in its record, in ascending order. */
   readonly slots: readonly number[]
@@ -108,7 +108,7 @@ export function phaseOf(owner: SlotOwner, move: number): Phase {
   return lastMove === move ? 'clean' : 'new'
 }
 
-export function nextTask(view: MoveView, progress: SlotMoveProgress): MoveTask {
+export function nextTask(view: SlotMoveState, progress: SlotMoveProgress): MoveTask {
   const { move, slots, ownerOf } = view
   const open = new Set(move.slots)
   const inPhase = (phase: Phase): number[] =>
@@ -145,7 +145,7 @@ const isLeftBy = ({ state, move }: SlotOwner, earlier: number): boolean =>
   state === 'gone' && move === earlier
 
 function taskForBatch(
-  { move, now, sealOf }: MoveView,
+  { move, now, sealOf }: SlotMoveState,
   progress: SlotMoveProgress,
   arriving: readonly number[],
 ): MoveTask {
@@ -190,7 +190,7 @@ function batchOf(slots: readonly number[], bytes: ReadonlyMap<number, number>): 
  * once the source serves it again.
  */
 export function decidedSlots(
-  { move, ownerOf }: Pick<MoveView, 'move' | 'ownerOf'>,
+  { move, ownerOf }: Pick<SlotMoveState, 'move' | 'ownerOf'>,
   { thawed }: SlotMoveProgress,
 ): { readonly accepted: readonly number[]; readonly returned: readonly number[] } | null {
   const phase = (slot: number): Phase => phaseOf(ownerOf(slot), move.id)

@@ -1,5 +1,5 @@
 // Counts how often clients use each key and prefix during a hot key sample.
-import { type KeyAccess, keyName } from '@quorate/state-machine'
+import { type AccessKind, keyName } from '@quorate/state-machine'
 import { FrequentItems } from './frequent-items.ts'
 import { prefixesOf } from './key-name.ts'
 
@@ -32,7 +32,7 @@ export class KeyCounts {
     for (const prefix of prefixes) this.prefixes.add(prefix)
   }
 
-  accessed(key: Uint8Array, access: KeyAccess): void {
+  accessed(key: Uint8Array, access: AccessKind): void {
     for (const prefix of prefixesOf(keyName(key), this.#below) ?? []) {
       const counts = this.#accesses.add(prefix)
       counts[access === 'write' ? 'writes' : 'reads'] += 1

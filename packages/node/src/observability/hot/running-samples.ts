@@ -1,6 +1,6 @@
 // Passes the keys of requests to the samples that are running.
 import { CommandCursor, isCommandSection } from '@quorate/protocol'
-import type { KeyAccess } from '@quorate/state-machine'
+import type { AccessKind } from '@quorate/state-machine'
 import type { KeyCounts } from './key-counts.ts'
 import type { SlotCounts } from './slot-counts.ts'
 
@@ -34,7 +34,7 @@ export class RunningSamples {
     this.#add(key, 0)
   }
 
-  readonly accessed = (key: Uint8Array, access: KeyAccess): void => {
+  readonly accessed = (key: Uint8Array, access: AccessKind): void => {
     for (const counts of this.byKey) counts.accessed(key, access)
   }
 

@@ -13,7 +13,7 @@ import type { Turn } from '../../base/turn.ts'
 /** A steady stream of writes delays an entry by at most this many turns. */
 export const DELAYED_TURNS_MAX = 4
 /** No further turn is added after this long, because long turns already collect many writes. */
-export const DELAY_MS_MAX = 5
+export const COMMIT_DELAY_MS_MAX = 5
 
 export interface GroupCommitDeps {
   readonly turn: Pick<Turn, 'number'>
@@ -81,6 +81,8 @@ export class GroupCommit {
 
   #isWithinLimits(): boolean {
     if (this.#delayedTurns === 0) return true
-    return this.#delayedTurns < DELAYED_TURNS_MAX && this.#deps.now() - this.#delayedSince < DELAY_MS_MAX
+    return (
+      this.#delayedTurns < DELAYED_TURNS_MAX && this.#deps.now() - this.#delayedSince < COMMIT_DELAY_MS_MAX
+    )
   }
 }

@@ -10,7 +10,7 @@ import { OutboundChannel, PROBE_MS } from './outbound-channel.ts'
 const REDIAL_MS_MIN = 20
 const REDIAL_MS_MAX = 500
 /** While dials are unanswered, one more starts at this interval, which bounds the wait after a partition has healed. */
-export const OVERLAP_MS = 300
+export const DIAL_INTERVAL_MS = 300
 /** An unanswered dial is reported after this long, so that `peers_not_found` can name its address. The dial goes on. */
 const UNANSWERED_MS = 1_000
 /** The peer closes a connection that has sent no hello for this long. */
@@ -84,7 +84,7 @@ export class LinkDialler {
     if (this.#backoff !== null) return
     this.#sinceDialMs += PROBE_MS
     if (this.#dials.size === 0) this.dialNow()
-    else if (this.#sinceDialMs >= OVERLAP_MS) this.#dial(this.#deps.address(), true)
+    else if (this.#sinceDialMs >= DIAL_INTERVAL_MS) this.#dial(this.#deps.address(), true)
   }
 
   /**

@@ -11,14 +11,14 @@ export type Admission =
   /** The deadline is out of range. The refusal carries the leader's log clock, so that the client can correct it. */
   | { readonly type: 'late'; readonly leaderTime: number }
 
-export interface WriteContext {
+export interface AdmissionContext {
   readonly group: GroupId
   readonly caller: Caller
   /** The leader's current log clock, or null if another replica leads and will check the deadline itself. */
   readonly leaderTime: number | null
 }
 
-export function admitWrite(section: Uint8Array, context: WriteContext): Admission {
+export function admitWrite(section: Uint8Array, context: AdmissionContext): Admission {
   const header = headerOf(section)
   if (header === null || header.group !== context.group) return { type: 'refused', code: 'BAD_FRAME' }
   if (!mayPropose(context.caller, section)) return { type: 'denied' }

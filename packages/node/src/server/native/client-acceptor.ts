@@ -1,6 +1,6 @@
 // Accepts client connections, and closes connections that stay idle for too long.
 import { describeOverload, encodeServerFrame } from '@quorate/protocol'
-import type { Connection, Listener, Network, PortUsage, Timer } from '@quorate/runtime'
+import type { Connection, NetworkListener, Network, PortUsage, Timer } from '@quorate/runtime'
 import { type Accept, limitedAccept } from '../accept-limits.ts'
 import { ClientConnection, type ClientConnectionDeps } from './client-connection.ts'
 import { RequestCounts } from '../../observability/request-counts.ts'
@@ -44,7 +44,7 @@ export class ClientAcceptor {
   readonly #frames = new MapFrames()
   /** Pushes newer shard maps to the clients. */
   readonly maps: MapPushes
-  #usage: Listener['usage']
+  #usage: NetworkListener['usage']
   #sweep: Timer | null = null
   /** Null while no request is pending, because most nodes are idle most of the time. */
   #keepaliveTimer: Timer | null = null
@@ -69,7 +69,7 @@ export class ClientAcceptor {
   }
 
   /** Opens the client port. The listener's usage includes this acceptor's own limit. */
-  async listen(network: Network, address: string): Promise<Listener> {
+  async listen(network: Network, address: string): Promise<NetworkListener> {
     const listener = await network.listen(address, this.accept)
     const { usage } = listener
     this.#usage = usage

@@ -26,7 +26,7 @@ import {
   type SlotEncoding,
   COST_UNIT_US,
   requestCost,
-  type WorkMeter,
+  type WorkAccount,
   type AdminRequest,
   type OperateFrame,
   type OperationAnswer,
@@ -50,7 +50,7 @@ import type { HotKeySampler } from '../../observability/hot/hot-key-sampler.ts'
 import type { ServedShard, Service } from '../service.ts'
 import type { FairQueuing } from '../../fairness/fair-queuing.ts'
 import type { Turn } from '../../base/turn.ts'
-import { Outbox, type Outgoing } from './outbox.ts'
+import { ReplyOutbox, type Outgoing } from './outbox.ts'
 import { SessionOwnership } from './session-ownership.ts'
 import {
   cloneRead,
@@ -61,7 +61,7 @@ import {
   withValueHeader,
 } from './read-request.ts'
 import { RequestBudget } from './request-budget.ts'
-import { type Arrival, groupOf, RequestThrottle, type Ticket } from './request-throttle.ts'
+import { type ChargedRequest, groupOf, RequestThrottle, type Ticket } from './request-throttle.ts'
 import { SlotHints } from './slot-hints.ts'
 import { WatchRequests, type WatchRequestsDeps } from './watch-requests.ts'
 import type { ClientReport, RequestKind } from '../../status.ts'
@@ -119,10 +119,10 @@ interface Responder {
 export class ClientConnection {
   readonly map: ClientMapState = new ClientMapState()
   /** Counts this connection's work for operators (docs/internals/node.md, "Clients' work"). */
-  readonly meter: WorkMeter
+  readonly meter: WorkAccount
   readonly #connection: Connection
   readonly #deps: ClientConnectionDeps
-  readonly #outbox: Outbox
+  readonly #outbox: ReplyOutbox
   readonly #watches: WatchRequests
   readonly #budget: RequestBudget
   readonly #throttle: RequestThrottle
@@ -153,7 +153,7 @@ export class ClientConnection {
   constructor(connection: Connection, deps: ClientConnectionDeps) {
     this.#connection = connection
     this.#deps = deps
-    this.#outbox = new Outbox(connection, this, deps.service)
+    this.#outbox = new ReplyOutbox(connection, this, deps.service)
     this.#refusals = new Refusals(deps.overloads)
     this.#watches = new WatchRequests(connection, this.#outbox, deps)
     this.#budget = new RequestBudget(CONNECTION_REQUESTS, deps.budget)
@@ -443,7 +443,7 @@ export class ClientConnection {
   }
 
   /** Refuses a request that fair queuing dropped before it began. */
-  #shed({ request, bytes }: Arrival, reason: OverloadReason): void {
+  #shed({ request, bytes }: ChargedRequest, reason: OverloadReason): void {
     this.#budget.release(bytes)
     // A disconnected client's requests are also dropped this way, but must not be reported as overload.
     if (this.#outbox.isClosed) this.#large?.release(request)
@@ -459,7 +459,7 @@ export class ClientConnection {
   }
 
   /** Dispatches a request to its shard, using the token's current rights, which may have changed while the request was queued. */
-  #begin(arrival: Arrival, ticket: Ticket | null): void {
+  #begin(arrival: ChargedRequest, ticket: Ticket | null): void {
     const { request, bytes, arrivedAt } = arrival
     const caller = this.#caller
     assert(caller !== null, 'a request started on a refused connection')

@@ -13,7 +13,7 @@ import {
 } from '@quorate/protocol'
 import { isError, messageOf } from '@quorate/runtime'
 import type { Caller } from '../../access/caller.ts'
-import type { ServedShard, Service, ShardCopy } from '../service.ts'
+import type { ServedShard, Service, ServedCopy } from '../service.ts'
 import type { OverloadCounts, PlainErrorCode, Rejection } from '../../base/overloads.ts'
 
 type Begin = Extract<ShardCopyRequest, { type: 'begin' }>
@@ -39,7 +39,7 @@ type Refused = Extract<CopyAnswer, { type: 'refused' }>
 /** The shard copies of one connection. They are closed when the connection closes. */
 export class CopyRequests {
   readonly #deps: CopyRequestsDeps
-  readonly #copies = new Map<number, ShardCopy>()
+  readonly #copies = new Map<number, ServedCopy>()
   #lastCopyId = 0
   #isClosed = false
 
@@ -73,7 +73,7 @@ export class CopyRequests {
   }
 
   /** A copy never omits a key, because the backup would look complete. */
-  async #next(id: number, copy: ShardCopy): Promise<CopyAnswer> {
+  async #next(id: number, copy: ServedCopy): Promise<CopyAnswer> {
     const page = await copy.next()
     if (this.#deps.readsLongKeys || !page.entries.some(({ key }) => isLongKey(key)))
       return { type: 'entries', ...page }
@@ -84,7 +84,7 @@ export class CopyRequests {
     )
   }
 
-  #end(id: number, copy: ShardCopy): void {
+  #end(id: number, copy: ServedCopy): void {
     this.#copies.delete(id)
     copy.close()
   }

@@ -20,7 +20,7 @@ import {
 import type { Timer, Timers } from '@quorate/runtime'
 import type { Rejection } from '../../base/overloads.ts'
 import type { Service } from '../service.ts'
-import type { Outbox, OutboxOwner } from './outbox.ts'
+import type { ReplyOutbox, OutboxOwner } from './outbox.ts'
 import { RequestBudget } from './request-budget.ts'
 
 /**
@@ -72,7 +72,7 @@ export interface LargeTransfersDeps {
 export interface LargeTransfersOwner {
   readonly client: OutboxOwner
   readonly wire: { readonly bufferedBytes: number }
-  readonly outbox: Pick<Outbox, 'sendBytes' | 'isClosed'>
+  readonly outbox: Pick<ReplyOutbox, 'sendBytes' | 'isClosed'>
   /** The connection's request budget. A body in transit counts as a request, so that the client gets keepalives. */
   readonly budget: RequestBudget
   /** Begins a request whose body is complete. `bytes` excludes the body, which is charged here until it is released. */

@@ -16,7 +16,7 @@ import type { LockTable, Renewal } from '../../shard/locks/lock-table.ts'
 import { LockConnection, type LockReply } from '../../shard/locks/waiter.ts'
 import type { Turn } from '../../base/turn.ts'
 import type { Service } from '../service.ts'
-import type { Outbox } from './outbox.ts'
+import type { ReplyOutbox } from './outbox.ts'
 import { RequestBudget } from './request-budget.ts'
 import { SlotHints } from './slot-hints.ts'
 import type { Rejection } from '../../base/overloads.ts'
@@ -41,7 +41,7 @@ export interface LockRequestsDeps {
 
 export class LockRequests {
   readonly #deps: LockRequestsDeps
-  readonly #outbox: Pick<Outbox, 'send'>
+  readonly #outbox: Pick<ReplyOutbox, 'send'>
   /** The connection's request budget. */
   readonly #budget: RequestBudget
   readonly #refusals: Refusals
@@ -50,7 +50,7 @@ export class LockRequests {
   readonly #answers: LockAnswer[] = []
 
   constructor(
-    outbox: Pick<Outbox, 'send'>,
+    outbox: Pick<ReplyOutbox, 'send'>,
     budget: RequestBudget,
     refusals: Refusals,
     deps: LockRequestsDeps,

@@ -14,7 +14,7 @@ import {
   sendFrame,
   type ServerFrame,
   SENT_BYTES_PER_US,
-  type WorkMeter,
+  type WorkAccount,
 } from '@quorate/protocol'
 import type { Connection } from '@quorate/runtime'
 import { answersFrameBytes } from './fit-answers.ts'
@@ -29,11 +29,11 @@ export type Outgoing = ClientReply | NearNotice
 export interface OutboxOwner {
   /** The map that the client has. */
   readonly map: { readonly epoch: number }
-  readonly meter?: Pick<WorkMeter, 'charge'>
+  readonly meter?: Pick<WorkAccount, 'charge'>
   close(): void
 }
 
-export class Outbox {
+export class ReplyOutbox {
   readonly #connection: Connection
   readonly #owner: OutboxOwner
   readonly #clock: { now(): number }

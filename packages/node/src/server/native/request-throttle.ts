@@ -36,7 +36,7 @@ const EARLY_REPLY_RATIO = 0.8
 const ANSWER_WEIGHT = 1 / 4
 
 /** A request that has been charged to the connection's budget. */
-export interface Arrival extends ReadWaiter {
+export interface ChargedRequest extends ReadWaiter {
   readonly request: ClientRequest
   readonly bytes: number
 }
@@ -50,8 +50,8 @@ export interface Ticket {
 /** For each arrival, exactly one of these is called, once. */
 export interface RequestHandler {
   /** `ticket` is null for a request that bypasses fair queuing. */
-  begin(arrival: Arrival, ticket: Ticket | null): void
-  overloaded(arrival: Arrival, reason: OverloadReason): void
+  begin(arrival: ChargedRequest, ticket: Ticket | null): void
+  overloaded(arrival: ChargedRequest, reason: OverloadReason): void
 }
 
 export class RequestThrottle {
@@ -102,7 +102,7 @@ export class RequestThrottle {
     )
   }
 
-  arrive(arrival: Arrival): void {
+  arrive(arrival: ChargedRequest): void {
     const { request, bytes, arrivedAt } = arrival
     // Beyond the budget, refusals pass through fair queuing too, because a frame full of such requests could block the node.
     if (this.#isMisdirected(request) && this.#budget.tryOvertake(COST_UNIT_US))
@@ -149,12 +149,12 @@ export class RequestThrottle {
     this.#queue.close()
   }
 
-  #beginQueued(arrival: Arrival, cost: number): void {
+  #beginQueued(arrival: ChargedRequest, cost: number): void {
     if (judgeRead(this.#lateRule, arrival) === 'start') this.#begin(arrival, cost)
     else this.#handler.overloaded(arrival, 'read_deadline')
   }
 
-  #begin(arrival: Arrival, cost: number): void {
+  #begin(arrival: ChargedRequest, cost: number): void {
     if (arrival.request.type === 'read') this.#unansweredCost += cost
     this.#handler.begin(arrival, { cost, period: this.flow.begin(cost) })
   }
@@ -164,7 +164,7 @@ export class RequestThrottle {
       this.#answerBytes += ANSWER_WEIGHT * (answerBytesMax(answer) - this.#answerBytes)
   }
 
-  #costOf({ request, bytes }: Arrival): number {
+  #costOf({ request, bytes }: ChargedRequest): number {
     if (request.type === 'write') return requestCost(declaredCommandCount(request.section), bytes)
     if (request.type === 'scan') return requestCost(request.section.limit, bytes)
     if (request.type === 'program') return requestCost(1, bytes)

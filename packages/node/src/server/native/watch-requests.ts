@@ -13,10 +13,10 @@ import {
 import type { Connection } from '@quorate/runtime'
 import type { AuditLog } from '../../access/audit.ts'
 import { type Caller, mayRead, mayReadPrefix } from '../../access/caller.ts'
-import type { Batch, WatchEnd, Watcher } from '../../shard/watch/watcher.ts'
+import type { RecordBatch, WatchEnd, Watcher } from '../../shard/watch/watcher.ts'
 import type { Watches } from '../../shard/watch/watches.ts'
 import type { ServedShard, Service } from '../service.ts'
-import type { Outbox } from './outbox.ts'
+import type { ReplyOutbox } from './outbox.ts'
 import type { OverloadCounts } from '../../base/overloads.ts'
 
 /** Maximum flow control credit per watch request (4 MiB), regardless of how much the client requests. */
@@ -63,7 +63,7 @@ class ServerWatchStream implements Watcher {
     this.#owner.outbox.send({ type: 'begun', stream: this.id, head, served })
   }
 
-  deliver(batch: Batch): void {
+  deliver(batch: RecordBatch): void {
     if (!this.hasEnded) this.#owner.deliver(this, batch)
   }
 
@@ -75,7 +75,7 @@ class ServerWatchStream implements Watcher {
 export class WatchRequests {
   /** Whether the client announced `FEATURE_LONG_KEYS`. */
   readsLongKeys = false
-  readonly outbox: Pick<Outbox, 'send' | 'sendBytes'>
+  readonly outbox: Pick<ReplyOutbox, 'send' | 'sendBytes'>
   readonly #connection: Connection
   readonly #deps: WatchRequestsDeps
   readonly #streams = new Map<number, ServerWatchStream>()
@@ -133,7 +133,7 @@ export class WatchRequests {
     this.outbox.send({ type: 'progress', shards: [...shards.values()] })
   }
 
-  deliver(stream: ServerWatchStream, { bytes, changes }: Batch): void {
+  deliver(stream: ServerWatchStream, { bytes, changes }: RecordBatch): void {
     if (stream.credit <= 0) return stream.end('more')
     if (this.#connection.bufferedBytes > UNREAD_BYTES) return stream.end('slow_client')
     stream.credit -= bytes.length

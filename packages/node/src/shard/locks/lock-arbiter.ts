@@ -12,7 +12,7 @@ import type { Timer, Timers } from '@quorate/runtime'
 import type { LockChange } from '@quorate/state-machine'
 import type { ReadRequest, Requester } from '../../base/requests.ts'
 import type { LockCounts } from '../../status.ts'
-import { type LockReply, OFFER_TIMEOUT_MS, type Waiter } from './waiter.ts'
+import { type LockReply, OFFER_TIMEOUT_MS, type LockWaiter } from './waiter.ts'
 import { LockWaitQueue } from './wait-queue.ts'
 import type { Rejection } from '../../base/overloads.ts'
 
@@ -51,7 +51,7 @@ interface CurrentHolder {
   expiresAt: number
   isRenewed: boolean
   /** The waiter to which the lock is offered, until it accepts by repeating its request. */
-  offeredTo: Waiter | null
+  offeredTo: LockWaiter | null
   /** Set once the arbiter has decided to revoke the lock. Renewals are refused from then on. */
   end: 'released' | 'expired' | null
 }
@@ -75,11 +75,11 @@ export class LockArbiter {
   readonly #readers: Reader[] = []
   #reads = 0
   /** The single proposal in flight, if any. `next` is the waiter to which it grants the lock. */
-  #proposal: { readonly next: Waiter | null } | null = null
+  #proposal: { readonly next: LockWaiter | null } | null = null
   /** A grant that has been applied but not yet offered to its waiter. */
-  #granted: { readonly token: number; readonly waiter: Waiter } | null = null
+  #granted: { readonly token: number; readonly waiter: LockWaiter } | null = null
   /** Waiters whose latest request has completed its read of the key but has not been answered yet. */
-  readonly #unanswered = new Set<Waiter>()
+  readonly #unanswered = new Set<LockWaiter>()
   /** Pending releases by acquisition id. Each is answered once that acquisition no longer holds the lock. */
   readonly #releases = new Map<string, LockReply>()
   /**
@@ -116,7 +116,7 @@ export class LockArbiter {
     const known = this.#queue.get(id)
     // Ignore a superseded request that arrived late, on a connection that the client has abandoned.
     if (known !== undefined && known.reply.number > reply.number) return
-    const waiter: Waiter = known ?? {
+    const waiter: LockWaiter = known ?? {
       key: this.key,
       claim: { id, ttl, holder },
       position,
@@ -165,7 +165,7 @@ export class LockArbiter {
   }
 
   /** Reads the key, and answers `held` if the waiter holds the lock. `advance` sends all other answers. */
-  #confirm(waiter: Waiter): void {
+  #confirm(waiter: LockWaiter): void {
     const { reply, claim } = waiter
     const refused = (code: Rejection): void => {
       if (waiter.reply === reply) this.#remove(waiter)
@@ -183,7 +183,7 @@ export class LockArbiter {
     })
   }
 
-  #remove(waiter: Waiter): void {
+  #remove(waiter: LockWaiter): void {
     if (waiter.isGone) return
     this.#queue.delete(waiter)
     this.#unanswered.delete(waiter)
@@ -192,7 +192,7 @@ export class LockArbiter {
     this.#table.advanceSoon(this)
   }
 
-  #fail(waiter: Waiter, code: Rejection, message: string): void {
+  #fail(waiter: LockWaiter, code: Rejection, message: string): void {
     this.#remove(waiter)
     waiter.reply.fail(code, message)
   }
@@ -308,7 +308,7 @@ export class LockArbiter {
       if (!waiter.reply.connection.isNotified) waiter.reply.connection.notifyTurn(waiter, now)
   }
 
-  #nextHolder(now: number): Waiter | null {
+  #nextHolder(now: number): LockWaiter | null {
     for (;;) {
       const waiter = this.#queue.first
       if (now < this.#graceUntil && waiter?.waits !== false) {
@@ -329,7 +329,7 @@ export class LockArbiter {
     }
   }
 
-  #propose(held: CurrentHolder | null, next: Waiter | null): void {
+  #propose(held: CurrentHolder | null, next: LockWaiter | null): void {
     const { key, epoch } = this
     const ended = (answer: Answer | Rejection): void => {
       this.#proposal = null
@@ -357,7 +357,7 @@ export class LockArbiter {
     )
   }
 
-  #notProposed(next: Waiter | null, code: Rejection): void {
+  #notProposed(next: LockWaiter | null, code: Rejection): void {
     this.#pause()
     if (next === null || next.isGone) return
     this.#remove(next)
@@ -365,7 +365,7 @@ export class LockArbiter {
   }
 
   /** Offers a newly granted lock to its waiter, which has a short time to accept by repeating its request. */
-  #offer(token: number, waiter: Waiter, now: number): void {
+  #offer(token: number, waiter: LockWaiter, now: number): void {
     const held = this.#held
     this.#granted = null
     this.#table.counts.grants += 1
@@ -376,7 +376,7 @@ export class LockArbiter {
     else if (!this.#unanswered.has(waiter)) waiter.reply.connection.notifyTurn(waiter, now)
   }
 
-  #answer(waiter: Waiter): void {
+  #answer(waiter: LockWaiter): void {
     const isNext = this.#proposal !== null && (this.#proposal.next ?? this.#queue.first) === waiter
     if (isNext) return
     this.#unanswered.delete(waiter)

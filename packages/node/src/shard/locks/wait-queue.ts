@@ -7,12 +7,12 @@
 // and the answer to that fresh request gives the application the lock. No application relies on an offer, so the leader may withdraw it
 // early: when the waiter leaves, or after a second of silence. In the second case the leader probes every connection in the queue, and
 // skips those that stay silent.
-import type { Waiter } from './waiter.ts'
+import type { LockWaiter } from './waiter.ts'
 
 export class LockWaitQueue {
-  readonly #byClaim = new Map<string, Waiter>()
+  readonly #byClaim = new Map<string, LockWaiter>()
   /** Removed waiters stay in the array until it is compacted. All waiters before `#head` have been removed. */
-  #queue: Waiter[] = []
+  #queue: LockWaiter[] = []
   #head = 0
   /** After a leader change, waiters reconnect in arbitrary order. The queue is sorted lazily, when the first waiter is needed. */
   #isSorted = true
@@ -21,7 +21,7 @@ export class LockWaitQueue {
     return this.#byClaim.size
   }
 
-  get first(): Waiter | undefined {
+  get first(): LockWaiter | undefined {
     if (!this.#isSorted) {
       this.#compact()
       this.#queue.sort((one, other) => one.position - other.position)
@@ -31,22 +31,22 @@ export class LockWaitQueue {
     return this.#queue[this.#head]
   }
 
-  get(id: string): Waiter | undefined {
+  get(id: string): LockWaiter | undefined {
     return this.#byClaim.get(id)
   }
 
   /** Returns the waiters in no particular order. */
-  all(): Waiter[] {
+  all(): LockWaiter[] {
     return [...this.#byClaim.values()]
   }
 
-  add(waiter: Waiter): void {
+  add(waiter: LockWaiter): void {
     if (waiter.position < (this.#queue.at(-1)?.position ?? 0)) this.#isSorted = false
     this.#queue.push(waiter)
     this.#byClaim.set(waiter.claim.id, waiter)
   }
 
-  delete(waiter: Waiter): void {
+  delete(waiter: LockWaiter): void {
     waiter.isGone = true
     this.#byClaim.delete(waiter.claim.id)
     if (this.#queue.length > 2 * this.size) this.#compact()

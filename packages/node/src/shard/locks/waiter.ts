@@ -26,7 +26,7 @@ export interface WaiterBudget {
 /** Approximate memory used by a waiter, excluding its key. */
 const WAITER_BYTES = 768
 
-export interface Waiter {
+export interface LockWaiter {
   readonly key: Uint8Array
   readonly claim: LockAcquisitionInfo
   readonly position: number
@@ -41,7 +41,7 @@ export interface Waiter {
 /** One client connection, shared by all lock wait queues on this node. */
 export class LockConnection {
   readonly #budget: WaiterBudget
-  readonly #waiters = new Set<Waiter>()
+  readonly #waiters = new Set<LockWaiter>()
   /** Monotonic time in ms of the oldest `turn` notification that the client has not responded to, or null if there is none. */
   #notifiedAt: number | null = null
 
@@ -49,7 +49,7 @@ export class LockConnection {
     this.#budget = budget
   }
 
-  get waiters(): ReadonlySet<Waiter> {
+  get waiters(): ReadonlySet<LockWaiter> {
     return this.#waiters
   }
 
@@ -58,13 +58,13 @@ export class LockConnection {
   }
 
   /** Returns false if the waiter budget is exhausted. */
-  add(waiter: Waiter): boolean {
+  add(waiter: LockWaiter): boolean {
     if (!this.#budget.take(WAITER_BYTES + waiter.key.length)) return false
     this.#waiters.add(waiter)
     return true
   }
 
-  delete(waiter: Waiter): void {
+  delete(waiter: LockWaiter): void {
     if (this.#waiters.delete(waiter)) this.#budget.release(WAITER_BYTES + waiter.key.length)
   }
 
@@ -73,7 +73,7 @@ export class LockConnection {
   }
 
   /** Prompts one of this client's waiters to repeat its request. */
-  notifyTurn(waiter: Waiter, now: number): void {
+  notifyTurn(waiter: LockWaiter, now: number): void {
     this.#notifiedAt ??= now
     waiter.reply.answer({ type: 'turn' })
   }

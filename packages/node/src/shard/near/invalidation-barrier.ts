@@ -21,7 +21,7 @@ import type { NearClient } from './near-client.ts'
 import type { NearClients } from './near-clients.ts'
 import { Invalidation, InvalidationTimer } from './invalidation.ts'
 import type { RecentChanges } from './recent-changes.ts'
-import { ALL_SLOTS, NearTrackingTable } from './tracking-table.ts'
+import { ANY_SLOT, NearTrackingTable } from './tracking-table.ts'
 
 /**
  * Memory for the tracking tables of all shards together (128 MiB), since one node may lead them all. It is divided evenly, with at least 1
@@ -237,7 +237,7 @@ export class InvalidationBarrier {
     if (keys.length > 1 && awaited.some(({ length }) => length > 0)) {
       const slots = keys.map((key) => slotOf(key))
       for (const [at, invalidations] of awaited.entries()) {
-        const slot = slots[at] ?? ALL_SLOTS
+        const slot = slots[at] ?? ANY_SLOT
         if (invalidations.length > 0 && slots.indexOf(slot) !== slots.lastIndexOf(slot))
           this.#keys.blockSlot(slot, invalidations)
       }
@@ -314,7 +314,7 @@ export class InvalidationBarrier {
     const invalidations = this.#keys.awaitedForScan(scan, this.#deps.replica.state.clock)
     // A page observes many slots atomically. Block them all, so that a later write is not answered before the page. A count promises
     // no single moment, and every new Redis connection asks for one, so it must not hold up other clients.
-    if (scan.returns !== 'counts') this.#keys.blockSlot(ALL_SLOTS, invalidations)
+    if (scan.returns !== 'counts') this.#keys.blockSlot(ANY_SLOT, invalidations)
     return invalidations
   }
 

@@ -14,7 +14,7 @@ const KEY_OVERHEAD_BYTES = 400
 const HOLDER_BYTES = 40
 
 /** Pass this to `blockSlot` to block every slot. */
-export const ALL_SLOTS = -1
+export const ANY_SLOT = -1
 
 /** A key that is cached by a client, being invalidated, or about to be written. Invariant: the table contains no other keys. */
 export interface TrackedKey {
@@ -112,7 +112,7 @@ export class NearTrackingTable {
     const slot = slotOf(key)
     if (listedSlots.has(slot)) return own
     listedSlots.add(slot)
-    return [...own, ...(this.#slotBlockers.get(slot) ?? []), ...(this.#slotBlockers.get(ALL_SLOTS) ?? [])]
+    return [...own, ...(this.#slotBlockers.get(slot) ?? []), ...(this.#slotBlockers.get(ANY_SLOT) ?? [])]
   }
 
   /** Like `awaitedFor`, for all keys that a page of this scan could contain. */
@@ -176,7 +176,7 @@ export class NearTrackingTable {
 
   #awaitedIn(hasSlot: (slot: number) => boolean, prefix: string): Invalidation[] {
     const keys = [...this.#invalidating].filter(({ slot, name }) => hasSlot(slot) && name.startsWith(prefix))
-    const slotBlockers = [...this.#slotBlockers].filter(([slot]) => slot === ALL_SLOTS || hasSlot(slot))
+    const slotBlockers = [...this.#slotBlockers].filter(([slot]) => slot === ANY_SLOT || hasSlot(slot))
     return [
       ...keys.flatMap(({ invalidations }) => [...invalidations]),
       ...slotBlockers.flatMap(([, invalidations]) => [...invalidations]),

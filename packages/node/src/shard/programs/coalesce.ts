@@ -18,7 +18,7 @@ import {
   UNHASHED_LENGTH,
 } from '@quorate/protocol'
 import type { KeyChange } from './program-growth.ts'
-import { type ClusterLevel, spliced } from './splice.ts'
+import { type LevelSource, spliced } from './splice.ts'
 
 export interface LoggedRun {
   readonly logged: LoggedProgram
@@ -36,7 +36,7 @@ interface Chain {
 }
 
 /** Returns the programs of an `effects` section that leaves the same entries as the runs, apart from their versions. */
-export function coalesce(runs: readonly LoggedRun[], cluster: ClusterLevel): LoggedProgram[] {
+export function coalesce(runs: readonly LoggedRun[], cluster: LevelSource): LoggedProgram[] {
   const whole = runs.map(({ logged }) => logged)
   // A program has at most one effect for each key.
   if (runs.length < 2) return whole

@@ -14,11 +14,11 @@ const BLOCK_BYTES = 256
 /** A change that spans less is logged as one range. */
 const SPLIT_BYTES_MIN = 1_024
 
-export interface ClusterLevel {
+export interface LevelSource {
   hasLevel(level: number): boolean
 }
 
-export function spliced(effect: Effect, before: ProgramEntry | null, cluster: ClusterLevel): LoggedEffect {
+export function spliced(effect: Effect, before: ProgramEntry | null, cluster: LevelSource): LoggedEffect {
   if (effect.op !== 'put' || effect.value.type !== 'bytes' || before?.value.type !== 'bytes') return effect
   const next = effect.value.bytes
   const { buffer, byteOffset, length } = before.value.bytes

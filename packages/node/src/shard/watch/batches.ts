@@ -1,6 +1,6 @@
 // Splits watch records into batches, one per frame.
 import { encodeWatchBatch, WATCH_RECORDS_BYTES_MAX, type WatchProgress } from '@quorate/protocol'
-import type { Batch } from './watcher.ts'
+import type { RecordBatch } from './watcher.ts'
 import type { HistoryRecord } from './history-window.ts'
 
 /** A batch is complete once it reaches this size. A change is never split, and a `transact` only for watchers with `keysOnly`. */
@@ -19,8 +19,8 @@ export function batchesOf(
   t: number,
   encode: (kept: HistoryRecord) => Uint8Array,
   keysOnly: boolean,
-): Batch[] | null {
-  const batches: Batch[] = []
+): RecordBatch[] | null {
+  const batches: RecordBatch[] = []
   let encoded: Uint8Array[] = []
   let [bytes, changes] = [0, 0]
   for (const [at, kept] of records.entries()) {

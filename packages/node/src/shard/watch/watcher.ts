@@ -2,7 +2,7 @@
 import type { OverloadReason, StreamEnd, WatchFilter, WatchOrigin, WatchProgress } from '@quorate/protocol'
 
 /** Records that are encoded once and sent to all matching watchers. */
-export interface Batch {
+export interface RecordBatch {
   readonly bytes: Uint8Array
   /** The number of changes among the records. */
   readonly changes: number
@@ -21,7 +21,7 @@ export interface Watcher {
   readonly hasEnded: boolean
   begun(head: WatchProgress, served: Uint8Array | null): void
   /** Sends the batch, or ends the stream if the client cannot accept more. */
-  deliver(batch: Batch): void
+  deliver(batch: RecordBatch): void
   /** Ends the stream and removes the watcher from its shard. Idempotent. */
   end(why: WatchEnd): void
 }

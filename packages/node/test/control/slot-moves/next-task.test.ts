@@ -1,12 +1,12 @@
 // What the leader of a move's target does next, where the order matters.
 import { expect, it } from 'vitest'
-import { type MoveView, nextTask, SlotMoveProgress } from '../../../src/control/slot-moves/next-task.ts'
+import { type SlotMoveState, nextTask, SlotMoveProgress } from '../../../src/control/slot-moves/next-task.ts'
 
 const MOVE = 20
 const seal = { count: 0, low: 0, high: 0 }
 
 /** A slot that was accepted; `slots` are those that are open in the record of the move. */
-const accepted = (slots: readonly number[]): MoveView => ({
+const accepted = (slots: readonly number[]): SlotMoveState => ({
   move: { id: MOVE, from: 1, to: 2, slots, back: false, maxPauseMs: 1_000 },
   slots: [7],
   ownerOf: () => ({ state: 'owned', move: 0, epoch: MOVE, lastMove: MOVE }),

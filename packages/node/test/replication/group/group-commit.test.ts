@@ -2,7 +2,11 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { propertySeed } from '../../../../../scripts/property-runs.ts'
-import { DELAY_MS_MAX, DELAYED_TURNS_MAX, GroupCommit } from '../../../src/replication/group/group-commit.ts'
+import {
+  COMMIT_DELAY_MS_MAX,
+  DELAYED_TURNS_MAX,
+  GroupCommit,
+} from '../../../src/replication/group/group-commit.ts'
 
 /** Returns the decision of each turn. Two groups ask in each, and must get the same one. */
 function decisions(
@@ -41,7 +45,7 @@ it('no stream of writes delays an entry beyond the limits of turns and time', ()
     fc.property(fc.array(turn, { minLength: 30 }), (turns) => {
       let waited = { turns: 0, ms: 0 }
       for (const [at, delays] of decisions(turns).entries()) {
-        expect(delays && (waited.turns >= DELAYED_TURNS_MAX || waited.ms >= DELAY_MS_MAX)).toBe(false)
+        expect(delays && (waited.turns >= DELAYED_TURNS_MAX || waited.ms >= COMMIT_DELAY_MS_MAX)).toBe(false)
         waited = delays ? { turns: waited.turns + 1, ms: waited.ms + turns[at].ms } : { turns: 0, ms: 0 }
       }
     }),

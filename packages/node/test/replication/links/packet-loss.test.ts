@@ -2,7 +2,7 @@
 import { limits } from '@quorate/protocol'
 import { createSeededRandom } from '@quorate/runtime'
 import { expect, test } from 'vitest'
-import { DIALS_MAX, OVERLAP_MS } from '../../../src/replication/links/link-dialler.ts'
+import { DIALS_MAX, DIAL_INTERVAL_MS } from '../../../src/replication/links/link-dialler.ts'
 import { PROBE_MS } from '../../../src/replication/links/outbound-channel.ts'
 import { CLOSE_AFTER_MS } from '../../../src/replication/links/peer-link.ts'
 import { heartbeat, LinkWorld } from '../../support/link-world.ts'
@@ -81,7 +81,7 @@ test.each([3_000, 3_250, 3_500, 3_750, 30_000, 30_400])(
   async (partitionMs) => {
     const { world, tcp, link, lose } = await linked()
     await lose(partitionMs)
-    expect(await world.time.run(OVERLAP_MS + CONNECT_MS, () => link.isResponsive)).toBe(true)
+    expect(await world.time.run(DIAL_INTERVAL_MS + CONNECT_MS, () => link.isResponsive)).toBe(true)
     expect(tcp.connections.size).toBe(3)
   },
 )

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { anonymousAdmin } from '../../../src/access/access.ts'
 import type { Caller } from '../../../src/access/caller.ts'
 import { CopyRequests } from '../../../src/server/native/copy-requests.ts'
-import type { RaisedVersions, ServedShard, ShardCopy } from '../../../src/server/service.ts'
+import type { RaisedVersions, ServedShard, ServedCopy } from '../../../src/server/service.ts'
 import { unwatched } from '../../support/no-watches.ts'
 import { OverloadCounts, type Rejection } from '../../../src/base/overloads.ts'
 
@@ -26,7 +26,7 @@ function desk(
   const closed: number[] = []
   const noted: string[] = []
   const shown: string[] = []
-  const copy: ShardCopy = {
+  const copy: ServedCopy = {
     index: 7,
     content: { clock: 1, lastVersion: 2, slots, count: 0, bytes: 0 },
     next: async () => ({ entries: [], isLast: true }),

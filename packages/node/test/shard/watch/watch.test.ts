@@ -1,6 +1,6 @@
 // A leader's window and streams, with a real state machine and without Raft (docs/internals/watch.md).
 import {
-  type Change,
+  type TransactionChange,
   decodeServerFrame,
   encodeSection,
   limits,
@@ -14,7 +14,7 @@ import { VirtualTime } from '@quorate/runtime'
 import { createShardState } from '@quorate/state-machine'
 import { expect, test, vi } from 'vitest'
 import type { Caller } from '../../../src/access/caller.ts'
-import { Outbox } from '../../../src/server/native/outbox.ts'
+import { ReplyOutbox } from '../../../src/server/native/outbox.ts'
 import { WatchRequests, type WatchRequestsDeps } from '../../../src/server/native/watch-requests.ts'
 import type { ReadRequest, Requester } from '../../../src/base/requests.ts'
 import { Turn } from '../../../src/base/turn.ts'
@@ -83,7 +83,7 @@ class Leader {
     } as unknown as ShardWatchDeps)
     const shard = { isLeader: true, watch: this.watch, read: ({ answers }: ReadRequest) => answers([]) }
     const service = { shard: () => shard, leaderHint: () => null, hasLevel: () => this.hasLevel }
-    const outbox = new Outbox(this.wire, { map: { epoch: 1 }, close: this.wire.close }, { now })
+    const outbox = new ReplyOutbox(this.wire, { map: { epoch: 1 }, close: this.wire.close }, { now })
     const deps = {
       service,
       audit: { logRefusal: () => {} },
@@ -121,7 +121,7 @@ class Leader {
   }
 
   set(key: string, bytes: Uint8Array = new Uint8Array(1), ttl = 0): void {
-    const change: Change = {
+    const change: TransactionChange = {
       op: 'set',
       key: bytesOf(key),
       value: { type: 'bytes', bytes },

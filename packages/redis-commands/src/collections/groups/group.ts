@@ -14,15 +14,15 @@ import {
   decodeNumber,
   decodeOwner,
   decodePending,
-  decodeProgress,
+  decodeDeliveryProgress,
   encodeConsumer,
   encodeNumber,
   encodePending,
-  encodeProgress,
+  encodeDeliveryProgress,
   idAtEndOf,
   kinds,
   type PendingEntry,
-  type Progress,
+  type DeliveryProgress,
   recordKey,
   REST_AT,
 } from './layout.ts'
@@ -87,7 +87,7 @@ export class Group {
   }
 
   /** Adds a group with an unused name. */
-  static create(stream: Stream, name: Buffer, progress: Progress): void {
+  static create(stream: Stream, name: Buffer, progress: DeliveryProgress): void {
     checkNameSize(name)
     const { index } = stream.collection
     // Each group has a `progress` record, so the tree ends with a record of the greatest number in use.
@@ -112,12 +112,12 @@ export class Group {
     )
   }
 
-  get progress(): Progress {
-    return decodeProgress(this.#records.get(this.#key(kinds.progress)))
+  get progress(): DeliveryProgress {
+    return decodeDeliveryProgress(this.#records.get(this.#key(kinds.progress)))
   }
 
-  set progress(progress: Progress) {
-    this.#records.set(this.#key(kinds.progress), encodeProgress(progress))
+  set progress(progress: DeliveryProgress) {
+    this.#records.set(this.#key(kinds.progress), encodeDeliveryProgress(progress))
   }
 
   get consumerCount(): number {

@@ -1,16 +1,20 @@
 // Counts how far a group has read, by the rules of Redis 7.0. XDEL and XGROUP SETID can make the count unknown.
 import type { Stream, StreamId } from '../stream.ts'
-import type { Progress } from './layout.ts'
+import type { DeliveryProgress } from './layout.ts'
 
 /** Returns the progress of a group after the entry has been delivered to it. */
-export function progressAfter(stream: Stream, { entriesRead }: Progress, id: StreamId): Progress {
+export function progressAfter(
+  stream: Stream,
+  { entriesRead }: DeliveryProgress,
+  id: StreamId,
+): DeliveryProgress {
   if (entriesRead !== null && !hasGapFrom(stream, id))
     return { lastDeliveredId: id, entriesRead: entriesRead + 1n }
   return { lastDeliveredId: id, entriesRead: entriesAddedUpTo(stream, id) }
 }
 
 /** Returns the number of entries that the group has yet to read, or null if that is unknown. */
-export function lagOf(stream: Stream, { lastDeliveredId, entriesRead }: Progress): bigint | null {
+export function lagOf(stream: Stream, { lastDeliveredId, entriesRead }: DeliveryProgress): bigint | null {
   if (stream.entriesAdded === 0n) return 0n
   const isExact = entriesRead !== null && !hasGapFrom(stream, lastDeliveredId)
   const read = isExact ? entriesRead : entriesAddedUpTo(stream, lastDeliveredId)

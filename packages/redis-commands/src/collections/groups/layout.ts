@@ -10,7 +10,7 @@ import { NO_BYTES, UNREADABLE_PAGE } from '../../formats/page.ts'
 export const kinds = {
   /** The name of a group, and its number. These records have the group number 0. */
   groupName: 0,
-  /** The group's `Progress`. */
+  /** The group's `DeliveryProgress`. */
   progress: 1,
   /** The name of a consumer, and its number. */
   consumerName: 2,
@@ -28,7 +28,7 @@ export const REST_AT: number = NUMBER_BYTES + 1
 const TIME_BYTES = 6
 const ID_BYTES = 16
 
-export interface Progress {
+export interface DeliveryProgress {
   readonly lastDeliveredId: StreamId
   /** The number of entries that were ever added up to `lastDeliveredId`, or null if that is unknown. */
   readonly entriesRead: bigint | null
@@ -72,13 +72,13 @@ export const decodeNumber = (bytes: Buffer, at = 0): number =>
 export const idAtEndOf = (key: Buffer): StreamId => idIn(key.subarray(-ID_BYTES))
 
 /** `lastDeliveredId | entriesRead i64`, with -1 for null. */
-export function encodeProgress({ lastDeliveredId, entriesRead }: Progress): Buffer {
+export function encodeDeliveryProgress({ lastDeliveredId, entriesRead }: DeliveryProgress): Buffer {
   const bytes = Buffer.concat([idBytesOf(lastDeliveredId)], ID_BYTES + 8)
   bytes.writeBigInt64BE(BigInt.asIntN(64, entriesRead ?? -1n), ID_BYTES)
   return bytes
 }
 
-export function decodeProgress(value: Buffer | null): Progress {
+export function decodeDeliveryProgress(value: Buffer | null): DeliveryProgress {
   const bytes = atLeast(ID_BYTES + 8, value)
   const entriesRead = bytes.readBigInt64BE(ID_BYTES)
   return {

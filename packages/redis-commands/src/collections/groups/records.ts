@@ -1,13 +1,13 @@
 // A tree as a map from keys to values during one command. Changes wait until `flush`, which applies them in one pass.
 import { mapKeyOf } from '@quorate/protocol'
 import { readAll } from '../tree/page-store.ts'
-import { compareEdits, type Position, type Tree } from '../tree/tree.ts'
+import { compareEdits, type RankedValue, type Tree } from '../tree/tree.ts'
 
 export class Records {
   /** It lacks the changes that wait for `flush`. */
   readonly tree: Tree
   /** Invariant: the tree has not changed since these were found. */
-  readonly #positions = new Map<string, Position>()
+  readonly #positions = new Map<string, RankedValue>()
   readonly #changes = new Map<string, { readonly key: Buffer; readonly value: Buffer | null }>()
 
   constructor(tree: Tree) {
@@ -37,7 +37,7 @@ export class Records {
     return edits.length > 0
   }
 
-  #seek(name: string, key: Buffer): Position {
+  #seek(name: string, key: Buffer): RankedValue {
     const position = this.#positions.get(name) ?? this.tree.seek(key)
     this.#positions.set(name, position)
     return position

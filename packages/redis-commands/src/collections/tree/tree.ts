@@ -7,7 +7,7 @@ import { type PageStore, readAll, readChild } from './page-store.ts'
 import { compareBytes, wordAt } from '../../formats/byte-ranges.ts'
 import { EMPTY_LEAF, heightOf, type Item, ItemCursor, NO_BYTES, UNREADABLE_PAGE } from '../../formats/page.ts'
 
-export interface Position {
+export interface RankedValue {
   /** The number of items before the key. */
   readonly rank: number
   /** Null if the key is absent. */
@@ -43,7 +43,7 @@ export class Tree {
     this.length = 0
   }
 
-  seek(key: Buffer): Position {
+  seek(key: Buffer): RankedValue {
     const { rank, stored } = this.locateOne(
       new PrefixedItem(0, wordAt(key, 0), wordAt(key, 4), key, NO_BYTES, 0),
     )

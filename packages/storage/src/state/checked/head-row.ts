@@ -47,7 +47,7 @@ export function encodeHead(head: ReplicaHead): Buffer {
 }
 
 /** Decodes a head row, or throws `MalformedHeadError`. The returned `machine` is a copy. */
-export function decodeHead(value: Uint8Array): ReplicaHead {
+export function decodeHeadRow(value: Uint8Array): ReplicaHead {
   const bytes = asBuffer(value)
   let offset = 0
   const take = (length: number): number => {

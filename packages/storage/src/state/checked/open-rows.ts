@@ -1,6 +1,6 @@
 // Validates a store when it is opened: it must belong to this data directory, have no missing batches, and have readable head rows.
 import { StorageRefusedError } from '../../failure.ts'
-import { decodeHead, MalformedHeadError, suspectGroup } from './head-row.ts'
+import { decodeHeadRow, MalformedHeadError, suspectGroup } from './head-row.ts'
 import { type RowEngine, UnreadableRowError } from '../rows/engine.ts'
 import {
   asBuffer,
@@ -16,7 +16,7 @@ import {
 import { appendChecksum, verifyChecksum } from '../rows/checksum.ts'
 import type { ReplicaHead } from '../state-store.ts'
 import { decodePointer } from '../value-files/pointer.ts'
-import { type CheckpointRow, putWriteRow, readChains, type WriteRow } from './write-chain.ts'
+import { type CheckpointMark, putWriteRow, readChains, type WriteRow } from './write-chain.ts'
 
 /** The version of the store's disk format. A store with a higher version is refused. */
 const FORMAT = 1
@@ -27,7 +27,7 @@ const HEAD_ROWS = 256
 /** The store's counters and heads as of the latest batch, and any damage found while opening. */
 export interface OpenedRows {
   readonly write: WriteRow
-  readonly checkpoint: CheckpointRow
+  readonly checkpoint: CheckpointMark
   readonly heads: ReadHeads
   /** Describes damage that makes the whole store untrustworthy. Null if there is no such damage. */
   readonly damage: string | null
@@ -136,7 +136,7 @@ function readHead(key: Uint8Array, sealed: Uint8Array): ReplicaHead | null {
   const value = verifyChecksum(key, sealed)
   if (value === null) return null
   try {
-    return decodeHead(value)
+    return decodeHeadRow(value)
   } catch (error) {
     if (error instanceof MalformedHeadError) return null
     throw error

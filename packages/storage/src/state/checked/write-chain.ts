@@ -24,7 +24,7 @@ export interface WriteRow {
 }
 
 /** The row that every checkpoint writes. It holds the checkpoint's number and log position. */
-export interface CheckpointRow {
+export interface CheckpointMark {
   readonly checkpointNumber: number
   readonly position: number
 }
@@ -40,14 +40,14 @@ export function putWriteRow(batch: RowBatch, row: WriteRow): void {
   putNumbers(batch, SYSTEM_KIND.write, [writeNumber, checkpointNumber, lastGeneration, headCount])
 }
 
-export function putCheckpointRow(batch: RowBatch, row: CheckpointRow): void {
+export function putCheckpointRow(batch: RowBatch, row: CheckpointMark): void {
   putNumbers(batch, SYSTEM_KIND.checkpoint, [row.checkpointNumber, row.position])
 }
 
 /** Reads the chains of batch numbers and checkpoint numbers. `damage` describes any gap, and is null if both chains are complete. */
 export async function readChains(
   engine: RowEngine,
-): Promise<{ write: WriteRow; checkpoint: CheckpointRow; damage: string | null }> {
+): Promise<{ write: WriteRow; checkpoint: CheckpointMark; damage: string | null }> {
   const writes = await readChain(engine, SYSTEM_KIND.write, 4)
   const checkpoints = await readChain(engine, SYSTEM_KIND.checkpoint, 2)
   const [writeNumber = 0, named = 0, lastGeneration = 0, headCount = 0] = writes.newest ?? []

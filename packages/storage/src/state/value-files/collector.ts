@@ -6,7 +6,7 @@ import type { CollectionGoal } from '../state-store.ts'
 import { chooseFiles, chooseSmallFiles, isCollectionDue, type SampledFile } from './collection-plan.ts'
 import { type BatchChain, Relocation } from './relocation.ts'
 import type { UnreadableValueError } from './reader.ts'
-import { type Sample, sampleFiles } from './sample.ts'
+import { type LivenessSample, sampleFiles } from './sample.ts'
 import type { ValueFiles } from './value-files.ts'
 
 /** Values can die without a sign, so the files are also sampled regularly, at a cost of this many files for each call of `collect`. */
@@ -16,7 +16,7 @@ export class ValueCollector {
   readonly #engine: RowEngine
   readonly #files: ValueFiles
   readonly #chain: BatchChain
-  #sample: Sample = { files: [], liveBytesByGroup: new Map() }
+  #sample: LivenessSample = { files: [], liveBytesByGroup: new Map() }
   /** The store's batch number when the newest sample began. */
   #sampledAt = 0
   #callsSinceSample = 0

@@ -6,7 +6,7 @@ import { decodeIndex, type FileIndex, indexKey } from './file-index.ts'
 import { getManyOrNull, lookUpLiveness } from './liveness.ts'
 import type { ValueLocation } from './pointer.ts'
 
-export interface Sample {
+export interface LivenessSample {
   readonly files: readonly SampledFile[]
   readonly liveBytesByGroup: ReadonlyMap<number, number>
 }
@@ -22,7 +22,7 @@ export async function sampleFiles(
   engine: RowEngine,
   sizes: ReadonlyMap<number, number>,
   round: number,
-): Promise<Sample> {
+): Promise<LivenessSample> {
   const all = [...sizes]
   const deadPoints = new Map<number, number>()
   const liveBytesByGroup = new Map<number, number>()

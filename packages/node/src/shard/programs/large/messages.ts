@@ -35,13 +35,13 @@ export interface LargeJob extends Pick<
   readonly hasSpliceRanges: boolean
 }
 
-export type Access = 'read' | 'write'
+export type RowAccess = 'read' | 'write'
 
 /** Keys travel as their names, because cloning a view would copy the whole buffer behind it. */
 export type WorkerQuery =
   | { readonly type: 'rows'; readonly names: readonly string[] }
   | { readonly type: 'keys'; readonly prefix: string; readonly after: string }
-  | { readonly type: 'rights'; readonly uses: readonly (readonly [Access, name: string])[] }
+  | { readonly type: 'rights'; readonly uses: readonly (readonly [RowAccess, name: string])[] }
   | { readonly type: 'receivers'; readonly kind: ChannelMessage['kind']; readonly channel: string }
 
 export interface ListedName {

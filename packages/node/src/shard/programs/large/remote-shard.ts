@@ -16,7 +16,7 @@ import {
 import { isExpired, keyFromName, keyName } from '@quorate/state-machine'
 import type { ProgramCaller } from '../../../base/requests.ts'
 import { READ_AHEAD_KEYS_MIN } from '../../fetch-rows.ts'
-import type { Access, LargeJob, ListedName, QueryAnswer, Querying } from './messages.ts'
+import type { RowAccess, LargeJob, ListedName, QueryAnswer, Querying } from './messages.ts'
 import { unpackRows } from './packed-rows.ts'
 
 /** The leader looks up this many keys in a few milliseconds. */
@@ -33,10 +33,10 @@ export class RemoteShard implements ProgramCaller {
   readonly #job: LargeJob
   readonly #rows = new KeyMap<string, ProgramEntry | null>()
   readonly #lists = new KeyMap<string, readonly ListedKey[]>()
-  readonly #rights: Record<Access, Map<string, boolean>> = { read: new KeyMap(), write: new KeyMap() }
+  readonly #rights: Record<RowAccess, Map<string, boolean>> = { read: new KeyMap(), write: new KeyMap() }
   readonly #receivers = new KeyMap<string, Receivers>()
   readonly #guessedLists = new KeySet<string>()
-  readonly #guessedRights: Record<Access, Set<string>> = { read: new KeySet(), write: new KeySet() }
+  readonly #guessedRights: Record<RowAccess, Set<string>> = { read: new KeySet(), write: new KeySet() }
   readonly #guessedChannels = new KeyMap<string, ChannelMessage>()
   #bytes = 0
   #listedKeys = 0
@@ -54,7 +54,7 @@ export class RemoteShard implements ProgramCaller {
   }
 
   /** Guesses that the caller may use the key. */
-  may(access: Access, key: Uint8Array): boolean {
+  may(access: RowAccess, key: Uint8Array): boolean {
     if (this.#job.mayUseAllKeys) return true
     const name = keyName(key)
     const known = this.#rights[access].get(name)

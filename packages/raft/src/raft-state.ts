@@ -16,7 +16,7 @@ import type { LeaderState, RoleState } from './role.ts'
  */
 const STAGGER_STEPS = 3
 
-export interface Replica {
+export interface RaftState {
   readonly self: ReplicaId
   readonly limits: RaftLimits
   readonly log: LogIndex
@@ -49,21 +49,21 @@ export interface Replica {
   out: Outbox
 }
 
-export function leaderOf(replica: Replica): ReplicaId | null {
+export function leaderOf(replica: RaftState): ReplicaId | null {
   if (replica.role.name === 'leader') return replica.self
   return replica.role.name === 'follower' ? replica.role.leader : null
 }
 
-export function send(replica: Replica, to: ReplicaId, message: Message): void {
+export function send(replica: RaftState, to: ReplicaId, message: Message): void {
   replica.out.send = added(replica.out.send, { to, message })
 }
 
-export function sendAfterPersist(replica: Replica, to: ReplicaId, message: Message): void {
+export function sendAfterPersist(replica: RaftState, to: ReplicaId, message: Message): void {
   replica.out.sendAfterPersist = added(replica.out.sendAfterPersist, { to, message })
 }
 
 /** Draws a new election timeout. It is random, so that split votes are rare (dissertation 3.4). */
-export function resetElectionTimer(replica: Replica): void {
+export function resetElectionTimer(replica: RaftState): void {
   const { electionTimeoutMsMin, electionTimeoutMsMax } = replica.limits
   replica.electionDeadline =
     replica.now + electionTimeoutMsMin + replica.draw * (electionTimeoutMsMax - electionTimeoutMsMin)
@@ -74,7 +74,7 @@ export function resetElectionTimer(replica: Replica): void {
  * the timeout, each election would abort the one before, so the timeout doubles with every further term that has added nothing to the log.
  * The first retry is not delayed, because one split vote is normal. With PreVote, a partition begins no terms and causes no backoff.
  */
-export function awaitElection(replica: Replica): void {
+export function awaitElection(replica: RaftState): void {
   const { electionTimeoutMsMin, electionTimeoutMsMax } = replica.limits
   const elections = replica.currentTerm - replica.log.lastTerm
   const backoff = Math.min(ELECTION_BACKOFF_MAX, 2 ** Math.max(0, elections - 2))
@@ -86,7 +86,7 @@ export function awaitElection(replica: Replica): void {
  * Schedules a campaign after the leader `gone` was lost. The other voters refuse to vote while they honour that leader's lease, so the
  * campaign waits until they may vote again. Voters campaign in turn to avoid a split vote.
  */
-export function staggerElection(replica: Replica, gone: ReplicaId): void {
+export function staggerElection(replica: RaftState, gone: ReplicaId): void {
   const { electionTimeoutMsMin, electionTimeoutMsMax } = replica.limits
   const turnMs = (electionTimeoutMsMax - electionTimeoutMsMin) / STAGGER_STEPS
   const candidates = votersOf(replica.log.configuration).filter((voter) => voter !== gone)
@@ -100,14 +100,14 @@ export function staggerElection(replica: Replica, gone: ReplicaId): void {
  * Moves to a higher term and clears the vote. The term must increase, because clearing the vote within a term would allow voting twice
  * (A3).
  */
-export function adoptTerm(replica: Replica, term: number): void {
+export function adoptTerm(replica: RaftState, term: number): void {
   if (term <= replica.currentTerm) violated('HOST', `term ${term} is not above ${replica.currentTerm}`)
   replica.currentTerm = term
   replica.votedFor = null
   replica.out.hardStateChanged = true
 }
 
-export function vote(replica: Replica, candidate: ReplicaId): void {
+export function vote(replica: RaftState, candidate: ReplicaId): void {
   if (replica.votedFor === candidate) return
   if (replica.votedFor !== null) violated('HOST', `a second vote in term ${replica.currentTerm}`)
   replica.votedFor = candidate
@@ -118,7 +118,7 @@ export function vote(replica: Replica, candidate: ReplicaId): void {
  * Becomes a follower in `term`, which may be higher than the current term. `leader` is null if unknown. A leader that steps down drops its
  * pending reads and any transfer.
  */
-export function becomeFollower(replica: Replica, term: number, leader: ReplicaId | null): void {
+export function becomeFollower(replica: RaftState, term: number, leader: ReplicaId | null): void {
   if (term !== replica.currentTerm) adoptTerm(replica, term)
   if (replica.role.name === 'leader') {
     for (const { tag } of replica.role.reads) replica.out.readsDropped = added(replica.out.readsDropped, tag)
@@ -128,7 +128,7 @@ export function becomeFollower(replica: Replica, term: number, leader: ReplicaId
 }
 
 /** Records contact from the leader of the current term, and checks that the term has only one leader (Figure 3.2). */
-export function followLeader(replica: Replica, leader: ReplicaId): void {
+export function followLeader(replica: RaftState, leader: ReplicaId): void {
   const known = leaderOf(replica)
   if (known !== null && known !== leader) {
     violated('TWO_LEADERS', `${known} and ${leader} in term ${replica.currentTerm}`)
@@ -143,7 +143,7 @@ export function followLeader(replica: Replica, leader: ReplicaId): void {
 }
 
 /** Appends entries to the log. If they overlap it (a proven conflict), first truncates the log at the first new entry. */
-export function writeEntries(replica: Replica, entries: readonly EntryMeta[]): void {
+export function writeEntries(replica: RaftState, entries: readonly EntryMeta[]): void {
   const { log, durability, out } = replica
   const [first] = entries
   if (first === undefined) return
@@ -156,7 +156,7 @@ export function writeEntries(replica: Replica, entries: readonly EntryMeta[]): v
   out.entries = out.entries.length === 0 ? entries : [...out.entries, ...entries]
 }
 
-export function setCommitIndex(replica: Replica, commitIndex: number): void {
+export function setCommitIndex(replica: RaftState, commitIndex: number): void {
   if (commitIndex < replica.commitIndex || commitIndex > replica.log.lastIndex) {
     violated(
       'COMMIT_OUT_OF_RANGE',
@@ -167,6 +167,6 @@ export function setCommitIndex(replica: Replica, commitIndex: number): void {
 }
 
 /** Returns whether an entry of the leader's own term is committed (dissertation 6.4). */
-export function servesReads(replica: Replica, leader: LeaderState): boolean {
+export function servesReads(replica: RaftState, leader: LeaderState): boolean {
   return replica.commitIndex >= leader.termStartIndex
 }

@@ -16,7 +16,7 @@ import type { ClientRuntime } from '../runtime.ts'
 import { scanEntries } from '../scan/scan.ts'
 import { encodeUserValue, resolveCodec } from '../values/value.ts'
 
-export interface StateStoreDeps {
+export interface TagStateStoreDeps {
   readonly runtime: Pick<ClientRuntime, 'clock'>
   readonly operations: UserOperations
   readonly topology: Topology
@@ -48,12 +48,12 @@ export const stateReads: Readonly<Record<'linearizable' | 'lease' | 'near', Read
 
 const codec = resolveCodec('raw')
 
-export class StateStore {
-  readonly #deps: StateStoreDeps
+export class TagStateStore {
+  readonly #deps: TagStateStoreDeps
   /** Until this monotonic time, the client assumes that its token may only read. */
   #readOnlyUntil: number
 
-  constructor(deps: StateStoreDeps) {
+  constructor(deps: TagStateStoreDeps) {
     this.#deps = deps
     this.#readOnlyUntil = deps.isReadOnly === true ? Infinity : -Infinity
   }

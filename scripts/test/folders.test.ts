@@ -1,7 +1,9 @@
-// Checks the one direction of imports between the folders of each package (docs/internals/architecture.md, "Packages").
+// Checks the folders of each package: their one direction of imports, and their map in the README (docs/internals/architecture.md,
+// "Packages").
+import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, test } from 'vitest'
-import { importsOf, packageNames } from './imports-of.ts'
+import { importsOf, packageNames, packages } from './imports-of.ts'
 
 /** The importing and the imported file, as paths within `src`. */
 type FileImport = readonly [file: string, imported: string]
@@ -56,4 +58,57 @@ test.each([
 ])('the check finds a cycle of %s', (_, text, count) => {
   const imports = [...text.matchAll(/(\S+)>(\S+)/g)].map(([, file = '', to = '']): FileImport => [file, to])
   expect(importsInCycles(imports)).toHaveLength(count)
+})
+
+test('the simulator never imports real processes, and only the faults of the shared part import the other two', () => {
+  const wrong = importsOf('harness', 'src').filter(({ file, from }) => {
+    const posixFile = file.replaceAll(path.sep, '/')
+    const [part] = path.posix.join(path.posix.dirname(posixFile), from).split('/')
+    if (posixFile.startsWith('simulator/')) return part === 'real'
+    return /^shared\/(?!nemesis\/)/.test(posixFile) && (part === 'real' || part === 'simulator')
+  })
+  expect(wrong).toEqual([])
+})
+
+/** Returns the folders below `directory`, each with a leading and a trailing slash. */
+const foldersIn = (directory: string): string[] =>
+  readdirSync(directory, { withFileTypes: true })
+    .filter((entry) => entry.isDirectory())
+    .flatMap(({ name }) => ['/', ...foldersIn(path.join(directory, name))].map((rest) => `/${name}${rest}`))
+
+/** A README may shorten the path of a folder from the front, as long as the rest fits only that folder. */
+function mapErrors(readme: string, folders: readonly string[]): string[] {
+  const namesIn = (text: string): string[] => text.match(/(?<=`(?:src\/)?)(?!src\/)[\w/-]+\/(?=`)/g) ?? []
+  const matching = (name: string): string[] =>
+    folders.includes(`/${name}`) ? [`/${name}`] : folders.filter((folder) => folder.endsWith(`/${name}`))
+  const mapped = new Set(
+    namesIn(readme)
+      .map(matching)
+      .filter((found) => found.length === 1)
+      .flat(),
+  )
+  const inTables = namesIn(readme.match(/^\|[^|]*/gm)?.join('\n') ?? '')
+  return [
+    ...folders.filter((folder) => !mapped.has(folder)).map((folder) => `src${folder} is missing`),
+    ...inTables.filter((name) => matching(name).length === 0).map((name) => `${name} does not exist`),
+  ]
+}
+
+test.each(packageNames)('the README of %s maps all its folders', (name) => {
+  const readme = readFileSync(path.join(packages, name, 'README.md'), 'utf8')
+  expect(mapErrors(readme, foldersIn(path.join(packages, name, 'src')))).toEqual([])
+})
+
+test('the check finds a folder that a README omits, names ambiguously, or invents', () => {
+  const folders = ['/a/', '/a/lab/', '/b/', '/b/lab/', '/c/']
+  expect(mapErrors('`src/a/`, `b/`, `lab/`, `b/lab/`\n| `d/` | job |', folders)).toEqual([
+    'src/a/lab/ is missing',
+    'src/c/ is missing',
+    'd/ does not exist',
+  ])
+})
+
+test('the README of all packages links to each of them', () => {
+  const links = readFileSync(path.join(packages, 'README.md'), 'utf8').match(/(?<=\]\()[\w-]+(?=\/README)/g)
+  expect(links?.toSorted()).toEqual(packageNames.toSorted())
 })

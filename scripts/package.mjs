@@ -246,7 +246,7 @@ async function buildPage() {
   writeFileSync(path.join(to, 'page.css'), styles.map((file) => readFileSync(file, 'utf8')).join('\n'))
 }
 
-/** Names a file as stack traces should show it: by the package of its last module, and in the three packages of the command by that module itself. */
+/** Names a file as stack traces should show it: by the package of its last module, or for the command by that module itself. */
 function fileNameOf({ moduleIds }) {
   const place = /packages[\\/]([\w-]+)[\\/]src[\\/].*?([\w-]+)(?:\.d)?\.ts$/.exec(moduleIds.at(-1))
   if (place === null) return 'chunk-[name].js'

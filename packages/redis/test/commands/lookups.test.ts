@@ -1,4 +1,4 @@
-// Which commands protect a key from eviction, and that a repeated run counts once. server/test/metrics/hit-rate.test.ts has the counts of each way to read.
+// Which commands protect a key from eviction, and that a repeated run counts once. The server's hit-rate.test.ts counts each way to read.
 import { expect, it } from 'vitest'
 import { startNodes } from '../support/node-ports.ts'
 

@@ -1,4 +1,4 @@
-// Named runs that follow a fixed script of steps (real/trial/script.ts). These runs also measure the impact on clients, so their nodes use the
+// Named runs that follow a fixed script of steps (trial/script.ts). These runs also measure the impact on clients, so their nodes use the
 // default settings and plain loopback ports.
 import type { Violation } from '../../shared/check/violation.ts'
 import type { Machine } from '../../shared/lab/machine.ts'

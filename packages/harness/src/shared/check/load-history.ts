@@ -1,4 +1,4 @@
-// What the workload `loads` records and `shared/check/loads.ts` judges. All times are true times in ms, whatever a client's clock shows.
+// What the workload `loads` records and `check/loads.ts` judges. All times are true times in ms, whatever a client's clock shows.
 
 /** `toMs` is Infinity until the end is known. */
 export interface Interval {

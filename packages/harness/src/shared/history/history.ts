@@ -1,6 +1,6 @@
 // The history of a run: one record per completed client operation, with Jepsen's outcomes (ok, fail, info).
 
-/** Only the store performs an `evict` (shared/check/evictions.ts). Clients never request it. */
+/** Only the store performs an `evict` (check/evictions.ts). Clients never request it. */
 export type OperationKind = ClientOperationKind | 'evict'
 
 export type ClientOperationKind = 'get' | 'set' | 'cas' | 'incr' | 'del' | 'touch' | 'persist'

@@ -1,5 +1,5 @@
 // How many fresh seeds each workload gets in the nightly tier (docs/contributing/testing.md, "The tiers"). A test fails unless this
-// table has exactly one row for each workload of `shared/workload/workloads.ts`.
+// table has exactly one row for each workload of `workload/workloads.ts`.
 
 export interface WeightedWorkload {
   /** The number of seeds in each round. At least 1. */

@@ -1,7 +1,7 @@
 // Programs that contend for a few keys with everything else that a shard's log can hold: native writes, sweeps, evictions, locks and
 // closing sessions. The nodes stand far apart, so most programs arrive while such entries are unapplied.
 //
-// The simulator judges what the programs have read (shared/check/program-reads.ts). The workload itself checks the versions that programs report,
+// The simulator judges what the programs have read (check/program-reads.ts). The workload itself checks the versions that programs report,
 // that collections are read whole, and that no page leaks.
 import { QuorateError, type RawClient } from '@quorate/protocol'
 import type { Violation } from '../check/violation.ts'

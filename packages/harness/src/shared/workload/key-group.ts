@@ -9,7 +9,7 @@
 //
 // Before the final reads of a simulated run, all nodes pause for ten minutes. Afterwards no row of a reply may remain, even if its client
 // has crashed. The run fails unless 20 turns of an event loop found a log entry partly applied. With `--near`, it needs only five reads
-// from memory (shared/check/floor.ts).
+// from memory (check/floor.ts).
 import type { Cache, OperationEvent } from '@quorate/client'
 import { QuorateError, slotOf } from '@quorate/protocol'
 import { checkGenerations } from '../check/generations.ts'

@@ -1,6 +1,6 @@
 // Clients call `limit` on a few keys, more often than the limits allow.
 //
-// shared/check/rate-limits.ts judges the answers. The run fails if:
+// check/rate-limits.ts judges the answers. The run fails if:
 // - a call that was allowed no longer counts before its window has ended, unless its key was evicted;
 // - a cost is allowed although it does not fit, or refused although it fits;
 // - a refused call or a retry is counted, or a call counts for longer than the precision permits. A call with an unknown outcome may count

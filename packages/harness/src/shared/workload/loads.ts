@@ -2,7 +2,7 @@
 //
 // The run has rounds. Each round has new rows, whose loaders are quick, slow, hung, failing or empty, and a cluster that is healthy, slow,
 // starting or away for some or all clients. The run's faults come on top. Calls arrive whether or not earlier ones have ended, as the
-// requests of a service do. Each client also probes the cluster, so that shared/check/loads.ts knows when the cluster was quick. Some
+// requests of a service do. Each client also probes the cluster, so that check/loads.ts knows when the cluster was quick. Some
 // loaders call `getOrSet` themselves, as the loader of a page does for its rows.
 import { isPromised, TIMER_SLACK_MS } from '../check/load-deadlines.ts'
 import { type LoadHistory, type Probe, PROBE_PAUSE_MS, wasQuick } from '../check/load-history.ts'

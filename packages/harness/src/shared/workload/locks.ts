@@ -1,5 +1,5 @@
 // Clients contend for a few locks while they are paused, suspended, crashed, partitioned or given wrong clocks. The rules are in
-// shared/check/locks.ts.
+// check/locks.ts.
 //
 // The clients call `lock` and `lead` with timeouts and aborts. Holders write by `transact` with a check of their token, and to a resource
 // outside that compares tokens. The clients' faults come mostly while they hold a lock. They follow from the seed, and are not in the

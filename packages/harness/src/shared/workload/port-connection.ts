@@ -1,4 +1,4 @@
-// A connection to a simulated Redis port. It hands out replies and pushes in the order of the socket, as text (`shared/store/resp-client.ts`).
+// A connection to a simulated Redis port. It hands out replies and pushes in the order of the socket, as text (`store/resp-client.ts`).
 import type { SeededRandom } from '../seeded-random.ts'
 import { encodeCommands, parseReply } from '../store/resp-client.ts'
 import type { Argv } from './program-calls.ts'

@@ -1,6 +1,6 @@
 // Clients read and invalidate tagged entries, while tag state is lost and old entries are restored.
 //
-// shared/check/tags.ts judges the reads. A read may show an older revision only if the invalidation was soft and the read accepts stale values.
+// check/tags.ts judges the reads. A read may show an older revision only if the invalidation was soft and the read accepts stale values.
 // Every second worker uses `retryInvalidations`, so its client's reads must also obey its failed invalidations.
 //
 // The clients use known and late tags, nested loaders, `set` with `since`, scans, all three consistencies and `invalidateAll`. They also

@@ -1,4 +1,4 @@
-// A Redis client with a client-side cache, for the length of one connection. It records what it caches and hears for `shared/check/tracking.ts`.
+// A Redis client with a client-side cache, for the length of one connection. It records what it caches and hears for `check/tracking.ts`.
 import type { Observation, TrackedConnection, TrackingEvent } from '../check/tracking.ts'
 import type { SeededRandom } from '../seeded-random.ts'
 import { drawHandshake, isError, PortConnection } from './port-connection.ts'

@@ -1,4 +1,4 @@
-// The keys and writers of the `watch` workload. shared/check/watch/ledger.ts relies on the values and TTLs chosen in this file.
+// The keys and writers of the `watch` workload. check/watch/ledger.ts relies on the values and TTLs chosen in this file.
 import { QuorateError } from '@quorate/protocol'
 import { cacheOf } from './cache-of.ts'
 import type { Operation } from '../history/history.ts'

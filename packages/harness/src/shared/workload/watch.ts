@@ -1,4 +1,4 @@
-// Clients write keys in several slots while others watch them. shared/check/watch/ checks the events that the watchers received.
+// Clients write keys in several slots while others watch them. check/watch/ checks the events that the watchers received.
 //
 // The writers set, count, delete, renew and transact in eight slots. There are four watchers in the simulator, and 50 on real processes.
 // Some are slow, some start anew, and some resume from their cursor in a new client. Each stream must follow one list of changes in order,

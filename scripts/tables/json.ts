@@ -37,7 +37,7 @@ const leading = ['status', 'rebalance, node, shard']
 export function jsonSections(project: Project, order: readonly string[]): string {
   const answers = project.program
     .getSourceFileNames()
-    .filter((file) => /\/packages\/(?:cli|server)\/src\//.test(file))
+    .filter((file) => /\/packages\/(?:cli|inspection|server)\/src\//.test(file))
     .toSorted()
     .flatMap((file) => answersIn(project, file))
   // Sections are sorted by the first word of their name. "--wait, --watch", "GET /events" and "a failure" come after the commands.
@@ -73,8 +73,12 @@ function answersIn(project: Project, file: string): Answer[] {
     if (argument === undefined || !['printOne', 'printList', 'toJson', 'JSON.stringify'].includes(callee))
       return []
     const tag = tagAround(call)
-    // `JSON.stringify` has many other uses, and output.ts only passes on what commands give it.
-    if (tag === null && (callee === 'JSON.stringify' || path.basename(file) === 'output.ts')) return []
+    // `JSON.stringify` has many other uses, and these two files only pass on what commands give them.
+    if (
+      tag === null &&
+      (callee === 'JSON.stringify' || ['output.ts', 'entry-text.ts'].includes(path.basename(file)))
+    )
+      return []
     if (tag === null && path.basename(path.dirname(file)) !== 'commands')
       throw new Error(`${file} prints JSON: name the answer with a tag @json`)
     const given = checker.getTypeAtLocation(argument)

@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, test } from 'vitest'
@@ -45,19 +45,6 @@ test.runIf(process.platform === 'linux')(
     }
   },
 )
-
-test('the command line loads neither the node nor the Redis commands before a command needs them', () => {
-  const dist = path.resolve(import.meta.dirname, '../../../dist')
-  const loaded = new Set(['cli.js'])
-  for (const file of loaded) {
-    const code = readFileSync(path.join(dist, file), 'utf8')
-    for (const [, imported] of code.matchAll(/^import .*"\.\/(.+)";$/gm)) loaded.add(imported)
-  }
-  expect(loaded).toContain('chunk-client.js')
-  expect(readdirSync(dist).filter((file) => !loaded.has(file))).toEqual(
-    expect.arrayContaining(['chunk-node.js', 'chunk-commands.js']),
-  )
-})
 
 // The agent sends the signal when the launcher has begun to import the program, or when it has handed the signals over to the program.
 test.for([

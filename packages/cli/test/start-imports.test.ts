@@ -16,7 +16,7 @@ function staticImports(file: string, found = new Set([file])): Set<string> {
 
 test('the start of a command loads neither a node, nor the Redis commands, nor the libraries of a server', () => {
   const imports = staticImports('./cli.js')
-  const chunks = ['./chunk-node.js', './chunk-lua.js', './chunk-redis-commands.js']
+  const chunks = ['./chunk-node.js', './chunk-storage.js', './chunk-lua.js', './chunk-redis-commands.js']
   expect(chunks.filter((name) => !existsSync(new URL(name, dist)))).toEqual([])
   expect(imports).toContain('./chunk-client.js')
   expect([...chunks, 'pino', 'prom-client', 'yaml'].filter((name) => imports.has(name))).toEqual([])

@@ -8,7 +8,7 @@ import path from 'node:path'
 import { createClient } from 'redis'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { type PackedRelease, unpackRelease } from '../../src/real/releases/released-build.ts'
-import { makeWorkDirectory, removeWorkDirectory } from '../../src/shared/os/work-directory.ts'
+import { makeWorkDirectory, removeWorkDirectory } from '../../src/real/processes/work-directory.ts'
 import { QuorateCluster } from '../../src/real/store/quorate-cluster.ts'
 import { dataDirectoryOf, launcher, runQuorate } from '../../src/real/store/quorate-serve.ts'
 

@@ -8,7 +8,7 @@ import { createNode, type NodeEvent, type NodeOptions, type QuorateNode } from '
 import { decodeServerFrame, encodeClientFrame, encodeSection, PROTOCOL_VERSION } from '@quorate/protocol'
 import { createWebSocketNetwork, Credentials } from '@quorate/transport'
 import { afterAll, afterEach, describe, expect, it } from 'vitest'
-import { freePorts } from '../../src/shared/os/free-ports.ts'
+import { freePorts } from '../../src/real/processes/free-ports.ts'
 
 const directory = mkdtempSync(path.join(tmpdir(), 'quorate-access-'))
 const authority = await createAuthority({ name: 'test', days: 2 })

@@ -8,7 +8,7 @@ import process from 'node:process'
 import { createInterface } from 'node:readline'
 import type { Readable, Writable } from 'node:stream'
 import { afterAll, afterEach, expect, it } from 'vitest'
-import { freePorts } from '../../src/shared/os/free-ports.ts'
+import { freePorts } from '../../src/real/processes/free-ports.ts'
 
 /** Counts once for each line of its input, under a lock, and prints the count as its watch reports it. */
 const APPLICATION = `

@@ -1,7 +1,7 @@
 // The clusters, apps and files of one column, and the data that the rows have written there.
 import path from 'node:path'
 import type { Machine } from '../../src/shared/lab/machine.ts'
-import { makeWorkDirectory, removeWorkDirectory } from '../../src/shared/os/work-directory.ts'
+import { makeWorkDirectory, removeWorkDirectory } from '../../src/real/processes/work-directory.ts'
 import type { Flags } from '../../src/real/store/flags.ts'
 import { QuorateCluster } from '../../src/real/store/quorate-cluster.ts'
 import { App, TIMEOUT_MS } from './app.ts'

@@ -9,7 +9,7 @@ import { createAuthority, createCertificate } from '@quorate/certificates'
 import { type Cache, connect } from '@quorate/client'
 import { Redis } from 'ioredis'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
-import { freePorts } from '../../src/shared/os/free-ports.ts'
+import { freePorts } from '../../src/real/processes/free-ports.ts'
 import { QuorateCluster } from '../../src/real/store/quorate-cluster.ts'
 
 const directory = mkdtempSync(path.join(tmpdir(), 'quorate-redis-access-'))

@@ -3,7 +3,7 @@
 // finalized, and the release refuses to start if the level has risen.
 import { LEVEL } from '@quorate/protocol'
 import { expect, test } from 'vitest'
-import { makeWorkDirectory, removeWorkDirectory } from '../../src/shared/os/work-directory.ts'
+import { makeWorkDirectory, removeWorkDirectory } from '../../src/real/processes/work-directory.ts'
 import { runBuilt } from './run-built.ts'
 
 interface Upgrade {

@@ -5,7 +5,7 @@ import { canCreateNamespaces, isInNamespaces, rerunInNamespaces } from '../../sh
 import { UnsupportedEnvironmentError } from '../../shared/os/errors.ts'
 import { waitingUntil } from '../../shared/os/waits.ts'
 import { printLine, progress } from '../../shared/command-line/output.ts'
-import { makeWorkDirectory, removeWorkDirectory } from '../../shared/os/work-directory.ts'
+import { makeWorkDirectory, removeWorkDirectory } from '../processes/work-directory.ts'
 import { type FlagTable, installFlag, type Values } from '../../shared/command-line/flags.ts'
 import type { NamedRun } from '../../shared/command-line/named-run.ts'
 import { ensurePackages } from '../../shared/os/debian-package.ts'

@@ -1,5 +1,5 @@
 // Builds the most capable lab that this system supports.
-import { freePorts } from '../../shared/os/free-ports.ts'
+import { freePorts } from '../processes/free-ports.ts'
 import { openDisk } from '../../shared/lab/disk.ts'
 import { dieWithParentPrefix, isInNamespaces } from '../../shared/os/enter-namespaces.ts'
 import type { Address } from '../../shared/lab/machine.ts'

@@ -9,11 +9,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { checkRun } from '../command-line/check-run.ts'
 import { count, location } from '../../shared/command-line/flags.ts'
 import type { NamedRun } from '../../shared/command-line/named-run.ts'
-import { freePorts } from '../../shared/os/free-ports.ts'
+import { freePorts } from '../processes/free-ports.ts'
 import { hasNamespaces, NamespacedProcess } from '../processes/namespaced-process.ts'
 import { printLine, progress } from '../../shared/command-line/output.ts'
 import { killAtExit } from '../../shared/os/restartable-process.ts'
-import { removeWorkDirectory } from '../../shared/os/work-directory.ts'
+import { removeWorkDirectory } from '../processes/work-directory.ts'
 import { launcher as ownLauncher } from '../store/quorate-serve.ts'
 
 const DECIDED_WITHIN_MS = 60_000

@@ -11,7 +11,7 @@ import { count } from '../../shared/command-line/flags.ts'
 import type { NamedRun } from '../../shared/command-line/named-run.ts'
 import { hasNamespaces, NamespacedProcess } from '../processes/namespaced-process.ts'
 import { printLine, progress } from '../../shared/command-line/output.ts'
-import { removeWorkDirectory } from '../../shared/os/work-directory.ts'
+import { removeWorkDirectory } from '../processes/work-directory.ts'
 
 const ANSWER_WITHIN_MS = 60_000
 /** The open is scheduled this far ahead, so that both processes have time to read the command and can busy-wait for the same instant. */

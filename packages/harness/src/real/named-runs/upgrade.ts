@@ -27,7 +27,7 @@ import {
 import { type ReleasedLoad, startReleasedLoad } from '../releases/released-load.ts'
 import { printLine } from '../../shared/command-line/output.ts'
 import { outputOf } from '../../shared/os/restartable-process.ts'
-import { makeWorkDirectory, removeWorkDirectory } from '../../shared/os/work-directory.ts'
+import { makeWorkDirectory, removeWorkDirectory } from '../processes/work-directory.ts'
 import type { QuorateCluster } from '../store/quorate-cluster.ts'
 import type { ScriptContext, ScriptedLoad, ScriptSteps } from '../trial/script.ts'
 import type { Operation } from '../../shared/history/history.ts'

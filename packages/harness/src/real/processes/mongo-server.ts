@@ -1,6 +1,6 @@
 // Runs a private MongoDB server on a free loopback port. Debian has no package of it, so it comes from the PATH or from conda-forge.
 import path from 'node:path'
-import { freePorts } from '../../shared/os/free-ports.ts'
+import { freePorts } from './free-ports.ts'
 import { type Launch, RestartableProcess } from '../../shared/os/restartable-process.ts'
 import { installFromCondaForge, isOnPath } from './conda-forge.ts'
 

@@ -1,9 +1,9 @@
 // Runs a private server of Debian's PostgreSQL on a free loopback port.
 import { chmodSync, readdirSync } from 'node:fs'
 import path from 'node:path'
-import { freePorts } from '../../shared/os/free-ports.ts'
+import { freePorts } from './free-ports.ts'
 import { outputOf } from '../../shared/os/restartable-process.ts'
-import { makeWorkDirectory, removeWorkDirectory } from '../../shared/os/work-directory.ts'
+import { makeWorkDirectory, removeWorkDirectory } from './work-directory.ts'
 
 /** Debian installs each major version into a folder of this one. */
 const VERSIONS = '/usr/lib/postgresql'

@@ -1,5 +1,5 @@
 // Starts an empty redis-server from Debian, as the reference for comparisons.
-import { makeWorkDirectory, removeWorkDirectory } from '../../shared/os/work-directory.ts'
+import { makeWorkDirectory, removeWorkDirectory } from '../processes/work-directory.ts'
 import { singleRedis } from '../store/redis.ts'
 import { startServers } from '../store/servers.ts'
 

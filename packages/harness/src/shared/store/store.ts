@@ -1,4 +1,4 @@
-// The interface through which the harness tests a store. Adding a store takes a file of about 50 lines in this folder.
+// The interface through which the harness tests a store. Adding a store takes a file of about 50 lines in real/store/.
 import type { ConnectOptions } from '@quorate/client'
 import type { NodeStatus } from '@quorate/node'
 import type { Violation } from '../check/violation.ts'

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { compareRounds, type Round } from '../../../src/real/redis-comparison/compare-rounds.ts'
 import { redisPackage } from '../../../src/real/redis-comparison/redis-server.ts'
-import { makeWorkDirectory, removeWorkDirectory } from '../../../src/shared/os/work-directory.ts'
+import { makeWorkDirectory, removeWorkDirectory } from '../../../src/real/processes/work-directory.ts'
 import { INSTALL_MS_MAX, skipWithout } from '../../support/skip.ts'
 
 const rounds: readonly Round[] = [

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { bothWays, CLIENTS } from '../../../shared/lab/network.ts'
 import { ProxiesNetwork } from '../../lab/network/proxies.ts'
 import { waitFor } from '../../../shared/lab/wait-for.ts'
-import { freePorts } from '../../../shared/os/free-ports.ts'
+import { freePorts } from '../../processes/free-ports.ts'
 import { type ContenderServer, type KeyClient, WRITE_TIMEOUT_MS } from './contender.ts'
 import { Recorder, type Step, within } from './recorder.ts'
 

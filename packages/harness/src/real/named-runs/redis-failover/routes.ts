@@ -4,7 +4,7 @@ import { openSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { Cluster, Redis } from 'ioredis'
 import type { Machine } from '../../../shared/lab/machine.ts'
-import { freePorts } from '../../../shared/os/free-ports.ts'
+import { freePorts } from '../../processes/free-ports.ts'
 import { killAtExit } from '../../../shared/os/restartable-process.ts'
 import { portOf } from '../../store/redis.ts'
 

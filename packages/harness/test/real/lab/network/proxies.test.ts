@@ -7,7 +7,7 @@ import type { Machine } from '../../../../src/shared/lab/machine.ts'
 import type { FaultHandle, Impairment } from '../../../../src/shared/lab/network.ts'
 import { ProxiesNetwork } from '../../../../src/real/lab/network/proxies.ts'
 import { inodeOf, ownerOf } from '../../../../src/real/lab/network/connection-owner.ts'
-import { freePorts } from '../../../../src/shared/os/free-ports.ts'
+import { freePorts } from '../../../../src/real/processes/free-ports.ts'
 
 const isLinux = process.platform === 'linux'
 const there = { from: 'n1', to: 'n2' }

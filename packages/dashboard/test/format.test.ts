@@ -7,7 +7,6 @@ import {
   describeFetchError,
   verdictOf,
 } from '../src/format.ts'
-import { humanBytes } from '../../inspection/src/text/units.ts'
 import type { ClusterOverview } from '../src/overview.ts'
 import { overview } from './fixtures.ts'
 
@@ -21,16 +20,8 @@ test('numbers are abbreviated, and an unknown number is shown as a dash', () => 
     '4.5M',
     '45M',
   ])
-  expect([formatCount(null), milliseconds(null), humanBytes(null)]).toEqual(['–', '–', '–'])
+  expect([formatCount(null), milliseconds(null)]).toEqual(['–', '–'])
   expect(milliseconds(1.25)).toBe('1.3 ms')
-  expect([0, 900, 1536, 56_033_280, 3 * 2 ** 40, 5 * 2 ** 52].map(humanBytes)).toEqual([
-    '0 B',
-    '900 B',
-    '1.5 KiB',
-    '53 MiB',
-    '3.0 TiB',
-    '20480 TiB',
-  ])
 })
 
 test('adviceOf extracts exactly the command from a sentence of advice', () => {

@@ -1,7 +1,6 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { closestMatch } from '../../../runtime/src/closest-match.ts'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { openTerminal } from '../support/fake-cache.ts'
 
@@ -404,11 +403,4 @@ test('the example file and the example flags in docs/operations/settings.md give
   for (const name of ['id', 'data', 'listen', 'peerListen', 'bootstrap', 'insecureNetwork'])
     expect(fromFile[name]?.value, name).toEqual(fromFlags[name]?.value)
   expect(fromFile['log.level']?.value).toBe('warn')
-})
-
-test('closestMatch suggests a similar word, and returns null if no word is similar', () => {
-  expect(closestMatch('shard', ['id', 'shards'])).toBe('shards')
-  expect(closestMatch('HTTP', ['http'])).toBe('http')
-  expect(closestMatch('frobnicate', ['id', 'shards'])).toBe(null)
-  expect(closestMatch('x', [])).toBe(null)
 })

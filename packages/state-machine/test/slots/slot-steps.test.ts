@@ -25,7 +25,7 @@ interface World {
 }
 
 /**
- * Steps of a move. Those of a reconciliation are in packages/cluster/test/reconciliation.test.ts; what only a reconciliation sees is in
+ * Steps of a move. Those of a reconciliation are in packages/node/test/control/slot-moves; what only a reconciliation sees is in
  * copies.test.ts.
  */
 type MovingStep = Exclude<SlotStep, 'fence' | 'own' | 'break'>

@@ -1,6 +1,6 @@
 // With lock prefixes, the name of a string alone decides whether it is a lock.
 import { expect, it } from 'vitest'
-import { bytes, MemoryHost } from './memory-host.ts'
+import { bytes, MemoryHost } from '../memory-host.ts'
 
 const settings = { isStandalone: false, lockPrefixes: [bytes('lock:'), bytes('mutex:')] }
 

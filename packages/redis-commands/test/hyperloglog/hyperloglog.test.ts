@@ -3,12 +3,12 @@ import assert from 'node:assert/strict'
 import { WorkBudget } from '@quorate/lua'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { Draft } from '../src/draft.ts'
-import { murmurHash64A } from '../src/hyperloglog/murmur-hash.ts'
-import type { Reply } from '../src/reply.ts'
-import { callCommand, commandsInPrograms } from '../src/table.ts'
-import { defaultCommandSettings } from '../src/settings.ts'
-import { bytes, MemoryHost } from './memory-host.ts'
+import { Draft } from '../../src/draft.ts'
+import { murmurHash64A } from '../../src/hyperloglog/murmur-hash.ts'
+import type { Reply } from '../../src/reply.ts'
+import { callCommand, commandsInPrograms } from '../../src/table.ts'
+import { defaultCommandSettings } from '../../src/settings.ts'
+import { bytes, MemoryHost } from '../memory-host.ts'
 
 const elements = (count: number): string[] => Array.from({ length: count }, (_, at) => `e${at}`)
 const SPARSE_HEADER = `HYLL\x01${'\0'.repeat(10)}\x80`

@@ -1,6 +1,6 @@
 // The faults of the memory disk: which bytes and names it loses and when, and that it loses nothing else.
 import { expect, test } from 'vitest'
-import { createMemoryDisk, createSeededRandom, type MemoryDisk } from '../src/index.ts'
+import { createMemoryDisk, createSeededRandom, type MemoryDisk } from '../../src/index.ts'
 
 function text(world: MemoryDisk, file: string): string {
   return Buffer.from(world.readFile(file)).toString()

@@ -3,9 +3,9 @@ import { isUtf8 } from 'node:buffer'
 import { decodeLargeValueHead, isCollectionKey, limits, pageKey } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { EditedValue } from '../src/formats/edited-value.ts'
-import { headerBytesOf, isBinary } from '../src/values.ts'
-import { bytes, exceededLimit, MemoryHost } from './memory-host.ts'
+import { EditedValue } from '../../src/formats/edited-value.ts'
+import { headerBytesOf, isBinary } from '../../src/values.ts'
+import { bytes, exceededLimit, MemoryHost } from '../memory-host.ts'
 
 const KEY = '{a}'
 const EURO = Buffer.from('€').toString('latin1')

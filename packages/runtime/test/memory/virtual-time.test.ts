@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { type EventOwner, UNTRACED, VirtualTime } from '../src/index.ts'
+import { type EventOwner, UNTRACED, VirtualTime } from '../../src/index.ts'
 
 /** A chain of promise callbacks that ends with `last`. */
 async function chain(last: () => void): Promise<void> {

@@ -1,6 +1,6 @@
 // The idle CPUs of a machine, from texts of /proc/stat.
 import { expect, test } from 'vitest'
-import { idleCpusBetween } from '../src/real/cpu-load.ts'
+import { idleCpusBetween } from '../../src/real/cpu-load.ts'
 
 const stat = (user: number, idle: number, iowait: number): string =>
   `cpu  ${user} 7 30 ${idle} ${iowait} 0 19 41 0 0\ncpu0 10 2 15 17 2 0 7 20 0 0\n`

@@ -4,7 +4,7 @@ import os from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { createRealDisk } from '../src/index.ts'
+import { createRealDisk } from '../../src/index.ts'
 
 let directory = ''
 const { PATH } = process.env

@@ -3,7 +3,7 @@ import dns from 'node:dns'
 import { once } from 'node:events'
 import type { LookupFunction } from 'node:net'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { createRealNameService, searchedNames } from '../src/real/name-service.ts'
+import { createRealNameService, searchedNames } from '../../src/real/name-service.ts'
 
 test.each([
   ['n1', '', ['n1']],

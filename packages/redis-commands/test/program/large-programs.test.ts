@@ -2,8 +2,8 @@
 import fc from 'fast-check'
 import { largeProgramLimits } from '@quorate/protocol'
 import { expect, it } from 'vitest'
-import { ErrorReply, isLiftedWhenLarge, limitOf, programLimitError } from '../src/index.ts'
-import { exceededLimit, MemoryHost } from './memory-host.ts'
+import { ErrorReply, isLiftedWhenLarge, limitOf, programLimitError } from '../../src/index.ts'
+import { exceededLimit, MemoryHost } from '../memory-host.ts'
 
 const isTransaction = true
 const range = (length: number): string[] => Array.from({ length }, (_, index) => String(index))

@@ -2,8 +2,8 @@
 import { limits } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { decodeProgram, encodeProgram, programBytes, shaOf } from '../src/index.ts'
-import { bytes, MemoryHost } from './memory-host.ts'
+import { decodeProgram, encodeProgram, programBytes, shaOf } from '../../src/index.ts'
+import { bytes, MemoryHost } from '../memory-host.ts'
 
 const isTransaction = true
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { createRealDisk, chownAllToParent } from '../src/index.ts'
+import { createRealDisk, chownAllToParent } from '../../src/index.ts'
 
 /** A user who has nothing else to do with this. */
 const SERVICE = 12_345

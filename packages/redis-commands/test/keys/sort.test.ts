@@ -1,7 +1,7 @@
 // The rules of SORT that Redis lacks. packages/redis/suite/answers/sort.txt has its replies.
 import { encodeLockValue, isCollectionKey, PLACEHOLDER_BYTES, PLACEHOLDER_MARK } from '@quorate/protocol'
 import { expect, it, vi } from 'vitest'
-import { exceededLimit, MemoryHost } from './memory-host.ts'
+import { exceededLimit, MemoryHost } from '../memory-host.ts'
 
 const numbers = (length: number): string[] => Array.from({ length }, (_, index) => String(index))
 

@@ -3,7 +3,7 @@ import os from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { createRealDisk } from '../src/index.ts'
+import { createRealDisk } from '../../src/index.ts'
 
 let directory = ''
 let file = ''

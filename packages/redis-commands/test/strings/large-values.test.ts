@@ -10,8 +10,8 @@ import {
 } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { commandsLike, type Placeholders } from './command-arbitrary.ts'
-import { bytes, MemoryHost } from './memory-host.ts'
+import { commandsLike, type Placeholders } from '../command-arbitrary.ts'
+import { bytes, MemoryHost } from '../memory-host.ts'
 
 const hostWith = (settings: object = {}): MemoryHost =>
   Object.assign(new MemoryHost().enlarge(), { rowBytes: 128 }, settings)

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest'
-import { createRealClock } from '../src/real/clock.ts'
-import { createRealRandom } from '../src/real/random.ts'
-import { createRealTimers } from '../src/real/timers.ts'
+import { createRealClock } from '../../src/real/clock.ts'
+import { createRealRandom } from '../../src/real/random.ts'
+import { createRealTimers } from '../../src/real/timers.ts'
 
 const timers = createRealTimers()
 

@@ -10,9 +10,9 @@ import {
   PLACEHOLDER_MARK,
 } from '@quorate/protocol'
 import { expect, test } from 'vitest'
-import { encodeProgram, keyCommands } from '../src/index.ts'
-import { encodeProgramReply } from '../src/program/program-reply.ts'
-import { bytes, MemoryHost } from './memory-host.ts'
+import { encodeProgram, keyCommands } from '../../src/index.ts'
+import { encodeProgramReply } from '../../src/program/program-reply.ts'
+import { bytes, MemoryHost } from '../memory-host.ts'
 
 const key = bytes('{a}')
 const value = Buffer.alloc(300, 'large')

@@ -1,5 +1,5 @@
 // Finds the events to mark on charts by comparing consecutive overviews. Logs are not used, because a node's page sees only its own log.
-import { pluralize } from './format.ts'
+import { pluralize } from '@quorate/inspection/browser'
 import type { ClusterOverview, ShardOverview } from './overview.ts'
 
 export interface Annotation {

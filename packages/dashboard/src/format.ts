@@ -1,4 +1,5 @@
 // Formats numbers for display, extracts commands from advice text, and builds the page's headlines.
+import { pluralize } from '@quorate/inspection/browser'
 import type { ClusterOverview } from './overview.ts'
 
 /** Formats a rate or a count: `0.5`, `950`, `12.3k`, `4.5M`. */
@@ -17,9 +18,6 @@ export const formatInteger = (value: number | null): string =>
 
 /** Formats Unix time as local time: `14:05:09`. */
 export const timeOfDay = (seconds: number): string => new Date(seconds * 1000).toTimeString().slice(0, 8)
-
-/** Formats a count with its noun: `1 node`, `3 nodes`. */
-export const pluralize = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
 
 export const groupName = (group: unknown): string =>
   group === 0 ? 'the meta group' : `shard ${String(group)}`

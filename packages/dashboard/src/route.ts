@@ -12,13 +12,13 @@ export const viewTitles = {
 export type ViewName = keyof typeof viewTitles
 export type Query = Readonly<Record<string, string>>
 
-export interface ViewAddress {
+export interface ViewRoute {
   readonly view: ViewName
   readonly query: Query
 }
 
 /** An unknown address leads to the overview. */
-export function parseRoute(hash: string): ViewAddress {
+export function parseRoute(hash: string): ViewRoute {
   const [, name = '', search = ''] = /^#\/(\w+)(?:\?(.*))?$/.exec(hash) ?? []
   if (!Object.hasOwn(viewTitles, name)) return { view: 'overview', query: {} }
   return { view: name as ViewName, query: Object.fromEntries(new URLSearchParams(search)) }

@@ -86,7 +86,7 @@
 export type { Configuration, ReplicaId } from './configuration.ts'
 export type { DropReason, Effects, HardState, Persist, ReadReady, Role, Status } from './effects.ts'
 export type { EntryMeta } from './entry.ts'
-export type { Input, InputTime } from './input.ts'
+export type { Input, InputContext } from './input.ts'
 export type {
   AppendAccepted,
   AppendRejected,

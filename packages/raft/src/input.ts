@@ -2,14 +2,14 @@ import type { Configuration, ReplicaId } from './configuration.ts'
 import type { Message } from './message.ts'
 
 /** Every input carries the current time and a random number, so the core needs no clock or random generator. */
-export interface InputTime {
+export interface InputContext {
   /** The host's monotonic time, in ms. */
   readonly now: number
   /** Uniform in [0, 1); fresh for every input. */
   readonly draw: number
 }
 
-export type Input = InputTime &
+export type Input = InputContext &
   (
     | { readonly type: 'tick' }
     | { readonly type: 'message'; readonly from: ReplicaId; readonly message: Message }

@@ -51,7 +51,7 @@ export function hashBytes(hash: number, bytes: Uint8Array): number {
 }
 
 /** The running state of both hash lanes. Callers on hot paths reuse the object. */
-export interface Lanes {
+export interface HashLanes {
   low: number
   high: number
 }
@@ -60,7 +60,7 @@ export interface Lanes {
 const VIEWED_BYTES_MIN = 256
 
 /** Adds bytes to both lanes in one pass. Equivalent to calling `hashBytes` on each lane. */
-export function hashBytesInto(lanes: Lanes, bytes: Uint8Array): void {
+export function hashBytesInto(lanes: HashLanes, bytes: Uint8Array): void {
   const { length } = bytes
   if (length < VIEWED_BYTES_MIN) return hashRangeInto(lanes, bytes, 0, length)
   const view = new DataView(bytes.buffer, bytes.byteOffset, length)
@@ -73,7 +73,7 @@ export function hashBytesInto(lanes: Lanes, bytes: Uint8Array): void {
 }
 
 /** Like `hashBytesInto`, but for bytes[at..at + length). */
-export function hashRangeInto(lanes: Lanes, bytes: Uint8Array, at: number, length: number): void {
+export function hashRangeInto(lanes: HashLanes, bytes: Uint8Array, at: number, length: number): void {
   let { low, high } = lanes
   const end = at + length
   const aligned = at + (length & ~3)
@@ -96,7 +96,7 @@ export function hashRangeInto(lanes: Lanes, bytes: Uint8Array, at: number, lengt
 
 /** Like `hashRangeInto`, but also copies the bytes in the same pass. */
 export function copyAndHashInto(
-  lanes: Lanes,
+  lanes: HashLanes,
   from: DataView,
   fromAt: number,
   length: number,
@@ -133,7 +133,7 @@ export function copyAndHashInto(
 }
 
 /** Inside `hashBytesInto`, where the DataView is created, V8 compiles this loop to code that takes over twice as long. */
-function mixWords(lanes: Lanes, view: DataView, length: number): void {
+function mixWords(lanes: HashLanes, view: DataView, length: number): void {
   const end = length | 0
   let low = lanes.low | 0
   let high = lanes.high | 0
@@ -147,7 +147,7 @@ function mixWords(lanes: Lanes, view: DataView, length: number): void {
 }
 
 /** Adds a safe integer to both lanes. */
-export function hashNumberInto(lanes: Lanes, value: number): void {
+export function hashNumberInto(lanes: HashLanes, value: number): void {
   const lowWord = scramble(value >>> 0)
   const highWord = scramble(Math.floor(value / 0x1_0000_0000) | 0)
   lanes.low = mix(mix(lanes.low, lowWord), highWord)

@@ -2,7 +2,7 @@
 import process from 'node:process'
 import { type Command, Option } from 'commander'
 import { resolveAccess } from '../connection/access.ts'
-import { parseAddress } from '../usage/arguments.ts'
+import { parseAddressArgument } from '../usage/arguments.ts'
 import {
   addClientOptions,
   type ClientOptions,
@@ -14,7 +14,7 @@ import { colorize } from '../terminal/color.ts'
 import { connectHint } from '../connection/connect-hint.ts'
 import type { AddCommand, CliCache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
-import { type HealthVerdict, healthOf } from '../operator/cluster-health.ts'
+import { type HealthVerdict, healthVerdictOf } from '../operator/cluster-health.ts'
 import { examples } from '../usage/help.ts'
 import { healthOfNode, localNodeAddress } from '../one-node/health.ts'
 import { printOne } from '../terminal/output.ts'
@@ -36,7 +36,7 @@ export const addHealth: AddCommand = (program, context, finish) => {
       new Option(
         '--node [host:port]',
         'check only this node, at its operator or client port, within 1s (default: QUORATE_HTTP, QUORATE_LISTEN)',
-      ).argParser(parseAddress),
+      ).argParser(parseAddressArgument),
     )
     .addOption(
       new Option('--alive', 'check only that the node is alive, ready or not').implies({ node: true }),
@@ -74,7 +74,7 @@ async function healthOfCluster(
   call: CallOptions,
 ): Promise<ExitCode> {
   const nodes = listNodes(await cache.status(call))
-  return report(context, options, healthOf(cache.shardMap(), nodes))
+  return report(context, options, healthVerdictOf(cache.shardMap(), nodes))
 }
 
 async function report(context: CliContext, options: ClientOptions, health: HealthVerdict): Promise<ExitCode> {

@@ -6,7 +6,7 @@ import { checkDistinct } from './distinct-databases.ts'
 import { ASKED_DATABASES_MAX, findDatabases } from './find-databases.ts'
 import { ALL_KEYS } from './key-selection.ts'
 import type { CopyOptions, DatabasePair, Passes } from './passes.ts'
-import type { CopyPhase } from './progress-line.ts'
+import type { CopyProgressStep } from './progress-line.ts'
 import { formatAddress, type RedisUrl } from './redis-url.ts'
 import { Sweep } from './sweep.ts'
 import {
@@ -65,7 +65,7 @@ export class DatabaseCopy {
   mappings: readonly Mapping[] = []
   /** In a copy of all databases, those that have selected keys only in the target. Their keys at the source may have gone since an earlier copy. */
   #onlyInTarget: readonly Mapping[] = []
-  step: CopyPhase = { name: 'connecting', startedAt: 0, keysBefore: 0, keys: 0 }
+  step: CopyProgressStep = { name: 'connecting', startedAt: 0, keysBefore: 0, keys: 0 }
   /** The servers' counts of the keys in all chosen databases. */
   #sourceKeys = 0
 
@@ -91,7 +91,7 @@ export class DatabaseCopy {
     })
   }
 
-  #begin(name: CopyPhase['name']): void {
+  #begin(name: CopyProgressStep['name']): void {
     const { prefixes, excepted } = this.#options.selection
     const keys = prefixes.length + excepted.length === 0 ? this.#sourceKeys : 0
     this.step = { name, startedAt: performance.now(), keysBefore: this.#passes.finishedKeys, keys }

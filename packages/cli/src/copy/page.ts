@@ -27,7 +27,7 @@ export interface PagedKey {
 }
 
 /** The size that a page, and a transaction at the target, should have. Quorate runs a call of this size as an ordinary program. */
-export const PAGE_BYTES = 262_144
+export const SOURCE_PAGE_BYTES = 262_144
 
 /** Quorate's limit for a member with its field names (docs/operations/limits.md, "Limits of Redis commands"). */
 const MEMBER_BYTES_MAX = 8_388_608 + 65_536 - 64
@@ -74,10 +74,11 @@ export class KeyPageReader {
         this.#next = Math.min(planned, Math.ceil(this.count * GROWTH))
         return reply
       } catch (error) {
-        if (!(error instanceof ReplyTooLarge) || this.count === 1 || error.bytes <= PAGE_BYTES) throw error
+        if (!(error instanceof ReplyTooLarge) || this.count === 1 || error.bytes <= SOURCE_PAGE_BYTES)
+          throw error
         this.#next = Math.max(
           1,
-          Math.floor((this.count * Math.max(replyBytesMax, PAGE_BYTES)) / error.bytes / 2),
+          Math.floor((this.count * Math.max(replyBytesMax, SOURCE_PAGE_BYTES)) / error.bytes / 2),
         )
       }
     }

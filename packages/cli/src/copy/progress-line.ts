@@ -2,7 +2,7 @@
 import { perSecond } from '../operator/sizes.ts'
 import { humanDuration, pluralize, humanBytes } from '@quorate/inspection'
 
-export interface CopyPhase {
+export interface CopyProgressStep {
   readonly name: 'connecting' | 'checking' | 'copying' | 'comparing' | 'sweeping'
   /** On the clock of `performance.now`. */
   readonly startedAt: number
@@ -12,7 +12,7 @@ export interface CopyPhase {
   readonly keys: number
 }
 
-const titles: Readonly<Record<CopyPhase['name'], string>> = {
+const titles: Readonly<Record<CopyProgressStep['name'], string>> = {
   connecting: 'connecting',
   checking: 'checking',
   copying: 'copying (1/3)',
@@ -21,7 +21,12 @@ const titles: Readonly<Record<CopyPhase['name'], string>> = {
 }
 
 /** `finishedKeys` and `bytes` count from the start of the command. The time is that of the current step. */
-export function progressLine(step: CopyPhase, finishedKeys: number, bytes: number, now: number): string {
+export function progressLine(
+  step: CopyProgressStep,
+  finishedKeys: number,
+  bytes: number,
+  now: number,
+): string {
   const [done, ms] = [finishedKeys - step.keysBefore, now - step.startedAt]
   if (done === 0) return titles[step.name]
   const isKnown = done < step.keys

@@ -2,7 +2,7 @@
 import { isLockSized } from '@quorate/redis-commands'
 import type { Database } from './database.ts'
 import { checkMemberExpiry } from './member-expiry.ts'
-import { PAGE_BYTES } from './page.ts'
+import { SOURCE_PAGE_BYTES } from './page.ts'
 import { ELEMENT_BYTES } from './reply-parser.ts'
 import { bytesOf, type RespCommand, KeyError, nullForKeyError, orKeyError, type RespReply } from './resp.ts'
 import { deadlineCommand, deadlineOf, isSameDeadline, ESTIMATE_FACTOR, type SourceKey } from './source-key.ts'
@@ -16,12 +16,14 @@ export interface SmallValue {
   readonly described: SmallKey
   /** The whole value. */
   readonly page: ValuePage
-  /** At most `PAGE_BYTES`, so one command writes the value. */
+  /** At most `SOURCE_PAGE_BYTES`, so one command writes the value. */
   readonly bytes: number
 }
 
 export const seemsSmall = (one: SourceKey): one is SmallKey =>
-  one.format !== null && one.pageBytes <= PAGE_BYTES && (one.type === 'string' || one.length <= one.count)
+  one.format !== null &&
+  one.pageBytes <= SOURCE_PAGE_BYTES &&
+  (one.type === 'string' || one.length <= one.count)
 
 /** Resolves with null for a key that is larger than it seemed, has changed, or fails. Reading it in pages shows which. */
 export async function readSmall(source: Database, keys: readonly SmallKey[]): Promise<(SmallValue | null)[]> {
@@ -46,7 +48,7 @@ export async function readSmall(source: Database, keys: readonly SmallKey[]): Pr
         ),
       )
     const bytes = bytesOfPage(page)
-    return bytes > PAGE_BYTES ? null : { described, page, bytes }
+    return bytes > SOURCE_PAGE_BYTES ? null : { described, page, bytes }
   })
   await Promise.all(checks)
   return values

@@ -2,7 +2,7 @@
 import { limits } from '@quorate/protocol'
 import type { Database } from './database.ts'
 import { memberExpiryCommandOf } from './member-expiry.ts'
-import { PAGE_BYTES, type PagedKey } from './page.ts'
+import { SOURCE_PAGE_BYTES, type PagedKey } from './page.ts'
 import { ELEMENT_BYTES } from './reply-parser.ts'
 import { type RespCommand, KeyError, orKeyError, type RespReply, textOf } from './resp.ts'
 import {
@@ -119,7 +119,7 @@ function plan(
     throw new KeyError(`it has ${length} bytes, and Quorate takes 16 MiB (limit: value_bytes)`)
   const memberBytes =
     ELEMENT_BYTES + (typeof usage === 'string' ? Number(usage) / Math.max(1, length) : MEMBER_BYTES_DEFAULT)
-  const count = type === 'string' ? 1 : Math.min(PAGE_MEMBERS_MAX, Math.ceil(PAGE_BYTES / memberBytes))
+  const count = type === 'string' ? 1 : Math.min(PAGE_MEMBERS_MAX, Math.ceil(SOURCE_PAGE_BYTES / memberBytes))
   const pageBytes = type === 'string' ? length : Math.ceil(memberBytes * Math.min(count, length))
   const [source, replyBytesMax] = [database.nodeOf(key), ESTIMATE_FACTOR * pageBytes + SPARE_BYTES]
   return {

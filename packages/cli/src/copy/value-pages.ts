@@ -1,5 +1,5 @@
 // The commands that read, write and compare a page of a string, hash, set, list or sorted set. This module does no I/O.
-import { areEqual, changedWhileRead, checkMemberSize, PAGE_BYTES, type PagedKey } from './page.ts'
+import { areEqual, changedWhileRead, checkMemberSize, SOURCE_PAGE_BYTES, type PagedKey } from './page.ts'
 import {
   type RespCommand,
   KeyError,
@@ -146,7 +146,7 @@ export function writesOfPage(
   let bytes = Infinity
   for (const member of members) {
     const size = sizeOf(member)
-    if (bytes + size > PAGE_BYTES) {
+    if (bytes + size > SOURCE_PAGE_BYTES) {
       commands.push([writeCommand, key])
       bytes = 0
     }

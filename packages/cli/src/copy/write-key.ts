@@ -1,6 +1,6 @@
 // Writes one key so that it appears whole or not at all. The value is built in a temporary key, and renamed when it is complete.
 import type { Database } from './database.ts'
-import { PAGE_BYTES } from './page.ts'
+import { SOURCE_PAGE_BYTES } from './page.ts'
 import { pagesOf } from './paged-key.ts'
 import { type RespCommand, KeyError, listOf, type RespReply, sizeOf } from './resp.ts'
 import type { SourceKey } from './source-key.ts'
@@ -52,7 +52,8 @@ class TemporaryKey {
   async add(commands: readonly RespCommand[]): Promise<void> {
     for (const command of commands) {
       const bytes = sizeOf(command)
-      const isFull = this.#queuedBytes + bytes > PAGE_BYTES || this.#queued.length >= MULTI_COMMANDS_MAX
+      const isFull =
+        this.#queuedBytes + bytes > SOURCE_PAGE_BYTES || this.#queued.length >= MULTI_COMMANDS_MAX
       if (isFull && this.#queued.length > 0) await this.#flush()
       this.#queued.push(command)
       this.#queuedBytes += bytes

@@ -20,7 +20,7 @@ import type { DevCredentials } from './credentials.ts'
  * node's own shutdown deadline.
  */
 const stopDeadlineMs = 15_000
-/** After this timeout, the status page reports that no node is responding. */
+/** After this timeout, the dashboard reports that no node is responding. */
 const CONNECT_TIMEOUT_MS = 3000
 /** The timeout is long because sampling hot keys takes a while. */
 const REPORT_TIMEOUT_MS = 9000
@@ -28,9 +28,9 @@ const REPORT_TIMEOUT_MS = 9000
 export interface DevClusterDeps {
   readonly plan: readonly PlannedNode[]
   readonly secured: DevCredentials | null
-  /** The status page's address, `127.0.0.1:port`, or null if there is no port for it. */
+  /** The dashboard's address, `127.0.0.1:port`, or null if there is no port for it. */
   readonly pageAddress: string | null
-  /** The host names that the status page accepts in addition to this machine's own names. */
+  /** The host names that the dashboard accepts in addition to this machine's own names. */
   readonly allowHosts: readonly string[]
   readonly redis: RedisFlags
 }
@@ -105,7 +105,7 @@ export async function runCluster(context: CliContext, deps: DevClusterDeps): Pro
   return code ?? exitCodes.failed
 }
 
-/** Starts the status page and prints its URL. The cluster works without the page, so a busy port is not fatal. */
+/** Starts the dashboard and prints its URL. The cluster works without the page, so a busy port is not fatal. */
 async function openPage(
   context: CliContext,
   { plan, secured, pageAddress, allowHosts }: DevClusterDeps,

@@ -1,4 +1,4 @@
-// The status page of `quorate dev`. It is served by the parent process, so it stays up when nodes die and can kill or restart them.
+// The dashboard of `quorate dev`. It is served by the parent process, so it stays up when nodes die and can kill or restart them.
 import { randomBytes, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { messageOf } from '@quorate/runtime'

@@ -1,4 +1,4 @@
-// A light demo load that can be started from the status page of `quorate dev`. It writes a few keys, reads them back and keeps a count of
+// A light demo load that can be started from the dashboard of `quorate dev`. It writes a few keys, reads them back and keeps a count of
 // failures.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { LoadOverview } from '@quorate/dashboard'
@@ -14,7 +14,7 @@ const TTL_MS = 60_000
 
 export class DemoLoad {
   readonly #connect: () => Promise<CliCache>
-  /** Returns whether the status page has any viewers. The load stops when it has none. */
+  /** Returns whether the dashboard has any viewers. The load stops when it has none. */
   readonly #isWatched: () => boolean
   #controller: AbortController | null = null
   #done = 0

@@ -1,4 +1,4 @@
-// Manages the node processes of `quorate dev`. The status page can kill and restart a node. `dev` exits when all nodes have exited, unless
+// Manages the node processes of `quorate dev`. The dashboard can kill and restart a node. `dev` exits when all nodes have exited, unless
 // a node killed from the page can still be restarted.
 import type { ProcessOverview } from '@quorate/dashboard'
 import type { LoggedEvent } from '@quorate/inspection'
@@ -6,23 +6,23 @@ import { hasHaltedAsRemoved, type NodeProcess, startNode } from './child.ts'
 import type { PlannedNode } from './plan.ts'
 import { runningNodes } from './running.ts'
 
-/** A short history is enough, because the status page keeps the events that it has received. */
+/** A short history is enough, because the dashboard keeps the events that it has received. */
 const KILLS_MAX = 20
 
 export class DevNodes {
-  /** The most recent kills requested from the status page, formatted as node events. */
+  /** The most recent kills requested from the dashboard, formatted as node events. */
   readonly kills: LoggedEvent[] = []
-  /** Resolves when all nodes have exited and none is waiting to be restarted from the status page. */
+  /** Resolves when all nodes have exited and none is waiting to be restarted from the dashboard. */
   readonly allEnded: Promise<void>
   #plan: readonly PlannedNode[]
   readonly #onUnexpectedExit: (process: NodeProcess) => void
   readonly #processes = new Map<string, NodeProcess>()
-  /** Nodes that were killed from the status page and have not been restarted. */
+  /** Nodes that were killed from the dashboard and have not been restarted. */
   readonly #killed = new Set<string>()
   #isStopping = false
   #end: () => void = () => undefined
 
-  /** Starts all nodes. `onUnexpectedExit` is called whenever a node exits without having been killed from the status page. */
+  /** Starts all nodes. `onUnexpectedExit` is called whenever a node exits without having been killed from the dashboard. */
   constructor(plan: readonly PlannedNode[], onUnexpectedExit: (process: NodeProcess) => void) {
     this.#plan = plan
     this.#onUnexpectedExit = onUnexpectedExit
@@ -39,7 +39,7 @@ export class DevNodes {
     return [...this.#processes.values()].filter(({ ended }) => ended === null)
   }
 
-  /** Sends SIGTERM to all nodes and prevents further restarts from the status page. */
+  /** Sends SIGTERM to all nodes and prevents further restarts from the dashboard. */
   stop(): void {
     this.#isStopping = true
     for (const process of this.running) process.signal('SIGTERM')
@@ -50,7 +50,7 @@ export class DevNodes {
     for (const process of this.running) process.signal('SIGKILL')
   }
 
-  /** Returns the action that the status page can offer for each node. */
+  /** Returns the action that the dashboard can offer for each node. */
   processStates(): ProcessOverview[] {
     return this.#plan.map((node) => ({
       name: node.id,

@@ -132,7 +132,7 @@ export function redisPortsOf(layout: PortLayout): number[] {
 }
 
 /**
- * Returns the status page's address. It uses the last port of the operator range, so that it does not collide with a neighbouring cluster.
+ * Returns the dashboard's address. It uses the last port of the operator range, so that it does not collide with a neighbouring cluster.
  * Returns null if a node needs that port or the number is out of range.
  */
 export function pageAddressOf(layout: PortLayout): string | null {

@@ -23,7 +23,7 @@ export interface LockFlags extends ClientOptions {
   readonly close?: true
 }
 
-export interface LockCommand {
+export interface LockInvocation {
   readonly name: string
   readonly flags: LockFlags
   /** The content of the `--tls-ca` file, if its path refers to a file descriptor of the wrapper, such as /dev/stdin. */
@@ -33,7 +33,7 @@ export interface LockCommand {
 }
 
 export type ToSupervisor =
-  | { readonly type: 'request'; readonly request: LockCommand }
+  | { readonly type: 'request'; readonly request: LockInvocation }
   /** The response to `ping`. */
   | { readonly type: 'pong' }
   /** The command will never start, because a signal interrupted the wait for the lock or the command cannot be run. */

@@ -16,7 +16,7 @@ import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { formatError } from '../terminal/output.ts'
 import { claimPeriod } from './claim-period.ts'
 import { LockedJob } from './job.ts'
-import { SUPERVISOR_SOCKET_FD, type LockCommand, type ToSupervisor, type ToWrapper } from './messages.ts'
+import { SUPERVISOR_SOCKET_FD, type LockInvocation, type ToSupervisor, type ToWrapper } from './messages.ts'
 import type { ProcessRow } from './process-table.ts'
 import { forwardedSignals } from './signals.ts'
 import { startWatchdog } from './watchdog.ts'
@@ -71,7 +71,7 @@ class WrapperChannel {
   readonly #cancel = new AbortController()
   /** Aborted when the wrapper cancels or disconnects. */
   readonly cancelled: AbortSignal = this.#cancel.signal
-  readonly request: Promise<LockCommand | null> = this.next('request').then((got) => got?.request ?? null)
+  readonly request: Promise<LockInvocation | null> = this.next('request').then((got) => got?.request ?? null)
   /** Resolves with the command's process, or with null if the wrapper died before reporting it. */
   readonly started: Promise<ProcessRow | 'never' | null> = Promise.race([
     this.next('started').then((got) => got?.command ?? null),
@@ -115,7 +115,7 @@ interface LockSupervisorDeps {
   readonly cache: CliCache
   readonly call: CallOptions
   readonly wrapper: WrapperChannel
-  readonly request: LockCommand
+  readonly request: LockInvocation
 }
 
 class LockSupervisor {

@@ -41,7 +41,7 @@ import {
   SUPERVISOR_ARGUMENT,
   SUPERVISOR_SOCKET_FD,
   type LockFlags,
-  type LockCommand,
+  type LockInvocation,
   type ToSupervisor,
   type ToWrapper,
 } from './messages.ts'
@@ -150,7 +150,7 @@ class Wrapper {
 
   constructor(
     context: CliContext,
-    { name, flags, ca }: Pick<LockCommand, 'name' | 'flags' | 'ca'>,
+    { name, flags, ca }: Pick<LockInvocation, 'name' | 'flags' | 'ca'>,
     command: readonly string[],
   ) {
     const { screen, launch } = context

@@ -4,7 +4,7 @@ import { connectCodeOf, messageOf } from '@quorate/runtime'
 import { BadFrameError, healthCheck } from '@quorate/protocol'
 import { createWebSocketNetwork, Credentials, dnsProblemOf, isLoopback, isWildcard } from '@quorate/transport'
 import type { ConnectAccess } from '../context.ts'
-import { parseAddress } from '../usage/arguments.ts'
+import { parseAddressArgument } from '../usage/arguments.ts'
 import type { HealthVerdict } from '../operator/cluster-health.ts'
 import { probeHttp } from './probe-http.ts'
 import type { NodeHealth } from './evaluate-health.ts'
@@ -68,7 +68,9 @@ async function probe(
 /** Returns the address of the node on this machine or in this container, based on its environment variables. */
 export function localNodeAddress(environment: NodeJS.ProcessEnv, otherwise: string): string {
   const { QUORATE_HTTP, QUORATE_LISTEN } = environment
-  const address = parseAddress(QUORATE_HTTP ?? QUORATE_LISTEN ?? otherwise.replace(/^quorates:\/\//, ''))
+  const address = parseAddressArgument(
+    QUORATE_HTTP ?? QUORATE_LISTEN ?? otherwise.replace(/^quorates:\/\//, ''),
+  )
   // If the node listens on a wildcard address, connect to localhost.
   return isWildcard(address) ? `localhost${address.slice(address.lastIndexOf(':'))}` : address
 }

@@ -12,7 +12,7 @@ export interface HealthVerdict {
 }
 
 /** Checks each node, and each group that is reported by a node or listed in the map. */
-export function healthOf(map: ShardMap, nodes: readonly ListedNode[]): HealthVerdict {
+export function healthVerdictOf(map: ShardMap, nodes: readonly ListedNode[]): HealthVerdict {
   const shards = summariseShards(nodes, map)
   const served = shards.every(({ leader }) => leader !== null)
   const lags = new Map(assessGroups<ShardStatus>(nodes).map((health) => [health.group, describeLag(health)]))

@@ -5,7 +5,7 @@ import {
   integerBetween,
   parseDurationOrZero,
   parseReplaceAfter,
-  parseAddress,
+  parseAddressArgument,
   parseAddresses,
   parseBootstrap,
   parseBytes,
@@ -72,7 +72,7 @@ const nodeSettings: readonly Setting[] = [
     flags: '--listen <host:port>',
     description: 'client port',
     variable: 'QUORATE_LISTEN',
-    parse: parseAddress,
+    parse: parseAddressArgument,
     required: true,
   },
   {
@@ -80,7 +80,7 @@ const nodeSettings: readonly Setting[] = [
     flags: '--peer-listen <host:port>',
     description: 'peer port, for other nodes',
     variable: 'QUORATE_PEER_LISTEN',
-    parse: parseAddress,
+    parse: parseAddressArgument,
     required: true,
   },
   {
@@ -102,14 +102,14 @@ const nodeSettings: readonly Setting[] = [
     flags: '--http <host:port>',
     description: 'operator port, for health checks, metrics, reports and the status page (default: off)',
     variable: 'QUORATE_HTTP',
-    parse: parseAddress,
+    parse: parseAddressArgument,
   },
   {
     path: 'redis',
     flags: '--redis <host:port>',
     description: 'port for Redis clients (default: off)',
     variable: 'QUORATE_REDIS',
-    parse: parseAddress,
+    parse: parseAddressArgument,
   },
   {
     path: 'redisCluster',
@@ -117,7 +117,7 @@ const nodeSettings: readonly Setting[] = [
     description:
       'port for Redis clients in cluster mode, where each node counts and scans only its own slots',
     variable: 'QUORATE_REDIS_CLUSTER',
-    parse: parseAddress,
+    parse: parseAddressArgument,
   },
   {
     path: 'redisAdvertise',

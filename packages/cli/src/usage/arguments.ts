@@ -8,7 +8,7 @@ import { InvalidArgumentError, Option } from 'commander'
 const defaultPort = 7400
 
 /** Parses `host:port` into the normalized form that nodes compare. IPv6 hosts must be in brackets. An empty host means all interfaces. */
-export function parseAddress(text: string): string {
+export function parseAddressArgument(text: string): string {
   const address = tryReadAddress(text)
   if (address !== null && /^(?:\[[0-9a-f:.]+\]|[a-z0-9._-]+):\d+$/.test(address)) return address
   const isIpv6 = /^[\s[]*[0-9a-f]*:[0-9a-f:.]*:/i.test(text)
@@ -19,7 +19,7 @@ export function parseAddress(text: string): string {
 
 /** Parses an address that other machines can connect to. */
 export function parseAdvertiseAddress(text: string): string {
-  const address = parseAddress(text)
+  const address = parseAddressArgument(text)
   if (isWildcard(address))
     throw new InvalidArgumentError(
       `"${text}" is a wildcard address. Use an address that other machines can connect to.`,
@@ -44,7 +44,7 @@ export function parseEndpoints(text: string): string[] {
   const parts = rest.slice(at + 1).split(',')
   const endpoints = parts.map((part) => {
     if (/^\s*(?::|$)/.test(part)) throw new InvalidArgumentError(`"${redactAddress(part)}" is not host:port.`)
-    return parseAddress(/:\d+\s*$/.test(part) ? part : `${part.trimEnd()}:${defaultPort}`)
+    return parseAddressArgument(/:\d+\s*$/.test(part) ? part : `${part.trimEnd()}:${defaultPort}`)
   })
   const prefix = `${secure === '' ? '' : 'quorates://'}${at === -1 ? '' : '@'}`
   return endpoints.map((endpoint, index) => (index === 0 ? prefix + endpoint : endpoint))
@@ -52,7 +52,7 @@ export function parseEndpoints(text: string): string[] {
 
 /** Parses addresses separated by commas, spaces or newlines. */
 export function parseAddresses(text: string): string[] {
-  return splitList(text).map(parseAddress)
+  return splitList(text).map(parseAddressArgument)
 }
 
 /** Parses a list of web origins in the format that browsers send: `https://host:port,...`. */
@@ -71,7 +71,7 @@ export function parseBootstrap(text: string): { name: string; address: string }[
   const nodes = splitList(text.replaceAll(/\s*=\s*/g, '=')).map((part) => {
     const at = part.indexOf('=')
     if (at < 1) throw new InvalidArgumentError(`"${redactAddress(part)}" is not name=host:port.`)
-    return { name: parseNodeName(part.slice(0, at)), address: parseAddress(part.slice(at + 1)) }
+    return { name: parseNodeName(part.slice(0, at)), address: parseAddressArgument(part.slice(at + 1)) }
   })
   if (new Set(nodes.map(({ name }) => name)).size < nodes.length)
     throw new InvalidArgumentError('Node names must be unique.')

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { emptyRestoreCounts } from '../../src/backup/restore-entries.ts'
 import { listNodes } from '../../../inspection/src/cluster/cluster-status.ts'
 import { summaryOf } from '../../src/commands/restore.ts'
-import { healthOf } from '../../src/operator/cluster-health.ts'
+import { healthVerdictOf } from '../../src/operator/cluster-health.ts'
 import { blockedMoves } from '../../src/operator/order.ts'
 import { pluralize } from '../../../inspection/src/text/units.ts'
 import { FakeAdmin, nodeView } from '../../../inspection/test/support/fake-admin.ts'
@@ -24,7 +24,10 @@ test.each([
 
 test('health writes "1 replica" in the singular', () => {
   const shards = [0, 1].map((group) => shardStatus(group, 'leader'))
-  const { checks } = healthOf(shardMap([['n1']], ['n1']), listNodes([answered(nodeStatus('n1', shards))]))
+  const { checks } = healthVerdictOf(
+    shardMap([['n1']], ['n1']),
+    listNodes([answered(nodeStatus('n1', shards))]),
+  )
   expect(checks.at(-1)).toEqual({ name: 'shard 1', ok: true, detail: 'led by n1, 1 replica' })
 })
 

@@ -2,7 +2,7 @@ import { InvalidArgumentError } from 'commander'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
-  parseAddress,
+  parseAddressArgument,
   parseAddresses,
   parseBootstrap,
   parseBytes,
@@ -59,14 +59,15 @@ test('--bootstrap takes name=host:port pairs, and refuses a repeated name or add
 })
 
 test('an address is parsed regardless of spaces and letter case, and a malformed address is refused', () => {
-  expect(parseAddress(' DB-1.Example:7400 ')).toBe('db-1.example:7400')
-  expect(parseAddress(':7400')).toBe('[::]:7400')
+  expect(parseAddressArgument(' DB-1.Example:7400 ')).toBe('db-1.example:7400')
+  expect(parseAddressArgument(':7400')).toBe('[::]:7400')
   expect(parseAddresses('a:1, [0:0::1]:2\n B:3,')).toEqual(['a:1', '[::1]:2', 'b:3'])
   expect(parseBootstrap(' n1 = A:1 , n2=b:2 ')).toEqual(parseBootstrap('n1=a:1,n2=b:2'))
   for (const bad of ['', ' , ']) expect(() => parseAddresses(bad)).toThrow(/list must not be empty/)
-  for (const bad of ['::1:7400', '2001:db8::1']) expect(() => parseAddress(bad)).toThrow(/in brackets/)
+  for (const bad of ['::1:7400', '2001:db8::1'])
+    expect(() => parseAddressArgument(bad)).toThrow(/in brackets/)
   for (const bad of ['a', 'a:x', 'a;b:1', 'http://a:1'])
-    expect(() => parseAddress(bad)).toThrow(/not host:port\.$/)
+    expect(() => parseAddressArgument(bad)).toThrow(/not host:port\.$/)
 })
 
 test('an advertised address must not have a wildcard host or port 0', () => {

@@ -15,7 +15,7 @@ import type { Place } from './lease-queue.ts'
 import { LoadMetadata } from './load-metadata.ts'
 import { type LoadState, NEXT_STATES } from './load-state.ts'
 import { whileLoading } from './recursion-guard.ts'
-import { type ResultDecoder, shareError, shareValue } from './shared-result.ts'
+import { type SharedResult, shareError, shareValue } from './shared-result.ts'
 import { storeValue } from './store-value.ts'
 import { loaderTimeout } from './timeout-errors.ts'
 import type { RunningLoad, Waiter } from './waiter.ts'
@@ -193,7 +193,7 @@ export class Load<V> implements RunningLoad {
     this.#writing = writing
     const write = Promise.race([writing, writeTimeout])
     // No caller gets the loaded object itself until the write has ended, because the write would store that caller's changes.
-    const copy: ResultDecoder = (callerCodec) => shareValue(value, codec)(callerCodec)
+    const copy: SharedResult = (callerCodec) => shareValue(value, codec)(callerCodec)
     const stored = await waiter.writing(this.#number, copy, budget.withinOuter(write, 'unfinished'))
     this.#limit?.cancel()
     const isStored = stored !== null && stored !== 'unfinished'

@@ -4,13 +4,13 @@ import type { Codec } from '../values/codec.ts'
 import { encodedBy } from '../values/value.ts'
 
 /** Replays the result for one caller, given that caller's codec: throws the loader's error, or returns its value. */
-export type ResultDecoder = (codec: Codec) => unknown
+export type SharedResult = (codec: Codec) => unknown
 
 /**
  * Gives each caller a copy of its own, as a read from the cluster would. The value is encoded at once, because the loader's caller may
  * change it before another caller wakes up. A value that the codec cannot encode or decode has no copy, so all callers get that value.
  */
-export function shareValue(value: unknown, loaderCodec: Codec): ResultDecoder {
+export function shareValue(value: unknown, loaderCodec: Codec): SharedResult {
   const bytes = typeof value === 'object' && value !== null ? tryEncode(value, loaderCodec) : null
   if (bytes === null) return () => value
   return (codec) => {
@@ -23,7 +23,7 @@ export function shareValue(value: unknown, loaderCodec: Codec): ResultDecoder {
 }
 
 export const shareError =
-  (error: unknown): ResultDecoder =>
+  (error: unknown): SharedResult =>
   () => {
     throw error
   }

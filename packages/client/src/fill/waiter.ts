@@ -7,7 +7,7 @@ import type { ClientRuntime } from '../runtime.ts'
 import { afterLease, type SeenLoad, shortIdOf } from './load-id.ts'
 import { type LoadState, startedAfter } from './load-state.ts'
 import type { LocalLoads } from './next-step.ts'
-import type { ResultDecoder } from './shared-result.ts'
+import type { SharedResult } from './shared-result.ts'
 
 /** A load that this client runs for the callers of a key. */
 export interface RunningLoad {
@@ -20,7 +20,7 @@ export interface LoadResult {
   readonly load: number
   /** The caller that supplied the loader. */
   readonly owner: Waiter
-  readonly replay: ResultDecoder
+  readonly replay: SharedResult
   /** True if the load's write has found a newer value. Callers read that value, unless they have given up on the cluster. */
   readonly isSuperseded: boolean
 }
@@ -147,13 +147,13 @@ export class Waiter {
   }
 
   /** Records the result of a load, unless a later load has ended first: more callers may use that one. */
-  ended(load: number, replay: ResultDecoder, isSuperseded: boolean = false): void {
+  ended(load: number, replay: SharedResult, isSuperseded: boolean = false): void {
     if (load > (this.#waited.ended?.load ?? 0))
       this.#waited.ended = { load, owner: this, replay, isSuperseded }
   }
 
   /** Exposes a loaded value while it is being written, so that a caller that times out during the write still gets it. */
-  async writing<T>(load: number, replay: ResultDecoder, write: Promise<T>): Promise<T> {
+  async writing<T>(load: number, replay: SharedResult, write: Promise<T>): Promise<T> {
     const waited = this.#waited
     const unwritten = { load, owner: this, replay, isSuperseded: false }
     waited.unwritten = unwritten

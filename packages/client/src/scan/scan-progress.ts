@@ -11,9 +11,9 @@ import {
 import type { Topology } from '../route/topology.ts'
 
 /** An inclusive range of slots. */
-export type SlotPair = readonly [first: number, last: number]
+export type SlotSpan = readonly [first: number, last: number]
 
-const ALL_SLOTS: SlotPair = [0, limits.slots - 1]
+const ALL_SLOTS: SlotSpan = [0, limits.slots - 1]
 
 /**
  * Each slot is requested from its current shard until a page has moved past it. An unchanged entry therefore appears exactly once, even if
@@ -29,7 +29,7 @@ export class ScanProgress {
     this.#position = this.#first()
   }
 
-  static within(prefix: Uint8Array, [first, last]: SlotPair = ALL_SLOTS): ScanProgress {
+  static within(prefix: Uint8Array, [first, last]: SlotSpan = ALL_SLOTS): ScanProgress {
     const slots = new Uint8Array(limits.slots / 8)
     forEachSlot(prefix, [{ first, last }], (slot) => addSlot(slots, slot))
     return new ScanProgress(slots)

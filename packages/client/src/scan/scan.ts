@@ -11,7 +11,7 @@ import { prefixBytes } from '../api/key.ts'
 import type { Topology } from '../route/topology.ts'
 import { isLargeHead } from '../values/large-value.ts'
 import type { ScanPageRequest } from './page-call.ts'
-import { type SlotPair, ScanProgress } from './scan-progress.ts'
+import { type SlotSpan, ScanProgress } from './scan-progress.ts'
 
 /** A page, with the request that it answers. */
 export interface FetchedPage {
@@ -26,7 +26,7 @@ export interface FetchedPage {
 export interface ScanSpec<Item> {
   readonly prefix: Uint8Array
   /** Default: all slots. */
-  readonly slots?: SlotPair | undefined
+  readonly slots?: SlotSpan | undefined
   /** The maximum number of entries to yield. */
   readonly limit: number
   readonly topology: Topology

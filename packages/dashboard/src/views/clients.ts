@@ -1,8 +1,8 @@
 // The clients view: the open connections, those with the most requests first.
 import { fetchClients } from '../api.ts'
-import { formatDuration, formatInteger, pluralize } from '../format.ts'
+import { formatDuration, formatInteger } from '../format.ts'
+import { pluralize, type ClientsReport } from '@quorate/inspection/browser'
 import { html, type Markup } from '../html.ts'
-import type { ClientsReport } from '@quorate/inspection/browser'
 import { linkTo } from '../route.ts'
 import {
   badge,

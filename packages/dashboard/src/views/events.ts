@@ -1,9 +1,9 @@
 // The events view: the events of all nodes in one list, newest first.
 import { useState } from 'preact/hooks'
 import { filterEvents, type FoldedEvent, foldRepeats } from '../events.ts'
-import { pluralize, timeOfDay } from '../format.ts'
+import { timeOfDay } from '../format.ts'
+import { pluralize, type LoggedEvent } from '@quorate/inspection/browser'
 import { html, type Markup } from '../html.ts'
-import type { LoggedEvent } from '@quorate/inspection/browser'
 import { linkTo } from '../route.ts'
 import {
   badge,

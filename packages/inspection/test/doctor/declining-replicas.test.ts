@@ -1,7 +1,7 @@
 // What `quorate doctor` and `quorate health` say about a replica that has no space for entries (rule 52).
 import { expect, test } from 'vitest'
 import { checks } from '../../src/doctor/examine.ts'
-import { healthOf } from '../../../cli/src/operator/cluster-health.ts'
+import { healthVerdictOf } from '../../../cli/src/operator/cluster-health.ts'
 import { infoWith, names, withNode } from '../support/cluster-info.ts'
 import { moveView, nodeView } from '../support/fake-admin.ts'
 import { nodeStatus, shardStatus } from '../support/reports.ts'
@@ -37,7 +37,7 @@ test.each([
 test('health names a declining replica before it is far behind', () => {
   const { map, nodes } = declining({}, {})
   const detail = 'led by n1; no space for entries at n2'
-  expect(healthOf(map, nodes).checks).toContainEqual({ name: 'shard 1', ok: false, detail })
+  expect(healthVerdictOf(map, nodes).checks).toContainEqual({ name: 'shard 1', ok: false, detail })
 })
 
 test('doctor does not say that a repair is under way while it needs a full node', () => {

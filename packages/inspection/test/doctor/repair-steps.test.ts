@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { listNodes } from '../../src/cluster/cluster-status.ts'
 import { checks, runChecks } from '../../src/doctor/examine.ts'
 import { failureToleranceOf } from '../../src/doctor/failure-tolerance.ts'
-import { healthOf } from '../../../cli/src/operator/cluster-health.ts'
+import { healthVerdictOf } from '../../../cli/src/operator/cluster-health.ts'
 import { infoWith, names, reports, viewOf, withNode } from '../support/cluster-info.ts'
 import { moveView } from '../support/fake-admin.ts'
 import { answered, nodeStatus, shardMap, shardStatus, unanswered } from '../support/reports.ts'
@@ -106,7 +106,10 @@ test.each([
   "if the leader's log begins at %i and a follower at 9 has %i bytes free, the cluster is %s and survives %i",
   (firstIndex, freeBytes, verdict, tolerance, advice) => {
     const info = withLeaderFrom(firstIndex, freeBytes)
-    expect([healthOf(info.map, info.nodes).verdict, failureToleranceOf(info)]).toEqual([verdict, tolerance])
+    expect([healthVerdictOf(info.map, info.nodes).verdict, failureToleranceOf(info)]).toEqual([
+      verdict,
+      tolerance,
+    ])
     expect(runChecks(info).map((one) => one.do)).toEqual(advice.map((words) => expect.stringMatching(words)))
   },
 )

@@ -1,15 +1,15 @@
 // Measures the work of one program or scan, without its waiting (docs/internals/node.md, "Clients' work").
-import type { WorkAccount } from '@quorate/protocol'
+import type { ConnectionMeter } from '@quorate/protocol'
 
 /** The time goes only to reports. It must never reach the log or a decision, which have to be the same in every run. */
 export class WorkStopwatch {
   /** The sum of all intervals, including those of discarded runs. */
   us = 0
   readonly #clock: { now(): number }
-  readonly #meter: Pick<WorkAccount, 'charge'>
+  readonly #meter: Pick<ConnectionMeter, 'charge'>
   #startedAt = 0
 
-  constructor(clock: { now(): number }, meter: Pick<WorkAccount, 'charge'>) {
+  constructor(clock: { now(): number }, meter: Pick<ConnectionMeter, 'charge'>) {
     this.#clock = clock
     this.#meter = meter
   }

@@ -7,7 +7,7 @@ import {
   type ClientIdentity,
   groupKeyOf,
   mergeGroups,
-  type WorkAccount,
+  type ConnectionMeter,
 } from '@quorate/protocol'
 
 /** Work loses weight exponentially, and keeps 37 % of it after this long. */
@@ -54,7 +54,7 @@ class RecentWork {
   }
 }
 
-class Meter implements WorkAccount {
+class Meter implements ConnectionMeter {
   /** Once the connection has closed, this is the work of all closed connections of its group. */
   work: RecentWork
   readonly #closed: (meter: Meter) => void
@@ -109,7 +109,7 @@ export class ClientMeters {
     return this.#busiest.groups
   }
 
-  open(identify: () => ClientIdentity): WorkAccount {
+  open(identify: () => ClientIdentity): ConnectionMeter {
     const meter = new Meter(new RecentWork(this.#time), this.#close)
     meter.charge(CONNECT_US)
     this.#open.set(meter, identify)

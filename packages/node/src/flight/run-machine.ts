@@ -10,7 +10,7 @@ import { BadRecordingError } from './recording.ts'
 const ENTRIES_PER_YIELD = 16
 
 /** The source of the rows that a state machine reads. */
-export interface RecordedRows {
+export interface MachineRowSource {
   /** Returns the rows that precede the user entries: slots and sessions, or the map. */
   beginning(): Promise<readonly StateRow[]>
   /** Returns the values, in the order of the keys. */
@@ -23,7 +23,7 @@ export function recordedStore(
   store: StateStore,
   replica: { readonly group: number; readonly generation: number },
   reads: StoreRead[],
-): RecordedRows {
+): MachineRowSource {
   const { group, generation } = replica
   return {
     async beginning() {
@@ -45,7 +45,7 @@ export function recordedStore(
 }
 
 /** Replays recorded reads instead of reading the store. Each read returns its recorded result. */
-export function replayedStore(reads: readonly StoreRead[]): RecordedRows {
+export function replayedStore(reads: readonly StoreRead[]): MachineRowSource {
   let at = 0
   const next = <Type extends StoreRead['type']>(type: Type): Extract<StoreRead, { type: Type }> => {
     const read = reads[at]
@@ -65,7 +65,7 @@ export function replayedStore(reads: readonly StoreRead[]): RecordedRows {
 export async function runMachine(
   group: number,
   { clusterId, head, entries }: Pick<MachineRecording, 'clusterId' | 'head' | 'entries'>,
-  source: RecordedRows,
+  source: MachineRowSource,
   yieldToEventLoop: () => Promise<void>,
 ): Promise<MachineEnd> {
   const rows = head === null ? [] : await source.beginning()
@@ -89,7 +89,7 @@ export async function runMachine(
 async function applyOne(
   state: ReplicatedState,
   entry: LogEntry,
-  source: RecordedRows,
+  source: MachineRowSource,
 ): Promise<string | null> {
   let prefetched = tryCatch(() => state.prefetch(entry))
   while (prefetched.broken === null && state.scan !== null) {

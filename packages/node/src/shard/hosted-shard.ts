@@ -16,7 +16,13 @@ import type { ShardBarriers } from './near/shard-barriers.ts'
 import type { Requester } from '../base/requests.ts'
 import { DirtyKeys } from './dirty-keys.ts'
 import { lookUpEntries } from './look-up-entries.ts'
-import { PAGE_BYTES, type MovingShard, type RowPage, type SlotRows, type RowVersion } from './moving-shard.ts'
+import {
+  MOVED_PAGE_BYTES,
+  type MovingShard,
+  type RowPage,
+  type SlotRows,
+  type RowVersion,
+} from './moving-shard.ts'
 
 /** Clients wait for these steps, because their slots are frozen. */
 const urgentSteps: ReadonlySet<MoveStep> = new Set(['accept', 'thaw', 'own'])
@@ -146,7 +152,7 @@ export class HostedShard implements MovingShard {
     const { group, generation, state } = replica
     try {
       while (state.isPartlyApplied) if (!(await this.#entryApplied(state))) return null
-      let step = state.beginCopy({ ...range, bytesMax: PAGE_BYTES, values })
+      let step = state.beginCopy({ ...range, bytesMax: MOVED_PAGE_BYTES, values })
       while (step.type === 'fetch') {
         const walked = await this.#host.store.walk(group, generation, step.walk)
         while (state.isPartlyApplied) if (!(await this.#entryApplied(state))) return null

@@ -88,6 +88,6 @@ export function slotBitmap(slots: Iterable<number>): Uint8Array {
 }
 
 /** A page of rows is complete once it reaches 256 KiB. */
-export const PAGE_BYTES = 262_144
+export const MOVED_PAGE_BYTES = 262_144
 /** A page of changed rows is complete at 1 MiB, so that the copy outpaces the clients. With one more value it still fits a section. */
 export const CHANGES_BYTES = 1_048_576

@@ -8,7 +8,7 @@ import { DirtyKeys } from '../../src/shard/dirty-keys.ts'
 import { lookUpEntries } from '../../src/shard/look-up-entries.ts'
 import {
   type MovingShard,
-  PAGE_BYTES,
+  MOVED_PAGE_BYTES,
   type RowPage,
   type SlotRows,
   type RowVersion,
@@ -223,7 +223,7 @@ export class SimulatedReplica implements MovingShard {
 
   async #rows(range: SlotRows, values: boolean): Promise<CopiedPage | null> {
     const { state } = this
-    let step = state.beginCopy({ ...range, bytesMax: PAGE_BYTES, values })
+    let step = state.beginCopy({ ...range, bytesMax: MOVED_PAGE_BYTES, values })
     while (step.type === 'fetch') {
       const walked = this.box.walk(step.walk)
       await this.#storeDelay()

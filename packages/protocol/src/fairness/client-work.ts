@@ -34,7 +34,7 @@ export interface ClientGroup {
 export type ClientIdentity = Omit<ClientGroup, 'connections' | 'workMsPerSecond'>
 
 /** One connection's account of work at its node. */
-export interface WorkAccount {
+export interface ConnectionMeter {
   readonly workMsPerSecond: number
   /** Reads no clock and allocates nothing. It may be called after `close`. */
   charge(workUs: number): void
@@ -42,7 +42,7 @@ export interface WorkAccount {
 }
 
 /** Returns null if the node has not started yet. The node calls `identify` only for a report, and at the close. */
-export type OpenMeter = (identify: () => ClientIdentity) => WorkAccount | null
+export type OpenMeter = (identify: () => ClientIdentity) => ConnectionMeter | null
 
 export const groupKeyOf = ({ protocol, token, link, name, address }: ClientIdentity): string =>
   `${protocol} ${token ?? ''} ${link ?? ''} ${name ?? address.slice(0, address.lastIndexOf(':') + 1)}`

@@ -4,7 +4,7 @@ import { ErrorReply, type PublishedMessage } from '@quorate/redis-commands'
 import type { Context } from '../context.ts'
 import type { PortProgramReply } from '../programs/decode-reply.ts'
 import type { PortProgram } from '../programs/prepare.ts'
-import { type PortOutcome, publishAll, runProgram } from '../programs/run-program.ts'
+import { type PortProgramOutcome, publishAll, runProgram } from '../programs/run-program.ts'
 import type { ProgramReplies } from '../programs/transcode.ts'
 import type { CommandReply, PortReply } from '../protocol/reply.ts'
 import { COMPLETE, endCall, type JobOwner, type CallProgress } from './end-call.ts'
@@ -29,7 +29,12 @@ export function runPart(
   )
 }
 
-function progressOf(jobs: CallJobs, outcome: PortOutcome, context: Context, owner: JobOwner): CallProgress {
+function progressOf(
+  jobs: CallJobs,
+  outcome: PortProgramOutcome,
+  context: Context,
+  owner: JobOwner,
+): CallProgress {
   switch (outcome.type) {
     case 'ran':
       return answer(jobs, outcome, context, owner)

@@ -3,7 +3,7 @@ import type { Timers } from '@quorate/runtime'
 import type { Store } from '../state/store.ts'
 import { backgroundTimer } from '../state/port-runtime.ts'
 
-export interface DatabaseSizes {
+export interface ShardDatabaseSizes {
   readonly group: number
   /** 0 means no limit. */
   readonly databases?: readonly { readonly bytes: number }[]
@@ -12,10 +12,10 @@ export interface DatabaseSizes {
 /** How long a node may take to answer, and how long its answer is used. Many callers tend to ask at once. */
 const STATUS_MS = 500
 
-const recent = new WeakMap<Store, Promise<readonly DatabaseSizes[]>>()
+const recent = new WeakMap<Store, Promise<readonly ShardDatabaseSizes[]>>()
 
 /** Resolves with the replicas of the nodes that answer in time. */
-export function shardStatuses(store: Store, timers: Timers): Promise<readonly DatabaseSizes[]> {
+export function shardStatuses(store: Store, timers: Timers): Promise<readonly ShardDatabaseSizes[]> {
   let shards = recent.get(store)
   if (shards === undefined) {
     shards = fetchStatuses(store).finally(() =>
@@ -26,7 +26,7 @@ export function shardStatuses(store: Store, timers: Timers): Promise<readonly Da
   return shards
 }
 
-async function fetchStatuses(store: Store): Promise<readonly DatabaseSizes[]> {
+async function fetchStatuses(store: Store): Promise<readonly ShardDatabaseSizes[]> {
   const reports = (await store.status?.({ timeout: STATUS_MS })) ?? []
-  return reports.flatMap(({ status }) => (status?.['shards'] ?? []) as readonly DatabaseSizes[])
+  return reports.flatMap(({ status }) => (status?.['shards'] ?? []) as readonly ShardDatabaseSizes[])
 }

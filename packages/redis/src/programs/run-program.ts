@@ -20,7 +20,7 @@ const SLOT_CHANGES_MAX = 3
 /** The errors with which a single command can make a program of several commands fail. */
 const COMMAND_REFUSALS = new Set(['NOT_ALLOWED', 'DISK_FULL', 'ARGUMENT_INVALID', 'VALUE_TOO_LARGE'])
 
-export type PortOutcome =
+export type PortProgramOutcome =
   /** All commands of a transaction have run, and otherwise at least the first. The caller must publish the messages. */
   | ProgramReplies
   | { readonly type: 'watchFailed' }
@@ -57,7 +57,7 @@ export async function runProgram(
   context: Context,
   given: PortProgram,
   sent: Promise<PortProgramReply> | null = null,
-): Promise<PortOutcome> {
+): Promise<PortProgramOutcome> {
   let program = given
   for (let changes = 0; ;) {
     let reply: PortProgramReply

@@ -9,7 +9,7 @@ import {
   type KeyPage,
   type OpenMeter,
   redisCommandCost,
-  type WorkAccount,
+  type ConnectionMeter,
 } from '@quorate/protocol'
 import type { Clock } from '@quorate/runtime'
 
@@ -22,9 +22,9 @@ const LISTED_KEY_US = 1
 export class ConnectionWork {
   /** The measured work of the last command that a leader answered. Null if that leader is too old to report it. */
   lastUs: number | null = 0
-  readonly #open: () => WorkAccount | null
+  readonly #open: () => ConnectionMeter | null
   /** Null until the node has started. */
-  #meter: WorkAccount | null
+  #meter: ConnectionMeter | null
   #isClosed = false
 
   constructor(openMeter: OpenMeter | undefined, identify: () => ClientIdentity) {

@@ -1,7 +1,7 @@
 // A growable byte array that stores no pages of zeros. Most of a simulated disk is preallocated segments, and allocating their
 // zeros would take longer than a short test.
 
-export const PAGE_BYTES: number = 16 * 1024
+export const SPARSE_PAGE_BYTES: number = 16 * 1024
 
 let zeros = new Uint8Array(0)
 
@@ -36,7 +36,7 @@ export class SparseBytes {
     if (bytes.length === 0) return
     const isZeros = isSharedZeros(bytes)
     forEachPage(position, bytes.length, (number, offset, from, to) => {
-      if (!isZeros && !this.#pages.has(number)) this.#pages.set(number, new Uint8Array(PAGE_BYTES))
+      if (!isZeros && !this.#pages.has(number)) this.#pages.set(number, new Uint8Array(SPARSE_PAGE_BYTES))
       this.#pages.get(number)?.set(bytes.subarray(from, to), offset)
     })
     this.size = Math.max(this.size, position + bytes.length)
@@ -63,9 +63,9 @@ function forEachPage(
   visit: (number: number, offset: number, from: number, to: number) => void,
 ): void {
   for (let from = 0; from < length;) {
-    const offset = (position + from) % PAGE_BYTES
-    const to = Math.min(length, from + PAGE_BYTES - offset)
-    visit(Math.floor((position + from) / PAGE_BYTES), offset, from, to)
+    const offset = (position + from) % SPARSE_PAGE_BYTES
+    const to = Math.min(length, from + SPARSE_PAGE_BYTES - offset)
+    visit(Math.floor((position + from) / SPARSE_PAGE_BYTES), offset, from, to)
     from = to
   }
 }

@@ -1,17 +1,17 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { PAGE_BYTES, sharedZeros, SparseBytes } from '../../src/memory/sparse-bytes.ts'
+import { SPARSE_PAGE_BYTES, sharedZeros, SparseBytes } from '../../src/memory/sparse-bytes.ts'
 
 /** Numbers at and around the boundaries of pages. */
 const place = fc
   .tuple(fc.nat(3), fc.constantFrom(-1, 0, 1, 700))
-  .map(([pages, more]) => Math.max(0, pages * PAGE_BYTES + more))
+  .map(([pages, more]) => Math.max(0, pages * SPARSE_PAGE_BYTES + more))
 const step = fc.tuple(fc.constantFrom('write', 'zeros', 'truncate', 'copy', 'read'), place, place)
 
 test('sparse bytes read like a plain array after any writes, truncations and copies', () => {
   fc.assert(
     fc.property(fc.array(step, { minLength: 10 }), (steps) => {
-      const plain = Buffer.alloc(7 * PAGE_BYTES)
+      const plain = Buffer.alloc(7 * SPARSE_PAGE_BYTES)
       let size = 0
       let sparse = new SparseBytes()
       for (const [index, [kind, position, length]] of steps.entries()) {
@@ -30,7 +30,7 @@ test('sparse bytes read like a plain array after any writes, truncations and cop
           original.truncate(0)
         }
         const whole = plain.subarray(0, size)
-        const part = sparse.read(position, length, Buffer.alloc(2 * PAGE_BYTES, 'used'))
+        const part = sparse.read(position, length, Buffer.alloc(2 * SPARSE_PAGE_BYTES, 'used'))
         expect(whole.equals(sparse.read(0, plain.length))).toBe(true)
         expect(whole.subarray(position, position + length).equals(part)).toBe(true)
       }

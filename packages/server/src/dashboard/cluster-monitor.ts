@@ -1,4 +1,4 @@
-// Polls the cluster for the status page. One poll serves all viewers, and no polling happens while there are no viewers.
+// Polls the cluster for the dashboard. One poll serves all viewers, and no polling happens while there are no viewers.
 import { type InspectedClient, type CallOptions, fetchClusterInfo, type Sample } from '@quorate/inspection'
 import { type SharedOverview, buildOverview } from './overview.ts'
 import { locationsOf } from './placement.ts'
@@ -29,7 +29,7 @@ export class ClusterMonitor {
     this.#connect = connect
   }
 
-  /** True while the status page is open in any browser. */
+  /** True while the dashboard is open in any browser. */
   get hasViewers(): boolean {
     return this.#cache !== null
   }

@@ -1,4 +1,4 @@
-// Serves the static files of the status page, which `scripts/package.mjs` builds.
+// Serves the static files of the dashboard, which `scripts/package.mjs` builds.
 import { readFile } from 'node:fs/promises'
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http'
 import { promisify } from 'node:util'

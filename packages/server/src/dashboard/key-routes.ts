@@ -1,4 +1,4 @@
-// Handles the status page's key lookup and search requests.
+// Handles the dashboard's key lookup and search requests.
 import type { IncomingMessage } from 'node:http'
 import { text as readText } from 'node:stream/consumers'
 import { exceedsKeyLimit, limits } from '@quorate/protocol'

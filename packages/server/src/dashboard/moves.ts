@@ -1,4 +1,4 @@
-// Describes the moves of replicas and slots for the status page, from the view that `quorate rebalance status` prints.
+// Describes the moves of replicas and slots for the dashboard, from the view that `quorate rebalance status` prints.
 import type { MoveView } from '@quorate/client'
 import type { MoveOverview, ReplicaMovesOverview, SlotMovesOverview } from '@quorate/dashboard'
 import { sum, type ClusterInfo, movesOf } from '@quorate/inspection'

@@ -1,4 +1,4 @@
-// Builds the status page's cluster overview from the nodes' status reports.
+// Builds the dashboard's cluster overview from the nodes' status reports.
 import type { NodeStatus } from '@quorate/node'
 import type { FindingOverview, NodeOverview, ClusterOverview } from '@quorate/dashboard'
 import { META_GROUP } from '@quorate/protocol'

@@ -1,4 +1,4 @@
-// The status page that a node serves on its operator port. Each viewer sees the cluster with the rights of their own token.
+// The dashboard that a node serves on its operator port. Each viewer sees the cluster with the rights of their own token.
 import type { IncomingMessage } from 'node:http'
 import type { QuorateNode } from '@quorate/node'
 import { messageOf } from '@quorate/runtime'
@@ -32,7 +32,7 @@ export class NodeDashboard {
     this.#connect = connect
   }
 
-  /** Returns null for paths that do not belong to the status page, and for non-browser requests to `/`. */
+  /** Returns null for paths that do not belong to the dashboard, and for non-browser requests to `/`. */
   async answer(request: IncomingMessage): Promise<HttpReply | null> {
     const { headers } = request
     const [path = '/'] = (request.url ?? '/').split('?', 1)

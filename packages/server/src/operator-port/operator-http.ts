@@ -1,4 +1,4 @@
-// The operator port, which serves liveness and readiness checks, metrics and the cluster status page. It is read-only and stores nothing
+// The operator port, which serves liveness and readiness checks, metrics and the dashboard. It is read-only and stores nothing
 // from requests.
 import type { IncomingMessage } from 'node:http'
 import type { NodeEvent, QuorateNode, ReadinessCheck } from '@quorate/node'
@@ -35,7 +35,7 @@ export interface OperatorHttpDeps {
   readonly log: (event: NodeEvent) => void
   readonly events: ReportDeps['events']
   readonly redisClients: ReportDeps['redisClients']
-  /** Connects to the cluster with the token of a status page viewer. */
+  /** Connects to the cluster with the token of a dashboard viewer. */
   readonly connect: (token: string | null) => Promise<InspectedClient>
   /** Set if the node has a Redis port. */
   readonly checkRedis?: (() => Promise<ReadinessCheck>) | undefined
@@ -110,7 +110,7 @@ async function handleRequest(request: IncomingMessage, context: HandlerContext):
 }
 
 /**
- * Serves a regular report to the status page, wrapped in an array. The page expects an array because under `quorate dev` it receives the
+ * Serves a regular report to the dashboard, wrapped in an array. The page expects an array because under `quorate dev` it receives the
  * reports of all nodes.
  */
 async function reportOfPage(

@@ -5,12 +5,19 @@
  */
 import { ownedCopy } from '@quorate/protocol'
 import { type ShardEntry, type EntryFields, type MaybeEntry, PIN_HASHED } from './entry.ts'
-import { copyAndHashInto, finishHash, hashNumberInto, hashRangeInto, type Lanes, laneSeeds } from '../hash.ts'
+import {
+  copyAndHashInto,
+  finishHash,
+  hashNumberInto,
+  hashRangeInto,
+  type HashLanes,
+  laneSeeds,
+} from '../hash.ts'
 import { RecordArena } from './record-arena.ts'
 import type { ChunkSource } from './record-chunk.ts'
 import { RecordIndex } from './record-index.ts'
 
-const lanes: Lanes = { low: 0, high: 0 }
+const lanes: HashLanes = { low: 0, high: 0 }
 
 export class EntryTable {
   /** Stores the records, and provides the accessors for their fields. */

@@ -2,7 +2,7 @@
 import type { CollectionHeader, Value } from '@quorate/protocol'
 import { decodeCollectionHeader, decodeValue, isCollectionHead } from '@quorate/protocol'
 import { BadStateError } from '../rows/bad-state-error.ts'
-import { finishHash, hashBytesInto, hashNumberInto, type Lanes, laneSeeds } from '../hash.ts'
+import { finishHash, hashBytesInto, hashNumberInto, type HashLanes, laneSeeds } from '../hash.ts'
 import { rowKind } from '../rows/row-kind.ts'
 import { rowReader } from '../rows/row-reader.ts'
 
@@ -60,7 +60,7 @@ export function makeEntry(
 /** Mixed into the hash of a pinned entry. Nothing is mixed in for an unpinned entry. */
 export const PIN_HASHED = 1
 
-const lanes: Lanes = { low: 0, high: 0 }
+const lanes: HashLanes = { low: 0, high: 0 }
 
 export function entryBytes(key: Uint8Array, entry: EntryFields): number {
   return key.length + entry.value.length + ENTRY_OVERHEAD_BYTES

@@ -10,7 +10,7 @@ import {
   type Hash,
   hashNumberInto,
   type HashSum,
-  type Lanes,
+  type HashLanes,
   laneSeeds,
 } from '../hash.ts'
 import { noContent, type SlotContent } from './slot-content.ts'
@@ -235,7 +235,7 @@ function contentAt(slot: number, fields: Float64Array, at: number): SlotContent 
   }
 }
 
-const lanes: Lanes = { low: 0, high: 0 }
+const lanes: HashLanes = { low: 0, high: 0 }
 
 /** Sets `lanes` to the hash of a slot's totals, which is 0 for an empty slot. */
 function hashSlot(slot: number, fields: Float64Array, at: number): void {

@@ -8,7 +8,7 @@ import {
   type StagedEntry,
   stagedEntryBytes,
 } from '@quorate/protocol'
-import { CHANGES_BYTES, moveSection, type MovingShard, PAGE_BYTES } from '../../shard/moving-shard.ts'
+import { CHANGES_BYTES, moveSection, type MovingShard, MOVED_PAGE_BYTES } from '../../shard/moving-shard.ts'
 import { deleteRows } from './delete-rows.ts'
 
 type ChangesRequest = Extract<SlotRequest, { readonly type: 'changes' }>
@@ -95,7 +95,7 @@ async function pick(
   let bytes = 0
   let visited = 0
   for (const { slot, after } of places) {
-    if (bytes >= PAGE_BYTES) break
+    if (bytes >= MOVED_PAGE_BYTES) break
     const page = await shard.entries({ slots: [slot], after, limit: 1 })
     if (page === null) return refused('NOT_HERE')
     visited += 1

@@ -26,7 +26,7 @@ import {
   type SlotEncoding,
   COST_UNIT_US,
   requestCost,
-  type WorkAccount,
+  type ConnectionMeter,
   type AdminRequest,
   type OperateFrame,
   type OperationAnswer,
@@ -119,7 +119,7 @@ interface Responder {
 export class ClientConnection {
   readonly map: ClientMapState = new ClientMapState()
   /** Counts this connection's work for operators (docs/internals/node.md, "Clients' work"). */
-  readonly meter: WorkAccount
+  readonly meter: ConnectionMeter
   readonly #connection: Connection
   readonly #deps: ClientConnectionDeps
   readonly #outbox: ReplyOutbox

@@ -14,7 +14,7 @@ import {
   sendFrame,
   type ServerFrame,
   SENT_BYTES_PER_US,
-  type WorkAccount,
+  type ConnectionMeter,
 } from '@quorate/protocol'
 import type { Connection } from '@quorate/runtime'
 import { answersFrameBytes } from './fit-answers.ts'
@@ -29,7 +29,7 @@ export type Outgoing = ClientReply | NearNotice
 export interface OutboxOwner {
   /** The map that the client has. */
   readonly map: { readonly epoch: number }
-  readonly meter?: Pick<WorkAccount, 'charge'>
+  readonly meter?: Pick<ConnectionMeter, 'charge'>
   close(): void
 }
 

@@ -1,4 +1,4 @@
-// The types of the data that a server sends to the dashboard. Its entry point is `main-dashboard.ts`, which `scripts/package.mjs` bundles.
+// The types of the data that a server sends to the dashboard. The dashboard starts at `main-dashboard.ts`.
 export type { EntryDetails, EntryPage, EntryRow, MemberPage, ShownValue, TagStatus } from './entries.ts'
 export type {
   CopyOverview,

@@ -1,5 +1,5 @@
 // The process of `quorate serve`, and the parts of it that `quorate dev` and other commands use. The manifest declares that no module has
-// side effects, so a command that uses one part does not load the node.
+// side effects, so in the bundle a command that uses one part does not load the node.
 export { ClusterMonitor } from './dashboard/cluster-monitor.ts'
 export { gzipReply, dashboardFile, type HttpReply } from './dashboard/files.ts'
 export { handleKeyRequest, isKeyPost, jsonReply, textReply } from './dashboard/key-routes.ts'

@@ -1,5 +1,5 @@
 // Every event that a node logs, with its level and its meaning. The codes are stable. `npm run fix` copies this list to
-// docs/operations/troubleshooting.md.
+// docs/reference/log-events.md.
 import type { LogLevel } from './log-options.ts'
 
 export interface EventCode {

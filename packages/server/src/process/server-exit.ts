@@ -1,4 +1,4 @@
-// Chooses a node's exit code, which indicates to the service manager whether to restart the node or to wait for an operator.
+// Decides how the server exits, which tells the service manager whether to restart the node or to wait for an operator.
 import { isError } from '@quorate/runtime'
 import { failureCode } from '@quorate/storage'
 import type { QuorateError } from '@quorate/protocol'
@@ -26,7 +26,7 @@ export function exitAfterFailedStart(error: unknown): ServerExit {
 }
 
 /**
- * Returns the exit code for a halted node. The node could not keep its guarantees, so an operator must inspect its data before a restart,
+ * Returns the exit of a halted node. The node could not keep its guarantees, so an operator must inspect its data before a restart,
  * unless the cause was resource exhaustion.
  */
 export function exitAfterHalt(error: unknown): ServerExit {

@@ -17,9 +17,9 @@ import type {
   WatchTarget,
 } from '@quorate/client'
 import type { Command } from 'commander'
-import type { ExitCode } from './exit-code.ts'
-import type { Launch } from '@quorate/server'
 import type { CallOptions, InspectedClient } from '@quorate/inspection'
+import type { Launch } from '@quorate/server'
+import type { ExitCode } from './exit-code.ts'
 
 export interface KnownMembers {
   /** The nodes that the endpoints belong to, if a stored shard map names them. In a container, only their peer ports may be reachable. */

@@ -1,5 +1,6 @@
 // Assembles and runs the CLI program. Usage errors result in exit code 2.
 import process from 'node:process'
+import { escapeText } from '@quorate/inspection'
 import { buildVersion } from '@quorate/runtime'
 import { Command, CommanderError } from 'commander'
 import { addBackup } from './commands/backup.ts'
@@ -49,7 +50,6 @@ import { type ExitCode, exitCodeOf, exitCodes } from './exit-code.ts'
 import { usageHintsFor, addUsageHints } from './usage/usage-hints.ts'
 import { formatError } from './terminal/output.ts'
 import { redactErrors } from './terminal/redact-errors.ts'
-import { escapeText } from '@quorate/inspection'
 
 export type { CliContext } from './context.ts'
 

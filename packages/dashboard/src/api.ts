@@ -1,7 +1,7 @@
 // HTTP client for the page's server. The token is kept in session storage, so closing the tab discards it.
+import type { ClientsReport, EventsReport, HotResponse } from '@quorate/inspection/browser'
 import type { EntryDetails, EntryPage } from './entries.ts'
 import type { ClusterOverview } from './overview.ts'
-import type { ClientsReport, EventsReport, HotResponse } from '@quorate/inspection/browser'
 import type { Query } from './route.ts'
 
 const TOKEN = 'quorate-token'

@@ -1,6 +1,6 @@
 // Turns an event of a node's log into a sentence, whose subject is the node.
-import { groupName } from './format.ts'
 import { humanBytes, type LoggedEvent } from '@quorate/inspection/browser'
+import { groupName } from './format.ts'
 
 /** Long lines are truncated, because some events list every address that was tried. */
 const LINE_LENGTH_MAX = 160

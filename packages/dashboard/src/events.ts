@@ -1,6 +1,6 @@
 // Merges the events of all nodes into one list.
-import { describeEvent } from './describe-event.ts'
 import type { EventsReport, LoggedEvent } from '@quorate/inspection/browser'
+import { describeEvent } from './describe-event.ts'
 
 /** The number of events that the page keeps. */
 export const EVENTS_MAX = 1000

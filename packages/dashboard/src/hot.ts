@@ -1,13 +1,13 @@
 // Merges the busiest and largest keys of several nodes into one summary. Each node reports on the shards that it leads.
 import {
+  type Accesses,
+  type HotResponse,
+  isBinaryName,
   olderNodesNote,
   prefixAccesses,
   prefixSizes,
-  unsampledBytes,
-  isBinaryName,
   splitDatabase,
-  type Accesses,
-  type HotResponse,
+  unsampledBytes,
 } from '@quorate/inspection/browser'
 import { linkTo, type Query } from './route.ts'
 import { byteEscapesOf, escapeSearch } from './text.ts'

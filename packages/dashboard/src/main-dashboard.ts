@@ -6,10 +6,10 @@
 // Hot keys are counted for five seconds when their view opens. The events are the last 1,000 of level `info` or higher. Charts mark nodes
 // that go down or come up, elections other than transfers, and the beginning of moves, which are shaded while they last.
 import { render } from 'preact'
+import type { LoggedEvent } from '@quorate/inspection/browser'
 import { type OverviewSample, appendSample } from './time-series.ts'
 import { nextQuerySince, mergeEvents } from './events.ts'
 import { html, type Markup } from './html.ts'
-import type { LoggedEvent } from '@quorate/inspection/browser'
 import { fetchEvents, fetchOverview, type OverviewResponse, saveToken, postAction } from './api.ts'
 import { describeFetchError, severityOf } from './format.ts'
 import { parseRoute, viewTitles } from './route.ts'

@@ -1,5 +1,5 @@
 // The document that the page polls for: a point-in-time overview of the cluster.
-import type { DiskOverview, CacheTotals, CacheActivity } from '@quorate/inspection/browser'
+import type { CacheActivity, CacheTotals, DiskOverview } from '@quorate/inspection/browser'
 
 export interface ClusterOverview {
   /** Minimum delay before the page polls again. */

@@ -1,7 +1,7 @@
 // Time series of the last few minutes. The browser stores the history, so it costs the cluster nothing.
+import type { CacheCounts } from '@quorate/inspection/browser'
 import { type Annotation, annotationsBetween } from './annotations.ts'
 import type { NodeOverview, ClusterOverview } from './overview.ts'
-import type { CacheCounts } from '@quorate/inspection/browser'
 
 /** Five minutes of history at one sample per second. */
 export const SAMPLES_MAX = 300

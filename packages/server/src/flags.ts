@@ -1,6 +1,6 @@
 // The settings of a server, as the command line has parsed them.
 import type { NodeTls, NodeSettings } from '@quorate/node'
-import { logFormats, logLevels } from './log/log-options.ts'
+import type { logFormats, logLevels } from './log/log-options.ts'
 
 export interface TlsFlags {
   readonly tlsCert?: string

@@ -1,4 +1,5 @@
 // Builds a node with its real dependencies and runs it in this process.
+import { anyCodec, type InspectedClient } from '@quorate/inspection'
 import { verifyLuaModule } from '@quorate/lua'
 import {
   createNode,
@@ -12,7 +13,6 @@ import type { RedisServer } from '@quorate/redis'
 import { createRealTimers } from '@quorate/runtime'
 import { hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { anyCodec, type InspectedClient } from '@quorate/inspection'
 import { type ServerExit, SetupError } from './process/server-exit.ts'
 import {
   enlargeBufferPool,

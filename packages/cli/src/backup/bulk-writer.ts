@@ -1,9 +1,9 @@
 // Writes the entries of a file into a cluster, for `restore` and `import` (docs/operations/backup.md, "What a restore does").
 import { setMaxListeners } from 'node:events'
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
+import type { CallOptions } from '@quorate/inspection'
 import { QuorateError } from '@quorate/protocol'
 import type { CliCache } from '../context.ts'
-import type { CallOptions } from '@quorate/inspection'
 import { interrupted } from '../exit-code.ts'
 import { setIfMissing } from '../connection/set-if-missing.ts'
 import { type KeyvOutcome, KeyvWriter } from './keyv-writer.ts'

@@ -1,8 +1,8 @@
 // Extracts the statistics that backup, export and import need from the nodes' status, which any token may read. Unreachable nodes are skipped.
 //
 // Nodes of 0.3.0 and older do not report `evict: false`, and the export warns you if they have such entries.
+import { type CallOptions, listNodes } from '@quorate/inspection'
 import { FEATURE_PINNED_IN_PAGES } from '@quorate/protocol'
-import { listNodes, type CallOptions } from '@quorate/inspection'
 import type { CliCache } from '../context.ts'
 
 type StatusSource = Pick<CliCache, 'status'>

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import type { Change, Transacted } from '@quorate/client'
+import type { CallOptions } from '@quorate/inspection'
 import {
   COLLECTION_ID_BYTES,
   collectionIdOf,
@@ -14,7 +15,6 @@ import {
   writeCollectionHeader,
 } from '@quorate/protocol'
 import type { CliCache } from '../context.ts'
-import type { CallOptions } from '@quorate/inspection'
 import { PLACEHOLDER_ATTEMPTS_MAX, placeholderVersionOf } from '../connection/set-if-missing.ts'
 import { headerOf } from './saved-collections.ts'
 

@@ -2,9 +2,9 @@
 import path from 'node:path'
 import { pipeline, Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
+import { escapeLine } from '@quorate/inspection'
 import { shellCommand } from '../bin-path.ts'
 import type { CliContext } from '../context.ts'
-import { escapeLine } from '@quorate/inspection'
 import { BackupFileError } from './format.ts'
 
 /** The first six bytes of a file identify its compression. */

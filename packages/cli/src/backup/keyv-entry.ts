@@ -1,7 +1,7 @@
 // Parses and rewrites entries stored by the Keyv adapter (docs/internals/adapters.md, "Stored format").
 import { resolveCodec } from '@quorate/client'
-import { compressValue, decompressValue, type KeyvCompanion } from '@quorate/protocol'
 import { tryDecompress } from '@quorate/inspection'
+import { compressValue, decompressValue, type KeyvCompanion } from '@quorate/protocol'
 
 export const DEFAULT_KEYV_PREFIX = 'keyv'
 

@@ -4,10 +4,10 @@
 // selected entries that have not expired. A backup reads all entries, even with `--prefix`, and estimates from the shards' totals, so a
 // mix of small and large entries can take up to twice the time. An export gives the hint only without `--prefix`, and its estimate
 // includes the Redis collections that it skips.
+import { type CallOptions, humanDuration } from '@quorate/inspection'
 import type { ShardStatus } from '@quorate/node'
 import { assessGroups, META_GROUP } from '@quorate/protocol'
 import type { CliCache, CliContext } from '../context.ts'
-import { type CallOptions, humanDuration } from '@quorate/inspection'
 import { nodesOf } from './cluster-stats.ts'
 import { ENTRY_BYTES_MIN } from './rate-limiter.ts'
 

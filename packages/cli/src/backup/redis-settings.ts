@@ -1,9 +1,9 @@
 // A backup records the settings of the Redis port, and a restore warns if its cluster has others. It does not change them, because they
 // also apply to the keys and clients that the cluster already has.
 import { isDeepStrictEqual } from 'node:util'
+import { type CallOptions, listNodes } from '@quorate/inspection'
 import { defaultRedisSettings, META_GROUP, parseRedisSettings, type RedisSettings } from '@quorate/protocol'
 import { shellCommand } from '../bin-path.ts'
-import { listNodes, type CallOptions } from '@quorate/inspection'
 import type { CliCache } from '../context.ts'
 import type { BackupHeader } from './format.ts'
 

@@ -1,4 +1,5 @@
 // Restores a backup in three steps: validate the whole file, raise the version counters of all shards, then write the entries.
+import type { CallOptions } from '@quorate/inspection'
 import {
   type CopiedEntry,
   type CopyAnswer,
@@ -12,7 +13,6 @@ import {
   QuorateError,
 } from '@quorate/protocol'
 import type { CliCache } from '../context.ts'
-import type { CallOptions } from '@quorate/inspection'
 import { FAILED_MAX, writeEntries } from './bulk-writer.ts'
 import { type BackupHeader, type BackupPart, type BackupTotals, EMPTY_TOTALS, sizeOf } from './format.ts'
 import { chargeOf, type EntryRateLimiter } from './rate-limiter.ts'

@@ -1,6 +1,14 @@
 // Checks, before a restore writes anything, whether the cluster can take the backup's long keys, collections and pinned databases
 // (docs/operations/backup.md, "Collections and queues").
 import {
+  type CallOptions,
+  featureLevelsOf,
+  humanBytes,
+  listDatabases,
+  type ListedNode,
+  listNodes,
+} from '@quorate/inspection'
+import {
   COLLECTION_ID_BYTES,
   type CopiedEntry,
   encodeOwnerRecord,
@@ -17,14 +25,6 @@ import {
   type ShardMap,
   slotOf,
 } from '@quorate/protocol'
-import {
-  type ListedNode,
-  listNodes,
-  type CallOptions,
-  featureLevelsOf,
-  humanBytes,
-  listDatabases,
-} from '@quorate/inspection'
 import type { CliCache } from '../context.ts'
 import { HintedError } from '../exit-code.ts'
 import { NO_VERSION } from '../connection/set-if-missing.ts'

@@ -1,5 +1,6 @@
 // Scans the keys that `--prefix` selects. Includes their companion keys, which are auxiliary keys stored outside the prefixes, such as
 // Keyv's generation keys (docs/operations/backup.md, "Selecting keys").
+import type { CallOptions, InspectedEntry } from '@quorate/inspection'
 import {
   DATABASE_PREFIXES,
   ENDED_SESSION_PREFIX,
@@ -11,7 +12,6 @@ import {
   startsWith,
 } from '@quorate/protocol'
 import type { CliCache } from '../context.ts'
-import type { CallOptions, InspectedEntry } from '@quorate/inspection'
 import { apartPrefixOf, generationKeyOf } from './keyv-entry.ts'
 import { splitsOf } from './saved-generations.ts'
 import { selectionOf } from './selection.ts'

@@ -1,6 +1,6 @@
 // Writes one backup. Data from the nodes is encoded as records, validated as a restore would validate it, and written to the destination.
-import type { CopiedEntry } from '@quorate/protocol'
 import type { ClockLeads } from '@quorate/inspection'
+import type { CopiedEntry } from '@quorate/protocol'
 import { BackupReader } from './backup-reader.ts'
 import { BackupWriter } from './backup-writer.ts'
 import type { ClusterRpc } from './cluster-rpc.ts'

@@ -1,8 +1,8 @@
 // Puts load on a running cluster for a bounded time and number of operations, and measures it.
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { CallOptions } from '@quorate/inspection'
 import { QuorateError } from '@quorate/protocol'
 import type { CliCache } from '../context.ts'
-import type { CallOptions } from '@quorate/inspection'
 import { Latencies, type Percentiles } from './latencies.ts'
 
 export interface LoadOptions {

@@ -1,4 +1,12 @@
 // `quorate backup FILE`
+import {
+  type CallOptions,
+  escapeLine,
+  fetchClockLeads,
+  humanBytes,
+  humanDuration,
+  pluralize,
+} from '@quorate/inspection'
 import { isDefaultRedisSettings } from '@quorate/protocol'
 import { buildVersion } from '@quorate/runtime'
 import { InvalidArgumentError, Option } from 'commander'
@@ -15,14 +23,6 @@ import { reportProgress } from '../backup/report-progress.ts'
 import { withClusterRpc } from '../backup/cluster-rpc.ts'
 import { type BackupCounts, emptyBackupCounts, writeBackup } from '../backup/write-backup.ts'
 import { addClientOptions, type ClientOptions, withCache } from '../connection/client-options.ts'
-import {
-  fetchClockLeads,
-  type CallOptions,
-  pluralize,
-  humanDuration,
-  humanBytes,
-  escapeLine,
-} from '@quorate/inspection'
 import type { AddCommand, CliCache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'

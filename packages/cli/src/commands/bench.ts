@@ -2,8 +2,10 @@
 //
 // With `--rate`, operations are due at random times. If every client already has `--concurrency` operations in flight, the next one waits,
 // and that wait counts as latency. A lower rate than you asked for means that the cluster or this machine cannot keep up.
+import { pluralize } from '@quorate/inspection'
 import { limits } from '@quorate/protocol'
 import { InvalidArgumentError, Option } from 'commander'
+import { letHeapGrow } from '@quorate/server'
 import { integerBetween } from '../usage/arguments.ts'
 import { BenchLoadGenerator, type LoadOptions, type BenchReport } from '../bench/load.ts'
 import type { Percentiles } from '../bench/latencies.ts'
@@ -17,10 +19,8 @@ import {
 import type { AddCommand, CliCache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
-import { pluralize } from '@quorate/inspection'
 import { printOne } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
-import { letHeapGrow } from '@quorate/server'
 import { type ProgressDisplay, showProgress } from '../terminal/progress.ts'
 
 interface BenchOptions extends ClientOptions, Omit<LoadOptions, 'readRatio'> {

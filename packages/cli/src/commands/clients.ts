@@ -1,9 +1,9 @@
 // `quorate clients`
+import { busiestFirst, describeClient, escapeLine, humanBytes, humanDuration } from '@quorate/inspection'
 import type { ClientReport } from '@quorate/node'
 import { type ClientGroup, mergeGroups } from '@quorate/protocol'
 import { useStdoutColor, reportFailure } from '../connection/client-options.ts'
 import type { AddCommand } from '../context.ts'
-import { escapeLine, busiestFirst, describeClient, humanDuration, humanBytes } from '@quorate/inspection'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
 import { addReportOptions, fetchReports, type ReportOptions } from '../one-node/fetch-reports.ts'

@@ -1,10 +1,10 @@
 // `quorate del KEY...` and `quorate del --prefix PREFIX`
 //
 // `--prefix` deletes a thousand keys at a time, without fetching their values.
+import { type CallOptions, displayKey, escapeLine, pluralize } from '@quorate/inspection'
 import { isDataKind, isDecodedLock, limits, QuorateError, type RawClient } from '@quorate/protocol'
 import { addClientOptions, reportFailure, withCache } from '../connection/client-options.ts'
 import type { AddCommand, CliCache, CliContext } from '../context.ts'
-import { type CallOptions, pluralize, displayKey, escapeLine } from '@quorate/inspection'
 import {
   type DatabaseFlags,
   databaseOption,

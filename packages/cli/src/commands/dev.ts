@@ -7,6 +7,7 @@
 // is killed or its terminal closes.
 import path from 'node:path'
 import type { Command } from 'commander'
+import { pluralize } from '@quorate/inspection'
 import { formatBytes } from '../usage/arguments.ts'
 import { reportFailure } from '../connection/client-options.ts'
 import { effectiveSettings } from '../config/effective.ts'
@@ -31,7 +32,6 @@ import type { DevCredentials } from '../dev/credentials.ts'
 import { HintedError } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
 import type { RedisFlags } from '../operator/redis-settings.ts'
-import { pluralize } from '@quorate/inspection'
 
 interface DevFlags extends Partial<DevOptions>, RunOptions, RedisFlags {
   readonly data: string

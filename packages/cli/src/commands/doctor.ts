@@ -6,6 +6,19 @@
 //
 // The finding about evicted queues stays until the nodes restart, and covers only lists and streams.
 import {
+  checks,
+  describeFailureTolerance,
+  describeRoom,
+  type Diagnosis,
+  escapeLine,
+  failureToleranceOf,
+  fetchHashTags,
+  fetchWithTraffic,
+  fullThreads,
+  roomHintOf,
+  runChecks,
+} from '@quorate/inspection'
+import {
   addClientOptions,
   type ClientOptions,
   useStdoutColor,
@@ -13,19 +26,6 @@ import {
 } from '../connection/client-options.ts'
 import { colorize } from '../terminal/color.ts'
 import type { AddCommand } from '../context.ts'
-import {
-  fetchWithTraffic,
-  checks,
-  type Diagnosis,
-  runChecks,
-  describeFailureTolerance,
-  failureToleranceOf,
-  fetchHashTags,
-  fullThreads,
-  describeRoom,
-  roomHintOf,
-  escapeLine,
-} from '@quorate/inspection'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
 import { printOne } from '../terminal/output.ts'

@@ -3,8 +3,9 @@
 // `events`, `clients` and `hot` learn the operator ports from the nodes at `--endpoints` or `QUORATE_ENDPOINTS`, and name each node that
 // they cannot ask. Nodes that are too old to report their ports need `--node`. Where `QUORATE_HTTP` is set, as in a node's container, the
 // commands ask only that node unless `--endpoints` is given.
-import type { EventsReport, LoggedEvent } from '@quorate/inspection'
 import { Option } from 'commander'
+import type { EventsReport, LoggedEvent } from '@quorate/inspection'
+import { type LogLevel, logLevels } from '@quorate/server'
 import { choiceOption, parseTtl } from '../usage/arguments.ts'
 import { useStdoutColor, reportFailure } from '../connection/client-options.ts'
 import type { Style } from '../terminal/color.ts'
@@ -13,7 +14,6 @@ import { exitCodes } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
 import { addReportOptions, fetchReports, type ReportOptions } from '../one-node/fetch-reports.ts'
 import { printList } from '../terminal/output.ts'
-import { type LogLevel, logLevels } from '@quorate/server'
 import { type Cell, truncateLastColumn, formatTable } from '../terminal/table.ts'
 
 interface EventsOptions extends ReportOptions {

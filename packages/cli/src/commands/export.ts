@@ -1,20 +1,20 @@
 // `quorate export FILE`
 import path from 'node:path'
+import {
+  type CallOptions,
+  escapeLine,
+  escapeText,
+  fetchKeyClockLeads,
+  humanBytes,
+  humanDuration,
+  pluralize,
+} from '@quorate/inspection'
 import { warnOfCompressedName } from '../backup/compression.ts'
 import { type BackupSink, openFileDestination, outputDestination } from '../backup/destination.ts'
 import { hintAtReadRate } from '../backup/rate-hint.ts'
 import { EntryRateLimiter } from '../backup/rate-limiter.ts'
 import { reportProgress } from '../backup/report-progress.ts'
 import { withCache } from '../connection/client-options.ts'
-import {
-  fetchKeyClockLeads,
-  type CallOptions,
-  pluralize,
-  humanDuration,
-  humanBytes,
-  escapeLine,
-  escapeText,
-} from '@quorate/inspection'
 import type { AddCommand, CliCache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { pinnedEntriesOf } from '../backup/cluster-stats.ts'

@@ -1,7 +1,7 @@
 // `quorate finalize-upgrade`
+import { type FeatureLevels, featureLevelsOf, listNodes } from '@quorate/inspection'
 import { LEVEL_MIN, LONG_KEYS_LEVEL, QuorateError } from '@quorate/protocol'
 import { addClientOptions, type ClientOptions, withCache } from '../connection/client-options.ts'
-import { listNodes, type FeatureLevels, featureLevelsOf } from '@quorate/inspection'
 import type { AddCommand, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'

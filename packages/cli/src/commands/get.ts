@@ -1,5 +1,6 @@
 // `quorate get KEY`
 import { Option } from 'commander'
+import { escapeText, formatValue } from '@quorate/inspection'
 import { choiceOption, parseDurationOrZero } from '../usage/arguments.ts'
 import type { AddCommand } from '../context.ts'
 import { addClientOptions, tagScopeOption, withCache } from '../connection/client-options.ts'
@@ -12,7 +13,6 @@ import {
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
 import { printOne, reportMiss } from '../terminal/output.ts'
-import { formatValue, escapeText } from '@quorate/inspection'
 
 const levels = ['linearizable', 'lease', 'stale'] as const
 

@@ -1,6 +1,7 @@
 // `quorate health`
 import process from 'node:process'
 import { type Command, Option } from 'commander'
+import { type CallOptions, listNodes } from '@quorate/inspection'
 import { resolveAccess } from '../connection/access.ts'
 import { parseAddressArgument } from '../usage/arguments.ts'
 import {
@@ -9,7 +10,6 @@ import {
   useStdoutColor,
   withCache,
 } from '../connection/client-options.ts'
-import { listNodes, type CallOptions } from '@quorate/inspection'
 import { colorize } from '../terminal/color.ts'
 import { connectHint } from '../connection/connect-hint.ts'
 import type { AddCommand, CliCache, CliContext } from '../context.ts'

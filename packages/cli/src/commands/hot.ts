@@ -1,17 +1,18 @@
 // `quorate hot`
+import { Option } from 'commander'
 import {
+  escapeLine,
+  type HotResponse,
+  humanBytes,
+  labelOf,
   olderNodesNote,
+  pluralize,
   prefixAccesses,
   prefixSizes,
   unsampledBytes,
-  type HotResponse,
-  labelOf,
-  escapeLine,
-  pluralize,
-  humanBytes,
 } from '@quorate/inspection'
-import { Option } from 'commander'
 import { KeyMap, QuorateError } from '@quorate/protocol'
+import { secondsMax } from '@quorate/server'
 import { integerBetween } from '../usage/arguments.ts'
 import { useStdoutColor, reportFailure } from '../connection/client-options.ts'
 import type { AddCommand, CliContext } from '../context.ts'
@@ -20,7 +21,6 @@ import { examples } from '../usage/help.ts'
 import { addReportOptions, fetchReports, type ReportOptions } from '../one-node/fetch-reports.ts'
 import { printList } from '../terminal/output.ts'
 import { showProgress } from '../terminal/progress.ts'
-import { secondsMax } from '@quorate/server'
 import { formatTable } from '../terminal/table.ts'
 
 interface HotOptions extends ReportOptions {

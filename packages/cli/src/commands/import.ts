@@ -1,5 +1,12 @@
 // `quorate import FILE`
 import { InvalidArgumentError } from 'commander'
+import {
+  type CallOptions,
+  escapeLine,
+  fetchKeyClockLeads,
+  humanDuration,
+  pluralize,
+} from '@quorate/inspection'
 import { choiceOption, integerBetween, parseTtl } from '../usage/arguments.ts'
 import { WRITE_TIMEOUT_MS } from '../backup/bulk-writer.ts'
 import { hintAtRate } from '../backup/rate-hint.ts'
@@ -9,13 +16,6 @@ import { selectionOf } from '../backup/selection.ts'
 import { openRereadable } from '../backup/source.ts'
 import { reportProgress } from '../backup/report-progress.ts'
 import { reportFailure, withCache } from '../connection/client-options.ts'
-import {
-  fetchKeyClockLeads,
-  type CallOptions,
-  pluralize,
-  humanDuration,
-  escapeLine,
-} from '@quorate/inspection'
 import type { AddCommand, CliCache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, PartlyDoneError, UsageError } from '../exit-code.ts'
 import { countEvictions } from '../backup/cluster-stats.ts'

@@ -1,5 +1,6 @@
 // `quorate invalidate TAG...` and `quorate invalidate --all`
 import { Option } from 'commander'
+import { pluralize } from '@quorate/inspection'
 import {
   addClientOptions,
   type ClientOptions,
@@ -10,7 +11,6 @@ import {
 import type { AddCommand, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
-import { pluralize } from '@quorate/inspection'
 import { printOne } from '../terminal/output.ts'
 
 interface InvalidateFlags extends ClientOptions {

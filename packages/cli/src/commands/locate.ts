@@ -1,4 +1,5 @@
 // `quorate locate KEY...`
+import { listNodes, nodesOf, summariseShards } from '@quorate/inspection'
 import { encodeKey, slotOf } from '@quorate/protocol'
 import {
   addClientOptions,
@@ -6,7 +7,6 @@ import {
   useStdoutColor,
   withCache,
 } from '../connection/client-options.ts'
-import { listNodes, summariseShards, nodesOf } from '@quorate/inspection'
 import type { AddCommand } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'

@@ -1,9 +1,9 @@
 // `quorate node drain|undrain|remove|label`
 import type { ClusterView, NodeView } from '@quorate/client'
+import { byName, type CallOptions, humanBytes, pluralize } from '@quorate/inspection'
 import { normalizeLabelCase, QuorateError } from '@quorate/protocol'
 import { addClientOptions, type ClientOptions, withCache } from '../connection/client-options.ts'
 import type { AddCommand, CliCache, CliContext } from '../context.ts'
-import { type CallOptions, byName, pluralize, humanBytes } from '@quorate/inspection'
 import { type ExitCode, exitCodes, PartlyDoneError, UsageError } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
 import { addChangeOptions, changeCluster, type ChangeOptions } from '../operator/change.ts'

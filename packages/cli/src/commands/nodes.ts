@@ -1,11 +1,11 @@
 // `quorate nodes`
+import { type DrainState, drainStates, type ListedNode, listNodes } from '@quorate/inspection'
 import {
   addClientOptions,
   type ClientOptions,
   useStdoutColor,
   withCache,
 } from '../connection/client-options.ts'
-import { type DrainState, drainStates, type ListedNode, listNodes } from '@quorate/inspection'
 import { nodeTable } from '../operator/cluster-tables.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'

@@ -1,6 +1,7 @@
 // `quorate rebalance plan|apply|status|pause|resume|cancel|set`
 import { readFileSync } from 'node:fs'
 import type { ClusterView, MoveView, PlanChange } from '@quorate/client'
+import type { CallOptions } from '@quorate/inspection'
 import { leaderPolicies } from '@quorate/protocol'
 import { decodeText, messageOf } from '@quorate/runtime'
 import { type Command, Option } from 'commander'
@@ -12,7 +13,6 @@ import {
   withCache,
 } from '../connection/client-options.ts'
 import type { AddCommand, CliCache, CliContext } from '../context.ts'
-import type { CallOptions } from '@quorate/inspection'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
 import { printOne } from '../terminal/output.ts'

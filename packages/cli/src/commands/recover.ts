@@ -2,6 +2,7 @@
 //
 // The command may run as root: new files get the owner of the data directory.
 import process from 'node:process'
+import { pluralize } from '@quorate/inspection'
 import type { LostGroup } from '@quorate/node'
 import { META_GROUP } from '@quorate/protocol'
 import { Option } from 'commander'
@@ -13,7 +14,6 @@ import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
 import { addYes, type ConfirmOptions, confirmOrExitCode } from '../operator/confirm.ts'
 import { fetchKnownMaps, type SilentNode } from '../operator/known-maps.ts'
-import { pluralize } from '@quorate/inspection'
 import { printOne } from '../terminal/output.ts'
 import { type Cell, formatTable } from '../terminal/table.ts'
 

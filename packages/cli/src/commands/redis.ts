@@ -1,4 +1,5 @@
 // `quorate redis`: shows and changes the settings of the Redis port that all nodes share.
+import { escapeLine, featureLevelsOf, listNodes } from '@quorate/inspection'
 import {
   defaultRedisSettings,
   isDefaultRedisSettings,
@@ -8,7 +9,6 @@ import {
 import { Option } from 'commander'
 import { choiceOption } from '../usage/arguments.ts'
 import { addClientOptions, withCache } from '../connection/client-options.ts'
-import { listNodes, escapeLine, featureLevelsOf } from '@quorate/inspection'
 import type { AddCommand, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'

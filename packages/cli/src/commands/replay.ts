@@ -2,6 +2,7 @@
 //
 // The command exits 0 if it reproduces the recorded state or failure, and 1 if not. It also reports whether the state in memory differed
 // from the state that the disk yields. `-o json` prints the whole Raft state.
+import { escapeText, pluralize, toJson } from '@quorate/inspection'
 import { isError } from '@quorate/runtime'
 import type { Replay, Recording } from '@quorate/node'
 import { readFile } from 'node:fs/promises'
@@ -9,7 +10,6 @@ import { choiceOption } from '../usage/arguments.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes, UsageError } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
-import { pluralize, toJson, escapeText } from '@quorate/inspection'
 
 export const addReplay: AddCommand = (program, context, finish) => {
   program

@@ -4,6 +4,14 @@
 // entries, and says how many and why. It warns first if the file exceeds the cluster's limit. A key that `getOrSet` is still loading
 // counts as missing. The cluster frees the unfinished collection of a killed restore after two minutes.
 import { setTimeout as pause } from 'node:timers/promises'
+import {
+  type CallOptions,
+  escapeLine,
+  fetchSmallestClockLead,
+  humanBytes,
+  humanDuration,
+  pluralize,
+} from '@quorate/inspection'
 import { QuorateError, type RedisSettings } from '@quorate/protocol'
 import { Option } from 'commander'
 import { WRITE_TIMEOUT_MS } from '../backup/bulk-writer.ts'
@@ -35,14 +43,6 @@ import {
   reportFailure,
   withCache,
 } from '../connection/client-options.ts'
-import {
-  fetchSmallestClockLead,
-  type CallOptions,
-  pluralize,
-  humanDuration,
-  humanBytes,
-  escapeLine,
-} from '@quorate/inspection'
 import type { AddCommand, CliCache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, PartlyDoneError } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'

@@ -1,5 +1,6 @@
 // `quorate ring`
 import type { ShardMap } from '@quorate/client'
+import { type OwnedSlots, shardSlots, slotRanges } from '@quorate/inspection'
 import {
   addClientOptions,
   type ClientOptions,
@@ -11,7 +12,6 @@ import { exitCodes } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
 import { printList } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
-import { shardSlots, type OwnedSlots, slotRanges } from '@quorate/inspection'
 
 export const addRing: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('ring'))

@@ -1,5 +1,13 @@
 // `quorate scan [PREFIX]`
 import { isUtf8 } from 'node:buffer'
+import {
+  displayKey,
+  escapeLine,
+  formatValue,
+  humanDuration,
+  type InspectedEntry,
+  toJson,
+} from '@quorate/inspection'
 import { integerBetween } from '../usage/arguments.ts'
 import {
   addClientOptions,
@@ -10,14 +18,6 @@ import {
 } from '../connection/client-options.ts'
 import { shellCommand } from '../bin-path.ts'
 import type { AddCommand, CliContext } from '../context.ts'
-import {
-  type InspectedEntry,
-  escapeLine,
-  humanDuration,
-  formatValue,
-  displayKey,
-  toJson,
-} from '@quorate/inspection'
 import {
   type DatabaseFlags,
   databaseOption,

@@ -1,11 +1,11 @@
 // `quorate serve`: runs one cluster node in this process.
 import type { Command } from 'commander'
+import type { ServeFlags } from '@quorate/server'
 import { effectiveSettings, checkRequired } from '../config/effective.ts'
 import type { AddCommand } from '../context.ts'
 import { examples } from '../usage/help.ts'
 import { checkServeSettings } from '../serve/check-settings.ts'
 import { addServeOptions, serveSettings } from '../serve/options.ts'
-import type { ServeFlags } from '@quorate/server'
 
 export const addServe: AddCommand = (program, context, finish) => {
   addServeOptions(program.command('serve'))

@@ -1,16 +1,16 @@
 // `quorate shard transfer-leader SHARD [--to NODE]`
 import { setTimeout as sleep } from 'node:timers/promises'
-import { META_GROUP } from '@quorate/protocol'
-import { addClientOptions, type ClientOptions, withCache } from '../connection/client-options.ts'
 import {
-  listNodes,
-  summariseShards,
   type CallOptions,
   escapeLine,
   labelText,
-  preferredNodes,
+  listNodes,
   nodesOf,
+  preferredNodes,
+  summariseShards,
 } from '@quorate/inspection'
+import { META_GROUP } from '@quorate/protocol'
+import { addClientOptions, type ClientOptions, withCache } from '../connection/client-options.ts'
 import { shardName } from '../operator/cluster-tables.ts'
 import type { AddCommand, CliCache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, HintedError, UsageError } from '../exit-code.ts'

@@ -1,11 +1,11 @@
 // `quorate shards`
+import { listNodes, nodesOf, summariseShards } from '@quorate/inspection'
 import {
   addClientOptions,
   type ClientOptions,
   useStdoutColor,
   withCache,
 } from '../connection/client-options.ts'
-import { listNodes, summariseShards, nodesOf } from '@quorate/inspection'
 import { shardName, shardTable } from '../operator/cluster-tables.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'

@@ -2,8 +2,8 @@
 //
 // `status` queries the nodes that you name, and all nodes that they know. Its column `LEADS` counts the meta group too, so eight shards
 // add up to nine.
-import { unservedGroups } from '@quorate/protocol'
 import { cacheTotals, listNodes, summariseShards } from '@quorate/inspection'
+import { unservedGroups } from '@quorate/protocol'
 import {
   addClientOptions,
   type ClientOptions,

@@ -3,10 +3,10 @@
 // In `token list`, `not in the last 2 h` means that the most recently started node has run for two hours, and no node has seen the token.
 // `unknown` means that a node is down, is too old, or does not know your token as `admin`.
 import type { ClusterView, Right } from '@quorate/client'
+import { escapeLine, humanDuration, type ListedNode, listNodes } from '@quorate/inspection'
 import { rights } from '@quorate/protocol'
 import { InvalidArgumentError, Option } from 'commander'
 import { addClientOptions, type ClientOptions, withCache } from '../connection/client-options.ts'
-import { type ListedNode, listNodes, humanDuration, escapeLine } from '@quorate/inspection'
 import type { AddCommand, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'

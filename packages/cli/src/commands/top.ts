@@ -1,6 +1,7 @@
 // `quorate top`: a live view of a cluster's activity.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Option } from 'commander'
+import { type CallOptions, listNodes, ratesBetween, type Sample } from '@quorate/inspection'
 import { parseDuration } from '../usage/arguments.ts'
 import {
   addClientOptions,
@@ -8,7 +9,6 @@ import {
   useStdoutColor,
   withCache,
 } from '../connection/client-options.ts'
-import { listNodes, type CallOptions, ratesBetween, type Sample } from '@quorate/inspection'
 import type { AddCommand, CliCache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'

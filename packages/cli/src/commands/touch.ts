@@ -1,8 +1,8 @@
 // `quorate touch KEY TTL` and `quorate persist KEY`
+import type { CallOptions } from '@quorate/inspection'
 import { parseTtl } from '../usage/arguments.ts'
 import { addClientOptions, type ClientOptions, withCache } from '../connection/client-options.ts'
 import type { AddCommand, CliCache, CliContext } from '../context.ts'
-import type { CallOptions } from '@quorate/inspection'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
 import { printOne, reportMiss } from '../terminal/output.ts'

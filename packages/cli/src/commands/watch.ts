@@ -1,6 +1,7 @@
 // `quorate watch [PREFIX]`
 import { isUtf8 } from 'node:buffer'
 import { QuorateError, type Watch, type WatchEvent } from '@quorate/client'
+import { displayKey, escapeLine, formatValue, toJson } from '@quorate/inspection'
 import { integerBetween } from '../usage/arguments.ts'
 import { addClientOptions, tagScopeOption, withCache } from '../connection/client-options.ts'
 import type { AddCommand, CliContext } from '../context.ts'
@@ -14,7 +15,6 @@ import {
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
 import { nameLine, toYaml } from '../terminal/output.ts'
-import { formatValue, displayKey, toJson, escapeLine } from '@quorate/inspection'
 
 interface WatchFlags extends DatabaseFlags {
   readonly key?: true

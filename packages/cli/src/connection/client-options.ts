@@ -1,4 +1,5 @@
 // The options common to all client commands, and the lifecycle of a command's connection.
+import type { CallOptions } from '@quorate/inspection'
 import { limits, QuorateError } from '@quorate/protocol'
 import { Command, Option } from 'commander'
 import { type AccessFlags, resolveAccess, addAccessOptions, rejectTokenInEndpoints } from './access.ts'
@@ -6,7 +7,6 @@ import { choiceOption, parseDuration, parseEndpoints } from '../usage/arguments.
 import { type ColorChoice, colorChoices, useColor } from '../terminal/color.ts'
 import { connectHint } from './connect-hint.ts'
 import type { CliCache, CliContext, CodecChoice } from '../context.ts'
-import type { CallOptions } from '@quorate/inspection'
 import { clientAddresses, devDefaults } from './dev-addresses.ts'
 import { connectFailure, type ExitCode, exitCodeOf, exitCodes } from '../exit-code.ts'
 import { formatError, type OutputFormat, outputFormats } from '../terminal/output.ts'

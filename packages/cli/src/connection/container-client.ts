@@ -3,10 +3,10 @@
 import { accessSync, constants } from 'node:fs'
 import { type Cache, connect, type ConnectOptions } from '@quorate/client'
 import { createRealRuntime } from '@quorate/runtime'
+import { createInternalNetwork, type NetworkFlags } from '@quorate/server'
 import { canBeBearer, isLoopback, localAddressOf, normalizeAddress } from '@quorate/transport'
 import { requiresTls } from './access.ts'
 import type { KnownMembers } from '../context.ts'
-import { createInternalNetwork, type NetworkFlags } from '@quorate/server'
 
 type Environment = Readonly<Record<string, string | undefined>>
 type OwnNode = NetworkFlags & { readonly advertise: string; readonly listen: string }

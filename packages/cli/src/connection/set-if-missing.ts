@@ -1,8 +1,8 @@
 // Writes a key unless readers find a value there. `ifAbsent` alone also fails on the placeholder of `getOrSet` or of a Redis WATCH, which
 // readers treat as missing.
 import type { ConditionalResult } from '@quorate/client'
-import type { CliCache } from '../context.ts'
 import type { CallOptions } from '@quorate/inspection'
+import type { CliCache } from '../context.ts'
 
 type Setter = Pick<CliCache, 'set'>
 type SetOptions = Parameters<CliCache['set']>[2]

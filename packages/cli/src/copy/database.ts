@@ -1,8 +1,8 @@
 // One database of a single server or of a Redis Cluster, with a connection to each primary.
 import assert from 'node:assert/strict'
+import type { CallOptions } from '@quorate/inspection'
 import { DATABASES, isPinnedDatabase, prefixOf } from '@quorate/redis-commands'
 import { limits, slotOf } from '@quorate/protocol'
-import type { CallOptions } from '@quorate/inspection'
 import { HintedError } from '../exit-code.ts'
 import { hashOf } from './key-filter.ts'
 import { isSelected, type PrefixSelection } from './key-selection.ts'

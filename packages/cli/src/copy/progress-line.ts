@@ -1,6 +1,6 @@
 // Describes how far a copy is, with its rate and the time that remains.
+import { humanBytes, humanDuration, pluralize } from '@quorate/inspection'
 import { perSecond } from '../operator/sizes.ts'
-import { humanDuration, pluralize, humanBytes } from '@quorate/inspection'
 
 export interface CopyProgressStep {
   readonly name: 'connecting' | 'checking' | 'copying' | 'comparing' | 'sweeping'

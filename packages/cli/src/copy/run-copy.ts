@@ -6,10 +6,10 @@
 //
 // It does not use plain SETs, because a client may write a key meanwhile. `SET NX` would make a short value a lock, so a string goes by
 // `MSETNX`, or with a deadline through a temporary key.
+import { escapeLine, humanBytes, humanDuration, pluralize } from '@quorate/inspection'
 import { reportProgress } from '../backup/report-progress.ts'
 import type { OutputOptions } from '../connection/client-options.ts'
 import type { CliContext } from '../context.ts'
-import { escapeLine, humanDuration, pluralize, humanBytes } from '@quorate/inspection'
 import { type ExitCode, exitCodes, HintedError, PartlyDoneError } from '../exit-code.ts'
 import { RefusalReporter } from '../files/refusal-reporter.ts'
 import { formatCounts } from '../operator/sizes.ts'

@@ -7,8 +7,8 @@
 // After its writes, a mirror compares only the keys that differed, because a full comparison would double the time for which the writers
 // stop. A write can evict an equal key, but not change it. A second Bloom filter holds the keys that differed; a false positive there
 // only causes a further comparison.
+import { displayKey, pluralize } from '@quorate/inspection'
 import { limits } from '@quorate/protocol'
-import { pluralize, displayKey } from '@quorate/inspection'
 import { kindOfKey } from './client-lock.ts'
 import { type Database, ScanError } from './database.ts'
 import { forEachBatch } from './key-reader.ts'

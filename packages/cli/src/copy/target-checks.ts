@@ -1,6 +1,6 @@
 // Finds the commands and the memory that the target lacks, and the commands that may fail there.
-import { isPinnedDatabase } from '@quorate/redis-commands'
 import { humanBytes } from '@quorate/inspection'
+import { isPinnedDatabase } from '@quorate/redis-commands'
 import type { Database } from './database.ts'
 import { listOf, nullForKeyError } from './resp.ts'
 import { numberIn } from './server-info.ts'

@@ -1,11 +1,11 @@
 // Runs the nodes of `quorate dev` from the first start to the last exit.
+import { escapeLine, pluralize } from '@quorate/inspection'
 import { messageOf } from '@quorate/runtime'
+import { type HttpPort, onStopSignals } from '@quorate/server'
 import type { CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import type { RedisFlags } from '../operator/redis-settings.ts'
-import { pluralize, escapeLine } from '@quorate/inspection'
 import { formatError } from '../terminal/output.ts'
-import { onStopSignals, type HttpPort } from '@quorate/server'
 import { fetchReports } from '../one-node/fetch-reports.ts'
 import { lastLogLine, type NodeProcess } from './child.ts'
 import { DevNodes } from './nodes.ts'

@@ -2,22 +2,22 @@
 import { randomBytes, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { messageOf } from '@quorate/runtime'
-import { bearerOf, OriginGuard } from '@quorate/transport'
-import type { CliCache } from '../context.ts'
 import {
-  gzipReply,
-  dashboardFile,
-  type HttpReply,
-  jsonReply,
-  handleKeyRequest,
-  isKeyPost,
-  textReply,
-  unreachableOverview,
   ClusterMonitor,
+  dashboardFile,
+  gzipReply,
+  handleKeyRequest,
   HostGuard,
   type HttpPort,
+  type HttpReply,
+  isKeyPost,
+  jsonReply,
   openHttpPort,
+  textReply,
+  unreachableOverview,
 } from '@quorate/server'
+import { bearerOf, OriginGuard } from '@quorate/transport'
+import type { CliCache } from '../context.ts'
 import { withProcesses } from './demo-overview.ts'
 import type { DevNodes } from './nodes.ts'
 import { DemoLoad } from './demo-load.ts'

@@ -1,11 +1,11 @@
 // Decides which nodes `quorate dev` starts when it continues a cluster, whose members may have changed since the last start.
 import path from 'node:path'
+import { pluralize } from '@quorate/inspection'
 import { peekDirectory } from '@quorate/node'
 import { type DirId, isSuperseded, type ShardMap } from '@quorate/protocol'
 import { createRealDisk, lockHolder } from '@quorate/runtime'
 import { type DevOptions, host } from '../connection/dev-addresses.ts'
 import { UsageError } from '../exit-code.ts'
-import { pluralize } from '@quorate/inspection'
 import { lastNumberOf, nodesMax, numbersOf, portMax, portsOf, redisPortsOf } from './plan.ts'
 import { busyPorts } from './ports.ts'
 

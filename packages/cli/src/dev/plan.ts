@@ -1,9 +1,9 @@
 // Computes the names, addresses, directories and command lines of the `quorate dev` nodes before any of them starts.
 import path from 'node:path'
-import { binPath, shellCommand } from '../bin-path.ts'
-import { UsageError } from '../exit-code.ts'
 import { pluralize } from '@quorate/inspection'
 import type { LogLevel } from '@quorate/server'
+import { binPath, shellCommand } from '../bin-path.ts'
+import { UsageError } from '../exit-code.ts'
 import { tlsFlags } from './tls-flags.ts'
 import {
   type DevOptions,

@@ -1,8 +1,8 @@
 // Waits until a cluster is ready, meaning that every shard has a leader that serves reads.
 import type { ShardMap } from '@quorate/client'
+import { type CallOptions, type ListedNode, listNodes } from '@quorate/inspection'
 import { messageOf } from '@quorate/runtime'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type ListedNode, listNodes, type CallOptions } from '@quorate/inspection'
 import type { ConnectAccess, CliContext } from '../context.ts'
 import { META_GROUP, QuorateError, unservedGroups } from '@quorate/protocol'
 import { showProgress } from '../terminal/progress.ts'

@@ -1,7 +1,7 @@
 // Applies the Redis flags of `quorate dev` to its running cluster. Settings without a flag stay as the cluster has stored them.
+import { escapeLine } from '@quorate/inspection'
 import { defaultRedisSettings, isDefaultRedisSettings } from '@quorate/protocol'
 import type { ConnectAccess, CliContext } from '../context.ts'
-import { escapeLine } from '@quorate/inspection'
 import {
   describeRedisSettings,
   redisChangeOf,

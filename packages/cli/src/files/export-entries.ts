@@ -5,12 +5,12 @@
 //
 // A scan shows no single moment, as a backup does. In return, an export reads only one prefix, and works with a token for that prefix.
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { CallOptions } from '@quorate/inspection'
 import { QuorateError } from '@quorate/protocol'
 import type { BackupSink } from '../backup/destination.ts'
 import type { EntryRateLimiter } from '../backup/rate-limiter.ts'
 import { type ScannedCache, scanSelected } from '../backup/scan-selected.ts'
 import { type SelectionFlags, selectionOf } from '../backup/selection.ts'
-import type { CallOptions } from '@quorate/inspection'
 import { type ExportedEntry, type Format, type StoredValue, InvalidEntryError } from './entry.ts'
 import { interrupted } from '../exit-code.ts'
 import type { RefusalReporter } from './refusal-reporter.ts'

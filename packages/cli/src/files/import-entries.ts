@@ -3,13 +3,13 @@
 //
 // If the last line of a key is refused or has expired, the key is not written. An entry keeps its deadline by the cluster's clock, plus
 // the time that its write takes. Expired entries do not count against the rate. A failed write is listed after 20 s of retries.
+import type { CallOptions } from '@quorate/inspection'
 import { isCollectionKey, limits, pinnedDatabaseOf, QuorateError } from '@quorate/protocol'
 import { type BulkWriteDeps, FAILED_MAX, writeEntries } from '../backup/bulk-writer.ts'
 import { chargeOf } from '../backup/rate-limiter.ts'
 import type { SavedGenerations } from '../backup/saved-generations.ts'
 import type { KeySelection } from '../backup/selection.ts'
 import type { CliCache } from '../context.ts'
-import type { CallOptions } from '@quorate/inspection'
 import type { Line } from './entry.ts'
 import type { EntryFile } from './entry-file.ts'
 import { LastLineIndex } from './last-lines.ts'

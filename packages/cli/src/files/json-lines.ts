@@ -6,10 +6,10 @@
 // The output of `quorate scan -o jsonl` imports too, but it names no codec, shows BigInts, `NaN` and infinities as strings, loses the
 // types of dates, maps and sets, and shows an object whose only member is `base64` as it shows bytes. Use `export` when you can.
 import { isUtf8 } from 'node:buffer'
+import { toJson } from '@quorate/inspection'
 import { limits } from '@quorate/protocol'
 import { messageOf } from '@quorate/runtime'
 import { HintedError } from '../exit-code.ts'
-import { toJson } from '@quorate/inspection'
 import {
   type Format,
   type Line,

@@ -1,8 +1,8 @@
 // Reports the lines that an import refused, and the keys that an export or a copy could not write.
+import { displayKey, escapeLine, toJson } from '@quorate/inspection'
 import type { Outcome } from '@quorate/protocol'
 import type { CliContext } from '../context.ts'
 import type { OutputFormat } from '../terminal/output.ts'
-import { displayKey, toJson, escapeLine } from '@quorate/inspection'
 
 export interface RefusedLine {
   /** Null in an export or a copy. */

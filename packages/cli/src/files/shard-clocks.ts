@@ -1,8 +1,8 @@
 // Reads the shards' log clocks. They are used to convert expiry times to TTLs, because the local clock may be hours off.
 import type { OperationEvent } from '@quorate/client'
+import type { CallOptions } from '@quorate/inspection'
 import { type GroupId, slotOf } from '@quorate/protocol'
 import type { CliCache } from '../context.ts'
-import type { CallOptions } from '@quorate/inspection'
 
 /** How long a clock reading stays valid. Its age is measured on the wall clock, because the monotonic clock stops while a laptop sleeps. */
 const READING_MS_MAX = 10_000

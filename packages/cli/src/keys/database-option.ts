@@ -1,11 +1,11 @@
 // The option `--db`, which lets `get`, `scan`, `del` and `watch` name keys as a client of the `--redis` port does.
+import type { CallOptions } from '@quorate/inspection'
 import { databaseOfKey, pinnedDatabases, QuorateError } from '@quorate/protocol'
 import { Option } from 'commander'
 import { integerBetween } from '../usage/arguments.ts'
 import { fetchRedisSettings } from '../backup/redis-settings.ts'
 import type { ClientOptions } from '../connection/client-options.ts'
 import type { CliCache, CliContext } from '../context.ts'
-import type { CallOptions } from '@quorate/inspection'
 
 export interface DatabaseFlags extends ClientOptions {
   readonly db?: number

@@ -1,5 +1,6 @@
 // Fetches JSON reports from the nodes' operator ports.
 import process from 'node:process'
+import { escapeLine } from '@quorate/inspection'
 import { connectCodeOf, messageOf } from '@quorate/runtime'
 import { QuorateError } from '@quorate/protocol'
 import { canBeBearer, Credentials, dnsProblemOf, isLoopback } from '@quorate/transport'
@@ -11,7 +12,6 @@ import { addOutputOption, type OutputOptions } from '../connection/client-option
 import { connectHint } from '../connection/connect-hint.ts'
 import { devDefaults, httpAddresses } from '../connection/dev-addresses.ts'
 import { UsageError } from '../exit-code.ts'
-import { escapeLine } from '@quorate/inspection'
 import { BAD_REQUEST_STATUS, request, upgradeRequired } from './probe-http.ts'
 import { localNodeAddress } from './health.ts'
 import { findOperatorPorts } from './operator-ports.ts'

@@ -1,8 +1,8 @@
 // Discovers the operator ports of a cluster's nodes. Each node reports its operator port in the status that it serves on its client port.
 import { networkInterfaces, hostname } from 'node:os'
+import { type ListedNode, listNodes } from '@quorate/inspection'
 import { isLoopback, isWildcard } from '@quorate/transport'
 import { type ClientOptions, openCache } from '../connection/client-options.ts'
-import { type ListedNode, listNodes } from '@quorate/inspection'
 import type { CliContext } from '../context.ts'
 import { clientAddresses, devDefaults, httpAddresses } from '../connection/dev-addresses.ts'
 

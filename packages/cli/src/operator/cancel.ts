@@ -1,7 +1,7 @@
 // Explains what `rebalance cancel` ends, and what it leaves behind.
 import type { ClusterView } from '@quorate/client'
-import { explainStall } from './progress.ts'
 import { pluralize } from '@quorate/inspection'
+import { explainStall } from './progress.ts'
 
 export function explainCancel(before: ClusterView, after: ClusterView): string[] {
   const automatic = before.underWay.filter(({ why }) => why !== 'ordered' && why !== 'unknown')

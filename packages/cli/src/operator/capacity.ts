@@ -1,8 +1,8 @@
-// Compares the size limit and the planned moves with the nodes' disks and memory (docs/operations/sizing.md).
+// Warns if a change of the plan would not fit the nodes' disks (docs/operations/sizing.md).
 import type { PlanChange } from '@quorate/client'
+import { capacitiesOf, humanBytes, sharesDisk, sum } from '@quorate/inspection'
 import type { NodeStatus } from '@quorate/node'
 import { hasSpaceFor } from '@quorate/protocol'
-import { sum, humanBytes, capacitiesOf, sharesDisk } from '@quorate/inspection'
 import type { OperatorOverview } from './overview.ts'
 import { bytesToCopy } from './sizes.ts'
 

@@ -1,6 +1,14 @@
 // The common flow of every change to the cluster plan: fetch the state, explain the effect, prompt for confirmation, apply the change, and
 // optionally wait.
 import type { ClusterView, PlanChange } from '@quorate/client'
+import {
+  type CallOptions,
+  escapeLine,
+  explainAwaited,
+  explainSkips,
+  labelText,
+  pluralize,
+} from '@quorate/inspection'
 import { QuorateError } from '@quorate/protocol'
 import type { Command } from 'commander'
 import {
@@ -10,14 +18,6 @@ import {
   withCache,
 } from '../connection/client-options.ts'
 import type { CliCache, CliContext } from '../context.ts'
-import {
-  type CallOptions,
-  escapeLine,
-  labelText,
-  pluralize,
-  explainAwaited,
-  explainSkips,
-} from '@quorate/inspection'
 import { type ExitCode, exitCodes, PartlyDoneError } from '../exit-code.ts'
 import { printOne } from '../terminal/output.ts'
 import { addYes, type ConfirmOptions, confirmOrExitCode, requireAdmin } from './confirm.ts'

@@ -1,8 +1,8 @@
 // Evaluates a cluster's health as a list of checks.
 import type { ShardMap } from '@quorate/client'
+import { type ListedNode, nodesOf, pluralize, type ShardSummary, summariseShards } from '@quorate/inspection'
 import type { ShardStatus } from '@quorate/node'
 import { assessGroups, type GroupHealth, type HealthCheck, laggingVoters } from '@quorate/protocol'
-import { type ListedNode, type ShardSummary, summariseShards, pluralize, nodesOf } from '@quorate/inspection'
 import { shardName } from './cluster-tables.ts'
 
 export interface HealthVerdict {

@@ -1,11 +1,11 @@
 // Human-readable tables of nodes and shards, with faults in red.
 import {
-  totalSize,
   type CacheTotals,
   drainStates,
+  humanBytes,
   type ListedNode,
   type ShardSummary,
-  humanBytes,
+  totalSize,
 } from '@quorate/inspection'
 import type { Screen } from '../context.ts'
 import { type Cell, fitColumns, formatTable } from '../terminal/table.ts'

@@ -1,5 +1,5 @@
 // The table of the nodes' disks in `quorate status`.
-import { humanBytes, diskUsageCategories, usedBytesOf, type ListedNode } from '@quorate/inspection'
+import { diskUsageCategories, humanBytes, type ListedNode, usedBytesOf } from '@quorate/inspection'
 import { type Cell, formatTable } from '../terminal/table.ts'
 
 /** Returns the table after an empty line, or nothing if no node reports its disk. */

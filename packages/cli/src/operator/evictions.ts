@@ -1,6 +1,6 @@
 // Explains how much a change of the size limit or of the slots will evict.
 import type { ClusterView, PlanChange } from '@quorate/client'
-import { humanDuration, pluralize, humanBytes } from '@quorate/inspection'
+import { humanBytes, humanDuration, pluralize } from '@quorate/inspection'
 
 /** A peak within this factor of the final excess is covered by the word "about". */
 const PEAK_FACTOR = 1.1

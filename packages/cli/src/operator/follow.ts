@@ -1,8 +1,8 @@
 // Waits for a cluster's moves to finish, shows their progress, and reports what is left.
 import type { ClusterView } from '@quorate/client'
+import { type CallOptions, escapeLine, listNodes, toJson } from '@quorate/inspection'
 import { QuorateError } from '@quorate/protocol'
 import type { ClientOptions } from '../connection/client-options.ts'
-import { listNodes, type CallOptions, escapeLine, toJson } from '@quorate/inspection'
 import type { CliCache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { printOne } from '../terminal/output.ts'

@@ -1,8 +1,8 @@
 // Determines which nodes host each shard. A cluster view names the hosts only of the shards that move.
 import type { ClusterView, ShardMap } from '@quorate/client'
+import { type ListedNode, nodesOf } from '@quorate/inspection'
 import type { ShardStatus } from '@quorate/node'
 import { assessGroups, META_GROUP } from '@quorate/protocol'
-import { type ListedNode, nodesOf } from '@quorate/inspection'
 
 /** The replicas of each group: the name of the node, and the replica's id if that node has reported it. */
 export type Hosts = ReadonlyMap<number, ReadonlyMap<string, number | null>>

@@ -1,5 +1,5 @@
 // Reports the slot moves in progress, for `quorate status` and `quorate top`.
-import { type ListedNode, type CallOptions, pluralize, type MovingSlots, movesOf } from '@quorate/inspection'
+import { type CallOptions, type ListedNode, movesOf, type MovingSlots, pluralize } from '@quorate/inspection'
 import type { CliCache } from '../context.ts'
 import { type Cell, formatTable } from '../terminal/table.ts'
 

@@ -6,9 +6,9 @@
 // shard on the named nodes, and a setting must still hold. Only a change without such a goal of its own fails because other moves are
 // blocked, or because a node that was to get a copy is skipped.
 import type { ClusterView, Labels, PlanChange } from '@quorate/client'
+import { byName, explainSkip, pluralize } from '@quorate/inspection'
 import { META_GROUP } from '@quorate/protocol'
 import { type Hosts, namesIn } from './hosts.ts'
-import { byName, pluralize, explainSkip } from '@quorate/inspection'
 
 /** A change, and the cluster at the moment when it accepted that change. */
 export interface Order {

@@ -1,12 +1,12 @@
 // The operator's overview of a cluster: its plan, and how many bytes the planned moves will copy.
 import type { ClusterView, MoveView } from '@quorate/client'
 import {
+  byName,
+  type CallOptions,
+  humanBytes,
   type ListedNode,
   listNodes,
-  type CallOptions,
   pluralize,
-  humanBytes,
-  byName,
 } from '@quorate/inspection'
 import { shardName } from './cluster-tables.ts'
 import type { CliCache } from '../context.ts'

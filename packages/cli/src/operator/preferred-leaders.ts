@@ -1,9 +1,9 @@
 // Reads and explains the labels of `quorate rebalance set --prefer-leaders`.
 import type { ClusterView } from '@quorate/client'
+import { labelText, preferredNodes } from '@quorate/inspection'
 import { type Labels, normalizeLabelCase } from '@quorate/protocol'
 import { UsageError } from '../exit-code.ts'
 import { parseLabels } from './names.ts'
-import { labelText, preferredNodes } from '@quorate/inspection'
 
 /**
  * Returns null for `none`.

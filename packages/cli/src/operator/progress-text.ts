@@ -1,8 +1,8 @@
 // Formats the progress of a cluster's moves.
+import { humanBytes, humanDuration, pluralize } from '@quorate/inspection'
 import { shardName } from './cluster-tables.ts'
 import type { CopyProgress } from './copy-rates.ts'
 import type { MoveProgress } from './progress.ts'
-import { humanDuration, pluralize, humanBytes } from '@quorate/inspection'
 
 const barLength = 10
 

@@ -1,8 +1,8 @@
 // Measures the progress of a cluster's moves from successive views. Only what has happened counts as done.
 import type { ClusterView, MoveView } from '@quorate/client'
+import { byName } from '@quorate/inspection'
 import { type CopyProgress, CopyRates } from './copy-rates.ts'
 import { type Hosts, hostsAtView } from './hosts.ts'
-import { byName } from '@quorate/inspection'
 import { bytesToCopy, type Sizes } from './sizes.ts'
 
 /** One line of `-o jsonl`. */

@@ -1,4 +1,5 @@
 // The settings of the Redis port, as `quorate redis` and `quorate dev` take, check and show them.
+import { pluralize } from '@quorate/inspection'
 import {
   type EvictionPolicy,
   evictionPolicies,
@@ -13,7 +14,6 @@ import { InvalidArgumentError } from 'commander'
 import { parseChoice } from '../usage/arguments.ts'
 import type { CliCache } from '../context.ts'
 import { UsageError } from '../exit-code.ts'
-import { pluralize } from '@quorate/inspection'
 
 /** Policies by the database numbers that the user typed. A null number stands for all databases. */
 type PolicyFlag = readonly (readonly [database: number | null, policy: EvictionPolicy])[]

@@ -1,14 +1,14 @@
 // Samples each shard's load for one second, and suggests slot moves if one shard is far busier than the others.
 import type { ClusterView } from '@quorate/client'
-import { assessGroups, META_GROUP } from '@quorate/protocol'
 import {
-  type ListedNode,
-  listNodes,
   type CallOptions,
   databaseBytes,
+  type ListedNode,
+  listNodes,
   trafficByShard,
   waitForTraffic,
 } from '@quorate/inspection'
+import { assessGroups, META_GROUP } from '@quorate/protocol'
 import type { CliCache, CliContext } from '../context.ts'
 import type { OperatorOverview } from './overview.ts'
 import { type ShardLoad, type SlotSuggestion, suggestSlotMove } from './imbalance.ts'

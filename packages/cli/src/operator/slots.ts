@@ -1,8 +1,8 @@
 // Explains how a shard change affects slots, and shows each shard's current and planned slot count.
 import type { ClusterView } from '@quorate/client'
+import { pluralize } from '@quorate/inspection'
 import { limits } from '@quorate/protocol'
 import { type Cell, formatTable } from '../terminal/table.ts'
-import { pluralize } from '@quorate/inspection'
 
 type SlotsView = NonNullable<ClusterView['slots']>
 

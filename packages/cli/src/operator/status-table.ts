@@ -1,18 +1,18 @@
 // The tables of `quorate rebalance status`.
 import type { ClusterView } from '@quorate/client'
+import {
+  byName,
+  escapeLine,
+  explainAwaited,
+  explainSkips,
+  humanBytes,
+  humanDuration,
+  labelText,
+  pluralize,
+} from '@quorate/inspection'
 import type { LeaderPolicy } from '@quorate/protocol'
 import { colorize } from '../terminal/color.ts'
 import { type Cell, formatTable } from '../terminal/table.ts'
-import {
-  escapeLine,
-  byName,
-  labelText,
-  pluralize,
-  humanDuration,
-  humanBytes,
-  explainAwaited,
-  explainSkips,
-} from '@quorate/inspection'
 import { type OperatorOverview, moveTable } from './overview.ts'
 import { slotTable } from './slots.ts'
 

@@ -1,8 +1,8 @@
 // Checks that the settings of `quorate serve` are consistent, before any file or port is opened.
+import type { ServeFlags } from '@quorate/server'
 import { isLoopback } from '@quorate/transport'
 import { type EffectiveConfig, checkMutuallyExclusive } from '../config/effective.ts'
 import { UsageError } from '../exit-code.ts'
-import type { ServeFlags } from '@quorate/server'
 import { checkTlsSettings } from './tls-options.ts'
 
 /** @throws UsageError if settings conflict, or if an unprotected address is exposed to the network without the user's consent. */

@@ -1,6 +1,6 @@
 // Parses the names of `--allow-host`.
 import { InvalidArgumentError } from 'commander'
-import { WILDCARD, hostOf } from '@quorate/server'
+import { hostOf, WILDCARD } from '@quorate/server'
 
 /** Parses a name such as `cache1.example.com`, `.example.com` for all its subdomains, or `*` for any name. A port is ignored. */
 function parseHostName(text: string): string {

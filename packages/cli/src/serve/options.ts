@@ -1,6 +1,7 @@
 // The settings of `quorate serve`.
 import { parseKeyspaceEvents } from '@quorate/protocol'
 import { type Command, InvalidArgumentError, Option } from 'commander'
+import { logFormats, logLevels, settingNames } from '@quorate/server'
 import {
   integerBetween,
   parseDurationOrZero,
@@ -18,7 +19,6 @@ import {
 } from '../usage/arguments.ts'
 import { addSettings, type Setting } from '../config/setting.ts'
 import { parseHostNames } from './host-names.ts'
-import { logFormats, logLevels, settingNames } from '@quorate/server'
 import { tlsSettings } from './tls-options.ts'
 
 export const shardsMax = 1024

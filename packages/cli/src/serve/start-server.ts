@@ -1,5 +1,5 @@
 // Starts the server in this process, and turns the way it ends into an exit code.
-import { serve, type ServerExit, SetupError, type ServeFlags } from '@quorate/server'
+import { serve, type ServeFlags, type ServerExit, SetupError } from '@quorate/server'
 import { useColor } from '../terminal/color.ts'
 import type { CliContext } from '../context.ts'
 import { type ExitCode, exitCodeOf, exitCodes, UsageError } from '../exit-code.ts'

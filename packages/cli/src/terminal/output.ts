@@ -1,11 +1,11 @@
 // Prints results and errors, as tables or in machine-readable formats. `npm run fix` documents the fields of all JSON output in
 // docs/reference/json.md. Each result is listed under the name of its file in commands/, or under the name in an enclosing `@json` tag.
+import { escapeJson, escapeLine, escapeText, toJson } from '@quorate/inspection'
 import { messageOf } from '@quorate/runtime'
 import { QuorateError } from '@quorate/protocol'
 import { colorize } from './color.ts'
 import type { CliContext, Screen } from '../context.ts'
 import { HintedError, PartlyDoneError, UsageError } from '../exit-code.ts'
-import { escapeJson, escapeLine, escapeText, toJson } from '@quorate/inspection'
 
 export const outputFormats = ['table', 'json', 'jsonl', 'yaml', 'name'] as const
 export type OutputFormat = (typeof outputFormats)[number]

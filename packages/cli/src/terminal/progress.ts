@@ -1,6 +1,6 @@
 // Shows progress on a single, updating terminal line. Nothing is shown without a terminal.
-import type { CliContext } from '../context.ts'
 import { escapeLine } from '@quorate/inspection'
+import type { CliContext } from '../context.ts'
 
 const intervalMs = 250
 const backAndErase = '\r\u001b[K'

@@ -1,8 +1,8 @@
 // Formats human-readable tables with padded columns that fit the terminal width.
+import { escapeLine } from '@quorate/inspection'
 import { colorize, type Style } from './color.ts'
 import type { Screen } from '../context.ts'
 import { displayWidth, truncateToWidth } from './display-width.ts'
-import { escapeLine } from '@quorate/inspection'
 
 /** A cell with a style, which is applied only if colours are enabled. */
 interface StyledCell {

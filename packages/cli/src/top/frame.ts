@@ -1,8 +1,8 @@
 // Renders one frame of `quorate top`.
+import type { Rates } from '@quorate/inspection'
 import { shardName } from '../operator/cluster-tables.ts'
 import { movingSlotsTable } from '../operator/moving-slots.ts'
 import { type Cell, formatTable } from '../terminal/table.ts'
-import type { Rates } from '@quorate/inspection'
 
 /** Screen lines reserved for the headings, the blank line between the tables and the prompt. */
 const reservedLines = 5

@@ -1,9 +1,9 @@
 // A chart of the last few minutes, drawn with uPlot.
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type uPlot from 'uplot'
+import { humanBytes } from '@quorate/inspection/browser'
 import { movesReplicas } from '../annotations.ts'
 import { percent, timeOfDay } from '../format.ts'
-import { humanBytes } from '@quorate/inspection/browser'
 import { html, type Markup } from '../html.ts'
 import type { ChartLine, OverviewSample } from '../time-series.ts'
 import { literal, Panel } from './parts.ts'

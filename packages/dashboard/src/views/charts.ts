@@ -1,6 +1,6 @@
 // The charts of the whole cache, and those of each node.
-import { formatCount, milliseconds, percent, timeOfDay } from '../format.ts'
 import { humanBytes, totalSize } from '@quorate/inspection/browser'
+import { formatCount, milliseconds, percent, timeOfDay } from '../format.ts'
 import { html, type Markup } from '../html.ts'
 import type { ClusterOverview, NodeOverview } from '../overview.ts'
 import { hitRateOf, type ChartLine, linesOf, rateOf, type OverviewSample } from '../time-series.ts'

@@ -1,7 +1,7 @@
 // The clients view: the open connections, those with the most requests first.
+import { type ClientsReport, pluralize } from '@quorate/inspection/browser'
 import { fetchClients } from '../api.ts'
 import { formatDuration, formatInteger } from '../format.ts'
-import { pluralize, type ClientsReport } from '@quorate/inspection/browser'
 import { html, type Markup } from '../html.ts'
 import { linkTo } from '../route.ts'
 import {

@@ -1,7 +1,7 @@
 // The cluster view: the picture, a table of shards, a table of nodes, and each node's charts.
 import { useState } from 'preact/hooks'
-import { formatCount, formatInteger, milliseconds, percent } from '../format.ts'
 import { humanBytes } from '@quorate/inspection/browser'
+import { formatCount, formatInteger, milliseconds, percent } from '../format.ts'
 import { html, type Markup } from '../html.ts'
 import { chooseNodes, isSettled, NODES_MAX, stateOf, toneOf } from '../nodes.ts'
 import type { NodeOverview, ShardOverview } from '../overview.ts'

@@ -1,5 +1,5 @@
 // The table of the nodes' disks, with the columns of `quorate status`.
-import { type DiskOverview, diskUsageCategories, usedBytesOf, humanBytes } from '@quorate/inspection/browser'
+import { type DiskOverview, diskUsageCategories, humanBytes, usedBytesOf } from '@quorate/inspection/browser'
 import { html, type Markup } from '../html.ts'
 import type { NodeOverview } from '../overview.ts'
 import { badge, bar, type Column, literal, Panel, table } from './parts.ts'

@@ -1,9 +1,9 @@
 // One entry of the key browser: its facts, and its value or a page of its members.
 import { useEffect, useRef, useState } from 'preact/hooks'
+import { humanBytes } from '@quorate/inspection/browser'
 import { fetchEntry } from '../api.ts'
 import type { EntryDetails, EntryRow, MemberPage, ShownValue, TagStatus } from '../entries.ts'
 import { formatDuration, formatInteger } from '../format.ts'
-import { humanBytes } from '@quorate/inspection/browser'
 import { html, type Markup } from '../html.ts'
 import { linkTo, type Query } from '../route.ts'
 import { formatJson, hexDump } from '../text.ts'

@@ -1,8 +1,8 @@
 // The events view: the events of all nodes in one list, newest first.
 import { useState } from 'preact/hooks'
+import { type LoggedEvent, pluralize } from '@quorate/inspection/browser'
 import { filterEvents, type FoldedEvent, foldRepeats } from '../events.ts'
 import { timeOfDay } from '../format.ts'
-import { pluralize, type LoggedEvent } from '@quorate/inspection/browser'
 import { html, type Markup } from '../html.ts'
 import { linkTo } from '../route.ts'
 import {

@@ -1,8 +1,8 @@
 // The hot keys view: the busiest and largest keys. Nodes count them only on request.
 import { useState } from 'preact/hooks'
+import { type Accesses, humanBytes, labelOf, pluralize } from '@quorate/inspection/browser'
 import { fetchHot } from '../api.ts'
 import { formatCount, percent } from '../format.ts'
-import { pluralize, humanBytes, labelOf, type Accesses } from '@quorate/inspection/browser'
 import { type HotSummary, linkBelow, type HotRow, searchFor, summarizeHot } from '../hot.ts'
 import { html, type Markup } from '../html.ts'
 import { linkTo } from '../route.ts'

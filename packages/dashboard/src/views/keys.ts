@@ -1,9 +1,9 @@
 // The key browser: a search, a page of keys, and the chosen entry beside them.
 import { useEffect, useState } from 'preact/hooks'
+import { databaseLabel, FIRST_STANDALONE, humanBytes, pluralize } from '@quorate/inspection/browser'
 import { fetchEntries } from '../api.ts'
 import type { EntryPage, EntryRow } from '../entries.ts'
 import { formatDuration, formatInteger, percent } from '../format.ts'
-import { pluralize, humanBytes, databaseLabel, FIRST_STANDALONE } from '@quorate/inspection/browser'
 import { html, type Markup } from '../html.ts'
 import { linkTo, type Query } from '../route.ts'
 import { fillPage } from '../search.ts'

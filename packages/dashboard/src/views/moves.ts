@@ -1,6 +1,6 @@
 // The moves of replicas and slots, below the picture of the cluster.
+import { humanBytes, pluralize } from '@quorate/inspection/browser'
 import { formatInteger, groupName } from '../format.ts'
-import { pluralize, humanBytes } from '@quorate/inspection/browser'
 import { html, type Markup } from '../html.ts'
 import type {
   MoveOverview,

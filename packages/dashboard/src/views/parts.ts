@@ -1,8 +1,8 @@
 // The small components that all views share.
 import type { ComponentChildren } from 'preact'
+import type { LoggedEvent } from '@quorate/inspection/browser'
 import { html, type Markup } from '../html.ts'
 import type { ClusterOverview } from '../overview.ts'
-import type { LoggedEvent } from '@quorate/inspection/browser'
 import type { Query } from '../route.ts'
 import { escapeInvisible } from '../text.ts'
 import type { OverviewSample } from '../time-series.ts'

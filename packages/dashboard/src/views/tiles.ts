@@ -1,6 +1,6 @@
 // The six numbers at the top of the overview, and the limits of the Redis databases 16 to 31.
+import { type CacheTotals, humanBytes, selectedNumber, totalSize } from '@quorate/inspection/browser'
 import { formatCount, formatInteger, milliseconds, percent } from '../format.ts'
-import { humanBytes, selectedNumber, type CacheTotals, totalSize } from '@quorate/inspection/browser'
 import { html, type Markup } from '../html.ts'
 import type { ClusterOverview } from '../overview.ts'
 import { linkTo } from '../route.ts'

@@ -1,6 +1,6 @@
 // The picture of the cluster: nodes by zone or machine, each with its copies of shards.
+import { humanBytes, pluralize } from '@quorate/inspection/browser'
 import { formatCount } from '../format.ts'
-import { pluralize, humanBytes } from '@quorate/inspection/browser'
 import { html, type Markup } from '../html.ts'
 import {
   type CopyState,

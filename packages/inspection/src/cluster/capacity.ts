@@ -8,7 +8,6 @@ import { isStandaloneMode, listDatabases } from './pinned-databases.ts'
 
 /** Under writes, the log and the rows that await compaction bring a disk to this multiple of the entries' size. */
 const DISK_PEAK_FACTOR = 3
-
 /** An entry in memory takes this multiple of its size. */
 const MEMORY_FACTOR = 1.3
 

@@ -4,10 +4,8 @@ import { DATABASE_PREFIXES } from './companion-keys.ts'
 import { hasAt } from '../bytes/starts-with.ts'
 
 const DATABASE_MARK = utf8('\0db')
-
 /** Database 0 has no keys that begin with the mark, up to this many digits and a zero byte. */
 const DIGITS_MAX = 4
-
 const ZERO = 0x30
 
 /** Returns the Redis database of the key, or -1 if it has a prefix like those of databases, but of none that exists. */

@@ -3,8 +3,8 @@
 //
 // `quorate status` shows the hit rate since the nodes started, and the dashboard that of the last minute if there were reads. A client
 // reports its near cache's hits with its next renewal or request, so the last hits before it closes are not counted.
+import { applicationReads, type CacheActivity, type Sample, sum } from '@quorate/inspection'
 import type { NodeStatus, ShardStatus } from '@quorate/node'
-import { type CacheActivity, applicationReads, sum, type Sample } from '@quorate/inspection'
 
 type Pair<T> = readonly [before: T, now: T]
 

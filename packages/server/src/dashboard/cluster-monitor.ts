@@ -1,5 +1,5 @@
 // Polls the cluster for the dashboard. One poll serves all viewers, and no polling happens while there are no viewers.
-import { type InspectedClient, type CallOptions, fetchClusterInfo, type Sample } from '@quorate/inspection'
+import { type CallOptions, fetchClusterInfo, type InspectedClient, type Sample } from '@quorate/inspection'
 import { type SharedOverview, buildOverview } from './overview.ts'
 import { locationsOf } from './placement.ts'
 

@@ -4,6 +4,7 @@
 // Invisible characters and direction marks appear as highlighted escapes.
 import { isUtf8 } from 'node:buffer'
 import type { EntryRow, ShownValue } from '@quorate/dashboard'
+import { anyCodec, formatValue, tryDecompress } from '@quorate/inspection'
 import {
   decodeCollectionHeader,
   decodeLargeValueHead,
@@ -17,7 +18,6 @@ import {
   type ScannedEntry,
   type Value,
 } from '@quorate/protocol'
-import { anyCodec, tryDecompress, formatValue } from '@quorate/inspection'
 import { databaseOf, databasePrefixes } from './databases.ts'
 
 /** The maximum number of characters of a value that are sent to the page. */

@@ -6,6 +6,7 @@
 // tags.
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { EntryDetails, EntryPage, EntryRow } from '@quorate/dashboard'
+import type { CallOptions, InspectedClient } from '@quorate/inspection'
 import {
   decodeCollectionHeader,
   exceedsKeyLimit,
@@ -21,7 +22,6 @@ import {
   slotOfPrefix,
   type TagChecker,
 } from '@quorate/protocol'
-import type { InspectedClient, CallOptions } from '@quorate/inspection'
 import { databaseOf, databasePrefixes, isInternalKey } from './databases.ts'
 import { entryRow, shownValue } from './describe-entry.ts'
 import { readTags } from './entry-tags.ts'

@@ -4,6 +4,7 @@
 // entry's `tagScope` is not a prefix of its key, that the entry comes from another cluster, or that the check failed. The dashboard cannot
 // know the tags that only a read names, such as the path tags of Next.js.
 import type { TagStatus } from '@quorate/dashboard'
+import type { CallOptions } from '@quorate/inspection'
 import {
   decodeLargeValueReply,
   decodeTaggedValue,
@@ -15,7 +16,6 @@ import {
   type TagChecker,
   type Value,
 } from '@quorate/protocol'
-import type { CallOptions } from '@quorate/inspection'
 
 type TagClient = TagChecker & Pick<RawClient, 'runProgram'>
 

@@ -1,10 +1,10 @@
 // Handles the dashboard's key lookup and search requests.
 import type { IncomingMessage } from 'node:http'
 import { text as readText } from 'node:stream/consumers'
+import type { CallOptions, InspectedClient } from '@quorate/inspection'
 import { exceedsKeyLimit, limits } from '@quorate/protocol'
 import { messageOf } from '@quorate/runtime'
 import { type HttpReply, dashboardHeaders } from './files.ts'
-import type { InspectedClient, CallOptions } from '@quorate/inspection'
 import { databasePrefixes } from './databases.ts'
 import { type EntryClient, listEntries, openEntry, parseCursor, refusalOfSearch } from './entries.ts'
 import { inspectKey, searchKeys } from './keys.ts'

@@ -1,13 +1,13 @@
 // `/page/key` and `/page/keys`, which serve scripts and the pages of earlier releases. The key browser uses `entries.ts`.
 import type { FoundKeys, KeyPreview } from '@quorate/dashboard'
-import { limits } from '@quorate/protocol'
 import {
-  type InspectedClient,
-  type CallOptions,
-  formatValue,
-  displayKey,
   type CacheEntry,
+  type CallOptions,
+  displayKey,
+  formatValue,
+  type InspectedClient,
 } from '@quorate/inspection'
+import { limits } from '@quorate/protocol'
 
 /** The scan fetches one key more than the page displays, to detect whether more keys exist. */
 const KEYS_MAX = 51

@@ -1,7 +1,7 @@
 // Describes the moves of replicas and slots for the dashboard, from the view that `quorate rebalance status` prints.
 import type { MoveView } from '@quorate/client'
 import type { MoveOverview, ReplicaMovesOverview, SlotMovesOverview } from '@quorate/dashboard'
-import { sum, type ClusterInfo, movesOf } from '@quorate/inspection'
+import { type ClusterInfo, movesOf, sum } from '@quorate/inspection'
 
 /** Returns null if no replica is left to move, or if the plan cannot be read. */
 export function replicaMovesOf({ view }: ClusterInfo): ReplicaMovesOverview | null {

@@ -1,19 +1,19 @@
 // Builds the dashboard's cluster overview from the nodes' status reports.
-import type { NodeStatus } from '@quorate/node'
-import type { FindingOverview, NodeOverview, ClusterOverview } from '@quorate/dashboard'
-import { META_GROUP } from '@quorate/protocol'
 import {
   cacheTotals,
+  checks,
+  type ClusterInfo,
   drainStates,
   fullDisks,
-  checks,
-  runChecks,
-  type ClusterInfo,
   isStandaloneMode,
   type NodeRates,
   ratesBetween,
+  runChecks,
   type Sample,
 } from '@quorate/inspection'
+import type { NodeStatus } from '@quorate/node'
+import type { FindingOverview, NodeOverview, ClusterOverview } from '@quorate/dashboard'
+import { META_GROUP } from '@quorate/protocol'
 import { activityBetween } from './activity.ts'
 import { replicaMovesOf, slotMovesOf } from './moves.ts'
 import { placementOf } from './placement.ts'

@@ -1,8 +1,8 @@
 // Describes where each shard's copies are, and where the nodes stand.
+import type { ClusterInfo, ShardSummary } from '@quorate/inspection'
 import type { ShardStatus } from '@quorate/node'
 import type { CopyOverview, NodeOverview, ShardOverview } from '@quorate/dashboard'
 import { hasLabels, META_GROUP } from '@quorate/protocol'
-import type { ShardSummary, ClusterInfo } from '@quorate/inspection'
 
 const byName = new Intl.Collator('en', { numeric: true })
 

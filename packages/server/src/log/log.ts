@@ -1,9 +1,9 @@
 // A node's log, with one line per event in JSON or a human-readable format.
+import { escapeJson } from '@quorate/inspection'
 import { isError } from '@quorate/runtime'
 import type { NodeEvent } from '@quorate/node'
 import { pino } from 'pino'
 import { levelOf } from './event-codes.ts'
-import { escapeJson } from '@quorate/inspection'
 import type { LogLevel } from './log-options.ts'
 
 export interface EventLogOptions {

@@ -1,8 +1,8 @@
 // Keeps a node's recent events in memory, so that users without access to its log can query them.
 //
 // It keeps 1,000 events, of which at most 500 are `debug` events. Fields are cut at 1,000 characters.
+import { escapeJson, type LoggedEvent } from '@quorate/inspection'
 import type { NodeEvent } from '@quorate/node'
-import { type LoggedEvent, escapeJson } from '@quorate/inspection'
 import { levelOf } from './event-codes.ts'
 import { serializableFields } from './log.ts'
 import { type LogLevel, logLevels } from './log-options.ts'

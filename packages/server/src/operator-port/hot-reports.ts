@@ -2,9 +2,9 @@
 //
 // Up to sixteen requests with the same `prefix` share a running count, so `seconds` in an answer can differ from the request. A Redis
 // collection is one entry, with the size of all its pages. Keys that are not UTF-8 appear as `0x` and hex digits.
+import { displayKey, escapeJson } from '@quorate/inspection'
 import type { HotReport } from '@quorate/node'
 import { messageOf } from '@quorate/runtime'
-import { displayKey, escapeJson } from '@quorate/inspection'
 import { json, type ReportRequest, type Report, type ReportDeps, unauthorizedReply } from './reports.ts'
 
 const secondsDefault = 10

@@ -1,9 +1,9 @@
 // The dashboard that a node serves on its operator port. Each viewer sees the cluster with the rights of their own token.
 import type { IncomingMessage } from 'node:http'
+import type { InspectedClient } from '@quorate/inspection'
 import type { QuorateNode } from '@quorate/node'
 import { messageOf } from '@quorate/runtime'
 import { bearerOf } from '@quorate/transport'
-import type { InspectedClient } from '@quorate/inspection'
 import { gzipReply, dashboardFile, wantsDashboard, type HttpReply } from '../dashboard/files.ts'
 import { jsonReply, handleKeyRequest, keyPaths, textReply } from '../dashboard/key-routes.ts'
 import { ClusterMonitor } from '../dashboard/cluster-monitor.ts'

@@ -1,9 +1,9 @@
 // The operator port, which serves liveness and readiness checks, metrics and the dashboard. It is read-only and stores nothing
 // from requests.
 import type { IncomingMessage } from 'node:http'
+import type { InspectedClient } from '@quorate/inspection'
 import type { NodeEvent, QuorateNode, ReadinessCheck } from '@quorate/node'
 import { bearerOf, type NetworkTls, OriginGuard } from '@quorate/transport'
-import type { InspectedClient } from '@quorate/inspection'
 import { dashboardHeaders, type HttpReply } from '../dashboard/files.ts'
 import { isKeyPost } from '../dashboard/key-routes.ts'
 import { isLocalRequest } from './local-request.ts'

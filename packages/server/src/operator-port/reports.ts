@@ -1,7 +1,7 @@
 // The JSON reports of the operator port. They are listed in docs/operations/monitoring.md and fields may only be added.
+import { busiestFirst, escapeJson } from '@quorate/inspection'
 import type { QuorateNode } from '@quorate/node'
 import type { RedisServer } from '@quorate/redis'
-import { escapeJson, busiestFirst } from '@quorate/inspection'
 import { logLevels } from '../log/log-options.ts'
 import type { RecentEvents } from '../log/recent-events.ts'
 

@@ -1,8 +1,8 @@
 // Runs one node until a stop is requested or the node halts.
+import { escapeLine } from '@quorate/inspection'
 import { isError } from '@quorate/runtime'
 import type { NodeEvent, QuorateNode } from '@quorate/node'
 import { QuorateError } from '@quorate/protocol'
-import { escapeLine } from '@quorate/inspection'
 import {
   exitAfterFailedStart,
   exitAfterHalt,

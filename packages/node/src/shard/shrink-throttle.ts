@@ -15,8 +15,8 @@ export const PINNED_FRACTION = 0.1
 export const SHRINK_PAUSE_MS = 100
 
 /**
- * Tracks a shard that is shrinking to a lowered limit. Only a limit change, never a write, can put a shard more than `HEADROOM` above its
- * limit.
+ * Tracks a shard that is shrinking to a lowered limit, which it recognizes by a size more than `HEADROOM` above the limit. The stored reply
+ * of a large program bypasses admission, so it can cause such a size too, and then raises the ceiling until the shard is within its limit.
  */
 export class ShrinkThrottle {
   /** The shard's smallest size since it started shrinking, or null if it is not shrinking. */

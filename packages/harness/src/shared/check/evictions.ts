@@ -3,20 +3,24 @@
  * eviction, a `del` or expiry (rule 23). Every replica reports each removal that it applies, even when it replays the log after a restart.
  * The first report of a removal is recorded, and later reports must match it.
  */
-import type { DatabaseStatus, NodeOptions, NodeStatus, QuorateNode } from '@quorate/node'
-import { pinnedDatabases } from '@quorate/protocol'
+import type { DatabaseStatus, NodeOptions, NodeStatus, QuorateNode, ShardStatus } from '@quorate/node'
+import { isPinnedDatabaseSlot, pinnedDatabases } from '@quorate/protocol'
 import type { Operation } from '../history/history.ts'
-import { bytesWithoutReplies } from './database-size.ts'
+import { bytesWithoutReplies, replyBytes } from './database-size.ts'
 import type { Violation } from './violation.ts'
 
 type RemovalListener = NonNullable<NodeOptions['removed']>
-type EntryReader = Pick<QuorateNode, 'slotEntries'>
+type EntryReader = Pick<QuorateNode, 'slotEntries' | 'status'>
 
 /** The most data that a leader may admit, as a multiple of its shard's size limit. */
 const OVERSHOOT_FACTOR_MAX = 1.25
 
 const isTooLarge = (bytes: number, bytesMax: number): boolean =>
   bytesMax > 0 && bytes > bytesMax * OVERSHOOT_FACTOR_MAX
+
+/** The pinned databases have quotas of their own. */
+const ownBytesOf = ({ bytes, databases = [] }: ShardStatus): number =>
+  databases.reduce((left, database) => left - database.bytes, bytes)
 
 export class Evictions {
   readonly #nowMs: () => number
@@ -69,24 +73,45 @@ export class Evictions {
   }
 
   /**
-   * Checks that no replica of a bounded shard holds more than its leader may admit. While stored replies may exist, pass the `node`: a
-   * database that seems too large is then read, and judged without them, and the rest of the shard is not judged.
+   * Checks that no replica of a bounded shard holds more than its leader may admit. While stored replies may exist, pass the `node` and the
+   * slots in which programs run: a shard or database that seems too large is then read, and judged without the replies.
    */
-  observe({ id, shards }: NodeStatus, node: EntryReader | null = null): void {
-    for (const { group, bytes, bytesMax, databases = [] } of shards) {
-      const ownBytes = databases.reduce((left, database) => left - database.bytes, bytes)
-      // A stored reply is admitted beyond the shard's limit too, and may lie in any slot.
-      if (node === null) this.#checkSize(id, `group ${group}`, ownBytes, bytesMax)
+  observe({ id, shards }: NodeStatus, node: EntryReader | null = null, slots: readonly number[] = []): void {
+    const unreadable = (error: unknown): void => this.#violate(`${id} cannot be read: ${String(error)}`)
+    for (const shard of shards) {
+      const { group, bytesMax, databases = [] } = shard
+      if (node === null) this.#checkSize(id, `group ${group}`, ownBytesOf(shard), bytesMax)
+      else if (isTooLarge(ownBytesOf(shard), bytesMax))
+        this.#checkShard(id, node, shard, slots).catch(unreadable)
       for (const one of databases)
         if (node === null) this.#checkSize(id, `database ${one.database}`, one.bytes, one.bytesMax)
         else if (isTooLarge(one.bytes, one.bytesMax))
-          this.#checkWithoutReplies(id, node, group, one).catch((error: unknown) =>
-            this.#violate(`database ${one.database} of ${id} cannot be read: ${String(error)}`),
-          )
+          this.#checkDatabase(id, node, group, one).catch(unreadable)
     }
   }
 
-  async #checkWithoutReplies(
+  async #checkShard(
+    id: string,
+    node: EntryReader,
+    before: ShardStatus,
+    slots: readonly number[],
+  ): Promise<void> {
+    const { group, bytesMax } = before
+    const reads = slots
+      .filter((slot) => !isPinnedDatabaseSlot(slot))
+      .map((slot) => node.slotEntries(group, slot))
+    let replies = 0
+    for (const entries of await Promise.all(reads)) {
+      if (entries === null) return
+      replies += replyBytes(entries)
+    }
+    // A reply that was released during the reads counts only in the earlier size.
+    const after = node.status().shards.find((shard) => shard.group === group)
+    if (after === undefined) return
+    this.#checkSize(id, `group ${group}`, Math.min(ownBytesOf(before), ownBytesOf(after)) - replies, bytesMax)
+  }
+
+  async #checkDatabase(
     id: string,
     node: EntryReader,
     group: number,

@@ -191,7 +191,12 @@ export class InvariantMonitor {
       this.#progress.observe(status, !mayStop(machine))
       // Skip the size check while slots move. A shard that gives up slots or receives slots full of data can exceed its size limit until
       // eviction catches up.
-      if (phase !== 'moving') this.#evictions.observe(status, mayHaveReplies ? machine.responsiveNode : null)
+      if (phase !== 'moving')
+        this.#evictions.observe(
+          status,
+          mayHaveReplies ? machine.responsiveNode : null,
+          this.#cluster.programSlots,
+        )
       if (status.clusterId !== null) clusters.add(status.clusterId)
       for (const slot of this.#slots)
         for (const { group } of status.shards) this.#observe(machine, group, slot)

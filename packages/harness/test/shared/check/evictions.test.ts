@@ -1,7 +1,7 @@
 import type { NodeStatus } from '@quorate/node'
 import { ownerKey, pageKey, pinnedDatabases, type StagedEntry } from '@quorate/protocol'
 import type { Removal } from '@quorate/state-machine'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { replyRows } from '../../../../node/src/shard/programs/large/stored-reply.ts'
 import { Evictions } from '../../../src/shared/check/evictions.ts'
 
@@ -69,5 +69,22 @@ test.each([
   const read = Promise.resolve(entries)
   evictions.observe(status as unknown as NodeStatus, entries && { slotEntries: () => read })
   await read
+  expect(evictions.violations).toHaveLength(violations)
+})
+
+const ORDINARY_SLOT = 7
+const ordinaryReply = replyRows({ now: 0, slot: ORDINARY_SLOT }, id(1), id(9), new Uint8Array(5_000))
+
+test.each([
+  ['accepts a shard that exceeds its limit only by a stored reply', ordinaryReply, 6_500, 6_500, 0],
+  ['reports a shard that exceeds its limit beside a stored reply', ordinaryReply, 9_000, 9_000, 1],
+  ['reports a shard that exceeds its limit while a reply could exist, but none does', [], 6_500, 6_500, 1],
+  ['accepts a shard whose reply is released while it is read', [], 6_500, 1_000, 0],
+])('the eviction checker %s', async (_, entries, before, after, violations) => {
+  const evictions = new Evictions(() => 0)
+  const statusWith = (bytes) => ({ id: 'n1', shards: [{ group: 1, bytes, bytesMax: 2_000 }] })
+  const node = { slotEntries: async () => entries, status: vi.fn(() => statusWith(after)) }
+  evictions.observe(statusWith(before), node, [ORDINARY_SLOT])
+  await vi.waitFor(() => expect(node.status).toHaveBeenCalled(), { interval: 1 })
   expect(evictions.violations).toHaveLength(violations)
 })

@@ -8,6 +8,7 @@ import process from 'node:process'
 import { refusalOf } from '../packages/cli/bin/node-version.js'
 import { entries } from './entries.mjs'
 import { isPackageOld } from './package-age.mjs'
+import { removeStalePackages } from './stale-packages.mjs'
 import { stampCommit } from './stamp.mjs'
 import { ONE_CHECKER, packageNames, programOf, root } from './steps.mjs'
 
@@ -51,16 +52,6 @@ function removeStaleOutputs(directory) {
   }
 }
 
-/** Removes what is left of a renamed package. Git keeps its ignored files, and the tests would take their folder for a package. */
-function removeStalePackages() {
-  const outputs = new Set(['dist', 'node_modules', 'tsconfig.tsbuildinfo'])
-  for (const entry of readdirSync(path.join(root, 'packages'), { withFileTypes: true })) {
-    const directory = path.join(root, 'packages', entry.name)
-    const names = entry.isDirectory() ? readdirSync(directory) : []
-    if (names.length > 0 && names.every((name) => outputs.has(name))) rmSync(directory, { recursive: true })
-  }
-}
-
 /**
  * Makes `quorate` importable here as it is where it is installed, as examples and guides are written for users. The imports lead
  * to what the workspace compiles to, so they are never older than that. They serve files in docs/, which has a manifest for this
@@ -98,7 +89,7 @@ function run(command, args) {
   }
 }
 
-removeStalePackages()
+removeStalePackages(path.join(root, 'packages'))
 const key = installationKey()
 if (!existsSync(stamp) || readFileSync(stamp, 'utf8') !== key) {
   console.error('installing what the lock file names, and building: a minute or two')

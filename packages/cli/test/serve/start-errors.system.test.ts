@@ -275,3 +275,11 @@ describe('the file system', () => {
     await expectKept(roomy)
   })
 })
+
+test('serve reports an unreadable admin token as a usage error, with its hint', async () => {
+  // Not even root can read a directory as a file.
+  mkdirSync(path.join(data, 'admin-token'), { recursive: true })
+  const ended = await quorate(...(await flags()))
+  expect(ended.code).toBe(exitCodes.usage)
+  expect(ended.err).toMatch(/^error: cannot read this node's admin token: .*\nhint: .*chown -R/m)
+})

@@ -155,7 +155,8 @@ test('a key that another program writes during the copy is not overwritten', asy
 test('a key that is about to expire does not count as being only in the target', async () => {
   await source.set('j:both', 'value')
   await Promise.all([
-    target.set('j:expiring', 'value', 'PX', 1_900),
+    // The copy compares with `Date`, and the node's clock is ahead of that by the election timeouts that its start has skipped.
+    target.set('j:expiring', 'value', 'PXAT', Date.now() + 1_900),
     target.set('j:lasting', 'value', 'EX', 900),
   ])
   expect(await copy('j:')).toMatchObject({ code: 0, onlyInTarget: 1 })

@@ -83,7 +83,7 @@ test.each([
 ])('the eviction checker %s', async (_, entries, before, after, violations) => {
   const evictions = new Evictions(() => 0)
   const statusWith = (bytes) => ({ id: 'n1', shards: [{ group: 1, bytes, bytesMax: 2_000 }] })
-  const node = { slotEntries: async () => entries, status: vi.fn(() => statusWith(after)) }
+  const node = { slotEntries: async () => entries, status: vi.fn<() => unknown>(() => statusWith(after)) }
   evictions.observe(statusWith(before), node, [ORDINARY_SLOT])
   await vi.waitFor(() => expect(node.status).toHaveBeenCalled(), { interval: 1 })
   expect(evictions.violations).toHaveLength(violations)

@@ -2,7 +2,7 @@
 # redis://n1:7450, or n1:7460 for Redis clients in cluster mode. Prometheus there scrapes n1:7600, n2:7600 and n3:7600.
 # For applications outside, add compose-ports.yaml.
 x-node: &node
-  image: quorate:0.11.0-dev
+  image: quorate:0.12.0-dev
   # You build this image yourself. An image of that name in a registry would be somebody else's.
   pull_policy: never
   restart: unless-stopped

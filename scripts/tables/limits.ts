@@ -118,7 +118,7 @@ const sizesAndCounts: readonly Row[] = [
   ['locks held in one shard', count('node/shard/locks/lock-table', 'SHARD_LOCKS_MAX'), '`OVERLOADED`'],
   [
     'locks and `evict: false` entries',
-    "a tenth of `maxBytes`, and a reserve of 35 locks per MiB of a shard's limit",
+    "a tenth of each shard's share of `maxBytes`, and a reserve of 35 locks per MiB of that share",
     '`OVERLOADED`',
   ],
   ['calls that wait for locks', '65,536 per connection, 262,144 per node', '`OVERLOADED`'],

@@ -157,7 +157,7 @@ export type * from './map/shard-map.ts'
 export { decodeShardMap, emptyShardMap, encodeShardMap, type SlotEncoding } from './map/shard-map-codec.ts'
 export { isSuperseded, supersededName } from './map/superseded.ts'
 export { validateShardMap } from './map/check-shard-map.ts'
-export { defaultShards, quotaOf, validateMaxBytes } from './map/shard-count.ts'
+export { defaultShards, PINNED_FRACTION, quotaOf, validateMaxBytes } from './map/shard-count.ts'
 
 // Operator requests, and the state that the meta group keeps for them: the cluster plan, tokens and slot moves.
 export type * from './operator/operation.ts'

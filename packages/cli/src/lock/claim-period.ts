@@ -2,8 +2,8 @@
 // would prolong a lock that is kept for the whole period.
 //
 // A command that never started does not use up the period, unless its host crashed or lost the cluster while it waited. The record is an
-// `evict: false` entry, and cannot use the reserve for locks. While such entries fill their tenth of `--max-bytes`, the command does not
-// run: `quorate lock` reports `OVERLOADED` and exits 1.
+// `evict: false` entry, and cannot use the reserve for locks. While such entries fill their tenth of its shard's quota, the command does
+// not run: `quorate lock` reports `OVERLOADED` and exits 1.
 import type { CallOptions } from '@quorate/inspection'
 import { limits, QuorateError } from '@quorate/protocol'
 import type { CliCache } from '../context.ts'

@@ -186,8 +186,8 @@ export interface TtlOption<Time extends Duration = number> {
 export interface EvictOption {
   /**
    * Pass `false` to protect the entry from eviction, for example a lock or a counter. The protection lasts until a `del`, or a `set`
-   * without this option. Protected entries may use a tenth of the cluster's size limit; beyond that, such writes fail with `OVERLOADED`.
-   * Default `true`.
+   * without this option. Protected entries may use a tenth of each shard's share of the size limit; beyond that, such writes fail with
+   * `OVERLOADED`. Default `true`.
    */
   readonly evict?: boolean | undefined
 }

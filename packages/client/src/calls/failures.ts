@@ -136,7 +136,7 @@ const hints: ReadonlyMap<ErrorCode, string> = new Map([
   ['TOO_OLD', 'raise maxAge, or use a linearizable read'],
   [
     'OVERLOADED',
-    'try again later with fewer concurrent requests; if entries with `evict: false` have filled their tenth of the size limit, delete some',
+    "try again later with fewer concurrent requests; if entries with `evict: false` have filled a tenth of their shard's share of the size limit, delete some",
   ],
   ['WRONG_CLUSTER', REPLACED_HINT],
   ['DISK_FULL', 'free up disk space on the nodes; reads and deletes still work'],

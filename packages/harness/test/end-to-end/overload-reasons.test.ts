@@ -29,7 +29,7 @@ test('the metrics list every overload reason with a count of 0 before it occurs'
     )
 })
 
-test('a write with evict: false beyond a tenth of the size limit fails with the reason and the remedy', async () => {
+test('a write with evict: false beyond a tenth of its quota fails with the reason and the remedy', async () => {
   const pin = (key: string) => program.cache.set(key, new Uint8Array(900_000), { evict: false, timeout: 100 })
   await near.wait(pin('fits'))
   expect(await failuresOf([pin('too much')])).toMatchObject([
@@ -37,7 +37,7 @@ test('a write with evict: false beyond a tenth of the size limit fails with the 
       code: 'OVERLOADED',
       outcome: 'not-done',
       message: expect.stringMatching(
-        /answered OVERLOADED: .* tenth of the size limit \(protected_entries\)$/,
+        /answered OVERLOADED: .* tenth of their shard's share of the size limit.* \(protected_entries\)$/,
       ) as string,
       hint: overloadReasons.protected_entries.advice,
     },

@@ -55,7 +55,9 @@ it('Redis locks beyond their reserved space are refused with an error that names
   const refused = ends.flatMap((end) => (end.status === 'rejected' ? String(end.reason) : []))
   expect(ends.length - refused.length).toBeGreaterThan(500)
   expect(new Set(refused)).toEqual(
-    new Set([expect.stringMatching(/OOM .* \(10% of --max-bytes\); nothing was done/)]),
+    new Set([
+      expect.stringMatching(/OOM .* \(10% of their shard's share of --max-bytes\).*; nothing was done/),
+    ]),
   )
   expect(await redis.set('page', PAGE)).toBe('OK')
 })

@@ -23,6 +23,7 @@ import {
   blockedMoves,
   skippedNodes,
 } from './plan-checks.ts'
+import { fullPinnedQuotas } from './pinned-checks.ts'
 import { fullPorts } from './port-checks.ts'
 import { decliningReplicas, failingReplicas, laggingReplicas } from './replica-checks.ts'
 import { crowdedShards } from './room-checks.ts'
@@ -65,6 +66,8 @@ export const checks: Readonly<Record<string, Check>> = {
   'disks have space': (info) => [...fullDisks(info), ...endingLogs(info)],
   /** A Redis database from 16 to 31 that is 80 % full; from 95 % on, this counts as wrong. With an eviction policy, only from 95 % on. */
   'databases have space': fullDatabases,
+  /** A shard whose locks and `evict: false` entries fill 80 % of their limit; from 95 % on, this counts as wrong. */
+  'protected entries have space': fullPinnedQuotas,
   /** A shard that evicts while the cluster is less than 80 % full, usually because of a large hash tag. */
   'shards have room': crowdedShards,
   /** A list or stream without a time to live that was evicted since the nodes started. */

@@ -172,5 +172,5 @@ function curingWeight(
   return others.every(stillFits) ? weight : null
 }
 
-const setLimit = (maxBytes: number): string =>
+export const setLimit = (maxBytes: number): string =>
   `quorate rebalance set --max-bytes ${Math.ceil(maxBytes / MIB)}MiB`

@@ -81,19 +81,19 @@ export const unassignedSlots: Check = ({ map }) =>
         },
       ]
 
-/** Both fractions are below 1, because a database refuses the write that would take it over its limit. */
-const DATABASE_FILLING = 0.8
-const DATABASE_FULL = 0.95
+/** Both fractions are below 1, because the write that would exceed a quota of pinned entries is refused. */
+export const QUOTA_FILLING = 0.8
+export const QUOTA_FULL = 0.95
 
-/** A database with an eviction policy is meant to be nearly full. Eviction keeps it below `DATABASE_FULL` while it has evictable keys. */
+/** A database with an eviction policy is meant to be nearly full. Eviction keeps it below `QUOTA_FULL` while it has evictable keys. */
 export const fullDatabases: Check = ({ nodes }) =>
   listDatabases(nodes)
     .filter(
       ({ bytes, bytesMax, policy }) =>
-        bytesMax > 0 && bytes >= bytesMax * (policy === undefined ? DATABASE_FILLING : DATABASE_FULL),
+        bytesMax > 0 && bytes >= bytesMax * (policy === undefined ? QUOTA_FILLING : QUOTA_FULL),
     )
     .map(({ database, bytes, bytesMax, policy }) => ({
-      level: bytes >= bytesMax * DATABASE_FULL ? 'wrong' : 'advice',
+      level: bytes >= bytesMax * QUOTA_FULL ? 'wrong' : 'advice',
       what: `Redis database ${nameOfDatabase(database, nodes)} uses ${humanBytes(bytes)} of its ${humanBytes(bytesMax)}`,
       means:
         policy === undefined

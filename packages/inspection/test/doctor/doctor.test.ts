@@ -348,8 +348,8 @@ test.each(titled)('the doctor check "%s" reports: %s', (check, what, hint, chang
 const leaderChecks = ['leaders are near', 'leaders can be preferred']
 /** The cases of these checks are in stability-checks.test.ts. */
 const stabilityChecks = ['links are stable', 'elections are rare']
-/** The cases of these checks are in room.test.ts and port-checks.test.ts. */
-const roomChecks = ['shards have room', 'ports have room']
+/** The cases of these checks are in room.test.ts, pinned-checks.test.ts and port-checks.test.ts. */
+const roomChecks = ['shards have room', 'protected entries have space', 'ports have room']
 /** The cases of this check are in database-checks.test.ts. */
 const databaseChecks = ['busy databases are apart']
 
@@ -443,14 +443,14 @@ describe('the doctor command', () => {
   test('doctor exits 0 if nothing is wrong, and 5 otherwise', async () => {
     expect(await terminal.type('doctor')).toEqual({
       code: 0,
-      out: 'the cluster survives the failure of 1 node\nnothing is wrong: 38 checks\n',
+      out: 'the cluster survives the failure of 1 node\nnothing is wrong: 39 checks\n',
       err: '',
     })
     terminal.cache.admin.current = { ...soundView, replaceAfterMs: 0 }
     expect(await terminal.type('doctor')).toMatchObject({
       code: 0,
       out: expect.stringMatching(
-        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\nthe cluster survives .*\nnothing is wrong: 38 checks; 1 could be better\n$/,
+        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\nthe cluster survives .*\nnothing is wrong: 39 checks; 1 could be better\n$/,
       ) as string,
     })
     terminal.cache.admin.current = { ...soundView, paused: true }

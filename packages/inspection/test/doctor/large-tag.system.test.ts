@@ -12,7 +12,8 @@ import { freeDevPort, quorate, start, until } from '../../../cli/test/support/sh
 const KEYS = 200
 const VALUE = new Uint8Array(100_000)
 
-test("doctor's command ends the evictions of a large hash tag, and a lower weight evicts as forecast", async () => {
+/** Starts a node with four shards of 14 MiB. Returns a client, and a function that runs a command line against the node. */
+async function startNode() {
   const directory = mkdtempSync(path.join(tmpdir(), 'quorate-tag-'))
   const port = await freeDevPort(1)
   const flags = `--nodes 1 --shards 4 --max-bytes 56MiB --port ${port}`.split(' ')
@@ -29,6 +30,23 @@ test("doctor's command ends the evictions of a large hash tag, and a lower weigh
   const cache = await connect(`127.0.0.1:${port}`, { timeout: 30_000 })
   onTestFinished(() => cache.close())
   const typed = (line: string) => quorate(...line.split(' '), '--endpoints', `127.0.0.1:${port}`)
+  return { cache, typed }
+}
+
+test("doctor's command ends the refusals of entries with evict: false under one hash tag", async () => {
+  const { cache, typed } = await startNode()
+  const pin = (at: number, timeout?: number) => cache.set(`{app}:${at}`, VALUE, { evict: false, timeout })
+  for (let at = 0; at < 14; at += 1) await pin(at)
+  await expect(pin(14, 1_000)).rejects.toThrow("a tenth of their shard's share of the size limit")
+  const { out } = await typed('doctor')
+  expect(out).toContain('use 1.3 MiB of their 1.4 MiB in shard')
+  await typed(`${/rebalance set --max-bytes \S+/.exec(out)?.[0]} --yes --wait`)
+  await pin(14)
+  expect((await typed('doctor')).out).not.toContain('evict: false')
+}, 120_000)
+
+test("doctor's command ends the evictions of a large hash tag, and a lower weight evicts as forecast", async () => {
+  const { cache, typed } = await startNode()
   const fill = async (): Promise<void> => {
     for (let at = 0; at < KEYS; at += 1) await cache.set(`{app}:${at}`, VALUE)
   }

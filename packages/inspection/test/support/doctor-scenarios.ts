@@ -369,6 +369,7 @@ const NEEDS_AUTHORITY =
 /** The checks whose advice no scenario can follow, each with the reason. */
 export const withoutScenario: Readonly<Record<string, string>> = {
   'addresses are distinct': 'the repair needs a proxy; docs/proxy.system.test.ts follows the advised section',
+  'protected entries have space': 'large-tag.system.test.ts follows the advice on a real node',
   'shards have room': 'large-tag.system.test.ts follows the advice on a real node',
   'busy databases are apart':
     'it needs steady traffic in two Redis databases; database-checks.test.ts checks the advised move',

@@ -5,7 +5,7 @@
  * operator lowers the limit, the leader evicts up to 256 entries or 4 MiB every 100 ms, so that clients notice little. It skips the pause
  * while writes outrun it or are refused. Meanwhile it admits writes up to 1.25 times the smallest size that the shard has reached.
  */
-import type { Victim } from '@quorate/protocol'
+import { PINNED_FRACTION, type Victim } from '@quorate/protocol'
 import { EVICTION_SLACK, type ShardState, type ShardStats, type VictimRequest } from '@quorate/state-machine'
 import { fixed } from '../base/settings.ts'
 import { byteLimitOf } from './byte-limit.ts'
@@ -14,7 +14,7 @@ import { statsWithoutDatabases } from './database-quotas.ts'
 import { type EvictionQuota, Evictor, type EvictorDeps } from './evictor.ts'
 import { type ExpirySweeper, removalBatchSize } from './expiry-sweeper.ts'
 import type { ShardBarriers } from './near/shard-barriers.ts'
-import { PINNED_FRACTION, ShrinkThrottle } from './shrink-throttle.ts'
+import { ShrinkThrottle } from './shrink-throttle.ts'
 
 /** This far above the limit, eviction is falling behind, and writes would soon be refused. */
 const URGENT_EXCESS = 1 / 16

@@ -1,13 +1,11 @@
 // Throttles eviction after the cluster's size limit is lowered, so that a shard keeps serving clients while it evicts the excess.
-import { type LimitForecast, limits, quotaOf } from '@quorate/protocol'
+import { type LimitForecast, limits, PINNED_FRACTION, quotaOf } from '@quorate/protocol'
 import { EVICTION_SLACK, type ShardStats } from '@quorate/state-machine'
 import { fixed } from '../base/settings.ts'
 import { removalBatchSize } from './expiry-sweeper.ts'
 
 /** Fraction by which a shard may exceed its limit while evictions are in progress. */
 export const HEADROOM = 0.25
-/** Fraction of the limit that entries with `evict: false` may use, so that there is always something to evict. */
-export const PINNED_FRACTION = 0.1
 /**
  * Pause between two eviction batches while a shard shrinks. At this rate, eight shards together evict about 20,000 small entries per
  * second.

@@ -5,6 +5,7 @@ import {
   isPinnedDatabaseSlot,
   limits,
   type OverloadReason,
+  PINNED_FRACTION,
   type SectionHeader,
 } from '@quorate/protocol'
 import { ENTRY_OVERHEAD_BYTES, type ShardStats } from '@quorate/state-machine'
@@ -13,7 +14,6 @@ import type { Requester } from '../base/requests.ts'
 import { byteLimitOf } from './byte-limit.ts'
 import { DatabaseQuotas, pinnedGrowthBySlot, statsWithoutDatabases } from './database-quotas.ts'
 import type { ShardEviction, ShardEvictionDeps } from './shard-eviction.ts'
-import { PINNED_FRACTION } from './shrink-throttle.ts'
 
 /** Maximum number of bytes by which an entry can be larger than the command that creates it. */
 const commandGrowth = (level: number): number => ENTRY_OVERHEAD_BYTES + commandExpansionMax(level)

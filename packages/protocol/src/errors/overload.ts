@@ -59,8 +59,10 @@ export const overloadReasons = {
     advice: 'write smaller values or fewer at once, or raise maxBytes',
   },
   protected_entries: {
-    cause: 'entries with `evict: false` would exceed a tenth of the size limit',
-    advice: 'delete some entries with `evict: false`, or raise maxBytes',
+    cause:
+      "entries with `evict: false` would exceed a tenth of their shard's share of the size limit, or a Redis database is full",
+    advice:
+      'delete some of them, spread them over more hash tags, or raise maxBytes; `quorate doctor` shows the sizes',
   },
   not_ready: {
     cause: 'the shard is changing its leader, moving slots, or waiting for the cluster to raise its level',

@@ -26,3 +26,6 @@ export function validateMaxBytes(
 export const quotaOf = (bytesMax: number, slots: number, shardBytesMin: number): number =>
   // Below `shardBytesMin`, the largest write would never fit, no matter how much was evicted.
   Math.max(1, shardBytesMin, Math.floor((bytesMax * slots) / limits.slots))
+
+/** Fraction of a shard's quota that entries with `evict: false` may use, so that there is always something to evict. */
+export const PINNED_FRACTION = 0.1

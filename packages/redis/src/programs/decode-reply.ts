@@ -31,7 +31,7 @@ export type PortProgramReply =
   | Exclude<ProgramReply, { type: 'ran' | 'tooLarge' }>
 
 const pinnedFull = new ErrorReply(
-  'OOM locks and other non-evictable entries have reached their limit (10% of --max-bytes); nothing was done',
+  "OOM locks and other non-evictable entries have reached their limit (10% of their shard's share of --max-bytes): delete some, or raise --max-bytes; nothing was done",
 )
 const databaseFull = new ErrorReply(
   'OOM this database has reached its limit (half of --max-bytes), and its policy evicts nothing more; nothing was done',

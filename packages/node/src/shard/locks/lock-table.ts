@@ -223,7 +223,7 @@ export class LockTable implements ArbiterTable {
     if (names.size >= SHARD_LOCKS_MAX)
       return { reason: 'lock_limit', message: `the shard has reached its limit of ${SHARD_LOCKS_MAX} locks` }
     if (shard.hasCapacityForLock(key.length + encodeLockValue(claim).length)) return null
-    const message = `locks and entries with evict: false have reached their limit (10% of maxBytes), and the shard's ${names.size} locks have used up the space reserved for locks`
+    const message = `locks and entries with evict: false have reached their limit (10% of the shard's share of maxBytes), and the shard's ${names.size} locks have used up the space reserved for locks`
     return { reason: 'protected_entries', message }
   }
 

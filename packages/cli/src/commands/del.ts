@@ -1,8 +1,6 @@
 // `quorate del KEY...` and `quorate del --prefix PREFIX`
-//
-// `--prefix` deletes a thousand keys at a time, without fetching their values.
 import { type CallOptions, displayKey, escapeLine, pluralize } from '@quorate/inspection'
-import { isDataKind, isDecodedLock, limits, QuorateError, type RawClient } from '@quorate/protocol'
+import { deleteKeys, deletePrefix, isDecodedLock, type KeyDeletion, type RawClient } from '@quorate/protocol'
 import { addClientOptions, reportFailure, withCache } from '../connection/client-options.ts'
 import type { AddCommand, CliCache, CliContext } from '../context.ts'
 import {
@@ -11,7 +9,6 @@ import {
   databaseWords,
   fetchKeyNames,
   hintAtDatabases,
-  type KeyNames,
 } from '../keys/database-option.ts'
 import { type ExitCode, exitCodes, PartlyDoneError, UsageError } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
@@ -22,8 +19,6 @@ import { showProgress } from '../terminal/progress.ts'
 interface DelFlags extends DatabaseFlags, ConfirmOptions {
   readonly prefix?: string
 }
-
-const DELETE_BATCH_SIZE = 1_000
 
 export const addDel: AddCommand = (program, context, finish) => {
   addYes(addClientOptions(program.command('del [keys...]')))
@@ -93,18 +88,31 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
       return exitCodes.notFound
     }
     let count = 0
-    const kept = { locks: 0 }
+    let heldLocks = 0
+    const deletion: KeyDeletion = {
+      delMany: (batch) => cache.delMany(batch, call),
+      onDeleted: (deleted, isPlaceholder) => {
+        if (isPlaceholder) return
+        count += 1
+        if (output === 'name') context.out(nameLine(context, displayKey(names.nameOf(deleted) ?? deleted)))
+      },
+    }
     const progress = showProgress(context, () => `deleted ${pluralize(count, 'key')} so far`, 1_000)
     try {
-      const batches =
-        prefix === undefined
-          ? [keys.map((one) => Buffer.from(names.storedKey(one)))]
-          : scanKeyBatches(cache, names, prefix, call, kept)
-      for await (const batch of batches)
-        for await (const deleted of deleteBatch(cache, batch, call)) {
-          count += 1
-          if (output === 'name') context.out(nameLine(context, displayKey(names.nameOf(deleted) ?? deleted)))
-        }
+      const named = keys.map((one) => ({ key: Buffer.from(names.storedKey(one)) }))
+      if (prefix === undefined) await deleteKeys(named, deletion)
+      else
+        await deletePrefix(Buffer.from(names.storedKey(prefix)), {
+          ...deletion,
+          cache: keyLister(cache),
+          listing: call,
+          includes: (stored) => names.nameOf(stored) !== null,
+          includesLock: async (stored) => {
+            const isRecord = await isOnceRecord(cache, stored, call)
+            if (!isRecord) heldLocks += 1
+            return isRecord
+          },
+        })
     } catch (error) {
       if (count === 0) throw error
       context.err(`${pluralize(count, 'key')} ${count === 1 ? 'was' : 'were'} deleted before this failed:\n`)
@@ -112,9 +120,9 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
     } finally {
       progress.end()
     }
-    if (kept.locks > 0)
+    if (heldLocks > 0)
       context.err(
-        `kept ${pluralize(kept.locks, 'held lock')}; to force a lock's release, delete it by name: ${['quorate del NAME', ...databaseWords(options)].join(' ')}\n`,
+        `kept ${pluralize(heldLocks, 'held lock')}; to force a lock's release, delete it by name: ${['quorate del NAME', ...databaseWords(options)].join(' ')}\n`,
       )
     const record = {
       deleted: count > 0,
@@ -129,28 +137,6 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
   return withCache(context, options, work)
 }
 
-/**
- * Lists keys without their values, so it also finds tagged entries that are invalidated or belong to another scope.
- *
- * Skips held locks and tallies them in `kept`. Deleting a held lock would let the next waiter acquire it while the holder is still working.
- */
-async function* scanKeyBatches(
-  cache: CliCache,
-  { storedKey, nameOf }: KeyNames,
-  prefix: string,
-  call: CallOptions,
-  kept: { locks: number },
-): AsyncGenerator<Uint8Array[]> {
-  const range = { prefix: Buffer.from(storedKey(prefix)), slots: [{ first: 0, last: limits.slots - 1 }] }
-  for await (const page of keyLister(cache).scanKeys(range, DELETE_BATCH_SIZE, call)) {
-    const keys: Uint8Array[] = []
-    for (const { key, kind } of page.keys.filter((one) => nameOf(one.key) !== null))
-      if (isDataKind(kind) || (kind === 'lock' && (await isOnceRecord(cache, key, call)))) keys.push(key)
-      else if (kind === 'lock') kept.locks += 1
-    yield keys
-  }
-}
-
 /** A key scan reports the record of `quorate lock --once` as a lock. Nobody holds that record, so it is deleted like any entry. */
 async function isOnceRecord(cache: CliCache, key: Uint8Array, call: CallOptions): Promise<boolean> {
   const name = Buffer.from(key).toString()
@@ -160,17 +146,3 @@ async function isOnceRecord(cache: CliCache, key: Uint8Array, call: CallOptions)
 
 /** Every client that `connect` returns has the low-level methods, although its public type hides them. */
 const keyLister = (cache: CliCache): Pick<RawClient, 'scanKeys'> => cache as CliCache & RawClient
-
-/** Yields the keys that existed. If any delete has failed, it then throws, preferring an error whose outcome is unknown. */
-async function* deleteBatch(
-  cache: CliCache,
-  keys: readonly Uint8Array[],
-  call: CallOptions,
-): AsyncGenerator<Uint8Array> {
-  const failures: QuorateError[] = []
-  for (const [key, result] of await cache.delMany(keys, call))
-    if (result instanceof QuorateError) failures.push(result)
-    else if (result) yield key
-  const failure = failures.find(({ outcome }) => outcome === 'unknown') ?? failures[0]
-  if (failure !== undefined) throw failure
-}

@@ -362,3 +362,16 @@ describe('tags', () => {
     expect(await typed('del', '--prefix', 'shop:')).toMatchObject({ count: 1 })
   })
 })
+
+test('a load that began before del --prefix is not stored, and its placeholder is not counted', async () => {
+  await cache.set('row:kept', 'old')
+  const loaded = await cache.getOrSet(
+    'row:loading',
+    async () => {
+      expect(await typed('del', '--prefix', 'row:')).toMatchObject({ count: 1 })
+      return 'old'
+    },
+    { ttl: '1h' },
+  )
+  expect([loaded, await cache.get('row:loading')]).toEqual(['old', undefined])
+})

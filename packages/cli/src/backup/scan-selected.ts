@@ -45,6 +45,21 @@ export async function* scanSelected(
     for await (const entry of scanCompanions(cache, prefix, call)) if (isNew(entry)) yield entry
 }
 
+/** Resolves with false only if the prefixes certainly select no key. A token may lack the right to read. */
+export async function mayHaveKeys(
+  cache: ScannedCache,
+  prefixStrings: readonly string[],
+  call: CallOptions,
+): Promise<boolean> {
+  try {
+    for await (const _ of scanSelected(cache, prefixStrings, call)) return true
+    return false
+  } catch (error) {
+    if (!(error instanceof QuorateError) || error.code === 'ABORTED') throw error
+    return true
+  }
+}
+
 /** Most clusters have no keys in Redis databases 1 to 31, so this single probe usually saves 31 scans per prefix. */
 const mayHaveDatabases = async (cache: ScannedCache, call: CallOptions): Promise<boolean> =>
   (await probe(cache, ANY_DATABASE, call)) !== 'empty'

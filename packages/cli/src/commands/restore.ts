@@ -32,6 +32,7 @@ import {
 import { fetchRedisSettings, redisSettingsWarnings } from '../backup/redis-settings.ts'
 import { restoreCollections } from '../backup/restore-collections.ts'
 import { enableLongKeys, inspectTarget } from '../backup/restore-target.ts'
+import { mayHaveKeys } from '../backup/scan-selected.ts'
 import { restoredSelectionOf, type SelectionFlags, selectionOf } from '../backup/selection.ts'
 import { openSource, type Source } from '../backup/source.ts'
 import { addSelection } from '../backup/selection-options.ts'
@@ -62,7 +63,7 @@ export const addRestore: AddCommand = (program, context, finish) => {
     .description(
       'write a backup, plain or gzip, into a cluster; - is standard input; exits 1 if an entry is refused',
     )
-    .option('--replace', 'overwrite existing keys, which are otherwise kept')
+    .option('--replace', 'overwrite existing keys that the backup has; all other keys stay')
     .addOption(
       new Option('--rate <bytes>', 'bytes to write per second; 0: no limit')
         .argParser(parseRate)
@@ -152,6 +153,11 @@ async function restore(
 ): Promise<ExitCode> {
   const select = restoredSelectionOf(options)
   const startedAt = performance.now()
+  // Verifying the file takes a while, in which the user can still press Ctrl-C.
+  if (options.replace && (await mayHaveKeys(cache, options.prefix ?? [''], { signal, timeout })))
+    context.err(
+      `warning: --replace merges the backup into this cluster: keys that are not in the backup stay\nhint: to go back to the state of the backup, first delete the keys with "quorate del --prefix"\n`,
+    )
   const checking = reportProgress(context, () => 'verifying the backup before restoring')
   const checked = await checkBackup(source, select).finally(() => checking.end())
   const bytesMax = await fetchSizeLimit(

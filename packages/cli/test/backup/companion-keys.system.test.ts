@@ -375,3 +375,15 @@ test('a load that began before del --prefix is not stored, and its placeholder i
   )
   expect([loaded, await cache.get('row:loading')]).toEqual(['old', undefined])
 })
+
+test('restore --replace says that other keys stay, unless the cluster is empty', async () => {
+  const restore = async (...flags: string[]) =>
+    (await typedAs('all', 'restore', file('seats.bak'), ...flags)).err
+  await cache.set('seat:1', 'free')
+  await typed('backup', file('seats.bak'))
+  await cache.set('seat:2', 'sold')
+  expect(await restore('--replace')).toContain('keys that are not in the backup stay')
+  expect([await restore(), await restore('--replace', '--prefix', 'user:')]).toEqual(['', ''])
+  await loseEverything()
+  expect(await restore('--replace')).toBe('')
+})

@@ -20,13 +20,13 @@ export interface SelectionFlags {
 /** Why an entry is skipped: its key is not selected, or it is a session or lock whose owner has since gone away. */
 export type SkipReason = 'keys' | 'sessions' | 'locks'
 
-const ENDED_DEFAULT_SESSION = 'ended/session:'
+const ENDED_DEFAULT_SESSION = Buffer.from('ended/session:')
 
 /**
  * The key prefixes of web sessions, which a restore could revive after their users have signed out. They cover `QuorateSessionStore`, its
  * markers for ended sessions, and connect-redis.
  */
-export const SESSION_PREFIXES: readonly string[] = ['session:', ENDED_DEFAULT_SESSION, 'sess:']
+const SESSION_PREFIXES = [Buffer.from('session:'), ENDED_DEFAULT_SESSION, Buffer.from('sess:')]
 
 /** Returns why an entry is skipped, or null if it is selected. */
 export type Selection = (
@@ -47,15 +47,20 @@ export function selectionOf({ prefix = [], except = [] }: SelectionFlags): KeySe
       : null
 }
 
-/** Like `selectionOf`, but also skips sessions and locks. If the user gave prefixes, all matching keys are restored instead. */
+/** A user who gives prefixes gets all matching keys, even sessions. */
+export const includesSessions = ({ prefix = [] }: SelectionFlags): boolean => prefix.length > 0
+
+/** Like `selectionOf`, but also skips sessions and locks, unless the user gave prefixes. */
 export function restoredSelectionOf(flags: SelectionFlags): Selection {
   const named = selectionOf(flags)
-  if ((flags.prefix?.length ?? 0) > 0) return named
-  const withoutSessions = selectionOf({ except: SESSION_PREFIXES })
+  if (includesSessions(flags)) return named
   return (entry) => {
     const skipReason = named(entry)
     if (skipReason !== null) return skipReason
-    if (withoutSessions(entry) !== null || (entry.expiresAt > 0 && isSessionData(entry.value)))
+    if (
+      hasSessionPrefix(entry.key) ||
+      (entry.expiresAt > 0 && isSession(entry.key, entry.value.subarray(1), true))
+    )
       return 'sessions'
     // Locks taken with `SET NX PX` are restored and left to expire, because they are indistinguishable from application markers that must
     // not be lost.
@@ -82,8 +87,7 @@ function isIncluded(key: Uint8Array, prefixes: readonly Uint8Array[]): boolean {
  */
 function isExcluded(key: Uint8Array, prefixes: readonly Uint8Array[]): boolean {
   if (hasAnyPrefix(key, prefixes)) return true
-  if (startsWith(key, ENDED_SESSION_PREFIX) && !startsWith(key, Buffer.from(ENDED_DEFAULT_SESSION)))
-    return false
+  if (startsWith(key, ENDED_SESSION_PREFIX) && !startsWith(key, ENDED_DEFAULT_SESSION)) return false
   const keyv = keyvCompanionOf(key)
   if (keyv?.type === 'generation' && keyv.prefix !== DEFAULT_KEYV_PREFIX) return false
   return hasAnyPrefix(nameOf(key, keyv), prefixes)
@@ -99,12 +103,24 @@ const nameOf = (key: Uint8Array, keyv: KeyvCompanion | null): Uint8Array | null 
 const hasAnyPrefix = (key: Uint8Array | null, prefixes: readonly Uint8Array[]): boolean =>
   key !== null && prefixes.some((one) => startsWith(key, one))
 
-/**
- * Matches the JSON that every express-session store writes, regardless of its key prefix. The value's type tag and a MessagePack header may
- * precede the JSON.
- */
-const SESSION_DATA = /^.{1,6}\{"cookie":\{[^{}]*"originalMaxAge":/s
-const SESSION_HEAD_BYTES = 256
+const hasSessionPrefix = (key: Uint8Array): boolean => isExcluded(key, SESSION_PREFIXES)
 
-const isSessionData = (value: Uint8Array): boolean =>
-  SESSION_DATA.test(Buffer.from(value.subarray(0, SESSION_HEAD_BYTES)).toString('latin1'))
+/** Matches the JSON that every express-session store writes, regardless of its key prefix. A MessagePack header may precede the JSON. */
+const SESSION_DATA = /^.{0,5}\{"cookie":\{[^{}]*"originalMaxAge":/s
+const SESSION_HEAD_BYTES = 256
+const COOKIE_FIELD = Buffer.from('originalMaxAge')
+
+/**
+ * Returns whether a session store wrote this entry. The prefix alone does not decide, because the rows of an import may be named
+ * `session:1` for other reasons. `value` has no type tag.
+ */
+export function isSession(key: Uint8Array, value: Uint8Array | number, isExpiring: boolean): boolean {
+  if (startsWith(key, ENDED_DEFAULT_SESSION)) return isExpiring
+  if (typeof value === 'number') return false
+  const bytes = Buffer.from(value.buffer, value.byteOffset, value.length)
+  if (!bytes.includes(COOKIE_FIELD)) return false
+  return (
+    hasSessionPrefix(key) ||
+    (isExpiring && SESSION_DATA.test(bytes.toString('latin1', 0, SESSION_HEAD_BYTES)))
+  )
+}

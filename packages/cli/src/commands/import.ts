@@ -12,7 +12,7 @@ import { WRITE_TIMEOUT_MS } from '../backup/bulk-writer.ts'
 import { hintAtRate } from '../backup/rate-hint.ts'
 import { EntryRateLimiter } from '../backup/rate-limiter.ts'
 import { SavedGenerations } from '../backup/saved-generations.ts'
-import { selectionOf } from '../backup/selection.ts'
+import { includesSessions, selectionOf } from '../backup/selection.ts'
 import { openRereadable } from '../backup/source.ts'
 import { reportProgress } from '../backup/report-progress.ts'
 import { reportFailure, withCache } from '../connection/client-options.ts'
@@ -156,6 +156,7 @@ async function importFrom(context: CliContext, options: ImportFlags, name: strin
     const deps = {
       file,
       select: selectionOf(options),
+      includesSessions: includesSessions(options),
       generations: new SavedGenerations(),
       counts: emptyImportCounts(),
       refusals,
@@ -243,6 +244,10 @@ async function printSummary(
     [counts.cleared, 'left out: cleared by Keyv, or saved without the generation of their namespace'],
     [counts.superseded, 'superseded by a later line with the same key'],
     [counts.locks, `left out: ${counts.locks === 1 ? 'a lock' : 'locks'}`],
+    [
+      counts.sessions,
+      `left out: ${counts.sessions === 1 ? 'a session' : 'sessions'}; use --prefix '' to include sessions`,
+    ],
     [counts.leftOut, 'left out by --prefix and --except'],
     [counts.refused, 'refused'],
     [counts.unknown, 'possibly written; run the same command again'],

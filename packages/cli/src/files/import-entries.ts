@@ -8,7 +8,7 @@ import { isCollectionKey, limits, pinnedDatabaseOf, QuorateError } from '@quorat
 import { type BulkWriteDeps, FAILED_MAX, writeEntries } from '../backup/bulk-writer.ts'
 import { chargeOf } from '../backup/rate-limiter.ts'
 import type { SavedGenerations } from '../backup/saved-generations.ts'
-import type { KeySelection } from '../backup/selection.ts'
+import { isSession, type KeySelection } from '../backup/selection.ts'
 import type { CliCache } from '../context.ts'
 import type { Line } from './entry.ts'
 import type { EntryFile } from './entry-file.ts'
@@ -31,6 +31,8 @@ export interface ImportCounts {
   /** Lines whose key reappears in a later line. */
   superseded: number
   locks: number
+  /** Entries of a session store, which would sign users in again. `--prefix` includes them. */
+  sessions: number
   /** Lines that `--prefix` and `--except` exclude, and the state of tags. */
   leftOut: number
   refused: number
@@ -46,6 +48,7 @@ export const emptyImportCounts = (): ImportCounts => ({
   cleared: 0,
   superseded: 0,
   locks: 0,
+  sessions: 0,
   leftOut: 0,
   refused: 0,
   unknown: 0,
@@ -54,6 +57,7 @@ export const emptyImportCounts = (): ImportCounts => ({
 export interface ImportDeps {
   readonly file: EntryFile
   readonly select: KeySelection
+  readonly includesSessions: boolean
   /** Populated by `indexFile`. */
   readonly generations: SavedGenerations
   readonly counts: ImportCounts
@@ -96,7 +100,7 @@ export async function indexFile(
 
 /** Reads the file again, yields the entries to write, and tallies all other lines in `counts`. */
 export async function* selectedEntries(deps: ImportDeps, last: LastLineIndex): AsyncGenerator<EntryLine> {
-  const { file, select, counts, refusals } = deps
+  const { file, select, includesSessions, counts, refusals } = deps
   for await (const lines of file.lines()) {
     for (const line of lines) {
       const { key } = line
@@ -106,6 +110,11 @@ export async function* selectedEntries(deps: ImportDeps, last: LastLineIndex): A
         refusals.add(line.line, key, line.reason)
       } else if (!last.isLast(line.key, line.line)) counts.superseded += 1
       else if (line.type === 'lock' || isLock(line.stored)) counts.locks += 1
+      else if (
+        !includesSessions &&
+        isSession(line.key, line.stored, (line.expiresAt ?? line.ttl) !== undefined)
+      )
+        counts.sessions += 1
       else if (isCollection(line.stored) || isCollectionKey(line.key)) {
         counts.refused += 1
         refusals.add(

@@ -41,6 +41,13 @@ export const limits: readonly Limit[] = [
       "`--except` keeps the marks of ended sessions and Keyv's generations if their adapter has a prefix of its own",
   },
   {
+    columns: ['import'],
+    rows: /^express-session$/,
+    outcome: 'lost',
+    page: 'operations/files.md',
+    sentence: 'Sessions are skipped',
+  },
+  {
     columns: ['import', 'import --prefix'],
     rows: locks,
     outcome: 'lost',

@@ -8,4 +8,4 @@ const module = path.resolve(process.env['QUORATE_BENCH_BUILD'] ?? '.', 'packages
 const { main } = (await import(pathToFileURL(module).href)) as {
   readonly main: (args: readonly string[], launch: object) => Promise<void>
 }
-await main(process.argv.slice(2), { threadsBefore: null, environment: { ...process.env } })
+await main(process.argv.slice(2), { environment: { ...process.env } })

@@ -21,14 +21,13 @@ const early =
     : []
 for (const [signal, exit] of early) process.on(signal, exit)
 const environment = { ...process.env }
-const threadsBefore = process.env.UV_THREADPOOL_SIZE ? null : threadsNow()
 // libuv would read an empty variable as one thread.
 process.env.UV_THREADPOOL_SIZE ||= '12'
 // What users install, in a few files. It starts in half the time that hundreds of modules take, and a node that comes back is waited for.
 import('../../../dist/cli.js')
   .then(({ main }) => {
     // `main` has its own handlers by the time that it returns its promise.
-    const ended = main(process.argv.slice(2), { threadsBefore, environment })
+    const ended = main(process.argv.slice(2), { environment })
     for (const [signal, exit] of early) process.off(signal, exit)
     return ended
   })
@@ -36,15 +35,3 @@ import('../../../dist/cli.js')
     process.stderr.write(`${error?.stack ?? error}\n`)
     process.exitCode = 1
   })
-
-/**
- * Counts the threads of this process; null where /proc has no list of them. A server counts again later, because modules loaded
- * before this file may have started the pool.
- */
-function threadsNow() {
-  try {
-    return require('node:fs').readdirSync('/proc/self/task').length
-  } catch {
-    return null
-  }
-}

@@ -18,12 +18,17 @@ import type {
 } from '@quorate/client'
 import type { Command } from 'commander'
 import type { CallOptions, InspectedClient } from '@quorate/inspection'
-import type { Launch } from '@quorate/server'
 import type { ExitCode } from './exit-code.ts'
 
 export interface KnownMembers {
   /** The nodes that the endpoints belong to, if a stored shard map names them. In a container, only their peer ports may be reachable. */
   readonly members?: ShardMap['nodes']
+}
+
+/** The process state that the launcher recorded at start-up. */
+export interface Launch {
+  /** The caller's original environment, for the command that `quorate lock` runs. Defaults to the environment of this process. */
+  readonly environment?: NodeJS.ProcessEnv
 }
 
 export interface CliContext {

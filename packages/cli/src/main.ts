@@ -5,9 +5,8 @@ import { createInterface } from 'node:readline/promises'
 import { addAbortSignal } from 'node:stream'
 import { isatty } from 'node:tty'
 import { commandLineCodec } from '@quorate/inspection'
-import type { Launch } from '@quorate/server'
 import { connectFromHere } from './connection/container-client.ts'
-import type { CliContext } from './context.ts'
+import type { CliContext, Launch } from './context.ts'
 import { type ExitCode, exitCodes } from './exit-code.ts'
 import { runSupervisor } from './lock/supervisor.ts'
 import { SUPERVISOR_ARGUMENT, WATCHDOG_ARGUMENT } from './lock/messages.ts'
@@ -15,7 +14,7 @@ import { runWatchdog } from './lock/watchdog.ts'
 import { run } from './run.ts'
 
 /** Runs the CLI and exits the process with the command's exit code. */
-export async function main(args: readonly string[], launch: Launch = { threadsBefore: null }): Promise<void> {
+export async function main(args: readonly string[], launch: Launch = {}): Promise<void> {
   const interruption = new AbortController()
   // Disable the listener leak warning, because thousands of concurrent operations may listen to this signal.
   setMaxListeners(0, interruption.signal)

@@ -41,6 +41,7 @@ export interface Disk {
 export interface AsyncDisk extends Disk {
   /** Creates a file with this content, and syncs it. Fails if the file exists. The name is durable only after `syncDirectory`. */
   writeNewFile(path: string, bytes: Uint8Array): Promise<void>
+  /** A file that cannot be opened fails either this call or its reads. */
   openForReading(path: string): Promise<ReadableFile>
   remove(path: string): Promise<void>
 }

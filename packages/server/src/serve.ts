@@ -17,7 +17,6 @@ import { type ServerExit, SetupError } from './process/server-exit.ts'
 import {
   enlargeBufferPool,
   isPoolSmall,
-  type Launch,
   letHeapGrow,
   limitYoungGeneration,
   optimizeSooner,
@@ -40,7 +39,6 @@ export interface ServerHost {
   readonly color: boolean
   /** Aborted by the first Ctrl-C or SIGTERM. */
   readonly signal: AbortSignal
-  readonly launch: Launch
   /** Ends the process without stopping the node. */
   readonly force: () => void
 }
@@ -95,7 +93,7 @@ export async function serve(flags: ServeFlags, host: ServerHost): Promise<Server
   enlargeBufferPool()
   limitYoungGeneration()
   optimizeSooner()
-  if (await isPoolSmall(host.launch)) log({ code: 'thread_pool_small', set: 'UV_THREADPOOL_SIZE=12' })
+  if (await isPoolSmall()) log({ code: 'thread_pool_small', set: 'UV_THREADPOOL_SIZE=12' })
   const started = (): void => (flags.tokens === true ? adminToken.write() : undefined)
   const own = { ...processOf(host, flags, log), started }
   const redisServers: RedisServer[] = []

@@ -6,11 +6,11 @@ import { type ExitCode, exitCodeOf, exitCodes, UsageError } from '../exit-code.t
 
 /** @throws UsageError for settings that contradict each other, before anything is opened. */
 export async function startServer(flags: ServeFlags, context: CliContext): Promise<ExitCode> {
-  const { err, signal, launch } = context
+  const { err, signal } = context
   const { errIsTerminal } = context.screen
   const color = useColor('auto', errIsTerminal)
   try {
-    return exitCodeOfServer(await serve(flags, { err, errIsTerminal, color, signal, launch, force }))
+    return exitCodeOfServer(await serve(flags, { err, errIsTerminal, color, signal, force }))
   } catch (error) {
     throw error instanceof SetupError ? new UsageError(error.message, error.hint) : error
   }

@@ -198,7 +198,7 @@ export function openTerminal(screen: Partial<Screen> = {}): Terminal {
           yield Buffer.from(terminal.input)
         },
         signal: interruption.signal,
-        launch: { threadsBefore: null },
+        launch: {},
         screen: {
           inIsTerminal: false,
           outIsTerminal: false,

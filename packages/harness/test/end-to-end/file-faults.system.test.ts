@@ -9,6 +9,9 @@ import { createNode, type NodeEvent, type QuorateNode } from '@quorate/node'
 import { ACCEPT_LOSS_FILE } from '@quorate/storage'
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest'
 
+// A worker thread would take some reads of value files, and `spoil` cannot reach those. Without the class, the pool makes all reads.
+vi.mock('node:worker_threads', async (importOriginal) => ({ ...(await importOriginal()), Worker: undefined }))
+
 /**
  * Each cell is one of these outcomes, and after a colon the text that the message must contain. `FILE` stands for the file's name.
  * - `serves`: the node starts, and every key has its value.
@@ -73,8 +76,6 @@ async function withNode<Result>(
 
 /** The second start makes LevelDB write a table. The log then drops entries, so that the node depends on its newest checkpoints. */
 beforeAll(async () => {
-  // With a small pool, a worker thread would take some reads of value files, and `spoil` cannot reach those.
-  vi.stubEnv('UV_THREADPOOL_SIZE', '64')
   for (const some of [entries.slice(0, 5), entries.slice(5)])
     await withNode(original, async ({ node, cache }) => {
       for (const [key, value] of some) await cache.set(key, value)
@@ -97,10 +98,7 @@ afterEach(() => {
   syncBuiltinESMExports()
   fs.rmSync(directory, { recursive: true, force: true })
 })
-afterAll(() => {
-  vi.unstubAllEnvs()
-  fs.rmSync(root, { recursive: true, force: true })
-})
+afterAll(() => fs.rmSync(root, { recursive: true, force: true }))
 
 const nodeFile = () => JSON.parse(fs.readFileSync(path.join(original, 'node.json'), 'utf8'))
 

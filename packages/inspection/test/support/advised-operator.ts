@@ -88,7 +88,7 @@ export class AdvisedOperator {
       input: async () => Buffer.alloc(0),
       inputChunks: async function* () {},
       signal: new AbortController().signal,
-      launch: { threadsBefore: null },
+      launch: {},
       screen: { inIsTerminal: true, outIsTerminal: false, errIsTerminal: true, columns: 120, rows: 24 },
       connect: this.connect,
     }

@@ -7,6 +7,7 @@ import { freeBytesOf, totalBytesOf } from './file-system-size.ts'
 import { takeLock } from './lock-file.ts'
 import { chownToParent } from './owner.ts'
 import { systemErrorCode } from './system-error.ts'
+import { threadPoolSize, usesLibuv } from './thread-pool.ts'
 import { walkDirectory } from './walk-directory.ts'
 
 /**
@@ -134,17 +135,34 @@ async function writeNewFile(file: string, bytes: Uint8Array): Promise<void> {
 /** All disks share one queue, as they share libuv's pool. */
 let readQueue: FileReadQueue | undefined
 
+/**
+ * The first read that runs in the pool opens the file. If every read had to wait for that, a node with more value files than descriptors
+ * would read only as fast as the pool opens them: one file for each thread and turn of the event loop.
+ */
 async function openForReading(file: string): Promise<ReadableFile> {
-  const queue = (readQueue ??= new FileReadQueue())
-  const descriptor = Number(await queue.run(file, () => openInPool(file, 'r')))
+  const queue = (readQueue ??= new FileReadQueue(threadPoolSize()))
+  let descriptor: number | undefined
+  let opening: Promise<number> | undefined
+  const open = async (): Promise<number> => {
+    try {
+      return (descriptor = await openInPool(file, 'r'))
+    } finally {
+      opening = undefined
+    }
+  }
   return {
     read: async (buffers, position) => {
       const length = buffers.reduce((sum, buffer) => sum + buffer.length, 0)
-      const inPool = (): Promise<number> => readInPool(descriptor, file, buffers, position)
-      const answer = await queue.run({ descriptor, position, length }, inPool)
+      const inPool = (): Promise<number> =>
+        descriptor === undefined
+          ? (opening ??= open()).then(inPool)
+          : readInPool(descriptor, file, buffers, position)
+      const lent = usesLibuv ? descriptor : undefined
+      const answer = await queue.run({ file: lent ?? file, position, length }, inPool)
       return typeof answer === 'number' ? answer : scatter(answer, buffers)
     },
-    close: () => completed('close', file, (done) => fs.close(descriptor, done)),
+    close: () =>
+      completed('close', file, (done) => (descriptor === undefined ? done() : fs.close(descriptor, done))),
   }
 }
 

@@ -4,15 +4,15 @@
 // the pool. That alone would slow fast reads down, because each thread would get only one read in each turn of the event loop. The waiting
 // calls are therefore also offered to a worker thread, which takes the next one without waiting for a turn. A thread only for the sync
 // would leave new segments and checkpoints waiting.
+//
+// A descriptor belongs to the thread that opened it: Node closes it when that thread ends, and on Deno no other thread can use it. No
+// descriptor therefore leaves the worker. It borrows one for a single read, or opens the file and closes it again.
 import assert from 'node:assert/strict'
-import process from 'node:process'
 import { Worker } from 'node:worker_threads'
 import { setTimeout } from './native-timers.ts'
 
 /** One thread is for the log's sync, and one for LevelDB and checkpoints. */
 const SPARED_THREADS = 2
-/** libuv's default size of the pool. */
-const POOL_THREADS = 4
 /** The worker needs about 20 MiB, which an idle node should give back. */
 const WORKER_IDLE_MS = 30_000
 
@@ -20,22 +20,35 @@ const WORKER_IDLE_MS = 30_000
 const WORKER_CODE = `
 const fs = require('node:fs')
 const { parentPort, workerData: nextTicket } = require('node:worker_threads')
-const read = ({ descriptor, position, length }) => {
+const read = (descriptor, { position, length }) => {
   const bytes = Buffer.allocUnsafeSlow(length)
   return fs.readSync(descriptor, bytes, 0, length, position) === length ? bytes.buffer : null
+}
+const openAndRead = (request) => {
+  const descriptor = fs.openSync(request.file, 'r')
+  try {
+    return read(descriptor, request)
+  } finally {
+    fs.closeSync(descriptor)
+  }
 }
 parentPort.on('message', ([ticket, request]) => {
   if (Atomics.compareExchange(nextTicket, 0, ticket, ticket + 1) !== ticket) return
   let answer = null
   try {
-    answer = typeof request === 'string' ? fs.openSync(request, 'r') : read(request)
+    answer = typeof request.file === 'string' ? openAndRead(request) : read(request.file, request)
   } catch {}
-  parentPort.postMessage([ticket, answer], answer instanceof ArrayBuffer ? [answer] : [])
+  parentPort.postMessage([ticket, answer], answer === null ? [] : [answer])
 })`
 
-/** A file to open, or a range to read. */
-type Request = string | { readonly descriptor: number; readonly position: number; readonly length: number }
-/** The descriptor of the file, or the bytes of the range. */
+/** A range to read. */
+interface Request {
+  /** A path, or a descriptor that stays open until the call settles. */
+  readonly file: string | number
+  readonly position: number
+  readonly length: number
+}
+/** The number of bytes that the pool has read, or the bytes from the worker. */
 type Answer = number | ArrayBuffer
 
 interface Call {
@@ -45,14 +58,12 @@ interface Call {
   readonly reject: (error: unknown) => void
 }
 
-/** Returns how many calls may be in a pool that `UV_THREADPOOL_SIZE` has sized. */
-export function poolShare(size: string | undefined): number {
-  return Math.max(1, (size === undefined ? POOL_THREADS : Number.parseInt(size, 10) || 1) - SPARED_THREADS)
-}
+/** Returns how many calls may be in a pool with this many threads. */
+export const poolShare = (threads: number): number => Math.max(1, threads - SPARED_THREADS)
 
 export class FileReadQueue {
   /** The calls that may still enter the pool. Invariant: between calls, it is positive only if no call waits for the pool. */
-  #free: number = poolShare(process.env['UV_THREADPOOL_SIZE'])
+  #free = 1
   /** The calls that wait, or that the worker has taken, by ticket. Tickets are 32-bit integers, and wrap around. */
   readonly #offered = new Map<number, Call>()
   #newTicket = 0
@@ -65,11 +76,16 @@ export class FileReadQueue {
   #canUseWorker = true
   readonly #workerIdleMs: number
 
-  constructor(workerIdleMs: number = WORKER_IDLE_MS) {
+  /** Until `poolSize` resolves, the calls get one thread of the pool. */
+  constructor(poolSize: Promise<number>, workerIdleMs: number = WORKER_IDLE_MS) {
     this.#workerIdleMs = workerIdleMs
+    void poolSize.then((threads) => {
+      this.#free += poolShare(threads) - 1
+      return this.#fillPool()
+    })
   }
 
-  /** Resolves with the result of `inPool`, or with the worker's answer to `request`. A descriptor must stay open until the call settles. */
+  /** Resolves with the result of `inPool`, or with the worker's answer to `request`. */
   run(request: Request, inPool: () => Promise<number>): Promise<Answer> {
     return new Promise((resolve, reject) => this.#add(request, { inPool, resolve, reject }))
   }
@@ -125,14 +141,13 @@ export class FileReadQueue {
   #startWorker(): { thread: Worker; idleTimer: NodeJS.Timeout } | null {
     let thread: Worker
     try {
-      // The worker loads none of the application's modules, and the descriptors that it opens outlive it.
-      const options = { eval: true, execArgv: [], env: {}, trackUnmanagedFds: false }
-      thread = new Worker(WORKER_CODE, { ...options, workerData: this.#nextTicket })
+      // The worker loads none of the application's modules.
+      thread = new Worker(WORKER_CODE, { eval: true, execArgv: [], env: {}, workerData: this.#nextTicket })
     } catch {
       this.#canUseWorker = false
       return null
     }
-    thread.on('message', ([ticket, answer]: [number, Answer | null]) => this.#answered(ticket, answer))
+    thread.on('message', ([ticket, answer]: [number, ArrayBuffer | null]) => this.#answered(ticket, answer))
     // An error is followed by `exit`, which comes after all messages.
     thread.on('error', () => {})
     thread.on('exit', () => {
@@ -146,7 +161,7 @@ export class FileReadQueue {
     return { thread, idleTimer: setTimeout(stopIfIdle, this.#workerIdleMs).unref() }
   }
 
-  #answered(ticket: number, answer: Answer | null): void {
+  #answered(ticket: number, answer: ArrayBuffer | null): void {
     const call = this.#remove(ticket) ?? assert.fail(`no call has the ticket ${ticket}`)
     if (answer !== null) return call.resolve(answer)
     this.#returned.push(call)

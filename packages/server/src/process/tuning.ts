@@ -1,30 +1,17 @@
 // Tunes the thread pool size, heap growth, buffer pool and compiler of a process that handles heavy network traffic.
-import { createRealProcessMemory } from '@quorate/runtime'
-import { readdir, stat } from 'node:fs/promises'
+import {
+  createRealProcessMemory,
+  POOL_THREADS_DEFAULT,
+  requestedPoolSize,
+  threadPoolSize,
+} from '@quorate/runtime'
 import { PerformanceObserver } from 'node:perf_hooks'
 import process from 'node:process'
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 
-/** The process state that the launcher recorded at start-up. */
-export interface Launch {
-  /**
-   * The process's thread count before the launcher sized the thread pool. Null if the environment sets the pool size, or if the count is
-   * unknown.
-   */
-  readonly threadsBefore: number | null
-  /** The caller's original environment, for the command that `quorate lock` runs. Defaults to the environment of this process. */
-  readonly environment?: NodeJS.ProcessEnv
-}
-
-/**
- * Returns whether the thread pool started before the launcher could set its size, which happens with a tracing agent in NODE_OPTIONS, for
- * example. The pool starts all its threads on first use, so the thread count reveals its size.
- */
-export async function isPoolSmall({ threadsBefore }: Launch): Promise<boolean> {
-  if (threadsBefore === null) return false
-  await stat('/proc/self/task')
-  const threads = await readdir('/proc/self/task')
-  return threads.length - threadsBefore < Number(process.env['UV_THREADPOOL_SIZE'])
+/** Returns whether the thread pool started before the launcher could enlarge it, as it does with a tracing agent in NODE_OPTIONS. */
+export async function isPoolSmall(): Promise<boolean> {
+  return (await threadPoolSize()) <= POOL_THREADS_DEFAULT && requestedPoolSize() > POOL_THREADS_DEFAULT
 }
 
 /** 1 GiB. */

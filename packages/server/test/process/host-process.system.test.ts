@@ -34,10 +34,7 @@ async function forkNode(): Promise<string[]> {
   ]
   const exec = path.join(data, 'worker.mjs')
   const index = JSON.stringify(pathToFileURL(path.join(home, 'dist/index.js')))
-  writeFileSync(
-    exec,
-    `(await import(${index})).main(process.argv.slice(2), { threadsBefore: null, environment: process.env })`,
-  )
+  writeFileSync(exec, `(await import(${index})).main(process.argv.slice(2), { environment: process.env })`)
   cluster.setupPrimary({
     exec,
     args: [...args, '--shards', '1', '--log-format', 'json', ...ports],

@@ -69,5 +69,5 @@ const unusedContext: Omit<CliContext, 'out' | 'err'> = {
   drainOutput: () => Promise.resolve(true),
   signal: new AbortController().signal,
   screen: { inIsTerminal: false, outIsTerminal: false, errIsTerminal: false, columns: 80, rows: 24 },
-  launch: { threadsBefore: null },
+  launch: {},
 }

@@ -1,12 +1,12 @@
 // Fills in the defaults of an embedded node's options: the real disk, clock and network, and a single-node cluster.
 import process from 'node:process'
-import zlib from 'node:zlib'
 import { parseKeyspaceEvents } from '@quorate/protocol'
 import { createRealRuntime, redactAddress } from '@quorate/runtime'
 import { openLevelStateStore } from '@quorate/storage'
 import { normalizeAddress } from '@quorate/transport'
 import type { NodeCertificate } from './certificate-monitor.ts'
 import { realNetworks } from './real-networks.ts'
+import { runtimeRefusal } from './runtime-version.ts'
 import type { NodeOptions, QuorateNode } from '../node.ts'
 
 const ANY_LOOPBACK_PORT = '127.0.0.1:0'
@@ -24,8 +24,8 @@ export type ResolvedNodeOptions = NodeOptions &
   }
 
 export function resolveNodeOptions(options: NodeOptions): ResolvedNodeOptions {
-  if (!('crc32' in zlib))
-    throw new Error(`Quorate needs Node 20.19+ or 22.2+: ${process.version} lacks zlib.crc32`)
+  const refusal = runtimeRefusal(process.versions)
+  if (refusal !== null) throw new Error(refusal)
   const { name, advertise, peerAdvertise, bootstrap, join } = options
   const peerListen = written(options.peerListen ?? ANY_LOOPBACK_PORT)
   for (const one of ['allowOrigins', 'tls'] as const)

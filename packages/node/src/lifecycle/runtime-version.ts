@@ -1,0 +1,28 @@
+// The versions of Node, Deno and Bun that may run a node (docs/operations/start.md, "Platforms and Node versions").
+//
+// An older runtime may seem to work. On Deno 2.8, for example, `readv` returns wrong bytes, so a node would quarantine its healthy replicas.
+
+/** The part of `process.versions` that names the runtime. Deno and Bun also report the version of Node that they imitate. */
+export interface RuntimeVersions {
+  readonly node: string
+  readonly deno?: string | undefined
+  readonly bun?: string | undefined
+}
+
+/** Returns why this runtime must not run a node, or null if it may. */
+export function runtimeRefusal({ node, deno, bun }: RuntimeVersions): string | null {
+  if (deno !== undefined) return isBefore(deno, '2.9') ? refusal('Deno 2.9 or newer', deno) : null
+  if (bun !== undefined) return isBefore(bun, '1.5') ? refusal('Bun 1.5 or newer', bun) : null
+  // The versions between lack `zlib.crc32`.
+  const isSupported = !isBefore(node, isBefore(node, '21') ? '20.19' : '22.2')
+  return isSupported ? null : refusal('Node 20.19 or a newer 20, or 22.2 or newer', node)
+}
+
+function isBefore(version: string, other: string): boolean {
+  const [major = 0, minor = 0] = version.split('.').map(Number)
+  const [otherMajor = 0, otherMinor = 0] = other.split('.').map(Number)
+  return major === otherMajor ? minor < otherMinor : major < otherMajor
+}
+
+const refusal = (needed: string, version: string): string =>
+  `a Quorate node needs ${needed}: this is ${version}`

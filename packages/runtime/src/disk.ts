@@ -13,6 +13,8 @@ export interface Disk {
   list(directory: string): string[]
   /** Creates a directory and its parents. Succeeds if the directory already exists. */
   makeDirectory(directory: string): void
+  /** Leaves only the owner access to a file or directory, if it exists and this process may. Never throws. A simulated disk omits this method. */
+  makePrivate?(path: string): void
   /**
    * Atomically replaces `to`. The rename is durable after `syncDirectory` of the parent. The call may block while other writers use the
    * file system.

@@ -29,6 +29,11 @@ import type { DirectoryLock, ReplicaHead, StateStore } from './state/state-store
 import type { Storage, StorageOptions } from './storage.ts'
 
 const DIR_ID_BYTES = 16
+/**
+ * The entries that hold users' data, the hashes of tokens or a lock. Releases up to 0.11.0 left their modes to the umask, and a copy or a
+ * restored volume may have any mode. The data directory itself keeps the mode that the operator gave it.
+ */
+const PRIVATE_ENTRIES = ['log', 'state', 'flight', 'plan', 'guard']
 
 /**
  * Locks and opens a data directory, creating it if necessary. All returned state is durable, so the node may act on it immediately. On
@@ -101,6 +106,7 @@ async function open(
   const space = new DiskSpaceMonitor({ disk, clock, directory, ballastBytes, lowBytes: sizes.lowBytes })
   space.releaseBallastIfLow()
   const { lock, nodeFile, store } = await openIdentity(options, opened)
+  for (const name of PRIVATE_ENTRIES) disk.makePrivate?.(path.join(directory, name))
   const before = nodeFile.content
   const logDirectory = path.join(directory, 'log')
   disk.makeDirectory(logDirectory)

@@ -7,7 +7,7 @@ import type { AccessFlags } from '../connection/access.ts'
 import type { ConnectAccess, CliContext } from '../context.ts'
 import { makeAuthority, makeNodeCertificate } from '../certificate/files.ts'
 import { AUTHORITY, certificateFile } from '../certificate/names.ts'
-import { writeSecret } from '@quorate/runtime'
+import { PRIVATE_DIRECTORY_MODE, writeSecret } from '@quorate/runtime'
 import type { PlannedNode } from './plan.ts'
 import { certificateDirectory } from './tls-flags.ts'
 
@@ -73,7 +73,7 @@ function sharedSecret(plan: readonly PlannedNode[]): string {
   const secret =
     known === undefined ? randomBytes(32).toString('base64url') : readFileSync(known, 'utf8').trim()
   for (const file of files) {
-    mkdirSync(path.dirname(file), { recursive: true })
+    mkdirSync(path.dirname(file), { recursive: true, mode: PRIVATE_DIRECTORY_MODE })
     writeSecret(file, `${secret}\n`)
   }
   return secret

@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { defaultShards, validateMaxBytes, limits } from '@quorate/protocol'
+import { PRIVATE_DIRECTORY_MODE } from '@quorate/runtime'
 import { formatBytes } from '../usage/arguments.ts'
 import { UsageError } from '../exit-code.ts'
 import { type DevMembers, type DevOptions, devDefaults } from '../connection/dev-addresses.ts'
@@ -73,7 +74,7 @@ export function writeCluster(
   directory: string,
   { nodes, shards, port, maxBytes, members }: DevOptions,
 ): void {
-  mkdirSync(directory, { recursive: true })
+  mkdirSync(directory, { recursive: true, mode: PRIVATE_DIRECTORY_MODE })
   writeFileSync(
     path.join(directory, markerName),
     `${JSON.stringify({ format: 1, nodes, shards, port, maxBytes, members }, null, 2)}\n`,

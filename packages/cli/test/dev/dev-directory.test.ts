@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -28,6 +28,12 @@ test('a missing or empty directory has no dev cluster, and a directory that dev 
   writeCluster(directory, cluster)
   mkdirSync(path.join(directory, 'n1'))
   expect(readCluster(directory)).toEqual(cluster)
+})
+
+test('only its owner can enter a directory that dev creates', () => {
+  const data = path.join(directory, 'data')
+  writeCluster(data, cluster)
+  expect(statSync(data).mode & 0o777).toBe(0o700)
 })
 
 test('dev --fresh refuses to delete a directory that contains foreign files', async () => {

@@ -6,12 +6,13 @@ import { FileReadQueue } from './file-read-queue.ts'
 import { freeBytesOf, totalBytesOf } from './file-system-size.ts'
 import { takeLock } from './lock-file.ts'
 import { chownToParent } from './owner.ts'
+import { makePrivate, PRIVATE_DIRECTORY_MODE, PRIVATE_FILE_MODE } from './permissions.ts'
 import { systemErrorCode } from './system-error.ts'
 import { threadPoolSize, usesLibuv } from './thread-pool.ts'
 import { walkDirectory } from './walk-directory.ts'
 
 /**
- * The real disk. Every failure is a `DiskError` with the system error code.
+ * The real disk. Every failure is a `DiskError` with the system error code. Only the owner can read new files and directories.
  *
  * `write` runs on this thread, while `datasync` and `writeZeros` run in libuv's thread pool. In measurements, this was faster
  * than writing and syncing in the pool, doing both on this thread, or using O_DSYNC.
@@ -29,6 +30,7 @@ export function createRealDisk(): AsyncDisk {
     exists: (file) => guarded('stat', file, () => exists(file)),
     list: (directory) => guarded('list', directory, () => fs.readdirSync(directory).toSorted()),
     makeDirectory,
+    makePrivate,
     rename: (from, to) => guarded('rename', from, () => fs.renameSync(from, to)),
     replace: (from, to) => completed('rename', from, (done) => fs.rename(from, to, done)),
     unlink: (file) => guarded('unlink', file, () => fs.unlinkSync(file)),
@@ -56,7 +58,7 @@ function exists(file: string): boolean {
 function makeDirectory(directory: string): void {
   guarded('mkdir', directory, () => {
     const target = path.resolve(directory)
-    const first = fs.mkdirSync(target, { recursive: true })
+    const first = fs.mkdirSync(target, { recursive: true, mode: PRIVATE_DIRECTORY_MODE })
     if (first === undefined) return
     const stop = path.dirname(path.resolve(first))
     const made: string[] = []
@@ -88,7 +90,7 @@ async function syncDirectory(directory: string): Promise<void> {
 }
 
 function realFile(file: string, flags: string): DiskFile {
-  const descriptor = guarded('open', file, () => fs.openSync(file, flags, 0o644))
+  const descriptor = guarded('open', file, () => fs.openSync(file, flags, PRIVATE_FILE_MODE))
   let working = 0
   let closing = false
   const closeIfIdle = (): void => {
@@ -206,7 +208,7 @@ function withoutFirstBytes(buffers: readonly Uint8Array[], count: number): Uint8
 
 function openInPool(file: string, flags: string): Promise<number> {
   return new Promise((resolve, reject) => {
-    fs.open(file, flags, 0o644, (error, descriptor) =>
+    fs.open(file, flags, PRIVATE_FILE_MODE, (error, descriptor) =>
       error ? reject(diskError('open', file, error)) : resolve(descriptor),
     )
   })

@@ -1,5 +1,5 @@
 // Opens, closes and deletes LevelDB databases, and translates their errors for operators. No other module does so directly.
-import { chownAllToParent, DiskError, isError, messageOf } from '@quorate/runtime'
+import { chownAllToParent, DiskError, isError, messageOf, PRIVATE_DIRECTORY_MODE } from '@quorate/runtime'
 import type { Level as LevelClass } from 'level'
 import { mkdir, stat } from 'node:fs/promises'
 import { classifyDiskError, StorageRefusedError } from '../../failure.ts'
@@ -31,7 +31,7 @@ export async function openDatabase<Database>(
   options: DatabaseOptions,
 ): Promise<OpenedDatabase<Database>> {
   const Level = await loadLevel()
-  await mkdir(directory, { recursive: true })
+  await mkdir(directory, { recursive: true, mode: PRIVATE_DIRECTORY_MODE })
   const inodeKey = await markOpen(directory)
   const database = new Level<Uint8Array, Uint8Array>(directory, {
     keyEncoding: 'view',

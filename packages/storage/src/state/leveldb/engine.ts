@@ -3,7 +3,7 @@
 //
 // LevelDB runs without compression, and its directory is synced after every batch. Batches are filled over many turns. The memory
 // engine for tests passes the same conformance suite.
-import { asError, createRealDisk } from '@quorate/runtime'
+import { asError, createRealDisk, PRIVATE_DIRECTORY_MODE } from '@quorate/runtime'
 import { mkdir } from 'node:fs/promises'
 import { diskLimitsFor } from '../../disk-limits.ts'
 import { type BatchDatabase, LevelBatches } from './batches.ts'
@@ -98,7 +98,7 @@ export async function openLevelEngine(
   try {
     await checkDatabaseFiles(directory)
     const isMerged = await hasOneVersion(directory)
-    await mkdir(directory, { recursive: true })
+    await mkdir(directory, { recursive: true, mode: PRIVATE_DIRECTORY_MODE })
     const { isSmall, tableScale } = diskLimitsFor(createRealDisk().totalBytes(directory))
     const tableBytes = Math.max(TABLE_BYTES_MIN, options.tableBytes ?? tableScale * TABLE_BYTES)
     // The reserve of a small disk has no room for the tables of a larger buffer.

@@ -9,7 +9,7 @@
 // Opening a database twice releases the lock. A table of open databases prevents that, unless two threads start in the same milliseconds:
 // one is refused, and the other keeps only the two older locks. Two simultaneous *first* starts, one by a release without a guard, are not
 // detected.
-import { lockHolder } from '@quorate/runtime'
+import { lockHolder, PRIVATE_DIRECTORY_MODE } from '@quorate/runtime'
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { StorageRefusedError } from '../../failure.ts'
@@ -83,6 +83,6 @@ async function openGuard(guard: string): Promise<OpenedDatabase<unknown>> {
  * attempt would change files. With a directory in the way, the rotation fails and LevelDB runs without a log.
  */
 async function disableInfoLog(guard: string): Promise<void> {
-  await mkdir(join(guard, 'LOG'), { recursive: true })
+  await mkdir(join(guard, 'LOG'), { recursive: true, mode: PRIVATE_DIRECTORY_MODE })
   await writeFile(join(guard, 'LOG.old'), '', { flag: 'a' })
 }

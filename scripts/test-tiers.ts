@@ -242,7 +242,6 @@ export const longSystemTests: readonly string[] = [
   'harness/test/real/command-line/first-run.system.test.ts',
   'harness/test/real/command-line/harness-faults.system.test.ts',
   'harness/test/real/command-line/harness-load.system.test.ts',
-  'harness/test/compatibility/older-upgrade.system.test.ts',
   'harness/test/features/more-features.system.test.ts',
   'harness/test/real/fuzz/fuzz.system.test.ts',
   'harness/test/real/lab/steady-delays.system.test.ts',

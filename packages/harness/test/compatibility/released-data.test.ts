@@ -7,6 +7,7 @@ import {
   type ClientReply,
   decodeClientFrame,
   decodeServerFrame,
+  LEVEL,
   LEVEL_MIN,
   VALUE_FILES_LEVEL,
 } from '@quorate/protocol'
@@ -28,14 +29,10 @@ import {
   type Made,
   unpack,
 } from '../support/released-data-cluster.ts'
+import { released, releases } from '../support/releases.ts'
 
 const SECOND = 1_000
 const YEAR = 365 * 86_400 * SECOND
-
-const released = path.join(import.meta.dirname, '../released')
-const releases = readdirSync(released, { withFileTypes: true })
-  .filter((entry) => entry.isDirectory())
-  .map(({ name }) => name)
 
 test('the stored data and files of the releases name no path of the machine that made them', () => {
   const stored = readdirSync(released, { recursive: true, encoding: 'utf8' }).filter((file) =>
@@ -74,7 +71,7 @@ describe.each(releases)('data directories of release %s', (release) => {
   }
 
   test.each(clusters)(
-    'every entry of the stored cluster "%s" is read back unchanged',
+    'every entry of the stored cluster "%s" is read back unchanged, also after the upgrade is finalized',
     async (name, { versions }) => {
       const contents = (await import(path.join(data, 'contents.mjs'))) as Contents
       const cluster = await opened(name, 20 * SECOND)
@@ -84,14 +81,17 @@ describe.each(releases)('data directories of release %s', (release) => {
         raw: await cluster.open({ codec: 'raw' }),
       }
       expect(contents.entries.length).toBeGreaterThan(60)
-      for (const [index, { key, value, codec, over }] of contents.entries.entries()) {
-        const entry = await (codec === undefined ? cache : byCodec[codec]).getEntry(key)
-        const [version, expiresAt] = versions[index] ?? []
-        const expected = over === true ? entry?.value : value
-        expect(isDeepStrictEqual(entry?.value, expected), String(key)).toBe(true)
-        expect([entry?.version, entry?.expiresAt ?? 0], String(key)).toEqual([version, expiresAt])
+      const checkEntries = async (): Promise<void> => {
+        for (const [index, { key, value, codec, over }] of contents.entries.entries()) {
+          const entry = await (codec === undefined ? cache : byCodec[codec]).getEntry(key)
+          const [version, expiresAt] = versions[index] ?? []
+          const expected = over === true ? entry?.value : value
+          expect(isDeepStrictEqual(entry?.value, expected), String(key)).toBe(true)
+          expect([entry?.version, entry?.expiresAt ?? 0], String(key)).toEqual([version, expiresAt])
+        }
+        expect(await cache.getMany(contents.gone)).toEqual(new Map())
       }
-      expect(await cache.getMany(contents.gone)).toEqual(new Map())
+      await checkEntries()
       // Besides the entries there are only the keys of adapters and counters.
       const keys = new Set(contents.entries.map(({ key }) => Buffer.from(key).toString('hex')))
       const others: string[] = []
@@ -123,9 +123,10 @@ describe.each(releases)('data directories of release %s', (release) => {
       await checkFollowed(cluster, contents)
       await checkRedis(cluster, contents)
       await checkFeatures(cluster, cache, contents)
-      await expect
-        .poll(() => cluster.nodes.map((node) => node.status().level?.cluster), { timeout: 30_000 })
-        .toEqual(cluster.nodes.map(() => contents.level ?? LEVEL_MIN))
+      await expectLevel(cluster, contents.level ?? LEVEL_MIN)
+      await cache.admin.apply({ level: LEVEL })
+      await expectLevel(cluster, LEVEL)
+      await checkEntries()
     },
   )
 
@@ -216,6 +217,12 @@ describe.each(releases)('data directories of release %s', (release) => {
     expect((await cache.getEntry('now'))?.expiresAt).toBeGreaterThan((made['alone']?.at ?? 0) + 5 * YEAR)
   })
 })
+
+async function expectLevel({ nodes }: ReleasedDataCluster, level: number): Promise<void> {
+  await expect
+    .poll(() => nodes.map((node) => node.status().level?.cluster), { timeout: 30_000 })
+    .toEqual(nodes.map(() => level))
+}
 
 async function checkCounted(cache: Cache, { counted, loaded }: Contents): Promise<void> {
   expect(await cache.incr(counted.key)).toBe(2 * counted.times + 1)

@@ -1,34 +1,28 @@
-// The client of a release and today's client share keys, fill leases and tag state. Both run on one simulated cluster.
+// The client of the last release and today's client share keys, fill leases and tag state. Both run on one simulated cluster.
 import process from 'node:process'
 import type { Cache, LoadContext } from '@quorate/client'
 import { tagStatePrefix } from '@quorate/protocol'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { propertySeed } from '../../../../scripts/property-runs.ts'
 import { type LoadedRows, TagChecker } from '../../src/shared/check/tags.ts'
-import { packedReleases } from '../../src/real/releases/released-build.ts'
 import { SeededRandom } from '../../src/shared/seeded-random.ts'
 import { NearWorld } from '../support/near-world.ts'
 import { releasedConnect } from '../support/released-client.ts'
 
-/** The nightly tier sets the number of random steps of each caller, and then runs all releases that have tags, not just the last two. */
-const longSteps = process.env['RELEASED_STEPS']
-const releases =
-  longSteps === undefined
-    ? packedReleases.slice(-2)
-    : packedReleases.slice(packedReleases.indexOf('fe3f977b'))
-const STEPS = Number(longSteps ?? 25)
+/** The number of random steps of each caller. The nightly tier sets it. */
+const STEPS = Number(process.env['RELEASED_STEPS'] ?? 25)
 const CALLERS = 3
 const TAGS = ['user:1', 'user:2', 'news']
 const STATE_KEYS = ['head', 'family/user', 'family/', ...TAGS.flatMap((tag) => [`tag/${tag}`, `hard/${tag}`])]
 const ttl = 600_000
 
-describe.each(releases)('beside the client of %s', (release) => {
+describe('beside the client of the last release', () => {
   let near: NearWorld
   let clients: Record<'released' | 'today', Cache>
 
   beforeAll(async () => {
     near = await NearWorld.start({ seed: propertySeed(1), shards: 2 })
-    const released = await near.program({}, releasedConnect(release))
+    const released = await near.program({}, releasedConnect())
     clients = { released: released.cache, today: (await near.program()).cache }
   })
 

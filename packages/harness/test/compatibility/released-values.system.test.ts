@@ -1,4 +1,4 @@
-// The codec of each release reads today's values as equal or refuses them, and writes the same bytes for the values that it accepts.
+// The codec of the last release reads today's values as equal, and writes the same bytes for them.
 import { execFileSync } from 'node:child_process'
 import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -9,7 +9,7 @@ import { resolveCodec } from '@quorate/client'
 import fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { propertySeed } from '../../../../scripts/property-runs.ts'
-import { type PackedRelease, packedReleases, unpackRelease } from '../../src/real/releases/released-build.ts'
+import { unpackLastRelease } from '../../src/real/releases/released-build.ts'
 
 const sample = (constraints: fc.ObjectConstraints): unknown[] =>
   fc.sample(fc.tuple(fc.anything({ key: fc.constantFrom('a', 'b', '7'), maxDepth: 2, ...constraints })), {
@@ -17,42 +17,42 @@ const sample = (constraints: fc.ObjectConstraints): unknown[] =>
     numRuns: 100,
   })
 
-const plain = sample({
-  values: [fc.string(), fc.maxSafeInteger(), fc.uint8Array(), fc.constantFrom(null, 0.5, 5n)],
-})
-const readable = [
+const values = [
+  ...sample({
+    values: [fc.string(), fc.maxSafeInteger(), fc.uint8Array(), fc.constantFrom(null, 0.5, 5n)],
+  }),
   ...sample({ values: [fc.date(), fc.constantFrom(undefined, -0)] }),
   // The seconds of this date begin like a byte order mark.
   new Date(0xef_bb_bf_00 * 1_000),
+  new Map(),
+  new Map([['a', 1]]),
+  new Set(),
+  { roles: [new Set(['admin'])] },
 ]
-/** The releases that fail on maps and sets. */
-const withoutMaps: ReadonlySet<PackedRelease> = new Set(['507e88b', '02fa112', '66dfe779'])
-const mapsAndSets = [new Map(), new Map([['a', 1]]), new Set(), { roles: [new Set(['admin'])] }]
 
 /** Runs at the end of the release's module that has the codec, because the bundle does not export it. */
 const SCRIPT = `;{
   const { inspect } = await import('node:util')
   const { json } = await import('node:stream/consumers')
   const codec = resolveCodec('msgpack')
-  const orCode = (work) => { try { return work() } catch (error) { return error.code } }
   console.log(JSON.stringify((await json(globalThis.process.stdin)).map((hex) => {
-    const read = () => decodeUserValue({ type: 'bytes', bytes: new Uint8Array(Buffer.from(hex, 'hex')) }, codec)
+    const value = decodeUserValue({ type: 'bytes', bytes: new Uint8Array(Buffer.from(hex, 'hex')) }, codec)
     return {
-      read: orCode(() => inspect(read(), { depth: null })),
-      written: orCode(() => Buffer.from(codec.encode(read())).toString('hex')),
+      read: inspect(value, { depth: null }),
+      written: Buffer.from(codec.encode(value)).toString('hex'),
     }
   })))
 }`
 
 /** Uses a process of its own, because the release would otherwise share msgpackr's extensions with today's client. */
-function readWith(release: PackedRelease, stored: readonly string[]): { read: string; written: string }[] {
+function readWithRelease(stored: readonly string[]): { read: string; written: string }[] {
   const directory = mkdtempSync(path.join(tmpdir(), 'quorate-values-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
-  const dist = path.dirname(unpackRelease(release, directory).loadRun)
+  const dist = path.dirname(unpackLastRelease(directory).loadRun)
   const module = readdirSync(dist)
     .map((file) => path.join(dist, file))
     .find((file) => readFileSync(file, 'utf8').includes('function decodeUserValue('))
-  if (module === undefined) throw new Error(`${release} has no decodeUserValue`)
+  if (module === undefined) throw new Error('the release has no decodeUserValue')
   appendFileSync(module, SCRIPT)
   const env = { ...process.env, MSGPACKR_NATIVE_ACCELERATION_DISABLED: 'true' }
   const output = execFileSync(process.execPath, [module], {
@@ -63,22 +63,10 @@ function readWith(release: PackedRelease, stored: readonly string[]): { read: st
   return JSON.parse(output) as { read: string; written: string }[]
 }
 
-test.each(packedReleases)(
-  "the client of %s decodes today's values correctly or refuses them, and writes the same bytes",
-  (release) => {
-    const msgpack = resolveCodec('msgpack')
-    const stored = [...plain, ...readable, ...mapsAndSets].map((value) =>
-      Buffer.from(msgpack.encode(value)).toString('hex'),
-    )
-    const results = readWith(release, stored)
-    expect(results.map(({ read }) => read)).toEqual([
-      ...[...plain, ...readable].map((value) => inspect(value, { depth: null })),
-      ...mapsAndSets.map((value) =>
-        withoutMaps.has(release) ? 'VALUE_INVALID' : inspect(value, { depth: null }),
-      ),
-    ])
-    expect(results.slice(0, plain.length).map(({ written }) => written)).toEqual(
-      stored.slice(0, plain.length),
-    )
-  },
-)
+test("the client of the last release decodes today's values, and writes the same bytes", () => {
+  const msgpack = resolveCodec('msgpack')
+  const stored = values.map((value) => Buffer.from(msgpack.encode(value)).toString('hex'))
+  expect(readWithRelease(stored)).toEqual(
+    values.map((value, at) => ({ read: inspect(value, { depth: null }), written: stored[at] })),
+  )
+})

@@ -1,18 +1,17 @@
 // Recovery as a property (rule 56): a real client and real nodes in virtual time, over drawn links, bursts, timeouts and faults. Small
 // calls must succeed within three timeouts afterwards, a link that keeps up must not be replaced, and an idle client must fall quiet.
 //
-// RECOVERY_SEEDS=300 runs more seeds, from PROPERTY_SEED on. RECOVERY_CLIENT=8d0eb5393 runs the client of that release.
+// RECOVERY_SEEDS=300 runs more seeds, from PROPERTY_SEED on. RECOVERY_CLIENT=released runs the client of the last release.
 import { type Cache, connect, QuorateError } from '@quorate/client'
 import { expect, test } from 'vitest'
 import { propertySeed, runsOf } from '../../../../scripts/property-runs.ts'
-import type { PackedRelease } from '../../src/real/releases/released-build.ts'
 import { NearWorld } from '../support/near-world.ts'
 import { drawRecoveryCase, type RecoveryCase } from '../support/recovery-case.ts'
 import { releasedConnect } from '../support/released-client.ts'
 import { behindSlowLink } from '../support/slow-link.ts'
 
 const { RECOVERY_SEEDS = runsOf(200), RECOVERY_CLIENT } = process.env
-const open = RECOVERY_CLIENT === undefined ? connect : releasedConnect(RECOVERY_CLIENT as PackedRelease)
+const open = RECOVERY_CLIENT === 'released' ? releasedConnect() : connect
 const seeds = Array.from({ length: Number(RECOVERY_SEEDS) }, (_, at) => propertySeed(1) + at)
 
 /** Enough keys to reach every shard. */

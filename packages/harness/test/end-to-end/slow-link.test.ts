@@ -1,8 +1,8 @@
 // Scripted cases of rule 56, with real clients and nodes in virtual time. `link-recovery.test.ts` has the property.
+import type { ConnectOptions } from '@quorate/client'
 import { clientFrameTypes, decodeClientFrame } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { NearWorld } from '../support/near-world.ts'
-import { releasedConnect } from '../support/released-client.ts'
 import { behindSlowLink, kBPerSecond } from '../support/slow-link.ts'
 
 const bytes = (length: number) => new Uint8Array(length)
@@ -13,13 +13,10 @@ const isOk = (call: Promise<unknown>) =>
   )
 
 /** Starts one node, and a client whose link carries `rate` kB/s each way. `nearby` has a fast link. */
-async function start(
-  rate: number,
-  ...given: [Parameters<typeof behindSlowLink>[1]?, Parameters<typeof behindSlowLink>[2]?]
-) {
+async function start(rate: number, options?: ConnectOptions) {
   const near = await NearWorld.start({ nodes: 1 })
   const { cache: nearby } = await near.program()
-  const slow = await behindSlowLink(near, ...given)
+  const slow = await behindSlowLink(near, options)
   await near.wait(slow.cache.set('small', 1))
   slow.link.limit({ up: kBPerSecond(rate), down: kBPerSecond(rate) }, 2)
   slow.link.dials = 0
@@ -338,11 +335,4 @@ test('a connection that returns to service trusts no near cache lease that it ha
     await near.pass(0.2)
   }
   expect(new Set(await near.wait(Promise.all(reads)))).toEqual(new Set(['new']))
-})
-
-test('a client of 0.9.0 recovers from a burst of writes, because it gets no keepalives during its upload', async () => {
-  const { near, cache } = await start(500, { timeout: 5_000 }, releasedConnect('cbdb6d64'))
-  await near.wait(Promise.all(Array.from({ length: 200 }, () => isOk(cache.set('page', bytes(100_000))))))
-  await near.pass(10_000)
-  expect(await near.wait(cache.get('small'))).toBe(1)
 })

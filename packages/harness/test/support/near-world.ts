@@ -55,7 +55,7 @@ export class NearWorld {
     return `c${this.#programs + 1}`
   }
 
-  /** Pass `open` to use the client of a release. */
+  /** Pass `open` to use the client of the last release. */
   async program(options: ConnectOptions = {}, open: typeof connect = connect): Promise<Program> {
     const { world, cluster } = this
     const name = this.nextProgram

@@ -8,7 +8,7 @@ import path from 'node:path'
 import { inspect, isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { lastRelease, unpackRelease } from '../../../harness/src/real/releases/released-build.ts'
+import { unpackLastRelease } from '../../../harness/src/real/releases/released-build.ts'
 import { type PackableValue, packFrame, unpackFrame } from '../../src/bytes/msgpack-frame.ts'
 import * as protocol from '../../src/index.ts'
 import { clientFrame, serverFrame } from '../support/client-arbitraries.ts'
@@ -26,7 +26,7 @@ let released: Codecs
 
 beforeAll(() => {
   directory = mkdtempSync(path.join(tmpdir(), 'quorate-frames-'))
-  unpackRelease(lastRelease, directory)
+  unpackLastRelease(directory)
   // The bundler chose the names of the files, but kept those of the functions.
   const files = readdirSync(path.join(directory, 'dist')).map((file) => path.join(directory, 'dist', file))
   const chunk = files.find((file) => readFileSync(file, 'utf8').includes('function decodePeerFrame('))

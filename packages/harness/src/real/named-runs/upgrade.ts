@@ -1,4 +1,4 @@
-// Upgrades a cluster node by node from a release to the current build, and back, while clients of all versions write the same keys.
+// Upgrades a cluster node by node from a release to the current build, and back, while clients of both versions write the same keys.
 // Their operations are checked as one history: none may fail, be lost, be applied twice or have an unknown outcome. If all nodes end up
 // upgraded, the slots of these keys are then moved to another shard, and the upgrade is finalized. The release must then refuse to start
 // if the level has risen, and must still run otherwise. Redis clients run scripts and transactions throughout.
@@ -6,7 +6,8 @@
 // With `--full-mib`, the cache is at its limit and evicts throughout. The history allows no eviction of its own keys: they are in constant
 // use, so the cache must prefer the entries that nobody reads.
 import { connect } from '@quorate/client'
-import { LEVEL, limits } from '@quorate/protocol'
+import { LEVEL } from '@quorate/protocol'
+import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -19,10 +20,9 @@ import { startKeyed } from '../../shared/workload/keyed.ts'
 import {
   buildCommit,
   lastRelease,
-  packedReleases,
   type ReleasedBuild,
   releaseIn,
-  unpackRelease,
+  unpackLastRelease,
 } from '../releases/released-build.ts'
 import { type ReleasedLoad, startReleasedLoad } from '../releases/released-load.ts'
 import { printLine } from '../../shared/command-line/output.ts'
@@ -50,27 +50,26 @@ export const upgrade: NamedRun = scriptedRun({
   about: 'do a rolling upgrade from a release under load, then roll back or finalize it',
   flags: {
     from: text(
-      'version to upgrade from: a packed release, or a commit to build (needs the npm registry)',
+      'commit to upgrade from; any but the last release is built first, which needs the npm registry',
       lastRelease,
     ),
     checkout: optional(location('a checkout in which that version is already built')),
     // By default, n2 switches back and forth while the cluster has mixed versions.
     steps: text('the nodes that change to the other version, in this order', 'n1,n2,n2,n2,n3,n1,n2,n3'),
     shards: count('number of shards', 4),
-    clients: count('total number of clients across all versions', 16),
+    clients: count('total number of clients of both versions', 16),
     fullMib: optional(count('keep the cache full and evicting, at this limit in MiB', 64)),
     largeCalls: toggle('let the Redis clients also send calls with up to 30,000 members or 3 MB'),
   },
   scenario: ({ from, checkout, steps, shards, clients, fullMib, largeCalls }) => {
     const directory = makeWorkDirectory('releases')
     process.once('exit', () => removeWorkDirectory(directory))
-    const packed = packedReleases.map((name) => unpackRelease(name, path.join(directory, name)))
+    const unpackOrBuild = (place: string): ReleasedBuild =>
+      from.startsWith(lastRelease) ? unpackLastRelease(place) : buildCommit(from, place)
     const released =
       checkout === undefined
-        ? (packed.find(({ name }) => from.startsWith(name)) ??
-          buildCommit(from, path.join(directory, 'release')))
+        ? unpackOrBuild(path.join(directory, 'release'))
         : releaseIn(path.resolve(checkout), path.basename(checkout))
-    const builds = [...new Set([currentBuild, ...packed, released])]
     return {
       nodes: 3,
       shards,
@@ -79,13 +78,12 @@ export const upgrade: NamedRun = scriptedRun({
       flags: (machine: Machine) => ({
         redis: machine.address('redis').listen,
         ...(fullMib !== undefined && { 'max-bytes': `${fullMib}MiB` }),
-        // As in containers, the Redis ports of these nodes dial peer ports, which releases up to 0.6.0 do not open to them.
+        // As in containers, the Redis ports of these nodes dial peer ports.
         ...(machine.name !== 'n3' && { advertise: machine.address('client').listen }),
       }),
-      clients: Math.ceil(clients / builds.length),
+      clients: Math.ceil(clients / 2),
       start: (context, cluster) =>
         start(context, cluster, {
-          builds,
           released,
           order: steps.split(','),
           isFull: fullMib !== undefined,
@@ -96,8 +94,6 @@ export const upgrade: NamedRun = scriptedRun({
 })
 
 interface Plan {
-  /** The versions of the clients. */
-  readonly builds: readonly ReleasedBuild[]
   /** The version that the nodes run initially. */
   readonly released: ReleasedBuild
   /** The nodes to switch to the other version, in order. */
@@ -119,7 +115,7 @@ async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan
     history.push(operation)
     context.record(operation)
   }
-  // The keyed workload runs no clients of its own. It only does the final reads, and checks the combined history of all builds' clients.
+  // The keyed workload runs no clients of its own. It only does the final reads, and checks the combined history of both builds' clients.
   const keyed = await startKeyed(
     context,
     'upgrade',
@@ -128,19 +124,19 @@ async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan
   )
   const keys = keyed.keys()
   const options = { endpoints: cluster.endpoints, clients: context.clients, shape: mixedShape }
-  const loads = await Promise.all(plan.builds.map((build) => startReleasedLoad(build, options, record)))
+  const loads = await Promise.all(
+    [currentBuild, plan.released].map((build) => startReleasedLoad(build, options, record)),
+  )
   const redis = new RedisCounters(plan.hasLargeCalls)
   for (const node of cluster.machines) redis.connect(node)
   const stopRedis = (): Promise<unknown> =>
     Promise.all(cluster.machines.map(async (node) => redis.disconnect(node)))
   const clients = { loads, redis, filler }
-  let movesFromMs = Infinity
   return {
     play: async (steps) => {
       const releasedLevel = await supportedLevelOf(cluster)
       const upgraded = await changeVersions(cluster, steps, clients, plan)
       if (upgraded === cluster.machines.length) {
-        movesFromMs = performance.now()
         await moveSlotsToOneShard(cluster, steps, [...keys, ...redis.keys])
         await finalize(cluster, steps, clients, plan, releasedLevel)
         await waitForWork(cluster, clients)
@@ -151,17 +147,13 @@ async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan
     stop: async () =>
       void (await Promise.all([stopRedis(), filler?.stop(), ...loads.map((load) => load.stop())])),
     judge: () => keyed.judge(),
-    // Clients of 0.1.0 (named `c1`, `c2` and so on) do not know about slot moves. They may resend an in-flight operation to the slot's new
-    // shard under a new id, and then cannot determine the outcome of the first attempt.
-    allowsFailure: ({ process: client, type, callMs }) =>
-      type === 'info' && /^c\d/.test(client) && callMs > movesFromMs - limits.operationTimeoutMsDefault,
   }
 }
 
-/** Resolves with the highest level that the running nodes support, or with 0 if they are too old to report it. */
+/** Resolves with the highest level that the running nodes support. */
 async function supportedLevelOf(cluster: QuorateCluster): Promise<number> {
   const [status] = await cluster.waitFor('a node answers', SERVED_TIMEOUT_MS, (all) => all.length > 0)
-  return status?.level?.supported ?? 0
+  return status?.level?.supported ?? assert.fail('the release reports no level')
 }
 
 /** Resolves with the number of nodes that end up running the current build. */
@@ -200,7 +192,7 @@ async function finalize(
   releasedLevel: number,
 ): Promise<void> {
   const hasNewLevel = releasedLevel < LEVEL
-  await steps.run('the upgrade is finalized', [], async () => {
+  await steps.run(`the upgrade from level ${releasedLevel} to ${LEVEL} is finalized`, [], async () => {
     const args = ['finalize-upgrade', '--yes', '-o', 'json', '--endpoints', cluster.endpoints.join()]
     const output = await outputOf(process.execPath, [
       currentBuild.launcher,
@@ -209,7 +201,8 @@ async function finalize(
       `${SERVED_TIMEOUT_MS}ms`,
     ])
     const { from, to } = JSON.parse(output) as { from: number; to: number }
-    if (hasNewLevel && from >= to) throw new Error(`the level had risen to ${from} without an operator`)
+    if (from !== releasedLevel) throw new Error(`the level had changed to ${from} without an operator`)
+    if (to !== LEVEL) throw new Error(`finalizing has raised the level only to ${to}`)
     await cluster.waitFor('all nodes know the level', SERVED_TIMEOUT_MS, (all) =>
       all.every(({ level }) => level?.cluster === to),
     )

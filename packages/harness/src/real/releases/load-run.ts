@@ -1,5 +1,5 @@
 // Runs this build's clients. Future builds import this module by path for their upgrade test (released-load.ts), so the interface of
-// `LoadRun` may not change, and released-build.ts must know each of its paths.
+// `LoadRun` may not change. If this file moves, released-build.ts must also know the path that it has in the last release.
 import { createSeededRandom } from '@quorate/runtime'
 import type { Clients } from '../../shared/workload/clients.ts'
 import { openContext } from '../../shared/workload/context.ts'

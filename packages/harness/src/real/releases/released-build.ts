@@ -1,28 +1,14 @@
-// Locates the programs of a release, from its archive in `test/released`, from a checkout, or by building a commit.
+// Locates the programs of a release, from the archive of the last release in `test/released`, from a checkout, or by building a commit.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import path from 'node:path'
 import { brotliDecompressSync } from 'node:zlib'
 import { checkout as root } from '../install/package.ts'
-import { builtFile } from '../../shared/os/built-file.ts'
 import { UnsupportedEnvironmentError } from '../../shared/os/errors.ts'
 import { progress } from '../../shared/command-line/output.ts'
 
-/** The commits of the releases that have archived builds: 0.1.0 to 0.10.0. */
-export const packedReleases = [
-  '507e88b',
-  '02fa112',
-  '66dfe779',
-  'fe3f977b',
-  'b404f5d9',
-  'c4ab187b',
-  '81f21308',
-  '0030a26e',
-  'cbdb6d64',
-  '8d0eb5393',
-] as const
-export type PackedRelease = (typeof packedReleases)[number]
-export const lastRelease: PackedRelease = '8d0eb5393'
+/** The commit of 0.11.0. Only the last release has an archived build. */
+export const lastRelease = 'aa52b623c'
 
 export interface ReleasedBuild {
   readonly name: string
@@ -31,13 +17,16 @@ export interface ReleasedBuild {
   readonly loadRun: string
 }
 
-/** Unpacks a release into its own directory, and links the current node_modules into it. */
-export function unpackRelease(release: PackedRelease, directory: string): ReleasedBuild {
+/** Unpacks the last release into its own directory, and links the current node_modules into it. */
+export function unpackLastRelease(directory: string): ReleasedBuild {
   mkdirSync(directory, { recursive: true })
-  unpackArchive(path.join(root, 'packages/harness/test/released', release, 'build/quorate.tar.br'), directory)
+  unpackArchive(
+    path.join(root, 'packages/harness/test/released', lastRelease, 'build/quorate.tar.br'),
+    directory,
+  )
   symlinkSync(path.join(root, 'node_modules'), path.join(directory, 'node_modules'))
   return {
-    name: release,
+    name: lastRelease,
     launcher: path.join(directory, 'bin/quorate.js'),
     loadRun: path.join(directory, 'dist/load-run.js'),
   }
@@ -47,12 +36,7 @@ export function releaseIn(checkout: string, name: string): ReleasedBuild {
   return {
     name,
     launcher: path.join(checkout, 'packages/cli/bin/quorate.js'),
-    // The second path is that of the releases up to 0.10.0.
-    loadRun: builtFile(
-      checkout,
-      'harness/dist/real/releases/load-run.js',
-      'harness/dist/process/load-run.js',
-    ),
+    loadRun: path.join(checkout, 'packages/harness/dist/real/releases/load-run.js'),
   }
 }
 

@@ -115,7 +115,6 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
   const cpuBefore = process.cpuUsage()
   const removeGuards = installGuards((error) => world.fail(error.stack ?? error.message))
   const stopPoisoning = replace(releasedMemory, 'poison', poison)
-  const stopObserving = options.otherBuild?.observe(() => world.programObserver)
   const onRejection = (error: unknown): void => world.failWith('unhandled rejection', error)
   process.on('unhandledRejection', onRejection)
   const workloads = [...(options.workloads ?? []), ...(options.upgrade === true ? [longKeys] : [])]
@@ -126,7 +125,6 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
     world.failWith('the run was aborted', error)
   } finally {
     process.off('unhandledRejection', onRejection)
-    stopObserving?.()
     stopPoisoning()
     removeGuards()
   }

@@ -12,7 +12,7 @@ import { among } from '../../../shared/lab/network.ts'
 import { openLab } from '../../lab/open-lab.ts'
 import type { RealLab } from '../../lab/real-lab.ts'
 import { waitFor } from '../../../shared/lab/wait-for.ts'
-import { lastRelease, releaseIn, unpackRelease } from '../../releases/released-build.ts'
+import { releaseIn, unpackLastRelease } from '../../releases/released-build.ts'
 import { printLine } from '../../../shared/command-line/output.ts'
 import { formatTable } from '../../../shared/command-line/table.ts'
 import { etcd } from '../../store/etcd.ts'
@@ -50,7 +50,7 @@ export const packetLoss: NamedRun = checkRun({
   check: async ({ baseline, mixed, recoveries, ...load }, directory) => {
     const old =
       baseline === undefined
-        ? unpackRelease(lastRelease, path.join(directory, 'release'))
+        ? unpackLastRelease(path.join(directory, 'release'))
         : releaseIn(baseline, 'baseline')
     const lab = await openLab({
       nodes: 3 * NODES,

@@ -5,7 +5,7 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, write
 import path from 'node:path'
 import process from 'node:process'
 import { brotliDecompressSync } from 'node:zlib'
-import { pack } from '../../pack.mjs'
+import { pack } from '../../support/pack.mjs'
 
 const here = import.meta.dirname
 const work = path.join(here, 'work')

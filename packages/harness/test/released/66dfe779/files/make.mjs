@@ -9,8 +9,8 @@ import { QuorateSessionStore } from 'quorate/express-session'
 import { QuorateKeyv } from 'quorate/keyv'
 import { quorateDriver } from 'quorate/unstorage'
 import { createStorage } from 'unstorage'
-import { answerOf } from '../../507e88b/quorate.mjs'
-import { address } from '../ports.mjs'
+import { answerOf } from '../../support/quorate.mjs'
+import { address } from '../../support/ports.mjs'
 import { adapters, entries, expired, lock, redis } from './contents.mjs'
 
 const cache = await connect(process.env.QUORATE_ENDPOINTS, { timeout: 60_000 })

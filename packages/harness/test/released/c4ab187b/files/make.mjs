@@ -5,8 +5,8 @@ import path from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { Redis } from 'ioredis'
 import { connect } from 'quorate'
-import { answerOf } from '../../507e88b/quorate.mjs'
-import { address } from '../../66dfe779/ports.mjs'
+import { answerOf } from '../../support/quorate.mjs'
+import { address } from '../../support/ports.mjs'
 import { writeAll } from '../data/features.mjs'
 
 const cache = await connect(process.env.QUORATE_ENDPOINTS, { timeout: 60_000 })

@@ -1,0 +1,2 @@
+// This release stores no new kind of entry.
+export * from '../../8d0eb5393/data/features.mjs'

@@ -67,11 +67,13 @@ async function syncLog(): Promise<void> {
 }
 
 test('a sync does not wait for the slow reads of several disks', async () => {
+  const files = await Promise.all(times(3, () => createRealDisk().openForReading(values)))
+  // The first read of a file opens it.
+  for (const file of files) await file.read([new Uint8Array(1)], 0)
   const { readv } = fs
   const slowRead = (...call: Parameters<typeof readv>): void =>
     fs.open(fifo, 'r', (_, descriptor) => fs.close(descriptor, () => readv(...call)))
   vi.spyOn(fs, 'readv').mockImplementation(slowRead)
-  const files = await Promise.all(times(3, () => createRealDisk().openForReading(values)))
   const reads = files.flatMap((file) => times(32, (at) => file.read([new Uint8Array(1)], at)))
   await whileBlocked(reads, syncLog)
   expect(await Promise.all(reads)).toEqual(times(96, () => 1))

@@ -3,6 +3,7 @@
 // The header may name the columns in any order and letter case. Empty rows, a `sep=` line and titles above the header are skipped.
 import { CsvError, type Options, parse } from 'csv-parse/sync'
 import { HintedError, UsageError } from '../exit-code.ts'
+import { paddingOfRows, unevenPadding } from './csv-padding.ts'
 import { quoted } from './entry.ts'
 import { type Field, fieldOf, EXPIRY_FIELDS, resemblesExpiryField } from './fields.ts'
 
@@ -17,8 +18,11 @@ export interface CsvLayout {
   readonly delimiter: string
   /** `other` marks a column with an unrecognized name. After the first named column, the cells of an `unnamed` one must be empty. */
   readonly columns: readonly (Field | 'other' | 'unnamed')[]
-  /** Whether spaces follow the delimiters, as in `key, value`. If so, they are trimmed from the cells. */
-  readonly isPadded: boolean
+  /**
+   * What shows that spaces follow the delimiters, as in `key, value`; null if none do. Such spaces are trimmed from the cells. If only the
+   * first rows show them, every later row must have them too.
+   */
+  readonly paddedBy: 'header' | 'rows' | null
   /** The offset of the first data row, in lines and in characters. */
   readonly lines: number
   readonly characters: number
@@ -45,6 +49,8 @@ const DELIMITERS = [',', ';', '\t', '|']
 const LINES_MAX = 20
 /** Parser options for files in which a quote can be an ordinary character. */
 const STRAY_QUOTES: Options = { relax_quotes: true }
+/** Parser options for files in which a space can precede the quote of a cell. */
+const PADDED: Options = { trim: true }
 
 /**
  * `head` is the start of the file's text.
@@ -63,7 +69,7 @@ export function detectLayout(head: string, flags: LayoutFlags, note: (text: stri
   const lines = all.slice(skipped)
   const first = lines.findIndex((line) => /[^\s,;|"]/.test(line))
   if (first === -1)
-    return { delimiter: ',', columns: ['key', 'value'], isPadded: false, ...offsetAfter(skipped) }
+    return { delimiter: ',', columns: ['key', 'value'], paddedBy: null, ...offsetAfter(skipped) }
   // With --columns every line is an entry, unless the first one is clearly a header.
   for (const [at, line] of lines.slice(0, first + (flags.columns === undefined ? LINES_MAX : 1)).entries()) {
     const delimiter = delimiters.find((one) => isHeader(parseRows(line, one, { trim: true })[0] ?? []))
@@ -73,18 +79,32 @@ export function detectLayout(head: string, flags: LayoutFlags, note: (text: stri
     if (names.length > CELLS_MAX) throw tooManyCells(skipped + at + 1)
     const columns = columnsOf(flags.columns ?? names, note)
     const isPadded = line.replaceAll(/"[^"]*"/g, '""').includes(`${delimiter} `)
-    return { delimiter, columns, isPadded, ...offsetAfter(skipped + at + 1) }
+    if (!isPadded && shareOfPaddedRows(lines.slice(at + 1).join(''), delimiter) === 1)
+      throw unevenPadding(`the header in line ${skipped + at + 1}`, delimiter)
+    return { delimiter, columns, paddedBy: isPadded ? 'header' : null, ...offsetAfter(skipped + at + 1) }
   }
   const text = lines.join('')
   const cells = flags.columns?.length ?? 2
-  const delimiter = named ?? detectDelimiter(text, cells, {}) ?? detectDelimiter(text, cells, STRAY_QUOTES)
+  const delimiter =
+    named ??
+    detectDelimiter(text, cells, {}) ??
+    detectDelimiter(text, cells, PADDED) ??
+    detectDelimiter(text, cells, STRAY_QUOTES)
+  const isPadded = delimiter !== undefined && shareOfPaddedRows(text, delimiter) >= 1 / 2
   if (
     delimiter === undefined ||
-    (flags.columns === undefined && !beginsWithPairs(parseRows(text, delimiter, STRAY_QUOTES)))
+    (flags.columns === undefined &&
+      !beginsWithPairs(parseRows(text, delimiter, { ...STRAY_QUOTES, trim: isPadded })))
   )
     throw noHeader(lines[first] ?? '', skipped + first + 1, flags)
   const columns = columnsOf(flags.columns ?? ['key', 'value'], note)
-  return { delimiter, columns, isPadded: false, ...offsetAfter(skipped) }
+  return { delimiter, columns, paddedBy: isPadded ? 'rows' : null, ...offsetAfter(skipped) }
+}
+
+/** Nobody types a space after a tab, so such a space belongs to its cell. */
+function shareOfPaddedRows(text: string, delimiter: string): number {
+  const rows = delimiter === '\t' ? [] : paddingOfRows(text, delimiter)
+  return rows.filter(Boolean).length / Math.max(1, rows.length)
 }
 
 export function isHeader(cells: readonly string[]): boolean {

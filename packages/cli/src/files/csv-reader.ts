@@ -16,12 +16,22 @@ import {
   rowOptions,
   tooManyCells,
 } from './csv-layout.ts'
+import { paddingOfRows, unevenPadding } from './csv-padding.ts'
+import { VersionDetector } from './csv-versions.ts'
 import { CellWarnings } from './csv-warnings.ts'
-import { type Line, LINE_CHARACTERS_MAX, quoted, readLine, InvalidEntryError } from './entry.ts'
+import {
+  AmbiguousEntryError,
+  type Line,
+  LINE_CHARACTERS_MAX,
+  quoted,
+  readLine,
+  InvalidEntryError,
+} from './entry.ts'
 import { parseExpiry } from './expiry.ts'
 import { codecOf, evictOf, type Field, fieldOf, isMissing } from './fields.ts'
 import { type FileCodec, encodeStored } from './stored-value.ts'
 import type { TimeZone } from './time-zone.ts'
+import { declaredBytesOf } from './value-encoding.ts'
 
 export interface CsvReadOptions extends LayoutFlags {
   /** The default codec and type for rows that do not specify them. */
@@ -76,10 +86,10 @@ export async function usesQuotes(chunks: AsyncIterable<string>, options: CsvRead
   let previous = '\n'
   for await (const text of options.backslashEscapes ? withHexEscapes(chunks) : chunks) {
     layout ??= detectLayout(text, options, options.note)
-    const { delimiter, isPadded } = layout
+    const { delimiter, paddedBy } = layout
     if (delimiter === ',' || delimiter === ';') return true
     if (options.backslashEscapes && delimiter === '\t') return false
-    const searched = previous + (isPadded ? text.replaceAll(' ', '') : text)
+    const searched = previous + (paddedBy === null ? text : text.replaceAll(' ', ''))
     if ([delimiter, '\n', '\r'].some((before) => searched.includes(`${before}"`))) return true
     previous = searched.slice(-1)
   }
@@ -90,12 +100,21 @@ const endsLine = (text: string): boolean => text.endsWith('\n') || text.endsWith
 
 /** Matches the row count footer that `psql` prints. */
 const ROW_COUNT = /^\(\d+ rows?\)$/
+/** Matches an escape that PostgreSQL's COPY or MySQL writes. */
+const ESCAPE = /\\[\\0bfnrtvN]|\\$/
+
+/** A row as the parser passes it with the option `raw`. */
+interface RawRow {
+  readonly record: string[]
+  readonly raw: string
+}
 
 class CsvRowParser {
   readonly #layout: CsvLayout
   readonly #options: CsvReadOptions
   readonly #parser: ReturnType<typeof parse>
   readonly #warnings: CellWarnings
+  readonly #versions = new VersionDetector()
   /** The number of named columns, and the number of cells that a row needs to cover all of them. */
   readonly #namedColumns: number
   readonly #completeRowCells: number
@@ -127,11 +146,12 @@ class CsvRowParser {
       ...(options.backslashEscapes && { record_delimiter: ['\r\n', '\n'] }),
       quote: options.quotes === false ? null : '"',
       delimiter: layout.delimiter,
-      trim: layout.isPadded,
+      trim: layout.paddedBy !== null,
+      raw: layout.paddedBy === 'rows',
       max_record_size: LINE_CHARACTERS_MAX,
       // Skip empty lines for speed, because the parser creates an error object for each row with fewer cells than the first.
       skip_empty_lines: true,
-      on_record: (cells: string[]) => this.#add(cells),
+      on_record: (row: string[] | RawRow) => (Array.isArray(row) ? this.#add(row) : this.#addPadded(row)),
     })
     // Ignore the event, because `push` receives the same error through its callback.
     this.#parser.on('error', () => undefined)
@@ -157,6 +177,13 @@ class CsvRowParser {
     if (skipped > 0) this.#latest = null
     this.#emptyLines += skipped
     this.#line += skipped
+  }
+
+  #addPadded({ record, raw }: RawRow): null {
+    const { delimiter } = this.#layout
+    this.#countEmptyLines()
+    if (paddingOfRows(raw, delimiter).includes(false)) throw unevenPadding(`line ${this.#line}`, delimiter)
+    return this.#add(record)
   }
 
   #add(cells: readonly string[]): null {
@@ -226,7 +253,8 @@ class CsvRowParser {
           `the row has ${cells.length} cells for ${columns.length} columns: put quotes around a cell with ${quoted(delimiter)}, or remove the ${quoted(delimiter)} at the end`,
         )
       if (given.value === undefined) throw new InvalidEntryError('the row ends before its value')
-      const value = this.#valueOf(this.#contentOf('value', given.value, cells), typeIn(given.type))
+      given.value = this.#contentOf('value', given.value, cells)
+      const value = declaredBytesOf(given, note) ?? this.#valueOf(given.value, typeIn(given.type))
       for (const field of ['ttlMs', 'ttlSeconds'] as const) {
         // Allow for thousands separators, because much of Europe writes a day as 86.400 seconds.
         const cell = given[field] ?? ''
@@ -242,7 +270,7 @@ class CsvRowParser {
   }
 
   /**
-   * Returns a key or value with its backslash escapes decoded. Without `backslashEscapes`, it warns if the cell seems to contain any.
+   * Returns a key or value with its backslash escapes decoded. Without `backslashEscapes`, it warns or throws if the cell seems to contain any.
    * @throws InvalidEntryError
    */
   #contentOf(field: 'key' | 'value', cell: string, row: readonly string[]): string {
@@ -257,7 +285,16 @@ class CsvRowParser {
     if (isPlainTsv && cell === 'NULL') this.#warnings.nullAsText(this.#line)
     if (backslashEscapes && cell === '\\N') throw new InvalidEntryError(`the ${field} is NULL`)
     if (backslashEscapes) return unescaped(cell)
-    if (isPlainTsv || row.includes('\\N')) this.#warnings.keptBackslashes(this.#line, cell)
+    // An export has the column `type`, and may have `\N` as a text.
+    const hasNull = row.includes('\\N') && !this.#layout.columns.includes('type')
+    const [escape] = (isPlainTsv || hasNull ? ESCAPE.exec(cell) : null) ?? []
+    if (escape === undefined) return cell
+    if (hasNull)
+      throw new AmbiguousEntryError(
+        `the row has \\N, as PostgreSQL's COPY and MySQL write NULL, but ${escape} in its ${field} would be read literally`,
+        'add --backslash-escapes; if the backslashes are ordinary characters, add a column "type"',
+      )
+    this.#warnings.keptBackslash(this.#line, escape)
     return cell
   }
 
@@ -266,6 +303,7 @@ class CsvRowParser {
     const type = ownType ?? this.#options.type
     const value = parseValueCell(cell, type, { delimiter: this.#layout.delimiter, decimal })
     if (type === undefined) this.#warnings.guessedType(this.#line, cell, value, decimal)
+    if (type === undefined && decimal === undefined) this.#versions.add(this.#line, cell, value)
     return value
   }
 }

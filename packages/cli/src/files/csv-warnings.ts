@@ -42,14 +42,12 @@ export class CellWarnings {
       )
   }
 
-  /** Warns if a cell seems to contain a database's escapes although `--backslash-escapes` is off. */
-  keptBackslashes(line: number, cell: string): void {
-    const [escape] = /\\[\\0bfnrtvN]|\\$/.exec(cell) ?? []
-    if (escape !== undefined)
-      this.#once(
-        'escape',
-        `line ${line} has ${escape}, which is read literally; if PostgreSQL's COPY or MySQL wrote the file, add --backslash-escapes`,
-      )
+  /** Warns of what may be a database's escape, although `--backslash-escapes` is off. It may also be part of a path or of JSON. */
+  keptBackslash(line: number, escape: string): void {
+    this.#once(
+      'escape',
+      `line ${line} has ${escape}, which is read literally; if PostgreSQL's COPY or MySQL wrote the file, add --backslash-escapes`,
+    )
   }
 
   /** `mysql --batch` writes SQL NULL and the string "NULL" identically, so the cell is ambiguous. */

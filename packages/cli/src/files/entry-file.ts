@@ -7,6 +7,7 @@ import type { Line } from './entry.ts'
 import { detectEncoding, refuseUtf8AsCodePage, decodeChunks } from './decode-file.ts'
 import type { FormatName } from './format-options.ts'
 import { type JsonReadOptions, readJsonLines } from './json-lines.ts'
+import { refuseJsonDocument } from './kv-exports.ts'
 
 export interface FileReadOptions extends CsvReadOptions, JsonReadOptions {
   /** If undefined, the format is detected from the first line. */
@@ -40,8 +41,7 @@ export async function openEntryFile(
   const encoding = detectEncoding(head, options.encoding)
   await refuseUtf8AsCodePage(chunks, encoding, options.note)
   const start = new TextDecoder(encoding).decode(head).trimStart()
-  if (options.format !== 'csv' && /^\[\s*[{\]]/.test(start))
-    throw new UsageError('the file is a JSON array, not JSON lines', `jq -c '.[]' FILE | quorate import -`)
+  if (options.format !== 'csv') refuseJsonDocument(start)
   // A leading brace alone does not imply JSON, because a CSV key may start with a hash tag such as {user7}.
   const format = options.format ?? (/^\{\s*(?:"|$)/.test(start) ? 'jsonl' : 'csv')
   const textChunks = (): AsyncGenerator<string> => decodeChunks(chunks, encoding)

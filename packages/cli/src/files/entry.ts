@@ -25,8 +25,13 @@ export interface ExportedEntry extends FileEntry {
 export type Line = { readonly line: number } & (
   | ({ readonly type: 'entry' } & FileEntry)
   | { readonly type: 'lock'; readonly key: Uint8Array }
-  /** `key` is null if not even the key could be read. */
-  | { readonly type: 'invalid'; readonly key: Uint8Array | null; readonly reason: string }
+  /** `key` is null if not even the key could be read. `hint` is that of an `AmbiguousEntryError`. */
+  | {
+      readonly type: 'invalid'
+      readonly key: Uint8Array | null
+      readonly reason: string
+      readonly hint?: string
+    }
 )
 
 /** Serializes entries in one export format. */
@@ -48,6 +53,18 @@ export class InvalidEntryError extends Error {
     Error.stackTraceLimit = 0
     super(message)
     Error.stackTraceLimit = stackTraceLimit
+  }
+}
+
+/**
+ * A line shows that the import would not store what the file means. Unless `--prefix` or `--except` excludes the line, the import stops
+ * before its first write, because the user must correct the whole file or the flags.
+ */
+export class AmbiguousEntryError extends InvalidEntryError {
+  readonly hint: string
+  constructor(message: string, hint: string) {
+    super(message)
+    this.hint = hint
   }
 }
 
@@ -76,7 +93,14 @@ export function readLine(
     return rest === 'lock' ? { type: 'lock', line, key } : { type: 'entry', line, key, ...rest }
   } catch (error) {
     if (!(error instanceof InvalidEntryError || error instanceof QuorateError)) throw error
-    return { type: 'invalid', line, key, reason: shortened(error.message, REASON_MAX) }
+    const reason = shortened(error.message, REASON_MAX)
+    return {
+      type: 'invalid',
+      line,
+      key,
+      reason,
+      ...(error instanceof AmbiguousEntryError && { hint: error.hint }),
+    }
   }
 }
 

@@ -13,6 +13,8 @@ export const fields = [
   'ttlSeconds',
   'evict',
   'version',
+  'base64',
+  'encoding',
 ] as const
 export type Field = (typeof fields)[number]
 export type RawFields = Partial<Record<Field, unknown>>
@@ -58,10 +60,16 @@ export function codecOf({ codec }: RawFields, otherwise: FileCodec): FileCodec {
 const TRUE = /^(?:true|t|yes|1)$/i
 const FALSE = /^(?:false|f|no|0)$/i
 
+/** Returns null for a value that is no boolean. */
+export function booleanOf(given: unknown): boolean | null {
+  const text = textOf(given)
+  return TRUE.test(text) || (FALSE.test(text) ? false : null)
+}
+
 /** A non-boolean value only causes a warning, because earlier releases accepted files with arbitrary content in an `evict` column. */
 export function evictOf({ evict }: RawFields, warn: (message: string) => void): Pick<FileEntry, 'evict'> {
-  if (isMissing(evict) || TRUE.test(textOf(evict))) return {}
-  if (FALSE.test(textOf(evict))) return { evict: false }
-  warn('evict values other than true or false are ignored, so the cluster may evict those entries')
-  return {}
+  const isEvictable = isMissing(evict) || booleanOf(evict)
+  if (isEvictable === null)
+    warn('evict values other than true or false are ignored, so the cluster may evict those entries')
+  return isEvictable === false ? { evict: false } : {}
 }

@@ -10,6 +10,7 @@ import { chargeOf } from '../backup/rate-limiter.ts'
 import type { SavedGenerations } from '../backup/saved-generations.ts'
 import { isSession, type KeySelection } from '../backup/selection.ts'
 import type { CliCache } from '../context.ts'
+import { HintedError } from '../exit-code.ts'
 import type { Line } from './entry.ts'
 import type { EntryFile } from './entry-file.ts'
 import { LastLineIndex } from './last-lines.ts'
@@ -87,7 +88,10 @@ export async function indexFile(
     counts.lines += lines.length
     for (const line of lines) {
       const { key } = line
-      if (key === null || select({ key }) !== null) continue
+      if (key !== null && select({ key }) !== null) continue
+      if (line.type === 'invalid' && line.hint !== undefined)
+        throw new HintedError(`line ${line.line}: ${line.reason}`, line.hint)
+      if (key === null) continue
       const isFirst = last.add(key, line.line)
       if (line.type !== 'entry') continue
       generations.add(line)

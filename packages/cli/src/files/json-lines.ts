@@ -11,6 +11,7 @@ import { limits } from '@quorate/protocol'
 import { messageOf } from '@quorate/runtime'
 import { HintedError } from '../exit-code.ts'
 import {
+  AmbiguousEntryError,
   type Format,
   type Line,
   LINE_CHARACTERS_MAX,
@@ -22,10 +23,12 @@ import {
 import { parseExpiry } from './expiry.ts'
 import { codecOf, evictOf, fieldOf, type RawFields, EXPIRY_FIELDS, resemblesExpiryField } from './fields.ts'
 import { hasMoreElementsThan, isInteger, roundedNumbersIn } from './json-tokens.ts'
+import { ConsulExportDetector, refuseLease, translateRecord } from './kv-exports.ts'
 import { TextLineSplitter } from './line-splitter.ts'
 import { refuseDumpedCollection, refuseOtherDatabase } from './redis-dumps.ts'
 import { type FileCodec, formatLossless, type ValueSerializer, encodeStored } from './stored-value.ts'
 import type { TimeZone } from './time-zone.ts'
+import { declaredBytesOf, decodeBase64 } from './value-encoding.ts'
 
 const notation: ValueSerializer<string> = {
   write: toJson,
@@ -62,6 +65,8 @@ export interface JsonReadOptions {
   readonly codec: FileCodec
   /** If true, no line counts as a dump of Redis. */
   readonly ignoreType?: boolean | undefined
+  /** The time to live that every entry gets, if any. */
+  readonly ttl?: number | undefined
   /** The time zone for timestamps without an offset. */
   readonly timeZone?: TimeZone | undefined
   /** Reports a warning to the user, for example about an ignored field. */
@@ -78,19 +83,12 @@ export async function* readJsonLines(
 ): AsyncGenerator<Line[]> {
   const splitter = new TextLineSplitter()
   let count = 0
-  let hasRounded = false
-  const rounded = (token: string): void => {
-    if (!hasRounded)
-      options.note(
-        `line ${count}: the number ${quoted(token)} is rounded to ${Number(token)}; write such numbers as strings to keep their digits`,
-      )
-    hasRounded = true
-  }
+  const consul = new ConsulExportDetector()
   const read = (text: string): Line[] => {
     count += 1
     // `trim` also removes the byte-order mark of a file that was appended to another one.
     const json = text.trim()
-    return json === '' ? [] : [parseLine(json, count, options, rounded)]
+    return json === '' ? [] : [parseLine(json, count, options, consul)]
   }
   for await (const text of chunks) {
     yield splitter.push(text).flatMap(read)
@@ -104,6 +102,7 @@ export async function* readJsonLines(
       'export or copy it again; to import only the preceding lines, delete this line',
     )
   yield read(rest)
+  consul.end()
 }
 
 /**
@@ -122,12 +121,7 @@ function isTruncated(json: string): boolean {
   }
 }
 
-function parseLine(
-  json: string,
-  line: number,
-  options: JsonReadOptions,
-  rounded: (token: string) => void,
-): Line {
+function parseLine(json: string, line: number, options: JsonReadOptions, consul: ConsulExportDetector): Line {
   const given: RawFields = {}
   let members: Record<string, unknown> = {}
   let fault: string | null = null
@@ -137,7 +131,9 @@ function parseLine(
       members = parseObject(json)
       // This refusal comes before the key is read, or the line would supersede the key of the same name in database 0.
       if (!options.ignoreType) refuseOtherDatabase(members)
-      fault = collectFields(members, given, options)
+      const translated = translateRecord(members)
+      consul.add(translated)
+      fault = collectFields(translated, given, options)
       // Accept integer keys, because databases export numeric IDs as JSON numbers.
       if (Number.isSafeInteger(given.key)) return String(given.key)
       const key = typeof given.key === 'string' ? given.key : parseBase64(given.key)
@@ -149,14 +145,16 @@ function parseLine(
     },
     () => {
       if (!options.ignoreType) refuseDumpedCollection(members)
+      if (options.ttl === undefined) refuseLease(members)
       if (fault !== null) throw new InvalidEntryError(fault)
       if (given.value === undefined) throw new InvalidEntryError('the line has no "value"')
       const codec = codecOf(given, options.codec)
       if (isLock(given.value)) return 'lock'
       if (isCollectionSummary(given.value))
         throw new InvalidEntryError('the line only describes a Redis collection; use backup and restore')
+      const value = declaredBytesOf(given, options.note) ?? reviveValue(given.value, codec, json)
       return {
-        stored: encodeStored(reviveValue(given.value, codec, json, rounded), codec),
+        stored: encodeStored(value, codec),
         version: typeof given.version === 'number' ? given.version : undefined,
         ...parseExpiry(given, options.timeZone),
         ...evictOf(given, options.note),
@@ -216,11 +214,8 @@ const isCollectionSummary = (value: unknown): boolean =>
  */
 function parseBase64(value: unknown): Uint8Array | null {
   if (!isRecord(value) || typeof value['base64'] !== 'string' || Object.keys(value).length > 1) return null
-  const bytes = Buffer.from(value['base64'], 'base64')
-  // Re-encode to validate, because Node silently skips invalid characters. Newlines are allowed, because PostgreSQL and MySQL wrap base64
-  // at 76 characters.
-  if (bytes.toString('base64') !== value['base64'].replaceAll('\n', ''))
-    throw new InvalidEntryError(`${quoted(value['base64'])} is not base64 with padding`)
+  const bytes = decodeBase64(value['base64'])
+  if (bytes === null) throw new InvalidEntryError(`${quoted(value['base64'])} is not base64 with padding`)
   return bytes
 }
 
@@ -230,19 +225,13 @@ const DEPTH_MAX = 100
 /**
  * Converts the base64 objects in a parsed value to bytes, unless the codec is `json`, which has no binary type.
  *
- * The `json` parameter is the source text. `rounded` is called for each decimal that lost precision in parsing.
+ * The `json` parameter is the source text.
  * @throws InvalidEntryError
  */
-function reviveValue(
-  parsed: unknown,
-  codec: FileCodec,
-  json: string,
-  rounded?: (token: string) => void,
-): unknown {
-  let [hasNumber, hasLargeNumber] = [false, false]
+function reviveValue(parsed: unknown, codec: FileCodec, json: string): unknown {
+  let hasNumber = false
   const revive = (part: unknown, depth: number): unknown => {
     hasNumber ||= typeof part === 'number'
-    if (typeof part === 'number') hasLargeNumber ||= Math.abs(part) > Number.MAX_SAFE_INTEGER
     if (typeof part !== 'object' || part === null || depth > DEPTH_MAX) return part
     const bytes = codec === 'json' ? null : parseBase64(part)
     if (bytes !== null) return bytes
@@ -252,11 +241,28 @@ function reviveValue(
     return part
   }
   const value = revive(parsed, 0)
-  for (const token of hasNumber ? roundedNumbersIn(json) : []) {
-    // `JSON.parse` silently rounds the 64-bit IDs that programs in other languages write, so reject them.
-    if (hasLargeNumber && (isInteger(token) || !Number.isFinite(Number(token))))
-      throw new InvalidEntryError(`the number ${quoted(token)} would lose digits: write it as a string`)
-    rounded?.(token)
-  }
+  if (hasNumber) refuseRoundedNumbers(value, json)
   return value
+}
+
+/** `JSON.parse` silently rounds the 64-bit IDs and the exact decimals that databases and programs in other languages write. */
+function refuseRoundedNumbers(value: unknown, json: string): void {
+  let numbers: ReadonlySet<number> | undefined
+  for (const token of roundedNumbersIn(json)) {
+    // The token may belong to another member of the line, such as a deadline with nanoseconds.
+    numbers ??= new Set(numbersIn(value, 0))
+    if (!numbers.has(Number(token))) continue
+    if (isInteger(token) || !Number.isFinite(Number(token)))
+      throw new InvalidEntryError(`the number ${quoted(token)} would lose digits: write it as a string`)
+    throw new AmbiguousEntryError(
+      `the number ${quoted(token)} would be rounded to ${Number(token)}`,
+      'write such numbers as strings to keep their digits, or round them to 15 digits',
+    )
+  }
+}
+
+function* numbersIn(part: unknown, depth: number): Generator<number> {
+  if (typeof part === 'number') yield part
+  else if (typeof part === 'object' && part !== null && !(part instanceof Uint8Array) && depth <= DEPTH_MAX)
+    for (const member of Object.values(part)) yield* numbersIn(member, depth + 1)
 }

@@ -28,6 +28,14 @@ test.each<[string, string | Uint8Array, ...string[]]>([
   ['a delimiter at the end of each row', sheet.replaceAll('\n', ',\n')],
   ['more columns, in another order', sheet.replaceAll(/^(.+),(.+)$/gm, '$2,note,$1')],
   ['no header', body],
+  ['blanks and no header', body.replaceAll(',', ', ')],
+  ['blanks, quotes and no header', body.replaceAll(/,(.+)/g, ', "$1"')],
+  [
+    'blanks before its keys, and other names',
+    sheet.replaceAll(/^(.+),(.+)$/gm, '0, $1, $2').replace('key', 'name'),
+    '--columns=-,key,value',
+    '--skip-lines=1',
+  ],
   ['other names', `name,price\n${body}`, '--columns', 'key,value', '--skip-lines', '1'],
 ])('a CSV file with %s imports the same entries', async (_, file, ...flags) => {
   const target = openStored()
@@ -71,6 +79,12 @@ test.each<[string, string | Uint8Array, ...string[]]>([
   ['the file contains NUL bytes', 'key,value\na,\0b\nc,d\n'],
   ['the file contains NUL bytes', 'key,value\na,bc\0\nd,ef\n'],
   ['line 5 is a second header, and its columns differ', `${sheet}value,key\n5,a\n`],
+  ['line 3 has no space after ","', 'a:1, x\n\na:2,y\n'],
+  ['line 9001 has no space after ","', `${'a:1, bcdefgh\n'.repeat(9_000)}a:2,y\n`],
+  ['the header in line 1 has no space after ";"', 'key;value\na; x\nb; y\n'],
+  ['"1.10" in line 3 would become the number 1.1, but may be a version', 'key,value\na,1.9\nb,1.10\n'],
+  ['because line 9003 has "2.7"', `key,value\na,3.10\n${'b,cdefghi\n'.repeat(9_000)}c,2.7\n`],
+  ['because line 2 has "1.2.3"', 'key,value\na,1.2.3\nb,1.20\n'],
   ['is a workbook', 'PK\x03\x04'],
   ['a JSON array', '[{"key":"a","value":1}]\n'],
 ])('a CSV import fails with "%s", and changes nothing', async (message, file, ...flags) => {
@@ -137,7 +151,7 @@ test('an import warns if a file that it reads as GBK is also valid UTF-8', async
 })
 
 test('an import warns once about numbers that lose their formatting, and about a column that mixes numbers and text', async () => {
-  const file = 'key,value\napi,1.10\napp,2.0\nzip:a,10115\nzip:b,01067\nzip:c,01069\n'
+  const file = 'key,value\napi,1.10\napp,2.00\nzip:a,10115\nzip:b,01067\nzip:c,01069\n'
   expect((await imported(openStored(), file)).err.split('\n')).toEqual([
     expect.stringContaining('line 2: "1.10" is read as the number 1.1; add --type text'),
     expect.stringContaining('in line 2 is read as a number, but "01067" in line 5 as text; add --type text'),
@@ -155,6 +169,31 @@ test.each<[string, ...string[]]>([
   ['key,value,type\na,19.90,number\nb,01067,text\n'],
 ])('an import does not warn about the numbers in %j', async (file, ...flags) => {
   expect(await imported(openStored(), file, ...flags)).toMatchObject({ code: 0, err: '' })
+})
+
+test.each<[string, unknown[], ...string[]]>([
+  ['1.10 4.25 3 -0.5 15.11.2030', [1.1, 4.25, 3, -0.5, '15.11.2030']],
+  ['2.0 1.25 1.5 3.00', [2, 1.25, 1.5, 3]],
+  ['19.90 0.125', [19.9, 0.125]],
+  ['1.9 1.10', ['1.9', '1.10'], '--type', 'text'],
+  ['1.9 1.10', [1.9, 1.1], '--type', 'number'],
+  ['1.9 1.10 free', [1.9, 1.1, 'free'], '--decimal', 'point'],
+])('the column %s is imported as %j', async (column, values, ...flags) => {
+  const target = openStored()
+  const rows = column.split(' ').map((cell, at) => `k${at},${cell}\n`)
+  expect((await imported(target, `key,value\n${rows.join('')}`, ...flags)).code).toBe(0)
+  expect(Object.values(target.values())).toEqual(values)
+})
+
+test.each([
+  ['in a few rows', 'k1,x\nk2, y\nk3,z\n'],
+  ['in a few rows under a header', 'key,value\nk1,x\nk2, y\n'],
+  ['after a tab', 'k1\t x\nk2\t y\n'],
+  ['between quotes', 'k1, " x"\nk2, " y"\n'],
+])('a space at the start of a value is kept %s', async (_, file) => {
+  const target = openStored()
+  expect((await imported(target, file)).code).toBe(0)
+  expect(target.values()).toMatchObject({ k2: ' y' })
 })
 
 test('warnings about many ignored columns do not hide other warnings', async () => {

@@ -93,7 +93,6 @@ test('a file with a stray quote and a quoted cell is refused unless --no-quotes 
 
 test.each<[string, string, ...string[]]>([
   ["line 3 has \\n, which is read literally; if PostgreSQL's COPY", 'key\tvalue\na\tb\nc\td\\ne\n'],
-  ['line 2 has \\N, which is read literally', 'key,value\na,\\N\n'],
   ['line 2: NULL is read as text', 'key\tvalue\na\tNULL\n'],
   ['add --quotes', 'key\tvalue\n"a"\t"b"\n', '--backslash-escapes'],
   ['line 2, key a: the value is NULL', 'key\tvalue\na\t\\N\n', '--backslash-escapes'],
@@ -102,6 +101,16 @@ test.each<[string, string, ...string[]]>([
 ])('an import of a database dump reports "%s"', async (message, file, ...flags) => {
   expect((await imported(openStored(), file, ...flags)).err).toContain(message)
 })
+
+test.each(['key,value\na,x\nb,\\N\n', 'key\tvalue\tttl\na\tx\t\\N\nb\tx\\ny\t\\N\n'])(
+  'the dump %j needs --backslash-escapes, and changes nothing without it',
+  async (file) => {
+    const target = openStored()
+    const { code, err } = await imported(target, file)
+    expect(err).toMatch(/line 3: the row has \\N.*\n.*add --backslash-escapes/)
+    expect([code, target.kept.size]).toEqual([1, 0])
+  },
+)
 
 const NOON = Date.UTC(2030, 0, 31, 12)
 

@@ -213,14 +213,22 @@ test.each([
   ['12345678901234.567891', 12_345_678_901_234.568],
   ['9007199254740993.0', 2 ** 53],
   ['1E-400', 0],
-])('the decimal %s is imported as %d, with one warning', async (written, rounded) => {
+])('an import refuses to round the decimal %s to %d, and writes nothing', async (written, rounded) => {
   const target = openStored()
-  const file = ['1', written, written].map((value, at) => `{"key":"k${at}","value":[${value}]}\n`).join('')
+  const file = ['1', written].map((value, at) => `{"key":"k${at}","value":[${value}]}\n`).join('')
   expect(await imported(target, file)).toMatchObject({
-    code: 0,
-    err: `warning: line 2: the number "${written}" is rounded to ${rounded}; write such numbers as strings to keep their digits\n`,
+    code: 1,
+    err: expect.stringContaining(`line 2: the number "${written}" would be rounded to ${rounded}\n`),
   })
-  expect(target.values()).toMatchObject({ k2: [rounded] })
+  expect(target.kept.size).toBe(0)
+  expect((await imported(target, file, '--except', 'k1')).code).toBe(0)
+})
+
+test('a long number outside the value does not stop an import', async () => {
+  const target = openStored()
+  const file = '{"key":"a","value":1.5,"expiresAt":2000000600.123456789}\n'
+  expect(await imported(target, file)).toMatchObject({ code: 0, err: '' })
+  expect(target.values()).toEqual({ a: 1.5 })
 })
 
 test('an import never reports a double that JavaScript printed as rounded', () => {

@@ -1,0 +1,47 @@
+// Refuses a column in which `1.10` may be a version (docs/operations/files.md, "Texts and numbers").
+//
+// A program that prints numbers either drops their trailing zeros, as in 1.1 and 4.25, or gives them all the same number of decimals, as in
+// 1.10 and 4.25. So the zero of 1.10 means something if the column also has 1.9 or 1.9.2.
+import { HintedError } from '../exit-code.ts'
+import { quoted } from './entry.ts'
+
+/** Captures the decimals. A version has no sign and no thousands separator. */
+const DECIMAL = /^\d+\.(\d+)$/
+/** Matches the decimals of 1.10, but not those of 2.0 or 1.050, which no number turns into another version. */
+const LOSES_ZERO = /^[1-9]\d*0$/
+/** The last part is short, so that a date such as 15.11.2030 does not match. */
+const LONGER_VERSION = /^\d+\.\d+\.\d{1,3}(?:$|[-+])/
+
+interface Cell {
+  readonly line: number
+  readonly cell: string
+  /** 0 for a text that is certainly a version. */
+  readonly decimals: number
+}
+
+export class VersionDetector {
+  /** Of the cells that lose a zero, the first with the most decimals. */
+  #longest: Cell | null = null
+  /** Of all cells, the first with the fewest decimals. */
+  #shortest: Cell | null = null
+
+  /**
+   * Takes a cell whose type and decimal mark were both guessed.
+   * @throws HintedError
+   */
+  add(line: number, cell: string, value: string | number): void {
+    const digits =
+      typeof value === 'number' ? DECIMAL.exec(cell)?.[1] : LONGER_VERSION.test(cell) ? '' : undefined
+    if (digits === undefined) return
+    const decimals = digits.length
+    if (decimals < (this.#shortest?.decimals ?? Infinity)) this.#shortest = { line, cell, decimals }
+    if (decimals > (this.#longest?.decimals ?? 0) && LOSES_ZERO.test(digits))
+      this.#longest = { line, cell, decimals }
+    const [longest, shortest] = [this.#longest, this.#shortest]
+    if (longest !== null && shortest !== null && shortest.decimals < longest.decimals)
+      throw new HintedError(
+        `${quoted(longest.cell)} in line ${longest.line} would become the number ${Number(longest.cell)}, but may be a version, because line ${shortest.line} has ${quoted(shortest.cell)}`,
+        'add --type text to keep the values as they are written, or --decimal point if they are numbers',
+      )
+  }
+}

@@ -98,7 +98,7 @@ export const checks: Readonly<Record<string, Check>> = {
   'moves go on': pausedMoves,
   /** A blocked move. As advice: a node that the planner skips, for example because its disk has too little space. */
   'nothing waits': (info) => [...blockedMoves(info), ...skippedNodes(info)],
-  /** An unfinished upgrade. */
+  /** An unfinished upgrade. As advice: different builds of one release. */
   'one version': mixedVersions,
   /** A cluster whose level keeps features off that all its nodes support. Long keys do not count, because the first one raises the level. */
   'upgrade is finalized': unfinalizedUpgrade,

@@ -1,7 +1,9 @@
 // Checks that individual nodes are reachable, healthy and running the same version.
+import type { NodeStatus } from '@quorate/node'
 import { LEVEL_MIN, LONG_KEYS_LEVEL, VALUE_FILES_LEVEL } from '@quorate/protocol'
 import { featureLevelsOf } from '../cluster/feature-level.ts'
 import { type Check, type Finding, withPlan } from './finding.ts'
+import { answering } from './load-checks.ts'
 import { isRefusingClients } from './port-checks.ts'
 import { isAbsent, isFormerDirectory, openNetworkTo, startAgain, upgrade } from './repair-steps.ts'
 
@@ -52,18 +54,39 @@ export const nonServingNodes: Check = ({ nodes }) =>
     ]
   })
 
-/** Reports mixed node versions, which indicate an unfinished upgrade. */
-export const mixedVersions: Check = ({ nodes, outdatedNodes }) =>
-  outdatedNodes.length === 0 || outdatedNodes.length === nodes.length
-    ? []
-    : [
-        {
-          level: 'wrong',
-          what: `${outdatedNodes.join(', ')} ${outdatedNodes.length === 1 ? 'runs' : 'run'} an older version`,
-          means: 'until all nodes are upgraded, the cluster plan cannot be changed',
-          do: upgrade(outdatedNodes),
-        },
-      ]
+/** Reports mixed releases, which indicate an unfinished upgrade. Builds of one release have no order, so they are only listed. */
+export const mixedVersions: Check = (info) => {
+  const nodes = answering(info).toSorted((one, other) =>
+    releaseOf(other).localeCompare(releaseOf(one), 'en', { numeric: true }),
+  )
+  const [newest] = nodes
+  if (newest === undefined || nodes.every(({ version }) => version === newest.version)) return []
+  const versions = [...new Set(nodes.map(({ version }) => version))].map((version) => {
+    const names = nodes.filter((node) => node.version === version).map(({ id }) => id)
+    return `${version ?? 'an unknown version'} on ${names.join(', ')}`
+  })
+  const older = nodes.filter((node) => releaseOf(node) !== releaseOf(newest)).map(({ id }) => id)
+  if (older.length === 0)
+    return [
+      {
+        level: 'advice',
+        what: 'the nodes run different builds of one release',
+        means: `the nodes may behave differently: ${versions.join('; ')}`,
+        do: 'install the same build on all nodes, and restart them one at a time',
+      },
+    ]
+  return [
+    {
+      level: 'wrong',
+      what: `${older.join(', ')} ${older.length === 1 ? 'runs' : 'run'} an older version`,
+      means: `the upgrade is unfinished, so some requests lack its fixes and features: ${versions.join('; ')}`,
+      do: upgrade(older),
+    },
+  ]
+}
+
+/** Returns `0.11.0` for `0.11.0-dev+1a2b3c4`. The first releases report no version, and sort before all others. */
+const releaseOf = ({ version = '' }: NodeStatus): string => version.replace(/[-+].*/, '')
 
 export const unfinalizedUpgrade: Check = ({ nodes, map }) => {
   const { current, newest, older, unreachable } = featureLevelsOf(nodes)

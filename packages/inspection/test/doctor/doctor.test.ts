@@ -200,7 +200,7 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
     'a move is blocked: n4 cannot be emptied',
     '--join',
   ],
-  ['one version', { outdatedNodes: ['n2'] }, 'n2 runs an older version', 'upgrade'],
+  ['one version', { nodes: withNode(1, { version: '0.9.0' }) }, 'n1, n3 run an older version', 'upgrade'],
   [
     'plan is seen',
     { view: 'this node lets only programs here' },
@@ -466,7 +466,10 @@ describe('the doctor command', () => {
   })
 
   test('doctor reports nodes of an older version, and a cluster plan that it may not read', async () => {
-    terminal.cache.reports = reports.map((report, at) => ({ ...report, features: at === 0 ? 3 : 19 }))
+    terminal.cache.reports = reports.map((report, at) => ({
+      ...report,
+      status: { ...report.status, version: at === 0 ? '0.10.0' : '0.11.0' },
+    }))
     terminal.cache.admin.failure = new QuorateError('NOT_ALLOWED', 'not-done', 'only from \u001b[2Jhere')
     const { code, out } = await terminal.type('doctor')
     expect(code).toBe(5)

@@ -383,7 +383,7 @@ export const withoutScenario: Readonly<Record<string, string>> = {
     "the repair is a limit of the node's container, and nodes in memory have no process of their own",
   'certificates are believed': NEEDS_AUTHORITY,
   'certificates hold': NEEDS_AUTHORITY,
-  'one version': 'it reports only releases without a cluster plan, beside which no node of this release runs',
+  'one version': 'nodes in memory all run the same build',
   'queues are kept': IN_APPLICATION,
   'commands are within limits': IN_APPLICATION,
   'ports have room': IN_APPLICATION,

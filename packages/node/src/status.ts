@@ -18,6 +18,8 @@ export interface NodeStatus {
   readonly dirId: string
   /** How many times the node has started. */
   readonly boot: number
+  /** Time since the node last started. Absent from older nodes. */
+  readonly uptimeMs?: number
   /** Null while the node is `blank`. */
   readonly clusterId: string | null
   /** Process id. */

@@ -1,4 +1,5 @@
 // Checks for faults that come and go, and that the cluster's present state therefore hides: interrupted links and repeated elections.
+import type { NodeStatus } from '@quorate/node'
 import { humanDuration } from '../text/units.ts'
 import { type Check, type ClusterInfo, type Finding, formatShards } from './finding.ts'
 import { answering, overloadBehind } from './load-checks.ts'
@@ -49,21 +50,51 @@ export const repeatedElections: Check = (info) => {
   const [worst] = shards
   if (worst === undefined) return []
   const { level, last } = recencyOf(shards)
+  const hosts = answering(info).filter((node) => node.shards.some(({ group }) => group === worst.group))
   return [
     {
       level,
       what: `${formatShards(shards.map(({ group }) => group))} had ${shards.length > 1 ? 'up to ' : ''}${worst.count} elections in ten minutes; ${last}`,
-      means: 'leaders keep losing contact with their followers, and requests wait during each election',
-      do:
-        unstableLinks(info).length > 0
-          ? 'repair the silent or lost links first'
-          : 'look for crashes and slow disks with "quorate events --since 10m" on each node; check for packet loss, CPU throttling and swapping',
-      ...overloadBehind(
-        answering(info).filter((node) => node.shards.some(({ group }) => group === worst.group)),
-        worst.lastMsAgo,
-      ),
+      ...explainElections(info, hosts, worst.lastMsAgo),
     },
   ]
+}
+
+/** A leader that is killed causes an election, and starts again only after it. */
+function explainElections(
+  info: ClusterInfo,
+  hosts: readonly NodeStatus[],
+  lastMsAgo: number,
+): Pick<Finding, 'means' | 'do'> {
+  const means = 'leaders keep losing contact with their followers, and requests wait during each election'
+  const overload = overloadBehind(hosts, lastMsAgo)
+  if (overload !== null) return overload
+  if (unstableLinks(info).length > 0) return { means, do: 'repair the silent or lost links first' }
+  const restarted = hosts
+    .filter((node) => msSinceRestart(node) < lastMsAgo + ONGOING_MS)
+    .map(({ id }) => id)
+    .join(', ')
+  return restarted === ''
+    ? {
+        means,
+        do: 'look for crashes and slow disks with "quorate events --since 10m" on each node; check for packet loss, CPU throttling and swapping',
+      }
+    : {
+        means: `${restarted} restarted meanwhile, and a node that is killed or crashes causes an election in each shard that it leads`,
+        do: `look in the log of ${restarted} for the reason; stop a node with SIGTERM, so that it hands over its shards first`,
+      }
+}
+
+const msSinceRestart = ({ boot, uptimeMs }: NodeStatus): number =>
+  boot > 1 ? (uptimeMs ?? Infinity) : Infinity
+
+/**
+ * A restarted node may pause while it catches up. Interruptions that have ended within its first minute therefore do not count. If packets
+ * are lost, the next interruption brings the link back into the list.
+ */
+function isExplainedByRestart(node: NodeStatus, lastMsAgo: number): boolean {
+  const msAfterRestart = msSinceRestart(node) - lastMsAgo
+  return msAfterRestart >= 0 && msAfterRestart < ONGOING_MS
 }
 
 const unstableLinks = (info: ClusterInfo) =>
@@ -73,6 +104,9 @@ const unstableLinks = (info: ClusterInfo) =>
         interruptions === undefined ? [] : [{ from, to, ...interruptions }],
       ),
     ),
+  ).filter(
+    ({ from, to, lastMsAgo }) =>
+      !answering(info).some((node) => [from, to].includes(node.id) && isExplainedByRestart(node, lastMsAgo)),
   )
 
 /** Returns the faults that have repeated, the most frequent first. */

@@ -39,6 +39,30 @@ test('a start, leadership transfers, restarts and a rollout count as neither ele
   expect(await operator.findings()).toEqual([])
 })
 
+test('doctor blames the elections after three kills on the restarted node, and not on lost packets', async () => {
+  const operator = await formed({ shards: 1 })
+  for (let kill = 0; kill < 3; kill += 1) {
+    await operator.succeed('quorate shard transfer-leader 1 --to n2')
+    await operator.restart('n2')
+  }
+  const findings = await operator.findings()
+  expect(findings).toMatchObject([
+    { check: 'elections are rare', means: expect.stringMatching(/^n2 restarted/) },
+  ])
+  expect(JSON.stringify(findings)).not.toContain('packet')
+})
+
+test.each([
+  ['ended in the first minute after its restart', { boot: 2, uptimeMs: 30_000 }, []],
+  ['went on after that minute', { boot: 2, uptimeMs: 90_000 }, ['links are stable']],
+  ['came before its restart', { boot: 2, uptimeMs: 5_000 }, ['links are stable']],
+  ['followed its first start', { boot: 1, uptimeMs: 30_000 }, ['links are stable']],
+])('if the interruptions of a link to a node %s (%j), doctor reports %j', (_, status, expected) => {
+  const interrupted = withNode(0, { nodes: [{ name: 'n3', interruptions: { count: 3, lastMsAgo: 10_000 } }] })
+  const nodes = [...interrupted.slice(0, 2), ...withNode(2, status).slice(2)]
+  expect(runChecks(infoWith({ nodes })).map(({ check }) => check)).toEqual(expected)
+})
+
 test('a repeated fault is only advice after a quiet minute', () => {
   const nodes = withNode(0, { nodes: [{ name: 'n3', interruptions: { count: 7, lastMsAgo: 60_000 } }] })
   expect(runChecks(infoWith({ nodes }))).toMatchObject([

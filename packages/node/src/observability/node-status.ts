@@ -150,6 +150,21 @@ function loadStatus(
   }
 }
 
+function peersStatus(deps: NodeDeps, now: number): NodeStatus['nodes'] {
+  return (deps.map.map?.nodes ?? []).map((node) => {
+    const lastContactAt = deps.peerHealth.lastContactAt(node.dirId)
+    const heardMsAgo = lastContactAt === null ? null : Math.round(now - lastContactAt)
+    const roundTripMs = deps.roundTrips.of(node.dirId)
+    const interruptions = deps.pairs.interruptionsOf(node.dirId)
+    return {
+      ...node,
+      heardMsAgo,
+      ...(roundTripMs !== null && { roundTripMs }),
+      ...(interruptions !== null && { interruptions }),
+    }
+  })
+}
+
 export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
   const { dirId, boot, clusterId } = deps.storage.identity
   const now = deps.now()
@@ -172,6 +187,7 @@ export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
     level: { cluster: deps.plan.record.plan.level, supported: deps.settings.supportedLevel },
     dirId,
     boot,
+    uptimeMs: Math.round(now - deps.startedAt),
     clusterId,
     pid: process.pid,
     ...(deps.machineBoot !== null && { machineBoot: deps.machineBoot }),
@@ -195,18 +211,7 @@ export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
     near: deps.nearClients.status,
     ...loadStatus(deps, now),
     exceededLimits: deps.exceededLimits.status,
-    nodes: (deps.map.map?.nodes ?? []).map((node) => {
-      const lastContactAt = deps.peerHealth.lastContactAt(node.dirId)
-      const heardMsAgo = lastContactAt === null ? null : Math.round(now - lastContactAt)
-      const roundTripMs = deps.roundTrips.of(node.dirId)
-      const interruptions = deps.pairs.interruptionsOf(node.dirId)
-      return {
-        ...node,
-        heardMsAgo,
-        ...(roundTripMs !== null && { roundTripMs }),
-        ...(interruptions !== null && { interruptions }),
-      }
-    }),
+    nodes: peersStatus(deps, now),
     shards: [...shards, ...deps.replicas.quarantined().map(quarantinedStatus)].toSorted(
       (left, right) => left.group - right.group,
     ),

@@ -47,6 +47,7 @@ export type ProgramOfBundle = ClientProgram & Pick<Required<BundledProgram>, 'fo
 export interface ProgramRequest extends ClientProgram {
   /** Only a read-only program has one. */
   readonly waiter?: ReadWaiter | undefined
+  readonly connection?: ReadWaiter['connection']
   /** The key by which the client chose the shard. */
   readonly key: Uint8Array
   /** The programs in the body, if it is a bundle. */

@@ -46,6 +46,11 @@ export interface NodeSettings {
   readonly entryPartEffects: number
   /** A large program's reply stays in its session up to this size. */
   readonly sessionReplyBytes: number
+  /**
+   * A stored reply is overdue if nobody has asked for it for this long. By default, a live caller finds even a silent leader's successor
+   * sooner, and a waiting program outlasts ten crashes in a row within its 60 s.
+   */
+  readonly replyOverdueMs: number
   /** The budget for clients' work in one turn, in estimated microseconds. Apply has four times as much. */
   readonly turnBudgetUs: number
   /** If false, large programs run on the node's own thread, as they do in a runtime without `memory`. */
@@ -77,6 +82,7 @@ export const defaultSettings: NodeSettings = {
   rowBytes: limits.valueBytes,
   entryPartEffects: 1_024,
   sessionReplyBytes: 256 * 1024,
+  replyOverdueMs: 5_000,
   turnBudgetUs: TURN_BUDGET_US,
   largeProgramThread: true,
   initialLevel: LEVEL,

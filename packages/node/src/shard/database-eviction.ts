@@ -40,7 +40,7 @@ const URGENT_PAGES = 4
 const pagesOf = (isUrgent: boolean): number => (isUrgent ? URGENT_PAGES : 1)
 
 export interface DatabaseEvictionDeps extends EvictorDeps {
-  /** Returns the size of the slot's pinned pages that the collector is known to free. */
+  /** Returns the size of the slot's stored replies and known garbage, or infinity until the leader has found the replies. */
   readonly garbageBytes: (slot: number) => number
   /** Until this time, in ms, the leader has counted too few reads, and evicts only if that is urgent. */
   readonly warmAt: number

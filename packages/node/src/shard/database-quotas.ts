@@ -1,5 +1,5 @@
 // The quotas of the pinned databases. The pinned bytes of such a database's slot count against the database, and not against its shard
-// (docs/internals/programs.md, "Pinned databases").
+// (docs/internals/programs.md, "Pinned databases"). Stored replies count against neither.
 //
 // A program that would fit once the collector has freed the slot's garbage is refused as `OVERLOADED`, so that the client repeats it. A
 // new leader assumes this until it has examined the slot's owner records. A program that makes at least twice as much garbage as it
@@ -9,6 +9,7 @@ import {
   CommandCursor,
   decodeSection,
   isCommandSection,
+  isPinnedDatabaseSlot,
   PINNED_DATABASE_FRACTION,
   pinnedDatabases,
   slotAt,
@@ -20,6 +21,11 @@ import { ENTRY_OVERHEAD_BYTES, type ShardState, type ShardStats } from '@quorate
 
 /** A program whose first write removes something may exceed the quota by this factor, so that workers can drain a full queue. */
 const REMOVAL_HEADROOM = 1.25
+
+/** The shard's own limit, or the slot of a pinned database. */
+export type QuotaId = 'shard' | number
+
+export const quotaIdOf = (slot: number): QuotaId => (isPinnedDatabaseSlot(slot) ? slot : 'shard')
 
 type PinnedState = Pick<ShardState, 'stats' | 'pinnedBytesIn'>
 
@@ -59,19 +65,26 @@ export const databaseQuotaOf = ({ bytesMax }: { readonly bytesMax: number }): nu
 export class DatabaseQuotas {
   readonly #map: { readonly bytesMax: number }
   readonly #replica: { readonly state: PinnedState }
+  readonly #replyBytes: (slot: number) => number
   /** The growth that was admitted and is not yet applied, by slot. */
   readonly #pending = new Map<number, number>()
   /** The part of `#pending` that is only an upper bound: a native write is charged its whole size, even for an overwrite. */
   readonly #estimated = new Map<number, number>()
 
-  constructor(map: { readonly bytesMax: number }, replica: { readonly state: PinnedState }) {
+  constructor(
+    map: { readonly bytesMax: number },
+    replica: { readonly state: PinnedState },
+    replyBytes: (slot: number) => number,
+  ) {
     this.#map = map
     this.#replica = replica
+    this.#replyBytes = replyBytes
   }
 
   fits(slot: number, growth: number, removesFirst = false): boolean {
     const quota = databaseQuotaOf(this.#map) * (removesFirst ? REMOVAL_HEADROOM : 1)
-    return this.#replica.state.pinnedBytesIn(slot) + (this.#pending.get(slot) ?? 0) + growth <= quota
+    const bytes = this.#replica.state.pinnedBytesIn(slot) + (this.#pending.get(slot) ?? 0) + growth
+    return bytes <= quota || bytes - this.#replyBytes(slot) <= quota
   }
 
   /** Returns true if the growth may fit once this much of the database has been freed, and the pending native writes are applied. */
@@ -79,7 +92,7 @@ export class DatabaseQuotas {
     return this.fits(
       slot,
       growth -
-        Math.min(freedBytes, this.#replica.state.pinnedBytesIn(slot)) -
+        Math.min(freedBytes, this.#replica.state.pinnedBytesIn(slot) - this.#replyBytes(slot)) -
         (this.#estimated.get(slot) ?? 0),
       removesFirst,
     )

@@ -10,11 +10,11 @@ import { EVICTION_SLACK, type ShardState, type ShardStats, type VictimRequest } 
 import { fixed } from '../base/settings.ts'
 import { byteLimitOf } from './byte-limit.ts'
 import { DatabaseEvictions } from './database-evictions.ts'
-import { statsWithoutDatabases } from './database-quotas.ts'
+import { type QuotaId, statsWithoutDatabases } from './database-quotas.ts'
 import { type EvictionQuota, Evictor, type EvictorDeps } from './evictor.ts'
 import { type ExpirySweeper, removalBatchSize } from './expiry-sweeper.ts'
 import type { ShardBarriers } from './near/shard-barriers.ts'
-import { ShrinkThrottle } from './shrink-throttle.ts'
+import { HEADROOM, ShrinkThrottle } from './shrink-throttle.ts'
 
 /** This far above the limit, eviction is falling behind, and writes would soon be refused. */
 const URGENT_EXCESS = 1 / 16
@@ -24,11 +24,13 @@ const URGENT_EXCESS = 1 / 16
  */
 const SKIPPED_MAX = 4_096
 
-/** The pages of deleted collections that the collector has yet to free. */
+/** The rows that the collector has yet to free: the pages of deleted collections, and stored replies. */
 export interface Garbage {
   garbageBytes(): number
   pinnedGarbageBytes(slot: number): number
   knownPinnedGarbageBytes(slot: number): number
+  /** Returns null while the size is not known. */
+  replyBytes(quota: QuotaId): number | null
 }
 
 export interface ShardEvictionDeps extends EvictorDeps {
@@ -67,7 +69,8 @@ export class ShardEviction implements EvictionQuota {
     this.#evictor = new Evictor(deps, this)
     this.databases = new DatabaseEvictions({
       ...deps,
-      garbageBytes: (slot) => deps.garbage().knownPinnedGarbageBytes(slot),
+      garbageBytes: (slot) =>
+        deps.garbage().knownPinnedGarbageBytes(slot) + (deps.garbage().replyBytes(slot) ?? Infinity),
       isTracked: (key) => deps.barriers.current?.isTracked(key) === true,
     })
   }
@@ -99,9 +102,14 @@ export class ShardEviction implements EvictionQuota {
   /** Returns false, and starts to evict, if the shard cannot grow by this much. */
   fitsOrEvicts(growth: number): boolean {
     const limit = this.#limit
+    const added = this.#pendingBytes() + growth
+    // Nearly all writes fit even beside the stored replies.
+    if (statsWithoutDatabases(this.#state).bytes + added <= limit * (1 + HEADROOM)) return true
     const stats = this.#stats
-    const ceiling = this.#shrinkThrottle.ceiling(limit, stats)
-    if (stats.bytes + this.#pendingBytes() + growth <= ceiling) return true
+    const ceiling = this.#isSizeKnown
+      ? this.#shrinkThrottle.ceiling(limit, stats)
+      : this.#shrinkThrottle.lastCeiling(limit)
+    if (stats.bytes + added <= ceiling) return true
     // Do not evict for a write that would not fit even in an empty shard.
     if (growth <= ceiling - limit * PINNED_FRACTION) this.#neededBytes = Math.max(this.#neededBytes, growth)
     this.maybeEvict()
@@ -113,7 +121,7 @@ export class ShardEviction implements EvictionQuota {
     // The later parts of a large log entry may free what its earlier parts have added.
     if (this.#state.isPartlyApplied) return
     const limit = this.#limit
-    const { keys, bytes } = limit === 0 ? noEntries : this.#stats
+    const { keys, bytes } = limit === 0 ? noEntries : statsWithoutDatabases(this.#state)
     this.#state.eviction.setUsage({ keys, bytes, limit, isLeader: this.#deps.replica.isLeader })
     if (limit === 0) return this.#shrinkThrottle.end()
     if (!this.isEnforced) return this.stop()
@@ -165,8 +173,15 @@ export class ShardEviction implements EvictionQuota {
     return this.#deps.replica.state
   }
 
+  /** The sizes that count against the limit. Replies count as entries until the leader has found them. */
   get #stats(): ShardStats {
-    return statsWithoutDatabases(this.#state)
+    const stats = statsWithoutDatabases(this.#state)
+    const replyBytes = this.#deps.garbage().replyBytes('shard') ?? 0
+    return replyBytes === 0 ? stats : { ...stats, bytes: stats.bytes - replyBytes }
+  }
+
+  get #isSizeKnown(): boolean {
+    return !this.#state.isPartlyApplied && this.#deps.garbage().replyBytes('shard') !== null
   }
 
   get #limit(): number {
@@ -175,6 +190,7 @@ export class ShardEviction implements EvictionQuota {
 
   /** Returns how many bytes to evict. */
   #excess(): number {
+    if (!this.#isSizeKnown) return 0
     const limit = this.#limit
     const stats = this.#stats
     const { pinnedBytes } = stats

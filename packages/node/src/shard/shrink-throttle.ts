@@ -13,8 +13,8 @@ export const HEADROOM = 0.25
 export const SHRINK_PAUSE_MS = 100
 
 /**
- * Tracks a shard that is shrinking to a lowered limit, which it recognizes by a size more than `HEADROOM` above the limit. The stored reply
- * of a large program bypasses admission, so it can cause such a size too, and then raises the ceiling until the shard is within its limit.
+ * Tracks a shard that is shrinking to a lowered limit, which it recognizes by a size more than `HEADROOM` above the limit. It must
+ * therefore see only sizes that admission bounds: those of the entries without stored replies, and none between the parts of a log entry.
  */
 export class ShrinkThrottle {
   /** The shard's smallest size since it started shrinking, or null if it is not shrinking. */
@@ -30,6 +30,11 @@ export class ShrinkThrottle {
     if (bytes <= limit) this.end()
     else if (this.#lowWaterBytes !== null || bytes > limit * (1 + HEADROOM))
       this.#lowWaterBytes = Math.min(this.#lowWaterBytes ?? Infinity, bytes)
+    return this.lastCeiling(limit)
+  }
+
+  /** Like `ceiling`, for a moment at which the shard's size is not known. */
+  lastCeiling(limit: number): number {
     return (this.#lowWaterBytes ?? limit) * (1 + HEADROOM)
   }
 

@@ -81,7 +81,11 @@ export class WriteAdmission {
   constructor(deps: WriteAdmissionDeps, eviction: ShardEviction) {
     this.#deps = deps
     this.#eviction = eviction
-    this.#databases = new DatabaseQuotas(deps.host.map, deps.replica)
+    this.#databases = new DatabaseQuotas(
+      deps.host.map,
+      deps.replica,
+      (slot) => deps.garbage().replyBytes(slot) ?? 0,
+    )
   }
 
   /** Upper bound on the bytes that admitted but unapplied writes can add to the shard. */
@@ -120,7 +124,7 @@ export class WriteAdmission {
       return 'protected_entries'
     for (const [slot, added] of databases)
       if (!isReserved && !this.#databases.fits(slot, added))
-        return this.#eviction.databases.makeRoom(slot, added) ? 'eviction' : 'protected_entries'
+        return this.#mayGetRoom(slot, added) ? 'eviction' : 'protected_entries'
     // What a pinned database holds does not count against the shard's own limit.
     const inShard = Math.max(
       0,
@@ -144,7 +148,7 @@ export class WriteAdmission {
     const growth = Math.max(0, bytes - inDatabase)
     const pinned = Math.max(0, pinnedBytes - inDatabase)
     if (inDatabase > 0 && !this.#databases.fits(slot, inDatabase, removesFirst) && !shrinks('pinned')) {
-      if (this.#eviction.databases.makeRoom(slot, inDatabase)) return 'eviction'
+      if (this.#mayGetRoom(slot, inDatabase)) return 'eviction'
       // The client tries again while the collector frees space, for example after FLUSHDB. Admitting the program at once would exceed the
       // quota if the pages turn out to be alive, as they do after RENAME. It also tries again if pending native writes, which may only
       // overwrite, have reserved the space.
@@ -158,6 +162,11 @@ export class WriteAdmission {
     if (growth > 0 && !this.#eviction.fitsOrEvicts(growth)) return 'eviction'
     const databases = inDatabase > 0 ? [[slot, inDatabase] as const] : noSlots
     return this.#reserve({ growth, pinned, locks: 0, databases, isEstimate: false })
+  }
+
+  /** Returns true if the write should be repeated, because the database evicts for it, or may turn out to hold stored replies. */
+  #mayGetRoom(slot: number, growth: number): boolean {
+    return this.#eviction.databases.makeRoom(slot, growth) || this.#deps.garbage().replyBytes(slot) === null
   }
 
   /** Returns the function that releases the reservation. */

@@ -135,7 +135,7 @@ it('the evictor polls again at once while the eviction hand has more entries to 
     replica: replica as unknown as Replica<ShardState>,
     barriers: { current: null },
     sweeper: { flush: () => false },
-    garbage: () => ({ garbageBytes: () => 0, pinnedGarbageBytes: () => 0 }),
+    garbage: () => ({ garbageBytes: () => 0, pinnedGarbageBytes: () => 0, replyBytes: () => 0 }),
   }
   new ShardEviction(deps, () => 0).roleChanged()
   while (given.length > 0) {

@@ -73,7 +73,7 @@ export class BoundedShard {
       replica: replica as unknown as Replica<ShardState>,
       barriers: { current: null },
       sweeper: { flush: () => false },
-      garbage: () => ({ garbageBytes: () => 0, pinnedGarbageBytes: () => 0 }),
+      garbage: () => ({ garbageBytes: () => 0, pinnedGarbageBytes: () => 0, replyBytes: () => 0 }),
     }
     this.eviction = new ShardEviction(deps, () => this.admission.pendingBytes)
     this.admission = new WriteAdmission({ ...deps, lockCount: () => this.#locks }, this.eviction)

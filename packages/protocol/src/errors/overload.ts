@@ -50,6 +50,10 @@ export const overloadReasons = {
     cause: 'the shard stores too many answers that clients have not acknowledged',
     advice: 'keep fewer writes in flight that return large values, and close unused clients',
   },
+  stored_replies: {
+    cause: 'the shard stores too many large replies that their callers have not read',
+    advice: 'take fewer elements with one call, and look for nodes that crash or lose their connections',
+  },
   near_invalidation: {
     cause: 'too many reads are waiting for near caches to confirm an invalidation',
     advice: 'look for a stalled application with a near cache',

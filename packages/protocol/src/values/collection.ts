@@ -24,7 +24,7 @@ export interface OwnerRecord {
   readonly key: Uint8Array
   /** Set before the first page is deleted. No head may use the id afterwards. */
   readonly isDead: boolean
-  /** Until this time of the log clock, the pages are kept even without a head. Only a restore sets it above 0. */
+  /** Until this time of the log clock, the pages are kept even without a head. It is above 0 only for a restore or a stored reply. */
   readonly keepUntil: number
 }
 

@@ -6,7 +6,7 @@
 import type { DatabaseStatus, NodeOptions, NodeStatus, QuorateNode, ShardStatus } from '@quorate/node'
 import { isPinnedDatabaseSlot, pinnedDatabases } from '@quorate/protocol'
 import type { Operation } from '../history/history.ts'
-import { bytesWithoutReplies, replyBytes } from './database-size.ts'
+import { areWithinBound, bytesOf, repliesIn, type ReplySize, totalOf } from './database-size.ts'
 import type { Violation } from './violation.ts'
 
 type RemovalListener = NonNullable<NodeOptions['removed']>
@@ -74,7 +74,7 @@ export class Evictions {
 
   /**
    * Checks that no replica of a bounded shard holds more than its leader may admit. While stored replies may exist, pass the `node` and the
-   * slots in which programs run: a shard or database that seems too large is then read, and judged without the replies.
+   * slots in which programs run: a shard or database that seems too large is then read, and its entries and replies are judged apart.
    */
   observe({ id, shards }: NodeStatus, node: EntryReader | null = null, slots: readonly number[] = []): void {
     const unreadable = (error: unknown): void => this.#violate(`${id} cannot be read: ${String(error)}`)
@@ -100,15 +100,21 @@ export class Evictions {
     const reads = slots
       .filter((slot) => !isPinnedDatabaseSlot(slot))
       .map((slot) => node.slotEntries(group, slot))
-    let replies = 0
+    const replies: ReplySize[] = []
     for (const entries of await Promise.all(reads)) {
       if (entries === null) return
-      replies += replyBytes(entries)
+      replies.push(...repliesIn(entries))
     }
+    this.#checkReplies(id, `group ${group}`, replies, bytesMax)
     // A reply that was released during the reads counts only in the earlier size.
     const after = node.status().shards.find((shard) => shard.group === group)
     if (after === undefined) return
-    this.#checkSize(id, `group ${group}`, Math.min(ownBytesOf(before), ownBytesOf(after)) - replies, bytesMax)
+    this.#checkSize(
+      id,
+      `group ${group}`,
+      Math.min(ownBytesOf(before), ownBytesOf(after)) - totalOf(replies),
+      bytesMax,
+    )
   }
 
   async #checkDatabase(
@@ -120,7 +126,17 @@ export class Evictions {
     const slot = pinnedDatabases.find(({ number }) => number === database)?.slot
     if (slot === undefined) throw new Error('it is not a pinned database')
     const entries = await node.slotEntries(group, slot)
-    if (entries !== null) this.#checkSize(id, `database ${database}`, bytesWithoutReplies(entries), bytesMax)
+    const pinned = (entries ?? []).filter((entry) => entry.pinned)
+    const replies = repliesIn(pinned)
+    this.#checkSize(id, `database ${database}`, bytesOf(pinned) - totalOf(replies), bytesMax)
+    this.#checkReplies(id, `database ${database}`, replies, bytesMax)
+  }
+
+  #checkReplies(node: string, place: string, replies: readonly ReplySize[], bytesMax: number): void {
+    if (!areWithinBound(replies, bytesMax))
+      this.#violate(
+        `${node} has ${replies.length} replies of ${totalOf(replies)} bytes in ${place}, too many for the limit of ${bytesMax}`,
+      )
   }
 
   #checkSize(node: string, place: string, bytes: number, bytesMax: number): void {

@@ -47,6 +47,7 @@ export const workloadWeights: Readonly<Record<string, WeightedWorkload>> = {
     weight: 30,
     flagSets: [...dense, ['--time', '4', '--shards', '1', '--faults', 'transfer,members']],
   },
+  'stored-replies': { weight: 10, flagSets: [...dense, ...upgrades] },
   tracking: { weight: 10, flagSets: dense },
   resends: { weight: 4, flagSets: brief },
   buffers: { weight: 10, flagSets: dense },

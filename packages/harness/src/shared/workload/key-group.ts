@@ -63,7 +63,7 @@ export async function startKeyGroup(
   group: KeyGroup,
   pace: ClientsOptions,
   check?: (worker: Worker) => Promise<Violation[]>,
-): Promise<Required<Load>> {
+): Promise<Required<Omit<Load, 'recover'>>> {
   const [clients, watchers] = await Promise.all([
     context.repeat('group', (worker) => group.step(worker), { ...pace, bursts: { keys: () => group.keys } }),
     context.repeat('group-watcher', (worker) => group.watch(worker), { ...pace, count: 1 }),

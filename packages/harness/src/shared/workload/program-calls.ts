@@ -51,6 +51,8 @@ export const PINNED_DATABASE = 16
 export const HOT_TAGS: readonly string[] = ['key-0', 'key-1']
 /** A script that fails on purpose has this in its error. */
 export const PLANNED_ERROR = 'PLANNED'
+/** The error of an operation that has happened, but whose stored reply was dropped. */
+export const REPLY_GONE = 'REPLY_GONE'
 const BURST_MAX = 5
 const THINK_MS = 250
 const FINAL_ATTEMPTS = 10
@@ -153,7 +155,7 @@ async function recorded(
   let reply: Reply | undefined
   const operation = await run(spec, () =>
     send().then((replies) => {
-      if (typeof replies === 'string') return unanswered('fail', replies)
+      if (typeof replies === 'string') return unanswered(replies === REPLY_GONE ? 'info' : 'fail', replies)
       reply = replies.at(-1)
       return answered(spec.f !== 'get', typeof reply === 'number' ? reply : null)
     }, outcomeOfError),
@@ -211,7 +213,7 @@ export function programOf(
   return { key, body, isReadOnly }
 }
 
-/** Returns the replies, or the reason why the program changed nothing. */
+/** Returns the replies, `REPLY_GONE`, or the reason why the program changed nothing. */
 function repliesOf(result: ProgramResult | Error | undefined, mayFail = false): readonly Reply[] | string {
   if (result instanceof Error) throw result
   if (result === undefined) return 'NOT_RUN'
@@ -221,6 +223,7 @@ function repliesOf(result: ProgramResult | Error | undefined, mayFail = false): 
   const reply = decodeProgramReply(result.reply)
   if (reply.type === 'watchFailed') return 'WATCH'
   if (reply.type === 'tooLarge') return 'tooLarge'
+  if (reply.type === 'failed' && reply.error.text.includes('no longer stored')) return REPLY_GONE
   if (reply.type !== 'ran') throw new Error(`a program did not run: ${JSON.stringify(reply)}`)
   const error = reply.replies.find((one) => one instanceof ErrorReply)
   if (error === undefined || mayFail) return reply.replies

@@ -105,7 +105,7 @@ export const scripts: Workload = {
 }
 
 /** Starts the group of keys. No row of a stored reply may remain at the end. */
-function startLargePrograms(context: WorkloadContext): Promise<Required<Load>> {
+function startLargePrograms(context: WorkloadContext): Promise<Required<Omit<Load, 'recover'>>> {
   return startKeyGroup(context, new KeyGroup(), { ...paceOf(context), workers: 1 }, checkLeaks)
 }
 

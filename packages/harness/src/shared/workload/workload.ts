@@ -47,6 +47,8 @@ export interface SimulatedLoad {
   readonly needsDistance?: boolean
   /** If set, a run that requests this workload has a size limit that a few values of this size fill, and omits `combined`. */
   readonly valueBytesMax?: number
+  /** If set, a run that requests this workload has large programs, and each shard has at least this limit, whatever slots it owns. */
+  readonly shardBytesForReplies?: number
   /** Raises the size limit of each shard in a run that requests this workload. Default 0. */
   readonly extraShardBytes?: number
   /** Raises the cluster's size limit, if it has one and the run uses a database from 16 to 31, which evicts nothing. Default 0. */
@@ -129,6 +131,8 @@ export interface PortSocket {
 export interface Load {
   /** Finishes the operations in flight and closes the clients. */
   stop(): Promise<void>
+  /** Makes the calls that must succeed as soon as all faults are healed. Only the simulator calls it, before it lets stored replies expire. */
+  recover?(): Promise<void>
   /** Reads the store's final state and checks the whole history. Called after all faults are healed. Default: `checkLinearizable`. */
   judge?(): Promise<readonly Violation[]>
   /**

@@ -21,6 +21,7 @@ import { resends } from './resends.ts'
 import { scan } from './scan.ts'
 import { scripts } from './scripts.ts'
 import { set } from './set.ts'
+import { storedReplies } from './stored-replies.ts'
 import { tags } from './tags.ts'
 import { tracking } from './tracking.ts'
 import { transfers } from './transfers.ts'
@@ -82,6 +83,7 @@ export const workloads: readonly Workload[] = [
   evictingDatabase,
   longStrings,
   contention,
+  storedReplies,
   locks,
   watch,
   large,

@@ -321,7 +321,7 @@ export class SimulatedMachine {
       observer: world.programObserver,
       ...(this.#options.requiresTokens === true && { tokens: {} }),
       // The cluster begins like an upgraded one, so that the first long key raises its level.
-      settings: { initialLevel: LEVEL_MIN, ...settings, supportedLevel, shardBytesMin: SHARD_BYTES_MIN },
+      settings: { initialLevel: LEVEL_MIN, shardBytesMin: SHARD_BYTES_MIN, ...settings, supportedLevel },
       runtime: {
         clock: process.clock,
         counterStart: process.counterStart,

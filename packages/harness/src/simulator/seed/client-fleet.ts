@@ -106,6 +106,10 @@ export class ClientFleet {
     await Promise.all([...this.#loads.values()].map((load) => load.stop()))
   }
 
+  async recover(): Promise<void> {
+    await Promise.all([...this.#loads.values()].map(async (load) => load.recover?.()))
+  }
+
   /** Runs each workload's final reads and checks. */
   async judge(): Promise<void> {
     await Promise.all(

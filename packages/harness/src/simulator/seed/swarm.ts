@@ -169,7 +169,9 @@ const FRAGMENT_BYTES = [64, 256, 4_096]
 /** Less than the longest element of a queue, whose page then continues in overflow rows. */
 const ROW_BYTES = 160
 const TURN_MS = [0.05, 0.5] as const
-/** The room in a shard's size limit for the group of keys, and for replies that nobody releases. */
+/** Short enough that a run of a few seconds outlasts several crashed callers. */
+const REPLY_OVERDUE_MS = 500
+/** The room in a shard's size limit for the group of keys. */
 const LARGE_EXTRA_SHARD_BYTES = 4_000
 
 /** Without programs, this part of the runs has little memory. With `cache`, all have. */
@@ -424,6 +426,8 @@ function withPrograms(plan: RunPlan, seed: number, overrides: RunOverrides): Run
     programSlots,
     tenant,
   }
+  const shardBytes = Math.max(0, ...requested.map(({ simulated }) => simulated?.shardBytesForReplies ?? 0))
+  if (shardBytes > 0) return withLargeReplies(withLargePrograms(drawn, random), shardBytes)
   const isOrdinary = random.chance(ORDINARY_PROBABILITY) && overrides.large !== true
   return isOrdinary ? drawn : withLargePrograms(drawn, random)
 }
@@ -437,12 +441,25 @@ function withLargePrograms(plan: RunPlan, random: SeededRandom): RunPlan {
       entryPartEffects: random.wholeBetween(1, 3),
       sessionReplyBytes: random.pick(SESSION_REPLY_BYTES),
       fragmentBytes: random.pick(FRAGMENT_BYTES),
+      replyOverdueMs: REPLY_OVERDUE_MS,
       ...(random.chance(0.5) ? { rowBytes: ROW_BYTES } : {}),
     },
     maxBytes: plan.maxBytes === 0 ? 0 : plan.maxBytes + plan.shards * LARGE_EXTRA_SHARD_BYTES,
     largeProgramShare: random.pick(LARGE_PROGRAM_SHARES),
     turnMs: random.between(...TURN_MS),
   }
+}
+
+/** Returns the plan with a limit that no slot move lowers below `shardBytes`. Tiny rows and fragments would make its replies slow. */
+function withLargeReplies(plan: RunPlan, shardBytes: number): RunPlan {
+  const shards = Math.min(plan.shards, BOUNDED_SHARDS_MAX)
+  const sizes = {
+    shardBytesMin: shardBytes,
+    rowBytes: shardBytes,
+    fragmentBytes: 16_384,
+    sessionReplyBytes: 256,
+  }
+  return { ...plan, shards, maxBytes: shards * shardBytes, settings: { ...plan.settings, ...sizes } }
 }
 
 /** Returns the plan with slot moves enabled. */

@@ -51,7 +51,14 @@ const { slot } = pinnedDatabases[0]
 const id = (byte: number) => new Uint8Array(8).fill(byte)
 const row = (key: Uint8Array, length: number) =>
   ({ key, value: { type: 'bytes', bytes: new Uint8Array(length) }, pinned: true }) as StagedEntry
-const reply = replyRows({ now: 0, slot }, id(1), id(9), new Uint8Array(5_000)) as unknown as StagedEntry[]
+const replyIn = (inSlot: number, number: number, length: number, mayDrop = false) =>
+  replyRows(
+    { now: 0, slot: inSlot },
+    { id: id(number), mayDrop },
+    id(9),
+    new Uint8Array(length),
+  ) as unknown as StagedEntry[]
+const reply = replyIn(slot, 1, 5_000)
 const collection = (length: number) => [row(ownerKey(slot, id(2)), 20), row(pageKey(slot, id(2), 0), length)]
 
 test.each([
@@ -73,12 +80,17 @@ test.each([
 })
 
 const ORDINARY_SLOT = 7
-const ordinaryReply = replyRows({ now: 0, slot: ORDINARY_SLOT }, id(1), id(9), new Uint8Array(5_000))
+const ordinaryReply = replyIn(ORDINARY_SLOT, 1, 5_000)
+const twoReplies = (length: number, mayDrop: boolean) =>
+  [1, 2].flatMap((number) => replyIn(ORDINARY_SLOT, number, length, mayDrop))
 
 test.each([
   ['accepts a shard that exceeds its limit only by a stored reply', ordinaryReply, 6_500, 6_500, 0],
   ['reports a shard that exceeds its limit beside a stored reply', ordinaryReply, 9_000, 9_000, 1],
   ['reports a shard that exceeds its limit while a reply could exist, but none does', [], 6_500, 6_500, 1],
+  ['reports two replies that may be dropped, and exceed the room', twoReplies(1_000, true), 3_000, 3_000, 1],
+  ['accepts two replies of pops within the room and one quota', twoReplies(1_000, false), 3_000, 3_000, 0],
+  ['reports two replies of pops beyond the room and one quota', twoReplies(2_000, false), 5_000, 5_000, 1],
   ['accepts a shard whose reply is released while it is read', [], 6_500, 1_000, 0],
 ])('the eviction checker %s', async (_, entries, before, after, violations) => {
   const evictions = new Evictions(() => 0)

@@ -173,6 +173,7 @@ const names = workloads
         'consumer-groups',
         'long-strings',
         'contention',
+        'stored-replies',
         'limits',
         'large-calls',
         'tracking',

@@ -120,6 +120,22 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
         'slotsMoved',
       ],
     },
+    // A stored reply made a leader take this seed's limit for lowered.
+    {
+      seed: 1_350_211,
+      workload: 'contention',
+      seconds: 3,
+      shards: 1,
+      isOld: false,
+      faults: ['transfer', 'members'],
+    },
+    {
+      seed: 1,
+      workload: 'stored-replies',
+      seconds: 4,
+      ...moving,
+      counts: ['slotsMoved', 'callers of large replies crashed', 'elements drained from a full database'],
+    },
     {
       seed: 4,
       workload: 'consumer-groups',

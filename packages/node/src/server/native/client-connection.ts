@@ -613,6 +613,7 @@ export class ClientConnection {
     const waiter = attempt === null ? end.waiter : undefined
     const program: ProgramRequest = {
       waiter,
+      connection: end.waiter.connection,
       key,
       slot: slotOf(key),
       body,

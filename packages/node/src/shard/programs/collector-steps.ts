@@ -8,6 +8,8 @@ import {
   ownerKey,
   slotOf,
 } from '@quorate/protocol'
+import { quotaIdOf } from '../database-quotas.ts'
+import type { ReplyTable } from './large/reply-table.ts'
 import { entryBytes } from './program-growth.ts'
 
 export type CollectorHost = Pick<ProgramHost, 'now' | 'slot' | 'read'>
@@ -19,20 +21,30 @@ export interface CollectorStep<Finding> {
   readonly bytes?: number
 }
 
-/** `keep` means that there is nothing to collect. A number is the time in ms for which a restore still protects the pages. */
+/** `keep` means that there is nothing to collect. A number is the time in ms for which the pages are still protected. */
 export type Verdict = 'keep' | 'dead' | number
 
+/** How long the rows of a possible reply are left alone while the leader measures its replies. */
+const SEARCH_WAIT_MS = 100
+
 /** Marks the collection as dead if its key holds no head with its id. A restore can add no page or head after that. */
-export function markIfDead(host: CollectorHost, id: Uint8Array): CollectorStep<Verdict> {
+export function markIfDead(
+  host: CollectorHost,
+  id: Uint8Array,
+  replies: Pick<ReplyTable, 'isComplete' | 'isDropped'>,
+): CollectorStep<Verdict> {
   const key = ownerKey(host.slot, id)
   const entry = host.read(key)
   const owner = entry?.value.type === 'bytes' ? decodeOwnerRecord(entry.value.bytes) : null
   if (entry === null || owner === null) return { effects: [], finding: 'keep' }
+  if (owner.keepUntil > 0 && !replies.isComplete(quotaIdOf(host.slot)))
+    return { effects: [], finding: SEARCH_WAIT_MS }
   if (owner.isDead) return { effects: [], finding: 'dead' }
   const head = slotOf(owner.key) === host.slot ? host.read(owner.key)?.value : undefined
   const header = head?.type === 'bytes' ? decodeCollectionHeader(head.bytes) : null
   if (header !== null && Buffer.compare(header.id, id) === 0) return { effects: [], finding: 'keep' }
-  if (owner.keepUntil > host.now) return { effects: [], finding: owner.keepUntil - host.now }
+  if (owner.keepUntil > host.now && !replies.isDropped(host.slot, id))
+    return { effects: [], finding: owner.keepUntil - host.now }
   const value = { type: 'bytes', bytes: encodeOwnerRecord({ ...owner, isDead: true }) } as const
   return { effects: [{ op: 'put', key, value, expiresAt: 0, pinned: entry.pinned }], finding: 'dead' }
 }

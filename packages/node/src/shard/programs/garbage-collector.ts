@@ -27,6 +27,7 @@ import {
   markIfDead,
   STEP_BYTES,
 } from './collector-steps.ts'
+import type { ReplyTable } from './large/reply-table.ts'
 import type { ProgramQueue } from './program-queue.ts'
 
 /** The maximum number of rows in one search step or one deletion. */
@@ -50,6 +51,7 @@ export interface GarbageCollectorDeps {
   readonly replica: Replica<ShardState>
   readonly moving: Pick<MovingShard, 'versions'>
   readonly queue: Pick<ProgramQueue, 'add'>
+  readonly replies: Pick<ReplyTable, 'isComplete' | 'isDropped' | 'freed'>
   /** Called when `garbageBytes` has fallen although nothing was freed. */
   readonly overestimated: () => void
 }
@@ -62,7 +64,7 @@ interface Candidate {
   bytes: number
 }
 
-const ofUnknownSize = (slot: number, id: Uint8Array): GarbageCandidate => ({
+export const ofUnknownSize = (slot: number, id: Uint8Array): GarbageCandidate => ({
   slot,
   id,
   bytes: 0,
@@ -207,7 +209,7 @@ export class GarbageCollector {
   /** Resolves with false if it must be tried again. */
   async #collect(candidate: Candidate): Promise<boolean> {
     const { slot, id } = candidate
-    const verdict = await this.#run(candidate, (host) => markIfDead(host, id))
+    const verdict = await this.#run(candidate, (host) => markIfDead(host, id, this.#deps.replies))
     if (typeof verdict === 'number' && verdict < SEARCH_INTERVAL_MS)
       this.#spawn(this.#pause(verdict).then(() => this.add(ofUnknownSize(slot, id))))
     if (verdict !== 'dead') return verdict !== null
@@ -236,12 +238,13 @@ export class GarbageCollector {
 
   /** Runs a step as a program. Resolves with its finding once its effects are applied, or with null if that is not certain. */
   #run<Finding>(
-    { slot }: Candidate,
+    { slot, id }: Candidate,
     step: (host: CollectorHost) => CollectorStep<Finding>,
   ): Promise<Finding | null> {
     if (this.#isStopped) return Promise.resolve(null)
     return new Promise((resolve) => {
       let last: Finding | null = null
+      let freedBytes = 0
       const failed = (): void => resolve(null)
       this.#deps.queue.add({
         attempt: null,
@@ -249,6 +252,7 @@ export class GarbageCollector {
         run: (host) => {
           const { effects, finding, bytes = 0 } = step(host)
           last = finding
+          freedBytes = bytes
           return {
             effects,
             reply: noKey,
@@ -257,7 +261,12 @@ export class GarbageCollector {
           }
         },
         requester: {
-          answers: ([answer]) => resolve(answer?.type === 'refused' ? null : last),
+          answers: ([answer]) => {
+            if (answer?.type === 'refused') return failed()
+            // This cannot wait for the promise, because admission would meanwhile take the freed bytes for free space of the entries.
+            this.#deps.replies.freed(slot, id, freedBytes)
+            resolve(last)
+          },
           refused: failed,
           open: failed,
         },

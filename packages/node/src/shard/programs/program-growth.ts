@@ -48,7 +48,7 @@ function pendingEntry(effect: Effect, before: ProgramEntry | null): ProgramEntry
   return { value: source.value, version: -1, expiresAt: effect.expiresAt, pinned: source.pinned }
 }
 
-export const entryBytes = (key: Uint8Array, entry: ProgramEntry | null): number =>
+export const entryBytes = (key: Uint8Array, entry: Pick<ProgramEntry, 'value'> | null): number =>
   entry === null ? 0 : key.length + valueLength(entry.value) + ENTRY_OVERHEAD_BYTES
 
 export function writesOf(

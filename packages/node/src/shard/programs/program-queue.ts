@@ -323,7 +323,7 @@ export class ProgramQueue {
     const accepted: AdmittedRun[] = []
     const requesters = new Map<number, Requester>()
     let reportsVersions = false
-    for (const [at, { requester }] of this.#take(runs.length).entries()) {
+    for (const [at, { attempt, requester }] of this.#take(runs.length).entries()) {
       const { logged, views } = runs[at] ?? assert.fail('a program has no run')
       if (typeof logged === 'string') requester.refused(logged)
       else if (isEmpty) requester.answers([])
@@ -333,7 +333,8 @@ export class ProgramQueue {
         accepted.push(...logged)
         reportsVersions ||= logged[0]?.reportsVersions === true
         const keys = views.length === 0 ? null : views.map((view) => view.keys)
-        requesters.set(accepted.length - 1, barrier.program(keys, requester))
+        // No client sees the answer to the leader's own program, and the collector must learn of its deletions when they are applied.
+        requesters.set(accepted.length - 1, attempt === null ? requester : barrier.program(keys, requester))
       }
     }
     const programs = coalesce(accepted, host)

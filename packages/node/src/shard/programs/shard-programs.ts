@@ -1,5 +1,5 @@
-// Program support for a shard's replica: writing programs, read-only programs, and the garbage collector of collections.
-import { limits, type ProgramAttempt } from '@quorate/protocol'
+// Program support for a shard's replica: writing programs, read-only programs, stored replies, and the garbage collector of collections.
+import { decodeStoredReplyRequest, limits, type ProgramAttempt } from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
 import type { Rejection } from '../../base/overloads.ts'
 import { isAbandoned } from '../../base/read-waiter.ts'
@@ -7,16 +7,19 @@ import type { ProgramRequest, Requester } from '../../base/requests.ts'
 import type { ReplicaHost } from '../../replication/group/host.ts'
 import type { Replica } from '../../replication/group/replica.ts'
 import { byteLimitOf } from '../byte-limit.ts'
+import type { QuotaId } from '../database-quotas.ts'
 import type { ShardEviction } from '../shard-eviction.ts'
 import type { WriteAdmission } from '../write-admission.ts'
 import type { ReadCallbacks } from '../execute-read.ts'
-import type { MovingShard } from '../moving-shard.ts'
+import { allSlots, type MovingShard } from '../moving-shard.ts'
 import type { ShardBarriers } from '../near/shard-barriers.ts'
 import type { ReadLimiter } from '../read-limiter.ts'
 import { BlockedReads } from './blocked-reads.ts'
-import { GarbageCollector } from './garbage-collector.ts'
+import { GarbageCollector, ofUnknownSize } from './garbage-collector.ts'
 import type { LargeProgramExecutor } from './large/large-executor.ts'
 import { LargeProgram } from './large/large-program.ts'
+import { ReplyRoom, type ReplyWaiter } from './large/reply-room.ts'
+import { ReplyTable } from './large/reply-table.ts'
 import type { ProgramExecutor } from './program-executor.ts'
 import { ProgramQueue, type ProgramQueueDeps } from './program-queue.ts'
 import type { ProgramSettings } from './program-view.ts'
@@ -34,13 +37,14 @@ export interface ShardProgramsDeps {
   readonly barriers: Pick<ShardBarriers, 'current'>
   readonly admission: Pick<WriteAdmission, 'admitProgram'>
   readonly eviction: Pick<ShardEviction, 'maybeEvict'>
-  readonly moving: Pick<MovingShard, 'versions' | 'leads'>
+  readonly moving: Pick<MovingShard, 'versions' | 'entries' | 'leads'>
 }
 
 export class ShardPrograms {
-  readonly #deps: ShardProgramsDeps & ProgramQueueDeps
+  readonly #deps: ShardProgramsDeps & ProgramQueueDeps & { readonly replies: ReplyTable }
   readonly #queue: ProgramQueue
-  /** The large programs that wait for the node's worker. They hold no proposals yet. */
+  readonly #room: ReplyRoom
+  /** The large programs that wait for the node's worker, or for room for their replies. They hold no proposals. */
   readonly #waitingLarge = new Set<LargeProgram>()
   /** Null unless the replica leads, and the shard may hold pages. */
   #collector: GarbageCollector | null = null
@@ -58,7 +62,18 @@ export class ShardPrograms {
       collectionBytesMax: byteLimitOf(host, replica.state) * COLLECTION_FRACTION || Infinity,
       clockLeadMs: replica.clockLeadMs(),
     })
-    this.#deps = { ...deps, settings, blocked: new BlockedReads(host) }
+    const replies = new ReplyTable({
+      ...deps,
+      removed: () => this.#room.checkSoon(),
+      searched: () => (this.#room.checkSoon(), deps.eviction.maybeEvict()),
+    })
+    this.#room = new ReplyRoom({
+      host,
+      replica,
+      replies,
+      collect: ({ slot, id }) => this.#collector?.add(ofUnknownSize(slot, id)),
+    })
+    this.#deps = { ...deps, settings, replies, blocked: new BlockedReads(host) }
     this.#queue = new ProgramQueue(this.#deps)
   }
 
@@ -86,28 +101,58 @@ export class ShardPrograms {
     return this.#collector?.knownPinnedGarbageBytes(slot) ?? 0
   }
 
+  /** Returns the size of the quota's stored replies, or null while this leader is still looking for them. */
+  replyBytes(quota: QuotaId): number | null {
+    const { replies } = this.#deps
+    this.applied()
+    if (this.#collector === null) return this.#mayHavePages ? null : replies.bytesOf(quota)
+    return replies.isComplete(quota) ? replies.bytesOf(quota) : null
+  }
+
   write(request: ProgramRequest, attempt: ProgramAttempt, requester: Requester): void {
     this.#queue.add({ attempt, slot: request.slot, request, requester })
   }
 
   /** Runs a large program, which is read-only without an attempt. It keeps the worker until it is answered, which bounds the memory. */
   runLarge(request: ProgramRequest, attempt: ProgramAttempt | null, requester: Requester): void {
-    const { host, large } = this.#deps
+    const { host, large, replies } = this.#deps
     if (attempt !== null && host.memory.admission === 'overloaded') return requester.refused('checkpoint_lag')
-    const program = new LargeProgram(this.#deps, request, attempt, {
+    const { slot, body, connection = null } = request
+    const deadline = host.now() + limits.operationTimeoutMsMax
+    const asked = decodeStoredReplyRequest(body)
+    const endUse = asked === null ? null : replies.use(slot, asked.id)
+    let releaseWorker: () => void
+    const waitForWorker = (): void => {
+      this.#waitingLarge.add(program)
+      releaseWorker = large.acquire(() => {
+        this.#waitingLarge.delete(program)
+        if (isAbandoned(request.waiter)) program.refuse('read_deadline')
+        // A port up to 0.8.0 sends no remaining time, but has given up by now.
+        else if (host.now() > deadline) program.refuse('not_ready')
+        else this.#queue.addLarge(program)
+      })
+    }
+    const waiter: ReplyWaiter = {
+      slot,
+      connection,
+      notAfter: attempt?.notAfter ?? 0,
+      suspend: () => (releaseWorker(), this.#waitingLarge.add(program)),
+      resume: waitForWorker,
+      refuse: (code) => program.refuse(code),
+    }
+    const release = (): void => {
+      releaseWorker()
+      endUse?.()
+      this.#waitingLarge.delete(program)
+      this.#room.leave(waiter)
+    }
+    const program: LargeProgram = new LargeProgram(this.#deps, request, attempt, {
+      mayStore: (reply) => this.#room.admits(waiter, reply),
       answers: (answers) => (release(), requester.answers(answers)),
       refused: (code) => (release(), requester.refused(code)),
       open: (code) => (release(), attempt === null ? requester.refused('NOT_LEADER') : requester.open(code)),
     })
-    this.#waitingLarge.add(program)
-    const deadline = host.now() + limits.operationTimeoutMsMax
-    const release = large.acquire(() => {
-      this.#waitingLarge.delete(program)
-      if (isAbandoned(request.waiter)) program.refuse('read_deadline')
-      // A port up to 0.8.0 sends no remaining time, but has given up by now.
-      else if (host.now() > deadline) program.refuse('not_ready')
-      else this.#queue.addLarge(program)
-    })
+    waitForWorker()
   }
 
   interruptLarge(): void {
@@ -121,11 +166,16 @@ export class ShardPrograms {
 
   /** Called after each log entry is applied. */
   applied(): void {
-    const { replica, moving, eviction } = this.#deps
+    const { replica, moving, eviction, replies } = this.#deps
     const { state } = replica
     this.#queue.applied(state.appliedIndex)
     if (!this.#mayHavePages || state.appliedIndex === this.#reportedIndex || !moving.leads) return
     this.#reportedIndex = state.appliedIndex
+    if (this.#collector === null) replies.search(allSlots)
+    else if (state.slotChange !== null) {
+      replies.forget(state.slotChange.closed)
+      replies.search(state.slotChange.opened)
+    }
     this.#collector ??= new GarbageCollector({
       ...this.#deps,
       queue: this.#queue,
@@ -166,12 +216,12 @@ export class ShardPrograms {
     this.#collector = this.#hasReceivedSlots = null
     this.#refuseWaitingLarge(code)
     this.#queue.stop(code)
+    this.#deps.replies.clear()
     this.#deps.blocked.wakeAll()
   }
 
   #refuseWaitingLarge(code: Rejection): void {
     for (const program of this.#waitingLarge) program.refuse(code)
-    this.#waitingLarge.clear()
   }
 }
 

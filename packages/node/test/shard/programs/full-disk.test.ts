@@ -48,10 +48,10 @@ function chargeStoreToDisk(machine: Machine, level: number): void {
 }
 
 /** Starts a cluster that holds the jobs, and then leaves each disk `freeBytes`. */
-async function startFull(freeBytes: number, level = VALUE_FILES_LEVEL): Promise<ProgramWorld> {
+async function startFull(freeBytes: number, level = VALUE_FILES_LEVEL, maxBytes = 0): Promise<ProgramWorld> {
   const log = { segmentBytes: 131_072, retainBytes: 131_072, checkpointMsMin: 20, checkpointMsMax: 100 }
-  const settings = { ...log, sessionReplyBytes: 8, initialLevel: level }
-  const world = await ProgramWorld.start({ settings })
+  const settings = { ...log, sessionReplyBytes: 8, initialLevel: level, shardBytesMin: 1 }
+  const world = await ProgramWorld.start({ settings, maxBytes })
   const { cluster } = world
   for (const key of jobs) await world.wait(world.native.set(key, JOB))
   await cluster.run(500)
@@ -60,7 +60,7 @@ async function startFull(freeBytes: number, level = VALUE_FILES_LEVEL): Promise<
     chargeStoreToDisk(machine, level)
     vi.spyOn(machine.disk.disk, 'totalBytes').mockReturnValue(DISK_BYTES)
   }
-  cluster.start({ settings })
+  cluster.start({ settings, maxBytes })
   await cluster.run(500)
   // The nodes free their ballast and some log meanwhile.
   for (let step = 0; step < 25; step += 1) {
@@ -119,6 +119,12 @@ it.each([
   for (const key of jobs) expect((await takeLarge(world, pop(key))).replace(JOB, 'the job')).toBe('the job')
   await world.cluster.run(500)
   expect(halted(world)).toEqual([])
+})
+
+it('large pops drain a queue that has filled both its shard and the disks', async () => {
+  const world = await startFull(2.9 * MIB, VALUE_FILES_LEVEL, 1.01 * jobs.length * JOB.length)
+  for (const key of jobs) expect((await takeLarge(world, pop(key))).replace(JOB, 'the job')).toBe('the job')
+  expect([world.shard.evictions, halted(world)]).toEqual([0, []])
 })
 
 it('moves of all jobs to another key halt no node on full disks', async () => {

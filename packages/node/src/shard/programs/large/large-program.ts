@@ -3,8 +3,8 @@
 //
 // The body reaches the leader in fragments. The program waits for the node's one worker, and keeps it until the program is answered. The
 // shard holds its proposals until its log is applied, and fixes the stamp of the next entry. The worker runs the program, and returns the
-// encoded log entry. The leader admits the growth, and proposes the entry, followed by all that it held. Each replica applies the entry
-// in parts, and the leader answers.
+// encoded log entry. The leader admits the reply and the growth, and proposes the entry, followed by all that it held. Each replica applies
+// the entry in parts, and the leader answers. If the reply has no room, the program gives up the worker, and starts again later.
 import assert from 'node:assert/strict'
 import { encodeLimitError, limitError, NO_LOOKUPS } from '@quorate/redis-commands'
 import {
@@ -29,6 +29,8 @@ import { type ProgramSettings, withoutReply } from '../program-view.ts'
 import { QueryAnswers } from './answer-query.ts'
 import type { LargeProgramExecutor } from './large-executor.ts'
 import type { FromWorker, LargeJob, LargeOutcome } from './messages.ts'
+import type { ReplyTable } from './reply-table.ts'
+import type { ReplyRows } from './stored-reply.ts'
 import { WorkerMemoryError } from './workers.ts'
 
 export interface LargeProgramDeps {
@@ -38,12 +40,19 @@ export interface LargeProgramDeps {
   readonly barriers: Pick<ShardBarriers, 'current'>
   readonly blocked: Pick<BlockedReads, 'wakeAll'>
   readonly settings: () => ProgramSettings
+  readonly replies: Pick<ReplyTable, 'proposed'>
+}
+
+/** The requester of a large program, which also holds its place in the room for replies. */
+export interface LargeRequester extends Requester {
+  /** Returns false after it has given up the worker. It starts the program again once the reply has room. */
+  mayStore(reply: ReplyRows): boolean
 }
 
 /** What the shard's queue of programs does for a run. */
 export interface RunOwner {
   admit(writes: ProgramWrites): ProgramAdmission
-  /** The program is in the log or was refused, so the shard may propose again. */
+  /** The program is in the log, was refused or waits for room for its reply, so the shard may propose again. */
   ended(): void
   /** The log has grown during the run. The program must start again. */
   abandoned(): void
@@ -63,7 +72,7 @@ export class LargeProgram {
   readonly #request: ProgramRequest
   /** Null for a read-only program. */
   readonly #attempt: ProgramAttempt | null
-  readonly #requester: Requester
+  readonly #requester: LargeRequester
   /** Invariant: set only while the worker runs this program. */
   #run: Run | null = null
 
@@ -71,7 +80,7 @@ export class LargeProgram {
     deps: LargeProgramDeps,
     request: ProgramRequest,
     attempt: ProgramAttempt | null,
-    requester: Requester,
+    requester: LargeRequester,
   ) {
     this.#deps = deps
     this.#request = request
@@ -172,7 +181,7 @@ export class LargeProgram {
   }
 
   #finished(run: Run, outcome: LargeOutcome): void {
-    const { replica } = this.#deps
+    const { replica, replies, blocked } = this.#deps
     run.timer?.cancel()
     this.#request.stopwatch?.stop()
     this.#run = null
@@ -186,17 +195,25 @@ export class LargeProgram {
       count()
       return this.#proposeUnchanged(run, outcome.result)
     }
-    const { writes, payload } = outcome
+    const { writes, payload, reply } = outcome
+    if (reply !== null && !this.#requester.mayStore(reply)) return run.owner.ended()
     const admission = run.owner.admit({ ...writes, shrinks: (counted) => writes.shrinks[counted] })
     if (admission === 'pinnedFull' || admission === 'databaseFull')
       return this.#proposeUnchanged(run, withoutReply(admission))
     if (typeof admission === 'string') return this.#end(run, admission)
     count()
-    const requester = this.#barrier.changeOfSlot(this.#request.slot, this.#requester)
+    const { slot, connection = null } = this.#request
+    const stored = reply === null ? null : replies.proposed({ ...reply, slot }, connection)
+    const ended = (isApplied: boolean): void => (admission(), stored?.(isApplied))
+    const requester = this.#barrier.changeOfSlot(slot, this.#requester)
     this.#propose(run, payload, {
-      answers: (answers) => (admission(), this.#deps.blocked.wakeAll(), requester.answers(answers)),
-      refused: (code) => (admission(), requester.refused(code)),
-      open: (code) => (admission(), requester.open(code)),
+      answers: (answers) => {
+        ended(answers[0]?.type === 'applied')
+        blocked.wakeAll()
+        requester.answers(answers)
+      },
+      refused: (code) => (ended(false), requester.refused(code)),
+      open: (code) => (ended(false), requester.open(code)),
     })
   }
 

@@ -11,6 +11,7 @@ import type {
 import type { NodeSettings } from '../../../base/settings.ts'
 import type { ProgramCaller } from '../../../base/requests.ts'
 import type { ProgramWrites } from '../program-growth.ts'
+import type { ReplyRows } from './stored-reply.ts'
 
 export interface LargeJob extends Pick<
   NodeSettings,
@@ -68,6 +69,8 @@ export type LargeOutcome =
       readonly type: 'changed'
       readonly payload: Uint8Array
       readonly writes: LargeWrites
+      /** Null if the reply stays in the session. `writes` leaves these rows out of its growth. */
+      readonly reply: ReplyRows | null
       readonly lookups?: Lookups
     }
 

@@ -21,12 +21,12 @@ import {
 } from '@quorate/protocol'
 import { createSeededRandom, type Random } from '@quorate/runtime'
 import { keyName } from '@quorate/state-machine'
-import { changesOf, type KeyChange, writesOf } from '../program-growth.ts'
+import { changesOf, entryBytes, type KeyChange, writesOf } from '../program-growth.ts'
 import { ProgramView, tooLarge, type ViewSource } from '../program-view.ts'
 import { entryPayloadOf } from './entry-payload.ts'
 import type { LargeJob, LargeOutcome, Querying } from './messages.ts'
 import { RemoteShard } from './remote-shard.ts'
-import { replyRows, runStoredReplyRequest } from './stored-reply.ts'
+import { mayHaveTakenData, type ReplyRows, replyRows, runStoredReplyRequest } from './stored-reply.ts'
 
 /**
  * The worker begins without rows, so commands always wait for pages. Other keys are guessed for this long, because one query confirms a
@@ -111,12 +111,11 @@ export class JobRun {
     if (reply.length > limits.replyBytes) return this.#tooLarge('reply_bytes', reply.length)
     if (changes.length === 0) return { type: 'unchanged', result: replied(reply), lookups }
     const { shrinks, ...writes } = writesOf(slot, changes, outcome)
-    // Outside the pinned databases, the rows of a reply take the shard's room too, until they are released.
-    if (writes.bytes + (isPinnedDatabaseSlot(slot) ? -writes.pinnedBytes : reply.length) > collectionBytesMax)
+    if (writes.bytes - (isPinnedDatabaseSlot(slot) ? writes.pinnedBytes : 0) > collectionBytesMax)
       return { type: 'unchanged', result: replied(shardTooSmall(collectionBytesMax)) }
-    const { rows, result } =
+    const { rows, stored, result } =
       reply.length <= sessionReplyBytes
-        ? { rows: [], result: replied(reply) }
+        ? { rows: [], stored: null, result: replied(reply) }
         : yield* this.#store(reply, changes)
     // The reply's rows come first, so that the answer's version is that of the program's last effect.
     const payload = entryPayloadOf(this.#job, [...rows, ...changes], result)
@@ -124,21 +123,35 @@ export class JobRun {
     // Releasing a reply rewrites its owner record, but counts as a deletion.
     const storesValues = writes.storesValues && decodeStoredReplyRequest(body) === null
     const shrinking = { all: shrinks('all'), pinned: shrinks('pinned') }
-    return { type: 'changed', payload, lookups, writes: { ...writes, storesValues, shrinks: shrinking } }
+    return {
+      type: 'changed',
+      payload,
+      lookups,
+      reply: stored,
+      writes: { ...writes, storesValues, shrinks: shrinking },
+    }
   }
 
   *#store(
     reply: Uint8Array,
     changes: readonly KeyChange[],
-  ): Querying<{ rows: KeyChange[]; result: ProgramResult }> {
+  ): Querying<{ rows: KeyChange[]; stored: ReplyRows; result: ProgramResult }> {
     const id = yield* this.#unusedId(changes)
     const owner = changes.find(({ effect }) => !isCollectionKey(effect.key)) ?? changes[0]
-    const rows = replyRows(this.#job, id, owner?.effect.key ?? id, reply).map((effect): KeyChange => {
-      const after = effect.op === 'put' ? { ...effect, version: -1 } : null
-      return { effect, name: keyName(effect.key), before: null, after }
-    })
+    const mayDrop = !mayHaveTakenData(changes)
+    const rows = replyRows(this.#job, { id, mayDrop }, owner?.effect.key ?? id, reply).map(
+      (effect): KeyChange => {
+        const after = effect.op === 'put' ? { ...effect, version: -1 } : null
+        return { effect, name: keyName(effect.key), before: null, after }
+      },
+    )
     const request = encodeStoredReplyRequest({ action: 'read', id })
-    return { rows, result: { type: 'program', status: 'replyInRows', reply: request } }
+    const bytes = rows.reduce((sum, { effect, after }) => sum + entryBytes(effect.key, after), 0)
+    return {
+      rows,
+      stored: { id, bytes, mayDrop },
+      result: { type: 'program', status: 'replyInRows', reply: request },
+    }
   }
 
   *#unusedId(changes: readonly KeyChange[]): Querying<Uint8Array> {

@@ -15,18 +15,31 @@ import {
   ownerKey,
   pageKey,
   type StoredReplyRequest,
+  type Value,
 } from '@quorate/protocol'
 import type { ProgramCaller } from '../../../base/requests.ts'
+import type { KeyChange } from '../program-growth.ts'
 
 /** 512 KiB. */
 const PAGE_BYTES = 524_288
 /** Page 0 is this mark and the number of further pages as a u32. The mark keeps a caller from reading the pages of a restore. */
 const MARK = Buffer.from('\u00C1quorate reply', 'latin1')
+/** If a page with this mark follows the reply, a leader may drop the reply early. Release 0.11.0 ignores that page, and frees it too. */
+const DROPPABLE_MARK = Buffer.from('\u00C1may drop', 'latin1')
 
 const replyGone = encodeProgramReply({
   type: 'failed',
   error: new ErrorReply('ERR the command was executed, but its reply is no longer stored'),
 })
+
+/** What a leader needs to know about the rows of a reply. */
+export interface ReplyRows {
+  readonly id: Uint8Array
+  /** Their size as the shard counts it. */
+  readonly bytes: number
+  /** False if the reply may be the only copy of something. */
+  readonly mayDrop: boolean
+}
 
 type ReplyHost = Pick<ProgramHost, 'now' | 'slot' | 'read'>
 
@@ -34,10 +47,32 @@ function put(slot: number, key: Uint8Array, bytes: Uint8Array): Effect {
   return { op: 'put', key, value: { type: 'bytes', bytes }, expiresAt: 0, pinned: isPinnedDatabaseSlot(slot) }
 }
 
+/**
+ * Returns true if the program has deleted or overwritten something, as a pop does. A counter's old value is not worth keeping. Effects
+ * cannot tell a push from a pop that is followed by a push, so every change of an existing collection counts.
+ */
+export const mayHaveTakenData = (changes: readonly KeyChange[]): boolean =>
+  changes.some(
+    ({ effect, before, after }) =>
+      before !== null &&
+      effect.op !== 'expire' &&
+      (before.value.type === 'bytes' || after?.value.type !== 'integer'),
+  )
+
+/** Returns the number of pages that hold the reply, or null if the value is no reply's page 0. */
+export function pageCountOf(value: Value | undefined): number | null {
+  if (value?.type !== 'bytes' || value.bytes.length !== MARK.length + 4) return null
+  const header = Buffer.from(value.bytes)
+  return header.subarray(0, MARK.length).equals(MARK) ? header.readUInt32LE(MARK.length) : null
+}
+
+export const isDroppableMark = (value: Value): boolean =>
+  value.type === 'bytes' && DROPPABLE_MARK.equals(value.bytes)
+
 /** Returns the rows of a reply. Only a caller that may write `owner` can read or release them. They last as long as an idle session. */
 export function replyRows(
   { now, slot }: Pick<ReplyHost, 'now' | 'slot'>,
-  id: Uint8Array,
+  { id, mayDrop }: Pick<ReplyRows, 'id' | 'mayDrop'>,
   owner: Uint8Array,
   reply: Uint8Array,
 ): Effect[] {
@@ -51,6 +86,7 @@ export function replyRows(
     ...Array.from({ length: pages }, (_, at) =>
       put(slot, pageKey(slot, id, at + 1), reply.subarray(at * PAGE_BYTES, (at + 1) * PAGE_BYTES)),
     ),
+    ...(mayDrop ? [put(slot, pageKey(slot, id, pages + 1), DROPPABLE_MARK)] : []),
   ]
 }
 
@@ -64,24 +100,27 @@ export function runStoredReplyRequest(
   host: ReplyHost & Pick<ProgramHost, 'isReadOnly'>,
   caller: Pick<ProgramCaller, 'may'>,
 ): ProgramOutcome {
-  const { slot } = host
-  const bytesAt = (key: Uint8Array): Buffer | null => {
+  const { now, slot } = host
+  const bytesAt = (key: Uint8Array): Uint8Array | null => {
     const value = host.read(key)?.value
-    return value?.type === 'bytes'
-      ? Buffer.from(value.bytes.buffer, value.bytes.byteOffset, value.bytes.length)
-      : null
+    return value?.type === 'bytes' ? value.bytes : null
   }
-  const [record, header] = [bytesAt(ownerKey(slot, id)), bytesAt(pageKey(slot, id, 0))]
+  const record = bytesAt(ownerKey(slot, id))
   const owner = record === null ? null : decodeOwnerRecord(record)
-  const isReply = header?.length === MARK.length + 4 && header.subarray(0, MARK.length).equals(MARK)
-  if (!isReply || owner === null || owner.isDead || owner.keepUntil === 0 || !caller.may('write', owner.key))
+  const length = pageCountOf(host.read(pageKey(slot, id, 0))?.value)
+  if (
+    length === null ||
+    owner === null ||
+    owner.isDead ||
+    owner.keepUntil <= now ||
+    !caller.may('write', owner.key)
+  )
     return outcome(replyGone)
   if (action === 'release') {
-    const released = put(slot, ownerKey(slot, id), encodeOwnerRecord({ ...owner, keepUntil: 0 }))
+    // With a time of 0, the next leader would take the rows for those of a collection.
+    const released = put(slot, ownerKey(slot, id), encodeOwnerRecord({ ...owner, keepUntil: now }))
     return outcome(new Uint8Array(0), host.isReadOnly ? [] : [released])
   }
-  const pages = Array.from({ length: header.readUInt32LE(MARK.length) }, (_, at) =>
-    bytesAt(pageKey(slot, id, at + 1)),
-  )
+  const pages = Array.from({ length }, (_, at) => bytesAt(pageKey(slot, id, at + 1)))
   return outcome(pages.every((page) => page !== null) ? Buffer.concat(pages) : replyGone)
 }

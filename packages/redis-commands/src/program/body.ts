@@ -27,6 +27,8 @@ export interface ProgramBody {
    * this flag, which 0.8.0 neither sends nor reads, a command may do 100 ms of work, and a read-only program ends at its first yield.
    */
   readonly hasMainThreadBudget?: boolean
+  /** Leaves the program's lookups out of the hit rate and the hot keys. Leaders up to 0.11.0 refuse this flag. */
+  readonly isUncounted?: boolean
   /** The 31-bit seed for `math.random`. It is part of the program, so that a repeated run chooses the same keys. */
   readonly seed?: number
   /** Any but the defaults require level `redisSettings`, because an older leader refuses their flags. */
@@ -34,6 +36,7 @@ export interface ProgramBody {
 }
 
 const [IS_TRANSACTION, MAY_CHANGE_SLOT, BLOCKS_IF_EMPTY, IS_STANDALONE, HAS_LOCK_PREFIXES] = [1, 2, 4, 8, 16]
+const IS_UNCOUNTED = 32
 /** This flag is the top bit of the seed. Leaders up to 0.8.0 refuse an unknown bit among the other flags, but run with any seed. */
 const HAS_MAIN_THREAD_BUDGET = 2 ** 31
 
@@ -52,6 +55,7 @@ export function encodeProgram(
     scripts = [],
     mayChangeSlot = false,
     blocksIfEmpty = false,
+    isUncounted = false,
     seed = 0,
     settings: { isStandalone, lockPrefixes } = defaultCommandSettings,
   } = body
@@ -61,6 +65,7 @@ export function encodeProgram(
     (isTransaction ? IS_TRANSACTION : 0) |
       (mayChangeSlot ? MAY_CHANGE_SLOT : 0) |
       (blocksIfEmpty ? BLOCKS_IF_EMPTY : 0) |
+      (isUncounted ? IS_UNCOUNTED : 0) |
       (isStandalone ? IS_STANDALONE : 0) |
       (lockPrefixes === null ? 0 : HAS_LOCK_PREFIXES),
     'flags',
@@ -100,13 +105,14 @@ export function programBytes({
 export function decodeProgram(bytes: Uint8Array): Required<ProgramBody> {
   const reader = new ProgramReader(bytes)
   const flags = reader.flags(
-    IS_TRANSACTION | MAY_CHANGE_SLOT | BLOCKS_IF_EMPTY | IS_STANDALONE | HAS_LOCK_PREFIXES,
+    IS_TRANSACTION | MAY_CHANGE_SLOT | BLOCKS_IF_EMPTY | IS_STANDALONE | HAS_LOCK_PREFIXES | IS_UNCOUNTED,
   )
   const seed = reader.u32()
   const body = {
     isTransaction: (flags & IS_TRANSACTION) !== 0,
     mayChangeSlot: (flags & MAY_CHANGE_SLOT) !== 0,
     blocksIfEmpty: (flags & BLOCKS_IF_EMPTY) !== 0,
+    isUncounted: (flags & IS_UNCOUNTED) !== 0,
     hasMainThreadBudget: seed >= HAS_MAIN_THREAD_BUDGET,
     seed: seed % HAS_MAIN_THREAD_BUDGET,
     commands: readList(reader, readCommand),

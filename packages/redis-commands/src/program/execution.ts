@@ -114,7 +114,8 @@ export class ProgramExecution {
     const effects = reply.type === 'ran' ? this.#draft.effects() : []
     const isComplete = reply.type === 'ran' && reply.replies.length === this.#body.commands.length
     const { hits, misses, lastAccess, removesFirst } = this.#draft
-    const lookups = reply.type === 'ran' && !this.#hasRefusedWrite ? { hits, misses, lastAccess } : NO_LOOKUPS
+    const isCounted = reply.type === 'ran' && !this.#hasRefusedWrite && this.#body.isUncounted !== true
+    const lookups = isCounted ? { hits, misses, lastAccess } : NO_LOOKUPS
     const outcome = { reply, effects, removesFirst, work: this.work, isComplete, lookups }
     const blocks =
       this.#body.blocksIfEmpty === true && reply.type === 'ran' && reply.replies.every(isEmptyReply)

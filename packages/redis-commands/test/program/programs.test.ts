@@ -140,6 +140,7 @@ it('a program is decoded as it was encoded, and a truncated program fails', () =
     isTransaction: fc.boolean(),
     mayChangeSlot: fc.boolean(),
     blocksIfEmpty: fc.boolean(),
+    isUncounted: fc.boolean(),
     hasMainThreadBudget: fc.boolean(),
     seed: fc.nat(),
     settings: fc.record({ isStandalone: fc.boolean(), lockPrefixes: fc.option(fc.array(word)) }),

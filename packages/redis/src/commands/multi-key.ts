@@ -1,5 +1,5 @@
 // The commands that accept keys of several slots. Each is atomic within a slot, but not across slots.
-import { QuorateError } from '@quorate/client'
+import { QuorateError, recountRead } from '@quorate/client'
 import {
   CommandError,
   EMPTY_BUFFER,
@@ -29,6 +29,8 @@ import { unless } from '../state/store.ts'
 export const mget: CommandHandler = async (names, context, request) => {
   const strings = names.map((): Buffer | null => null)
   const slotsWithLarge = new Set<number>()
+  /** The indexes of the keys that exist, but have no string in `strings`. */
+  const others = new Set<number>()
   let bytes = 0
   const keep = (index: number, text: Buffer | null): void => {
     bytes += (text?.length ?? 0) - (strings[index]?.length ?? 0)
@@ -37,12 +39,16 @@ export const mget: CommandHandler = async (names, context, request) => {
   }
   await readMany(context, names, { withValues: true }, (index, value) => {
     if (isDecodedLargeHead(value)) slotsWithLarge.add(slotOf(keyOf(context, names[index] ?? EMPTY_BUFFER)))
-    else if (typeOfDecoded(value) === 'string') keep(index, stringOfDecoded(value))
+    else if (typeOfDecoded(value) === 'string') return keep(index, stringOfDecoded(value))
+    others.add(index)
   })
   if (slotsWithLarge.size === 0) return strings
   // A program reads all keys of such a slot again, so that they still show one moment.
   for (const group of await keysBySlot(context.client.slice, names, context.client.database)) {
     if (!slotsWithLarge.has(slotOf(group[0]?.key ?? EMPTY_BUFFER))) continue
+    // The program is counted itself.
+    for (const { at } of group)
+      recountRead(context.cache, strings[at] !== null || others.has(at) ? 'hit' : 'miss', 'nothing')
     const piece = pieceOf(request, group)
     for (const [at, text] of (await mgetAsProgram(piece.request, context)).entries())
       keep(piece.positions?.[at] ?? at, text)

@@ -54,12 +54,15 @@ export async function readMany(
     const named = new Map<string, Buffer>()
     const uses = await slice.map(group, ({ at, key }) => {
       const name = nameOf(key)
+      const isRepeat = named.has(name)
       named.set(name, key)
-      return { at, name }
+      return { at, name, isRepeat }
     })
     const reads = await readConsistently(context, [...named.values()], withValues)
-    await slice.forEach(uses, ({ at, name }) => {
+    await slice.forEach(uses, ({ at, name, isRepeat }) => {
       const entry = reads.get(name)?.entry
+      // The shard has read the key once, but Redis counts it each time that the command names it.
+      if (isRepeat) context.server.countReads?.(1, entry !== undefined)
       if (entry !== undefined) found(at, entry.value)
     })
   }

@@ -1,4 +1,4 @@
-// Lists and opens entries for the key browser. Both are scans, which leave the hit rate alone. Only reading members counts as a hit.
+// Lists and opens entries for the key browser. Both are scans, which leave the hit rate alone.
 //
 // Each batch of about 50 keys is sorted, but the batches follow the order of shards and slots. A search says each second how far it got,
 // and pauses after 15 s until the user presses `Next`. A pattern is slower than a prefix, because it reads every key that matches up to

@@ -1,4 +1,5 @@
 // `/page/key` and `/page/keys`, which serve scripts and the pages of earlier releases. The key browser uses `entries.ts`.
+import { uncounted } from '@quorate/client'
 import type { FoundKeys, KeyPreview } from '@quorate/dashboard'
 import {
   type CacheEntry,
@@ -25,7 +26,7 @@ export async function searchKeys(
   { prefix, slot }: { readonly prefix: string; readonly slot: number },
 ): Promise<FoundKeys> {
   const end = performance.now() + SEARCH_MS
-  const exact = slot === 0 && prefix !== '' ? await cache.getEntry(prefix, call) : undefined
+  const exact = slot === 0 && prefix !== '' ? await uncounted(cache, cache.getEntry(prefix, call)) : undefined
   const keys = exact === undefined ? [] : [keyOverview(prefix, exact, PREVIEW_MAX)]
   const bytes = new TextEncoder().encode(prefix)
   let next = slot
@@ -51,7 +52,7 @@ export async function inspectKey(
   call: CallOptions,
   key: string,
 ): Promise<KeyPreview | null> {
-  const entry = await cache.getEntry(key, call)
+  const entry = await uncounted(cache, cache.getEntry(key, call))
   return entry === undefined ? null : keyOverview(key, entry, VALUE_MAX)
 }
 

@@ -1,6 +1,7 @@
 // Reads one page of a Redis collection, with a read-only program at its shard's leader.
 import assert from 'node:assert/strict'
 import { isUtf8 } from 'node:buffer'
+import { recountRead } from '@quorate/client'
 import {
   decodeProgramReply,
   DoubleReply,
@@ -9,6 +10,8 @@ import {
   pairsOf,
   PairsReply,
   prefixOf,
+  type ProgramCommand,
+  type ProgramReply,
   type Reply,
 } from '@quorate/redis-commands'
 import type { MemberPage } from '@quorate/dashboard'
@@ -108,13 +111,7 @@ export async function readMembers(
     const argv = command(range)
       .map((word) => Buffer.from(String(word)))
       .toSpliced(1, 0, name)
-    const result = await client.runProgram({
-      key,
-      body: encodeProgram({ commands: [{ database, argv }] }),
-      isReadOnly: true,
-      isLarge,
-    })
-    const outcome = result.status === 'replied' ? decodeProgramReply(result.reply) : null
+    const outcome = await runUncounted(client, { key, isLarge }, { database, argv })
     if (outcome?.type === 'failed') throw new Error(outcome.error.text)
     if (outcome?.type !== 'ran') continue
     const [reply] = outcome.replies
@@ -123,6 +120,25 @@ export async function readMembers(
     return { length, columns, rows: rows.map((row) => row.map(textOf)), next }
   }
   throw new Error('the members are too large to show')
+}
+
+/** Runs a command that the hit rate leaves out. Resolves with null if the shard has no reply to give. */
+async function runUncounted(
+  client: Pick<RawClient, 'runProgram'>,
+  target: { readonly key: Uint8Array; readonly isLarge: boolean },
+  command: ProgramCommand,
+): Promise<ProgramReply | null> {
+  const run = async (isUncounted: boolean): Promise<ProgramReply | null> => {
+    const body = encodeProgram({ commands: [command], isUncounted })
+    const result = await client.runProgram({ ...target, body, isReadOnly: true })
+    return result.status === 'replied' ? decodeProgramReply(result.reply) : null
+  }
+  const outcome = await run(true)
+  if (outcome?.type !== 'failed') return outcome
+  // A leader of 0.11.0 refuses the flag, so its hit is taken back afterwards.
+  const counted = await run(false)
+  if (counted?.type === 'ran') recountRead(client, 'hit', 'nothing')
+  return counted
 }
 
 function ranked(

@@ -17,6 +17,8 @@ import { quorateDriver } from '../../../unstorage/src/quorate-driver.ts'
 import { cacheTotals } from '../../../inspection/src/cluster/cache-totals.ts'
 import { totalsTable } from '../../../cli/src/operator/cluster-tables.ts'
 import { activityBetween } from '../../src/dashboard/activity.ts'
+import { type EntryClient, openEntry } from '../../src/dashboard/entries.ts'
+import { inspectKey, searchKeys } from '../../src/dashboard/keys.ts'
 import { LedRemovals } from '../../src/redis-port/led-removals.ts'
 import { metricDefinitions } from '../../src/metrics/node-metrics.ts'
 import { estimateClusterStats } from '../../src/redis-port/redis-port.ts'
@@ -312,6 +314,33 @@ test.each(redisWays)(
     expect(await expectShown(load, hits, misses)).toMatchObject({ hits, misses })
   },
 )
+
+test('MGET and EXISTS across slots count a key each time that they name it, also in INFO', async () => {
+  const { ask, expectShown } = await start()
+  await ask('SET a 1')
+  const load = () => ask('MGET a a a missing', 'EXISTS a missing missing')
+  expect(await expectShown(load, 3 + 1, 1 + 2)).toMatchObject({ hits: 4, misses: 3 })
+})
+
+test('an MGET across slots counts a large value and its neighbours once', async () => {
+  const { ask, expectShown } = await start()
+  await ask('SET {s}k 1', `SETRANGE {s}large ${2 ** 20 + 100} x`)
+  await expectShown(() => ask('MGET {s}large {s}k {s}absent missing'), 2, 2)
+})
+
+test('browsing keys and the members of a collection does not count', async () => {
+  const { cluster, cache, ask, expectShown } = await start()
+  await ask('SET k 1', 'HSET h f 1')
+  const call = { timeout: 10_000, signal: new AbortController().signal }
+  const browse = async () => {
+    const entry = await openEntry(cache as Client & EntryClient, call, Buffer.from('h'), '0')
+    expect(entry?.members?.rows).toEqual([['f', '1']])
+    await inspectKey(cache, call, 'k')
+    await searchKeys(cache, call, { prefix: 'absent', slot: 0 })
+    await cache.get('absent')
+  }
+  await expectShown(() => cluster.wait(browse()), 0, 1)
+})
 
 test('the read of a WATCH does not count', async () => {
   const { ask, expectShown } = await start()

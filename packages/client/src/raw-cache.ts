@@ -1,4 +1,4 @@
-// The methods of a client that only Quorate's own packages call: the Redis port, the command line, the key browser and the test cache.
+// The methods of a client that only Quorate's own packages call: the Redis port, the command line, the dashboard and the test cache.
 import {
   type AbortCheck,
   type CopyAttempt,
@@ -6,7 +6,9 @@ import {
   type Program,
   type ProgramResult,
   type GroupId,
+  type HistoryReader,
   type KeyRange,
+  type NodeHistory,
   limits,
   type RawClient,
   type ReadOutcome,
@@ -31,13 +33,14 @@ import { RawOperations } from './dispatch/raw-operations.ts'
 import type { UserOperations } from './dispatch/user-operations.ts'
 import { traceCall } from './observe/call-tracing.ts'
 import type { Recounting } from './observe/recount.ts'
+import { queryHistory, type RequestStatus } from './observe/status.ts'
 import { countKeys, scanKeys } from './scan/key-scan.ts'
 import { scanPage } from './scan/scan.ts'
 import { TagInspector } from './tag-inspector.ts'
 
 export abstract class RawCache
   extends CountingCache
-  implements RawClient, PageScanner, TagChecker, OutageSwitch, Recounting
+  implements RawClient, PageScanner, HistoryReader, TagChecker, OutageSwitch, Recounting
 {
   readonly #options: QuorateCacheOptions
   readonly #operations: UserOperations
@@ -114,6 +117,17 @@ export abstract class RawCache
 
   scanPage(request: PageRequest, options: OperationOptions): ReturnType<PageScanner['scanPage']> {
     return scanPage(request, this.#options.topology, (page) => this.#operations.page(page, options))
+  }
+
+  readHistory(
+    address: string,
+    first: number,
+    options: Parameters<HistoryReader['readHistory']>[2],
+  ): Promise<NodeHistory> {
+    const { runtime, calls } = this.#options
+    const requestStatus: RequestStatus = (to, answered) =>
+      calls.links.to(to).requestAdmin({ type: 'history', first }, answered)
+    return queryHistory({ runtime, requestStatus }, address, options)
   }
 
   freshnessOf(key: Uint8Array, header: TagHeader, timeout: number): ReturnType<TagChecker['freshnessOf']> {

@@ -45,6 +45,7 @@ export function clientService(deps: NodeDeps, { status, tokenUses }: Reports): S
       const tokens = withTokens ? tokenUses() : undefined
       return statusText(tokens === undefined ? shown : { ...shown, tokens }, STATUS_TEXT_BYTES)
     },
+    historyJson: (first) => JSON.stringify(deps.history.read(first)),
     hasLevel: (level) => deps.level.has(level),
     *countReceivers(message) {
       return deps.broker.subscribersOf(yield* deps.broker.topics.matching(message), 'cluster')

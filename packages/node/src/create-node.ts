@@ -128,7 +128,7 @@ class Node implements QuorateNode {
     this.#ticker = new Ticker({
       runtime: this.#runtime,
       late: () => this.#deps?.late(),
-      tick: (now) => this.#deps?.tick(now),
+      tick: (now) => this.#deps?.tick(now, this.#clients?.counts),
       failed: this.#halt,
     })
     this.halted = new Promise((resolve) => {

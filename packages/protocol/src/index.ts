@@ -163,6 +163,7 @@ export { defaultShards, PINNED_FRACTION, quotaOf, validateMaxBytes } from './map
 // Operator requests, and the state that the meta group keeps for them: the cluster plan, tokens and slot moves.
 export type * from './operator/operation.ts'
 export * from './operator/cluster-plan.ts'
+export * from './operator/history.ts'
 export { type AccessToken, type Right, rights, tokenHash } from './operator/access-token.ts'
 export {
   defaultRedisSettings,
@@ -233,6 +234,7 @@ export {
   FEATURE_SCANS,
   FEATURE_SLOT_MOVES,
   isIncompatibleHello,
+  PROTOCOL_HISTORY,
   PROTOCOL_UPLOAD_KEEPALIVES,
   PROTOCOL_VERSION,
   PROTOCOL_VERSION_MAX,

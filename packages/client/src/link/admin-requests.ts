@@ -1,9 +1,10 @@
-// Requests that go to one chosen node and are never batched or retried: status queries, admin operations and shard copies.
+// Requests that go to one chosen node and are never batched or retried: queries of status and history, admin operations and shard copies.
 import {
   type CopyAnswer,
   type ErrorCode,
   FEATURE_CLUSTER_PLAN,
   FEATURE_COPIES,
+  PROTOCOL_HISTORY,
   QuorateError,
   type ServerFrame,
   type ShardCopyRequest,
@@ -14,6 +15,7 @@ import type { FrameChannel } from './frame-channel.ts'
 
 export type ControlRequest =
   | { readonly type: 'status' }
+  | { readonly type: 'history'; readonly first: number }
   | { readonly type: 'operate'; readonly json: string }
   | { readonly type: 'copy'; readonly request: ShardCopyRequest }
 
@@ -33,6 +35,8 @@ export class PendingAdminRequests {
   readonly #pending = new Map<number, PendingRequest>()
   /** The node's feature bits; null until the handshake completes. */
   #features: number | null = null
+  /** The version that the handshake has negotiated. */
+  #protocol = 0
   /** The node's address and name, for messages. */
   #node = ''
 
@@ -60,7 +64,8 @@ export class PendingAdminRequests {
     }
   }
 
-  welcomed(features: number, node: string): void {
+  welcomed(features: number, protocol: number, node: string): void {
+    this.#protocol = protocol
     this.#node = node
     this.#features = features
     for (const [requestId, pending] of this.#pending)
@@ -97,6 +102,11 @@ export class PendingAdminRequests {
     if (request.type === 'copy' && (features & FEATURE_COPIES) === 0) {
       this.#pending.delete(requestId)
       const message = `${this.#node} must be upgraded first: its version does not support backups`
+      return answered({ failure: new QuorateError('MIXED_VERSIONS', 'not-done', message) })
+    }
+    if (request.type === 'history' && this.#protocol < PROTOCOL_HISTORY) {
+      this.#pending.delete(requestId)
+      const message = `${this.#node} must be upgraded first: its version keeps no history`
       return answered({ failure: new QuorateError('MIXED_VERSIONS', 'not-done', message) })
     }
     pending.isSent = true

@@ -135,7 +135,8 @@ export class NodeLink implements Destination, FrameChannel {
   /** The feature bits that the node announced. */
   #features = 0
   readonly #supports = (feature: number): boolean => (this.#features & feature) !== 0
-  #confirmsUploads = false
+  /** The version that the handshake has negotiated. */
+  #protocol = 0
 
   constructor(
     address: string,
@@ -311,7 +312,7 @@ export class NodeLink implements Destination, FrameChannel {
    * keep the last part of their timeout for a new connection, because this one may be dead after all. The largest request decides.
    */
   #uploadMs(): number {
-    if (this.#confirmsUploads) return 0
+    if (this.#protocol >= PROTOCOL_UPLOAD_KEEPALIVES) return 0
     const [oldest] = this.#pending.values()
     let bytes = 0
     let largest = { bytes: 0, timeoutMs: 0 }
@@ -501,7 +502,7 @@ export class NodeLink implements Destination, FrameChannel {
             `the node chose unsupported protocol version ${frame.protocol}`,
           )
         this.#features = frame.features
-        this.#confirmsUploads = frame.protocol >= PROTOCOL_UPLOAD_KEEPALIVES
+        this.#protocol = frame.protocol
         this.supportsMoves = (frame.features & FEATURE_SLOT_MOVES) !== 0
         this.#links.map(frame.map)
         this.#nodeName = frame.node
@@ -552,7 +553,7 @@ export class NodeLink implements Destination, FrameChannel {
 
   #beginService(): void {
     const features = this.#features
-    this.#adminRequests.welcomed(features, `${this.address}: ${this.#nodeName}`)
+    this.#adminRequests.welcomed(features, this.#protocol, `${this.address}: ${this.#nodeName}`)
     this.locks.welcomed(features)
     this.watches.welcomed(features)
     this.#links.welcomed(this, this.#nodeName)

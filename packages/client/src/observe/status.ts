@@ -1,5 +1,5 @@
-// Fetches the status document of every node in the shard map.
-import { QuorateError } from '@quorate/protocol'
+// Fetches the status document of every node in the shard map, and the history of a node.
+import { type NodeHistory, QuorateError } from '@quorate/protocol'
 import type { NodeReport } from '../api/cluster.ts'
 import type { Duration } from '../api/duration.ts'
 import { type OperationOptions, checkedTimeout } from '../api/options.ts'
@@ -37,8 +37,19 @@ export async function queryAllNodes(
   )
 }
 
+/** `requestStatus` sends the request for the history. */
+export async function queryHistory(
+  context: Pick<StatusContext, 'runtime' | 'requestStatus'>,
+  address: string,
+  { timeout, signal }: { readonly timeout: number; readonly signal: AbortSignal },
+): Promise<NodeHistory> {
+  const answer = await queryNode(context, address, timeout, signal)
+  if ('failure' in answer) throw answer.failure
+  return JSON.parse(answer.json) as NodeHistory
+}
+
 function queryNode(
-  context: StatusContext,
+  context: Pick<StatusContext, 'runtime' | 'requestStatus'>,
   address: string,
   timeoutMs: number,
   signal: AbortSignal | undefined,

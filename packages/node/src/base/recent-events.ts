@@ -15,6 +15,11 @@ export class RecentEventCounter {
     if (this.#times.length > EVENTS_MAX) this.#times.shift()
   }
 
+  /** `at` is monotonic time in ms. */
+  hasHappenedSince(at: number): boolean {
+    return (this.#times.at(-1) ?? -Infinity) > at
+  }
+
   /** Returns null if no event is recent. */
   count(now: number): RecentCount | null {
     const recent = this.#times.filter((at) => now - at < RECENT_MS)

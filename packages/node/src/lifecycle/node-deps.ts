@@ -77,6 +77,7 @@ import { LargeProgramExecutor } from '../shard/programs/large/large-executor.ts'
 import { ProgramExecutor } from '../shard/programs/program-executor.ts'
 import { Watches } from '../shard/watch/watches.ts'
 import { CertificateMonitor } from './certificate-monitor.ts'
+import { HistoryRecorder, type RequestTotals } from './history-recorder.ts'
 import { IdleGc } from './idle-gc.ts'
 import { AddressAnnouncer } from './address-announcer.ts'
 import type { ResolvedNodeOptions } from './resolve-options.ts'
@@ -182,6 +183,7 @@ export class NodeDeps implements NodeContext {
   readonly copies: ReplicationMonitor
   readonly slotMover: SlotMover
 
+  readonly history: HistoryRecorder
   readonly #announcer = new AddressAnnouncer(this)
   readonly #spaceReporter = new SpaceReporter(this)
   readonly #idleGc: IdleGc
@@ -253,7 +255,7 @@ export class NodeDeps implements NodeContext {
     this.balancer = new LeaderBalancer(this)
     this.copies = new ReplicationMonitor(this)
     this.slotMover = new SlotMover(this)
-
+    this.history = new HistoryRecorder(this)
     this.#idleGc = new IdleGc(this)
     this.#leaderChangeLogger = new LeaderChangeLogger(this.map, this.event)
     this.#subscribeToMetadata()
@@ -301,9 +303,9 @@ export class NodeDeps implements NodeContext {
 
   /**
    * Called once per heartbeat interval. Runs the timers of groups with pending work, then sends the heartbeats. `now` is monotonic time in
-   * ms.
+   * ms. `requests` is undefined until the client port is open.
    */
-  tick(now: number): void {
+  tick(now: number, requests: RequestTotals | undefined): void {
     this.clocks.ticked()
     this.starvation.tick(now)
     this.roundTrips.tick(now)
@@ -331,6 +333,7 @@ export class NodeDeps implements NodeContext {
     this.fairQueuing.tick(now)
     this.saturation.tick(now)
     this.diskMonitor.tick(now)
+    this.history.tick(now, requests)
   }
 
   /** Called on each tick for each replica with pending work. Returns `skip` if its Raft core must not receive this tick. */

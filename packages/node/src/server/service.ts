@@ -36,6 +36,8 @@ export interface Service {
   slotsMovedWith(slot: number, group: number): readonly number[]
   /** Returns the status document, truncated to fit one frame. Set `withTokens` only for callers that may manage tokens. */
   statusJson(withTokens: boolean): string
+  /** Returns the node's `NodeHistory` from the sample with the number `first` on. */
+  historyJson(first: number): string
   /** Returns true if the cluster has this feature level. Until then, nothing that requires the level may enter a log. */
   hasLevel(level: number): boolean
   /** Counts the subscribers in the cluster that would receive the message. Yields after each pattern. */

@@ -64,6 +64,7 @@ const table: FrameTable<ClientFrame> = {
     record({ protocolMin: positive, protocolMax: positive, clusterId: nullable(identity), features: u32 }),
   ),
   status: record({ requestId: natural }),
+  history: record({ requestId: natural, first: natural }),
   admin: record({ requestId: natural, request: rest(adminRequest) }),
   operate: record({ requestId: natural, json: requestJson }),
   copy: record({ requestId: natural, request: rest(copyRequest) }),

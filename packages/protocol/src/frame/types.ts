@@ -43,6 +43,8 @@ export const clientFrameTypes = {
   fragment: 0x10,
   /** MessagePack `[node name]`: the connection serves the Redis or operator port of that node; no reply */
   nodeLink: 0x11,
+  /** MessagePack `[requestId, first]`, from version 3 on: the reply is `status`, with a `NodeHistory` of `src/operator/history.ts` */
+  history: 0x12,
 } as const
 
 export const serverFrameTypes = {

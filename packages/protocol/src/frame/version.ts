@@ -8,9 +8,11 @@ import { clientFrameTypes, peerFrameTypes } from './types.ts'
  * The newest version that this code speaks. A release that adds to the wire format raises it by one, and uses the addition only on a
  * connection that has negotiated that version (decision 118).
  */
-export const PROTOCOL_VERSION = 2
+export const PROTOCOL_VERSION = 3
 /** From this version on, a node also sends keepalives while a client's frame is arriving. */
 export const PROTOCOL_UPLOAD_KEEPALIVES = 2
+/** From this version on, a node answers the frame `history`. */
+export const PROTOCOL_HISTORY = 3
 export const PROTOCOL_VERSION_MIN = 1
 export const PROTOCOL_VERSION_MAX: number = PROTOCOL_VERSION
 

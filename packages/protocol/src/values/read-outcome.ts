@@ -4,7 +4,7 @@
 // Quorate makes for its own purposes counts as nothing. A Redis command counts as in Redis (`redis-commands/src/lookups.ts`).
 //
 // A node sees only the stored entry, and counts what `outcomeAtNode` says. Where the application got something else, as with an invalidated
-// entry, its client sends a `ReadCorrection`. `inspection/src/cluster/application-reads.ts` adds these counters up.
+// entry, its client sends a `ReadCorrection`. `applicationReads` adds these counters up.
 import { isPlaceholder } from './placeholder.ts'
 import { hasTagStateMark } from './tags.ts'
 import type { Value } from './value.ts'
@@ -21,4 +21,33 @@ export function outcomeAtNode(key: Uint8Array, stored: Value | null): ReadOutcom
 export function outcomeOfValue(stored: Value | null): ReadOutcome {
   if (stored === null) return 'miss'
   return stored.type === 'bytes' && isPlaceholder(stored.bytes) ? 'nothing' : 'hit'
+}
+
+/** The counters of a replica that make up the hit rate. Only the replica that answers a read counts it, even if it is a follower. */
+export type ReplicaReadCounter = 'hits' | 'misses' | 'internalHits' | 'internalMisses'
+/** The counters of a node that make up the hit rate. */
+export type NodeReadCounter = 'falseHits' | 'falseMisses' | 'unseenMisses' | 'redisHits' | 'redisMisses'
+
+/** A count is negative if a client's correction is counted without the reads that it corrects, as after the restart of a node. */
+export interface ApplicationReads {
+  /** Includes `nearHits`. */
+  readonly hits: number
+  /** Reads that clients answered from their near caches. */
+  readonly nearHits: number
+  readonly misses: number
+}
+
+/** Takes the total, or the increase, of each counter. The panels "Hit rate" in docs/deploy/grafana.json have the same formula. */
+export function applicationReads(
+  ofReplicas: (counter: ReplicaReadCounter) => number,
+  ofNodes: (counter: NodeReadCounter) => number,
+  nearHits: number,
+): ApplicationReads {
+  const hits = ofReplicas('hits') - ofReplicas('internalHits')
+  const misses = ofReplicas('misses') - ofReplicas('internalMisses')
+  return {
+    hits: hits + nearHits + ofNodes('redisHits') - ofNodes('falseHits'),
+    nearHits,
+    misses: misses + ofNodes('redisMisses') - ofNodes('falseMisses') + ofNodes('unseenMisses'),
+  }
 }

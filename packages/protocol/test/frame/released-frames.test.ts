@@ -47,7 +47,8 @@ interface Direction {
 const directions: readonly Direction[] = [
   {
     name: 'client frames',
-    frames: clientFrame,
+    // The last release speaks version 2.
+    frames: clientFrame.filter(({ type }) => type !== 'history'),
     encode: (codecs, frame) => codecs.encodeClientFrame(frame),
     decode: 'decodeClientFrame',
     kinds: 11,

@@ -152,6 +152,7 @@ export const clientFrame: fc.Arbitrary<ClientFrame> = fc.oneof(
     fc.record({ type: fc.constant('release' as const), holders: fc.array(positive, { maxLength: 5 }) }),
   ),
   fc.record({ type: fc.constant('copy' as const), requestId: natural, request: copyRequest }),
+  fc.record({ type: fc.constant('history' as const), requestId: natural, first: natural }),
   fc.record({
     type: fc.constant('readCorrection' as const),
     falseHits: natural,

@@ -228,6 +228,12 @@ export class ClientConnection {
         requestId: frame.requestId,
         json: this.#deps.service.statusJson(caller.rights.has('admin')),
       })
+    if (frame.type === 'history')
+      return this.#outbox.send({
+        type: 'status',
+        requestId: frame.requestId,
+        json: this.#deps.service.historyJson(frame.first),
+      })
     if (frame.type === 'admin') return this.#admin(frame, caller)
     if (frame.type === 'operate') return this.#operate(frame, caller)
     if (frame.type === 'locks') return this.#lock(frame.requests, caller)

@@ -41,6 +41,7 @@ function acceptorOf(time: VirtualTime, shard: ServedShard | null, overloads = ne
       newOwnerOf: () => null,
       slotsMovedWith: (slot) => [slot],
       statusJson: () => '{}',
+      historyJson: () => '{}',
       operate: async () => '{}',
       copyShard: () => expect.fail('nobody makes a backup'),
       raiseVersions: () => expect.fail('nobody restores one'),

@@ -162,6 +162,7 @@ function connected(value?: Uint8Array): {
       newOwnerOf: () => null,
       slotsMovedWith: (slot) => [slot],
       statusJson: () => '{}',
+      historyJson: () => '{}',
       hasLevel: () => true,
       operate: async () => '{}',
       copyShard: () => expect.fail('nobody makes a backup'),

@@ -85,6 +85,7 @@ function notify({ features, said = [] }: Options, ...requests: ClientRequest[]):
       newOwnerOf: (slot) => (slot === slotOf(bytes('lost')) ? null : 2),
       slotsMovedWith: (slot) => (movedWith.includes(slot) ? movedWith : [slot]),
       statusJson: () => '{}',
+      historyJson: () => '{}',
       operate: async () => '{}',
       copyShard: () => expect.fail('nobody makes a backup'),
       raiseVersions: () => expect.fail('nobody restores one'),

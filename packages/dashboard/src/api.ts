@@ -50,9 +50,8 @@ function fetchWithKey<T>(path: string, parameters: Query): Promise<T> {
 
 export const fetchClients = (): Promise<readonly ClientsReport[]> => fetchJson('clients')
 
-/** `since` is an ISO timestamp, or empty to fetch all events that the nodes have retained. */
-export const fetchEvents = (since: string): Promise<readonly EventsReport[]> =>
-  fetchJson(`events?${new URLSearchParams({ since, level: 'info' }).toString()}`)
+/** Fetches all events that the nodes have retained, so that the list does not depend on what this tab has seen. */
+export const fetchEvents = (): Promise<readonly EventsReport[]> => fetchJson('events?level=info')
 
 /** Requests the hot key reports, for which the nodes sample key accesses for the given number of seconds. */
 export const fetchHot = (seconds: number, prefix: string): Promise<readonly HotResponse[]> =>

@@ -2,28 +2,11 @@
 import type { EventsReport, LoggedEvent } from '@quorate/inspection/browser'
 import { describeEvent } from './describe-event.ts'
 
-/** The number of events that the page keeps. */
-export const EVENTS_MAX = 1000
-
-/** Merges new events into the list, newest first. Duplicates are removed, because consecutive queries overlap in time. */
-export function mergeEvents(
-  known: readonly LoggedEvent[],
-  reports: readonly EventsReport[],
-): readonly LoggedEvent[] {
-  const all = new Map([...reports.flatMap(({ events }) => events), ...known].map((one) => [keyOf(one), one]))
-  return [...all.values()]
+/** Returns the events of all reports, newest first. */
+export const mergeEvents = (reports: readonly EventsReport[]): readonly LoggedEvent[] =>
+  reports
+    .flatMap(({ events }) => events.toReversed())
     .toSorted((one, other) => (one.time < other.time ? 1 : one.time > other.time ? -1 : 0))
-    .slice(0, EVENTS_MAX)
-}
-
-/** Consecutive queries overlap by this much, because node clocks differ slightly and events take a moment to arrive. */
-const OVERLAP_MS = 5000
-
-/** Returns the start time for the next query, or an empty string to fetch all retained events. */
-export const nextQuerySince = ([newest]: readonly LoggedEvent[]): string =>
-  newest === undefined ? '' : new Date(Date.parse(newest.time) - OVERLAP_MS).toISOString()
-
-const keyOf = (event: LoggedEvent): string => JSON.stringify(event)
 
 /** An event that stands for `count` equal ones, of which it is the newest. */
 export interface FoldedEvent {

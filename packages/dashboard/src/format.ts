@@ -1,5 +1,6 @@
 // Formats numbers for display, extracts commands from advice text, and builds the page's headlines.
 import { pluralize } from '@quorate/inspection/browser'
+import type { ClusterHistory } from './history.ts'
 import type { ClusterOverview } from './overview.ts'
 
 /** Formats a rate or a count: `0.5`, `950`, `12.3k`, `4.5M`. */
@@ -54,6 +55,31 @@ export function formatDuration(ms: number | null): string {
   if (seconds < 120) return `${Math.ceil(seconds)} s`
   if (seconds < 7200) return `${Math.round(seconds / 60)} min`
   return seconds < 172_800 ? `${Math.round(seconds / 3600)} h` : `${Math.round(seconds / 86_400)} d`
+}
+
+/** Returns the ttl that is left at `now` of an entry that had `leftMs` at `readAt`. Null is no ttl. */
+export const leftAt = (now: number, readAt: number, leftMs: number | null): number | null =>
+  leftMs === null ? null : leftMs - Math.max(0, now - readAt)
+
+export const formatTtl = (leftMs: number | null): string =>
+  leftMs === null ? 'none' : leftMs <= 0 ? 'elapsed' : formatDuration(leftMs)
+
+const NAMES_SHOWN = 5
+
+/** Joins the first few items, because a large cluster may have hundreds. */
+export const shortList = (items: readonly string[]): string =>
+  [
+    ...items.slice(0, NAMES_SHOWN),
+    ...(items.length > NAMES_SHOWN ? [`${items.length - NAMES_SHOWN} more`] : []),
+  ].join(', ')
+
+/** Returns null if the history is complete. */
+export function describeMissingHistory({ missing }: ClusterHistory): string | null {
+  if (missing.length === 0) return null
+  const nodes = missing.map(
+    ({ node, seconds }) => `${node} (${seconds === null ? 'its version keeps none' : `${seconds} s`})`,
+  )
+  return `History is missing from ${shortList(nodes)}. The cluster's figures are unknown while such a node leads a shard, and otherwise leave it out.`
 }
 
 /** `warn` if something is wrong although all shards are served, and `bad` if clients can notice it. */

@@ -1,5 +1,6 @@
 // The types of the data that a server sends to the dashboard. The dashboard starts at `main-dashboard.ts`.
 export type { EntryDetails, EntryPage, EntryRow, MemberPage, ShownValue, TagStatus } from './entries.ts'
+export type { Annotation, ChartLine, ClusterHistory, NodeFigures, Series } from './history.ts'
 export type {
   CopyOverview,
   ShardOverview,

@@ -3,15 +3,14 @@
 // Each view has its own address, such as `/#/keys?match=user:`. The overview shows the findings of `quorate doctor`, the keys, size, hit
 // rate and evictions, operations per second, and latency inside the nodes. The cluster view shows nodes by zone or machine, each shard's
 // copies, leader, lag and slots, and each node's load. A copy is "catching up" if it is a learner, or more than 100 log entries behind.
-// Hot keys are counted for five seconds when their view opens. The events are the last 1,000 of level `info` or higher. Charts mark nodes
+// Hot keys are counted for five seconds when their view opens. The events are those of level `info` or higher. Charts mark nodes
 // that go down or come up, elections other than transfers, and the beginning of moves, which are shaded while they last.
 import { render } from 'preact'
-import type { LoggedEvent } from '@quorate/inspection/browser'
-import { type OverviewSample, appendSample } from './time-series.ts'
-import { nextQuerySince, mergeEvents } from './events.ts'
+import type { EventsReport } from '@quorate/inspection/browser'
 import { html, type Markup } from './html.ts'
 import { fetchEvents, fetchOverview, type OverviewResponse, saveToken, postAction } from './api.ts'
 import { describeFetchError, severityOf } from './format.ts'
+import type { ClusterOverview } from './overview.ts'
 import { parseRoute, viewTitles } from './route.ts'
 import { Frame, type FrameProps } from './views/frame.ts'
 import { errorBanner } from './views/parts.ts'
@@ -23,16 +22,19 @@ const RETRY_MS = 2000
 /** Interval between polls for new events. */
 const EVENTS_MS = 5000
 
-let samples: readonly OverviewSample[] = []
+/** The last overview, which stays on display while the server does not answer. `at` is Unix time in seconds. */
+let last: { readonly at: number; readonly picture: ClusterOverview } | undefined
 let answer: OverviewResponse | null = null
 let route = parseRoute(location.hash)
-let events: readonly LoggedEvent[] = []
+let eventReports: readonly EventsReport[] | null = null
 /** When the last events request completed. Infinity while a request is in flight, which prevents overlapping requests. */
 let eventsAnsweredAt = 0
 /** False for the first paint, which shows only the verdict so that it appears quickly. */
 let showsView = false
 /** The reason why the last action was refused. */
 let refusal: string | null = null
+/** True while an action runs. Further actions are ignored, because they refer to the state before it. */
+let isActing = false
 let timer: number | undefined
 
 async function poll(): Promise<void> {
@@ -44,7 +46,8 @@ async function poll(): Promise<void> {
   if (answer?.kind === 'picture') {
     if (!showsView) requestAnimationFrame(() => setTimeout(showView))
     // Do not await the events, because fetching them from a hung node takes seconds and would delay the overview.
-    if (Date.now() - eventsAnsweredAt > EVENTS_MS) void refreshEvents()
+    if (['overview', 'events'].includes(route.view) && Date.now() - eventsAnsweredAt > EVENTS_MS)
+      void refreshEvents()
   }
   clearTimeout(timer)
   // If the server requires a token, stop polling until the user signs in.
@@ -54,15 +57,13 @@ async function poll(): Promise<void> {
 
 async function refreshOverview(): Promise<void> {
   answer = await fetchOverview()
-  if (answer.kind === 'picture')
-    samples = appendSample(samples, { at: Date.now() / 1000, picture: answer.picture })
+  if (answer.kind === 'picture') last = { at: Date.now() / 1000, picture: answer.picture }
 }
 
 async function refreshEvents(): Promise<void> {
   eventsAnsweredAt = Infinity
   // Errors can be ignored, because the next overview request reports an unresponsive server.
-  const reports = await fetchEvents(nextQuerySince(events)).catch(() => [])
-  events = mergeEvents(events, reports)
+  eventReports = await fetchEvents().catch(() => null)
   eventsAnsweredAt = Date.now()
   draw()
 }
@@ -86,18 +87,17 @@ function titlePrefix(): string {
 
 function page(): Markup {
   if (answer?.kind === 'token') return html`<${SignIn} isWrong=${answer.isWrong} onToken=${signIn} />`
-  const last = samples.at(-1)
   const fault = answer?.kind === 'fault' ? describeFetchError(answer.reason, last) : null
   if (last === undefined) return html`<main>${errorBanner(fault)}</main>`
   const props: FrameProps = {
     ...route,
     picture: last.picture,
-    samples,
-    events,
+    now: Date.now(),
+    eventReports,
     showsView,
     fault,
     refusal,
-    onAction: runAction,
+    onAction: (path) => void runAction(path),
   }
   return html`<${Frame} ...${props} />`
 }
@@ -115,11 +115,12 @@ function signIn(token: string): void {
   void poll()
 }
 
-function runAction(path: string): void {
-  void postAction(path).then((reason) => {
-    refusal = reason
-    return poll()
-  })
+async function runAction(path: string): Promise<void> {
+  if (isActing) return draw()
+  isActing = true
+  refusal = await postAction(path)
+  isActing = false
+  await poll()
 }
 
 addEventListener('hashchange', navigate)

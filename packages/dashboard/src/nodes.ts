@@ -1,5 +1,7 @@
 // Chooses and groups the nodes of the cluster's picture.
-import type { CopyOverview, NodeOverview, ShardOverview } from './overview.ts'
+import { pluralize } from '@quorate/inspection/browser'
+import { shortList } from './format.ts'
+import type { ClusterOverview, CopyOverview, NodeOverview, ShardOverview } from './overview.ts'
 
 /** The maximum number of nodes shown in detail. A larger cluster is also drawn as one square per node. */
 export const NODES_MAX = 12
@@ -49,6 +51,35 @@ export function chooseNodes(nodes: readonly NodeOverview[], name: string): reado
 
 const urgencyOf = (node: NodeOverview): number =>
   ({ bad: Number.MAX_VALUE, warn: Number.MAX_VALUE / 2, good: operationsOf(node) ?? 0 })[toneOf(node)]
+
+type NodeReports = readonly { readonly node: string }[]
+
+const nodesWithout = (reports: NodeReports, nodes: readonly NodeOverview[]): readonly NodeOverview[] =>
+  nodes.filter(({ name }) => reports.every(({ node }) => node !== name))
+
+/** Names the nodes that have sent these reports: `n1`, `all nodes` or `3 of 4 nodes`. */
+export function reportersOf({ nodes, servedBy }: ClusterOverview, reports: NodeReports): string {
+  const missing = nodesWithout(reports, nodes).length
+  return (
+    servedBy ??
+    (missing === 0 ? 'all nodes' : `${nodes.length - missing} of ${pluralize(nodes.length, 'node')}`)
+  )
+}
+
+const whyUnreported = ({ state, lacksOperatorPort = false }: NodeOverview): string =>
+  lacksOperatorPort ? 'runs without --http' : state === 'serving' ? 'no answer' : state
+
+/** Says which nodes the reports of events, clients or hot keys lack, and why. Returns null if every node has reported. */
+export function describeMissingReports(
+  { nodes, servedBy }: ClusterOverview,
+  reports: NodeReports,
+): string | null {
+  const missing = nodesWithout(reports, nodes)
+  if (missing.length === 0) return null
+  if (servedBy !== undefined)
+    return `Only ${servedBy} is included. Each other node has a page of its own, if it runs with --http.`
+  return `Not included: ${shortList(missing.map((node) => `${node.name} (${whyUnreported(node)})`))}.`
+}
 
 export interface NodeGroup {
   /** Empty if all nodes form one group. */

@@ -1,5 +1,6 @@
-// The document that the page polls for: a point-in-time overview of the cluster.
+// The document that the page polls for: the state of the cluster, and its last minutes.
 import type { CacheActivity, CacheTotals, DiskOverview } from '@quorate/inspection/browser'
+import type { ClusterHistory, NodeFigures } from './history.ts'
 
 export interface ClusterOverview {
   /** Minimum delay before the page polls again. */
@@ -13,10 +14,11 @@ export interface ClusterOverview {
   readonly servedShards: number
   /** Sorted by name. */
   readonly nodes: readonly NodeOverview[]
-  /** Null if no node could be queried. */
+  /** Null if no shard has a reachable copy. It leaves out the shards of `placement` whose `keys` are unknown. */
   readonly totals: CacheTotals | null
-  /** Null in the first overview. */
+  /** The last second of `history`; null if it is unknown. */
   readonly activity: CacheActivity | null
+  readonly history: ClusterHistory
   /** The shards in the order of their numbers, without the meta group. */
   readonly placement: readonly ShardOverview[]
   /** Null unless replicas are left to move, or if the viewer may not read the plan. */
@@ -36,12 +38,13 @@ export interface ClusterOverview {
 export interface ShardOverview {
   readonly shard: number
   readonly leader: string | null
-  readonly term: number
+  /** Like `keys` and `bytes`, null if the shard has no reachable copy. */
+  readonly term: number | null
   readonly slots: number
   /** The slots that the shard will own when all moves have ended. */
   readonly slotsPlanned: number
-  readonly keys: number
-  readonly bytes: number
+  readonly keys: number | null
+  readonly bytes: number | null
   readonly copies: readonly CopyOverview[]
 }
 
@@ -49,10 +52,8 @@ export interface CopyOverview {
   readonly node: string
   /** `down` if the copy is unreachable, stopped, quarantined or not yet created. */
   readonly role: 'leader' | 'follower' | 'learner' | 'down'
-  /** Committed log entries that the copy has yet to apply; null if it is down. */
+  /** Committed log entries that the copy has yet to apply; null if it is down, or the shard has no leader. */
   readonly lag: number | null
-  /** The elections that the copy has won lately, as `quorate doctor` counts them: without transfers. Absent if there was none. */
-  readonly electionsWon?: number
 }
 
 export interface MoveOverview {
@@ -98,7 +99,7 @@ export interface FindingOverview {
 }
 
 /** A number is null if the node did not report it. */
-export interface NodeOverview {
+export interface NodeOverview extends NodeFigures {
   readonly name: string
   readonly zone?: string | null
   /** Null for a node on loopback without the label `host`. */
@@ -110,21 +111,14 @@ export interface NodeOverview {
   /** As in `quorate nodes`. Absent unless an operator has drained the node. */
   readonly drain?: 'draining' | 'drained'
   /** Number of shards that the node leads, excluding the meta group. */
-  readonly leads: number
-  readonly readsPerSecond: number | null
-  readonly writesPerSecond: number | null
-  /** Mean latency of client reads and writes on this node since the last overview, including event loop delay. */
-  readonly requestMs: number | null
-  /** Event loop utilization since the last overview, from 0 to 1. */
-  readonly busy: number | null
-  /** Recent latency of a disk write, including its sync. */
-  readonly diskMs: number | null
+  readonly leads: number | null
+  /** True if the node runs without `--http`, and so reports no events, clients or hot keys. */
+  readonly lacksOperatorPort?: boolean
   readonly isDiskFull: boolean
   /** True if `quorate doctor` asks for more space, which it does before the disk is full. */
   readonly isDiskShort?: boolean
   /** Absent if the node did not report its disk. */
   readonly disk?: DiskOverview
-  readonly memoryBytes: number | null
   /** The memory limit of the node's container, or null if there is none. */
   readonly memoryBytesMax: number | null
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { describeEvent } from '../src/describe-event.ts'
-import { nextQuerySince, filterEvents, EVENTS_MAX, foldRepeats, mergeEvents } from '../src/events.ts'
+import { filterEvents, foldRepeats, mergeEvents } from '../src/events.ts'
 import type { LoggedEvent } from '../../inspection/src/reports.ts'
 
 const event = (second: number, node: string, code: string, fields: object = {}): LoggedEvent => ({
@@ -11,21 +11,15 @@ const event = (second: number, node: string, code: string, fields: object = {}):
   ...fields,
 })
 
-test('the events of all nodes merge into one bounded list, newest first and without duplicates', () => {
+test('the events of all nodes merge into one list, newest first', () => {
   const [one, two, three] = [event(1, 'n1', 'leads'), event(2, 'n2', 'leads'), event(3, 'n1', 'stopping')]
-  const known = mergeEvents([], [{ node: 'n1', events: [one] }])
-  const both = mergeEvents(known, [
-    { node: 'n1', events: [{ ...one }, three] },
-    { node: 'n2', events: [two] },
-  ])
-  expect(both).toEqual([three, two, one])
-  expect([nextQuerySince([]), nextQuerySince([event(60, 'n1', 'leads')])]).toEqual([
-    '',
-    '1970-01-01T00:00:55.000Z',
-  ])
-  const many = Array.from({ length: EVENTS_MAX + 5 }, (_, second) => event(second, 'n1', 'leads'))
-  const kept = mergeEvents(both, [{ node: 'n1', events: many }])
-  expect([kept.length, kept[0]]).toEqual([EVENTS_MAX, many.at(-1)])
+  const last = event(3, 'n1', 'stopped')
+  expect(
+    mergeEvents([
+      { node: 'n1', events: [one, three, last] },
+      { node: 'n2', events: [two] },
+    ]),
+  ).toEqual([last, three, two, one])
 })
 
 test('events are described in plain words, and can be filtered by words', () => {

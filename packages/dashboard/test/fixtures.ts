@@ -1,3 +1,4 @@
+import { mergeHistories } from '../../server/src/dashboard/history.ts'
 import type { NodeOverview, ClusterOverview } from '../src/index.ts'
 
 export const node = (name: string, fields: Partial<NodeOverview> = {}): NodeOverview => ({
@@ -27,6 +28,7 @@ export const overview = (
   nodes,
   totals: null,
   activity: null,
+  history: mergeHistories([]).history,
   placement: [],
   replicaMoves: null,
   slotMoves: null,

@@ -30,7 +30,7 @@ test('the page asks for a token, reports a wrong one, and shows the overview onc
   answers['picture'] = { ...well, askAgainMs: 3_600_000 }
   await signIn('right')
   await until(() => expect(document.querySelectorAll('.plot canvas')).toHaveLength(6))
-  expect(texts('.tile .value')).toEqual(['12,000', '82 MiB', '75 %', '850', '4.2 ms', '17'])
+  expect(texts('.tile .value')).toEqual(['12,000', '82 MiB', '75 %', '850', '2 ms', '17'])
   expect([document.title, sessionStorage.getItem('quorate-token')]).toEqual(['Overview · Quorate', 'right'])
   expect(flaws()).toEqual([])
 })

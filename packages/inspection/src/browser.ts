@@ -1,6 +1,7 @@
 // The exports that the dashboard uses. Their modules import neither Node nor another package.
 export type { CacheActivity, CacheCounts, CacheTotals } from './cluster/cache-counts.ts'
 export { type DiskOverview, diskUsageCategories, usedBytesOf } from './cluster/disk.ts'
+export { hitRateOf } from './cluster/hit-rate.ts'
 export { totalSize } from './cluster/total-size.ts'
 export { olderNodesNote, prefixAccesses, prefixSizes, unsampledBytes } from './entries/hot-prefixes.ts'
 export {

@@ -1,7 +1,6 @@
 // What the command line and the dashboard both derive from the nodes' reports and from stored values. The manifest declares that no module
 // has side effects, so each command loads only the modules that it uses.
 export * from './browser.ts'
-export { applicationReads } from './cluster/application-reads.ts'
 export { cacheTotals, sum } from './cluster/cache-totals.ts'
 export { capacitiesOf, sharesDisk } from './cluster/capacity.ts'
 export { busiestFirst, describeClient } from './cluster/client-ranking.ts'

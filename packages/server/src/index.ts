@@ -1,9 +1,10 @@
 // The process of `quorate serve`, and the parts of it that `quorate dev` and other commands use. The manifest declares that no module has
 // side effects, so in the bundle a command that uses one part does not load the node.
-export { ClusterMonitor } from './dashboard/cluster-monitor.ts'
+export type { ClusterMonitor } from './dashboard/cluster-monitor.ts'
 export { gzipReply, dashboardFile, type HttpReply } from './dashboard/files.ts'
 export { handleKeyRequest, isKeyPost, jsonReply, textReply } from './dashboard/key-routes.ts'
 export { type SharedOverview, unreachableNode, unreachableOverview } from './dashboard/overview.ts'
+export { tooManyTokensReply, ViewerMonitors } from './dashboard/viewer-monitors.ts'
 export { type ServeFlags, settingNames } from './flags.ts'
 export { HostGuard, hostOf, WILDCARD } from './http/host-guard.ts'
 export { type HttpPort, openHttpPort } from './http/http-port.ts'

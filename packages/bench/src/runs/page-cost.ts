@@ -190,7 +190,7 @@ function httpGet(url: string, signal?: AbortSignal): Promise<string> {
 async function waitForLeadersToGather({ pageUrl }: DevCluster): Promise<void> {
   const leader = await waitFor(async () => {
     const { nodes, shards } = JSON.parse(await httpGet(`${pageUrl}page/picture`)) as ClusterOverview
-    return nodes.find(({ leads }) => leads > 0 && leads === shards) ?? null
+    return nodes.find(({ leads }) => shards > 0 && leads === shards) ?? null
   }, GATHER_TIMEOUT_MS)
   if (leader === null) throw new Error('the leaders did not gather on one node')
 }

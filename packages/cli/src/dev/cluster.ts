@@ -6,8 +6,8 @@ import type { CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import type { RedisFlags } from '../operator/redis-settings.ts'
 import { formatError } from '../terminal/output.ts'
-import { fetchReports } from '../one-node/fetch-reports.ts'
 import { lastLogLine, type NodeProcess } from './child.ts'
+import { NodeReports } from './node-reports.ts'
 import { DevNodes } from './nodes.ts'
 import type { PlannedNode } from './plan.ts'
 import { waitUntilServed } from './readiness.ts'
@@ -22,8 +22,6 @@ import type { DevCredentials } from './credentials.ts'
 const stopDeadlineMs = 15_000
 /** After this timeout, the dashboard reports that no node is responding. */
 const CONNECT_TIMEOUT_MS = 3000
-/** The timeout is long because sampling hot keys takes a while. */
-const REPORT_TIMEOUT_MS = 9000
 
 export interface DevClusterDeps {
   readonly plan: readonly PlannedNode[]
@@ -114,24 +112,22 @@ async function openPage(
   if (pageAddress === null) return null
   const { openDevDashboard } = await import('./dashboard-server.ts')
   const token = secured?.token() ?? null
-  const access = { ...secured?.access, ...(token === null ? {} : { token }) }
   const addresses = plan.map(({ clientAddress }) => clientAddress)
-  const reports = {
-    node: plan.map(({ httpAddress }) => httpAddress),
-    timeout: REPORT_TIMEOUT_MS,
-    output: 'json',
-    color: 'never',
-    ...secured?.accessFlags,
-  } as const
+  const operatorPorts = plan.map(({ httpAddress }) => httpAddress)
   try {
     const page = await openDevDashboard({
       address: pageAddress,
       allowHosts,
       nodes,
       token,
-      queryNodes: (path) => fetchReports({ ...context, err: () => undefined }, reports, path),
-      connect: () =>
-        context.connect(addresses, { timeout: CONNECT_TIMEOUT_MS, signal: context.signal, ...access }),
+      reports: new NodeReports(context, secured?.accessFlags ?? {}, operatorPorts),
+      connect: (viewer) =>
+        context.connect(addresses, {
+          timeout: CONNECT_TIMEOUT_MS,
+          signal: context.signal,
+          ...secured?.access,
+          ...(viewer !== null && { token: viewer }),
+        }),
     })
     context.err(`page http://${page.address}/\n`)
     return page

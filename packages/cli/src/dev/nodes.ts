@@ -6,8 +6,8 @@ import { hasHaltedAsRemoved, type NodeProcess, startNode } from './child.ts'
 import type { PlannedNode } from './plan.ts'
 import { runningNodes } from './running.ts'
 
-/** A short history is enough, because the dashboard keeps the events that it has received. */
-const KILLS_MAX = 20
+/** As many events as a node keeps. */
+const KILLS_MAX = 1000
 
 export class DevNodes {
   /** The most recent kills requested from the dashboard, formatted as node events. */

@@ -21,6 +21,8 @@ export interface ReportOptions extends OutputOptions, AccessFlags {
   readonly endpoints?: readonly string[]
   /** The timeout in ms. */
   readonly timeout: number
+  /** The token of a viewer of the dashboard, which replaces the command's own. */
+  readonly viewerToken?: string
 }
 
 /** The maximum response length, which is enough for a thousand events with long fields. */
@@ -58,7 +60,8 @@ export async function fetchReports(
   path: string,
   timeoutMs: number = options.timeout,
 ): Promise<unknown[]> {
-  const access = resolveAccess(options)
+  const { viewerToken: token } = options
+  const access = { ...resolveAccess(options), ...(token !== undefined && { token }) }
   const addresses = await addressesOf(context, options)
   const end = new AbortController()
   const abort = (): void => end.abort()

@@ -16,7 +16,10 @@ export async function findOperatorPorts(context: CliContext, options: ClientOpti
   const call = { timeout: options.timeout, signal: context.signal }
   const cache = await openCache(context, options, call)
   try {
-    const ports = listNodes(await cache.status(call)).map((node) => ({ id: node.id, ...portOf(node) }))
+    const ports = listNodes(await cache.status(call)).map((node) => ({
+      id: node.id,
+      ...operatorPortOf(node),
+    }))
     return {
       addresses: ports.flatMap((port) => ('address' in port ? [port.address] : [])),
       missing: ports.flatMap((port) => ('why' in port ? [`${port.id}: ${port.why}`] : [])),
@@ -26,7 +29,7 @@ export async function findOperatorPorts(context: CliContext, options: ClientOpti
   }
 }
 
-function portOf(node: ListedNode): { readonly address: string } | { readonly why: string } {
+export function operatorPortOf(node: ListedNode): { readonly address: string } | { readonly why: string } {
   if (node.state === 'unreachable') return { why: `no answer at ${node.clientAddress}` }
   const { clientAddress, httpAddress } = node
   if (httpAddress === null) return { why: 'it runs without --http' }

@@ -2,10 +2,9 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type uPlot from 'uplot'
 import { humanBytes } from '@quorate/inspection/browser'
-import { movesReplicas } from '../annotations.ts'
 import { percent, timeOfDay } from '../format.ts'
+import type { ChartLine, ClusterHistory } from '../history.ts'
 import { html, type Markup } from '../html.ts'
-import type { ChartLine, OverviewSample } from '../time-series.ts'
 import { literal, Panel } from './parts.ts'
 
 /** The time axis spans at least this long, so that the first samples do not stretch across the chart. */
@@ -16,17 +15,17 @@ const BYTE_STEPS = Array.from({ length: 50 }, (_, power) => 2 ** power)
 
 export interface ChartProps {
   readonly title: string
-  readonly samples: readonly OverviewSample[]
+  readonly history: ClusterHistory
   readonly lines: readonly ChartLine[]
   readonly textOf: (value: number | null) => string
 }
 
 export function Chart(props: ChartProps): Markup {
-  const { title, samples, lines, textOf } = props
+  const { title, history, lines, textOf } = props
   const container = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot | null>(null)
-  const latest = useRef(samples)
-  latest.current = samples
+  const latest = useRef(history)
+  latest.current = history
   const [hovered, setHovered] = useState<number | null>(null)
   const names = lines.map(({ name }) => name).join('\n')
   // uPlot is half of the page's code, so it loads after the verdict is painted.
@@ -56,21 +55,22 @@ export function Chart(props: ChartProps): Markup {
       chart.destroy()
     }
   }, [names, library])
-  useEffect(() => plot.current?.setData(dataOf(props)), [samples])
+  useEffect(() => plot.current?.setData(dataOf(props)), [history])
   const legend = html`<ul class="legend">
     ${lines.map(({ name, values }, index) => html`<li><i style=${{ background: `var(--series-${index})` }}></i>${literal(name)}<b>${textOf(values.at(hovered ?? -1) ?? null)}</b></li>`)}
   </ul>`
-  const pointed = hovered === null ? undefined : samples[hovered]
-  const tip =
-    pointed && [timeOfDay(pointed.at), ...(pointed.annotations ?? []).map(({ text }) => text)].join(' · ')
+  const pointed = hovered === null ? undefined : history.times[hovered]
+  const marks = history.annotations.filter(({ at }) => at === pointed).map(({ text }) => text)
+  const tip = pointed === undefined ? undefined : [timeOfDay(pointed), ...marks].join(' · ')
   return html`<${Panel} title=${title} aside=${legend} kind="chart">
     <div class="plot" ref=${container} role="img" aria-label=${`${title} over the last minutes`}></div>
+    ${lines.every(({ values }) => values.every((value) => value === null)) && html`<span class="note no-data">No data</span>`}
     ${tip !== undefined && html`<span class="tip">${literal(tip)}</span>`}
   <//>`
 }
 
-const dataOf = ({ samples, lines }: ChartProps): uPlot.AlignedData => [
-  samples.map(({ at }) => at),
+const dataOf = ({ history, lines }: ChartProps): uPlot.AlignedData => [
+  [...history.times],
   ...lines.map(({ values }) => [...values]),
 ]
 
@@ -115,7 +115,8 @@ function optionsOf({ lines, textOf }: ChartProps): Omit<uPlot.Options, 'width' |
       ...lines.map(({ isLimit = false }, index) => ({
         stroke: () => color(`series-${index}`),
         width: 1.5,
-        points: { show: false },
+        // A line needs two points, so a value between two gaps is drawn as a dot.
+        points: { show: false, size: 4, fill: () => color(`series-${index}`), filter: lonePoints },
         ...(isLimit
           ? { dash: [5, 4] }
           : { fill: () => `${color(`series-${index}`)}${lines.length > 3 ? '08' : '16'}` }),
@@ -124,24 +125,31 @@ function optionsOf({ lines, textOf }: ChartProps): Omit<uPlot.Options, 'width' |
   }
 }
 
-function drawAnnotations(chart: uPlot, samples: readonly OverviewSample[]): void {
+function lonePoints({ data }: uPlot, series: number): number[] {
+  const values: readonly (number | null | undefined)[] = [...(data[series] ?? [])]
+  return values.flatMap((value, at) =>
+    value != null && values[at - 1] == null && values[at + 1] == null ? [at] : [],
+  )
+}
+
+function drawAnnotations(chart: uPlot, { times, isMoving, annotations }: ClusterHistory): void {
   const { ctx, bbox } = chart
   const unit = devicePixelRatio
   ctx.save()
   ctx.lineWidth = unit
   ctx.setLineDash([3 * unit, 3 * unit])
-  for (const [index, { at, annotations = [], picture }] of samples.entries()) {
+  for (const [index, at] of times.entries()) {
     const x = Math.round(chart.valToPos(at, 'x', true))
-    if (picture.slotMoves !== null || movesReplicas(picture)) {
+    if (isMoving[index] === true) {
       ctx.fillStyle = `${color('move')}20`
       ctx.fillRect(
         x,
         bbox.top,
-        Math.round(chart.valToPos(samples[index + 1]?.at ?? at, 'x', true)) - x,
+        Math.round(chart.valToPos(times[index + 1] ?? at, 'x', true)) - x,
         bbox.height,
       )
     }
-    for (const [row, { kind }] of annotations.entries()) {
+    for (const [row, { kind }] of annotations.filter((one) => one.at === at).entries()) {
       ctx.fillStyle = color(kind)
       ctx.strokeStyle = color(kind)
       if (row === 0) ctx.stroke(new Path2D(`M${x} ${bbox.top}v${bbox.height}`))

@@ -1,91 +1,73 @@
 // The charts of the whole cache, and those of each node.
 import { humanBytes, totalSize } from '@quorate/inspection/browser'
-import { formatCount, milliseconds, percent, timeOfDay } from '../format.ts'
+import { describeMissingHistory, formatCount, milliseconds, percent, timeOfDay } from '../format.ts'
+import type { CacheMeasure, ChartLine, ClusterHistory } from '../history.ts'
 import { html, type Markup } from '../html.ts'
-import type { ClusterOverview, NodeOverview } from '../overview.ts'
-import { hitRateOf, type ChartLine, linesOf, rateOf, type OverviewSample } from '../time-series.ts'
+import type { ClusterOverview } from '../overview.ts'
 import { Chart, type ChartProps } from './chart.ts'
-import { literal } from './parts.ts'
+import { literal, missingNote } from './parts.ts'
 
 const ANNOTATIONS_SHOWN = 5
 
-export function cacheCharts(samples: readonly OverviewSample[]): Markup {
-  const line = (
-    name: string,
-    valueOf: (picture: ClusterOverview) => number | null | undefined,
-  ): ChartLine => ({
-    name,
-    values: samples.map(({ picture }) => valueOf(picture) ?? null),
-  })
-  const latest = samples.at(-1)?.picture.totals
-  const { bytes: used = 0, maxBytes = 0 } = latest == null ? {} : totalSize(latest)
+export function cacheCharts({ history, totals }: ClusterOverview): Markup {
+  const line = (name: string, measure: CacheMeasure): ChartLine => ({ name, values: history.cache[measure] })
+  const { bytes: used = 0, maxBytes = 0 } = totals === null ? {} : totalSize(totals)
   // Draw the limit only when usage is near enough, because a much higher limit would flatten the curve.
   const limit =
     maxBytes > 0 && used > maxBytes / 4
-      ? [{ ...line('limit', ({ totals }) => totals && totalSize(totals).maxBytes), isLimit: true }]
+      ? [{ name: 'limit', values: history.times.map(() => maxBytes), isLimit: true }]
       : []
-  return chartGrid('All nodes', samples, [
+  return chartGrid('All nodes', history, [
     {
       title: 'Ops/s',
       textOf: formatCount,
-      lines: [
-        line('reads', rateOf('reads')),
-        line('writes', rateOf('writes')),
-        line('near', rateOf('nearHits')),
-      ],
+      lines: [line('reads', 'reads'), line('writes', 'writes'), line('near', 'nearHits')],
     },
-    {
-      title: 'Hit rate',
-      textOf: percent,
-      lines: [line('hits', ({ activity }) => activity && hitRateOf(activity))],
-    },
-    {
-      title: 'Latency',
-      textOf: milliseconds,
-      lines: [line('p50', ({ activity }) => activity?.p50Ms), line('p99', ({ activity }) => activity?.p99Ms)],
-    },
-    { title: 'Keys', textOf: formatCount, lines: [line('keys', ({ totals }) => totals?.keys)] },
-    {
-      title: 'Size',
-      textOf: humanBytes,
-      lines: [line('used', ({ totals }) => totals && totalSize(totals).bytes), ...limit],
-    },
+    { title: 'Hit rate', textOf: percent, lines: [line('hits', 'hitRate')] },
+    { title: 'Latency', textOf: milliseconds, lines: [line('p50', 'p50Ms'), line('p99', 'p99Ms')] },
+    { title: 'Keys', textOf: formatCount, lines: [line('keys', 'keys')] },
+    { title: 'Size', textOf: humanBytes, lines: [line('used', 'bytes'), ...limit] },
     {
       title: 'Removals/s',
       textOf: formatCount,
-      lines: [line('expired', rateOf('expiries')), line('evicted', rateOf('evictions'))],
+      lines: [line('expired', 'expiries'), line('evicted', 'evictions')],
     },
   ])
 }
 
-export function nodeCharts(samples: readonly OverviewSample[]): Markup {
-  const lines = (valueOf: (node: NodeOverview) => number | null): readonly ChartLine[] =>
-    linesOf(samples, valueOf)
-  return chartGrid('By node', samples, [
-    { title: 'Reads/s', textOf: formatCount, lines: lines((node) => node.readsPerSecond) },
-    { title: 'Writes/s', textOf: formatCount, lines: lines((node) => node.writesPerSecond) },
-    { title: 'Mean latency', textOf: milliseconds, lines: lines((node) => node.requestMs) },
-    { title: 'Event loop utilization', textOf: percent, lines: lines((node) => node.busy) },
-    { title: 'Disk write latency', textOf: milliseconds, lines: lines((node) => node.diskMs) },
-    { title: 'Memory', textOf: humanBytes, lines: lines((node) => node.memoryBytes) },
+export function nodeCharts(history: ClusterHistory): Markup {
+  const { nodes } = history
+  return chartGrid('By node', history, [
+    { title: 'Reads/s', textOf: formatCount, lines: nodes.readsPerSecond },
+    { title: 'Writes/s', textOf: formatCount, lines: nodes.writesPerSecond },
+    { title: 'Mean latency', textOf: milliseconds, lines: nodes.requestMs },
+    { title: 'Event loop utilization', textOf: percent, lines: nodes.busy },
+    { title: 'Disk write latency', textOf: milliseconds, lines: nodes.diskMs },
+    { title: 'Memory', textOf: humanBytes, lines: nodes.memoryBytes },
   ])
 }
 
 function chartGrid(
   title: string,
-  samples: readonly OverviewSample[],
-  charts: readonly Omit<ChartProps, 'samples'>[],
+  history: ClusterHistory,
+  charts: readonly Omit<ChartProps, 'history'>[],
 ): Markup {
-  const marks = samples
-    .flatMap(({ at, annotations = [] }) => annotations.map((one) => ({ at, ...one })))
-    .slice(-ANNOTATIONS_SHOWN)
+  const [since] = history.times
+  const note = missingNote(describeMissingHistory(history))
+  if (since === undefined)
+    return html`<div class="caption">
+        <h2>${`${title}: no charts, because no node has reported a history`}</h2>
+      </div>
+      ${note}`
+  const marks = history.annotations.slice(-ANNOTATIONS_SHOWN)
   return html`<div class="caption">
-      <h2>${`${title}, since ${timeOfDay(samples[0]?.at ?? 0)}`}</h2>
+      <h2>${`${title}, since ${timeOfDay(since)}`}</h2>
       <ul class="legend annotations" aria-label="Marks in the charts">
         ${marks.map(({ at, kind, text }) => html`<li><i style=${{ background: `var(--${kind})` }}></i>${timeOfDay(at)}<b>${literal(text)}</b></li>`)}
       </ul>
     </div>
+    ${note}
     <div class="charts">
-      ${charts.map((chart) => html`<${Chart} key=${chart.title} samples=${samples} ...${chart} />`)}
+      ${charts.map((chart) => html`<${Chart} key=${chart.title} history=${history} ...${chart} />`)}
     </div>`
 }

@@ -3,6 +3,7 @@ import { type ClientsReport, pluralize } from '@quorate/inspection/browser'
 import { fetchClients } from '../api.ts'
 import { formatDuration, formatInteger } from '../format.ts'
 import { html, type Markup } from '../html.ts'
+import { describeMissingReports, reportersOf } from '../nodes.ts'
 import { linkTo } from '../route.ts'
 import {
   badge,
@@ -11,13 +12,14 @@ import {
   errorBanner,
   filterField,
   literal,
+  missingNote,
   Panel,
   table,
   type ViewProps,
 } from './parts.ts'
 import { useRequest } from './use-request.ts'
 
-const REFRESH_SECONDS = 5
+const REFRESH_MS = 5000
 const CLIENTS_SHOWN = 100
 
 type Client = ClientsReport['clients'][number] & { readonly node: string }
@@ -37,13 +39,9 @@ const columns: readonly Column<Client>[] = [
   { title: 'Age', kind: 'number', cell: ({ connectedMsAgo }) => formatDuration(connectedMsAgo) },
 ]
 
-export function Clients({
-  samples,
-  query: { filter = '' },
-  picture: { servedBy },
-}: ViewProps): Markup | null {
-  // New samples trigger the requests, so polling stops while the tab is hidden.
-  const { data, error } = useRequest(fetchClients, [Math.floor((samples.at(-1)?.at ?? 0) / REFRESH_SECONDS)])
+export function Clients({ now, query: { filter = '' }, picture }: ViewProps): Markup | null {
+  // The page's polls trigger the requests, so polling stops while the tab is hidden.
+  const { data, error } = useRequest(fetchClients, [Math.floor(now / REFRESH_MS)])
   if (data === undefined) return errorBanner(error)
   const total = data.reduce((sum, { connections }) => sum + connections, 0)
   const shown = data
@@ -55,9 +53,10 @@ export function Clients({
     .slice(0, CLIENTS_SHOWN)
   const field = filterField('Filter clients', filter, (text) => linkTo('clients', { filter: text }))
   return html`<${Panel}
-    title=${`${pluralize(total, 'connection')} to ${servedBy ?? 'all nodes'}`}
+    title=${`${pluralize(total, 'connection')} to ${reportersOf(picture, data)}`}
     aside=${field}
   >
+    ${missingNote(describeMissingReports(picture, data))}
     ${shown.length === 0 ? emptyState('No matching clients', 'Filter by address, node, protocol or token.') : table('Clients', columns, shown)}
     <footer class="note">
       ${`Showing ${shown.length}, the busiest first. This page and the Redis ports are clients too.`}

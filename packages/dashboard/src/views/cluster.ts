@@ -44,12 +44,12 @@ export function Cluster(props: ViewProps): Markup {
         ${chosen.length === 0 && emptyState('No such node', 'Type a part of its name.')}
       <//>`
     }
-    <${Shards} shards=${shards} />
+    ${placement.length > 0 && html`<${Shards} shards=${shards} />`}
     <${Panel} title="Nodes">
       ${table('Nodes', nodeColumns, chosen)}
       <footer class="note">${ABOUT_LEADERS}</footer>
     <//>
-    ${diskPanel(chosen)} ${nodeCharts(props.samples)}`
+    ${diskPanel(chosen)} ${nodeCharts(props.picture.history)}`
 }
 
 /** Explains the zeros in the table, which new users mistake for a fault (decision 29). */
@@ -59,7 +59,7 @@ const ABOUT_LEADERS =
 const nodeColumns: readonly Column<NodeOverview>[] = [
   { title: 'Node', cell: ({ name }) => html`<b>${literal(name)}</b>` },
   { title: 'State', cell: (node) => badge(stateOf(node), toneOf(node)) },
-  { title: 'Leads', kind: 'number', cell: ({ leads }) => leads },
+  { title: 'Leads', kind: 'number', cell: ({ leads }) => formatInteger(leads) },
   { title: 'Reads/s', kind: 'number', cell: ({ readsPerSecond }) => formatCount(readsPerSecond) },
   { title: 'Writes/s', kind: 'number', cell: ({ writesPerSecond }) => formatCount(writesPerSecond) },
   { title: 'Mean latency', kind: 'number', cell: ({ requestMs }) => milliseconds(requestMs) },
@@ -94,11 +94,14 @@ function Shards({ shards }: { readonly shards: readonly ShardOverview[] }): Mark
     { title: 'Slots', kind: 'wide', cell: (shard) => slotsCell(shard, slotsMax) },
     { title: 'Keys', kind: 'number', cell: ({ keys }) => formatInteger(keys) },
     { title: 'Size', kind: 'number', cell: (shard) => humanBytes(shard.bytes) },
-    { title: 'Term', kind: 'number', cell: ({ term }) => term },
+    { title: 'Term', kind: 'number', cell: ({ term }) => term ?? '–' },
     {
       title: 'Lag (entries)',
       kind: 'number',
-      cell: ({ copies }) => formatInteger(Math.max(0, ...copies.map(({ lag }) => lag ?? 0))),
+      cell: ({ copies }) => {
+        const lags = copies.flatMap(({ lag }) => lag ?? [])
+        return formatInteger(lags.length === 0 ? null : Math.max(...lags))
+      },
     },
   ]
   const toggle = html`<button type="button" class="small" onClick=${() => setShowsAll(!showsAll)}>

@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import { humanBytes } from '@quorate/inspection/browser'
 import { fetchEntry } from '../api.ts'
 import type { EntryDetails, EntryRow, MemberPage, ShownValue, TagStatus } from '../entries.ts'
-import { formatDuration, formatInteger } from '../format.ts'
+import { formatInteger, formatTtl, leftAt, timeOfDay } from '../format.ts'
 import { html, type Markup } from '../html.ts'
 import { linkTo, type Query } from '../route.ts'
 import { formatJson, hexDump } from '../text.ts'
@@ -53,10 +53,22 @@ export function tagBadge(row: EntryRow): Markup | null {
   return mark && badge(mark.label, mark.tone)
 }
 
-export function EntryView({ query }: { readonly query: Query }): Markup {
+interface EntryProps {
+  readonly query: Query
+  readonly now: number
+}
+
+export function EntryView({ query, now }: EntryProps): Markup {
   const { key = '', from = '' } = query
   const [round, setRound] = useState(0)
-  const { data, error, isLoading } = useRequest(() => fetchEntry(key, from), [key, from, round])
+  const { data: read, readAt, error, isLoading } = useRequest(() => fetchEntry(key, from), [key, from, round])
+  const leftMs = leftAt(now, readAt, read?.leftMs ?? null)
+  // Only the cluster knows whether the entry has expired or was renewed, so it is hidden until the next answer.
+  const hasElapsed = leftMs !== null && leftMs <= 0
+  const data = hasElapsed ? undefined : read
+  useEffect(() => {
+    if (hasElapsed) setRound(round + 1)
+  }, [hasElapsed])
   // Focus the panel, so that keyboard and screen reader users need not step through the rest of the list to reach the value.
   const panel = useRef<HTMLElement>(null)
   useEffect(() => panel.current?.focus({ preventScroll: true }), [])
@@ -77,7 +89,7 @@ export function EntryView({ query }: { readonly query: Query }): Markup {
     </header>
     ${errorBanner(error)}
     ${data === null && emptyState('This key does not exist', 'It may have expired, or been deleted or evicted.')}
-    ${data && facts(data)} ${data?.value && valueBlock(data.value)}
+    ${data && facts({ ...data, leftMs }, readAt)} ${data?.value && valueBlock(data.value)}
     ${mark && html`<footer class="note">${mark.note}</footer>`}
     ${data?.members && memberTable(data.members, query)}
     ${data?.type === 'loading' && emptyState('No value yet', 'A client is loading it with getOrSet.')}
@@ -88,15 +100,16 @@ export function EntryView({ query }: { readonly query: Query }): Markup {
 const isTooLarge = ({ type, value }: EntryDetails): boolean =>
   type === 'large value' || (type === 'compressed' && value === null)
 
-function facts(entry: EntryDetails): Markup {
+function facts(entry: EntryDetails, readAt: number): Markup {
   const { leftMs, version, shard, slot, isPinned, tags } = entry
   const pairs = {
     Size: humanBytes(entry.bytes),
-    TTL: leftMs === null ? 'none' : formatDuration(leftMs),
+    TTL: formatTtl(leftMs),
     Version: version,
     Shard: shard,
     Slot: slot,
     Evictable: isPinned ? 'no' : 'yes',
+    'Read at': timeOfDay(readAt / 1000),
     ...(tags.length > 0 && {
       Tags: tags.map((tag) => html`<span class="badge">${literal(tag)}</span>`),
     }),

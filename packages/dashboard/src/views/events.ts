@@ -1,9 +1,10 @@
 // The events view: the events of all nodes in one list, newest first.
 import { useState } from 'preact/hooks'
 import { type LoggedEvent, pluralize } from '@quorate/inspection/browser'
-import { filterEvents, type FoldedEvent, foldRepeats } from '../events.ts'
+import { filterEvents, type FoldedEvent, foldRepeats, mergeEvents } from '../events.ts'
 import { timeOfDay } from '../format.ts'
 import { html, type Markup } from '../html.ts'
+import { describeMissingReports, reportersOf } from '../nodes.ts'
 import { linkTo } from '../route.ts'
 import {
   badge,
@@ -11,6 +12,7 @@ import {
   emptyState,
   filterField,
   literal,
+  missingNote,
   Panel,
   table,
   type ViewProps,
@@ -39,11 +41,15 @@ const columns: readonly Column<FoldedEvent>[] = [
   { title: 'Code', cell: ({ event: { code } }) => html`<code class="note">${code}</code>` },
 ]
 
-export function EventsView({ events, query, picture: { servedBy } }: ViewProps): Markup {
+export function EventsView({ eventReports, query, picture }: ViewProps): Markup {
   const [count, setCount] = useState(PAGE_SIZE)
+  if (eventReports === null)
+    return html`<div class="panel">
+      ${emptyState('The events are unknown', 'No node has sent them yet.')}
+    </div>`
   const { filter = '', level = '' } = query
   const problemsOnly = level === 'warn'
-  const chosen = filterEvents(events, filter, problemsOnly)
+  const chosen = filterEvents(mergeEvents(eventReports), filter, problemsOnly)
   // A search lists every repeat with its time.
   const lines = filter === '' ? foldRepeats(chosen) : chosen.flatMap((event) => foldRepeats([event]))
   const toggle = (): void => location.assign(linkTo('events', { filter, level: problemsOnly ? '' : 'warn' }))
@@ -57,9 +63,10 @@ export function EventsView({ events, query, picture: { servedBy } }: ViewProps):
     >
     ${filterField('Filter events', filter, (text) => linkTo('events', { level, filter: text }))}`
   return html`<${Panel}
-    title=${`${pluralize(chosen.length, 'event')} on ${servedBy ?? 'all nodes'}`}
+    title=${`${pluralize(chosen.length, 'event')} on ${reportersOf(picture, eventReports)}`}
     aside=${controls}
   >
+    ${missingNote(describeMissingReports(picture, eventReports))}
     ${chosen.length === 0 ? emptyState('No matching events', 'Each node keeps its last 1,000 events.') : table('Events', columns, lines.slice(0, count))}
     ${lines.length > count && html`<footer><button type="button" onClick=${() => setCount(count + PAGE_SIZE)}>Show earlier events</button></footer>`}
   <//>`

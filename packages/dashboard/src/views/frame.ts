@@ -10,7 +10,7 @@ import { verdict } from './health.ts'
 import { Hot } from './hot.ts'
 import { Keys } from './keys.ts'
 import { Overview } from './overview.ts'
-import { errorBanner, icon, literal, type ViewProps } from './parts.ts'
+import { errorBanner, icon, literal, onSingleClick, type ViewProps } from './parts.ts'
 
 const views: Readonly<Record<ViewName, (props: ViewProps) => Markup | null>> = {
   overview: Overview,
@@ -70,7 +70,7 @@ const loadSwitch = (
         type="checkbox"
         role="switch"
         checked=${isOn}
-        onClick=${() => onAction(`load?on=${String(!isOn)}`)}
+        onClick=${onSingleClick(() => onAction(`load?on=${String(!isOn)}`))}
       />${'Demo load'}</label
     >
   </div>`

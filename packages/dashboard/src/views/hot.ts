@@ -1,12 +1,13 @@
 // The hot keys view: the busiest and largest keys. Nodes count them only on request.
 import { useState } from 'preact/hooks'
-import { type Accesses, humanBytes, labelOf, pluralize } from '@quorate/inspection/browser'
+import { type Accesses, type HotResponse, humanBytes, labelOf, pluralize } from '@quorate/inspection/browser'
 import { fetchHot } from '../api.ts'
 import { formatCount, percent } from '../format.ts'
 import { type HotSummary, linkBelow, type HotRow, searchFor, summarizeHot } from '../hot.ts'
 import { html, type Markup } from '../html.ts'
+import { describeMissingReports } from '../nodes.ts'
 import { linkTo } from '../route.ts'
-import { bar, emptyState, errorBanner, literal, Panel, type ViewProps } from './parts.ts'
+import { bar, emptyState, errorBanner, literal, missingNote, Panel, type ViewProps } from './parts.ts'
 import { useRequest } from './use-request.ts'
 
 const SECONDS = 5
@@ -36,8 +37,8 @@ export function Hot({ picture, query: { prefix = '' } }: ViewProps): Markup {
         >${' · '}<a href=${linkTo('hot')}>Count all keys</a>
       </p>`
     }
-    ${errorBanner(error)}
-    <div class="rankings" aria-busy=${isLoading}>
+    ${errorBanner(error)}${missingNote(data ? describeMissingReports(picture, data.reports) : null)}
+    <div class="rankings" aria-busy=${isLoading} hidden=${data?.shards === 0}>
       ${ranking('Busiest keys', data?.busiestKeys, perSecond, ofKeys)}
       ${ranking('Busiest prefixes', data?.busiestPrefixes, perSecond, ofPrefixes)}
       ${ranking('Largest keys', data?.largestKeys, humanBytes, ofKeys)}
@@ -46,10 +47,13 @@ export function Hot({ picture, query: { prefix = '' } }: ViewProps): Markup {
     </div>`
 }
 
-async function count(prefix: string): Promise<HotSummary & { readonly prefix: string }> {
-  const summary = summarizeHot(await fetchHot(SECONDS, prefix))
+async function count(
+  prefix: string,
+): Promise<HotSummary & { readonly prefix: string; readonly reports: readonly HotResponse[] }> {
+  const reports = await fetchHot(SECONDS, prefix)
+  const summary = summarizeHot(reports)
   if (prefix !== '' && summary.olderNodesNote !== null) throw new Error(summary.olderNodesNote)
-  return { ...summary, prefix }
+  return { ...summary, prefix, reports }
 }
 
 const perSecond = (amount: number): string => `${formatCount(amount)}/s`

@@ -1,9 +1,9 @@
 // The key browser: a search, a page of keys, and the chosen entry beside them.
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import { databaseLabel, FIRST_STANDALONE, humanBytes, pluralize } from '@quorate/inspection/browser'
 import { fetchEntries } from '../api.ts'
 import type { EntryPage, EntryRow } from '../entries.ts'
-import { formatDuration, formatInteger, percent } from '../format.ts'
+import { formatInteger, formatTtl, leftAt, percent } from '../format.ts'
 import { html, type Markup } from '../html.ts'
 import { linkTo, type Query } from '../route.ts'
 import { fillPage } from '../search.ts'
@@ -28,26 +28,28 @@ const STANDALONE_DATABASES = [...DATABASES.slice(FIRST_STANDALONE), 0]
 
 interface BrowserProps {
   readonly query: Query
+  readonly now: number
   readonly isStandalone: boolean
 }
 
-export const Keys = ({ picture, query }: ViewProps): Markup =>
+export const Keys = ({ picture, query, now }: ViewProps): Markup =>
   picture.showsKeys
-    ? html`<${KeyBrowser} query=${query} isStandalone=${picture.isStandalone === true} />`
+    ? html`<${KeyBrowser} query=${query} now=${now} isStandalone=${picture.isStandalone === true} />`
     : html`<div class="panel">
         ${emptyState('Keys are hidden', 'Without tokens, a node shows keys only on its own machine, or through ssh -L.')}
       </div>`
 
-function KeyBrowser({ query, isStandalone }: BrowserProps): Markup {
+function KeyBrowser({ query, now, isStandalone }: BrowserProps): Markup {
   const { db = isStandalone ? String(FIRST_STANDALONE) : '', cursor = '', key = '' } = query
   const match = escapeSearch(query['match'] ?? '')
   const [typed, setTyped] = useState(match)
   const [round, setRound] = useState(0)
   useEffect(() => setTyped(match), [match])
-  const { data, error, isLoading } = useRequest<EntryPage>(
+  const { data, readAt, error, isLoading } = useRequest<EntryPage>(
     (onProgress) => fillPage((from) => fetchEntries({ db, match, cursor: from }), cursor, onProgress),
     [db, match, cursor, round],
   )
+  useFocusAfterClose(key)
   const search = (event: Event): void => {
     event.preventDefault()
     if (typed === match && cursor === '') setRound(round + 1)
@@ -73,18 +75,34 @@ function KeyBrowser({ query, isStandalone }: BrowserProps): Markup {
     ${errorBanner(error)}
     <div class=${key === '' ? 'browser' : 'browser open'}>
       <section class="panel key-list" aria-busy=${isLoading}>
-        ${data && html`<${KeyTable} key=${linkTo('keys', { db, match, cursor })} page=${data} query=${query} isStandalone=${isStandalone} />`}
+        ${data && html`<${KeyTable} key=${linkTo('keys', { db, match, cursor })} page=${data} readAt=${readAt} now=${now} query=${query} isStandalone=${isStandalone} />`}
         ${data && html`<${Pager} key=${`${db} ${match}`} cursor=${cursor} next=${data.next} status=${(isLoading ? 'Searching… ' : '') + describePage(data)} linkOf=${(to: string) => linkTo('keys', { ...query, cursor: to })} />`}
       </section>
-      ${key === '' ? html`<section class="panel entry">${emptyState('No key selected', 'Choose a key to see its value. This page never changes one.')}</section>` : html`<${EntryView} key=${key} query=${query} />`}
+      ${key === '' ? html`<section class="panel entry">${emptyState('No key selected', 'Choose a key to see its value. This page never changes one.')}</section>` : html`<${EntryView} key=${key} query=${query} now=${now} />`}
     </div>`
+}
+
+/** Returns the focus to the key's link when its entry closes, or to the search if the list lacks the key. It would fall to the body. */
+function useFocusAfterClose(key: string): void {
+  const opened = useRef(key)
+  useEffect(() => {
+    const closed = opened.current
+    opened.current = key
+    if (key !== '' || closed === '' || document.activeElement !== document.body) return
+    const link = [...document.querySelectorAll<HTMLElement>('.key-list a')].find(
+      ({ dataset }) => dataset['key'] === closed,
+    )
+    ;(link ?? document.querySelector<HTMLElement>('.search input'))?.focus()
+  }, [key])
 }
 
 function KeyTable({
   page: { rows, next },
+  readAt,
+  now,
   query,
   isStandalone,
-}: BrowserProps & { readonly page: EntryPage }): Markup {
+}: BrowserProps & { readonly page: EntryPage; readonly readAt: number }): Markup {
   if (rows.length === 0)
     return next === null
       ? emptyState(
@@ -95,6 +113,7 @@ function KeyTable({
   const link = (row: EntryRow): Markup =>
     html`<a
       href=${linkTo('keys', { ...query, key: row.id, from: '' })}
+      data-key=${row.id}
       aria-current=${row.id === query['key']}
     >
       ${query['db'] === 'all' && row.database > 0 && badge(databaseLabel(row.database, isStandalone))}${tagBadge(row)}${row.name === '' ? badge('empty name') : literal(row.name)}
@@ -102,7 +121,7 @@ function KeyTable({
   const columns: readonly Column<EntryRow>[] = [
     { title: 'Type', cell: typeBadge },
     { title: 'Key', kind: 'wide', cell: link },
-    { title: 'TTL', kind: 'number', cell: ({ leftMs }) => formatDuration(leftMs) },
+    { title: 'TTL', kind: 'number', cell: ({ leftMs }) => formatTtl(leftAt(now, readAt, leftMs)) },
     { title: 'Size', kind: 'number', cell: (row) => humanBytes(row.bytes) },
   ]
   return table('Keys', columns, rows)

@@ -28,8 +28,11 @@ export function slotProgress({ left, done, moves, waits }: SlotMovesOverview): M
     ${moveList(moves.map((move) => moveItem(`shard ${move.from} → ${move.to}`, move)))}`
 }
 
+/** The reason for a pause begins with its own label. */
 const blocked = (waits: string | null): Markup | null =>
-  waits === null ? null : html`<span class="note">${literal(`blocked: ${waits}`)}</span>`
+  waits === null
+    ? null
+    : html`<span class="note">${literal(waits.startsWith('paused: ') ? waits : `blocked: ${waits}`)}</span>`
 
 const moveList = (items: readonly Markup[]): Markup | null =>
   items.length === 0

@@ -1,19 +1,20 @@
 // The overview: the cache's numbers, the cluster with its findings, and the charts.
-import { foldRepeats } from '../events.ts'
+import { foldRepeats, mergeEvents } from '../events.ts'
 import { html, type Markup } from '../html.ts'
+import { describeMissingReports } from '../nodes.ts'
 import { linkTo } from '../route.ts'
 import { cacheCharts } from './charts.ts'
 import { eventText, eventTime } from './events.ts'
 import { findingItem } from './health.ts'
-import { literal, Panel, type ViewProps } from './parts.ts'
+import { literal, missingNote, Panel, type ViewProps } from './parts.ts'
 import { Tiles } from './tiles.ts'
 import { TopologyPicture } from './topology.ts'
 
 const EVENTS_SHOWN = 10
 
 export function Overview(props: ViewProps): Markup {
-  const { picture, samples, events } = props
-  const title = picture.findings.length > 0 ? 'Findings and events' : 'Recent events'
+  const { picture, eventReports } = props
+  const title = `${picture.findings.length > 0 ? 'Findings and events' : 'Recent events'}${picture.servedBy === undefined ? '' : ` on ${picture.servedBy}`}`
   // Show the findings beside the nodes. If they were above, a new finding could move a button just as the user clicks it.
   return html`<${Tiles} ...${props} />
     <div class="health">
@@ -21,7 +22,7 @@ export function Overview(props: ViewProps): Markup {
       <${Panel} title=${title} aside=${html`<a href=${linkTo('events')}>All events</a>`}>
         <ul class="feed" tabindex="0" aria-label=${title}>
           ${picture.findings.map(findingItem)}
-          ${foldRepeats(events)
+          ${foldRepeats(mergeEvents(eventReports ?? []))
             .slice(0, EVENTS_SHOWN)
             .map(
               (line) =>
@@ -30,7 +31,8 @@ export function Overview(props: ViewProps): Markup {
                 </li>`,
             )}
         </ul>
+        ${missingNote(eventReports && picture.servedBy === undefined ? describeMissingReports(picture, eventReports) : null)}
       <//>
     </div>
-    ${cacheCharts(samples)}`
+    ${cacheCharts(picture)}`
 }

@@ -1,16 +1,17 @@
 // The small components that all views share.
 import type { ComponentChildren } from 'preact'
-import type { LoggedEvent } from '@quorate/inspection/browser'
+import type { EventsReport } from '@quorate/inspection/browser'
 import { html, type Markup } from '../html.ts'
 import type { ClusterOverview } from '../overview.ts'
 import type { Query } from '../route.ts'
 import { escapeInvisible } from '../text.ts'
-import type { OverviewSample } from '../time-series.ts'
 
 export interface ViewProps {
   readonly picture: ClusterOverview
-  readonly samples: readonly OverviewSample[]
-  readonly events: readonly LoggedEvent[]
+  /** The browser's wall clock in ms. The page is drawn again after each poll, even a failed one. */
+  readonly now: number
+  /** Null until they have been fetched, and while they cannot be. */
+  readonly eventReports: readonly EventsReport[] | null
   readonly query: Query
   readonly onAction: (path: string) => void
 }
@@ -87,6 +88,21 @@ export const emptyState = (title: string, hint: string): Markup =>
 
 export const errorBanner = (message: string | null): Markup | null =>
   message === null ? null : html`<p class="banner" role="alert">${literal(message.trim())}</p>`
+
+/** Says what the figures beside it leave out. */
+export const missingNote = (text: string | null): Markup | null =>
+  text === null ? null : html`<p class="missing">${literal(text)}</p>`
+
+/**
+ * Returns a click handler that ignores the second click of a double click. That click would repeat the action, or hit the button that has
+ * replaced this one.
+ */
+export const onSingleClick =
+  (act: () => void) =>
+  (event: MouseEvent): void => {
+    if (event.detail > 1) event.preventDefault()
+    else act()
+  }
 
 /** A search field whose text is part of the address. Typing adds no entries to the browser's history. */
 export const filterField = (label: string, text: string, linkOf: (text: string) => string): Markup =>

@@ -1,63 +1,71 @@
 // The six numbers at the top of the overview, and the limits of the Redis databases 16 to 31.
-import { type CacheTotals, humanBytes, selectedNumber, totalSize } from '@quorate/inspection/browser'
+import {
+  type CacheTotals,
+  hitRateOf,
+  humanBytes,
+  pluralize,
+  selectedNumber,
+  totalSize,
+} from '@quorate/inspection/browser'
 import { formatCount, formatInteger, milliseconds, percent } from '../format.ts'
+import type { Series } from '../history.ts'
 import { html, type Markup } from '../html.ts'
 import type { ClusterOverview } from '../overview.ts'
 import { linkTo } from '../route.ts'
-import { hitRateOf, rateOf, recentReads, type OverviewSample } from '../time-series.ts'
 import { bar, type ViewProps } from './parts.ts'
 
 const SPARKLINE_SAMPLES = 60
 /** A database that is this full is shown as a warning, because it refuses writes at its limit instead of evicting. */
 const NEARLY_FULL = 0.8
 
-type Measure = (picture: ClusterOverview) => number | null | undefined
+const UNKNOWN = 'unknown'
 
-export function Tiles({ picture, samples }: ViewProps): Markup {
-  const { totals, activity } = picture
-  const trend = (measure: Measure): Markup => sparkline(samples, measure)
-  const rate = (kind: 'writes' | 'evictions'): string => formatCount(rateOf(kind)(picture))
-  const operations = rateOf('reads', 'writes', 'nearHits')
-  const recent = hitRateOf(recentReads(samples))
-  const hitRate = recent ?? (totals && hitRateOf(totals))
-  const size = totals && totalSize(totals)
-  const period = recent === null ? 'since the nodes started' : 'in the last minute'
+export function Tiles({ picture }: ViewProps): Markup {
+  const { totals, activity, history, placement } = picture
+  const { cache } = history
+  const unknownShards = placement.filter(({ keys }) => keys === null).length
+  /** Shows a total, or a lower bound if some shards are unknown. */
+  const totalTile = (title: string, value: string, note: string, figure: Markup): Markup => {
+    if (totals === null) return tile(title, '–', UNKNOWN, figure)
+    if (unknownShards === 0) return tile(title, value, note, figure)
+    return tile(title, `≥${value}`, `${pluralize(unknownShards, 'shard')} unknown`, figure)
+  }
+  const { bytes = 0, maxBytes = 0 } = totals === null ? {} : totalSize(totals)
+  const operations = cache.reads.map((reads, at) =>
+    reads === null ? null : reads + (cache.writes[at] ?? 0) + (cache.nearHits[at] ?? 0),
+  )
+  const { rate, period } = hitRateWithPeriod(picture)
   return html`<dl class="tiles">
-      ${tile(
-        'Keys',
-        formatInteger(totals?.keys ?? null),
-        'internal keys included',
-        trend((one) => one.totals?.keys),
+      ${totalTile('Keys', formatInteger(totals?.keys ?? null), 'internal keys included', sparkline(cache.keys))}
+      ${totalTile(
+        'Size',
+        humanBytes(bytes),
+        maxBytes === 0 ? 'no limit' : `${percent(bytes / maxBytes)} of ${humanBytes(maxBytes)}`,
+        maxBytes === 0 || unknownShards > 0 ? sparkline(cache.bytes) : bar(bytes / maxBytes),
       )}
-      ${
-        size === null || size.maxBytes === 0
-          ? tile(
-              'Size',
-              humanBytes(size?.bytes ?? null),
-              totals === null ? '' : 'no limit',
-              trend((one) => one.totals && totalSize(one.totals).bytes),
-            )
-          : tile(
-              'Size',
-              humanBytes(size.bytes),
-              `${percent(size.bytes / size.maxBytes)} of ${humanBytes(size.maxBytes)}`,
-              bar(size.bytes / size.maxBytes),
-            )
-      }
+      ${tile('Hit rate', percent(rate), period, sparkline(cache.hitRate))}
       ${tile(
-        'Hit rate',
-        percent(hitRate),
-        hitRate === null ? 'no reads yet' : period,
-        trend((one) => one.activity && hitRateOf(one.activity)),
+        'Operations/s',
+        formatCount(activity && activity.reads + activity.writes + activity.nearHits),
+        activity === null ? UNKNOWN : `${formatCount(activity.writes)} writes/s`,
+        sparkline(operations),
       )}
-      ${tile('Operations/s', formatCount(operations(picture)), `${rate('writes')} writes/s`, trend(operations))}
       ${tile(
         'Latency, p99',
         milliseconds(activity?.p99Ms ?? null),
-        `median ${milliseconds(activity?.p50Ms ?? null)}`,
-        trend((one) => one.activity?.p99Ms),
+        activity === null
+          ? UNKNOWN
+          : activity.p50Ms === null
+            ? 'no requests'
+            : `median ${milliseconds(activity.p50Ms)}`,
+        sparkline(cache.p99Ms),
       )}
-      ${tile('Evictions', formatInteger(totals?.evictions ?? null), `${rate('evictions')} per second`, trend(rateOf('evictions')))}
+      ${totalTile(
+        'Evictions',
+        formatInteger(totals?.evictions ?? null),
+        activity === null ? 'rate unknown' : `${formatCount(activity.evictions)} per second`,
+        sparkline(cache.evictions),
+      )}
     </dl>
     ${
       totals !== null &&
@@ -78,14 +86,31 @@ function tile(title: string, value: string, note: string, figure: Markup): Marku
   </div>`
 }
 
-function sparkline(samples: readonly OverviewSample[], measure: Measure): Markup {
-  const values = samples.slice(-SPARKLINE_SAMPLES).flatMap(({ picture }) => measure(picture) ?? [])
-  const highest = Math.max(1, ...values)
-  const points = values.map((value, at) => `${at},${(19 - (17 * value) / highest).toFixed(1)}`).join(' ')
-  const width = Math.max(0, values.length - 1)
-  return html`<svg viewBox=${`0 0 ${width} 20`} preserveAspectRatio="none">
-    <polygon points=${`0,20 ${points} ${width},20`} />
-    <polyline points=${points} />
+/** Without recent reads, the totals of the nodes take their place, unless a node's total is unknown. */
+function hitRateWithPeriod({ history: { recentReads }, totals, nodes }: ClusterOverview): {
+  rate: number | null
+  period: string
+} {
+  const period = `in the last ${recentReads?.seconds === 60 ? 'minute' : `${recentReads?.seconds} s`}`
+  const recent = recentReads && hitRateOf(recentReads)
+  if (recent !== null) return { rate: recent, period }
+  const total = totals !== null && nodes.every(({ leads }) => leads !== null) ? hitRateOf(totals) : null
+  if (total !== null) return { rate: total, period: 'since the nodes started' }
+  return { rate: null, period: recentReads === null ? UNKNOWN : `no reads ${period}` }
+}
+
+/** Draws one line for each run of known values. */
+function sparkline(series: Series): Markup {
+  const values = series.slice(-SPARKLINE_SAMPLES)
+  const highest = Math.max(1, ...values.map((value) => value ?? 0))
+  const runs: (readonly [x: number, y: string])[][] = []
+  for (const [at, value] of values.entries()) {
+    if (value === null) continue
+    if (values[at - 1] == null) runs.push([])
+    runs.at(-1)?.push([at, (19 - (17 * value) / highest).toFixed(1)])
+  }
+  return html`<svg viewBox=${`0 0 ${Math.max(0, values.length - 1)} 20`} preserveAspectRatio="none">
+    ${runs.map((run) => html`<polygon points=${`${run[0]?.[0]},20 ${run.join(' ')} ${run.at(-1)?.[0]},20`} /><polyline points=${run.join(' ')} />`)}
   </svg>`
 }
 

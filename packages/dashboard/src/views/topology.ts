@@ -15,7 +15,7 @@ import {
 import type { CopyOverview, NodeOverview } from '../overview.ts'
 import { linkTo } from '../route.ts'
 import { replicaProgress, slotProgress } from './moves.ts'
-import { badge, literal, Panel, type ViewProps } from './parts.ts'
+import { badge, literal, onSingleClick, Panel, type ViewProps } from './parts.ts'
 
 const COPIES_SHOWN = 32
 const copyLabels: Readonly<Record<CopyState, string>> = {
@@ -30,12 +30,16 @@ export function TopologyPicture(props: ViewProps): Markup {
   const isLarge = nodes.length > NODES_MAX
   const busiest = Math.max(1, ...nodes.map((node) => operationsOf(node) ?? 0))
   const labels = isLarge ? { follower: 'idle', leader: 'busy', trouble: 'in trouble' } : copyLabels
+  const addShard = (): void => {
+    const question = `Add a shard to the ${shards} that the cluster has? Slots and their keys will move to it.`
+    if (confirm(question)) props.onAction(`add-shard?shards=${shards}`)
+  }
   const aside = html`<ul class="legend">
       ${Object.entries(labels).map(([state, label]) => html`<li><span class=${`copy ${state}`}></span>${label}</li>`)}
     </ul>
-    ${demo !== undefined && html`<button type="button" id="add-shard" class="small" disabled=${slotMoves !== null} onClick=${() => props.onAction('add-shard')}>Add shard</button>`}`
+    ${demo !== undefined && html`<button type="button" id="add-shard" class="small" disabled=${slotMoves !== null || shards === 0} onClick=${onSingleClick(addShard)}>Add shard</button>`}`
   return html`<${Panel}
-    title=${`${pluralize(nodes.length, 'node')}, ${pluralize(shards, 'shard')}`}
+    title=${`${pluralize(nodes.length, 'node')}, ${shards === 0 ? 'shards unknown' : pluralize(shards, 'shard')}`}
     aside=${aside}
   >
     <div class="groups">
@@ -71,7 +75,7 @@ export function nodeCard(node: NodeOverview, { picture, onAction }: ViewProps): 
     <header>
       <i class="dot"></i><b>${literal(name)}</b>
       ${toneOf(node) === 'warn' && badge(stateOf(node), 'warn')}
-      ${order !== null && html`<button type="button" class=${`small ${order}`} aria-label=${`${action} ${name}`} onClick=${act}>${action}</button>`}
+      ${order !== null && html`<button type="button" class=${`small ${order}`} aria-label=${`${action} ${name}`} onClick=${onSingleClick(act)}>${action}</button>`}
     </header>
     <p class="copies">
       ${copies.slice(0, COPIES_SHOWN)}

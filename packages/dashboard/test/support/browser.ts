@@ -36,12 +36,18 @@ export function serve(answers: Readonly<Record<string, unknown>>): string[] {
 
 /** Shows the address in the page's frame, and resolves when its data has arrived and its charts are drawn. */
 export async function show(address: string, scene: Scene, more: Partial<FrameProps> = {}): Promise<string[]> {
-  const { samples, events, answers } = scene
+  const { picture, events, answers } = scene
   const requests = serve(answers)
-  const picture = samples.at(-1)?.picture
-  if (picture === undefined) throw new Error('a scene needs a sample')
+  const eventReports = [{ node: 'n1', events: events.toReversed() }]
   const fixed = { showsView: true, fault: null, refusal: null, onAction: () => undefined }
-  const props: FrameProps = { ...parseRoute(address), picture, samples, events, ...fixed, ...more }
+  const props: FrameProps = {
+    ...parseRoute(address),
+    picture,
+    now: Date.now(),
+    eventReports,
+    ...fixed,
+    ...more,
+  }
   await act(() => render(h(Frame as () => null, props), document.body))
   await until(() => {
     expect(document.querySelector('main > header + *')).not.toBeNull()

@@ -1,4 +1,4 @@
-// What the page knows of a cluster that is healthy, degraded, unreachable or empty: its samples, its events, and its server's answers.
+// What the page knows of a cluster that is healthy, degraded, unreachable or empty: its overview, its events, and its server's answers.
 import type {
   ClusterOverview,
   CopyOverview,
@@ -9,11 +9,12 @@ import type {
 } from '../../src/index.ts'
 import type { HotResponse, LoggedEvent, ClientsReport } from '../../../inspection/src/reports.ts'
 import type { CacheActivity, CacheTotals } from '../../../inspection/src/cluster/cache-counts.ts'
-import { appendSample, type OverviewSample } from '../../src/time-series.ts'
+import { mergeHistories } from '../../../server/src/dashboard/history.ts'
+import { historyOf, START, times } from '../../../server/test/support/histories.ts'
 import { node, overview } from '../fixtures.ts'
 
 export interface Scene {
-  readonly samples: readonly OverviewSample[]
+  readonly picture: ClusterOverview
   readonly events: readonly LoggedEvent[]
   /** By path below `/page/`. */
   readonly answers: {
@@ -25,12 +26,6 @@ export interface Scene {
 }
 
 const MIB = 2 ** 20
-
-export const samplesOf = (...pictures: readonly ClusterOverview[]): readonly OverviewSample[] =>
-  pictures.reduce<readonly OverviewSample[]>(
-    (all, picture, at) => appendSample(all, { at: 1_800_000_000 + at, picture }),
-    [],
-  )
 
 const copy = (name: string, role: CopyOverview['role'], lag: number | null = 0): CopyOverview => ({
   node: name,
@@ -52,7 +47,7 @@ export const shard = (number: number, fields: Partial<ShardOverview> = {}): Shar
 
 const counts = { hits: 0, nearHits: 0, misses: 0, evictions: 0, expiries: 0 }
 const noTotals: CacheTotals = { ...counts, keys: 0, bytes: 0, maxBytes: 0, databases: [] }
-const idle: CacheActivity = { ...counts, seconds: 1, reads: 0, writes: 0, p50Ms: null, p99Ms: null }
+const idle: CacheActivity = { ...counts, reads: 0, writes: 0, p50Ms: null, p99Ms: null }
 
 const busy = node('n1', {
   leads: 2,
@@ -64,6 +59,31 @@ const busy = node('n1', {
   memoryBytes: 90 * MIB,
   memoryBytesMax: 512 * MIB,
 })
+
+const { history, activity } = mergeHistories([
+  historyOf(
+    'n1',
+    times(60, {
+      members: 2,
+      slots: 16_384,
+      keys: 12_000,
+      bytes: 82 * MIB,
+      reads: 700,
+      writes: 50,
+      hits: 600,
+      nearHits: 100,
+      misses: 200,
+      evictions: 3,
+      expiries: 4,
+      durations: [100],
+      durationMs: 150,
+      busyMs: 250,
+      diskMs: 2,
+      memoryBytes: 90 * MIB,
+    }),
+  ),
+  historyOf('n2', times(60, { members: 2, memoryBytes: 80 * MIB })),
+])
 
 export const well: ClusterOverview = overview([busy, node('n2', { leads: 0, memoryBytes: 80 * MIB })], {
   checks: 24,
@@ -82,22 +102,12 @@ export const well: ClusterOverview = overview([busy, node('n2', { leads: 0, memo
       { database: 17, bytes: 9 * MIB, bytesMax: 10 * MIB, policy: 'allkeys-lru' },
     ],
   },
-  activity: {
-    seconds: 2,
-    reads: 1_400,
-    writes: 100,
-    hits: 1_200,
-    nearHits: 200,
-    misses: 400,
-    evictions: 6,
-    expiries: 8,
-    p50Ms: 0.8,
-    p99Ms: 4.2,
-  },
+  activity,
+  history,
 })
 
 const unreported = {
-  leads: 0,
+  leads: null,
   readsPerSecond: null,
   writesPerSecond: null,
   requestMs: null,
@@ -146,7 +156,7 @@ const troubled: ClusterOverview = {
       { shard: 0, coming: [], going: ['n2'], why: 'drain', isRollingBack: true, copy: null },
     ],
     planned: 2,
-    waits: 'the moves are paused',
+    waits: 'no node has room',
   },
   slotMoves: {
     left: 808,
@@ -155,6 +165,14 @@ const troubled: ClusterOverview = {
     waits: null,
   },
   activity: idle,
+  history: {
+    ...history,
+    annotations: [{ at: START + 30, kind: 'down', text: 'n2 down' }],
+    missing: [
+      { node: 'n2', seconds: 29 },
+      { node: 'n3', seconds: null },
+    ],
+  },
 }
 
 const event = (level: string, code: string, fields: object = {}): LoggedEvent => ({
@@ -215,7 +233,7 @@ const failure = (): Response => new Response('shard 2 has no leader', { status: 
 
 export const scenes: Readonly<Record<'healthy' | 'degraded' | 'unreachable' | 'empty', Scene>> = {
   healthy: {
-    samples: samplesOf({ ...well, activity: null }, well, well),
+    picture: well,
     events: [event('info', 'leads', { group: 2 }), event('info', 'cluster_formed')],
     answers: {
       entries: {
@@ -253,7 +271,7 @@ export const scenes: Readonly<Record<'healthy' | 'degraded' | 'unreachable' | 'e
     },
   },
   degraded: {
-    samples: samplesOf(well, troubled),
+    picture: troubled,
     events: [
       event('warn', 'peer_lost', { name: 'n2' }),
       event('error', 'disk_full', { free: { bytes: 0 } }),
@@ -263,42 +281,38 @@ export const scenes: Readonly<Record<'healthy' | 'degraded' | 'unreachable' | 'e
   },
   // The server of `quorate dev` still answers when all its nodes are gone.
   unreachable: {
-    samples: samplesOf(
-      overview([node('n1', { ...unreported, state: 'unreachable' })], {
-        findings: [
-          { level: 'wrong', what: 'no node answers', means: 'Connection refused.', do: 'start the nodes' },
-        ],
-        checks: 0,
-        shards: 0,
-        servedShards: 0,
-        demo: {
-          processes: [{ name: 'n1', order: 'start' }],
-          load: { isOn: true, done: 1_200, failed: 3, waitingMs: 2_500 },
-        },
-      }),
-    ),
+    picture: overview([node('n1', { ...unreported, state: 'unreachable' })], {
+      findings: [
+        { level: 'wrong', what: 'no node answers', means: 'Connection refused.', do: 'start the nodes' },
+      ],
+      checks: 0,
+      shards: 0,
+      servedShards: 0,
+      demo: {
+        processes: [{ name: 'n1', order: 'start' }],
+        load: { isOn: true, done: 1_200, failed: 3, waitingMs: 2_500 },
+      },
+    }),
     events: [],
     answers: { entries: failure(), hot: [], clients: [] },
   },
   empty: {
-    samples: samplesOf(
-      overview([node('n1')], {
-        checks: 24,
-        shards: 1,
-        servedShards: 1,
-        totals: noTotals,
-        activity: idle,
-        placement: [
-          shard(1, {
-            keys: 0,
-            bytes: 0,
-            slots: 16_384,
-            slotsPlanned: 16_384,
-            copies: [copy('n1', 'leader')],
-          }),
-        ],
-      }),
-    ),
+    picture: overview([node('n1')], {
+      checks: 24,
+      shards: 1,
+      servedShards: 1,
+      totals: noTotals,
+      activity: idle,
+      placement: [
+        shard(1, {
+          keys: 0,
+          bytes: 0,
+          slots: 16_384,
+          slotsPlanned: 16_384,
+          copies: [copy('n1', 'leader')],
+        }),
+      ],
+    }),
     events: [],
     answers: {
       entries: { rows: [], next: null, scanned: 0, progress: 1 },

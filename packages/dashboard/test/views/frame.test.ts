@@ -4,7 +4,7 @@ import { describe, expect, test, vi } from 'vitest'
 import { type ViewName, viewTitles } from '../../src/route.ts'
 import { element, flaws, show, texts } from '../support/browser.ts'
 import { node } from '../fixtures.ts'
-import { details, nothingHot, row, samplesOf, type Scene, scenes, shard, well } from '../support/scenes.ts'
+import { details, nothingHot, row, type Scene, scenes, shard, well } from '../support/scenes.ts'
 
 type SceneName = keyof typeof scenes
 
@@ -27,21 +27,21 @@ const contents: Readonly<Record<ViewName, Readonly<Record<SceneName, Content>>>>
         'Size 82 MiB 55.4 % of 148 MiB',
         'Hit rate 75 % in the last minute',
         'Operations/s 850 50 writes/s',
-        'Latency, p99 4.2 ms median 0.8 ms',
+        'Latency, p99 2 ms median 1 ms',
         'Evictions 17 3 per second',
       ],
       '.databases li': [
         'Database 16 9.0 MiB of 10 MiB, never evicted',
         'Database 17 9.0 MiB of 10 MiB, allkeys-lru',
       ],
-      [TITLES]: ['2 nodes, 2 shards', 'Recent events'],
+      [TITLES]: ['2 nodes, 2 shards', 'Recent events on n1'],
       '.node': ['n1 1 2 750 ops/s · memory 90 MiB', 'n2 1 2 0 ops/s · memory 80 MiB'],
       '.health header > a': ['All events'],
       '.event > bdi': ['leads shard 2 now', 'has formed the cluster'],
       [CHARTS]: [
         'Ops/s reads 700 writes 50 near 100',
         'Hit rate hits 75 %',
-        'Latency p50 0.8 ms p99 4.2 ms',
+        'Latency p50 1 ms p99 2 ms',
         'Keys keys 12k',
         'Size used 82 MiB limit 148 MiB',
         'Removals/s expired 4 evicted 3',
@@ -51,7 +51,7 @@ const contents: Readonly<Record<ViewName, Readonly<Record<SceneName, Content>>>>
       '.groups h3': ['zone a', 'zone b'],
       '.node': ['n1 1 2 disk full', 'n2 2 unreachable', 'n3 1 lag 450 0 ops/s · memory 1 B · m3'],
       'footer.moving': [
-        '3 replica moves running, 2 planned blocked: the moves are paused',
+        '3 replica moves running, 2 planned blocked: no node has room',
         '192 of 1,000 slots moved',
       ],
       '.moves li': [
@@ -64,7 +64,10 @@ const contents: Readonly<Record<ViewName, Readonly<Record<SceneName, Content>>>>
         'Problem n2 is unreachable Shard 2 has no majority. Fix: start it, or: quorate node remove n2 Copy',
         'Advice n3 lags It is catching up. Fix: wait',
       ],
-      '.annotations b': ['n2 down', 'n3 up', 'replica move', 'slot move'],
+      '.annotations b': ['n2 down'],
+      '.missing': [
+        expect.stringMatching(/^History is missing from n2 \(29 s\), n3 \(its version keeps none\)\./),
+      ],
     },
     unreachable: {
       '.tile .value': ['–', '–', '–', '–', '–', '–'],
@@ -88,7 +91,7 @@ const contents: Readonly<Record<ViewName, Readonly<Record<SceneName, Content>>>>
       [CHARTS]: [
         'Reads/s n1 700 n2 0',
         'Writes/s n1 50 n2 0',
-        'Mean latency n1 1.5 ms n2 1 ms',
+        'Mean latency n1 1.5 ms n2 –',
         'Event loop utilization n1 25 % n2 0 %',
         'Disk write latency n1 2 ms n2 1 ms',
         'Memory n1 90 MiB n2 80 MiB',
@@ -101,12 +104,12 @@ const contents: Readonly<Record<ViewName, Readonly<Record<SceneName, Content>>>>
       ],
       '[aria-label=Nodes] .badge': ['disk full', 'unreachable', 'serving'],
     },
-    unreachable: { '[aria-label=Nodes] tbody tr': ['n1 | unreachable | 0 | – | – | – | – | – | –'] },
+    unreachable: { '[aria-label=Nodes] tbody tr': ['n1 | unreachable | – | – | – | – | – | – | –'] },
     empty: { '[aria-label=Shards] tbody tr': ['1 | n1 | n1 | 16,384 | 0 | 0 B | 3 | 0'] },
   },
   keys: {
     healthy: {
-      'tbody tr': ['object | user:1 | 10 min | 2.0 KiB', 'number | visits | – | 9 B'],
+      'tbody tr': ['object | user:1 | 10 min | 2.0 KiB', 'number | visits | none | 9 B'],
       '.key-list footer': ['2 keys · search complete'],
       [EMPTY]: ['No key selected'],
     },
@@ -141,7 +144,7 @@ const contents: Readonly<Record<ViewName, Readonly<Record<SceneName, Content>>>>
       ],
     },
     degraded: { [ALERTS]: NO_LEADER },
-    unreachable: { [TITLES]: ['0 connections to all nodes'] },
+    unreachable: { [TITLES]: ['0 connections to 0 of 1 node'] },
     empty: { [EMPTY]: ['No matching clients'] },
   },
   events: {
@@ -194,6 +197,27 @@ describe.each(Object.keys(viewTitles) as ViewName[])('the view "%s"', (view) => 
   })
 })
 
+test('the totals are lower bounds while a shard has no reachable copy, and its row has no figures', async () => {
+  const lost = shard(2, {
+    leader: null,
+    term: null,
+    keys: null,
+    bytes: null,
+    copies: [{ node: 'n2', role: 'down', lag: null }],
+  })
+  const scene = { ...scenes.healthy, picture: { ...well, placement: [shard(1), lost] } }
+  await show('#/overview', scene)
+  expect(texts(TILES)).toEqual(
+    expect.arrayContaining([
+      'Keys ≥12,000 1 shard unknown',
+      'Size ≥82 MiB 1 shard unknown',
+      'Evictions ≥17 1 shard unknown',
+    ]),
+  )
+  await show('#/cluster', scene)
+  expect(texts('[aria-label=Shards] tbody tr')[1]).toBe('2 | none | n2 | 8,192 | – | – | – | –')
+})
+
 test('the hot keys view says 100 % if a node has seen more entries than it has left', async () => {
   await show('#/hot', answering({ hot: [{ ...nothingHot, entries: 1_000, entriesSeen: 1_002 }] }))
   expectContent({ '.caption p': [expect.stringContaining('from 100 % of the entries')] })
@@ -225,7 +249,7 @@ test('the key browser shows the facts and the value of the chosen key', async ()
   expectContent({
     '[aria-current=true]': ['user:1'],
     '.entry h2': ['object user:1'],
-    '.facts dd': ['2.0 KiB', '10 min', '41', '2', '77', 'yes', 'users'],
+    '.facts dd': ['2.0 KiB', '10 min', '41', '2', '77', 'yes', anyText, 'users'],
     '[aria-label=Value]': ['{ "name" : "Ada" }'],
   })
 })
@@ -271,14 +295,14 @@ test('the key browser links to the neighbouring pages of keys and of members', a
 test('the bar of the room for writes is short if little room is left', async () => {
   const used = { log: 100, tables: 200, values: 300, garbage: 100, other: 200 }
   const nodes = [node('n1', { disk: { freeBytes: 600, reserveBytes: 500, used } })]
-  await show('#/cluster', { ...scenes.healthy, samples: samplesOf({ ...well, nodes }) })
+  await show('#/cluster', { ...scenes.healthy, picture: { ...well, nodes } })
   expect(element('[aria-label=Disks] .bar i').getAttribute('style')).toMatch(/width: 10%/)
 })
 
 test('the cluster view draws a large cluster as squares, and finds a node by its name', async () => {
   const nodes = Array.from({ length: 20 }, (_, at) => node(`n${at + 1}`))
   const placement = Array.from({ length: 40 }, (_, at) => shard(at + 1))
-  await show('#/cluster?node=n2', { ...scenes.healthy, samples: samplesOf({ ...well, nodes, placement }) })
+  await show('#/cluster?node=n2', { ...scenes.healthy, picture: { ...well, nodes, placement } })
   expectContent({
     '.squares a': nodes.map(() => ''),
     '.panel:has(> .nodes) h2': ['Matching nodes'],
@@ -293,9 +317,14 @@ test.each(['overview', 'cluster'])(
   'the buttons in the view "%s" send their orders to `quorate dev`',
   async (view) => {
     const onAction = vi.fn<(path: string) => void>()
-    await show(`#/${view}`, scenes.unreachable, { onAction })
+    await show(
+      `#/${view}`,
+      { ...scenes.unreachable, picture: { ...scenes.unreachable.picture, shards: 2 } },
+      { onAction },
+    )
+    vi.stubGlobal('confirm', () => true)
     for (const selector of ['.load input', '#add-shard', 'button.start']) element(selector).click()
-    expect(onAction.mock.calls.flat()).toEqual(['load?on=false', 'add-shard', 'start?node=n1'])
+    expect(onAction.mock.calls.flat()).toEqual(['load?on=false', 'add-shard?shards=2', 'start?node=n1'])
   },
 )
 
@@ -312,7 +341,7 @@ test('the frame keeps the last data and says why if the server has stopped answe
 describe('in standalone mode', () => {
   const standalone = (answers: Scene['answers'] = {}): Scene => ({
     ...answering(answers),
-    samples: samplesOf({ ...well, isStandalone: true }),
+    picture: { ...well, isStandalone: true },
   })
 
   test("the key browser opens the clients' database 0, and offers their numbers", async () => {

@@ -28,9 +28,8 @@ export interface CacheTotals extends CacheCounts {
   }[]
 }
 
-/** The activity since the previous overview, which was taken `seconds` ago. */
+/** The activity of one second. */
 export interface CacheActivity extends CacheCounts {
-  readonly seconds: number
   /** Keys that nodes read, which leaves out `nearHits`. */
   readonly reads: number
   readonly writes: number

@@ -3,9 +3,8 @@
 import type { ShardMap } from '@quorate/client'
 import type { ShardStatus } from '@quorate/node'
 import type { CacheTotals } from './cache-counts.ts'
-import { assessGroups, META_GROUP } from '@quorate/protocol'
-import { applicationReads } from './application-reads.ts'
-import type { ListedNode } from './cluster-status.ts'
+import { applicationReads, assessGroups, META_GROUP } from '@quorate/protocol'
+import { contentReplicaOf, type ListedNode } from './cluster-status.ts'
 import { databaseBytes, listDatabases } from './pinned-databases.ts'
 
 export const sum = (numbers: readonly (number | undefined)[]): number =>
@@ -16,13 +15,14 @@ export function cacheTotals(
   map: Pick<ShardMap, 'groups' | 'bytesMax'>,
 ): CacheTotals {
   const shards = assessGroups<ShardStatus>(nodes, map).filter(({ group }) => group !== META_GROUP)
-  const contents = shards.flatMap(({ leader, replicas }) => leader ?? replicas[0] ?? [])
+  const contents = shards.flatMap((shard) => contentReplicaOf(shard) ?? [])
   const copies = shards.flatMap(({ replicas }) => replicas)
   const reports = nodes.filter((node) => node.state !== 'unreachable')
   const [newest] = reports.toSorted((one, other) => other.mapEpoch - one.mapEpoch)
   const reads = applicationReads(
-    (counterOf) => sum(reports.map(counterOf)),
-    (counterOf) => sum(copies.map(counterOf)),
+    (counter) => sum(copies.map((replica) => replica[counter])),
+    (counter) => sum(reports.map(({ clients }) => clients?.[counter])),
+    sum(reports.map(({ near }) => near?.reads)),
   )
   // Every replica counts a removal, but only since its own start, so the highest count is the most complete.
   const removals = (kind: 'evictions' | 'expiries'): number =>

@@ -71,7 +71,7 @@ export interface ShardSummary {
   /** The slowest replica's lag, in log entries. */
   readonly lagMax: number
   readonly keys: number
-  /** The size reported by the leader, or by the first replica if there is no leader. */
+  /** The size reported by the leader, or by a live replica if there is no leader. */
   readonly bytes: number
   readonly hits: number
   readonly misses: number
@@ -100,7 +100,7 @@ export function summariseShards(
       term: Math.max(0, ...replicas.map(({ term }) => term)),
       commitIndex,
       lagMax: Math.max(0, ...replicas.map(({ appliedIndex }) => commitIndex - appliedIndex)),
-      ...contentOf(leader ?? replicas[0]),
+      ...contentOf(contentReplicaOf({ leader, replicas }) ?? replicas[0]),
       replicas: replicas.length,
       failing: replicas
         .filter(({ state }) => state !== 'live')
@@ -108,6 +108,12 @@ export function summariseShards(
     }
   })
 }
+
+/** Returns the replica that speaks for a shard's keys and size, or undefined if they are unknown. A quarantined replica reports none. */
+export const contentReplicaOf = (shard: {
+  readonly leader: ShardStatus | null
+  readonly replicas: readonly ShardStatus[]
+}): ShardStatus | undefined => shard.leader ?? shard.replicas.find(({ state }) => state === 'live')
 
 /** Uses 0 for fields that older nodes do not report. */
 function contentOf(

@@ -1,5 +1,13 @@
 // Polls the cluster for the dashboard. One poll serves all viewers, and no polling happens while there are no viewers.
-import { type CallOptions, fetchClusterInfo, type InspectedClient, type Sample } from '@quorate/inspection'
+import {
+  type CallOptions,
+  fetchClusterInfo,
+  type InspectedClient,
+  type ListedNode,
+} from '@quorate/inspection'
+import type { HistoryReader } from '@quorate/protocol'
+import { mergeHistories } from './history.ts'
+import { type NamedHistory, updateHistories } from './node-histories.ts'
 import { type SharedOverview, buildOverview } from './overview.ts'
 import { locationsOf } from './placement.ts'
 
@@ -14,24 +22,45 @@ const PLAN_GRACE_MS = 10_000
 /** The cached overview expires this much early, so that a browser that polls slightly ahead of time still gets fresh data. */
 const EARLY_MS = 100
 
+interface Poll {
+  readonly atMs: number
+  readonly nodes: readonly ListedNode[]
+  readonly histories: readonly NamedHistory[]
+  readonly overview: SharedOverview
+}
+
 export class ClusterMonitor {
+  readonly #endedRuns: readonly NamedHistory[]
   readonly #connect: () => Promise<InspectedClient>
   readonly #closed = new AbortController()
   #cache: Promise<InspectedClient> | null = null
   #pendingPoll: Promise<SharedOverview> | null = null
-  #last: { readonly sample: Sample; readonly overview: SharedOverview } | null = null
+  #last: Poll | null = null
   #planSeenAt = -Infinity
   /** The last known node locations. They are kept while the plan is unreadable, so that an election does not rearrange the diagram. */
   #locations: ReturnType<typeof locationsOf> = new Map()
   #idleTimer: NodeJS.Timeout | undefined
 
-  constructor(connect: () => Promise<InspectedClient>) {
+  /** `endedRuns` has the last histories of nodes that no longer run. Its owner may add to it. */
+  constructor(connect: () => Promise<InspectedClient>, endedRuns: readonly NamedHistory[]) {
+    this.#endedRuns = endedRuns
     this.#connect = connect
   }
 
   /** True while the dashboard is open in any browser. */
   get hasViewers(): boolean {
     return this.#cache !== null
+  }
+
+  /** The nodes of the last poll. */
+  get nodes(): readonly ListedNode[] {
+    return this.#last?.nodes ?? []
+  }
+
+  /** Resolves with the history that a node has now, or with none if the last poll did not find the node. */
+  historyOf(name: string): Promise<NamedHistory[]> {
+    const nodes = this.nodes.filter(({ id }) => id === name)
+    return this.withClient((cache, call) => this.#historiesOf(cache, call.signal, nodes))
   }
 
   /** Runs another request from the page on the monitor's cluster connection. */
@@ -44,8 +73,8 @@ export class ClusterMonitor {
   poll(): Promise<SharedOverview> {
     this.#resetIdleTimer()
     if (this.#last !== null) {
-      const { sample, overview } = this.#last
-      if (performance.now() - sample.atMs < overview.askAgainMs - EARLY_MS) return Promise.resolve(overview)
+      const { atMs, overview } = this.#last
+      if (performance.now() - atMs < overview.askAgainMs - EARLY_MS) return Promise.resolve(overview)
     }
     this.#pendingPoll ??= this.#poll().finally(() => (this.#pendingPoll = null))
     return this.#pendingPoll
@@ -79,17 +108,28 @@ export class ClusterMonitor {
     const { signal } = this.#closed
     const cache = await this.#connected()
     const info = await fetchClusterInfo(cache, { timeout: POLL_TIMEOUT_MS, signal })
-    const sample = { atMs: performance.now(), nodes: info.nodes }
-    if (typeof info.view !== 'string') this.#planSeenAt = sample.atMs
-    const reportsMissingPlan = sample.atMs - this.#planSeenAt > PLAN_GRACE_MS
+    const atMs = performance.now()
+    const histories = await this.#historiesOf(cache, signal, info.nodes)
+    if (typeof info.view !== 'string') this.#planSeenAt = atMs
+    const reportsMissingPlan = atMs - this.#planSeenAt > PLAN_GRACE_MS
     if (typeof info.view !== 'string' || this.#planSeenAt === -Infinity) this.#locations = locationsOf(info)
-    const built = buildOverview(info, this.#last?.sample ?? null, sample, reportsMissingPlan)
+    const built = buildOverview(info, mergeHistories(histories, this.#endedRuns), reportsMissingPlan)
     const overview = {
       ...built,
       nodes: built.nodes.map((node) => ({ ...node, ...this.#locations.get(node.name) })),
     }
-    this.#last = { sample, overview }
+    this.#last = { atMs, nodes: info.nodes, histories, overview }
     return overview
+  }
+
+  #historiesOf(
+    cache: InspectedClient,
+    signal: AbortSignal,
+    nodes: readonly ListedNode[],
+  ): Promise<NamedHistory[]> {
+    // Every client that `connect` returns has this method. Its public type hides it, because users must not depend on it.
+    const reader = cache as InspectedClient & HistoryReader
+    return updateHistories(reader, { timeout: POLL_TIMEOUT_MS, signal }, nodes, this.#last?.histories ?? [])
   }
 
   async #disconnect(): Promise<void> {

@@ -1,4 +1,4 @@
-// Builds the dashboard's cluster overview from the nodes' status reports.
+// Builds the dashboard's cluster overview from the nodes' status reports and histories.
 import {
   cacheTotals,
   checks,
@@ -6,15 +6,13 @@ import {
   drainStates,
   fullDisks,
   isStandaloneMode,
-  type NodeRates,
-  ratesBetween,
   runChecks,
-  type Sample,
 } from '@quorate/inspection'
 import type { NodeStatus } from '@quorate/node'
-import type { FindingOverview, NodeOverview, ClusterOverview } from '@quorate/dashboard'
+import type { FindingOverview, NodeOverview, NodeFigures, ClusterOverview } from '@quorate/dashboard'
 import { META_GROUP } from '@quorate/protocol'
-import { activityBetween } from './activity.ts'
+import { unknownFigures } from './activity.ts'
+import { type MergedHistory, mergeHistories } from './history.ts'
 import { replicaMovesOf, slotMovesOf } from './moves.ts'
 import { placementOf } from './placement.ts'
 
@@ -25,22 +23,24 @@ const POLL_INTERVAL_MS_PER_NODE = 10
 /** The fields of the overview that are the same for all viewers. */
 export type SharedOverview = Omit<ClusterOverview, 'showsKeys' | 'servedBy' | 'demo'>
 
-/**
- * `before` is the sample of the previous overview, or null for the first overview, which then has no rates. `reportsMissingPlan` controls
- * whether an unreadable cluster plan is listed as a finding.
- */
+/** `reportsMissingPlan` controls whether an unreadable cluster plan is listed as a finding. */
 export function buildOverview(
   info: ClusterInfo,
-  before: Sample | null,
-  now: Sample,
+  { history, activity, figuresOf }: MergedHistory,
   reportsMissingPlan: boolean,
 ): SharedOverview {
+  const [first] = info.nodes
+  if (first?.state === 'unreachable' && info.nodes.every(({ state }) => state === 'unreachable'))
+    return unreachableOverview(
+      info.nodes.map(({ id }) => id),
+      first.error,
+    )
   // The plan is always unreadable while the meta group has no leader. Another finding reports that outage, so advice about the plan would
   // only mislead.
   const missesPlan =
     reportsMissingPlan && info.shards.some(({ group, leader }) => group === META_GROUP && leader !== null)
   const found = runChecks(info).filter(({ check }) => missesPlan || check !== 'plan is seen')
-  const rates = new Map(ratesBetween(before, now).nodes.map((node) => [node.id, node]))
+  const placement = placementOf(info)
   const shards = info.shards.filter(({ group }) => group !== META_GROUP)
   const shortOfSpace = new Set(fullDisks(info).map(({ node }) => node))
   const drains = drainStates(info.nodes)
@@ -50,9 +50,10 @@ export function buildOverview(
     checks: Object.keys(checks).length,
     shards: shards.length,
     servedShards: shards.filter(({ leader }) => leader !== null).length,
-    totals: cacheTotals(info.nodes, info.map),
-    activity: before === null ? null : activityBetween(before, now),
-    placement: placementOf(info),
+    totals: placement.some(({ keys }) => keys !== null) ? cacheTotals(info.nodes, info.map) : null,
+    activity,
+    history,
+    placement,
     replicaMoves: replicaMovesOf(info),
     slotMoves: slotMovesOf(info),
     ...(isStandaloneMode(info.nodes) && { isStandalone: true }),
@@ -60,53 +61,23 @@ export function buildOverview(
       const drain = drains.get(node.id)
       const drainField = drain === undefined ? {} : { drain }
       if (node.state === 'unreachable') return { ...unreachableNode(node.id), ...drainField }
-      const earlier = before?.nodes.find(({ id }) => id === node.id)
-      // A node's counters reset when it restarts, so only compare samples from the same run.
-      const isSameRun = earlier !== undefined && earlier.state !== 'unreachable' && earlier.boot === node.boot
       return {
-        ...nodeOverview(node, rates.get(node.id)),
+        ...nodeOverview(node, figuresOf(node.id)),
         ...drainField,
         ...(shortOfSpace.has(node.id) && { isDiskShort: true }),
-        requestMs: isSameRun ? requestMs(earlier, node) : null,
-        busy: isSameRun && before !== null ? busyFraction(earlier, node, now.atMs - before.atMs) : null,
       }
     }),
   }
 }
 
-/** Returns the mean request latency between two samples, or null if there were no requests. */
-function requestMs(before: NodeStatus, now: NodeStatus): number | null {
-  const [from, to] = [requestsOf(before), requestsOf(now)]
-  const count = to.count - from.count
-  return count <= 0 ? null : (to.sumMs - from.sumMs) / count
-}
-
-/** Returns null for older nodes, which do not report `busyMs`. */
-const busyFraction = (
-  { busyMs: from }: NodeStatus,
-  { busyMs: to }: NodeStatus,
-  passedMs: number,
-): number | null => (from === undefined || to === undefined ? null : Math.min(1, (to - from) / passedMs))
-
-function requestsOf({ clients }: NodeStatus): { readonly count: number; readonly sumMs: number } {
-  const { read, write } = clients?.durations ?? {}
-  const known = [read, write].filter((one) => one !== undefined)
+/** The status has the disk's latency and the memory, also that of a node without a history. */
+function nodeOverview(node: NodeStatus, rates: NodeFigures): NodeOverview {
   return {
-    count: known.flatMap(({ counts }) => counts).reduce((sum, one) => sum + one, 0),
-    sumMs: known.reduce((sum, one) => sum + one.sumMs, 0),
-  }
-}
-
-function nodeOverview(
-  node: NodeStatus,
-  rates: NodeRates | undefined,
-): Omit<NodeOverview, 'requestMs' | 'busy'> {
-  return {
+    ...rates,
     name: node.id,
     state: node.state,
     leads: node.shards.filter(({ group, role }) => group !== META_GROUP && role === 'leader').length,
-    readsPerSecond: rates?.readsPerSecond ?? null,
-    writesPerSecond: rates?.writesPerSecond ?? null,
+    ...(node.httpAddress === null && { lacksOperatorPort: true }),
     diskMs: node.log.meanWriteMs ?? null,
     isDiskFull: node.lowOnSpace,
     ...(node.disk !== undefined && { disk: node.disk }),
@@ -133,6 +104,7 @@ export function unreachableOverview(names: readonly string[], reason: string): S
     nodes,
     totals: null,
     activity: null,
+    history: mergeHistories([]).history,
     placement: [],
     replicaMoves: null,
     slotMoves: null,
@@ -142,13 +114,8 @@ export function unreachableOverview(names: readonly string[], reason: string): S
 export const unreachableNode = (name: string): NodeOverview => ({
   name,
   state: 'unreachable',
-  leads: 0,
-  readsPerSecond: null,
-  writesPerSecond: null,
-  requestMs: null,
-  busy: null,
-  diskMs: null,
+  leads: null,
+  ...unknownFigures,
   isDiskFull: false,
-  memoryBytes: null,
   memoryBytesMax: null,
 })

@@ -29,14 +29,14 @@ export function placementOf({ map, nodes, shards, view }: ClusterInfo): ShardOve
       const { group, leader, term, slots, keys, bytes } = summary
       // A new replica does not know that it is a learner until it has its snapshot, so the leader's list counts.
       const learners = (leader === null ? null : copies.get(group)?.get(leader))?.learners ?? []
+      const isKnown = [...(copies.get(group)?.values() ?? [])].some((replica) => replica?.state === 'live')
+      const owned = isKnown ? slots : map.slots.filter((owner) => owner === group).length
       return {
         shard: group,
         leader,
-        term,
-        slots,
-        slotsPlanned: planned.get(group) ?? slots,
-        keys,
-        bytes,
+        ...(isKnown ? { term, keys, bytes } : { term: null, keys: null, bytes: null }),
+        slots: owned,
+        slotsPlanned: planned.get(group) ?? owned,
         copies: [...(copies.get(group) ?? [])]
           .map(([node, replica]) => copyOf(node, replica, summary, learners))
           .toSorted((one, other) => byName.compare(one.node, other.node)),
@@ -53,9 +53,8 @@ function copyOf(
   if (replica?.state !== 'live') return { node, role: 'down', lag: null }
   const isLearner = learners.includes(node) || replica.learners.includes(node)
   const role = node === leader ? 'leader' : isLearner ? 'learner' : 'follower'
-  const { appliedIndex, electionsWon } = replica
-  const lag = Math.max(0, commitIndex - appliedIndex)
-  return { node, role, lag, ...(electionsWon !== undefined && { electionsWon: electionsWon.count }) }
+  // Only a leader knows how much is committed.
+  return { node, role, lag: leader === null ? null : Math.max(0, commitIndex - replica.appliedIndex) }
 }
 
 /** Returns each node's zone and machine, and whether it is preferred. Without the plan, only the host of a node's peer address is known. */

@@ -1,4 +1,4 @@
-// The corrections that turn the shards' hits and misses into the hit rate (../../../inspection/src/cluster/application-reads.ts).
+// The corrections that turn the shards' hits and misses into the hit rate (../../../protocol/src/values/read-outcome.ts).
 import { type MetricDefinition, nodeMetric } from './metric-definition.ts'
 
 export const hitRateMetrics: readonly MetricDefinition[] = [

@@ -33,8 +33,8 @@ test('the dashboard kills and restarts a node, and no operation of its demo load
       )
 
     expect(await order('kill?node=n1', {})).toBe(403)
-    const { nodes } = await see('nobody leads', (seen) => seen.nodes.some(({ leads }) => leads > 0))
-    const victim = nodes.toSorted((one, other) => other.leads - one.leads)[0]?.name ?? ''
+    const { nodes } = await see('nobody leads', (seen) => seen.nodes.some(({ leads }) => (leads ?? 0) > 0))
+    const victim = nodes.toSorted((one, other) => (other.leads ?? 0) - (one.leads ?? 0))[0]?.name ?? ''
     expect(await order('load?on=true')).toBe(200)
     await see('there is no load', ({ demo }) => demo !== undefined && demo.load.done > 10)
 

@@ -1,6 +1,8 @@
 // The page as a browser meets it, on real sockets: at a node, and at `quorate dev`, which takes orders.
 import type { ClusterOverview } from '@quorate/dashboard'
-import { QuorateError } from '@quorate/protocol'
+import { listNodes } from '@quorate/inspection'
+import type { NodeStatus } from '@quorate/node'
+import { type HistoryReader, QuorateError } from '@quorate/protocol'
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { openDevDashboard } from '../../../cli/src/dev/dashboard-server.ts'
 import type { HttpPort } from '../../src/http/http-port.ts'
@@ -13,17 +15,19 @@ import {
   shardStatus,
   unanswered,
 } from '../../../inspection/test/support/reports.ts'
+import { historyOf } from '../support/histories.ts'
 import { operatorDeps, quietNode } from '../support/operator-deps.ts'
 
 let port: HttpPort
-let cache: FakeCache
+let cache: FakeCache & HistoryReader
 let tokens: (string | null)[]
 const html = { accept: 'text/html,application/xhtml+xml' }
 const names = ['n1', 'n2', 'n3']
 
 beforeEach(() => {
   tokens = []
-  cache = new FakeCache()
+  const keepsNone = new QuorateError('MIXED_VERSIONS', 'not-done', 'the node keeps no history')
+  cache = Object.assign(new FakeCache(), { readHistory: () => Promise.reject(keepsNone) })
   cache.map = shardMap([names], names)
   cache.reports = names.map((name) =>
     answered(
@@ -201,9 +205,12 @@ describe('the dashboard of quorate dev', () => {
         kill: async (name) => (orders.push(`kill ${name}`), null),
         start: (name) => (orders.push(`start ${name}`), name === 'n1' ? 'n1 is already running' : null),
       },
-      queryNodes: async (path) => {
-        if (stopped.length === names.length) throw new Error('no node is reachable')
-        return [{ node: 'n1', events: [path] }]
+      reports: {
+        query: async (path) => {
+          if (stopped.length === names.length) throw new Error('no node is reachable')
+          return [{ node: 'n1', events: [path] }]
+        },
+        admits: async () => false,
       },
       connect: async () => cache,
     })
@@ -303,30 +310,20 @@ describe('the dashboard of quorate dev', () => {
     expect(demo?.processes).toHaveLength(3)
   })
 
-  test('rates and latencies are computed between two samples of the same run of a node', async () => {
-    const [first] = cache.reports
-    const report = (boot: number, reads: number) => {
-      const durations = { read: { counts: [reads, 0], sumMs: reads * 2 }, boundsMs: [] }
-      const status = {
-        ...first?.status,
-        boot,
-        busyMs: reads * 5,
-        clients: { connections: 1, reads, writes: 0, durations },
-      }
-      return first === undefined ? [] : [{ ...first, status }]
-    }
+  test('dev keeps the history of a node that it kills, so that the charts still show the time before', async () => {
     vi.useFakeTimers({ toFake: ['performance'] })
-    const pollAfter = async (milliseconds: number, boot: number, reads: number) => {
-      vi.advanceTimersByTime(milliseconds)
-      cache.reports = report(boot, reads)
-      const [node] = (await fetchOverview()).nodes
-      return [node?.readsPerSecond, node?.requestMs, node?.busy]
+    onTestFinished(() => void vi.useRealTimers())
+    cache.readHistory = async (address) => {
+      const { id, dirId, boot } = listNodes(cache.reports).find(
+        ({ clientAddress }) => clientAddress === address,
+      ) as NodeStatus
+      return historyOf(id, [id === 'n1' ? { slots: 16_384, reads: 7 } : {}], { dirId, boot }).history
     }
-    expect(await pollAfter(0, 1, 100)).toEqual([null, null, null])
-    expect(await pollAfter(2000, 1, 300)).toEqual([100, 2, 0.5])
-    expect(await pollAfter(2000, 1, 300)).toEqual([0, null, 0])
-    expect(await pollAfter(2000, 2, 900)).toEqual([null, null, null])
-    vi.useRealTimers()
+    await fetchOverview()
+    await order('/page/kill?node=n1', { 'x-quorate-orders': await secretOf() })
+    cache.reports = [unanswered('n1'), ...cache.reports.slice(1)]
+    vi.advanceTimersByTime(2000)
+    expect((await fetchOverview()).history.cache.reads).toEqual([7])
   })
 
   test('the dashboard reports an unreadable cluster plan only after an election has had time to finish', async () => {

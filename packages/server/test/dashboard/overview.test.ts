@@ -1,9 +1,12 @@
 import { expect, test } from 'vitest'
 import { describeEvent } from '../../../dashboard/src/describe-event.ts'
+import { mergeHistories } from '../../src/dashboard/history.ts'
 import { buildOverview } from '../../src/dashboard/overview.ts'
 import { eventCodes } from '../../src/log/event-codes.ts'
 import { type Change, infoWith, withNode } from '../../../inspection/test/support/cluster-info.ts'
 import { shardStatus } from '../../../inspection/test/support/reports.ts'
+
+const noHistory = mergeHistories([])
 
 test.each([
   [true, true],
@@ -11,21 +14,20 @@ test.each([
 ])('if standalone mode is %s, the overview tells the page %s', (standalone, expected) => {
   const nodes = withNode(0, { redis: { standalone, policies: {}, lockPrefixes: null } })
   const info = infoWith({ nodes })
-  const sample = { atMs: 0, nodes }
-  expect(buildOverview(info, null, sample, false).isStandalone).toBe(expected)
+  expect(buildOverview(info, noHistory, false).isStandalone).toBe(expected)
 })
 
 test('a replica that waits for its snapshot is a learner, although only its leader knows that', () => {
   const nodes = withNode(0, {
     shards: [shardStatus(1, 'leader', { voters: ['n1', 'n2'], learners: ['n3'] })],
   })
-  const [shard] = buildOverview(infoWith({ nodes }), null, { atMs: 0, nodes }, false).placement
+  const [shard] = buildOverview(infoWith({ nodes }), noHistory, false).placement
   expect(shard?.copies.map(({ role }) => role)).toEqual(['leader', 'follower', 'learner'])
 })
 
 const overviewOf = (view: Change['view']) => {
   const info = infoWith({ view })
-  return buildOverview(info, null, { atMs: 0, nodes: info.nodes }, false)
+  return buildOverview(info, noHistory, false)
 }
 
 test('the overview has the moves of the view, with their reasons and progress', () => {
@@ -69,17 +71,22 @@ test('the page has a sentence for every event of a healthy cluster', () => {
   expect(codes.filter((code) => textOf(code).startsWith('reports '))).toEqual([])
 })
 
-test('the overview has the drains of `quorate nodes`, and the elections of `quorate doctor`', () => {
-  const leader = shardStatus(1, 'leader', { voters: ['n1', 'n2'], electionsWon: { count: 2, lastMsAgo: 5 } })
+test('the overview has the drains of `quorate nodes`', () => {
+  const leader = shardStatus(1, 'leader', { voters: ['n1', 'n2'] })
   const [first, ...others] = withNode(0, { drainedNodes: ['n2', 'n3'], shards: [leader] })
   const nodes = [first, ...others.map((node) => ({ ...node, shards: [] }))]
-  const overview = buildOverview(infoWith({ nodes }), null, { atMs: 0, nodes }, false)
+  const overview = buildOverview(infoWith({ nodes }), noHistory, false)
   expect(overview.nodes.map(({ drain }) => drain)).toEqual([undefined, 'draining', 'drained'])
-  expect(overview.placement[0]?.copies.map(({ electionsWon }) => electionsWon)).toEqual([
-    2,
-    undefined,
-    undefined,
-  ])
+})
+
+test('a shard without a live copy has unknown keys and no totals, but keeps the slots of the map', () => {
+  const nodes = withNode(0, {}).map((node) => ({
+    ...node,
+    shards: [shardStatus(1, 'follower', { state: 'condemned' })],
+  }))
+  const { placement, totals } = buildOverview(infoWith({ nodes }), noHistory, false)
+  expect(placement[0]).toMatchObject({ keys: null, bytes: null, term: null, slots: 5_462 })
+  expect(totals).toBeNull()
 })
 
 test.each([
@@ -88,6 +95,6 @@ test.each([
 ])('with %i bytes free and a reserve of 100, a disk is short: %s', (freeBytes, expected) => {
   const disk = { freeBytes, reserveBytes: 100 }
   const nodes = withNode(0, { disk, shards: [] })
-  const [node] = buildOverview(infoWith({ nodes }), null, { atMs: 0, nodes }, false).nodes
+  const [node] = buildOverview(infoWith({ nodes }), noHistory, false).nodes
   expect([node?.disk, node?.isDiskShort]).toEqual([disk, expected])
 })

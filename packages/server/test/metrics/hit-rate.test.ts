@@ -5,19 +5,19 @@ import { promisify } from 'node:util'
 import { runInNewContext } from 'node:vm'
 import { type Client, connect, type ConnectOptions } from '@quorate/client'
 import type { NodeMeasures } from '@quorate/node'
+import type { HistoryReader } from '@quorate/protocol'
 import { createSeededRandom } from '@quorate/runtime'
 import { expect, test } from 'vitest'
 import { QuorateSessionStore } from '../../../express-session/src/index.ts'
 import { QuorateKeyv } from '../../../keyv/src/index.ts'
 import { HandlerStore } from '../../../next/src/handler-store.ts'
 import { clientAddress } from '../../../node/test/support/machine.ts'
-import { hitRateOf } from '../../../dashboard/src/time-series.ts'
 import { startNodes } from '../../../redis/test/support/node-ports.ts'
 import { quorateDriver } from '../../../unstorage/src/quorate-driver.ts'
 import { cacheTotals } from '../../../inspection/src/cluster/cache-totals.ts'
 import { totalsTable } from '../../../cli/src/operator/cluster-tables.ts'
-import { activityBetween } from '../../src/dashboard/activity.ts'
 import { type EntryClient, openEntry } from '../../src/dashboard/entries.ts'
+import { mergeHistories } from '../../src/dashboard/history.ts'
 import { inspectKey, searchKeys } from '../../src/dashboard/keys.ts'
 import { LedRemovals } from '../../src/redis-port/led-removals.ts'
 import { metricDefinitions } from '../../src/metrics/node-metrics.ts'
@@ -40,6 +40,8 @@ function evaluate(expr: string, before: NodeMeasures, after: NodeMeasures): numb
   return runInNewContext(arithmetic, { clamp_min: Math.max })
 }
 
+const limited = { timeout: 10_000, signal: new AbortController().signal }
+
 async function start(options: ConnectOptions = {}) {
   const { cluster, open } = await startNodes(['n1'])
   const { node } = cluster.machine('n1')
@@ -53,7 +55,6 @@ async function start(options: ConnectOptions = {}) {
   const cache = await cluster.wait(connect([clientAddress('n1')], { ...options, runtime }))
   const { ask } = await open({ countReads: node.portLink().countReads })
   const sample = () => ({
-    atMs: cluster.time.nowMs,
     nodes: [node.status()],
     measures: node.measures() as NodeMeasures,
   })
@@ -68,7 +69,12 @@ async function start(options: ConnectOptions = {}) {
     const rate = hits / (hits + misses)
     expect(totals).toMatchObject({ hits, misses })
     expect(totalsTable(totals, false)).toContain(` ${(100 * rate).toFixed(1)} %`)
-    expect(hitRateOf(activityBetween(before, after))).toBe(rate)
+    // A node ends its sample within a second.
+    await cluster.run(1_100)
+    const history = await cluster.wait(
+      (cache as Client & HistoryReader).readHistory(clientAddress('n1'), 0, limited),
+    )
+    expect(mergeHistories([{ node: 'n1', history }]).history.recentReads).toMatchObject({ hits, misses })
     expect(formulas.map(({ expr }) => evaluate(expr, before.measures, after.measures))).toEqual([rate, rate])
     return estimateClusterStats(after.measures)
   }
@@ -331,12 +337,11 @@ test('an MGET across slots counts a large value and its neighbours once', async 
 test('browsing keys and the members of a collection does not count', async () => {
   const { cluster, cache, ask, expectShown } = await start()
   await ask('SET k 1', 'HSET h f 1')
-  const call = { timeout: 10_000, signal: new AbortController().signal }
   const browse = async () => {
-    const entry = await openEntry(cache as Client & EntryClient, call, Buffer.from('h'), '0')
+    const entry = await openEntry(cache as Client & EntryClient, limited, Buffer.from('h'), '0')
     expect(entry?.members?.rows).toEqual([['f', '1']])
-    await inspectKey(cache, call, 'k')
-    await searchKeys(cache, call, { prefix: 'absent', slot: 0 })
+    await inspectKey(cache, limited, 'k')
+    await searchKeys(cache, limited, { prefix: 'absent', slot: 0 })
     await cache.get('absent')
   }
   await expectShown(() => cluster.wait(browse()), 0, 1)

@@ -95,6 +95,12 @@ export interface BrowserPage {
   type(selector: string, text: string): Promise<void>
   /** Clicks without scrolling or moving the mouse, either of which would show in the next picture. */
   click(selector: string): Promise<void>
+  /** Clicks twice with the mouse, as fast as a person does. */
+  doubleClick(selector: string): Promise<void>
+  /** Focuses the element, and presses a key such as `Enter`. */
+  press(selector: string, key: string): Promise<void>
+  /** Confirms or declines the page's dialogs from now on. Returns their texts, which grow with each dialog. */
+  answerDialogs(isConfirmed: boolean): readonly string[]
   /** Takes a screenshot of the full page on the emulated device. */
   screenshot(file: string): Promise<void>
   close(): Promise<void>
@@ -152,6 +158,24 @@ class PlaywrightPage implements BrowserPage {
 
   click(selector: string): Promise<void> {
     return this.#page.locator(selector).first().dispatchEvent('click')
+  }
+
+  doubleClick(selector: string): Promise<void> {
+    return this.#page.locator(selector).first().dblclick({ delay: 50 })
+  }
+
+  press(selector: string, key: string): Promise<void> {
+    return this.#page.locator(selector).first().press(key)
+  }
+
+  answerDialogs(isConfirmed: boolean): readonly string[] {
+    const texts: string[] = []
+    this.#page.removeAllListeners('dialog')
+    this.#page.on('dialog', (dialog) => {
+      texts.push(dialog.message())
+      void (isConfirmed ? dialog.accept() : dialog.dismiss())
+    })
+    return texts
   }
 
   async screenshot(file: string): Promise<void> {

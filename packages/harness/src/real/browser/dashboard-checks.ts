@@ -26,7 +26,7 @@ export async function checkHtmlEscaping(
   // shard.
   const { nodes } = await fetchOverview(pageUrl)
   const nodeUrl = nodeUrlAt(
-    nodes.findIndex(({ leads }) => leads === Math.max(...nodes.map((node) => node.leads))),
+    nodes.findIndex(({ leads }) => leads === Math.max(...nodes.map((node) => node.leads ?? 0))),
   )
   const keys = Array.from({ length: 40 }, (_, index) => `${markup('key')}:\u202egpj.exe\n  ${index}`)
   for (const key of keys) await cache.set(key, `${markup('value')}\u202e`)

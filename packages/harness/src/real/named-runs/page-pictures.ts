@@ -130,6 +130,7 @@ async function showFailover(page: BrowserPage, camera: PageCamera): Promise<void
 
 async function showSlotMove(page: BrowserPage, camera: PageCamera): Promise<void> {
   await page.follow('#/cluster', /Lag \(entries\)/)
+  page.answerDialogs(true)
   await page.click('#add-shard')
   await page.waitForText(/7 shards[^]*[1-9][\d,]* of [\d,]+ slots moved/)
   await camera.takeAll(page, 'moving')

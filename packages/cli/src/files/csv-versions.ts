@@ -7,7 +7,7 @@ import { quoted } from './entry.ts'
 
 /** Captures the decimals. A version has no sign and no thousands separator. */
 const DECIMAL = /^\d+\.(\d+)$/
-/** Matches the decimals of 1.10, but not those of 2.0 or 1.050, which no number turns into another version. */
+/** Matches the decimals of 1.10, but not those of 2.0, as Python prints a whole number, or of 1.050, which no version has. */
 const LOSES_ZERO = /^[1-9]\d*0$/
 /** The last part is short, so that a date such as 15.11.2030 does not match. */
 const LONGER_VERSION = /^\d+\.\d+\.\d{1,3}(?:$|[-+])/
@@ -15,8 +15,13 @@ const LONGER_VERSION = /^\d+\.\d+\.\d{1,3}(?:$|[-+])/
 interface Cell {
   readonly line: number
   readonly cell: string
-  /** 0 for a text that is certainly a version. */
   readonly decimals: number
+}
+
+/** Returns the digits after the point, or undefined for a cell that cannot be a version. A version of three parts counts as having none. */
+function decimalsOf(cell: string, value: string | number): string | undefined {
+  if (typeof value === 'number') return DECIMAL.exec(cell)?.[1]
+  return LONGER_VERSION.test(cell) ? '' : undefined
 }
 
 export class VersionDetector {
@@ -30,8 +35,7 @@ export class VersionDetector {
    * @throws HintedError
    */
   add(line: number, cell: string, value: string | number): void {
-    const digits =
-      typeof value === 'number' ? DECIMAL.exec(cell)?.[1] : LONGER_VERSION.test(cell) ? '' : undefined
+    const digits = decimalsOf(cell, value)
     if (digits === undefined) return
     const decimals = digits.length
     if (decimals < (this.#shortest?.decimals ?? Infinity)) this.#shortest = { line, cell, decimals }

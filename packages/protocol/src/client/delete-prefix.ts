@@ -1,9 +1,9 @@
 // Deletes the keys under a prefix, for a keyspace's `clear` and for `quorate del --prefix` (docs/guide/client.md, "Clearing a keyspace").
-import type { RawClient } from '../client/raw-client.ts'
 import { QuorateError } from '../errors/errors.ts'
 import { limits } from '../limits.ts'
-import { isDataKind } from './key-kind.ts'
-import type { ScannedKey } from './key-scan.ts'
+import { isDataKind } from '../scan/key-kind.ts'
+import type { ScannedKey } from '../scan/key-scan.ts'
+import type { RawClient } from './raw-client.ts'
 
 export interface KeyDeletion {
   readonly delMany: (keys: Uint8Array[]) => Promise<ReadonlyMap<Uint8Array, boolean | QuorateError>>

@@ -182,7 +182,7 @@ const hasNewLevel = LAST_RELEASE_LEVEL < LEVEL
 test(`the level stays beside an older node, and after finalizing the release ${hasNewLevel ? 'refuses the directory' : 'still starts'}`, async () => {
   await redisOf('n3').rpush('jobs', 'before')
   expect(await finalize().catch(String)).toContain(
-    hasNewLevel ? 'n3 must be upgraded first' : `"from": ${LEVEL}`,
+    hasNewLevel ? 'n3 must be upgraded first' : `"from":${LEVEL}`,
   )
   await expectLevel(LAST_RELEASE_LEVEL)
   await restartInTurn({ n3: launcher })

@@ -38,6 +38,8 @@ class FullCache {
       sessionReplyBytes: 64,
       checkpointMsMax: 1_000,
       shardBytesMin: QUOTA,
+      // A new leader would hide what the old one has failed to forget.
+      balanceLeadersMs: 0,
     }
     const removed = (_, removals) => removals.forEach(({ version }) => cache.evicted.add(version))
     const maxBytes = prefix === DATABASE ? 2 * QUOTA : shards * QUOTA

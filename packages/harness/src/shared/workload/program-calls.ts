@@ -224,6 +224,7 @@ function repliesOf(result: ProgramResult | Error | undefined, mayFail = false): 
   if (reply.type === 'watchFailed') return 'WATCH'
   if (reply.type === 'tooLarge') return 'tooLarge'
   if (reply.type === 'failed' && reply.error.text.includes('no longer stored')) return REPLY_GONE
+  if (reply.type === 'failed' && reply.error.text.includes('too many large replies')) return 'OOM'
   if (reply.type !== 'ran') throw new Error(`a program did not run: ${JSON.stringify(reply)}`)
   const error = reply.replies.find((one) => one instanceof ErrorReply)
   if (error === undefined || mayFail) return reply.replies

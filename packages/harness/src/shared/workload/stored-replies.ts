@@ -39,7 +39,7 @@ const STALL_PROBABILITY = 0.15
 const FAULT_DELAYS_MS = [2, 10, 50, 250]
 /** Longer than a simulated node waits for a reply's caller. */
 const STALL_MS = 1_000
-/** A worker goes on without the answer after this long, because a pop waits for a minute behind a whole quota of unread replies. */
+/** A worker goes on without the answer after this long, because a large call may wait for a minute during a fault. */
 const PATIENCE_MS = 3_000
 
 const violation = violationsOf(NAME)

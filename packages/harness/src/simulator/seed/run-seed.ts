@@ -1,6 +1,6 @@
 // Runs one seed through its phases: plan, boot, load and faults, healing, final reads, and verdict. The same seed always gives the same
 // trace.
-import { limits, releasedMemory } from '@quorate/protocol'
+import { releasedMemory } from '@quorate/protocol'
 import { Evictions } from '../../shared/check/evictions.ts'
 import { checkFloor, checkLargeProgramFloor, checkNearFloor, floorFor } from '../../shared/check/floor.ts'
 import { checkLogClock } from '../../shared/check/log-clock.ts'
@@ -226,9 +226,7 @@ class SeedRun {
     else this.#crossed = await observeCrossings(cluster, plan.age, () => this.#injectFaults())
     await heal(cluster, plan)
     if (this.#needsHealedLoad()) await world.pass(HEALED_LOAD_MS)
-    // A large pop waits until its deadline if crashed callers have left a whole quota of replies.
-    const stopMs = STOP_BUDGET_MS + (plan.largeProgramShare === undefined ? 0 : limits.operationTimeoutMsMax)
-    await this.#within(stopMs, 'the last operations of the clients', clients.stop())
+    await this.#within(STOP_BUDGET_MS, 'the last operations of the clients', clients.stop())
 
     if (plan.operatorPauseMsMean !== undefined || this.#growth !== null) await waitForPlan(cluster, plan)
     if (plan.slotPauseMsMean !== undefined) await waitForSlotMoves(cluster)

@@ -147,7 +147,7 @@ export class ShardPrograms {
       this.#room.leave(waiter)
     }
     const program: LargeProgram = new LargeProgram(this.#deps, request, attempt, {
-      mayStore: (reply) => this.#room.admits(waiter, reply),
+      admitReply: (reply) => this.#room.admit(waiter, reply),
       answers: (answers) => (release(), requester.answers(answers)),
       refused: (code) => (release(), requester.refused(code)),
       open: (code) => (release(), attempt === null ? requester.refused('NOT_LEADER') : requester.open(code)),

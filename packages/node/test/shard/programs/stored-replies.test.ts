@@ -253,19 +253,32 @@ it('a reply is not dropped while its read waits for the worker, nor while no pro
   await world.wait(waiting)
 })
 
-it('pops wait while unread pops take a whole quota, and other calls pass them', async () => {
+it('pops fail without waiting while unread pops take a whole quota, and other calls succeed', async () => {
   const cache = await FullCache.start('{t}')
   const { world } = cache
   const first = await cache.leaveUnread(cache.pop())
   for (let left = 2; left > 0; left -= 1) await cache.leaveUnread(cache.pop())
-  const refused = world.large('{t}', cache.pop('q'))
+  // The first pop waits until the last reply is overdue.
+  for (const budgetMs of [1.1 * replyOverdueMs, 100])
+    expect(outcomeOf(await world.wait(world.large('{t}', cache.pop('q')), budgetMs))).toMatch(
+      /OOM .* nothing was done/,
+    )
   expect(await world.wait(cache.call(cache.renew()))).toBe('the report')
-  expect(codeOf(await world.wait(refused, 30_000))).toBe('refused OVERLOADED')
-  expect(world.leader.node.measures().overloads.stored_replies).toBe(1)
   expect(await world.wait(world.readOnly('{t}', (host) => ({ reply: read(host, '{t}1')[0] })))).toBe('p')
   await world.wait(cache.release(first))
+  await world.cluster.until('the reply is freed', () => cache.replyBytes < QUOTA)
   expect(await world.wait(cache.call(cache.pop()))).toBe('the report')
   expect(cache.evicted.size).toBe(0)
+})
+
+it('a program that still has no room shortly before its deadline is refused', async () => {
+  const cache = await FullCache.start('{t}')
+  const { world } = cache
+  await cache.leaveUnread(cache.renew())
+  const notAfter = world.client.notAfter() - 30_000 + replyOverdueMs / 2
+  const refused = world.large('{t}', cache.renew(), { notAfter })
+  expect(codeOf(await world.wait(refused, replyOverdueMs / 2))).toBe('refused OVERLOADED')
+  expect(world.leader.node.measures().overloads.stored_replies).toBe(1)
 })
 
 it.each(['has closed', 'is silent'])(

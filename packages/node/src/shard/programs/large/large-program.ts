@@ -29,8 +29,9 @@ import { type ProgramSettings, withoutReply } from '../program-view.ts'
 import { QueryAnswers } from './answer-query.ts'
 import type { LargeProgramExecutor } from './large-executor.ts'
 import type { FromWorker, LargeJob, LargeOutcome } from './messages.ts'
+import type { ReplyAdmission } from './reply-room.ts'
 import type { ReplyTable } from './reply-table.ts'
-import type { ReplyRows } from './stored-reply.ts'
+import { type ReplyRows, tooManyUnreadReplies } from './stored-reply.ts'
 import { WorkerMemoryError } from './workers.ts'
 
 export interface LargeProgramDeps {
@@ -45,8 +46,8 @@ export interface LargeProgramDeps {
 
 /** The requester of a large program, which also holds its place in the room for replies. */
 export interface LargeRequester extends Requester {
-  /** Returns false after it has given up the worker. It starts the program again once the reply has room. */
-  mayStore(reply: ReplyRows): boolean
+  /** A suspended program has given up the worker, and the requester starts it again later. */
+  admitReply(reply: ReplyRows): ReplyAdmission
 }
 
 /** What the shard's queue of programs does for a run. */
@@ -196,7 +197,9 @@ export class LargeProgram {
       return this.#proposeUnchanged(run, outcome.result)
     }
     const { writes, payload, reply } = outcome
-    if (reply !== null && !this.#requester.mayStore(reply)) return run.owner.ended()
+    const room = reply === null ? 'admitted' : this.#requester.admitReply(reply)
+    if (room === 'suspended') return run.owner.ended()
+    if (room === 'barred') return this.#proposeUnchanged(run, tooManyUnreadReplies)
     const admission = run.owner.admit({ ...writes, shrinks: (counted) => writes.shrinks[counted] })
     if (admission === 'pinnedFull' || admission === 'databaseFull')
       return this.#proposeUnchanged(run, withoutReply(admission))

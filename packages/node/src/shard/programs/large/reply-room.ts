@@ -29,6 +29,9 @@ export interface ReplyWaiter {
   refuse(code: Rejection): void
 }
 
+/** `barred` means that the program must fail. */
+export type ReplyAdmission = 'admitted' | 'suspended' | 'barred'
+
 export interface ReplyRoomDeps {
   readonly host: Pick<ReplicaHost, 'now' | 'timers' | 'map' | 'settings'>
   readonly replica: Replica<ShardState>
@@ -58,7 +61,10 @@ const totalOf = (replies: readonly StoredReply[]): number =>
 const fits = ({ bytes }: ReplyRows, { quotaBytes, bytesInRoom }: Usage): boolean =>
   bytesInRoom === 0 || bytesInRoom + bytes <= quotaBytes * ROOM_FRACTION
 
-/** Returns true if the reply could add to those that are set aside, although they take a whole quota. Other programs may then pass it. */
+/**
+ * Returns true if the reply could add to those that are set aside, although they take a whole quota. That can last ten minutes, so its
+ * program must not wait: a Redis port has only two large calls in flight, and two waiting pops would hold up its calls to all shards.
+ */
 const isBarred = ({ mayDrop }: ReplyRows, { quotaBytes, bytesSetAside }: Usage): boolean =>
   !mayDrop && bytesSetAside >= quotaBytes
 
@@ -73,23 +79,21 @@ export class ReplyRoom {
     this.#deps = deps
   }
 
-  /** Returns true if the program may store this reply now. Otherwise suspends the program. */
-  admits(waiter: ReplyWaiter, reply: ReplyRows): boolean {
+  /** Decides whether the program may store this reply now, and suspends the program if it has to wait. */
+  admit(waiter: ReplyWaiter, reply: ReplyRows): ReplyAdmission {
     const quota = quotaIdOf(waiter.slot)
+    const usage = this.#usageOf(quota)
+    if (usage !== null && isBarred(reply, usage)) return 'barred'
     const place = { reply, isSuspended: false }
     this.#waiting.set(waiter, place)
-    const usage = this.#usageOf(quota)
-    if (
-      usage === null ||
-      (this.#firstOf(quota, usage)?.[0] === waiter && this.#hasRoom(quota, reply, usage))
-    ) {
+    if (usage === null || (this.#firstOf(quota)?.[0] === waiter && this.#hasRoom(quota, reply, usage))) {
       this.leave(waiter)
-      return true
+      return 'admitted'
     }
     place.isSuspended = true
     waiter.suspend()
     this.checkSoon()
-    return false
+    return 'suspended'
   }
 
   /** Must be called when a program has ended. */
@@ -115,14 +119,14 @@ export class ReplyRoom {
     this.#checkAfter(CHECK_MS)
   }
 
-  /** Resumes the quota's first program, or makes room for it. */
+  /** Resumes the quota's first program if it can now succeed or must fail, and otherwise makes room for it. */
   #advance(quota: QuotaId): void {
     const usage = this.#usageOf(quota)
     for (const reply of usage?.overdue ?? []) this.#suspectCallerOf(reply)
-    const first = this.#firstOf(quota, usage)
+    const first = this.#firstOf(quota)
     if (first === undefined || !first[1].isSuspended) return
     const [waiter, place] = first
-    if (usage === null || this.#hasRoom(quota, place.reply, usage)) {
+    if (usage === null || isBarred(place.reply, usage) || this.#hasRoom(quota, place.reply, usage)) {
       place.isSuspended = false
       return waiter.resume()
     }
@@ -148,10 +152,8 @@ export class ReplyRoom {
       if (isSuspended && isRefused(waiter)) waiter.refuse('stored_replies')
   }
 
-  #firstOf(quota: QuotaId, usage: Usage | null): [ReplyWaiter, Place] | undefined {
-    return [...this.#waiting].find(
-      ([{ slot }, { reply }]) => quotaIdOf(slot) === quota && (usage === null || !isBarred(reply, usage)),
-    )
+  #firstOf(quota: QuotaId): [ReplyWaiter, Place] | undefined {
+    return [...this.#waiting].find(([{ slot }]) => quotaIdOf(slot) === quota)
   }
 
   #hasRoom(quota: QuotaId, reply: ReplyRows, usage: Usage): boolean {

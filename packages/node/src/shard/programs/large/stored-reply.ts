@@ -14,6 +14,7 @@ import {
   limits,
   ownerKey,
   pageKey,
+  type ProgramResult,
   type StoredReplyRequest,
   type Value,
 } from '@quorate/protocol'
@@ -31,6 +32,18 @@ const replyGone = encodeProgramReply({
   type: 'failed',
   error: new ErrorReply('ERR the command was executed, but its reply is no longer stored'),
 })
+
+export const tooManyUnreadReplies: ProgramResult = {
+  type: 'program',
+  status: 'replied',
+  reply: encodeProgramReply({
+    type: 'failed',
+    error: new ErrorReply(
+      'OOM the shard keeps too many large replies for callers that have crashed or stalled: ' +
+        'take less with one call, or try again when they expire, within ten minutes; nothing was done',
+    ),
+  }),
+}
 
 /** What a leader needs to know about the rows of a reply. */
 export interface ReplyRows {

@@ -271,6 +271,19 @@ it('pops fail without waiting while unread pops take a whole quota, and other ca
   expect(cache.evicted.size).toBe(0)
 })
 
+it.each([
+  ['raises a counter gives way', 6, 'no longer stored'],
+  ['resets a counter is kept', 0, 'the report'],
+])('the unread reply of a program that %s', async (_, integer, expected) => {
+  const cache = await FullCache.start('{t}')
+  const { world } = cache
+  const count = (to: number) => [{ ...put('{t}count', ''), value: { type: 'integer', integer: to } }]
+  await world.wait(world.write('{t}', () => ({ effects: count(5) })))
+  const unread = await cache.leaveUnread(() => ({ reply: REPORT, effects: count(integer) }))
+  await world.wait(cache.call(cache.renew()))
+  expect(await world.wait(cache.read(unread))).toContain(expected)
+})
+
 it('a program that still has no room shortly before its deadline is refused', async () => {
   const cache = await FullCache.start('{t}')
   const { world } = cache

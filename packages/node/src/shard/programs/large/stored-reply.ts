@@ -61,16 +61,16 @@ function put(slot: number, key: Uint8Array, bytes: Uint8Array): Effect {
 }
 
 /**
- * Returns true if the program has deleted or overwritten something, as a pop does. A counter's old value is not worth keeping. Effects
- * cannot tell a push from a pop that is followed by a push, so every change of an existing collection counts.
+ * Returns true if the program has deleted or overwritten something, as a pop or `GETSET count 0` does. Effects cannot tell a push from a
+ * pop that is followed by a push, so every change of an existing collection counts.
  */
 export const mayHaveTakenData = (changes: readonly KeyChange[]): boolean =>
-  changes.some(
-    ({ effect, before, after }) =>
-      before !== null &&
-      effect.op !== 'expire' &&
-      (before.value.type === 'bytes' || after?.value.type !== 'integer'),
-  )
+  changes.some((change) => change.before !== null && change.effect.op !== 'expire' && !raisesCounter(change))
+
+const raisesCounter = ({ before, after }: KeyChange): boolean =>
+  before?.value.type === 'integer' &&
+  after?.value.type === 'integer' &&
+  after.value.integer >= before.value.integer
 
 /** Returns the number of pages that hold the reply, or null if the value is no reply's page 0. */
 export function pageCountOf(value: Value | undefined): number | null {

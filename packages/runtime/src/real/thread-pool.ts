@@ -2,7 +2,7 @@
 //
 // `UV_THREADPOOL_SIZE` does not tell it. libuv reads the variable once, when the pool starts, and a program may set it later. A worker
 // thread even has an environment of its own. Node offers no other source, so this file counts the threads.
-import { readlink } from 'node:fs/promises'
+import { readFile, readlink } from 'node:fs/promises'
 import process from 'node:process'
 
 export const POOL_THREADS_DEFAULT = 4
@@ -23,14 +23,25 @@ export function requestedPoolSize(value: string | undefined = process.env['UV_TH
 
 let counted: Promise<number> | undefined
 
-/**
- * Resolves with the number of the pool's threads, up to the requested size. A thread that is busy all the while is not counted. Without
- * access to Linux's /proc, it resolves with the requested size.
- */
+/** Resolves with the number of the pool's threads, up to the requested size. Without access to Linux's /proc, it resolves with that size. */
 export function threadPoolSize(): Promise<number> {
   const requested = requestedPoolSize()
-  counted ??= usesLibuv ? countThreads(requested).catch(() => requested) : Promise.resolve(requested)
+  counted ??= usesLibuv ? findPoolSize(requested).catch(() => requested) : Promise.resolve(requested)
   return counted
+}
+
+/** A count misses the threads that the application keeps busy, so it decides only if the program has raised the variable. */
+async function findPoolSize(requested: number): Promise<number> {
+  const initial = await initialPoolSize()
+  return requested <= initial ? requested : Math.max(initial, await countThreads(requested))
+}
+
+/** Returns the size that the environment requested when the process began. */
+async function initialPoolSize(): Promise<number> {
+  // A process that has gained capabilities may not read this file.
+  const variables = await readFile('/proc/self/environ', 'latin1').catch(() => '')
+  const value = /(?:^|\0)UV_THREADPOOL_SIZE=([^\0]*)/.exec(variables)?.[1]
+  return value === undefined ? POOL_THREADS_DEFAULT : requestedPoolSize(value)
 }
 
 async function countThreads(max: number): Promise<number> {

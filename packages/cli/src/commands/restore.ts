@@ -156,7 +156,7 @@ async function restore(
   // Verifying the file takes a while, in which the user can still press Ctrl-C.
   if (options.replace && (await mayHaveKeys(cache, options.prefix ?? [''], { signal, timeout })))
     context.err(
-      `warning: --replace merges the backup into this cluster: keys that are not in the backup stay\nhint: to go back to the state of the backup, first delete the keys with "quorate del --prefix"\n`,
+      `warning: --replace merges the backup into this cluster: keys that are not in the backup stay\nhint: to go back to the state of the backup, first delete the keys: quorate del --prefix PREFIX\n`,
     )
   const checking = reportProgress(context, () => 'verifying the backup before restoring')
   const checked = await checkBackup(source, select).finally(() => checking.end())

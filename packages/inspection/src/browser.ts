@@ -14,4 +14,5 @@ export {
   splitDatabase,
 } from './entries/key-label.ts'
 export type { Accesses, ClientsReport, EventsReport, HotResponse, LoggedEvent } from './reports.ts'
+export { blockedText } from './text/blocked.ts'
 export { humanBytes, humanDuration, pluralize } from './text/units.ts'

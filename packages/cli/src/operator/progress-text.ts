@@ -1,5 +1,5 @@
 // Formats the progress of a cluster's moves.
-import { humanBytes, humanDuration, pluralize } from '@quorate/inspection'
+import { blockedText, humanBytes, humanDuration, pluralize } from '@quorate/inspection'
 import { shardName } from './cluster-tables.ts'
 import type { CopyProgress } from './copy-rates.ts'
 import type { MoveProgress } from './progress.ts'
@@ -18,7 +18,7 @@ export function formatProgressBar(progress: MoveProgress): string {
 export function formatProgress(progress: MoveProgress): string {
   const { moves, movesDone, bytes, bytesDone, secondsLeft, waits, copies } = progress
   const { slots = 0, slotsDone = 0, slotsCancelled = 0 } = progress
-  if (moves + slots === 0) return waits === null ? 'no moves in progress' : `blocked: ${waits}`
+  if (moves + slots === 0) return waits === null ? 'no moves in progress' : blockedText(waits)
   const size = bytes > 0 ? `, ${humanBytes(bytesDone)} of ${humanBytes(bytes)}` : ''
   const cancelled = slotsCancelled > 0 ? `, ${slotsCancelled} cancelled` : ''
   const counts = [
@@ -29,7 +29,7 @@ export function formatProgress(progress: MoveProgress): string {
     secondsLeft === null || secondsLeft === 0 ? '' : `, about ${humanDuration(secondsLeft * 1000)} left`
   return [
     `${counts.join('; ')}${time}`,
-    ...(waits === null ? [] : [`blocked: ${waits}`]),
+    ...(waits === null ? [] : [blockedText(waits)]),
     ...copies
       .toSorted((one, other) => (other.stalledSeconds ?? 0) - (one.stalledSeconds ?? 0))
       .map(formatCopy),

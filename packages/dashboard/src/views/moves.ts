@@ -1,5 +1,5 @@
 // The moves of replicas and slots, below the picture of the cluster.
-import { humanBytes, pluralize } from '@quorate/inspection/browser'
+import { blockedText, humanBytes, pluralize } from '@quorate/inspection/browser'
 import { formatInteger, groupName } from '../format.ts'
 import { html, type Markup } from '../html.ts'
 import type {
@@ -28,11 +28,8 @@ export function slotProgress({ left, done, moves, waits }: SlotMovesOverview): M
     ${moveList(moves.map((move) => moveItem(`shard ${move.from} → ${move.to}`, move)))}`
 }
 
-/** The reason for a pause begins with its own label. */
 const blocked = (waits: string | null): Markup | null =>
-  waits === null
-    ? null
-    : html`<span class="note">${literal(waits.startsWith('paused: ') ? waits : `blocked: ${waits}`)}</span>`
+  waits === null ? null : html`<span class="note">${literal(blockedText(waits))}</span>`
 
 const moveList = (items: readonly Markup[]): Markup | null =>
   items.length === 0

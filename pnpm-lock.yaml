@@ -587,6 +587,9 @@ importers:
       '@quorate/client':
         specifier: workspace:*
         version: link:../client
+      '@quorate/protocol':
+        specifier: workspace:*
+        version: link:../protocol
     devDependencies:
       '@types/express-session':
         specifier: 'catalog:'
@@ -749,6 +752,9 @@ importers:
       '@quorate/client':
         specifier: workspace:*
         version: link:../client
+      '@quorate/protocol':
+        specifier: workspace:*
+        version: link:../protocol
     devDependencies:
       '@keyv/test-suite':
         specifier: 'catalog:'

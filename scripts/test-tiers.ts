@@ -131,6 +131,7 @@ export const slowUnitTests: readonly string[] = [
   'protocol/test/hostile-bytes.test.ts',
   'protocol/test/frame/released-frames.test.ts',
   'protocol/test/section/command-cursor.test.ts',
+  'redis/test/commands/entry-classes.test.ts',
   'redis/test/blocking/outages.test.ts',
   'redis/test/commands/command-limits.test.ts',
   'redis/test/commands/large-strings.test.ts',

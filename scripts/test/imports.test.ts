@@ -55,8 +55,8 @@ const allowed: Record<string, readonly string[]> = {
   // The checker is of use to anyone who has a history, so it knows nothing of ours.
   linearizability: [],
   redis: ['client', 'redis-commands', 'protocol', 'runtime'],
-  keyv: ['client'],
-  'express-session': ['client'],
+  keyv: ['client', 'protocol'],
+  'express-session': ['client', 'protocol'],
   unstorage: ['client'],
   next: ['client', 'protocol'],
   harness: [

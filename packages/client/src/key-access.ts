@@ -67,6 +67,7 @@ export class KeyAccess {
           value: placeholder(leaseUntil),
           condition,
           ttl: ttlOf({ ttl: leaseMs }),
+          entryClass: 'loaded',
         } as const
         return this.#operations.run(key, body, { ...options, ...observerOption }, withoutValue)
       },

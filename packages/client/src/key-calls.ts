@@ -1,6 +1,6 @@
 // The calls that send one operation: turns a key and a value into a body, and the answer into a result. They publish no `quorate:call`, so
 // that `getOrSet`, `update` and the calls on many keys can be built from them.
-import { type TransactionChange, type KeyCommandBody, KEEPS_LARGE_HEAD } from '@quorate/protocol'
+import { classOption, type TransactionChange, type KeyCommandBody, KEEPS_LARGE_HEAD } from '@quorate/protocol'
 import { existed, touched, transacted, written } from './answer-decoder.ts'
 import { argumentInvalid } from './api/argument-invalid.ts'
 import { conditionOf } from './api/condition.ts'
@@ -142,7 +142,12 @@ export class KeyCalls {
   touch(key: Key, ttl: Duration, options: DelOptions<Duration> = none): Promise<boolean | ConditionalResult> {
     return tryCall('touch', key, () => {
       const condition = conditionOf(options)
-      return this.#write(key, { op: 'touch', condition, ttl: checkedTtl(ttl) }, options, touched)
+      return this.#write(
+        key,
+        { op: 'touch', condition, ttl: checkedTtl(ttl), entryClass: classOption(options) },
+        options,
+        touched,
+      )
     })
   }
 

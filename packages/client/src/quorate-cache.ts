@@ -1,6 +1,6 @@
 // Implements the public `Client` interface: traces each call of the application, and hands it to the part that runs it.
 import assert from 'node:assert/strict'
-import { QuorateError, type ShardMap } from '@quorate/protocol'
+import { classOption, ENTRY_CLASS, QuorateError, type ShardMap } from '@quorate/protocol'
 import { AnswerDecoder } from './answer-decoder.ts'
 import type { Admin } from './api/admin.ts'
 import type { Cache, Client } from './api/cache.ts'
@@ -283,7 +283,7 @@ export class QuorateCache extends RawCache implements Client {
     this.#tagged.refuseUntagged('update')
     warnOfIgnoredTags(options, 'update')
     // Validate all options before `change` runs.
-    const checked = { ttl: ttlOf(options) || undefined, attempts, evict }
+    const checked = { ttl: ttlOf(options) || undefined, attempts, evict, [ENTRY_CLASS]: classOption(options) }
     const timeoutMs = checkedTimeout(options.timeout, this.#options.timeoutMs)
     const bytes = keyBytes(key)
     const access = countNever(this.#access.of<V>(bytes, options), this.#options.calls.links.corrections)

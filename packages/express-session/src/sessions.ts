@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto'
 import { type Cache, type Codec, type Entry, type Keyspace, QuorateError, uncounted } from '@quorate/client'
 import session from 'express-session'
+import { AS_KEPT } from '@quorate/protocol'
 import { type SessionCookie, maxAgeOf, asStored, expiresAtOf, isSameCookie, remainingMsOf } from './cookie.ts'
 
 /** The stored state of a session object when this process last read or wrote it. */
@@ -67,7 +68,7 @@ export class Sessions {
     // Passing `ttl` to the keyspace also validates it.
     this.#entries = cache.keyspace(prefix, { codec: sessionCodec, ttl })
     this.#bytes = cache.keyspace(prefix, { codec: 'raw' })
-    this.#tombstones = cache.keyspace(`ended/${prefix}`, { ttl: TOMBSTONE_TTL_MS })
+    this.#tombstones = cache.keyspace(`ended/${prefix}`)
     this.#idBytesMax = SHORT_KEY_BYTES - Buffer.byteLength(`ended/${prefix}`)
     this.#ttl = ttl
   }
@@ -103,12 +104,12 @@ export class Sessions {
     if (remainingMs <= 0) return this.end(id)
     const ttl = clampTtl(remainingMs)
     if (seen !== undefined) {
-      const { applied, version } = await this.#entries.set(id, data, { ttl, ifPresent: true })
+      const { applied, version } = await this.#entries.set(id, data, { ...AS_KEPT, ttl, ifPresent: true })
       if (applied) this.#track(id, data, version)
     } else if (data instanceof session.Session) {
       // express-session creates `Session` objects only for loaded data and for new sessions. This object was not loaded, so the session is
       // new.
-      const { version } = await this.#entries.set(id, data, { ttl })
+      const { version } = await this.#entries.set(id, data, { ...AS_KEPT, ttl })
       this.#track(id, data, version)
     } else await this.#writeUntracked(id, data, ttl)
   }
@@ -124,7 +125,7 @@ export class Sessions {
       id,
       (stored) => (stored !== undefined && generationOf(id, stored) === generation ? data : undefined),
       // With `evict`, the value and the ttl are one conditional write. Otherwise `update` could undo a `destroy` between its two writes.
-      { ttl: clampTtl(remainingMs), evict: true, attempts: ATTEMPTS_MAX },
+      { ...AS_KEPT, ttl: clampTtl(remainingMs), evict: true, attempts: ATTEMPTS_MAX },
     )
     if (applied && remainingMs <= 0) await this.#entries.del(id, { ifVersion: version })
     return applied
@@ -145,7 +146,7 @@ export class Sessions {
     }
     const ttl = clampTtl(remainingMs)
     if (seen !== undefined && isSameCookie(data.cookie, seen.cookie)) {
-      const { applied, version } = await this.#entries.touch(id, ttl, { ifVersion: seen.version })
+      const { applied, version } = await this.#entries.touch(id, ttl, { ...AS_KEPT, ifVersion: seen.version })
       if (applied || version === 0) return
     }
     await this.#overwrite(id, (entry) => this.#touchEntry(id, entry, { cookie: data.cookie, ttl, seen }))
@@ -169,7 +170,10 @@ export class Sessions {
 
   /** Writes the tombstones before deleting, because a writer that finds a session missing checks for its tombstone. */
   async #destroyAll(ids: readonly string[]): Promise<void> {
-    const marked = await this.#tombstones.setMany(ids.map((id) => [this.#tombstoneOf(id), 1]))
+    const marked = await this.#tombstones.setMany(
+      ids.map((id) => [this.#tombstoneOf(id), 1]),
+      { ...AS_KEPT, ttl: TOMBSTONE_TTL_MS },
+    )
     const deleted = await this.#entries.delMany(ids)
     for (const result of [...deleted.values(), ...marked.values()])
       if (result instanceof QuorateError) throw result
@@ -183,7 +187,11 @@ export class Sessions {
     const remainingMs = remainingMsOf(data.cookie) ?? this.#ttl
     const write = async (ms: number, ifVersion: number): Promise<boolean> => {
       if (ms <= 0) return (await this.#entries.del(id, { ifVersion })).applied
-      const { applied, version } = await this.#entries.set(id, data, { ttl: clampTtl(ms), ifVersion })
+      const { applied, version } = await this.#entries.set(id, data, {
+        ...AS_KEPT,
+        ttl: clampTtl(ms),
+        ifVersion,
+      })
       if (applied) this.#track(id, data, version)
       return applied
     }
@@ -209,9 +217,9 @@ export class Sessions {
 
   /** Saves data that this process did not read. The session may be new, or may have ended, possibly during this call. */
   async #writeUntracked(id: string, data: session.SessionData, ttl: number): Promise<void> {
-    const { applied } = await this.#entries.set(id, data, { ttl, ifPresent: true })
+    const { applied } = await this.#entries.set(id, data, { ...AS_KEPT, ttl, ifPresent: true })
     if (applied || (await this.#hasTombstone(id))) return
-    const { version } = await this.#entries.set(id, data, { ttl })
+    const { version } = await this.#entries.set(id, data, { ...AS_KEPT, ttl })
     if (await this.#hasTombstone(id)) await this.#entries.del(id, { ifVersion: version })
   }
 
@@ -232,12 +240,12 @@ export class Sessions {
   ): Promise<boolean> {
     const ifVersion = version
     if (!isSameCookie(cookie, seen?.cookie ?? value.cookie)) {
-      const { applied } = await this.#entries.set(id, { ...value, cookie }, { ttl, ifVersion })
+      const { applied } = await this.#entries.set(id, { ...value, cookie }, { ...AS_KEPT, ttl, ifVersion })
       return applied
     }
     const wanted = isSameCookie(cookie, value.cookie) ? ttl : clampTtl(maxAgeOf(value.cookie) ?? this.#ttl)
     if (remainingMs >= wanted * SKIP_TOUCH_RATIO) return true
-    const { applied } = await this.#entries.touch(id, wanted, { ifVersion })
+    const { applied } = await this.#entries.touch(id, wanted, { ...AS_KEPT, ifVersion })
     return applied
   }
 

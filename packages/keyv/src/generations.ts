@@ -1,6 +1,7 @@
 // Determines which entries of a namespace have been cleared. Each namespace has a marker entry, whose version is the namespace's current
 // generation.
 import { type Cache, type Keyspace, type OperationOptions, uncounted } from '@quorate/client'
+import { AS_KEPT } from '@quorate/protocol'
 
 /**
  * A key's versions never repeat, even across deletion, eviction and slot moves. A generation therefore never recurs, and deleting the
@@ -26,7 +27,11 @@ export class Generations {
     const current = await this.current(namespace)
     if (current > 0) return current
     // If another process created the marker first, the failed set returns that marker's version.
-    const { version } = await this.#entries.set(nameOf(namespace), 1, { ...options, ifAbsent: true })
+    const { version } = await this.#entries.set(nameOf(namespace), 1, {
+      ...options,
+      ...AS_KEPT,
+      ifAbsent: true,
+    })
     return version
   }
 

@@ -1,5 +1,6 @@
 // Reads and writes one Keyv entry at its storage key, checking that the stored value belongs to the right namespace and generation.
 import { type Cache, type Entry, type Keyspace, QuorateError, recountRead } from '@quorate/client'
+import { AS_LOADED } from '@quorate/protocol'
 
 /**
  * The stored value: the generation, the value as Keyv serialized it, and the length of the key's namespace. If one namespace is a prefix of
@@ -40,7 +41,7 @@ export class KeyLocation {
   /** Writes the entry. `ttl` is in ms, or undefined for no expiry. */
   async write(generation: number, data: unknown, ttl: number | undefined): Promise<void> {
     const stored: Stored = this.#length === undefined ? [generation, data] : [generation, data, this.#length]
-    await this.#keyspace.set(this.#key, stored, { ttl })
+    await this.#keyspace.set(this.#key, stored, { ...AS_LOADED, ttl })
   }
 
   /** Deletes the entry. Resolves with true if there was one. */

@@ -1,8 +1,8 @@
 // Builds the cache handlers of Next.js on a client (docs/guide/next.md).
 //
 // The handlers behave as follows in rare cases:
-// - A stale page can outlast a profile's `expire`, until a render succeeds. This happens if the cluster evicts the deadline, or if the
-//   page's render began between two simultaneous invalidations. A tag's later profile can also extend the time, even after it has ended.
+// - A stale page can outlast a profile's `expire`, until a render succeeds. This happens if the page's render began between two
+//   simultaneous invalidations. A tag's later profile can also extend the time, even after it has ended.
 //   After a failed render, Next.js pauses for 3 to 30 s.
 // - A render that overlaps `res.revalidate()` does not replace its page.
 // - After a `revalidatePath`, the first visit of a new path can reload the data that it shares with other pages.

@@ -236,6 +236,7 @@ export {
   isIncompatibleHello,
   PROTOCOL_HISTORY,
   PROTOCOL_UPLOAD_KEEPALIVES,
+  PROTOCOL_ENTRY_CLASSES,
   PROTOCOL_VERSION,
   PROTOCOL_VERSION_MAX,
   PROTOCOL_VERSION_MIN,
@@ -260,12 +261,14 @@ export {
 export {
   decodeLimitValue,
   encodeLimitValue,
+  isLimitValue,
   LIMIT_BUCKETS_MAX,
   type LimitBucket,
 } from './values/rate-limit.ts'
 export {
   clusterLevelFromFeatures,
   directoryFormatOf,
+  ENTRY_CLASSES_LEVEL,
   FIRST_LEVEL,
   LEVEL,
   LEVEL_MIN,
@@ -356,3 +359,21 @@ export { describeInstance } from './bytes/msgpack-instance.ts'
 export { createBoundedUnpacker, createValuePacker } from './bytes/msgpack-value.ts'
 export { ByteReader } from './bytes/byte-reader.ts'
 export { ByteWriter } from './bytes/byte-writer.ts'
+export {
+  AS_KEPT,
+  AS_LOADED,
+  classAfterEdit,
+  classIn,
+  classOption,
+  ENTRY_CLASS,
+  ENTRY_FLAGS_MAX,
+  type EntryClass,
+  type EntryClassOption,
+  entryFlagsOf,
+  type EntryRetention,
+  isPinnedIn,
+  PLAIN_FLAGS_MAX,
+  readEntryFlags,
+} from './values/entry-class.ts'
+export { SECTION_VERSION } from './section/section-kind.ts'
+export { removeClasses, sectionVersionOf } from './section/section-version.ts'

@@ -3,7 +3,12 @@
 // The cluster's level is stored in the plan. Nodes refuse a peer below that level, because the peer would skip log entries that they apply.
 
 /** The highest level that this release supports. */
-export const LEVEL: number = 15
+export const LEVEL: number = 16
+/**
+ * Sections of version 2 need this level: entries have a class, every command can pin its entry, and a transaction can replace a value and
+ * its deadline but keep the rest. No write asks for it, so that the cluster can roll back until the upgrade is finalized.
+ */
+export const ENTRY_CLASSES_LEVEL: number = 16
 /** Nodes write value files from this level on. It adds nothing to logs or frames, and only its directory format matters. */
 export const VALUE_FILES_LEVEL: number = 15
 /**
@@ -26,7 +31,7 @@ export const FIRST_LEVEL = 1
  * downgraded node refuses to open its directory instead of skipping log entries (docs/correctness.md, rule 46). No level has format 10,
  * which marks a long log.
  */
-const formatsByLevel = [1, 1, 1, 2, 2, 3, 4, 4, 4, 4, 5, 6, 7, 8, 9, 11] as const
+const formatsByLevel = [1, 1, 1, 2, 2, 3, 4, 4, 4, 4, 5, 6, 7, 8, 9, 11, 12] as const
 
 export const directoryFormatOf = (level: number): (typeof formatsByLevel)[number] =>
   formatsByLevel[Math.min(level, LEVEL)] ?? 1

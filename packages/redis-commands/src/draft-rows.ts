@@ -1,5 +1,5 @@
 // What a draft knows of each key, and what it keeps to undo a command.
-import type { Value } from '@quorate/protocol'
+import type { EntryClass, Value } from '@quorate/protocol'
 import type { DraftEntry } from './draft-entry.ts'
 import type { ListedAccess } from './listed-access.ts'
 
@@ -10,6 +10,8 @@ export interface Row {
   stored: DraftEntry | null | undefined
   /** Undefined while the program has not changed the key. Invariant: null only if `stored` is known. */
   written: DraftEntry | null | undefined
+  /** The class that the written entry gets. A rollback leaves it as it is, which at worst keeps a key that needs no keeping. */
+  entryClass: EntryClass | 'keptIfSmall' | undefined
   /** False while only commands that protect nothing from eviction have read `stored`. */
   isTouched: boolean
   /** The number of the last command that has looked the key up, and whether its first lookup found it. */

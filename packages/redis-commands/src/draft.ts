@@ -6,6 +6,7 @@ import {
   asKeyMap,
   type ChannelMessage,
   type Effect,
+  type EntryClass,
   isCollectionKey,
   type LargeProgramLimits,
   limits,
@@ -18,7 +19,8 @@ import {
   UNHASHED_LENGTH,
 } from '@quorate/protocol'
 import { HeadValue } from './formats/head.ts'
-import { type DraftEntry, draftEntry, editedSizeOf, plainValueOf, sizeOf, visible } from './draft-entry.ts'
+import { effectsOf } from './draft-effects.ts'
+import { type DraftEntry, draftEntry, editedSizeOf, sizeOf, visible } from './draft-entry.ts'
 import { CommandError, CrossSlotError, TooLarge, TransactionAbort, wrongKeyLength } from './errors.ts'
 import type { ProgramHost } from './host.ts'
 import { type ListedAccess, withAccess } from './listed-access.ts'
@@ -74,6 +76,7 @@ export class Draft {
   touches = true
   /** The number of commands that have begun. */
   #command = 0
+  #isInScript = false
   #listings = new Map<string, KeyListing>()
   readonly #host: ProgramHost
   readonly #budget: WorkBudget
@@ -159,7 +162,8 @@ export class Draft {
     return entry
   }
 
-  beginCommand(touches: boolean): void {
+  beginCommand(touches: boolean, isInScript: boolean): void {
+    this.#isInScript = isInScript
     this.#command += 1
     this.touches = touches
   }
@@ -186,7 +190,23 @@ export class Draft {
   /** In a pinned database, the entry is always pinned. */
   put(key: Buffer, { value, expiresAt, pinned, isNewLock }: DraftEntry): void {
     const row = this.#userRow(key, 'write')
+    if (this.#isInScript) row.entryClass = 'keptIfSmall'
     this.#write(row, draftEntry(value, expiresAt, pinned || this.isInPinnedDatabase(key), isNewLock))
+  }
+
+  /** Returns the class that the key had before the program. */
+  storedClassOf(key: Buffer): EntryClass | undefined {
+    return this.#host.read(key)?.entryClass
+  }
+
+  /** Returns the class that a write would give the key, which must have been read. */
+  classOf(key: Buffer): Row['entryClass'] {
+    return this.#row(key).entryClass
+  }
+
+  /** Gives a class to the entry that the command has just written. */
+  setClass(key: Buffer, entryClass: Row['entryClass']): void {
+    this.#row(key).entryClass = entryClass
   }
 
   /** Sets the time to live in ms, or removes it with null. A time of 0 or less deletes the key. Returns false if the key is missing. */
@@ -333,20 +353,7 @@ export class Draft {
   }
 
   effects(): Effect[] {
-    const effects: Effect[] = []
-    for (const { key, stored, written = null } of this.#changed) {
-      if (written === null) {
-        if (stored !== null) effects.push({ op: 'delete', key })
-        continue
-      }
-      const { value, expiresAt, pinned } = written
-      // Each written row has an effect, even if it ends with the bytes and the deadline that it had, because WATCH sees only a new version.
-      // Values are compared by identity, so only a row whose value was never replaced gets the short effect.
-      if (value !== stored?.value || pinned !== stored.pinned)
-        effects.push({ op: 'put', key, value: plainValueOf(value), expiresAt, pinned })
-      else effects.push({ op: 'expire', key, expiresAt })
-    }
-    return effects
+    return effectsOf(this.#changed, this.#host.hasClasses === true)
   }
 
   #userRow(key: Buffer, access: Access): Row {
@@ -379,6 +386,7 @@ export class Draft {
         name,
         stored: undefined,
         written: undefined,
+        entryClass: undefined,
         isTouched: false,
         lookedUpBy: 0,
         wasFound: false,
@@ -426,6 +434,8 @@ export class Draft {
       entry === null || this.#host.large
         ? entry
         : draftEntry(HeadValue.wrap(entry.value), entry.expiresAt, entry.pinned)
+    // A command that reads a kept entry and then changes it, such as INCR or SET with XX, leaves it kept.
+    if (entry?.entryClass === 'kept') row.entryClass ??= 'keptIfSmall'
     this.#attempt?.readRows.push(row)
     if (row.stored !== null) this.#foundBytes += sizeOf(row.stored) + ENTRY_BYTES
     return row.stored

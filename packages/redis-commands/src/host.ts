@@ -1,5 +1,12 @@
 // What a program needs from the place where it runs: a shard's leader, or the Redis port.
-import type { ChannelMessage, Effect, LargeProgramLimits, ProgramEntry, ScannedKey } from '@quorate/protocol'
+import type {
+  ChannelMessage,
+  Effect,
+  EntryClass,
+  LargeProgramLimits,
+  ProgramEntry,
+  ScannedKey,
+} from '@quorate/protocol'
 import type { ListedAccess } from './listed-access.ts'
 
 export interface ProgramHost {
@@ -11,6 +18,8 @@ export interface ProgramHost {
    * effects are logged, so followers need no lead. A leader of 0.5.0 applies none.
    */
   readonly clockLeadMs?: number
+  /** True if effects may have a class, which needs `ENTRY_CLASSES_LEVEL`. */
+  readonly hasClasses?: boolean
   readonly slot: number
   /** If true, every write fails. */
   readonly isReadOnly: boolean
@@ -48,6 +57,8 @@ export const wallTimeOf = (
 export interface LargeProgramHost {
   /** The host checks the keys, the bytes read and the size of the log entry itself. */
   readonly limits: LargeProgramLimits
+  /** The class that a native client gives its large value. */
+  readonly entryClass?: EntryClass | undefined
   /**
    * Returns the slot's live keys that start with `prefix` and that the token may read, as they were before the program. Like `read`, it may
    * guess that there are none.

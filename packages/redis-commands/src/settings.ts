@@ -3,7 +3,7 @@
 export interface CommandSettings {
   /** If true, the databases 0 to 15 in arguments mean the databases 16 to 31. */
   readonly isStandalone: boolean
-  /** Exactly the strings whose names begin with one of these are locks. If null, commands and values decide. */
+  /** Exactly the keys whose names begin with one of these are locks. If null, commands and values decide. */
   readonly lockPrefixes: readonly Buffer[] | null
 }
 

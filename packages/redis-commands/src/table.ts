@@ -80,7 +80,7 @@ export function callCommand(
   if (command.keys !== undefined)
     for (const name of keysIn(command, args)) context.draft.checkKey(keyOf(context, name))
   const { draft } = context
-  draft.beginCommand(command.touches)
+  draft.beginCommand(command.touches, context.scriptArgs !== null)
   try {
     return command.run(args, context)
   } finally {

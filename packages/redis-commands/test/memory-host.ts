@@ -42,6 +42,7 @@ export class MemoryHost implements ProgramHost {
   now = 1_000_000
   database = 0
   isReadOnly = false
+  hasClasses = false
   collectionBytesMax = Infinity
   pageBytes = 2_048
   rowBytes = 1_048_576
@@ -89,6 +90,7 @@ export class MemoryHost implements ProgramHost {
         this.entries.set(nameOf(effect.key), {
           value: source.value,
           pinned: source.pinned,
+          entryClass: source.entryClass,
           expiresAt: effect.expiresAt,
           version: (this.#version += 1),
         })

@@ -84,9 +84,9 @@ export class FrozenEntries {
   }
 
   #add({ key, value: row }: CheckpointRow, entries: CopiedEntry[]): void {
-    const { value, version, deadline, pinned } = viewEntryRow(row)
+    const { value, version, deadline, pinned, entryClass } = viewEntryRow(row)
     // Skip entries that had expired at the time of the checkpoint, even if they were not swept yet.
     if (deadline !== 0 && deadline <= this.clock) return
-    entries.push({ key, value, version, expiresAt: deadline, pinned })
+    entries.push({ key, value, version, expiresAt: deadline, pinned, entryClass })
   }
 }

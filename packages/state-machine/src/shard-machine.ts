@@ -12,6 +12,7 @@ import { countDatabases } from './databases/count-databases.ts'
 import { DatabaseCounts } from './databases/database-counts.ts'
 import { DEADLINE_WINDOW, DeadlineIndex } from './deadlines/deadline-index.ts'
 import { frozenEntryRows } from './entries/entry-rows.ts'
+import { KeptEntries } from './eviction/kept-entries.ts'
 import { S3Fifo } from './eviction/s3-fifo.ts'
 import { VictimSearch } from './eviction/victim-search.ts'
 import { ShardLoader } from './loading/shard-loader.ts'
@@ -58,6 +59,7 @@ export class ShardMachine implements ShardState {
   readonly #slots: SlotTable = new SlotTable()
   readonly #sessions: SessionTable = new SessionTable()
   readonly #databases: DatabaseCounts = new DatabaseCounts()
+  readonly #kept: KeptEntries = new KeptEntries(this.#slots)
   readonly #known: InMemoryEntries
   readonly #deadlines: DeadlineIndex
   readonly #policy: S3Fifo
@@ -103,11 +105,16 @@ export class ShardMachine implements ShardState {
     this.#policy = policy
     this.#known = new InMemoryEntries(() => Math.max(quota() / 2, quota() - policy.bytes), keySeed, chunkPool)
     this.#deadlines = new DeadlineIndex(options.deadlineWindow ?? DEADLINE_WINDOW, this.#slots, this.#known)
-    this.#loader = new ShardLoader(this, this.#known, this.#slots, [policy, this.#databases])
+    this.#loader = new ShardLoader(this, this.#known, this.#slots, [policy, this.#databases, this.#kept])
     this.cache = new ShardCache(this.#known, this.#loader, policy)
-    this.eviction = new VictimSearch(this.#known, this.#slots, policy, this.#loader, this.#databases)
     this.#reads = new PointReads(this, this.#known, this.#slots, this.counts, policy)
-    const counted = { databases: this.#databases, deadlines: this.#deadlines, loader: this.#loader }
+    const counted = {
+      databases: this.#databases,
+      kept: this.#kept,
+      deadlines: this.#deadlines,
+      loader: this.#loader,
+    }
+    this.eviction = new VictimSearch(this.#known, this.#slots, policy, this.#loader, counted)
     this.#pages = new PageReads(this, this.#known, this.#slots, (section, end, t) =>
       countDatabases(section, end, t, counted),
     )
@@ -296,6 +303,7 @@ export class ShardMachine implements ShardState {
       known: this.#known,
       loader: this.#loader,
       databases: this.#databases,
+      kept: this.#kept,
       policy: this.#policy,
       counts: this.counts,
       fetched: prepared.fetched,

@@ -66,7 +66,10 @@ export interface ShardState extends ReplicatedState {
   /** The entries in memory. Not part of the replicated state. */
   readonly cache: ShardCache
   /** Chooses entries to evict. Not part of the replicated state. */
-  readonly eviction: Pick<VictimSearch, 'begin' | 'setUsage' | 'beginWarmUp' | 'handOf'>
+  readonly eviction: Pick<
+    VictimSearch,
+    'begin' | 'setUsage' | 'beginWarmUp' | 'handOf' | 'keptBytes' | 'keptBytesIn'
+  >
   /**
    * Starts reading up to 1,000 keys at log time `t` (in ms). Returns one of:
    * - the answers, in the order of `keys`;

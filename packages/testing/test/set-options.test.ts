@@ -26,7 +26,7 @@ const plain: Outcome = { isNew: true, ttlMinutes: null, evict: true }
 const unchanged = { isNew: false, ttlMinutes: 60 }
 
 /** An option's first case must change the outcome, so that no path can ignore the option. */
-const cases: Readonly<Record<WriteOption, readonly [Case, ...Case[]]>> = {
+const cases: Readonly<Record<Exclude<WriteOption, 'entryClass'>, readonly [Case, ...Case[]]>> = {
   condition: [
     () => [{ ifAbsent: true }, unchanged],
     () => [{ ifPresent: true }, {}],
@@ -60,7 +60,10 @@ async function outcomeAt(key: string): Promise<Outcome> {
 }
 
 test('every option of set has cases', () => {
-  expect(Object.keys(cases).toSorted()).toEqual(Object.keys(commandForms.set.options).toSorted())
+  // Users cannot see the class, so redis/test/commands/entry-classes.test.ts follows it along these paths.
+  expect([...Object.keys(cases), 'entryClass'].toSorted()).toEqual(
+    Object.keys(commandForms.set.options).toSorted(),
+  )
 })
 
 describe.each(Object.entries(cases))('the option %s of set', (option, optionCases) => {

@@ -9,6 +9,7 @@ import {
   type BackupPart,
   type BackupTotals,
   CHECKSUM_BYTES,
+  CLASSES_FORMAT_VERSION,
   COLLECTIONS_FORMAT_VERSION,
   LONG_KEYS_FORMAT_VERSION,
   MAGIC_LINE,
@@ -181,7 +182,12 @@ class BackupValidator {
 }
 
 function checkFormat({ format }: Record<string, unknown>): null {
-  if (format !== COLLECTIONS_FORMAT_VERSION && format !== LONG_KEYS_FORMAT_VERSION) throw tooNew()
+  if (
+    ![COLLECTIONS_FORMAT_VERSION, LONG_KEYS_FORMAT_VERSION, CLASSES_FORMAT_VERSION].some(
+      (known) => known === format,
+    )
+  )
+    throw tooNew()
   return null
 }
 

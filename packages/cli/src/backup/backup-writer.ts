@@ -8,6 +8,7 @@ import {
   type BackupPart,
   type BackupTotals,
   CHECKSUM_BYTES,
+  CLASSES_FORMAT_VERSION,
   COLLECTIONS_FORMAT_VERSION,
   FORMAT_VERSION,
   LONG_KEYS_FORMAT_VERSION,
@@ -52,6 +53,8 @@ export class BackupWriter {
 
   /** Returns the format of the file once it has these entries. */
   #formatFor(entries: readonly CopiedEntry[]): number {
+    if (this.#format === CLASSES_FORMAT_VERSION || entries.some(({ entryClass }) => entryClass !== undefined))
+      return CLASSES_FORMAT_VERSION
     if (this.#format === LONG_KEYS_FORMAT_VERSION || entries.some(hasLongKey)) return LONG_KEYS_FORMAT_VERSION
     return this.#format === COLLECTIONS_FORMAT_VERSION || entries.some(needsPrograms)
       ? COLLECTIONS_FORMAT_VERSION

@@ -2,7 +2,7 @@
 import { setMaxListeners } from 'node:events'
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import type { CallOptions } from '@quorate/inspection'
-import { QuorateError } from '@quorate/protocol'
+import { ENTRY_CLASS, type EntryClass, QuorateError } from '@quorate/protocol'
 import type { CliCache } from '../context.ts'
 import { interrupted } from '../exit-code.ts'
 import { setIfMissing } from '../connection/set-if-missing.ts'
@@ -26,6 +26,7 @@ export interface EntryOptions {
   /** The time that the entry has left, in ms. The writer skips an entry that has none left. */
   readonly ttl: number | undefined
   readonly evict: boolean
+  readonly entryClass?: EntryClass | undefined
   /** Keeps an existing key even with `replace`. */
   readonly keepExisting?: boolean
 }
@@ -122,9 +123,9 @@ function entryWriter<Entry extends SavedEntry>(
   return async (entry) => {
     for (let attempt = 1; ; attempt += 1) {
       try {
-        const { ttl, evict, keepExisting = false } = await optionsOf(entry, call)
+        const { ttl, evict, entryClass, keepExisting = false } = await optionsOf(entry, call)
         if (ttl !== undefined && ttl <= 0) return 'expired'
-        const options = { ...call, ttl, evict }
+        const options = { ...call, ttl, evict, [ENTRY_CLASS]: entryClass }
         // A Keyv generation key must not expire, so `--ttl` does not apply to it. The exception is an entry without a version, which may
         // be an ordinary application key.
         const role = generations.roleOf(entry.version === undefined ? { ...entry, ttl } : entry)

@@ -8,6 +8,7 @@ import {
   collectionIdOf,
   type CopiedEntry,
   encodeOwnerRecord,
+  ENTRY_CLASS,
   limits,
   ownerKey,
   QuorateError,
@@ -83,9 +84,10 @@ export class CollectionWriter {
   async finish(pages: readonly CopiedEntry[]): Promise<CollectionOutcome> {
     const ttl = this.#ttl()
     if (ttl === 0) return 'expired'
-    const { key, value, pinned } = this.#head
+    const { key, value, pinned, entryClass } = this.#head
     const condition = this.#deps.replaces ? {} : { ifAbsent: true }
-    const head: Change = { op: 'set', key, value: value.subarray(1), ttl, evict: !pinned, ...condition }
+    const options = { ttl, evict: !pinned, [ENTRY_CLASS]: entryClass, ...condition }
+    const head: Change = { op: 'set', key, value: value.subarray(1), ...options }
     const { applied } = await this.#transactOnHead([this.#setOwner(0), ...this.#setPages(pages), head])
     if (!applied) return this.#explainConflict()
     this.#owner = null

@@ -9,7 +9,7 @@
 //
 // A key that maps the old generation to the new one would avoid the rewrite, but released adapters would not read it, and new ones would
 // pay for it on reads. Values of a custom codec cannot be renumbered.
-import { isLongKey } from '@quorate/protocol'
+import { AS_KEPT, isLongKey } from '@quorate/protocol'
 import type { CliCache } from '../context.ts'
 import { NO_VERSION, setIfMissing } from '../connection/set-if-missing.ts'
 import { type KeyvValue, parseKeyvValue, withGeneration } from './keyv-entry.ts'
@@ -75,7 +75,7 @@ export class KeyvWriter {
    */
   #ensureGeneration(name: string, { timeout, signal, evict = true }: SetOptions): Promise<Generation> {
     return memoized(this.#ensured, name, async () => {
-      const [key, options] = [Buffer.from(name), { timeout, signal, evict }]
+      const [key, options] = [Buffer.from(name), { ...AS_KEPT, timeout, signal, evict }]
       let result = await setIfMissing(this.#cache, key, GENERATION_VALUE, options)
       // If the key holds a different value, it is not a real generation key, so replace it like any other key.
       if (

@@ -237,6 +237,7 @@ export function restoreEntries(work: RestoreDeps, counts: RestoreCounts): Promis
             ? undefined
             : Math.min(copied.expiresAt + clockLeadMs - clock(), limits.ttlMs),
         evict: !copied.pinned,
+        entryClass: copied.entryClass,
         // A saved lock must not overwrite a lock that is currently held, because the holder may still be working.
         keepExisting: isSavedLock(copied),
       }),

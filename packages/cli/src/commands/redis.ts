@@ -54,7 +54,7 @@ export const addRedis: AddCommand = (program, context, finish) => {
           'quorate redis --standalone on --eviction-policy 1=allkeys-lru',
           'keep queues in database 0, and a cache in 1',
         ],
-        ['quorate redis --lock-prefixes lock:,redlock:', 'never evict the strings under these prefixes'],
+        ['quorate redis --lock-prefixes lock:,redlock:', 'never evict the keys under these prefixes'],
       ),
     )
     .action(async (options: RedisOptions) => {

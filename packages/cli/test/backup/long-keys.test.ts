@@ -33,6 +33,11 @@ test('a backup announces format 3 once, before the first long key or the owner r
   expect(announced(ownerOf(short), entry(short), ownerOf(long), entry(long))).toEqual([2, 0, 3, 0])
 })
 
+test('a backup announces format 4 once, before the first entry with a class', () => {
+  const kept: CopiedEntry = { ...entry(short), entryClass: 'kept' }
+  expect(announced(entry(short), kept, entry(long), kept)).toEqual([0, 4, 0, 0])
+})
+
 async function inspect(supported: number[], except: string[] = []) {
   const items = () => [
     { type: 'header', header: {} },

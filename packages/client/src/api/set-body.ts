@@ -1,5 +1,5 @@
 // Converts the arguments of `set` to its command.
-import type { KeyCommandBody } from '@quorate/protocol'
+import { classOption, type KeyCommandBody } from '@quorate/protocol'
 import type { Codec } from '../values/codec.ts'
 import { encodeUserValue } from '../values/value.ts'
 import { conditionOf } from './condition.ts'
@@ -14,5 +14,12 @@ export function setBody(value: unknown, codec: Codec, options: SetOptions<Durati
   const condition = conditionOf(options)
   const encoded = encodeUserValue(value, codec)
   const evict = options.evict === false ? false : undefined
-  return { op: 'set', value: encoded, condition, ttl: ttlOf(options), evict }
+  return {
+    op: 'set',
+    value: encoded,
+    condition,
+    ttl: ttlOf(options),
+    evict,
+    entryClass: classOption(options),
+  }
 }

@@ -1,5 +1,5 @@
 // Transactions (atomic changes to several keys): the public types and their conversion to the wire format.
-import { type TransactionChange, limits, QuorateError, slotOf } from '@quorate/protocol'
+import { classOption, type TransactionChange, limits, QuorateError, slotOf } from '@quorate/protocol'
 import type { Codec } from '../values/codec.ts'
 import { encodeUserValue } from '../values/value.ts'
 import { argumentInvalid } from './argument-invalid.ts'
@@ -95,6 +95,7 @@ function wireChange(change: Change<unknown, Duration>, codec: Codec): Transactio
         ...common,
         value: encodeUserValue(change.value, codec, limits.valueBytes),
         ttl: ttlOf(change),
+        entryClass: classOption(change),
       } as const
       return change.evict === false ? { ...set, evict: false } : set
     }

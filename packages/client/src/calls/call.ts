@@ -10,6 +10,7 @@ import {
   REQUEST_HEAD_BYTES_MAX,
   type RelaxedRead,
   type Result,
+  SECTION_VERSION,
   type SessionGrant,
   type SessionId,
   keyOfDraft,
@@ -65,7 +66,7 @@ export abstract class Call implements DraftOwner {
   readonly timeoutMs: number
   /** Whether the call is a conditional write. */
   isConditional = false
-  /** Whether the call is a `set` with `evict: false`. */
+  /** Whether the call is a command with `evict: false`. */
   pins = false
   /** The options of a lease or stale read; null for linearizable reads and for writes. */
   how: RelaxedRead | null = null
@@ -116,6 +117,9 @@ export abstract class Call implements DraftOwner {
   isUnbatched = false
   /** Invariant: such a call is unbatched, because an older node or level refuses the whole request. */
   hasLongKey = false
+  /** Invariant: such a call is unbatched too, for the same reason. */
+  needsClassesLevel = false
+  sectionVersion: number = SECTION_VERSION
   /** Addresses of the nodes that refused this stale read or did not answer it in time. Allocated on first use. */
   triedAddresses: Set<string> | null = null
   lastFailure: Failure | null = null
@@ -195,6 +199,11 @@ export abstract class Call implements DraftOwner {
 
   noteLongKey(): void {
     this.hasLongKey = true
+    this.isUnbatched = true
+  }
+
+  noteClassesLevel(): void {
+    this.needsClassesLevel = true
     this.isUnbatched = true
   }
 

@@ -6,10 +6,13 @@ import {
   type GroupId,
   commandDraftBytes,
   keyDraftBytes,
+  needsClassesLevel,
   type RawWrite,
   isLongKey,
   limits,
   releasedMemory,
+  SECTION_VERSION,
+  sectionVersionOf,
 } from '@quorate/protocol'
 import { DRAFT_CHUNK_BYTES_MAX, DRAFT_CHUNK_BYTES_MIN } from '../limits.ts'
 import type { OperationBody } from './operation-body.ts'
@@ -34,6 +37,10 @@ export interface DraftOwner {
   extraOffsets: readonly number[]
   /** Called if the draft has a key that older nodes cannot decode. */
   noteLongKey(): void
+  /** The lowest version of a section that can hold the draft's commands. */
+  sectionVersion: number
+  /** Called if the draft has a command that needs `ENTRY_CLASSES_LEVEL` for more than a class. */
+  noteClassesLevel(): void
 }
 
 /**
@@ -51,9 +58,9 @@ export class Drafts {
     const length = last + (body.op === 'get' ? keyDraftBytes(key) : commandDraftBytes(key, body))
     const chunk = this.#chunkFor(group, length)
     const offset = chunk.length
-    if (before !== null) for (const command of before) chunk.command(key, command)
+    if (before !== null) for (const command of before) append(owner, chunk, key, command)
     if (body.op === 'get') chunk.key(key)
-    else chunk.command(key, body)
+    else append(owner, chunk, key, body)
     if (key.length > limits.shortKeyBytes || (body.op === 'transact' && body.changes.some(hasLongKey)))
       owner.noteLongKey()
     chunk.live += 1
@@ -83,7 +90,7 @@ export class Drafts {
       group,
       writes.map(({ key, command }) => (length += commandDraftBytes(key, command))),
     )
-    for (const { key, command } of writes) chunk.command(key, command)
+    for (const { key, command } of writes) append(owner, chunk, key, command)
     if (writes.some(hasLongKey)) owner.noteLongKey()
   }
 
@@ -131,6 +138,14 @@ export class Drafts {
     this.#chunks.set(group, chunk)
     return chunk
   }
+}
+
+function append(owner: DraftOwner, chunk: DraftChunk, key: Uint8Array, command: CommandBody): void {
+  chunk.command(key, command)
+  const version = sectionVersionOf(command)
+  if (version === SECTION_VERSION) return
+  owner.sectionVersion = version
+  if (needsClassesLevel(command)) owner.noteClassesLevel()
 }
 
 const hasLongKey = ({ key }: { readonly key: Uint8Array }): boolean => isLongKey(key)

@@ -1,5 +1,5 @@
 // The state of a key at a read, and compare-and-set writes based on that state.
-import type { Value } from '@quorate/protocol'
+import type { EntryClassOption, Value } from '@quorate/protocol'
 import type { EvictOption, OperationOptions, TagOptions, TtlOption } from '../api/options.ts'
 import type { ConditionalResult } from '../api/results.ts'
 import type { Transacted } from '../api/transaction.ts'
@@ -36,7 +36,7 @@ export interface KeyHandle<V = unknown> {
   replace(
     seen: Pick<KeyState, 'version'>,
     value: unknown,
-    options: OperationOptions & TtlOption & EvictOption & TagOptions,
+    options: OperationOptions & TtlOption & EvictOption & TagOptions & EntryClassOption,
   ): Promise<ConditionalResult>
   /** Like `replace`, but preserves the entry's time to live and `evict` flag. */
   replaceValue(

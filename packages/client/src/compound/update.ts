@@ -1,5 +1,5 @@
 // Implements `update`: an optimistic read-modify-write that retries if another write came in between.
-import { QuorateError } from '@quorate/protocol'
+import { ENTRY_CLASS, type EntryClassOption, QuorateError } from '@quorate/protocol'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import { callbackError } from '../api/named-error.ts'
 import type { UpdateOptions } from '../api/options.ts'
@@ -20,7 +20,7 @@ export interface Update<V> {
   readonly name: string
   readonly access: KeyHandle<V>
   readonly change: (value: V | undefined) => V | undefined | PromiseLike<V | undefined>
-  readonly options: UpdateOptions
+  readonly options: UpdateOptions & EntryClassOption
   readonly queue: UpdateQueue
   readonly timers: ClientRuntime['timers']
 }
@@ -60,7 +60,7 @@ async function write(
   access: KeyHandle,
   seen: KeyState,
   value: unknown,
-  { ttl, evict }: UpdateOptions,
+  { ttl, evict, [ENTRY_CLASS]: entryClass }: Update<unknown>['options'],
   scope: DeadlineScope,
 ): Promise<Pick<ConditionalResult, 'applied' | 'version'>> {
   // Treat a key that is being loaded as new. Otherwise the value would inherit the short ttl of the fill lease.
@@ -70,6 +70,7 @@ async function write(
       ...scope.callOptions(),
       ttl: ttl ?? (isNew ? undefined : ttlLeft(seen)),
       evict,
+      [ENTRY_CLASS]: entryClass,
     })
   const written = await access.replaceValue(seen, value, scope.callOptions())
   return written.applied && ttl !== undefined

@@ -70,7 +70,7 @@ export class LargeValues {
   prepareWrite(
     call: UserCall,
     key: Uint8Array,
-    { value, condition, ttl, evict }: SetBody,
+    { value, condition, ttl, evict, entryClass }: SetBody,
   ): ProgramCall | null {
     assert(value.type === 'bytes', 'an integer is never large')
     const { bytes } = value
@@ -81,7 +81,7 @@ export class LargeValues {
     }
     const mode = ifLarge ?? (evict === false ? 'pinned' : 'evictable')
     const body = encodeLargeWrite(key, { bytes, condition, ttl, mode })
-    const program = { key, body, isReadOnly: false, isLarge: true }
+    const program = { key, body, isReadOnly: false, isLarge: true, entryClass }
     const { length } = bytes
     const sent = new ProgramCall(program, this.#calls.now, call.timeoutMs, (result) => {
       call.attempts = sent.attempts

@@ -265,7 +265,7 @@ export class UserOperations implements CallOwner {
     else call.isConditional = isConditional(body)
     // A transaction travels alone, because a shard that has no capacity for its changes refuses the whole request.
     call.isUnbatched = body.op === 'transact'
-    call.pins = body.op === 'set' && body.evict === false
+    call.pins = 'evict' in body && body.evict === false
     if ('before' in body) call.before = body.before
     call.slot = slotOf(key)
     call.bytes = bytes

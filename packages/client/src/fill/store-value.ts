@@ -1,6 +1,6 @@
 // Writes a loaded value, or marks its key as uncacheable. Whether a value can be stored depends on the data, such as a 20 MB string, a
 // class instance or a tag that was just invalidated, so a refusal is no error of the call.
-import { QuorateError } from '@quorate/protocol'
+import { ENTRY_CLASS, QuorateError } from '@quorate/protocol'
 import type { FillTimes } from '../api/get-or-set-options.ts'
 import type { ConditionalResult } from '../api/results.ts'
 import { isUncacheable } from '../calls/failures.ts'
@@ -45,7 +45,11 @@ export async function storeValue(
     if (isSlow) await fence.prolong(times.timeoutMs)
     // The write need not wait for the check, because readers do not see a dead value. It must not stay, or each would load in turn.
     const [stored, isDead] = await Promise.all([
-      access.replace(await fence.end(), value, { ...options, timeout: isSlow ? times.timeoutMs : timeoutMs }),
+      access.replace(await fence.end(), value, {
+        ...options,
+        [ENTRY_CLASS]: 'loaded',
+        timeout: isSlow ? times.timeoutMs : timeoutMs,
+      }),
       metadata.isInvalidated(fence.isValue),
     ])
     return stored.applied && isDead ? await markUncacheable(access, stored) : stored

@@ -55,7 +55,7 @@ import { RequestBatcher } from './request-batcher.ts'
 import { bytesMaxOf, correctionFrame, frameOf, packFrames } from './pack.ts'
 import { type ControlRequest, type AnswerTo, PendingAdminRequests } from './admin-requests.ts'
 import { SilenceDetector } from './silence-detector.ts'
-import { unsupportedBy } from './unsupported.ts'
+import { type NodeAbilities, unsupportedBy } from './unsupported.ts'
 import { validateReply } from './validate-reply.ts'
 import { WatchLink } from './watch-link.ts'
 import type { FrameChannel } from './frame-channel.ts'
@@ -132,11 +132,9 @@ export class NodeLink implements Destination, FrameChannel {
   #readAt = Number.NEGATIVE_INFINITY
   /** Whether the pending flush has already been deferred by one event loop turn, to read from the connection first. */
   #hasWaited = false
-  /** The feature bits that the node announced. */
-  #features = 0
-  readonly #supports = (feature: number): boolean => (this.#features & feature) !== 0
-  /** The version that the handshake has negotiated. */
-  #protocol = 0
+  /** The feature bits that the node announced, and the negotiated version. */
+  #node: NodeAbilities = { features: 0, protocol: 0 }
+  readonly #supports = (feature: number): boolean => (this.#node.features & feature) !== 0
 
   constructor(
     address: string,
@@ -312,7 +310,7 @@ export class NodeLink implements Destination, FrameChannel {
    * keep the last part of their timeout for a new connection, because this one may be dead after all. The largest request decides.
    */
   #uploadMs(): number {
-    if (this.#protocol >= PROTOCOL_UPLOAD_KEEPALIVES) return 0
+    if (this.#node.protocol >= PROTOCOL_UPLOAD_KEEPALIVES) return 0
     const [oldest] = this.#pending.values()
     let bytes = 0
     let largest = { bytes: 0, timeoutMs: 0 }
@@ -501,8 +499,7 @@ export class NodeLink implements Destination, FrameChannel {
             'PROTOCOL_VERSION',
             `the node chose unsupported protocol version ${frame.protocol}`,
           )
-        this.#features = frame.features
-        this.#protocol = frame.protocol
+        this.#node = { features: frame.features, protocol: frame.protocol }
         this.supportsMoves = (frame.features & FEATURE_SLOT_MOVES) !== 0
         this.#links.map(frame.map)
         this.#nodeName = frame.node
@@ -552,8 +549,8 @@ export class NodeLink implements Destination, FrameChannel {
   }
 
   #beginService(): void {
-    const features = this.#features
-    this.#adminRequests.welcomed(features, this.#protocol, `${this.address}: ${this.#nodeName}`)
+    const { features, protocol } = this.#node
+    this.#adminRequests.welcomed(features, protocol, `${this.address}: ${this.#nodeName}`)
     this.locks.welcomed(features)
     this.watches.welcomed(features)
     this.#links.welcomed(this, this.#nodeName)
@@ -628,19 +625,19 @@ export class NodeLink implements Destination, FrameChannel {
       this.silence.sent(now, mayBlock(request))
       this.#pending.set(request.id, request)
       if (!(call instanceof ProgramCall) || !call.needsFragments) continue
-      const head = frameOf([request], mapEpoch, this.#topology, this.#features)
+      const head = frameOf([request], mapEpoch, this.#topology, this.#node)
       this.#fragmentLink().send(request, head, call.program.body)
       packed = packed.filter((other) => other !== request)
     }
     for (const frame of packFrames(packed)) {
-      const nearReads = this.#near?.takeUnreportedReads(this.#features)
-      this.#connection.send(frameOf(frame, mapEpoch, this.#topology, this.#features, nearReads))
+      const nearReads = this.#near?.takeUnreportedReads(this.#node.features)
+      this.#connection.send(frameOf(frame, mapEpoch, this.#topology, this.#node, nearReads))
     }
   }
 
   /** Ends the request and returns false if this node is too old for it. */
   readonly #keepIfSupported = (request: Request): boolean => {
-    const unsupported = unsupportedBy(this.#features, request)
+    const unsupported = unsupportedBy(this.#node, request)
     if (unsupported === null) return true
     for (const call of this.#end(request))
       this.#calls.unsent(call, request, unsupported.code, unsupported.message)

@@ -4,6 +4,7 @@ import {
   FEATURE_HEADER_READS,
   FEATURE_KEY_SCANS,
   FEATURE_SCAN_PATTERNS,
+  PROTOCOL_ENTRY_CLASSES,
   type ScanSection,
   FEATURE_READ_DEADLINES,
   KNOWN_VERSION_BYTES,
@@ -21,6 +22,7 @@ import { FRAME_OVERHEAD_BYTES } from '../limits.ts'
 import type { Topology } from '../route/topology.ts'
 import { PageCall } from '../scan/page-call.ts'
 import { notAfterOf } from '../time/not-after.ts'
+import type { NodeAbilities } from './unsupported.ts'
 
 /** Splits the requests into lists that each fit in one frame. */
 export function packFrames(requests: readonly Request[]): Request[][] {
@@ -41,18 +43,18 @@ export function packFrames(requests: readonly Request[]): Request[][] {
   return frames
 }
 
-/** Encodes the requests as one frame, for a node with these feature bits. */
+/** Encodes the requests as one frame, for this node. */
 export function frameOf(
   requests: readonly Request[],
   mapEpoch: number,
   topology: Topology,
-  features: number,
+  node: NodeAbilities,
   nearReads = 0,
 ): Uint8Array {
   let bytes = 0
   for (const request of requests) bytes += bytesMaxOf(request)
   const frame = new RequestsWriter(mapEpoch, requests.length, bytes)
-  for (const request of requests) writeRequest(frame, request, topology, features)
+  for (const request of requests) writeRequest(frame, request, topology, node)
   return frame.finish(nearReads)
 }
 
@@ -62,7 +64,13 @@ export function bytesMaxOf({ calls, draftBytes, near, group }: Request): number 
   return REQUEST_HEAD_BYTES_MAX + draftBytes + (near === null ? 0 : calls.length * KNOWN_VERSION_BYTES)
 }
 
-function writeRequest(frame: RequestsWriter, request: Request, topology: Topology, features: number): void {
+function writeRequest(
+  frame: RequestsWriter,
+  request: Request,
+  topology: Topology,
+  { features, protocol }: NodeAbilities,
+): void {
+  const removesClasses = protocol < PROTOCOL_ENTRY_CLASSES
   const { id: requestId, group, session, how, calls, draftBytes, sentAt, isMarked } = request
   const time = topology.timeOf(group) ?? session?.time ?? null
   // The log time is unknown only when the first session is opened. The leader then refuses the command as `LATE`, and returns its log time.
@@ -92,10 +100,11 @@ function writeRequest(frame: RequestsWriter, request: Request, topology: Topolog
       raisesLevel,
       isLarge,
       reportsVersions,
+      entryClass: removesClasses ? undefined : first.program.entryClass,
     })
   } else if (session !== null) {
     const { id, ackedUpTo } = session
-    const header = { requestId, group, session: id, ackedUpTo, draftBytes, settles: isMarked }
+    const header = { requestId, group, session: id, ackedUpTo, draftBytes, settles: isMarked, removesClasses }
     frame.commands(header, calls, notAfter)
   } else if (first?.kind === 'open') {
     const section = encodeSection({ kind: 'openSession', group, notAfter: notAfter(first) })

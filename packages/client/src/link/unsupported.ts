@@ -7,6 +7,8 @@ import {
   FEATURE_LONG_KEYS,
   isLongKey,
   type GroupId,
+  PROTOCOL_ENTRY_CLASSES,
+  type ServerFrame,
 } from '@quorate/protocol'
 import type { Call, Request } from '../calls/call.ts'
 import type { Failure } from '../calls/outcome.ts'
@@ -28,10 +30,22 @@ const noLongKeys: Failure = {
   message: 'the node is too old for keys of over 1,024 bytes',
 }
 
-/** Returns null if a node with these feature bits can decode the request. */
-export function unsupportedBy(features: number, { calls, group }: Request): Failure | null {
+const noPins: Failure = {
+  code: 'MIXED_VERSIONS',
+  message: 'the node is too old for the options of this write',
+}
+
+/** What a node has announced in its welcome. */
+export type NodeAbilities = Pick<Extract<ServerFrame, { type: 'welcome' }>, 'features' | 'protocol'>
+
+/** Returns null if the node can decode the request. */
+export function unsupportedBy(
+  { features, protocol }: NodeAbilities,
+  { calls, group }: Request,
+): Failure | null {
   const [call] = calls
   const op = call?.op
+  if (call?.needsClassesLevel === true && protocol < PROTOCOL_ENTRY_CLASSES) return noPins
   if ((features & FEATURE_LONG_KEYS) === 0 && call !== undefined && hasLongKey(call, group)) return noLongKeys
   if (call instanceof PageCall && call.returns === 'counts' && (features & FEATURE_KEY_SCANS) === 0)
     return noCounts

@@ -1,6 +1,6 @@
 // Checks that individual nodes are reachable, healthy and running the same version.
 import type { NodeStatus } from '@quorate/node'
-import { LEVEL_MIN, LONG_KEYS_LEVEL, VALUE_FILES_LEVEL } from '@quorate/protocol'
+import { ENTRY_CLASSES_LEVEL, LEVEL_MIN, LONG_KEYS_LEVEL, VALUE_FILES_LEVEL } from '@quorate/protocol'
 import { featureLevelsOf } from '../cluster/feature-level.ts'
 import { type Check, type Finding, withPlan } from './finding.ts'
 import { answering } from './load-checks.ts'
@@ -88,16 +88,20 @@ export const mixedVersions: Check = (info) => {
 /** Returns `0.11.0` for `0.11.0-dev+1a2b3c4`. The first releases report no version, and sort before all others. */
 const releaseOf = ({ version = '' }: NodeStatus): string => version.replace(/[-+].*/, '')
 
+/** What a full cache does until the cluster has each level. */
+const costsBelow: readonly (readonly [level: number, cost: string])[] = [
+  [ENTRY_CLASSES_LEVEL, 'evicts sessions and rate limits like any other entry'],
+  [VALUE_FILES_LEVEL, 'writes values of kilobytes to disk about five times instead of twice'],
+]
+
 export const unfinalizedUpgrade: Check = ({ nodes, map }) => {
   const { current, newest, older, unreachable } = featureLevelsOf(nodes)
   const isForming = map.slots.includes(0)
   // The first long key raises the level by itself, so a cluster that lacks only that level lacks no feature.
   const needed = newest === LONG_KEYS_LEVEL ? LEVEL_MIN : newest
   if (isForming || current >= needed || older.length + unreachable.length > 0) return []
-  const gain =
-    current < VALUE_FILES_LEVEL && newest >= VALUE_FILES_LEVEL
-      ? ': a full cache writes values of kilobytes to disk about five times instead of twice'
-      : ''
+  const costs = costsBelow.flatMap(([level, cost]) => (current < level && level <= newest ? cost : []))
+  const gain = costs.length === 0 ? '' : `: a full cache ${costs.join(', and ')}`
   return [
     {
       level: 'advice',

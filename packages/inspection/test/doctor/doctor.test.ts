@@ -489,12 +489,12 @@ test('doctor reports a database with an eviction policy only when eviction does 
   expect(findings(99)).toMatchObject([{ level: 'wrong', means: expect.stringContaining('volatile-lru') }])
 })
 
-test('doctor does not advise a level that only long keys need, and says what value files would save', () => {
+test('doctor does not advise a level that only long keys need, and says what the later ones would save', () => {
   const findingsAt = (cluster: number, supported = 13) =>
     checks['upgrade is finalized'](
       infoWith({ nodes: listNodes(reports).map((node) => ({ ...node, level: { cluster, supported } })) }),
     )
   expect([findingsAt(11).length, findingsAt(12).length]).toEqual([1, 0])
-  const namesGain = (level: number) => findingsAt(level, level + 1)[0].means.includes('a full cache')
-  expect([13, 14, 15].map(namesGain)).toEqual([false, true, false])
+  const gainOf = (level: number) => /a full cache (\w+ \w+)/.exec(findingsAt(level, level + 1)[0].means)?.[1]
+  expect([13, 14, 15, 16].map(gainOf)).toEqual([undefined, 'writes values', 'evicts sessions', undefined])
 })

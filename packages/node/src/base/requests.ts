@@ -1,5 +1,12 @@
 // Client requests in the form in which a server passes them to a shard. Each is answered exactly once (rule 19).
-import type { Answer, BundledProgram, ChannelMessage, NearGrant, ScanSection } from '@quorate/protocol'
+import type {
+  Answer,
+  BundledProgram,
+  ChannelMessage,
+  EntryClass,
+  NearGrant,
+  ScanSection,
+} from '@quorate/protocol'
 import type { PlainErrorCode, Rejection } from './overloads.ts'
 import type { WorkStopwatch } from './stopwatch.ts'
 import type { ReadWaiter } from './read-waiter.ts'
@@ -54,6 +61,8 @@ export interface ProgramRequest extends ClientProgram {
   readonly bundle?: readonly ProgramOfBundle[] | undefined
   /** True if the answer should name the versions of the program's changes. Never true for a bundle. */
   readonly reportsVersions?: boolean
+  /** The class of the large value that the program writes. */
+  readonly entryClass?: EntryClass | undefined
   /** The keys that a read-only program has read. They are set just before its answer, which must wait for their invalidations. */
   usedKeys: readonly Uint8Array[]
   /** For a read-only program that has waited for a change, the monotonic time in ms at which it stops waiting. */

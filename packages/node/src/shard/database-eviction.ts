@@ -11,11 +11,12 @@
 //
 // The victims are removed by `evict`, because a program's deletions would look like DEL to watches and metrics, and would hold the shard's
 // proposals. The keys with a deadline have no stored index, which would slow every write.
-import { limits } from '@quorate/protocol'
+import { ENTRY_CLASSES_LEVEL, limits } from '@quorate/protocol'
 import {
   type CopyStep,
   type DatabaseHand,
   type DatabaseRules,
+  KEPT_FRACTION,
   VictimBatch,
   type VictimRequest,
 } from '@quorate/state-machine'
@@ -94,6 +95,7 @@ export class DatabaseEviction implements EvictionQuota {
     if (bytes === 0 || this.#hand.isExhausted) {
       this.#neededBytes = 0
       this.#isShrinking = false
+      this.#hand.rest()
       return null
     }
     const isUrgent =
@@ -103,7 +105,10 @@ export class DatabaseEviction implements EvictionQuota {
       pagesOf(isUrgent) * limits.evictEntries,
       Math.ceil((bytes * slot.count) / Math.max(1, slot.bytes)),
     )
-    return { bytes, count: Math.max(1, count), isUrgent }
+    const keptBytesMax = host.hasLevel(ENTRY_CLASSES_LEVEL)
+      ? replica.state.eviction.keptBytesIn(this.#slot) - databaseQuotaOf(host.map) * KEPT_FRACTION
+      : Infinity
+    return { bytes, count: Math.max(1, count), isUrgent, keptBytesMax }
   }
 
   search(request: VictimRequest): void {
@@ -135,7 +140,7 @@ export class DatabaseEviction implements EvictionQuota {
       batch.isFull || pagesLeft === 0 || this.#hand.isAtStart
         ? this.#evictor.evict(batch.victims)
         : this.#examinePages(batch, pagesLeft - 1)
-    const keys = this.#hand.nextKeys()
+    const keys = this.#hand.nextKeys(batch)
     if (keys !== null) return this.#lookUp(keys, batch, examined)
     this.#walk(this.#deps.replica.state.beginCopy(this.#hand.nextPage(batch.request)), batch, examined)
   }

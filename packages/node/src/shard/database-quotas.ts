@@ -5,6 +5,7 @@
 // new leader assumes this until it has examined the slot's owner records. A program that makes at least twice as much garbage as it
 // writes, such as a large trim, is admitted beyond the quota and on a full disk.
 import {
+  commandForms,
   type TransactionChange,
   CommandCursor,
   decodeSection,
@@ -120,12 +121,12 @@ export function pinnedGrowthBySlot(bytes: Uint8Array, lockGrowth: number): Map<n
   cursor.attach(bytes)
   cursor.begin(0)
   while (cursor.next()) {
-    const { pins, changes, keyAt, keyLength } = cursor
+    const { op, pins, changes, keyAt, keyLength } = cursor
     if (!pins && changes === null) continue
     const slot = slotAt(bytes, keyAt, keyLength)
     const added =
       changes?.reduce((sum, change) => sum + bytesOf(change), 0) ??
-      keyLength + cursor.valueLength + ENTRY_OVERHEAD_BYTES
+      keyLength + (commandForms[op].storedBytesMax ?? cursor.valueLength) + ENTRY_OVERHEAD_BYTES
     growth.set(slot, (growth.get(slot) ?? 0) + added)
   }
   cursor.attach()

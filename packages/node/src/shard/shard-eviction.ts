@@ -5,8 +5,14 @@
  * operator lowers the limit, the leader evicts up to 256 entries or 4 MiB every 100 ms, so that clients notice little. It skips the pause
  * while writes outrun it or are refused. Meanwhile it admits writes up to 1.25 times the smallest size that the shard has reached.
  */
-import { PINNED_FRACTION, type Victim } from '@quorate/protocol'
-import { EVICTION_SLACK, type ShardState, type ShardStats, type VictimRequest } from '@quorate/state-machine'
+import { ENTRY_CLASSES_LEVEL, PINNED_FRACTION, type Victim } from '@quorate/protocol'
+import {
+  EVICTION_SLACK,
+  KEPT_FRACTION,
+  type ShardState,
+  type ShardStats,
+  type VictimRequest,
+} from '@quorate/state-machine'
 import { fixed } from '../base/settings.ts'
 import { byteLimitOf } from './byte-limit.ts'
 import { DatabaseEvictions } from './database-evictions.ts'
@@ -29,6 +35,7 @@ export interface Garbage {
   garbageBytes(): number
   pinnedGarbageBytes(slot: number): number
   knownPinnedGarbageBytes(slot: number): number
+  lockGarbageBytes(): number
   /** Returns null while the size is not known. */
   replyBytes(quota: QuotaId): number | null
 }
@@ -146,7 +153,15 @@ export class ShardEviction implements EvictionQuota {
     const averageBytes = stats.bytes / Math.max(1, stats.keys)
     const count = Math.min(removalBatchSize(stats, fixed.evictEntries), Math.ceil(bytes / averageBytes))
     const isUrgent = this.#neededBytes > 0 || this.#stats.bytes > this.#limit * (1 + URGENT_EXCESS)
-    return { bytes, count, isUrgent }
+    return { bytes, count, isUrgent, keptBytesMax: this.#keptExcess() }
+  }
+
+  /** Returns how much of the kept entries is not to be spared. They give way to a write that would not fit beside them. */
+  #keptExcess(): number {
+    if (!this.#deps.host.hasLevel(ENTRY_CLASSES_LEVEL)) return Infinity
+    const [limit, stats] = [this.#limit, this.#stats]
+    const room = this.#shrinkThrottle.ceiling(limit, stats) - stats.pinnedBytes - this.#neededBytes
+    return this.#state.eviction.keptBytes - Math.min(limit * KEPT_FRACTION, room)
   }
 
   readonly #swept = (): void => {

@@ -3,11 +3,13 @@
 import {
   commandKeys,
   encodeSection,
+  ENTRY_CLASSES_LEVEL,
   type EvictionPolicy,
   evictionPolicyOf,
   limits,
   type ProgramAttempt,
   type RelaxedRead,
+  removeClasses,
   type SectionHeader,
   slotOf,
   type ShardMap,
@@ -206,7 +208,7 @@ export class Shard implements ReplicaBehaviour {
 
   /** Proposes a client's validated section. The requester is notified of the outcome exactly once. */
   write(
-    bytes: Uint8Array,
+    given: Uint8Array,
     header: SectionHeader,
     requester: Requester,
     client: NearClient | null = null,
@@ -216,9 +218,11 @@ export class Shard implements ReplicaBehaviour {
     const deletesOnly = header.deletesOnly || (header.kind !== 'commands' && !header.pins)
     if (replica.condition !== 'live') return requester.refused('REPLICA_STOPPED')
     if (barrier === null) return requester.refused('NOT_LEADER')
-    if (this.state.goneSlots > 0 && this.#haveMoved(keysOf(bytes, header))) return requester.refused('MOVED')
+    if (this.state.goneSlots > 0 && this.#haveMoved(keysOf(given, header))) return requester.refused('MOVED')
     const lacksLevel = this.#host.requireLevel(header.level)
     if (lacksLevel !== null) return requester.refused(lacksLevel)
+    const dropsClasses = header.hasClasses && !this.#host.hasLevel(ENTRY_CLASSES_LEVEL)
+    const bytes = dropsClasses ? removeClasses(Buffer.from(given)) : given
     const admission = this.#host.memory.admission
     if (admission === 'diskFull' && !deletesOnly)
       return requester.refused(this.#host.eligibility.refusalForSpace(replica))

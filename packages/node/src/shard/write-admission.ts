@@ -157,8 +157,11 @@ export class WriteAdmission {
         ? 'eviction'
         : 'databaseFull'
     }
-    if (pinned > 0 && this.#stats.pinnedBytes + this.#pendingPinned + pinned > limit * PINNED_FRACTION)
-      return 'pinnedFull'
+    const excess =
+      pinned > 0 ? this.#stats.pinnedBytes + this.#pendingPinned + pinned - limit * PINNED_FRACTION : 0
+    // A collection under a lock prefix can fill this quota, and must then shrink as one in a full database does.
+    if (excess > 0 && !shrinks('pinned'))
+      return excess <= this.#deps.garbage().lockGarbageBytes() ? 'eviction' : 'pinnedFull'
     if (growth > 0 && !this.#eviction.fitsOrEvicts(growth)) return 'eviction'
     const databases = inDatabase > 0 ? [[slot, inDatabase] as const] : noSlots
     return this.#reserve({ growth, pinned, locks: 0, databases, isEstimate: false })

@@ -121,6 +121,7 @@ it('the evictor polls again at once while the eviction hand has more entries to 
     map: { bytesMax: BYTES_MAX },
     settings: { shardBytesMin: BYTES_MAX },
     memory: { admission: 'open' },
+    hasLevel: () => true,
     now: () => 0,
     timers: {
       after: (delayMs: number, run: () => void) => {

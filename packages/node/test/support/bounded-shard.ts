@@ -58,6 +58,7 @@ export class BoundedShard {
       },
       settings: { shardBytesMin: 0 },
       now: () => 0,
+      hasLevel: () => true,
       memory: { admission: 'open' },
       turn: { at: () => {} },
       timers: {

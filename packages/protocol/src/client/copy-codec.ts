@@ -21,9 +21,10 @@ import { errorCodes } from '../errors/errors.ts'
 import { address, logTime, message } from '../frame/fields.ts'
 import { limits } from '../limits.ts'
 import { skipValue } from '../values/value.ts'
+import { classIn, entryFlagsOf, isPinnedIn, readEntryFlags } from '../values/entry-class.ts'
 
 const SLOT_BITS_BYTES = limits.slots / 8
-/** `version f64 | expiresAt f64 | pinned u8 | keyLength u16 | valueLength u32`. */
+/** `version f64 | expiresAt f64 | flags u8 | keyLength u16 | valueLength u32`. */
 const ENTRY_BYTES = 23
 
 /** Returns the length that an entry adds to a page. */
@@ -57,12 +58,12 @@ export const copyAnswer: Layout<CopyAnswer> = variants<CopyAnswer>({
 
 function encodeEntries(entries: readonly CopiedEntry[]): Uint8Array {
   const writer = new ByteWriter(entries.reduce((sum, entry) => sum + copiedEntryBytes(entry), 0))
-  for (const { key, value, version, expiresAt, pinned } of entries) {
+  for (const { key, value, version, expiresAt, pinned, entryClass } of entries) {
     if (key.length === 0 || key.length > limits.storedKeyBytes)
       assert.fail(`key length out of range: ${key.length} bytes`)
     writer.positive(version, 'version')
     writer.natural(expiresAt, 'expiresAt')
-    writer.flag(pinned)
+    writer.u8(entryFlagsOf(pinned, entryClass), 'flags')
     writer.u16(key.length, 'key length')
     writer.u32(value.length, 'value length')
     writer.raw(key)
@@ -78,7 +79,7 @@ function decodeEntries(bytes: Uint8Array): readonly CopiedEntry[] {
   while (reader.remaining > 0) {
     const version = reader.positive()
     const expiresAt = reader.natural()
-    const pinned = reader.flag()
+    const flags = readEntryFlags(reader, true)
     const keyLength = reader.u16()
     const valueLength = reader.u32()
     if (keyLength === 0 || keyLength > limits.storedKeyBytes)
@@ -86,7 +87,14 @@ function decodeEntries(bytes: Uint8Array): readonly CopiedEntry[] {
     const key = reader.view(keyLength)
     const valueAt = reader.offset
     skipValue(reader, valueLength)
-    entries.push({ key, value: bytes.subarray(valueAt, valueAt + valueLength), version, expiresAt, pinned })
+    entries.push({
+      key,
+      value: bytes.subarray(valueAt, valueAt + valueLength),
+      version,
+      expiresAt,
+      pinned: isPinnedIn(flags),
+      entryClass: classIn(flags),
+    })
   }
   return entries
 }

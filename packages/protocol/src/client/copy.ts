@@ -1,6 +1,7 @@
 // The requests and answers with which a client copies a whole shard from its leader, for backups.
 import type { ErrorCode } from '../errors/errors.ts'
 import type { GroupId } from '../identity.ts'
+import type { EntryRetention } from '../values/entry-class.ts'
 
 export type ShardCopyRequest =
   /**
@@ -50,13 +51,11 @@ export interface StartedCopy {
 }
 
 /** An entry as it was when the copy began. */
-export interface CopiedEntry {
+export interface CopiedEntry extends EntryRetention {
   readonly key: Uint8Array
   /** The value in its tagged form. */
   readonly value: Uint8Array
   readonly version: number
   /** The expiry time on the log clock, in ms; 0 if the entry never expires. */
   readonly expiresAt: number
-  /** Written with `evict: false`. */
-  readonly pinned: boolean
 }

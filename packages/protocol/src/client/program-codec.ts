@@ -5,6 +5,7 @@ import type { ByteWriter } from '../bytes/byte-writer.ts'
 import { programLimits, type ProgramSection } from '../command/program.ts'
 import { attemptBytes, readAttempt, writeAttempt } from '../section/effects-section.ts'
 import { readKey, writeKey } from '../section/key-codec.ts'
+import { CLASS_MASK, classFlags, classOfFlags, hasValidClass } from '../section/command-flags.ts'
 
 const RAISES_LEVEL = 1
 const LARGE = 2
@@ -15,14 +16,15 @@ export const programSectionBytes = ({ attempt, key, body }: ProgramSection): num
 
 export function writeProgramSection(
   writer: ByteWriter,
-  { group, raisesLevel, isLarge, reportsVersions, attempt, key, body }: ProgramSection,
+  { group, raisesLevel, isLarge, reportsVersions, entryClass, attempt, key, body }: ProgramSection,
 ): void {
   if (body.length > programLimits.bodyBytes) assert.fail(`program too large: ${body.length} bytes`)
   writer.u32(group, 'group')
   writer.u8(
     (raisesLevel ? RAISES_LEVEL : 0) |
       (isLarge === true ? LARGE : 0) |
-      (reportsVersions === true ? REPORTS_VERSIONS : 0),
+      (reportsVersions === true ? REPORTS_VERSIONS : 0) |
+      classFlags(entryClass),
     'flags',
   )
   writeAttempt(writer, attempt)
@@ -34,7 +36,8 @@ export function writeProgramSection(
 /** The key and the body are copies, because a program always outlives its frame. */
 export function readProgramSection(reader: ByteReader): ProgramSection {
   const group = reader.u32()
-  const flags = reader.flags(RAISES_LEVEL | LARGE | REPORTS_VERSIONS)
+  const flags = reader.flags(RAISES_LEVEL | LARGE | REPORTS_VERSIONS | CLASS_MASK)
+  if (!hasValidClass(flags, (flags & LARGE) !== 0)) reader.fail('unknown flag')
   const attempt = readAttempt(reader)
   const key = readKey(reader).slice()
   const length = reader.u32()
@@ -46,6 +49,7 @@ export function readProgramSection(reader: ByteReader): ProgramSection {
     key,
     body: reader.pooledCopy(length),
   }
-  const sized = (flags & LARGE) === 0 ? section : { ...section, isLarge: true }
+  const sized =
+    (flags & LARGE) === 0 ? section : { ...section, isLarge: true, entryClass: classOfFlags(flags) }
   return (flags & REPORTS_VERSIONS) === 0 ? sized : { ...sized, reportsVersions: true }
 }

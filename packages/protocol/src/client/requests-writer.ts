@@ -41,6 +41,7 @@ import {
   writeRequestHead,
 } from './client-frame-codec.ts'
 import { writeProgramSection } from './program-codec.ts'
+import { removeClasses } from '../section/section-version.ts'
 
 /**
  * The maximum size of a request, excluding its drafts (pre-encoded commands and keys). A request that opens a session has no drafts, and
@@ -59,6 +60,8 @@ export interface SequencedDraft extends DraftLocation {
    * so on.
    */
   readonly extraOffsets?: readonly number[]
+  /** The highest `sectionVersionOf` the draft's commands. Default: 1. */
+  readonly sectionVersion?: number
 }
 
 const NEAR_READS_BYTES = 8
@@ -73,6 +76,8 @@ export interface CommandsHeader {
   readonly draftBytes: number
   /** Sets the `Command.settles` flag on every command. */
   readonly settles?: boolean
+  /** Set it for a node below `PROTOCOL_ENTRY_CLASSES`. */
+  readonly removesClasses?: boolean
 }
 
 export class RequestsWriter {
@@ -99,14 +104,16 @@ export class RequestsWriter {
     if (length > limits.sectionBytes) assert.fail(`section too large: ${length} bytes`)
     let count = drafts.length
     let firstSequence = Number.MAX_SAFE_INTEGER
-    for (const { sequence, extraOffsets = NONE } of drafts) {
+    let version = SECTION_VERSION
+    for (const { sequence, extraOffsets = NONE, sectionVersion = SECTION_VERSION } of drafts) {
+      if (sectionVersion > version) version = sectionVersion
       if (sequence < firstSequence) firstSequence = sequence
       count += extraOffsets.length
     }
     checkCount(count)
     this.#writeHead(header, length)
     writer.u8(sectionKinds.commands, 'section kind')
-    writer.u8(SECTION_VERSION, 'section version')
+    writer.u8(version, 'section version')
     writer.u32(header.group, 'group')
     writer.u32(length, 'section length')
     writer.u16(count, 'section count')
@@ -132,6 +139,8 @@ export class RequestsWriter {
       at += draft.length
     }
     assert.ok(at === end && writer.length === end, 'section length does not match its header')
+    if (version !== SECTION_VERSION && header.removesClasses === true)
+      removeClasses(writer.written(end - length, end))
   }
 
   /** Writes an already encoded section. This is used for every kind of section except commands. */

@@ -6,12 +6,20 @@ import { limitValueBytes } from '../values/rate-limit.ts'
 import type { CountPage, KeyPage } from '../scan/key-scan.ts'
 import type { Page } from '../scan/scan.ts'
 import { INTEGER_LENGTH, type Value } from '../values/value.ts'
+import type { EntryClass, EntryRetention } from '../values/entry-class.ts'
 
 export type CommandBody =
   | KeyCommandBody
-  | { readonly op: 'incr'; readonly by: number }
+  /** With `evict: false`, the counter is pinned. Otherwise an existing one keeps its setting. */
+  | { readonly op: 'incr'; readonly by: number; readonly evict?: false | undefined }
   /** Counts `cost` for `windowMs`, unless the key's total would exceed `max`. */
-  | { readonly op: 'limit'; readonly max: number; readonly windowMs: number; readonly cost: number }
+  | {
+      readonly op: 'limit'
+      readonly max: number
+      readonly windowMs: number
+      readonly cost: number
+      readonly evict?: false | undefined
+    }
   /** Applies all of the changes, or none of them if any condition fails. */
   | { readonly op: 'transact'; readonly changes: readonly TransactionChange[] }
 
@@ -29,10 +37,17 @@ export type KeyCommandBody =
       readonly ttl: number
       /** If false, the entry is exempt from eviction until it is deleted, or set again without this option. */
       readonly evict?: false | undefined
+      /** Below `ENTRY_CLASSES_LEVEL`, the leader drops the class. */
+      readonly entryClass?: EntryClass | undefined
     }
   | { readonly op: 'del'; readonly condition: Condition }
-  /** Gives an existing entry a new deadline. */
-  | { readonly op: 'touch'; readonly condition: Condition; readonly ttl: number }
+  /** Gives an existing entry a new deadline. Without `entryClass`, the entry keeps its class. */
+  | {
+      readonly op: 'touch'
+      readonly condition: Condition
+      readonly ttl: number
+      readonly entryClass?: EntryClass | undefined
+    }
   /** Removes an entry's deadline. */
   | { readonly op: 'persist'; readonly condition: Condition }
 
@@ -42,7 +57,10 @@ export type KeyCommandBody =
  */
 export type TransactionChange = { readonly key: Uint8Array } & (
   | (KeyCommandBody & {
-      /** If set, an existing entry keeps its deadline and its eviction setting. Only valid on a `set` without `ttl` and `evict`. */
+      /**
+       * Only valid on a `set`. An existing entry keeps its deadline, its pin and the class `kept`, except where the change has `ttl`,
+       * `evict` or `entryClass`. With `ttl` or `evict`, a placeholder passes on nothing.
+       */
       readonly keeps?: true | undefined
     })
   | { readonly op: 'check'; readonly condition: Condition }
@@ -75,7 +93,7 @@ export interface CommandForm {
 /** Requires every field of a numeric command to be declared as an operand. A non-numeric field needs dedicated handling in the codec. */
 interface NumericForm<Body> {
   readonly operands: {
-    readonly [Name in Exclude<keyof Body, 'op'>]: Body[Name] extends number ? 'int' : never
+    readonly [Name in Exclude<keyof Body, 'op' | 'evict'>]: Body[Name] extends number ? 'int' : never
   }
   readonly storedBytesMax: number
 }
@@ -93,22 +111,34 @@ export const commandForms: {
         ? KeyForm<Body>
         : unknown)
 } = {
-  set: { code: 1, level: 0, results: ['written'], options: { condition: true, ttl: true, evict: true } },
+  set: {
+    code: 1,
+    level: 0,
+    results: ['written'],
+    options: { condition: true, ttl: true, evict: true, entryClass: true },
+  },
   del: { code: 2, level: 0, results: ['deleted'], options: { condition: true } },
   incr: {
     code: 3,
     level: 0,
     results: ['counted', 'notANumber', 'overflow'],
+    options: { evict: true },
     operands: { by: 'int' },
     storedBytesMax: INTEGER_LENGTH,
   },
-  touch: { code: 4, level: 0, results: ['touched'], options: { condition: true, ttl: true } },
+  touch: {
+    code: 4,
+    level: 0,
+    results: ['touched'],
+    options: { condition: true, ttl: true, entryClass: true },
+  },
   persist: { code: 5, level: 0, results: ['touched'], options: { condition: true } },
   transact: { code: 6, level: LEVEL_MIN, results: ['written'] },
   limit: {
     code: 8,
     level: LEVEL_MIN,
     results: ['limited', 'wrongType'],
+    options: { evict: true },
     operands: { max: 'int', windowMs: 'int', cost: 'int' },
     // An existing value grows by at most one bucket, which is less than a new value takes.
     storedBytesMax: 1 + limitValueBytes(1),
@@ -121,6 +151,15 @@ export function isKeyCommand(body: CommandBody): body is KeyCommandBody {
   if (op === 'set' || op === 'del' || op === 'touch' || op === 'persist') return true
   op satisfies NumericCommandBody['op'] | 'transact'
   return false
+}
+
+/** Returns true for a command that needs `ENTRY_CLASSES_LEVEL` even without its classes. */
+export function needsClassesLevel(command: CommandBody | TransactionChange): boolean {
+  if (command.op === 'transact') return command.changes.some(needsClassesLevel)
+  if (command.op === 'incr' || command.op === 'limit') return command.evict === false
+  return command.op === 'set' && 'keeps' in command && command.keeps === true
+    ? command.ttl !== 0 || command.evict === false
+    : false
 }
 
 /** A command as the state machine applies it. Keys are bytes; only the public API uses strings. */
@@ -335,14 +374,12 @@ export interface StageSection {
 }
 
 /** An entry as it was at the source. */
-export interface StagedEntry {
+export interface StagedEntry extends EntryRetention {
   readonly key: Uint8Array
   readonly version: number
   readonly value: Value
   /** The expiry time on the log clock, in ms; 0 if the entry never expires. */
   readonly expiresAt: number
-  /** Written with `evict: false`. */
-  readonly pinned: boolean
 }
 
 /**

@@ -2,6 +2,7 @@
 // (docs/internals/programs.md). Its body and its reply are opaque to everything but the package `redis-commands`.
 import type { GroupId, SessionId } from '../identity.ts'
 import type { Value } from '../values/value.ts'
+import type { EntryClass, EntryRetention } from '../values/entry-class.ts'
 
 /**
  * Asked before each attempt of a call. If it returns true, the client sends no further attempt, and fails the call with `ABORTED`. The
@@ -18,6 +19,8 @@ export interface Program {
   readonly isReadOnly: boolean
   /** A large program runs alone in the leader's worker thread, within `largeProgramLimits` (docs/internals/programs.md, "Large programs"). */
   readonly isLarge?: boolean
+  /** The class of the large value that the program writes. It is not in the body, because a leader of 0.11.0 must get none. */
+  readonly entryClass?: EntryClass | undefined
   /** Set it if the leader may hold the program until a key changes. The client then expects no prompt answer. */
   readonly mayBlock?: boolean | undefined
   /** Asks for `ProgramResult.versions`. It has no effect on a bundle, or on a program that is large or read-only. */
@@ -120,18 +123,17 @@ export interface VersionRange {
 }
 
 /** An entry as a program reads it. */
-export interface ProgramEntry {
+export interface ProgramEntry extends EntryRetention {
   readonly value: Value
   /** Negative if an earlier program of the batch changed the entry, so that it equals no watched version. */
   readonly version: number
   /** The deadline on the log clock; 0 if the entry never expires. */
   readonly expiresAt: number
-  readonly pinned: boolean
 }
 
 /** The net change of one key. A deadline is 0, or later than the time at which the program ran. */
 export type Effect = { readonly key: Uint8Array } & (
-  | { readonly op: 'put'; readonly value: Value; readonly expiresAt: number; readonly pinned: boolean }
+  | ({ readonly op: 'put'; readonly value: Value; readonly expiresAt: number } & EntryRetention)
   /** Changes only the deadline of an existing entry. */
   | { readonly op: 'expire'; readonly expiresAt: number }
   | { readonly op: 'delete' }
@@ -147,7 +149,7 @@ export interface ProgramAttempt {
 }
 
 /** A program as a client sends it. It never enters a log. */
-export interface ProgramSection extends Pick<Program, 'key' | 'body'> {
+export interface ProgramSection extends Pick<Program, 'key' | 'body' | 'entryClass'> {
   /** Without it, a leader of 0.5.0 refuses a writing program in a cluster whose level it would have to raise. */
   readonly raisesLevel: boolean
   readonly group: GroupId
@@ -173,6 +175,7 @@ export type LoggedEffect =
       readonly key: Uint8Array
       readonly expiresAt: number
       readonly pinned: boolean
+      readonly entryClass: EntryClass | undefined
       /** Invariant: at least one, in ascending order and without overlaps. More than one need `SPLICE_RANGES_LEVEL`. */
       readonly ranges: readonly SpliceRange[]
     }

@@ -9,6 +9,8 @@ import { clientFrameTypes, peerFrameTypes } from './types.ts'
  * connection that has negotiated that version (decision 118).
  */
 export const PROTOCOL_VERSION = 3
+/** From this version on, a client may send sections of version 2 and the class of a large value, and its copies of a shard have classes. */
+export const PROTOCOL_ENTRY_CLASSES = 3
 /** From this version on, a node also sends keepalives while a client's frame is arriving. */
 export const PROTOCOL_UPLOAD_KEEPALIVES = 2
 /** From this version on, a node answers the frame `history`. */

@@ -24,6 +24,8 @@ import { limits } from '../limits.ts'
 import { decodeSlots, encodeSlots } from '../operator/slot-move.ts'
 import type { SlotAnswer, SlotRequest } from './slot-request.ts'
 import { decodeValue, encodeValue } from '../values/value.ts'
+import { classIn, ENTRY_FLAGS_MAX, entryFlagsOf, isPinnedIn, PLAIN_FLAGS_MAX } from '../values/entry-class.ts'
+import type { StagedEntry } from '../command/command.ts'
 
 const move = positive
 const slotsOrNone = converted<readonly number[], Uint8Array>(view, encodeSlots, decodeSlots)
@@ -31,13 +33,37 @@ const slots = checked(slotsOrNone, 'empty slot list', ({ length }) => length > 0
 const key = binary(1, limits.storedKeyBytes)
 const after = binary(0, limits.storedKeyBytes)
 const cursor = record({ slot, after })
-const entry = record({
-  key,
-  version: positive,
-  value: converted(binary(), encodeValue, decodeValue),
-  expiresAt: natural,
-  pinned: flag,
-})
+const flagsWithClass = integer(PLAIN_FLAGS_MAX + 1, ENTRY_FLAGS_MAX)
+/** The flags of a plain entry travel as a boolean. Only a cluster whose nodes all read classes has other entries. */
+const entryFlags: Layout<number> = {
+  pack: (flags) => (flags > PLAIN_FLAGS_MAX ? flags : isPinnedIn(flags)),
+  unpack: (packed, field) =>
+    typeof packed === 'boolean' ? Number(packed) : flagsWithClass.unpack(packed, field),
+}
+const entry: Layout<StagedEntry> = converted(
+  record({
+    key,
+    version: positive,
+    value: converted(binary(), encodeValue, decodeValue),
+    expiresAt: natural,
+    flags: entryFlags,
+  }),
+  (one) => ({
+    key: one.key,
+    version: one.version,
+    value: one.value,
+    expiresAt: one.expiresAt,
+    flags: entryFlagsOf(one.pinned, one.entryClass),
+  }),
+  (sent) => ({
+    key: sent.key,
+    version: sent.version,
+    value: sent.value,
+    expiresAt: sent.expiresAt,
+    pinned: isPinnedIn(sent.flags),
+    entryClass: classIn(sent.flags),
+  }),
+)
 const entries = list(entry, 0, limits.movedRows)
 
 /** Null travels as `true, 0`, and a version as `false, version`. */

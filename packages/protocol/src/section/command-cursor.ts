@@ -5,15 +5,37 @@
 import { BadFrameError } from '../bytes/bad-frame-error.ts'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { isInteger, isNatural, U8_MAX } from '../bytes/numbers.ts'
-import type { TransactionChange, Command, Condition, NumericCommandBody } from '../command/command.ts'
+import {
+  type Command,
+  type Condition,
+  needsClassesLevel,
+  type NumericCommandBody,
+  type TransactionChange,
+} from '../command/command.ts'
 import type { GroupId, SessionId } from '../identity.ts'
 import { limits } from '../limits.ts'
 import { INTEGER_LENGTH, TAG_INTEGER, type Value, VALUE_LENGTH_MAX } from '../values/value.ts'
 import { conditionTypes } from '../command/write-options.ts'
-import { CONDITION_MASK, FLOAT_BYTES, HAS_TTL, PINS, SETTLES } from './command-flags.ts'
+import {
+  classOfFlags,
+  CONDITION_MASK,
+  FLOAT_BYTES,
+  HAS_TTL,
+  hasValidClass,
+  PINS,
+  SETTLES,
+} from './command-flags.ts'
 import { type CommandLayout, commandLayouts, FIXED_BYTES } from './command-layout.ts'
-import { COMMANDS_HEADER_BYTES, SECTION_HEADER_BYTES, SECTION_VERSION, sectionKinds } from './section-kind.ts'
+import {
+  COMMANDS_HEADER_BYTES,
+  SECTION_HEADER_BYTES,
+  SECTION_VERSION,
+  SECTION_VERSION_CLASSES,
+  sectionKinds,
+  VERSION_AT,
+} from './section-kind.ts'
 import { readChanges } from './transaction.ts'
+import type { EntryClass } from '../values/entry-class.ts'
 
 /** Returns true if the section at `offset` of `payload` holds commands. Safe to call on unvalidated bytes. */
 export function isCommandSection(payload: Uint8Array, offset: number): boolean {
@@ -43,14 +65,16 @@ export class CommandCursor {
   #left = 0
   #end = 0
   #firstSequence = 0
-  /** Offset of the current command or section, for error messages. */
-  #at = 0
+  /** Offset of the current command or section. */
+  at = 0
 
   // Fields of the section.
   group: GroupId = 0
   session: SessionId = { group: 0, version: 0 }
   ackedUpTo = 0
   count = 0
+  /** True if the section has `SECTION_VERSION_CLASSES`. */
+  hasClasses = false
 
   // Fields of the current command.
   op: Command['op'] = 'set'
@@ -64,8 +88,9 @@ export class CommandCursor {
   ttl = 0
   /** The command's opcode, feature level and operands. */
   layout: CommandLayout = commandLayouts.set
-  /** True for a set whose entry must never be evicted. */
+  /** True if the command has `evict: false`. */
   pins = false
+  entryClass: EntryClass | undefined = undefined
   /** True if the command has the `Command.settles` flag. */
   settles = false
   /** The changes of a transaction; null for every other command. */
@@ -91,10 +116,12 @@ export class CommandCursor {
    */
   begin(offset: number): void {
     const { view } = this
-    this.#at = offset
+    this.at = offset
     if (offset + SECTION_HEADER_BYTES + COMMANDS_HEADER_BYTES > view.byteLength) this.#fail('truncated input')
     if (view.getUint8(offset) !== sectionKinds.commands) this.#fail('expected a commands section')
-    if (view.getUint8(offset + 1) !== SECTION_VERSION) this.#fail('unknown section version')
+    const version = view.getUint8(offset + VERSION_AT)
+    this.hasClasses = version === SECTION_VERSION_CLASSES
+    if (version !== SECTION_VERSION && !this.hasClasses) this.#fail('unknown section version')
     this.group = view.getUint32(offset + 2, true)
     const length = view.getUint32(offset + 6, true)
     if (length < SECTION_HEADER_BYTES || length > limits.sectionBytes)
@@ -113,6 +140,7 @@ export class CommandCursor {
 
   /** Positions the cursor before a draft: a single command at the start of the payload, without a section header. */
   beginDraft(): void {
+    this.hasClasses = true
     this.#firstSequence = 0
     this.#left = 1
     this.#next = 0
@@ -126,7 +154,7 @@ export class CommandCursor {
   next(): boolean {
     const { view } = this
     const at = this.#next
-    this.#at = at
+    this.at = at
     if (this.#left === 0) {
       if (at !== this.#end) this.#fail('section length does not match its header')
       return false
@@ -137,7 +165,7 @@ export class CommandCursor {
     if (form === undefined) this.#fail('unknown op')
     const { op } = form
     const flags = view.getUint8(at + 1)
-    if ((flags & ~form.flags) !== 0) this.#fail('unknown flag')
+    if ((flags & ~form.flags) !== 0 || !hasValidClass(flags, this.hasClasses)) this.#fail('unknown flag')
     if (op === 'touch' && (flags & HAS_TTL) === 0) this.#fail('touch requires a ttl')
     this.keyLength = view.getUint16(at + 2, true)
     this.valueLength = view.getUint32(at + 4, true)
@@ -151,6 +179,8 @@ export class CommandCursor {
     this.layout = form
     this.condition.type = conditionTypes[flags & CONDITION_MASK] ?? 'always'
     this.pins = (flags & PINS) !== 0
+    if (this.pins && op !== 'set' && !this.hasClasses) this.#fail('unknown flag')
+    this.entryClass = classOfFlags(flags)
     this.settles = (flags & SETTLES) !== 0
     this.keyAt = this.#readOptions(flags, form.operands.length, at + FIXED_BYTES)
     this.valueAt = this.keyAt + this.keyLength
@@ -159,6 +189,11 @@ export class CommandCursor {
     this.changes = op === 'transact' ? this.#readChanges() : null
     if (op === 'set') this.#checkValue()
     return true
+  }
+
+  /** The same as `needsClassesLevel` of the current command. */
+  get needsClassesLevel(): boolean {
+    return (this.pins && this.op !== 'set') || this.changes?.some(needsClassesLevel) === true
   }
 
   /** The offset just past the last command, where the next section begins. */
@@ -173,19 +208,28 @@ export class CommandCursor {
   }
 
   #unmarked(): Command {
-    const { op, sequence, notAfter, ttl } = this
+    const { op, sequence, notAfter, ttl, entryClass } = this
     const key = this.#viewOf(this.keyAt, this.keyLength)
     // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- `#numeric` accepts only numeric commands.
     switch (op) {
       case 'set': {
-        const set = { op, sequence, notAfter, key, condition: this.#condition(), value: this.#value(), ttl }
+        const set = {
+          op,
+          sequence,
+          notAfter,
+          key,
+          condition: this.#condition(),
+          value: this.#value(),
+          ttl,
+          entryClass,
+        }
         return this.pins ? { ...set, evict: false } : set
       }
       case 'del':
       case 'persist':
         return { op, sequence, notAfter, key, condition: this.#condition() }
       case 'touch':
-        return { op, sequence, notAfter, key, condition: this.#condition(), ttl }
+        return { op, sequence, notAfter, key, condition: this.#condition(), ttl, entryClass }
       case 'transact':
         return { op, sequence, notAfter, key, changes: this.changes ?? [] }
       default:
@@ -195,10 +239,11 @@ export class CommandCursor {
 
   #numeric(op: NumericCommandBody['op'], key: Uint8Array): Command {
     const { sequence, notAfter } = this
-    let at = this.#at + FIXED_BYTES
+    const evict = this.pins ? false : undefined
+    let at = this.at + FIXED_BYTES
     // A fast path for the frequent `incr`: an object literal is faster than adding fields dynamically.
-    if (op === 'incr') return { op, sequence, notAfter, key, by: this.#float(at) }
-    const command: Record<string, unknown> = { op, sequence, notAfter, key }
+    if (op === 'incr') return { op, sequence, notAfter, key, by: this.#float(at), evict }
+    const command: Record<string, unknown> = { op, sequence, notAfter, key, evict }
     for (const name of this.layout.operands) {
       command[name] = this.#float(at)
       at += FLOAT_BYTES
@@ -245,7 +290,12 @@ export class CommandCursor {
 
   #readChanges(): readonly TransactionChange[] {
     const { bytes, keyAt, valueAt, valueLength } = this
-    return readChanges(new ByteReader(bytes, valueAt), valueLength, bytes.subarray(keyAt, valueAt))
+    return readChanges(
+      new ByteReader(bytes, valueAt),
+      valueLength,
+      bytes.subarray(keyAt, valueAt),
+      this.hasClasses,
+    )
   }
 
   #checkValue(): void {
@@ -269,6 +319,6 @@ export class CommandCursor {
   }
 
   #fail(what: string): never {
-    throw new BadFrameError(`${what} (at offset ${this.#at} of ${this.bytes.length})`)
+    throw new BadFrameError(`${what} (at offset ${this.at} of ${this.bytes.length})`)
   }
 }

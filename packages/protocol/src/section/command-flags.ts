@@ -10,6 +10,7 @@ import {
 import { limits } from '../limits.ts'
 import { unreachable } from '../unreachable.ts'
 import { conditionTypes } from '../command/write-options.ts'
+import { CLASS_CODE_MAX, classCodeOf, classOfCode, type EntryClass } from '../values/entry-class.ts'
 
 export const OP_SET: number = commandForms.set.code
 export const OP_DEL: number = commandForms.del.code
@@ -23,13 +24,25 @@ export const IF_VERSION: number = conditionTypes.indexOf('ifVersion')
 const IF_ABSENT = conditionTypes.indexOf('ifAbsent')
 const IF_PRESENT = conditionTypes.indexOf('ifPresent')
 export const HAS_TTL = 0b100
-/** Marks a set whose entry must never be evicted. */
+/** Marks a command whose entry must never be evicted. */
 export const PINS = 0b1000
 /** Encodes `Command.settles`. Valid with every op. */
 export const SETTLES = 0b1_0000
 
-/** Marks a set in a transaction that replaces only the value, and keeps the entry's deadline and eviction setting. */
+/** Encodes `TransactionChange.keeps`. */
 export const KEEPS = 0b10_0000
+/** These bits hold the code of the entry's class. */
+export const CLASS_MASK = 0b1100_0000
+const CLASS_SHIFT = 6
+
+/** Returns false if the flags have a class that this release, or the version of their section, lacks. */
+export const hasValidClass = (flags: number, hasClasses: boolean): boolean =>
+  flags >> CLASS_SHIFT <= (hasClasses ? CLASS_CODE_MAX : 0)
+
+export const classFlags = (entryClass: EntryClass | undefined): number =>
+  classCodeOf(entryClass) << CLASS_SHIFT
+
+export const classOfFlags = (flags: number): EntryClass | undefined => classOfCode(flags >> CLASS_SHIFT)
 
 export const FLOAT_BYTES = 8
 
@@ -41,7 +54,8 @@ export function hasTtl(command: KeyBody): command is Extract<KeyCommandBody, { o
 
 export function flagsOf(command: KeyBody): number {
   const pins = command.op === 'set' && command.evict === false ? PINS : 0
-  const options = pins | (hasTtl(command) ? HAS_TTL : 0)
+  const entryClass = command.op === 'set' || command.op === 'touch' ? command.entryClass : undefined
+  const options = pins | classFlags(entryClass) | (hasTtl(command) ? HAS_TTL : 0)
   switch (command.condition.type) {
     case 'always':
       return options

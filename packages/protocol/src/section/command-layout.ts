@@ -13,6 +13,7 @@ import {
 import { limits } from '../limits.ts'
 import { valueLength, writeValue } from '../values/value.ts'
 import {
+  CLASS_MASK,
   CONDITION_MASK,
   FLOAT_BYTES,
   flagsOf,
@@ -36,6 +37,7 @@ const optionFlags: Readonly<Record<WriteOption, number>> = {
   condition: CONDITION_MASK,
   ttl: HAS_TTL,
   evict: PINS,
+  entryClass: CLASS_MASK,
 }
 
 export const commandLayouts = Object.fromEntries(
@@ -95,7 +97,11 @@ export function writeCommand(
   const { code, operands } = commandLayouts[command.op]
   const hasOptions = isKeyCommand(command)
   writer.u8(code, 'op')
-  const flags = hasOptions ? flagsOf(command) : 0
+  const flags = hasOptions
+    ? flagsOf(command)
+    : command.op !== 'transact' && command.evict === false
+      ? PINS
+      : 0
   writer.u8(flags | (settles ? SETTLES : 0), 'flags')
   writer.u16(key.length, 'key length')
   writer.u32(valueBytesOf(command), 'value length')

@@ -5,19 +5,21 @@ import { hasConsumerGroups, isCollectionKey } from '../values/collection.ts'
 import type { Command, CommandSection, Section, Victim } from '../command/command.ts'
 import type { SessionId } from '../identity.ts'
 import { exceedsKeyLimit, isLongKey } from '../keys/key.ts'
-import { LEVEL_MIN, LONG_KEYS_LEVEL } from '../levels.ts'
+import { ENTRY_CLASSES_LEVEL, LEVEL_MIN, LONG_KEYS_LEVEL } from '../levels.ts'
 import { limits } from '../limits.ts'
 import { CommandCursor, isCommandSection } from './command-cursor.ts'
-import { readEffects } from './effects-section.ts'
+import { type EffectsForm, readEffects } from './effects-section.ts'
 import { readLock } from './lock-section.ts'
 import {
   EFFECTS_WITH_RANGES,
   EVICT_IN_DATABASES,
   SECTION_HEADER_BYTES,
   SECTION_VERSION,
+  SECTION_VERSION_CLASSES,
   type SectionHeader,
   sectionKinds,
   SLOT_BITS_BYTES,
+  VERSION_AT,
 } from './section-kind.ts'
 import { readMove, readPurge, readStage } from './slot-sections.ts'
 import { unreachable } from '../unreachable.ts'
@@ -143,6 +145,7 @@ function headerOfCommands(payload: Uint8Array, offset: number): SectionHeader {
     const header = plainHeader('commands', group, count, end - offset)
     header.session = session
     header.deletesOnly = true
+    header.hasClasses = cursor.hasClasses
     while (cursor.next()) noteCommand(header, payload)
     return header
   } finally {
@@ -161,6 +164,8 @@ function noteCommand(header: Writable<SectionHeader>, payload: Uint8Array): void
     cursor.settles ||
     (cursor.op === 'set' && hasConsumerGroups(payload, cursor.valueAt + 1, cursor.valueLength - 1))
   header.level = Math.max(header.level, cursor.layout.level, isNewer ? LEVEL_MIN : 0)
+  if (cursor.hasClasses && cursor.needsClassesLevel)
+    header.level = Math.max(header.level, ENTRY_CLASSES_LEVEL)
   if (cursor.keyLength > limits.shortKeyBytes)
     noteLongKey(header, payload.subarray(cursor.keyAt, cursor.keyAt + cursor.keyLength))
   if (cursor.op !== 'del') header.deletesOnly = false
@@ -198,6 +203,7 @@ function plainHeader(
     bytes,
     session: null,
     deletesOnly: false,
+    hasClasses: false,
     pins: false,
     keeps: false,
     settles: false,
@@ -213,6 +219,7 @@ function plainHeader(
 function headerOfOther(payload: Uint8Array, offset: number): SectionHeader {
   const { section, end } = decodeOther(payload, offset)
   const header = plainHeader(section.kind, section.group, 1, end - offset)
+  header.hasClasses = payload[offset + VERSION_AT] === SECTION_VERSION_CLASSES
   if (section.kind === 'openSession') header.notAfterMax = section.notAfter
   if (section.kind === 'effects') header.count = section.programs.length
   if (section.kind === 'lock') header.pins = section.version === 0
@@ -223,12 +230,17 @@ function headerOfOther(payload: Uint8Array, offset: number): SectionHeader {
 function decodeOther(payload: Uint8Array, offset: number): Decoded<OtherSection> {
   const reader = new ByteReader(payload, offset)
   const kind = readKind(reader)
-  if (reader.u8() !== SECTION_VERSION) reader.fail('unknown section version')
+  const version = reader.u8()
+  const hasClasses = version === SECTION_VERSION_CLASSES && (kind === 'stage' || kind === 'effects')
+  if (version !== SECTION_VERSION && !hasClasses) reader.fail('unknown section version')
   const group = reader.u32()
   const bytes = reader.u32()
   if (bytes < SECTION_HEADER_BYTES || bytes > limits.sectionBytes) reader.fail('section length out of range')
   if (reader.u16() !== 1) reader.fail('section count out of range')
-  const section = readBody(reader, kind, group, payload[offset] === EFFECTS_WITH_RANGES)
+  const section = readBody(reader, kind, group, {
+    hasRanges: payload[offset] === EFFECTS_WITH_RANGES,
+    hasClasses,
+  })
   if (reader.offset !== offset + bytes) reader.fail('section length does not match its header')
   if (section.kind === 'evict' && payload[offset] === EVICT_IN_DATABASES)
     return { section: { ...section, inDatabases: true }, end: reader.offset }
@@ -239,7 +251,7 @@ function readBody(
   reader: ByteReader,
   kind: OtherSection['kind'],
   group: number,
-  hasRanges: boolean,
+  form: EffectsForm,
 ): OtherSection {
   switch (kind) {
     case 'openSession':
@@ -257,7 +269,7 @@ function readBody(
     case 'move':
       return { kind, group, ...readMove(reader) }
     case 'stage':
-      return { kind, group, ...readStage(reader) }
+      return { kind, group, ...readStage(reader, form.hasClasses) }
     case 'purge':
       return { kind, group, ...readPurge(reader) }
     case 'raise':
@@ -265,7 +277,7 @@ function readBody(
     case 'lock':
       return { kind, group, ...readLock(reader) }
     case 'effects':
-      return { kind, group, ...readEffects(reader, hasRanges) }
+      return { kind, group, ...readEffects(reader, form) }
     case 'watched':
       return { kind, group, isWatched: reader.flag() }
     case 'mark':

@@ -16,6 +16,7 @@ import {
 import { readValue, valueLength, writeValue } from '../values/value.ts'
 import { readKey, writeKey } from './key-codec.ts'
 import { SECTION_HEADER_BYTES } from './section-kind.ts'
+import { classIn, entryFlagsOf, isPinnedIn, readEntryFlags } from '../values/entry-class.ts'
 
 /** The section's header, then `base f64 | programs u16`. */
 export const EFFECTS_HEADER_BYTES: number = SECTION_HEADER_BYTES + 10
@@ -68,8 +69,14 @@ export function writeEffects(writer: ByteWriter, { base, programs }: EffectsSect
   }
 }
 
+/** What the header of a section allows in its body. */
+export interface EffectsForm {
+  readonly hasRanges: boolean
+  readonly hasClasses: boolean
+}
+
 /** Keys and values are views of the reader's bytes. Replies are copies, because sessions retain them. */
-export function readEffects(reader: ByteReader, hasRanges: boolean): Omit<EffectsSection, 'kind' | 'group'> {
+export function readEffects(reader: ByteReader, form: EffectsForm): Omit<EffectsSection, 'kind' | 'group'> {
   const base = reader.natural()
   const count = reader.u16()
   if (count === 0 || count > limits.sectionCommands) reader.fail('program count out of range')
@@ -81,7 +88,7 @@ export function readEffects(reader: ByteReader, hasRanges: boolean): Omit<Effect
     const result = reader.flag() ? readProgramResult(reader) : null
     const effects: LoggedEffect[] = []
     for (let left = result === null ? 0 : reader.u16(); left > 0; left -= 1)
-      effects.push(readEffect(reader, hasRanges))
+      effects.push(readEffect(reader, form))
     programs.push({ attempt, slot, result, effects })
   }
   return { base, programs }
@@ -94,7 +101,7 @@ function writeEffect(writer: ByteWriter, effect: LoggedEffect): void {
   if (effect.op === 'delete') return
   writer.natural(effect.expiresAt, 'expiresAt')
   if (effect.op === 'expire') return
-  writer.flag(effect.pinned)
+  writer.u8(entryFlagsOf(effect.pinned, effect.entryClass), 'flags')
   if (effect.op === 'put') {
     writer.u32(valueLength(effect.value), 'value length')
     return writeValue(writer, effect.value)
@@ -108,15 +115,17 @@ function writeEffect(writer: ByteWriter, effect: LoggedEffect): void {
   }
 }
 
-function readEffect(reader: ByteReader, hasRanges: boolean): LoggedEffect {
+function readEffect(reader: ByteReader, { hasRanges, hasClasses }: EffectsForm): LoggedEffect {
   const code = reader.u8()
   const key = readKey(reader)
   if (code === effectCodes.delete) return { op: 'delete', key }
   const expiresAt = reader.natural()
   if (code === effectCodes.expire) return { op: 'expire', key, expiresAt }
-  const pinned = reader.flag()
+  const flags = readEntryFlags(reader, hasClasses)
+  const pinned = isPinnedIn(flags)
+  const entryClass = classIn(flags)
   if (code === effectCodes.put)
-    return { op: 'put', key, expiresAt, pinned, value: readValue(reader, reader.u32(), 'view') }
+    return { op: 'put', key, expiresAt, pinned, entryClass, value: readValue(reader, reader.u32(), 'view') }
   if (code !== effectCodes.splice && (code !== SPLICE_RANGES || !hasRanges)) reader.fail('unknown effect')
   const count = code === SPLICE_RANGES ? reader.u16() : 1
   if (code === SPLICE_RANGES && count < 2) reader.fail('range count out of range')
@@ -127,7 +136,7 @@ function readEffect(reader: ByteReader, hasRanges: boolean): LoggedEffect {
     ranges.push({ offset, removed, inserted: reader.view(reader.u32()) })
     end = offset + removed
   }
-  return { op: 'splice', key, expiresAt, pinned, ranges }
+  return { op: 'splice', key, expiresAt, pinned, entryClass, ranges }
 }
 
 export function writeAttempt(writer: ByteWriter, attempt: ProgramAttempt | null): void {

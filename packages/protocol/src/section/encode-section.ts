@@ -11,7 +11,6 @@ import {
   EFFECTS_WITH_RANGES,
   EVICT_IN_DATABASES,
   SECTION_HEADER_BYTES,
-  SECTION_VERSION,
   SESSION_BYTES,
   sectionKinds,
   SLOT_BITS_BYTES,
@@ -26,6 +25,7 @@ import {
   writeStage,
 } from './slot-sections.ts'
 import { unreachable } from '../unreachable.ts'
+import { versionOfSection } from './section-version.ts'
 
 /** Returns the length of `encodeSection(section)`, so that callers can split batches to fit `limits.sectionBytes`. */
 export function sectionBytes(section: Section): number {
@@ -78,7 +78,7 @@ export function encodeSection(section: Section): Uint8Array {
   if (section.kind === 'evict' && section.inDatabases === true) code = EVICT_IN_DATABASES
   if (section.kind === 'effects' && hasSpliceRanges(section)) code = EFFECTS_WITH_RANGES
   writer.u8(code, 'section kind')
-  writer.u8(SECTION_VERSION, 'section version')
+  writer.u8(versionOfSection(section), 'section version')
   writer.u32(section.group, 'group')
   writer.u32(length, 'section length')
   writer.u16(section.kind === 'commands' ? section.commands.length : 1, 'section count')

@@ -4,20 +4,26 @@
 import { BadFrameError } from '../bytes/bad-frame-error.ts'
 import type { Section } from '../command/command.ts'
 import { isLongKey } from '../keys/key.ts'
-import { LEVEL_MIN, LONG_KEYS_LEVEL, SPLICE_RANGES_LEVEL } from '../levels.ts'
+import { ENTRY_CLASSES_LEVEL, LEVEL_MIN, LONG_KEYS_LEVEL, SPLICE_RANGES_LEVEL } from '../levels.ts'
 import { limits } from '../limits.ts'
 import { unreachable } from '../unreachable.ts'
 import { isCommandSection } from './command-cursor.ts'
 import { decodeSection, headerAt } from './decode-section.ts'
 import { hasSpliceRanges } from './effects-section.ts'
 import { FIRST_PART_AT, isWellFramed, LENGTH_AT, partAt } from './entry-parts.ts'
-import { EFFECTS_WITH_RANGES, SECTION_HEADER_BYTES } from './section-kind.ts'
+import {
+  EFFECTS_WITH_RANGES,
+  SECTION_HEADER_BYTES,
+  SECTION_VERSION_CLASSES,
+  VERSION_AT,
+} from './section-kind.ts'
 
 /** Returns the level that the payload of a shard's log entry needs. A level up to `allowed` may count as 0, which saves the decoding. */
 export function levelOfPayload(payload: Uint8Array, allowed: number = 0): number {
   const hasParts = isWellFramed(payload)
   const mayHaveLongKeys = allowed < LONG_KEYS_LEVEL && payload.length > limits.shortKeyBytes
-  if (!mayHaveLongKeys && !announcesRanges(payload, hasParts ? FIRST_PART_AT : 0)) return 0
+  const announced = announcedLevel(payload, hasParts ? FIRST_PART_AT : 0)
+  if (!mayHaveLongKeys && announced <= allowed) return 0
   if (!hasParts) return levelOfSections(payload)
   let level = 0
   for (let at = FIRST_PART_AT; at < payload.length;) {
@@ -29,13 +35,15 @@ export function levelOfPayload(payload: Uint8Array, allowed: number = 0): number
 }
 
 /** Reads only the headers of the sections, which need not be valid. */
-function announcesRanges(payload: Uint8Array, from: number): boolean {
+function announcedLevel(payload: Uint8Array, from: number): number {
+  let level = 0
   const view = new DataView(payload.buffer, payload.byteOffset, payload.length)
   for (let at = from; at + SECTION_HEADER_BYTES <= payload.length;) {
-    if (payload[at] === EFFECTS_WITH_RANGES) return true
+    if (payload[at + VERSION_AT] === SECTION_VERSION_CLASSES) return ENTRY_CLASSES_LEVEL
+    if (payload[at] === EFFECTS_WITH_RANGES) level = SPLICE_RANGES_LEVEL
     at += Math.max(SECTION_HEADER_BYTES, view.getUint32(at + LENGTH_AT, true))
   }
-  return false
+  return level
 }
 
 /** Returns the level that entries with these keys need. */
@@ -49,7 +57,8 @@ const levelOfEntries = (entries: readonly { readonly key: Uint8Array }[]): numbe
 function levelOfSections(bytes: Uint8Array): number {
   let level = 0
   try {
-    for (let at = 0; at < bytes.length;)
+    for (let at = 0; at < bytes.length;) {
+      if (bytes[at + VERSION_AT] === SECTION_VERSION_CLASSES) level = ENTRY_CLASSES_LEVEL
       if (isCommandSection(bytes, at)) {
         const header = headerAt(bytes, at)
         level = Math.max(level, header.level)
@@ -59,6 +68,7 @@ function levelOfSections(bytes: Uint8Array): number {
         level = Math.max(level, levelOfSection(section))
         at = end
       }
+    }
   } catch (error) {
     if (error instanceof BadFrameError) return 0
     throw error

@@ -12,7 +12,10 @@ export const SESSION_BYTES = 12
 export const SLOT_BITS_BYTES = 2048
 /** The size of `version f64 | keyLength u16`, which precedes each key in an `evict` section. */
 export const VICTIM_BYTES = 10
+export const VERSION_AT = 1
 export const SECTION_VERSION = 1
+/** The version of a section that uses `ENTRY_CLASSES_LEVEL`. A follower thus sees that level without decoding the section. */
+export const SECTION_VERSION_CLASSES = 2
 
 /** The wire codes of the section kinds. They must never change. */
 export const sectionKinds = {
@@ -49,7 +52,9 @@ export interface SectionHeader {
   readonly session: SessionId | null
   /** True if every command is a `del`. Such a section is admitted even when space is low. */
   readonly deletesOnly: boolean
-  /** True if any command is a `set` with `evict: false`, or if the section creates a lock. */
+  /** True if the section has `SECTION_VERSION_CLASSES`. Unless its `level` says so, it needs that version only for classes. */
+  readonly hasClasses: boolean
+  /** True if any command has `evict: false`, or if the section creates a lock. */
   readonly pins: boolean
   /** True if any transaction change has `keeps`, which preserves an existing entry's exemption from eviction. */
   readonly keeps: boolean

@@ -12,12 +12,13 @@ import type {
 } from '../command/command.ts'
 import { limits } from '../limits.ts'
 import { readValue, valueLength, writeValue } from '../values/value.ts'
+import { classIn, entryFlagsOf, isPinnedIn, readEntryFlags } from '../values/entry-class.ts'
 
 const SLOT_BYTES = 2
 /** `count f64 | low u32 | high u32`. */
 const DIGEST_BYTES = 16
 const KEY_LENGTH_BYTES = 2
-/** `version f64 | expiresAt f64 | pinned u8 | keyLength u16 | valueLength u32`. */
+/** `version f64 | expiresAt f64 | flags u8 | keyLength u16 | valueLength u32`. */
 const ENTRY_BYTES = 23
 
 /** A step is encoded as its 1-based position in this list. Logs store these numbers, so only append to the list. */
@@ -74,10 +75,10 @@ export function writeStage(writer: ByteWriter, { move, entries, absent }: StageS
   if (rows === 0 || rows > limits.movedRows) assert.fail(`number of staged rows out of range: ${rows}`)
   writer.positive(move, 'move')
   writer.u32(entries.length, 'entries')
-  for (const { key, version, value, expiresAt, pinned } of entries) {
+  for (const { key, version, value, expiresAt, pinned, entryClass } of entries) {
     writer.positive(version, 'version')
     writer.natural(expiresAt, 'expiresAt')
-    writer.flag(pinned)
+    writer.u8(entryFlagsOf(pinned, entryClass), 'flags')
     writer.u16(checkedKey(key).length, 'key length')
     writer.u32(valueLength(value), 'value length')
     writer.raw(key)
@@ -87,12 +88,12 @@ export function writeStage(writer: ByteWriter, { move, entries, absent }: StageS
 }
 
 /** Reads the body of a `stage` section. Keys and values are views of the payload. */
-export function readStage(reader: ByteReader): Omit<StageSection, 'kind' | 'group'> {
+export function readStage(reader: ByteReader, hasClasses: boolean): Omit<StageSection, 'kind' | 'group'> {
   const move = reader.positive()
   const count = reader.u32()
   if (count > limits.movedRows) reader.fail('number of staged rows out of range')
   const entries: StagedEntry[] = []
-  for (let left = count; left > 0; left -= 1) entries.push(readEntry(reader))
+  for (let left = count; left > 0; left -= 1) entries.push(readEntry(reader, hasClasses))
   const absent = readKeys(reader, limits.movedRows - count)
   if (count + absent.length === 0) reader.fail('stage section has no rows')
   return { move, entries, absent }
@@ -161,14 +162,21 @@ function validateSlots(slots: readonly number[], minCount: number): string | nul
   return null
 }
 
-function readEntry(reader: ByteReader): StagedEntry {
+function readEntry(reader: ByteReader, hasClasses: boolean): StagedEntry {
   const version = reader.positive()
   const expiresAt = reader.natural()
-  const pinned = reader.flag()
+  const flags = readEntryFlags(reader, hasClasses)
   const keyLength = readKeyLength(reader)
   const valueBytes = reader.u32()
   const key = reader.view(keyLength)
-  return { key, version, value: readValue(reader, valueBytes, 'view'), expiresAt, pinned }
+  return {
+    key,
+    version,
+    value: readValue(reader, valueBytes, 'view'),
+    expiresAt,
+    pinned: isPinnedIn(flags),
+    entryClass: classIn(flags),
+  }
 }
 
 function keysBytes(keys: readonly Uint8Array[]): number {

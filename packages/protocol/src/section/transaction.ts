@@ -8,10 +8,13 @@ import { limits } from '../limits.ts'
 import { slotOf } from '../keys/slot.ts'
 import { readValue, valueLength, writeValue } from '../values/value.ts'
 import {
+  CLASS_MASK,
+  classOfFlags,
   CONDITION_MASK,
   conditionOf,
   flagsOf,
   HAS_TTL,
+  hasValidClass,
   IF_VERSION,
   KEEPS,
   OP_CHECK,
@@ -24,7 +27,8 @@ import {
   writeOptions,
 } from './command-flags.ts'
 
-const COUNT_BYTES = 2
+/** The changes follow their count. */
+export const FIRST_CHANGE_AT = 2
 /** The size of a change's fixed fields, which precede the optional fields. */
 const FIXED_BYTES = 8
 
@@ -35,11 +39,11 @@ const valueBytesOf = (change: TransactionChange): number =>
 
 const keeps = (change: TransactionChange): boolean => change.op === 'set' && change.keeps === true
 
+export const changeBytes = (change: TransactionChange): number =>
+  FIXED_BYTES + optionBytes(change) + change.key.length + valueBytesOf(change)
+
 export const changesBytes = (changes: readonly TransactionChange[]): number =>
-  changes.reduce(
-    (sum, change) => sum + FIXED_BYTES + optionBytes(change) + change.key.length + valueBytesOf(change),
-    COUNT_BYTES,
-  )
+  changes.reduce((sum, change) => sum + changeBytes(change), FIRST_CHANGE_AT)
 
 export function writeChanges(writer: ByteWriter, changes: readonly TransactionChange[]): void {
   if (changes.length === 0 || changes.length > limits.sectionCommands)
@@ -63,14 +67,19 @@ export function writeChanges(writer: ByteWriter, changes: readonly TransactionCh
  * Reads the changes in the next `length` bytes. Keys and values are views. `key` is the key of the enclosing command, and must equal the
  * first change's key.
  */
-export function readChanges(reader: ByteReader, length: number, key: Uint8Array): TransactionChange[] {
+export function readChanges(
+  reader: ByteReader,
+  length: number,
+  key: Uint8Array,
+  hasClasses: boolean,
+): TransactionChange[] {
   const end = reader.offset + length
   const count = reader.u16()
   if (count === 0 || count > limits.sectionCommands) reader.fail('number of changes out of range')
   const changes: TransactionChange[] = []
   const slot = slotOf(key)
   for (let left = count; left > 0; left -= 1) {
-    const change = readChange(reader)
+    const change = readChange(reader, hasClasses)
     const before = changes.at(-1)?.key
     const isInOrder = before === undefined ? isSame(change.key, key) : Buffer.compare(before, change.key) < 0
     if (!isInOrder) reader.fail('transaction keys are not in ascending order')
@@ -83,9 +92,11 @@ export function readChanges(reader: ByteReader, length: number, key: Uint8Array)
 
 const isSame = (one: Uint8Array, other: Uint8Array): boolean => Buffer.compare(one, other) === 0
 
-function readChange(reader: ByteReader): TransactionChange {
+function readChange(reader: ByteReader, hasClasses: boolean): TransactionChange {
   const op = reader.u8()
-  const flags = readFlags(reader, op)
+  const flags = readFlags(reader, op, hasClasses)
+  if (!hasValidClass(flags, hasClasses)) reader.fail('unknown flag')
+  const entryClass = classOfFlags(flags)
   const keyBytes = reader.u16()
   if (keyBytes === 0 || keyBytes > limits.storedKeyBytes) reader.fail('key length out of range')
   const valueBytes = reader.u32()
@@ -98,29 +109,36 @@ function readChange(reader: ByteReader): TransactionChange {
     case OP_DEL:
       return { op: 'del', ...common }
     case OP_TOUCH:
-      return { op: 'touch', ...common, ttl }
+      return { op: 'touch', ...common, ttl, entryClass }
     case OP_PERSIST:
       return { op: 'persist', ...common }
     case OP_CHECK:
       return { op: 'check', ...common }
     default: {
       const value = readValue(reader, valueBytes, 'view')
-      const set = { op: 'set', ...common, value, ttl } as const
-      if ((flags & KEEPS) !== 0) return { ...set, keeps: true }
-      return (flags & PINS) === 0 ? set : { ...set, evict: false }
+      const evict = (flags & PINS) === 0 ? undefined : false
+      return {
+        op: 'set',
+        ...common,
+        value,
+        ttl,
+        evict,
+        entryClass,
+        keeps: (flags & KEEPS) !== 0 || undefined,
+      }
     }
   }
 }
 
-function readFlags(reader: ByteReader, op: number): number {
+function readFlags(reader: ByteReader, op: number, hasClasses: boolean): number {
   switch (op) {
     case OP_SET: {
-      const flags = reader.flags(CONDITION_MASK | HAS_TTL | PINS | KEEPS)
-      const isContradictory = (flags & KEEPS) !== 0 && (flags & (HAS_TTL | PINS)) !== 0
+      const flags = reader.flags(CONDITION_MASK | HAS_TTL | PINS | KEEPS | CLASS_MASK)
+      const isContradictory = !hasClasses && (flags & KEEPS) !== 0 && (flags & (HAS_TTL | PINS)) !== 0
       return isContradictory ? reader.fail('a set with keeps cannot also have a ttl or evict: false') : flags
     }
     case OP_TOUCH: {
-      const flags = reader.flags(CONDITION_MASK | HAS_TTL)
+      const flags = reader.flags(CONDITION_MASK | HAS_TTL | CLASS_MASK)
       return (flags & HAS_TTL) === 0 ? reader.fail('touch requires a ttl') : flags
     }
     case OP_DEL:

@@ -60,6 +60,18 @@ function hasMark(bytes: Uint8Array, at: number, mark: Uint8Array): boolean {
 export const isCollectionHead = (bytes: Uint8Array, at = 0, length: number = bytes.length - at): boolean =>
   length >= COLLECTION_HEADER_BYTES && hasMark(bytes, at, HEAD_MARK)
 
+/** Returns the `pageBytes` of the value in `bytes[at..at + length)`, or 0 unless it is a valid head. */
+export function pageBytesAt(bytes: Uint8Array, at = 0, length: number = bytes.length - at): number {
+  if (!isCollectionHead(bytes, at, length)) return 0
+  for (let byte = 0; byte < 8; byte += 1)
+    float.setUint8(byte, bytes[at + COLLECTION_HEADER_BYTES - 8 + byte] ?? 0)
+  const pageBytes = float.getFloat64(0, true)
+  return isNatural(pageBytes) ? pageBytes : 0
+}
+
+/** Apply reads every head that it writes, and a view of the head's own bytes would be an allocation each time. */
+const float = new DataView(new ArrayBuffer(8))
+
 /** The u32 after the header of a stream that has consumer groups. Other streams have 0 there. */
 export const GROUPS_MARK = 1
 const STREAM_TYPE = collectionTypes.indexOf('stream')

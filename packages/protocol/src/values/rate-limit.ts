@@ -2,6 +2,7 @@
 // clients of every release can read it, and replicas agree on its bytes whatever library they run.
 import { transientCopy } from '../bytes/allocate.ts'
 import { utf8 } from '../bytes/text.ts'
+import { hasAt } from '../bytes/starts-with.ts'
 
 /** The total cost of some allowed calls, which counts against the limit until `expiresAt`, in ms on the log clock. */
 export type LimitBucket = readonly [expiresAt: number, cost: number]
@@ -18,6 +19,10 @@ const BUCKET_BYTES = 19
 
 /** Returns the length of a value with this many buckets. */
 export const limitValueBytes = (buckets: number): number => HEAD_BYTES + buckets * BUCKET_BYTES
+
+/** Returns true if the value in `bytes[at..at + length)` begins like that of a rate limit. */
+export const isLimitValue = (bytes: Uint8Array, at: number, length: number): boolean =>
+  length > HEAD_BYTES && bytes[at + 1] === PREFIX[1] && hasAt(bytes, at, PREFIX)
 
 /** Shared by all calls, so that a command allocates no `DataView`. */
 const scratch = new Uint8Array(limitValueBytes(LIMIT_BUCKETS_MAX))

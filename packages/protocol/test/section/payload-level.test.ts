@@ -64,12 +64,18 @@ test('a new level teaches `levelOfPayload`, `levelOfRow` and `levelOfFrame` what
 
 test('an entry needs the level of long keys if and only if one of its keys is long', () => {
   fc.assert(
-    fc.property(fc.array(section, { minLength: 1, maxLength: 3 }), (sections) => {
-      expect(levelOfPayload(payloadOf(sections))).toBe(0)
-      // The key of a transaction must be that of its first change, so some copies are malformed.
-      for (const payload of [...withOneLongKey(sections)].map(payloadOf))
-        expect(levelOfPayload(payload)).toBe(isValid(payload) ? LONG_KEYS_LEVEL : 0)
-    }),
+    fc.property(
+      fc.array(
+        section.filter((one) => encodeSection(one)[1] === 1),
+        { minLength: 1, maxLength: 3 },
+      ),
+      (sections) => {
+        expect(levelOfPayload(payloadOf(sections))).toBe(0)
+        // The key of a transaction must be that of its first change, so some copies are malformed.
+        for (const payload of [...withOneLongKey(sections)].map(payloadOf))
+          expect(levelOfPayload(payload)).toBe(isValid(payload) ? LONG_KEYS_LEVEL : 0)
+      },
+    ),
   )
 })
 

@@ -8,6 +8,7 @@ import {
   decodeSections,
   encodeSection,
   limits,
+  needsClassesLevel,
   type Section,
   sectionBytes,
   validateSection,
@@ -78,7 +79,7 @@ test('validateSection returns a header that summarizes the section for the leade
       deletesOnly: original.kind === 'commands' && original.commands.every(({ op }) => op === 'del'),
       pins:
         original.kind === 'commands' &&
-        original.commands.some((one) => changesOf(one).some((change) => 'evict' in change)),
+        original.commands.some((one) => changesOf(one).some((change) => change.evict === false)),
       keeps:
         original.kind === 'commands' &&
         original.commands.some((one) => changesOf(one).some((change) => 'keeps' in change)),
@@ -88,11 +89,16 @@ test('validateSection returns a header that summarizes the section for the leade
           : 0,
       settles: original.kind === 'commands' && original.commands.some((one) => one.settles === true),
       hasPages: false,
+      hasClasses: bytes[1] === 2,
       level:
-        original.kind === 'commands' &&
-        original.commands.some(({ op, settles }) => op === 'limit' || op === 'transact' || settles === true)
-          ? 12
-          : 0,
+        original.kind === 'commands' && original.commands.some(needsClassesLevel)
+          ? 16
+          : original.kind === 'commands' &&
+              original.commands.some(
+                ({ op, settles }) => op === 'limit' || op === 'transact' || settles === true,
+              )
+            ? 12
+            : 0,
       notAfterMax:
         original.kind === 'commands'
           ? Math.max(...original.commands.map(({ notAfter }) => notAfter))
@@ -192,7 +198,7 @@ describe('validateSection', () => {
   const COMMAND = 40
   const cases: readonly (readonly [string, Uint8Array])[] = [
     ['an unknown kind', changed((view) => view.setUint8(0, 9))],
-    ['an unknown version', changed((view) => view.setUint8(1, 2))],
+    ['an unknown version', changed((view) => view.setUint8(1, 3))],
     ['a length that is too small', changed((view) => view.setUint32(6, base.length - 1, true))],
     ['a length that is too large', changed((view) => view.setUint32(6, base.length + 1, true))],
     ['a section without commands', changed((view) => view.setUint16(10, 0, true))],

@@ -64,6 +64,9 @@ export const value: fc.Arbitrary<Value> = fc.oneof(
   integer.map((content) => ({ type: 'integer' as const, integer: content })),
 )
 
+export const entryClass = fc.constantFrom(undefined, 'loaded' as const, 'kept' as const)
+const evict = fc.constantFrom(undefined, false as const)
+
 const condition: fc.Arbitrary<Condition> = fc.oneof(
   fc.constantFrom<Condition>({ type: 'always' }, { type: 'ifAbsent' }, { type: 'ifPresent' }),
   fc.record({ type: fc.constant('ifVersion' as const), version: natural }),
@@ -98,7 +101,16 @@ function changeOf(own: Uint8Array): fc.Arbitrary<TransactionChange> {
       ttl: fc.constant(0),
       keeps: fc.constant(true as const),
     }),
-    fc.record({ op: fc.constant('touch' as const), ...common, ttl }),
+    fc.record({
+      op: fc.constant('set' as const),
+      ...common,
+      value,
+      ttl: ttl0,
+      evict,
+      entryClass,
+      keeps: fc.constant(true as const),
+    }),
+    fc.record({ op: fc.constant('touch' as const), ...common, ttl, entryClass }),
     fc.record({ op: fc.constantFrom('del' as const, 'persist' as const, 'check' as const), ...common }),
   )
 }
@@ -115,19 +127,21 @@ const plainCommandAt = (base: number): fc.Arbitrary<Command> => {
         condition,
         ttl: ttl0,
         evict: fc.constant(false as const),
+        entryClass,
       },
       { requiredKeys: ['op', 'sequence', 'notAfter', 'key', 'value', 'condition', 'ttl'] },
     ),
     fc.record({ op: fc.constant('del' as const), ...common, condition }),
-    fc.record({ op: fc.constant('touch' as const), ...common, condition, ttl }),
+    fc.record({ op: fc.constant('touch' as const), ...common, condition, ttl, entryClass }),
     fc.record({ op: fc.constant('persist' as const), ...common, condition }),
-    fc.record({ op: fc.constant('incr' as const), ...common, by: integer }),
+    fc.record({ op: fc.constant('incr' as const), ...common, by: integer, evict }),
     fc.record({
       op: fc.constant('limit' as const),
       ...common,
       max: integer,
       windowMs: integer,
       cost: integer,
+      evict,
     }),
     fc
       .record({ op: fc.constant('transact' as const), ...common, changes })
@@ -183,6 +197,7 @@ export const stagedEntry: fc.Arbitrary<StagedEntry> = fc.record({
   value,
   expiresAt: natural,
   pinned: fc.boolean(),
+  entryClass,
 })
 
 /** Sections that move slots. */

@@ -20,6 +20,7 @@ import {
   answer,
   bytes,
   clientSection,
+  entryClass,
   features,
   group,
   identity,
@@ -71,6 +72,7 @@ const copiedEntry: fc.Arbitrary<CopiedEntry> = fc.record({
   version: positive,
   expiresAt: natural,
   pinned: fc.boolean(),
+  entryClass,
 })
 
 const copyAnswer: fc.Arbitrary<CopyAnswer> = fc.oneof(

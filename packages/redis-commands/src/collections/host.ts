@@ -3,6 +3,7 @@ import { type LargeProgramLimits, limits, type Value } from '@quorate/protocol'
 import { type CommandContext, keyOf } from '../command.ts'
 import { draftEntry } from '../draft.ts'
 import { CommandError, wrongType } from '../errors.ts'
+import { isUnderLockPrefix } from '../lock-prefixes.ts'
 import { bufferOf } from '../values.ts'
 import { type Head, HeadValue } from '../formats/head.ts'
 import { checkMembersHeld, checkPagesRead, checkWork, isNearLimit } from './limits.ts'
@@ -29,6 +30,8 @@ export class CollectionHost {
   readonly #workBefore: number
   #pagesRead = 0
   #membersHeld = 0
+  /** The collections that the command has read, and whose pin is not what today's lock prefixes would give them. */
+  #exceptions: Buffer[] | undefined
 
   constructor(context: CommandContext) {
     this.now = context.host.now
@@ -119,6 +122,13 @@ export class CollectionHost {
     if (entry === null) return null
     const head = HeadValue.headOf(entry.value)
     if (head === null) throw new CommandError(wrongType)
+    const { draft, host, settings } = this.#context
+    if (
+      !host.isReadOnly &&
+      entry.pinned !== isUnderLockPrefix(key, settings) &&
+      !draft.isInPinnedDatabase(key)
+    )
+      (this.#exceptions ??= []).push(key)
     return head
   }
 
@@ -127,7 +137,24 @@ export class CollectionHost {
     const { draft } = this.#context
     const expiresAt = keepsDeadline ? (draft.get(key)?.expiresAt ?? 0) : 0
     if (value === null) draft.delete(key)
-    else draft.put(key, draftEntry(value, expiresAt, false))
+    else draft.put(key, draftEntry(value, expiresAt, this.#isPinned(key)))
+  }
+
+  /** Called for a write with NX, which often takes a lock. */
+  noteClaim(name: Buffer): void {
+    this.#context.draft.setClass(this.keyOf(name), 'keptIfSmall')
+  }
+
+  /**
+   * A new collection is a lock if its key has a lock prefix, and a stored one stays what it is. Pinning the head of an older one would
+   * protect pages that the quota of locks has never admitted.
+   */
+  #isPinned(key: Buffer): boolean {
+    return this.#isPinnedByName(key) !== (this.#exceptions?.some((one) => one.equals(key)) ?? false)
+  }
+
+  #isPinnedByName(key: Buffer): boolean {
+    return this.#context.draft.isInPinnedDatabase(key) || isUnderLockPrefix(key, this.#context.settings)
   }
 
   /** Reads a page. A missing page is charged as `expectedBytes`, so that one command cannot make the leader fetch gigabytes. */
@@ -153,7 +180,7 @@ export class CollectionHost {
   /** Writes a page or an owner record, or deletes it with null. */
   writeInternal(headKey: Buffer, key: Uint8Array, bytes: Uint8Array | null): void {
     const { draft } = this.#context
-    const pinned = draft.isInPinnedDatabase(headKey)
+    const pinned = this.#isPinned(headKey)
     draft.setInternal(bufferOf(key), bytes === null ? null : draftEntry({ type: 'bytes', bytes }, 0, pinned))
   }
 

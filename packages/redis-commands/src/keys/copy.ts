@@ -1,4 +1,5 @@
 // RENAME, RENAMENX and COPY. The target gets the source's value and deadline, and becomes a lock only under a lock prefix.
+import { pageBytesAt } from '@quorate/protocol'
 import { EMPTY_BUFFER, parseOptions } from '../arguments.ts'
 import { copyCollection, discardPages, transferPages } from '../collections/whole-key.ts'
 import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
@@ -9,7 +10,7 @@ import { OK, type Reply } from '../reply.ts'
 import type { CommandSettings } from '../settings.ts'
 import { isString } from '../strings/access.ts'
 import { largeHeadOf, transferLargeValue, wholeValueOf, writeValue } from '../strings/large-value.ts'
-import { isUnderLockPrefix } from '../strings/locks.ts'
+import { isUnderLockPrefix } from '../lock-prefixes.ts'
 
 /** The value is a new object, so that the draft sees a write also if the value returns to the key that it came from. */
 const copyOf = ({ value, expiresAt }: DraftEntry): DraftEntry => ({
@@ -18,24 +19,31 @@ const copyOf = ({ value, expiresAt }: DraftEntry): DraftEntry => ({
   pinned: false,
 })
 
-function copyString(context: CommandContext, source: Buffer, target: Buffer, entry: DraftEntry): void {
-  writeValue(context, target, copyOf({ ...entry, value: wholeValueOf(context, source, entry.value) }))
+function copyValue(context: CommandContext, source: Buffer, target: Buffer, entry: DraftEntry): void {
+  const { draft, host } = context
+  if (isString(entry.value))
+    return writeValue(
+      context,
+      target,
+      copyOf({ ...entry, value: wholeValueOf(context, source, entry.value) }),
+    )
+  copyCollection(context, source, target)
+  if (entry.expiresAt > 0) draft.expire(target, entry.expiresAt - host.now)
 }
 
 function move(context: CommandContext, source: Buffer, target: Buffer, entry: DraftEntry): void {
-  if (
-    isString(entry.value) &&
-    isUnderLockPrefix(target, context.settings) &&
-    !context.draft.isInPinnedDatabase(target)
-  )
-    return copyString(context, source, target, entry)
+  const pinned = context.draft.isInPinnedDatabase(target) || isUnderLockPrefix(target, context.settings)
+  // Pages must be pinned like their head.
+  if (entry.pinned !== pinned && pageBytesOf(entry) > 0) return copyValue(context, source, target, entry)
   const head = largeHeadOf(entry.value)
-  // The target loses the pin, and pages must be pinned like their head.
-  if (head !== null && entry.pinned !== context.draft.isInPinnedDatabase(target))
-    return copyString(context, source, target, entry)
   if (head !== null) transferLargeValue(context, source, target, head)
   else if (!isString(entry.value)) transferPages(context, source, target)
-  context.draft.put(target, copyOf(entry))
+  context.draft.put(target, { ...copyOf(entry), pinned })
+}
+
+function pageBytesOf({ value }: DraftEntry): number {
+  const plain = plainValueOf(value)
+  return plain.type === 'bytes' ? pageBytesAt(plain.bytes) : 0
 }
 
 function rename(
@@ -51,6 +59,7 @@ function rename(
   if (!source.equals(target)) {
     discardPages(context, target)
     move(context, source, target, entry)
+    draft.setClass(target, draft.classOf(source))
     draft.delete(source)
   }
   return keepsTarget ? 1 : OK
@@ -82,11 +91,7 @@ function copy(args: readonly Buffer[], context: CommandContext): Reply {
   const entry = draft.get(source)
   if (entry === null || (!replaces && draft.get(target) !== null)) return 0
   discardPages(context, target)
-  if (isString(entry.value)) copyString(context, source, target, entry)
-  else {
-    copyCollection(context, source, target)
-    if (entry.expiresAt > 0) draft.expire(target, entry.expiresAt - context.host.now)
-  }
+  copyValue(context, source, target, entry)
   return 1
 }
 

@@ -9,7 +9,7 @@ import type { Reply } from '../reply.ts'
 import { parseInteger, storedValueOf } from '../values.ts'
 import { stringOf } from './access.ts'
 import { formatDecimal, parseDecimal, addIntegers } from '../arithmetic.ts'
-import { isUnderLockPrefix } from './locks.ts'
+import { isUnderLockPrefix } from '../lock-prefixes.ts'
 
 const ZERO: Value = { type: 'integer', integer: 0 }
 const DIGITS_PER_WORK = 16

@@ -17,7 +17,7 @@ import type { ChunkedBytes } from '../formats/chunked-bytes.ts'
 import { EditedValue, headerLengthOf } from '../formats/edited-value.ts'
 import { isEditable, LargeStringEditor } from './large-string-editor.ts'
 import { largeHeadOf, writeValue } from './large-value.ts'
-import { isUnderLockPrefix } from './locks.ts'
+import { isUnderLockPrefix } from '../lock-prefixes.ts'
 import type { ByteRange } from './value-pages.ts'
 
 /** Each replica copies and hashes a changed page, so a string that is changed in places gets short ones (16 KiB). */

@@ -22,7 +22,7 @@ import { CommandError, TooLarge, valueTooLarge } from '../errors.ts'
 import { limitError } from '../limit-errors.ts'
 import { bufferOf, headerBytesOf, plainStringOf } from '../values.ts'
 import { EditedValue } from '../formats/edited-value.ts'
-import { isUnderLockPrefix } from './locks.ts'
+import { isUnderLockPrefix } from '../lock-prefixes.ts'
 import { damaged, isPlausible, PAGE_MARK, pageCountOf, PAGES_MAX, ValuePages } from './value-pages.ts'
 
 /** An ordinary program reads or rewrites at most this much of a large value, because it runs on the node's main thread. */

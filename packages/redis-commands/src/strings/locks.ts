@@ -3,13 +3,10 @@
 //
 // Without lock prefixes, a script's SET with a time to live is no lock if it stores 0, 1 or `{}`. Nor is it a lock if it stores numbers
 // such as `9.5`, `9:1700` or `{"tokens":9}`, unless all these numbers appear in the script's arguments. A lock that holds a computed
-// number therefore needs NX, and a limiter that stores only its arguments needs SET and then PEXPIRE. A key that the same script or MULTI
+// number is therefore only kept (draft-effects.ts), and a limiter that stores only its arguments needs SET and then PEXPIRE. A key that the same script or MULTI
 // then increments is no lock, and neither is a lock that a plain SET has overwritten. When the prefixes change, a stored key stays what it
 // was until it is overwritten.
-import { databaseOfKey, startsWith } from '@quorate/protocol'
-import { prefixOf } from '../databases.ts'
 import { isHyperLogLog } from '../hyperloglog/header.ts'
-import type { CommandSettings } from '../settings.ts'
 
 /** Longer values are assumed to be cached data rather than locks. For example, Django's `cache.add` also uses SET with NX. */
 const LOCK_BYTES_MAX = 128
@@ -20,13 +17,6 @@ const FIELD_NAME = /"\w+":/g
 /** Has no sign, because the hyphen in a name such as `17-4711` is punctuation. */
 const NUMBER = /\d[\d.]*(?:e[+-]\d+)?/g
 const PUNCTUATION = /^[",:;| [\]{}-]*$/
-
-/** Returns true if the operator's prefixes make a string at this stored key a lock, whichever command writes it. */
-export function isUnderLockPrefix(key: Buffer, { lockPrefixes }: CommandSettings): boolean {
-  if (lockPrefixes === null) return false
-  const name = key.subarray(prefixOf(Math.max(0, databaseOfKey(key))).length)
-  return lockPrefixes.some((prefix) => startsWith(name, prefix))
-}
 
 /** Returns true if the value of a conditional SET is short enough to be treated as a lock. A short HyperLogLog is not, because it grows. */
 export const isLockSized = (text: Buffer): boolean => text.length <= LOCK_BYTES_MAX && !isHyperLogLog(text)

@@ -3,6 +3,7 @@
 //
 // They return and compare versions, which an unapplied change lacks. Clients send them as large programs, which see only applied state.
 import {
+  classAfterEdit,
   type Condition,
   conditionHolds,
   conditionTypes,
@@ -71,6 +72,8 @@ function setValue(args: readonly Buffer[], context: CommandContext): Reply {
         }
   // The head must be the last effect, because the client takes the answer's position as the entry's version.
   writeValue(context, key, draftEntry({ type: 'bytes', bytes }, expiresAt, pinned))
+  const inherited = mode === 'keep' ? classAfterEdit(draft.storedClassOf(key)) : undefined
+  draft.setClass(key, host.large?.entryClass ?? inherited)
   return [largeWriteOutcomes.written, version, null]
 }
 

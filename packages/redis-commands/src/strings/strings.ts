@@ -52,6 +52,8 @@ export interface SetArguments {
   /** In ms, and 0 or negative for a time in the past. */
   readonly ttl: number | 'keep' | null
   readonly returnsOld: boolean
+  /** True for EXAT and PXAT. */
+  readonly isAbsolute?: boolean
 }
 
 /** Parses the arguments that follow the key and the value of a SET. */
@@ -65,6 +67,7 @@ export function parseSetArguments(rest: readonly Buffer[], now: number): SetArgu
     condition: Buffer.isBuffer(expected) ? expected : (wanted as 'NX' | 'XX' | null),
     ttl: time === undefined ? null : time === true ? 'keep' : futureTtlOf(unit as Unit, time, now, 'set'),
     returnsOld: options.has('GET'),
+    isAbsolute: unit === 'EXAT' || unit === 'PXAT',
   }
 }
 
@@ -77,7 +80,7 @@ function holds(context: CommandContext, key: Buffer, condition: SetArguments['co
 function set(
   context: CommandContext,
   [name = EMPTY_BUFFER, text = EMPTY_BUFFER]: readonly Buffer[],
-  { condition, ttl, returnsOld }: SetArguments,
+  { condition, ttl, returnsOld, isAbsolute = false }: SetArguments,
 ): Reply {
   const key = keyOf(context, name)
   const old = returnsOld ? readString(context, key) : null
@@ -92,6 +95,8 @@ function set(
       (condition === null ? ttl !== null && isScriptLock(text, context.scriptArgs) : isLockSized(text))
     writeString(context, key, text, ttl === null ? 0 : context.host.now + ttl, isLock)
   }
+  // A lock or a claim counts its time from now. An absolute deadline comes with data from elsewhere, as from `quorate copy`.
+  if (condition === 'NX' && !isAbsolute) context.draft.setClass(key, 'keptIfSmall')
   return returnsOld ? old : OK
 }
 

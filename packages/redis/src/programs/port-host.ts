@@ -47,7 +47,13 @@ export class PortHost implements ProgramHost {
     this.used.set(name, key)
     return read?.stored === undefined
       ? null
-      : { value: read.stored, version: read.version, expiresAt: this.#deadlineOf(read), pinned: false }
+      : {
+          value: read.stored,
+          version: read.version,
+          expiresAt: this.#deadlineOf(read),
+          pinned: false,
+          entryClass: undefined,
+        }
   }
 
   /** The cluster checks the rights, at each read. */

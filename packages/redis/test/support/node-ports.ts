@@ -1,5 +1,5 @@
 // Connections of the port to a cluster of real nodes in virtual time.
-import { decodeServerFrame, encodeServerFrame } from '@quorate/protocol'
+import { decodeServerFrame, encodeServerFrame, PROTOCOL_VERSION } from '@quorate/protocol'
 import { createSeededRandom, type Network } from '@quorate/runtime'
 import { expect, onTestFinished } from 'vitest'
 import type { NodeOptions } from '../../../node/src/index.ts'
@@ -24,8 +24,8 @@ function presentTokens(hub: TestCluster['hub']): Map<string, string | undefined>
   return tokens
 }
 
-/** A client on the returned network does not see these feature bits, and so treats the nodes as older ones. */
-function hideFeatures(network: Network, hidden: number): Network {
+/** A client on the returned network does not see these feature bits or a higher protocol, and so treats the nodes as older ones. */
+function hideFeatures(network: Network, hidden: number, protocol: number): Network {
   return {
     listen: (address, accept) => network.listen(address, accept),
     dial: (address, handlers) => {
@@ -34,7 +34,7 @@ function hideFeatures(network: Network, hidden: number): Network {
         const first = isWelcomed ? null : decodeServerFrame(bytes)
         isWelcomed = true
         if (first?.type !== 'welcome') handlers.frame(bytes)
-        else handlers.frame(encodeServerFrame({ ...first, features: first.features & ~hidden }))
+        else handlers.frame(encodeServerFrame({ ...first, protocol, features: first.features & ~hidden }))
       }
       return network.dial(address, { ...handlers, frame })
     },
@@ -44,6 +44,7 @@ function hideFeatures(network: Network, hidden: number): Network {
 export interface NodePortOptions extends FakePortOptions {
   readonly token?: string
   readonly hiddenFeatures?: number
+  readonly protocol?: number
 }
 
 export async function startNodes(names: readonly string[], shards = 1, options: Partial<NodeOptions> = {}) {
@@ -53,12 +54,20 @@ export async function startNodes(names: readonly string[], shards = 1, options: 
   const { time, hub } = cluster
   let ports = 0
   /** Without `cache`, a connection has a client of its own, as if it went to another node's port. */
-  const open = async ({ token, hiddenFeatures, ...deps }: NodePortOptions = {}) => {
+  const open = async ({
+    token,
+    hiddenFeatures = 0,
+    protocol = PROTOCOL_VERSION,
+    ...deps
+  }: NodePortOptions = {}) => {
     ports += 1
     const host = `client-port${ports}`
     tokens.set(host, token)
     const plain = hub.networkFor(host)
-    const network = hiddenFeatures === undefined ? plain : hideFeatures(plain, hiddenFeatures)
+    const network =
+      hiddenFeatures === 0 && protocol === PROTOCOL_VERSION
+        ? plain
+        : hideFeatures(plain, hiddenFeatures, protocol)
     const runtime = { clock: time.clock, timers: time.timers, random: createSeededRandom(ports), network }
     const port = await connectFake(
       { time, runtime, addresses: names.map(clientAddress) },

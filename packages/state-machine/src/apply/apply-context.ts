@@ -3,7 +3,8 @@ import { isCollectionHead, isCollectionKey } from '@quorate/protocol'
 import { assert } from '../assert.ts'
 import { type DatabaseCounts, type Weight, weightOf } from '../databases/database-counts.ts'
 import type { DeadlineIndex } from '../deadlines/deadline-index.ts'
-import { type S3Fifo, skipsSmallQueue } from '../eviction/s3-fifo.ts'
+import { isKept, isLastingCollection, keptBytesOf, type KeptEntries } from '../eviction/kept-entries.ts'
+import type { S3Fifo } from '../eviction/s3-fifo.ts'
 import type { ShardLoader } from '../loading/shard-loader.ts'
 import { contentOf } from '../entries/entry-content.ts'
 import { type ShardEntry, entryBytes, type MaybeEntry, pinnedBytes } from '../entries/entry.ts'
@@ -35,6 +36,7 @@ export interface ApplyContext {
   readonly known: InMemoryEntries
   readonly loader: ShardLoader
   readonly databases: DatabaseCounts
+  readonly kept: KeptEntries
   readonly policy: S3Fifo
   readonly counts: ShardCounts
   /** The entries fetched from the store for keys that are not in memory, by key name. */
@@ -84,6 +86,7 @@ export function viewEntry(hashedKey: HashedKey, context: ApplyContext): MaybeEnt
     version: records.version(ref),
     deadline: records.deadline(ref),
     pinned: records.isPinned(ref),
+    entryClass: records.entryClass(ref),
     low: records.low(ref) >>> 0,
     high: records.high(ref) >>> 0,
   }
@@ -150,6 +153,14 @@ export function putIndexedEntry(
   // The rows of an arriving slot are not new, and their versions are those of another shard.
   if (context.slots.isServed(slot)) informPolicy(key, hash, before, after, context.policy)
   countKey(key, slot, weightOf(key, before), weightOf(key, after), context)
+  const keptBefore = keptBytesOf(key, before)
+  const keptAfter = keptBytesOf(key, after)
+  if (keptBefore + keptAfter > 0 && context.loader.hasPassed(key, 0, key.length)) {
+    context.kept.add(slot, before?.pinned === true, -keptBefore)
+    context.kept.add(slot, after?.pinned === true, keptAfter)
+  }
+  if (keptBefore > 0 && keptAfter === 0 && after?.pinned === true)
+    context.databases.released(key, weightOf(key, after))
   const { active } = context.known.overlay
   const ref = after === null ? active.putEntry(key, hash, null) : active.putHashed(key, hash, after)
   if (before !== null && after !== null) active.records.setVisited(ref, true)
@@ -179,7 +190,7 @@ function informPolicy(
   if (before !== null) policy.forget(hash)
   const { value, version, deadline, pinned } = after
   if (pinned) return
-  if (skipsSmallQueue(value, 0, value.length, deadline !== 0))
+  if (isLastingCollection(value, 1, value.length - 1, deadline))
     policy.insertedIntoMain(hash, entryBytes(key, after))
-  else policy.inserted(key, 0, key.length, hash, version, entryBytes(key, after))
+  else policy.inserted(key, 0, key.length, hash, version, entryBytes(key, after), isKept(after))
 }

@@ -72,7 +72,14 @@ function applyAll(effects: readonly LoggedEffect[], slot: number, context: Apply
 function entryAfter(effect: LoggedEffect, before: MaybeEntry, version: number): MaybeEntry {
   const { key } = effect
   if (effect.op === 'put')
-    return makeEntry(key, encodeValue(effect.value), version, effect.expiresAt, effect.pinned)
+    return makeEntry(
+      key,
+      encodeValue(effect.value),
+      version,
+      effect.expiresAt,
+      effect.pinned,
+      effect.entryClass,
+    )
   if (effect.op === 'splice') {
     const parts: Uint8Array[] = []
     const old = before?.value ?? noValue
@@ -84,8 +91,8 @@ function entryAfter(effect: LoggedEffect, before: MaybeEntry, version: number): 
     }
     assert(old[0] === TAG_BYTES && end <= old.length, 'a splice does not fit its entry')
     parts.push(old.subarray(end))
-    return makeEntry(key, Buffer.concat(parts), version, effect.expiresAt, effect.pinned)
+    return makeEntry(key, Buffer.concat(parts), version, effect.expiresAt, effect.pinned, effect.entryClass)
   }
   if (effect.op === 'delete' || before === null) return null
-  return makeEntry(key, before.value, version, effect.expiresAt, before.pinned)
+  return makeEntry(key, before.value, version, effect.expiresAt, before.pinned, before.entryClass)
 }

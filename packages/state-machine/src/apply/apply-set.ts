@@ -3,18 +3,22 @@
  * intermediate objects. The result is indistinguishable from that of `execute` followed by `putEntry`.
  */
 import {
+  classIn,
   type CommandCursor,
   conditionHolds,
   deadlineAfter,
+  entryFlagsOf,
   isCollectionHead,
   isCollectionKey,
+  isPinnedIn,
 } from '@quorate/protocol'
 import { type ApplyContext, countKey, storedEntry } from './apply-context.ts'
 import { type Weight, weightAt, weightOf } from '../databases/database-counts.ts'
 import { ENTRY_OVERHEAD_BYTES } from '../entries/entry.ts'
 import type { EntryTable } from '../entries/entry-table.ts'
 import { contentOf, TAGGED_PLACEHOLDER_BYTES } from '../entries/entry-content.ts'
-import { type S3Fifo, skipsSmallQueue } from '../eviction/s3-fifo.ts'
+import { isLastingCollection, keptBytesAt, keptBytesOf } from '../eviction/kept-entries.ts'
+import type { S3Fifo } from '../eviction/s3-fifo.ts'
 import { reportLock } from './lock-change.ts'
 
 /** A scratch object that describes the key's entry before the current command. It is reused for every command. */
@@ -25,7 +29,8 @@ const before = {
   isPlaceholder: false,
   version: 0,
   deadline: 0,
-  pinned: false,
+  flags: 0,
+  keptBytes: 0,
   valueLength: 0,
   low: 0,
   high: 0,
@@ -42,7 +47,7 @@ export function applySet(
   slot: number,
   context: ApplyContext,
 ): boolean {
-  const { bytes, keyAt, keyLength, valueAt, valueLength, ttl, pins } = cursor
+  const { bytes, keyAt, keyLength, valueAt, valueLength, ttl, pins, entryClass } = cursor
   const { clock, known } = context
   const { active } = known.overlay
   // An earlier command of the log entry may have moved the record.
@@ -63,6 +68,8 @@ export function applySet(
   const version = context.lastVersion + 1
   const deadline = ttl === 0 ? 0 : deadlineAfter(clock, ttl)
   const { exists, low, high } = before
+  const wasPinned = isPinnedIn(before.flags)
+  const keptBytes = keptBytesAt(keyLength, entryClass, bytes, valueAt, valueLength, deadline)
   // Report the change before calling `put`, which may overwrite the old value.
   if (context.changes !== null) reportSet(cursor, slot, deadline, context)
   if (exists && activeRef === 0)
@@ -78,12 +85,12 @@ export function applySet(
     valueLength,
     version,
     deadline,
-    pins,
+    entryFlagsOf(pins, entryClass),
   )
   if (exists) active.records.setVisited(after, true)
   else context.loader.countEntry(bytes, keyAt, keyLength, 1)
   if (exists && !before.isPlaceholder) context.policy.used(hash)
-  else informOfNewEntry(cursor, hash, version, context.policy)
+  else informOfNewEntry(cursor, hash, version, keptBytes > 0, context.policy)
   context.slots.replace(
     slot,
     exists ? 0 : 1,
@@ -91,29 +98,58 @@ export function applySet(
     (active.records.low(after) - low) | 0,
     (active.records.high(after) - high) | 0,
     (pins ? keyLength + valueLength + ENTRY_OVERHEAD_BYTES : 0) -
-      (before.pinned ? keyLength + before.valueLength + ENTRY_OVERHEAD_BYTES : 0),
+      (wasPinned ? keyLength + before.valueLength + ENTRY_OVERHEAD_BYTES : 0),
   )
   const weight = weightAt(bytes, keyAt, keyLength, bytes, valueAt, valueLength, deadline)
   if (weight !== before.weight)
     countKey(bytes.subarray(keyAt, keyAt + keyLength), slot, before.weight, weight, context)
+  if (before.keptBytes + keptBytes > 0) countKept(cursor, slot, keptBytes, weight, context)
   if (before.deadline !== deadline)
     context.deadlines.replace(bytes, keyAt, keyLength, hash, before.deadline, deadline)
-  if (pins || before.pinned) {
-    const value = pins ? bytes.subarray(valueAt, valueAt + valueLength) : null
-    reportLock(context.lockChanges, bytes.subarray(keyAt, keyAt + keyLength), before.pinned, value, version)
-  }
+  if (pins || wasPinned) reportLockChange(cursor, wasPinned, version, context)
   context.lastVersion = version
   return true
 }
 
-function informOfNewEntry(cursor: CommandCursor, hash: number, version: number, policy: S3Fifo): void {
+function reportLockChange(
+  cursor: CommandCursor,
+  wasPinned: boolean,
+  version: number,
+  context: ApplyContext,
+): void {
+  const { bytes, keyAt, keyLength, valueAt, valueLength, pins } = cursor
+  const value = pins ? bytes.subarray(valueAt, valueAt + valueLength) : null
+  reportLock(context.lockChanges, bytes.subarray(keyAt, keyAt + keyLength), wasPinned, value, version)
+}
+
+function countKept(
+  cursor: CommandCursor,
+  slot: number,
+  keptBytes: number,
+  weight: Weight,
+  { loader, kept, databases }: ApplyContext,
+): void {
+  const { bytes, keyAt, keyLength, pins } = cursor
+  if (keptBytes === 0 && pins) databases.released(bytes.subarray(keyAt, keyAt + keyLength), weight)
+  if (!loader.hasPassed(bytes, keyAt, keyLength)) return
+  kept.add(slot, isPinnedIn(before.flags), -before.keptBytes)
+  kept.add(slot, pins, keptBytes)
+}
+
+function informOfNewEntry(
+  cursor: CommandCursor,
+  hash: number,
+  version: number,
+  isKept: boolean,
+  policy: S3Fifo,
+): void {
   const { bytes, keyAt, keyLength, valueAt, valueLength, ttl, pins } = cursor
   if (isPlaceholderAt(bytes, valueAt, valueLength)) return policy.reserved(hash)
   if (before.exists) policy.forget(hash)
   if (pins) return
   const entryBytes = keyLength + valueLength + ENTRY_OVERHEAD_BYTES
-  if (skipsSmallQueue(bytes, valueAt, valueLength, ttl !== 0)) policy.insertedIntoMain(hash, entryBytes)
-  else policy.inserted(bytes, keyAt, keyLength, hash, version, entryBytes)
+  if (isLastingCollection(bytes, valueAt + 1, valueLength - 1, ttl)) policy.insertedIntoMain(hash, entryBytes)
+  else policy.inserted(bytes, keyAt, keyLength, hash, version, entryBytes, isKept)
 }
 
 const isPlaceholderAt = (bytes: Uint8Array, at: number, length: number): boolean =>
@@ -147,6 +183,14 @@ function loadFromRecord({ records }: EntryTable, ref: number): void {
   before.weight = before.exists
     ? weightAt(bytes, keyAt, keyLength, bytes, valueAt, before.valueLength, before.deadline)
     : 0
+  before.keptBytes = keptBytesAt(
+    keyLength,
+    classIn(before.flags),
+    bytes,
+    valueAt,
+    before.valueLength,
+    before.deadline,
+  )
   before.isPlaceholder = isPlaceholderAt(bytes, valueAt, before.valueLength)
 }
 
@@ -162,7 +206,8 @@ function loadFromStore(
   before.weight = weightOf(key, entry)
   before.version = entry?.version ?? 0
   before.deadline = entry?.deadline ?? 0
-  before.pinned = entry?.pinned ?? false
+  before.flags = entry === null ? 0 : entryFlagsOf(entry.pinned, entry.entryClass)
+  before.keptBytes = keptBytesOf(key, entry)
   before.valueLength = entry?.value.length ?? 0
   before.isHead = entry !== null && isCollectionHead(entry.value, 1)
   before.isPlaceholder = entry !== null && contentOf(entry.value) === 'placeholder'

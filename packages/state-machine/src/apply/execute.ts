@@ -3,10 +3,12 @@ import type {
   TransactionChange,
   Command,
   Condition,
+  EntryClass,
   KeyCommandBody,
   NumericCommandBody,
 } from '@quorate/protocol'
 import {
+  classAfterEdit,
   conditionHolds,
   deadlineAfter,
   decodeLimitValue,
@@ -86,47 +88,77 @@ export function execute(command: SingleCommand, before: MaybeEntry, writeContext
       const { version, clock } = writeContext
       const deadline = command.ttl === 0 ? 0 : deadlineAfter(clock, command.ttl)
       const value = encodeValue(command.value)
-      const entry = makeEntry(command.key, value, version, deadline, command.evict === false)
+      const entry = makeEntry(
+        command.key,
+        value,
+        version,
+        deadline,
+        command.evict === false,
+        command.entryClass,
+      )
       return { changed: true, entry, result: { type: 'written', version } }
     }
     case 'del':
       if (before === null) return { changed: false, result: { type: 'deleted', existed: false } }
       return { changed: true, entry: null, result: { type: 'deleted', existed: true } }
     case 'incr':
-      return increment(command.key, command.by, before, writeContext.version)
+      return increment(command, before, writeContext.version)
     case 'limit':
       return limit(command, before, writeContext)
     case 'touch':
       return updateDeadline(
-        command.key,
+        command,
         before,
         deadlineAfter(writeContext.clock, command.ttl),
         writeContext.version,
       )
     case 'persist':
-      return updateDeadline(command.key, before, 0, writeContext.version)
+      return updateDeadline(command, before, 0, writeContext.version)
     default:
       return unreachable(command)
   }
 }
 
 /** Sets a new deadline on the entry. Like any other change, this gives the entry a new version. */
-function updateDeadline(key: Uint8Array, before: MaybeEntry, deadline: number, version: number): Execution {
+function updateDeadline(
+  { key, entryClass }: { readonly key: Uint8Array; readonly entryClass?: EntryClass | undefined },
+  before: MaybeEntry,
+  deadline: number,
+  version: number,
+): Execution {
   if (before === null) return { changed: false, result: { type: 'touched', version: 0 } }
   if (before.deadline === deadline)
     return { changed: false, result: { type: 'touched', version: before.version } }
-  const entry = makeEntry(key, before.value, version, deadline, before.pinned)
+  const entry = makeEntry(
+    key,
+    before.value,
+    version,
+    deadline,
+    before.pinned,
+    entryClass ?? before.entryClass,
+  )
   return { changed: true, entry, result: { type: 'touched', version } }
 }
 
-function increment(key: Uint8Array, by: number, before: MaybeEntry, version: number): Execution {
+function increment(
+  { key, by, evict }: Extract<SingleCommand, { op: 'incr' }>,
+  before: MaybeEntry,
+  version: number,
+): Execution {
   const value = before === null ? null : entryValue(before)
   if (value !== null && value.type !== 'integer') return { changed: false, result: { type: 'notANumber' } }
   const integer = (value?.integer ?? 0) + by
   if (!Number.isSafeInteger(integer)) return { changed: false, result: { type: 'overflow' } }
   const encoded = encodeValue({ type: 'integer', integer })
-  // An increment preserves the entry's deadline and pinned flag.
-  const entry = makeEntry(key, encoded, version, before?.deadline ?? 0, before?.pinned ?? false)
+  const pinned = evict === false || before?.pinned === true
+  const entry = makeEntry(
+    key,
+    encoded,
+    version,
+    before?.deadline ?? 0,
+    pinned,
+    classAfterEdit(before?.entryClass),
+  )
   return { changed: true, entry, result: { type: 'counted', version, integer } }
 }
 
@@ -143,7 +175,9 @@ function limit(
   const encoded = encodeValue({ type: 'bytes', bytes: encodeLimitValue(buckets) })
   // The entry expires with its last bucket, so an idle key takes no space.
   const deadline = buckets.at(-1)?.[0] ?? clock
-  return { changed: true, entry: makeEntry(command.key, encoded, version, deadline, false), result }
+  // The entry needs no class, because its value shows that it is kept.
+  const entry = makeEntry(command.key, encoded, version, deadline, command.evict === false)
+  return { changed: true, entry, result }
 }
 
 function conditionFailed(before: ShardEntry | null): Execution {

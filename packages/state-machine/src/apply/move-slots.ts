@@ -74,11 +74,11 @@ function ownSlots({ move, slots, lastVersion }: MoveSection, context: ApplyConte
  * versions.
  */
 export function stageRows({ move, entries, absent }: StageSection, context: ApplyContext): void {
-  for (const { key, version, value, expiresAt, pinned } of entries) {
+  for (const { key, version, value, expiresAt, pinned, entryClass } of entries) {
     const hashedKey = toHashedKey(key, context)
     if (!isIn('arriving', move, hashedKey, context)) continue
     const before = getEntry(hashedKey, context)
-    const after = makeEntry(key, encodeValue(value), version, expiresAt, pinned)
+    const after = makeEntry(key, encodeValue(value), version, expiresAt, pinned, entryClass)
     const isSame =
       before?.version === version &&
       before.deadline === expiresAt &&

@@ -1,5 +1,12 @@
 // Executes a transaction atomically: either all of its changes are applied, or none.
-import { type TransactionChange, type Command, conditionHolds } from '@quorate/protocol'
+import {
+  classAfterEdit,
+  needsClassesLevel,
+  type TransactionChange,
+  type Command,
+  conditionHolds,
+} from '@quorate/protocol'
+import { contentOf } from '../entries/entry-content.ts'
 import { type ShardEntry, isExpired, type MaybeEntry, makeEntry } from '../entries/entry.ts'
 import type { StoredResult } from '../sessions/stored-answer.ts'
 import { type ApplyContext, type HashedKey, getEntry, putEntry } from './apply-context.ts'
@@ -40,20 +47,34 @@ export function transact(
     if (!execution.changed) continue
     context.lastVersion += 1
     const { entry } = execution
-    const isKept = change.op === 'set' && change.keeps === true && entry !== null && seen !== null
-    const after = isKept ? keepTtlAndPin(seen, hashedKey.key, entry) : entry
+    const replaces = entry !== null && seen !== null && keepsSettings(change, seen)
+    const after = replaces ? withSettingsOf(seen, hashedKey.key, entry) : entry
     putEntry(hashedKey, before, after, context)
     reportChange(changeKinds[change.op], hashedKey, before, after, context, first)
   }
   return { type: 'written', version: context.lastVersion }
 }
 
-/** Returns the new entry with the old entry's deadline and pinned flag. */
-const keepTtlAndPin = (
-  { deadline, pinned }: ShardEntry,
+/** A placeholder's deadline is that of a load, and not of an entry. The changes that older levels have must go on taking it over. */
+const keepsSettings = (change: TransactionChange, old: ShardEntry): boolean =>
+  change.op === 'set' &&
+  change.keeps === true &&
+  !(needsClassesLevel(change) && contentOf(old.value) === 'placeholder')
+
+/** Returns the new entry, with the old entry's deadline, pin and class `kept` where it has none of its own. */
+const withSettingsOf = (
+  old: ShardEntry,
   key: Uint8Array,
-  { value, version }: ShardEntry,
-): ShardEntry => makeEntry(key, value, version, deadline, pinned)
+  { value, version, deadline, pinned, entryClass }: ShardEntry,
+): ShardEntry =>
+  makeEntry(
+    key,
+    value,
+    version,
+    deadline || old.deadline,
+    pinned || old.pinned,
+    entryClass ?? classAfterEdit(old.entryClass),
+  )
 
 /** The result omits the current value, because a client that needs it must read all keys of the transaction atomically anyway. */
 const conditionFailed = (seen: ShardEntry | null): StoredResult => ({

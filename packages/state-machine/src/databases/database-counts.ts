@@ -63,6 +63,11 @@ export class DatabaseCounts implements LoadListener {
     this.#listeners[database] = listener
   }
 
+  /** Calls the database's listener for a key that is no longer kept, and so may be evicted like a new one. */
+  released(key: Uint8Array, weight: Weight): void {
+    this.#listeners[databaseOfKey(key)]?.(key, weight)
+  }
+
   loaded(key: Uint8Array, _hash: number, slot: number, entry: WeighedEntry): void {
     this.change(key, slot, 0, weightOf(key, entry))
   }

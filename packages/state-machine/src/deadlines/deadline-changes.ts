@@ -50,7 +50,7 @@ export class DeadlineChanges {
       return
     }
     const ref = this.#insert(key)
-    this.#members.records.fill(ref, 0, 0, key.deadline, 0, 0, false)
+    this.#members.records.fill(ref, 0, 0, key.deadline, 0, 0, 0)
     if (isQueued) this.#queuedRecords.push(ref)
   }
 

@@ -1,9 +1,8 @@
 // The rows that a checkpoint writes for a frozen table of entries.
 import { slotAt } from '@quorate/protocol'
-import { ENTRY_FORMAT, PINNED_ENTRY_FORMAT } from './entry.ts'
 import type { EntryTable } from './entry-table.ts'
 import type { RowChange } from '../replicated-state.ts'
-import { rowKind } from '../rows/row-kind.ts'
+import { ENTRY_FORMAT, rowKind } from '../rows/row-kind.ts'
 
 /** The combined size of the format, version and deadline fields. */
 const ENTRY_HEAD_BYTES = 17
@@ -52,7 +51,7 @@ function entryRow({ records }: EntryTable, ref: number, slot: number): RowChange
   const keyAt = records.keyAt(ref)
   const key = bytes.subarray(keyAt, keyAt + records.keyLength(ref))
   if (records.isAbsent(ref)) return { kind: rowKind.entry, slot, key, value: null }
-  headFields.setUint8(0, records.isPinned(ref) ? PINNED_ENTRY_FORMAT : ENTRY_FORMAT)
+  headFields.setUint8(0, ENTRY_FORMAT + records.entryFlags(ref))
   headFields.setFloat64(1, records.version(ref), true)
   headFields.setFloat64(9, records.deadline(ref), true)
   const valueAt = records.valueAt(ref)

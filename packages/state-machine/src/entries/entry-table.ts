@@ -3,8 +3,8 @@
  * an index into the arena. A new value overwrites the old value in place if it fits. Therefore a frozen table must not be modified while a
  * checkpoint reads it, and all reads return copies.
  */
-import { ownedCopy } from '@quorate/protocol'
-import { type ShardEntry, type EntryFields, type MaybeEntry, PIN_HASHED } from './entry.ts'
+import { entryFlagsOf, ownedCopy } from '@quorate/protocol'
+import { hashFlagsInto, type ShardEntry, type EntryFields, type MaybeEntry } from './entry.ts'
 import {
   copyAndHashInto,
   finishHash,
@@ -88,7 +88,7 @@ export class EntryTable {
     valueLength: number,
     version: number,
     deadline: number,
-    pinned = false,
+    flags = 0,
   ): number {
     const { records } = this
     const ref = this.#allocateRecord(before, bytes, at, length, hash, valueLength)
@@ -98,8 +98,8 @@ export class EntryTable {
     copyAndHashInto(lanes, source.view, valueAt, valueLength, records.chunk(ref).view, records.valueAt(ref))
     hashNumberInto(lanes, version)
     hashNumberInto(lanes, deadline)
-    if (pinned) hashNumberInto(lanes, PIN_HASHED)
-    records.fill(ref, valueLength, version, deadline, finishHash(lanes.low), finishHash(lanes.high), pinned)
+    hashFlagsInto(lanes, flags)
+    records.fill(ref, valueLength, version, deadline, finishHash(lanes.low), finishHash(lanes.high), flags)
     return ref
   }
 
@@ -118,16 +118,17 @@ export class EntryTable {
   putEntry(key: Uint8Array, hash: number, known: EntryFields | null): number {
     const before = this.find(key, 0, key.length, hash)
     if (known === null) return this.putAbsent(before, key, 0, key.length, hash)
-    const { value, version, deadline, pinned } = known
+    const { value, version, deadline, pinned, entryClass } = known
+    const flags = entryFlagsOf(pinned, entryClass)
     const source = byteSource(value)
-    return this.put(before, key, 0, key.length, hash, source, 0, value.length, version, deadline, pinned)
+    return this.put(before, key, 0, key.length, hash, source, 0, value.length, version, deadline, flags)
   }
 
   /** Like `putEntry`, but keeps the entry's own hash, which must have been made with this key. */
   putHashed(
     key: Uint8Array,
     hash: number,
-    { value, version, deadline, low, high, pinned }: ShardEntry,
+    { value, version, deadline, low, high, pinned, entryClass }: ShardEntry,
   ): number {
     const { records } = this
     const ref = this.#allocateRecord(
@@ -139,7 +140,7 @@ export class EntryTable {
       value.length,
     )
     records.chunk(ref).bytes.set(value, records.valueAt(ref))
-    records.fill(ref, value.length, version, deadline, low, high, pinned)
+    records.fill(ref, value.length, version, deadline, low, high, entryFlagsOf(pinned, entryClass))
     return ref
   }
 
@@ -180,7 +181,7 @@ export class EntryTable {
       from.deadline(ref),
       from.low(ref),
       from.high(ref),
-      from.isPinned(ref),
+      from.entryFlags(ref),
     )
     if (from.isVisited(ref)) records.setVisited(to, true)
   }
@@ -209,6 +210,7 @@ export class EntryTable {
       version: records.version(ref),
       deadline: records.deadline(ref),
       pinned: records.isPinned(ref),
+      entryClass: records.entryClass(ref),
       low: records.low(ref) >>> 0,
       high: records.high(ref) >>> 0,
     }
@@ -225,6 +227,7 @@ export class EntryTable {
       version: records.version(ref),
       deadline: records.deadline(ref),
       pinned: records.isPinned(ref),
+      entryClass: records.entryClass(ref),
     }
   }
 

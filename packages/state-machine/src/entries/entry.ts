@@ -1,22 +1,28 @@
 // A cache entry: its in-memory form, its row format (kind 4), and its size accounting.
-import type { CollectionHeader, Value } from '@quorate/protocol'
-import { decodeCollectionHeader, decodeValue, isCollectionHead } from '@quorate/protocol'
+import type { CollectionHeader, EntryClass, EntryRetention, Value } from '@quorate/protocol'
+import {
+  classIn,
+  decodeCollectionHeader,
+  decodeValue,
+  ENTRY_FLAGS_MAX,
+  entryFlagsOf,
+  isCollectionHead,
+  isPinnedIn,
+} from '@quorate/protocol'
 import { BadStateError } from '../rows/bad-state-error.ts'
 import { finishHash, hashBytesInto, hashNumberInto, type HashLanes, laneSeeds } from '../hash.ts'
-import { rowKind } from '../rows/row-kind.ts'
+import { ENTRY_FORMAT, rowKind } from '../rows/row-kind.ts'
 import { rowReader } from '../rows/row-reader.ts'
 
 /** An entry as a standalone immutable object, used by slow-path commands. */
-export interface ShardEntry {
+export interface ShardEntry extends EntryRetention {
   /** The encoded value (type tag and bytes). It is always a copy, never a view of a frame or payload. */
   readonly value: Uint8Array
   readonly version: number
   /** The expiry time on the log clock in ms, or 0 for no expiry. */
   readonly deadline: number
-  /** True if the entry was written with `evict: false` and must never be evicted. */
-  readonly pinned: boolean
   /**
-   * The two halves of a hash over the key, version, deadline, value and pinned flag. The hash is stored so that it can be subtracted from
+   * The two halves of a hash over the key, version, deadline, value and flags. The hash is stored so that it can be subtracted from
    * the slot's hash when the entry is removed.
    */
   readonly low: number
@@ -24,7 +30,7 @@ export interface ShardEntry {
 }
 
 /** An entry without its hash. The value may be a view of a row. */
-export type EntryFields = Pick<ShardEntry, 'value' | 'version' | 'deadline' | 'pinned'>
+export type EntryFields = Pick<ShardEntry, 'value' | 'version' | 'deadline' | 'pinned' | 'entryClass'>
 
 /** An entry, or null if the key is known to be absent. In an overlay, null marks a deletion. */
 export type MaybeEntry = ShardEntry | null
@@ -36,9 +42,12 @@ export type MaybeEntry = ShardEntry | null
  */
 export const ENTRY_OVERHEAD_BYTES = 64
 
-export const ENTRY_FORMAT = 1
-/** The row format of a pinned entry. It has the same fields as `ENTRY_FORMAT`. */
-export const PINNED_ENTRY_FORMAT = 2
+/** Returns the flags of the entry in a row. */
+export function flagsOfRow(row: Uint8Array): number {
+  const flags = (row[0] ?? 0) - ENTRY_FORMAT
+  if (flags < 0 || flags > ENTRY_FLAGS_MAX) throw new BadStateError(`entry row: unknown format ${row[0]}`)
+  return flags
+}
 
 export function makeEntry(
   key: Uint8Array,
@@ -46,6 +55,7 @@ export function makeEntry(
   version: number,
   deadline: number,
   pinned = false,
+  entryClass?: EntryClass,
 ): ShardEntry {
   lanes.low = laneSeeds.low
   lanes.high = laneSeeds.high
@@ -53,12 +63,22 @@ export function makeEntry(
   hashBytesInto(lanes, value)
   hashNumberInto(lanes, version)
   hashNumberInto(lanes, deadline)
-  if (pinned) hashNumberInto(lanes, PIN_HASHED)
-  return { value, version, deadline, pinned, low: finishHash(lanes.low), high: finishHash(lanes.high) }
+  hashFlagsInto(lanes, entryFlagsOf(pinned, entryClass))
+  return {
+    value,
+    version,
+    deadline,
+    pinned,
+    entryClass,
+    low: finishHash(lanes.low),
+    high: finishHash(lanes.high),
+  }
 }
 
-/** Mixed into the hash of a pinned entry. Nothing is mixed in for an unpinned entry. */
-export const PIN_HASHED = 1
+/** Nothing is mixed in for an entry without flags, because the stored hashes of the first releases lack them. */
+export function hashFlagsInto(into: HashLanes, flags: number): void {
+  if (flags !== 0) hashNumberInto(into, flags)
+}
 
 const lanes: HashLanes = { low: 0, high: 0 }
 
@@ -100,9 +120,8 @@ export function isExpired(deadline: number, clock: number): boolean {
 
 export function decodeEntryRow(key: Uint8Array, bytes: Uint8Array): ShardEntry {
   const row = rowReader(bytes, 'entry row')
-  const format = row.u8()
-  if (format !== ENTRY_FORMAT && format !== PINNED_ENTRY_FORMAT)
-    throw new BadStateError(`entry row: unknown format ${format}`)
+  row.u8()
+  const flags = flagsOfRow(bytes)
   const version = row.number(1)
   const deadline = row.number()
   const value = row.bytes(row.remaining)
@@ -111,7 +130,7 @@ export function decodeEntryRow(key: Uint8Array, bytes: Uint8Array): ShardEntry {
   } catch (error) {
     throw new BadStateError('entry row: malformed value', { cause: error })
   }
-  return makeEntry(key, value, version, deadline, format === PINNED_ENTRY_FORMAT)
+  return makeEntry(key, value, version, deadline, isPinnedIn(flags), classIn(flags))
 }
 
 /** The size of the row header: `format u8 | version f64 | deadline f64`. */
@@ -122,14 +141,14 @@ const ROW_HEAD_BYTES = 17
  * copying millions of values would keep the garbage collector busy and delay clients.
  */
 export function viewEntryRow(row: Uint8Array): EntryFields {
-  const format = row[0]
-  if ((format !== ENTRY_FORMAT && format !== PINNED_ENTRY_FORMAT) || row.length <= ROW_HEAD_BYTES)
-    throw new BadStateError(`entry row: truncated or unknown format (format ${format}, ${row.length} bytes)`)
+  if (row.length <= ROW_HEAD_BYTES) throw new BadStateError(`entry row: truncated at ${row.length} bytes`)
+  const flags = flagsOfRow(row)
   const fields = new DataView(row.buffer, row.byteOffset, ROW_HEAD_BYTES)
   return {
     version: fields.getFloat64(1, true),
     deadline: fields.getFloat64(9, true),
-    pinned: format === PINNED_ENTRY_FORMAT,
+    pinned: isPinnedIn(flags),
+    entryClass: classIn(flags),
     value: row.subarray(ROW_HEAD_BYTES),
   }
 }

@@ -8,7 +8,7 @@
  *
  * The key directly follows the header, so that comparing it touches no extra cache line.
  */
-import { releasedMemory } from '@quorate/protocol'
+import { classIn, type EntryClass, isPinnedIn, releasedMemory } from '@quorate/protocol'
 import { assert } from '../assert.ts'
 import { ENTRY_OVERHEAD_BYTES } from './entry.ts'
 import { LOOPED_BYTES_MAX } from './key-name.ts'
@@ -19,7 +19,7 @@ export interface RecordHeader {
   exists: boolean
   version: number
   deadline: number
-  pinned: boolean
+  flags: number
   valueLength: number
   low: number
   high: number
@@ -45,10 +45,11 @@ const KEY_LENGTH_MASK = 0xffff
 const ABSENT = 0x1_0000
 /** Flag: the record is dead, because a newer record for the same key has replaced it, or because it was removed. */
 const SUPERSEDED = 0x2_0000
-/** Flag: the entry is never evicted. */
-const PINNED = 0x4_0000
 /** Flag: the entry was used since the hand of the hot entries last passed it. This flag is not part of the replicated state. */
-const VISITED = 0x8_0000
+const VISITED = 0x4_0000
+/** The bits from here on hold the entry's own flags (`entryFlagsOf`). */
+const ENTRY_FLAGS_SHIFT = 19
+const ENTRY_FLAGS = 0b111 << ENTRY_FLAGS_SHIFT
 
 // Field offsets in the record header, in 32-bit words.
 const LOW = 4
@@ -106,7 +107,7 @@ export class RecordArena {
     into.exists = (keyAndFlags & ABSENT) === 0
     into.version = floats[unit] ?? 0
     into.deadline = floats[unit + 1] ?? 0
-    into.pinned = (keyAndFlags & PINNED) !== 0
+    into.flags = keyAndFlags >> ENTRY_FLAGS_SHIFT
     into.valueLength = words[head + VALUE_LENGTH] ?? 0
     into.low = words[head + LOW] ?? 0
     into.high = words[head + HIGH] ?? 0
@@ -161,8 +162,16 @@ export class RecordArena {
     return (this.#word(ref, KEY_AND_FLAGS) & SUPERSEDED) !== 0
   }
 
+  entryFlags(ref: number): number {
+    return this.#word(ref, KEY_AND_FLAGS) >> ENTRY_FLAGS_SHIFT
+  }
+
   isPinned(ref: number): boolean {
-    return (this.#word(ref, KEY_AND_FLAGS) & PINNED) !== 0
+    return isPinnedIn(this.entryFlags(ref))
+  }
+
+  entryClass(ref: number): EntryClass | undefined {
+    return classIn(this.entryFlags(ref))
   }
 
   isVisited(ref: number): boolean {
@@ -247,7 +256,7 @@ export class RecordArena {
     deadline: number,
     low: number,
     high: number,
-    pinned: boolean,
+    flags: number,
   ): void {
     const { floats, words } = this.chunk(ref)
     const unit = ref & UNIT_MASK
@@ -258,12 +267,12 @@ export class RecordArena {
     words[head + HIGH] = high
     words[head + VALUE_LENGTH] = valueLength
     words[head + KEY_AND_FLAGS] =
-      ((words[head + KEY_AND_FLAGS] ?? 0) & ~(ABSENT | PINNED)) | (pinned ? PINNED : 0)
+      ((words[head + KEY_AND_FLAGS] ?? 0) & ~(ABSENT | ENTRY_FLAGS)) | (flags << ENTRY_FLAGS_SHIFT)
   }
 
   fillAbsent(ref: number): void {
     this.#releaseValue(ref)
-    this.fill(ref, 0, 0, 0, 0, 0, false)
+    this.fill(ref, 0, 0, 0, 0, 0, 0)
     const { words } = this.chunk(ref)
     const index = (ref & UNIT_MASK) * 2 + KEY_AND_FLAGS
     words[index] = ((words[index] ?? 0) & ~VISITED) | ABSENT

@@ -13,7 +13,7 @@ const SPARSE_ROWS = 4
 export class CandidateList {
   /**
    * Invariant: while `collecting`, the list has every evictable key that this revolution has passed or that was written meanwhile. While
-   * `inUse` it has every evictable key, and while `dropped` none.
+   * `inUse` it has every evictable key, and while `dropped` none. The only exceptions are the keys given to `omit`.
    */
   #phase: 'collecting' | 'inUse' | 'dropped' = 'collecting'
   readonly #names = new KeySet<string>()
@@ -21,6 +21,8 @@ export class CandidateList {
   /** The names as of the start of the revolution. A key that was added later waits for the next one. */
   #sorted: readonly string[] = []
   #rowsInRevolution = 0
+  /** True if the list lacks kept keys, so that it serves only while they are spared. */
+  omitsKeys = false
 
   /** True if the hand passes only over the keys of this list. */
   get isInUse(): boolean {
@@ -43,9 +45,17 @@ export class CandidateList {
     if (this.#names.delete(keyName(key))) this.#bytes -= key.length + NAME_OVERHEAD_BYTES
   }
 
+  /** Leaves out a kept key. Otherwise the hand would read all sessions of a database to find its few pages. */
+  omit(key: Uint8Array): void {
+    if (this.#phase === 'dropped') return
+    this.delete(key)
+    this.omitsKeys = true
+  }
+
   /** Frees the keys, and ignores new ones until the revolution ends. */
   drop(): void {
     this.#phase = 'dropped'
+    this.omitsKeys = false
     this.#names.clear()
     this.#bytes = 0
     this.#sorted = []

@@ -9,10 +9,10 @@
  * evicted, and `CandidateList` whether the hand reads pages or looks up keys.
  */
 import {
-  decodeCollectionHeader,
   type EvictionPolicy,
   isDataKind,
   keyKindOf,
+  pageBytesAt,
   type PinnedDatabase,
   type ProgramEntry,
   type StagedEntry,
@@ -22,6 +22,7 @@ import {
 import { ENTRY_OVERHEAD_BYTES } from '../entries/entry.ts'
 import type { CopiedPage, CopyRequest } from '../reads/shard-copy.ts'
 import { CandidateList } from './candidate-list.ts'
+import { isKeptAt } from './kept-entries.ts'
 import { ranks, RankThreshold } from './rank-threshold.ts'
 import type { VictimBatch, VictimRequest } from './victim-batch.ts'
 
@@ -65,6 +66,10 @@ export class DatabaseHand {
   #evictable: 'unknown' | 'written' | 'none' = 'unknown'
   /** True if the last page had few victims, so that the next one should be large. */
   #isSkipping = false
+  /** True if this revolution has passed over a kept key that the policy could evict. */
+  #hasSparedKey = false
+  /** True after a revolution that found nothing but kept keys, until another key appears or the database has room. They are not spared then. */
+  #isOnlyKeptLeft = false
 
   constructor(rules: DatabaseRules, deps: DatabaseHandDeps) {
     this.#rules = rules
@@ -88,13 +93,23 @@ export class DatabaseHand {
     this.#list.add(key)
   }
 
+  /** Called when the database has room again. */
+  rest(): void {
+    this.#isOnlyKeptLeft = false
+  }
+
   /** Frees the list. The shard goes on calling `addCandidate` until the database gets another hand, which may never happen. */
   stop(): void {
     this.#list.drop()
   }
 
   /** Returns the keys to look up, or null if the host must read `nextPage`. */
-  nextKeys(): readonly Uint8Array[] | null {
+  nextKeys(batch: VictimBatch): readonly Uint8Array[] | null {
+    if (this.#list.omitsKeys && !this.#spares(batch)) {
+      // The keys that the list has left out may all lie behind the hand.
+      this.#hasSparedKey = true
+      this.#list.drop()
+    }
     return this.#list.isInUse ? this.#list.keysAfter(this.#after, LISTED_KEYS) : null
   }
 
@@ -144,12 +159,19 @@ export class DatabaseHand {
       // An overwrite can pin an entry without a call of `addCandidate`, so the list keeps the entries that are not pinned too.
       if (!entry.pinned) this.#list.add(entry.key)
       if (!this.#mayEvict(entry)) continue
+      const kept = isKept(entry)
+      if (!kept) this.#isOnlyKeptLeft = false
+      else if (this.#spares(batch)) {
+        this.#list.omit(entry.key)
+        this.#hasSparedKey = true
+        continue
+      }
       this.#list.add(entry.key)
       if (
         !this.#threshold.skips(isUrgent) &&
         this.#threshold.evicts(this.#rankOf(entry, recentAfter), isUrgent)
       )
-        batch.add(Uint8Array.from(entry.key), entry.version, bytesFreedBy(entry))
+        batch.add(Uint8Array.from(entry.key), entry.version, bytesFreedBy(entry), kept)
       if (!batch.isFull) continue
       this.#after = Uint8Array.from(entry.key)
       this.#isSkipping = false
@@ -166,6 +188,10 @@ export class DatabaseHand {
     return isDataKind(keyKindOf(key, value)) && !this.#isLock(key)
   }
 
+  #spares(batch: VictimBatch): boolean {
+    return batch.sparesKept && !this.#isOnlyKeptLeft
+  }
+
   #isLock(key: Uint8Array): boolean {
     return this.#rules.lockPrefixes.some((prefix) => startsWith(key, prefix))
   }
@@ -177,14 +203,23 @@ export class DatabaseHand {
   }
 
   #endRevolution(): void {
-    this.#evictable = this.#threshold.hasSeenKey || this.#evictable === 'written' ? 'unknown' : 'none'
+    const mayHaveOthers = this.#threshold.hasSeenKey || this.#evictable === 'written'
+    const hasKeptKey = this.#hasSparedKey || this.#list.omitsKeys
+    this.#evictable = mayHaveOthers || hasKeptKey ? 'unknown' : 'none'
+    this.#isOnlyKeptLeft ||= hasKeptKey && !mayHaveOthers
+    this.#hasSparedKey = false
     this.#threshold.endRevolution()
     this.#list.endRevolution()
   }
 }
 
+const isKept = ({ entryClass, value, expiresAt }: StagedEntry): boolean =>
+  value.type === 'bytes'
+    ? isKeptAt(entryClass, value.bytes, 0, value.bytes.length, expiresAt)
+    : entryClass === 'kept'
+
 /** The pages of a collection go with its head. */
 function bytesFreedBy({ key, value }: StagedEntry): number {
-  const pageBytes = value.type === 'bytes' ? (decodeCollectionHeader(value.bytes)?.pageBytes ?? 0) : 0
+  const pageBytes = value.type === 'bytes' ? pageBytesAt(value.bytes) : 0
   return key.length + valueLength(value) + ENTRY_OVERHEAD_BYTES + pageBytes
 }

@@ -4,6 +4,7 @@ import type { EntryTable } from '../entries/entry-table.ts'
 import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
 import { RecordCursor } from '../entries/record-cursor.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
+import { isKeptAt } from './kept-entries.ts'
 import type { S3Fifo } from './s3-fifo.ts'
 import { bytesFreedBy, type VictimBatch } from './victim-batch.ts'
 
@@ -50,6 +51,14 @@ export class EvictionHand {
     if (records.isSuperseded(ref) || records.isAbsent(ref) || records.isPinned(ref)) return
     const { bytes } = records.chunk(ref)
     const [at, length, hash] = [records.keyAt(ref), records.keyLength(ref), records.keyHash(ref)]
+    const isKept = isKeptAt(
+      records.entryClass(ref),
+      bytes,
+      records.valueAt(ref) + 1,
+      records.valueLength(ref) - 1,
+      records.deadline(ref),
+    )
+    if (isKept && batch.sparesKept) return
     const isNewest = this.#known.locate(bytes, at, length, hash).table === table
     this.#known.clearLastResult()
     // Pages are evicted only through their head. An eviction in a slot that has moved away or is still arriving would be ignored.
@@ -58,6 +67,6 @@ export class EvictionHand {
     const version = records.version(ref)
     if (this.#policy.isQueued(version) || this.#policy.age(hash) > 0) return
     const key = table.key(ref)
-    batch.add(key, version, bytesFreedBy(key, table.view(ref)))
+    batch.add(key, version, bytesFreedBy(key, table.view(ref)), isKept)
   }
 }

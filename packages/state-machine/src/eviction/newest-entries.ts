@@ -2,9 +2,9 @@
 import { SmallQueue, type QueuedKey } from './small-queue.ts'
 
 /** Sorting twice as many takes a few milliseconds. */
-const KEPT_MAX = 8_192
+const COLLECTED_MAX = 8_192
 /** 4 MiB of keys. */
-const KEPT_BYTES_MAX = 4_194_304
+const COLLECTED_BYTES_MAX = 4_194_304
 
 export class NewestEntries {
   #entries: QueuedKey[] = []
@@ -12,21 +12,21 @@ export class NewestEntries {
   #versionMin = 0
   #keyBytes = 0
 
-  add(key: Uint8Array, hash: number, version: number, entryBytes: number): void {
+  add(key: Uint8Array, hash: number, version: number, entryBytes: number, isKept = false): void {
     if (version < this.#versionMin) return
-    const count = this.#entries.push({ key: new Uint8Array(key), hash, version, entryBytes })
+    const count = this.#entries.push({ key: new Uint8Array(key), hash, version, entryBytes, isKept })
     this.#keyBytes += key.length
-    if (count < 2 * KEPT_MAX && this.#keyBytes < 2 * KEPT_BYTES_MAX) return
+    if (count < 2 * COLLECTED_MAX && this.#keyBytes < 2 * COLLECTED_BYTES_MAX) return
     this.#entries = this.#sorted().slice(count >> 1)
-    this.#keyBytes = this.#entries.reduce((sum, kept) => sum + kept.key.length, 0)
+    this.#keyBytes = this.#entries.reduce((sum, one) => sum + one.key.length, 0)
     this.#versionMin = this.#entries[0]?.version ?? 0
   }
 
   /** Returns a queue of the collected entries below this version. */
   queueBelow(versionEnd: number): SmallQueue {
     const queue = new SmallQueue()
-    for (const { key, hash, version, entryBytes } of this.#sorted())
-      if (version < versionEnd) queue.push(key, 0, key.length, hash, version, entryBytes)
+    for (const { key, hash, version, entryBytes, isKept } of this.#sorted())
+      if (version < versionEnd) queue.push(key, 0, key.length, hash, version, entryBytes, isKept)
     return queue
   }
 

@@ -8,16 +8,17 @@
  *
  * A new leader trusts its counters once a tenth of the limit has been written.
  *
- * A new collection without a deadline skips the small queue, and starts with one use. A large value does not skip it, although it is
- * stored like a collection. After a restart or a snapshot, the loader leaves such collections out of the small queue, and the entries of
+ * A new collection without a deadline skips the small queue, and starts with one use. It is often an index that is read only to
+ * invalidate, so the small queue would evict it long before the entries that it lists. A large value does not skip the queue, although it
+ * is stored like a collection. After a restart or a snapshot, the loader leaves such collections out of the small queue, and the entries of
  * an arriving slot never enter it. In these cases a collection starts without a use, like all other entries. Adding or removing a deadline
  * is a write, which moves any entry to the main queue. A flood of unused collections turns the clock. Only keys that are used once in each
  * revolution survive it.
  */
-import { isCollectionHead, isLargeValueHead } from '@quorate/protocol'
 import { entryBytes as sizeOf, type EntryFields } from '../entries/entry.ts'
 import type { LoadListener } from '../loading/shard-loader.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
+import { isKept, isLastingCollection } from './kept-entries.ts'
 import { NewestEntries } from './newest-entries.ts'
 import { type QueuedKey, SmallQueue } from './small-queue.ts'
 import { UseCounters, USES_MAX } from './use-counters.ts'
@@ -45,18 +46,6 @@ export interface ShardUsage {
 }
 
 const noGhosts = new Int32Array(0)
-
-/**
- * Returns true for a collection without a deadline, given the tagged value in bytes[at..at + length). Such a collection is often an index
- * that is read only to invalidate, so the small queue would evict it long before the entries that it lists.
- */
-export const skipsSmallQueue = (
-  bytes: Uint8Array,
-  at: number,
-  length: number,
-  hasDeadline: boolean,
-): boolean =>
-  !hasDeadline && isCollectionHead(bytes, at + 1, length - 1) && !isLargeValueHead(bytes, at + 1, length - 1)
 
 export class S3Fifo implements LoadListener {
   readonly #memoryBytes: () => number
@@ -131,12 +120,13 @@ export class S3Fifo implements LoadListener {
     hash: number,
     version: number,
     entryBytes: number,
+    isKeptEntry = false,
   ): void {
     if (this.#counters === null) return
     if (this.#warmUpBytes > 0) this.#warmUpBytes -= entryBytes
     const ghosts = this.#ghosts
     if (ghosts.length > 0 && ghosts[(hash >>> 0) % ghosts.length] === hash) this.used(hash)
-    else this.#queue.push(bytes, at, length, hash, version, entryBytes)
+    else this.#queue.push(bytes, at, length, hash, version, entryBytes, isKeptEntry)
   }
 
   /**
@@ -194,9 +184,9 @@ export class S3Fifo implements LoadListener {
 
   loaded(key: Uint8Array, hash: number, slot: number, entry: EntryFields): void {
     if (this.#counters === null || entry.pinned || !this.#slots.isServed(slot)) return
-    if (skipsSmallQueue(entry.value, 0, entry.value.length, entry.deadline !== 0)) return
+    if (isLastingCollection(entry.value, 1, entry.value.length - 1, entry.deadline)) return
     this.#newest ??= new NewestEntries()
-    this.#newest.add(key, hash, entry.version, sizeOf(key, entry))
+    this.#newest.add(key, hash, entry.version, sizeOf(key, entry), isKept(entry))
   }
 
   finished(): void {

@@ -8,6 +8,8 @@ export interface QueuedKey {
   /** The version with which the entry was inserted. It may have been changed or removed since. */
   readonly version: number
   readonly entryBytes: number
+  /** The queue remembers it, because the leader judges a cold entry without reading its row. */
+  readonly isKept: boolean
 }
 
 const BLOCK_KEYS = 256
@@ -18,7 +20,7 @@ const BLOCK_FIELD_BYTES = BLOCK_KEYS * 20
 
 interface Block {
   readonly versions: Float64Array
-  /** Three numbers for each key: its hash, the size of its entry, and its end in `keys`. */
+  /** Three numbers for each key: its hash, the size of its entry (negated if it is kept), and its end in `keys`. */
   readonly fields: Int32Array
   readonly keys: Uint8Array
   /** The keys in [first, end) are queued. Invariant: there is at least one. */
@@ -55,6 +57,7 @@ export class SmallQueue {
     hash: number,
     version: number,
     entryBytes: number,
+    isKept = false,
   ): void {
     if (version <= this.#newestVersion) return
     this.#newestVersion = version
@@ -65,7 +68,7 @@ export class SmallQueue {
     else for (let byte = 0; byte < length; byte++) keys[keyAt + byte] = bytes[at + byte] ?? 0
     block.versions[end] = version
     fields[3 * end] = hash
-    fields[3 * end + 1] = entryBytes
+    fields[3 * end + 1] = isKept ? -entryBytes : entryBytes
     fields[3 * end + 2] = keyAt + length
     block.end += 1
     this.#entryBytes += entryBytes
@@ -84,11 +87,13 @@ export class SmallQueue {
     const [block] = this.#blocks
     if (block === undefined) return undefined
     const { fields, first } = block
+    const size = fields[3 * first + 1] ?? 0
     const queued = {
       key: block.keys.slice(keyStart(block, first), keyStart(block, first + 1)),
       hash: fields[3 * first] ?? 0,
       version: block.versions[first] ?? 0,
-      entryBytes: fields[3 * first + 1] ?? 0,
+      entryBytes: Math.abs(size),
+      isKept: size < 0,
     }
     this.dropOldest()
     return queued
@@ -97,7 +102,7 @@ export class SmallQueue {
   dropOldest(): void {
     const [block] = this.#blocks
     if (block === undefined) return
-    this.#entryBytes -= block.fields[3 * block.first + 1] ?? 0
+    this.#entryBytes -= Math.abs(block.fields[3 * block.first + 1] ?? 0)
     block.first += 1
     if (block.first < block.end) return
     this.#blocks.shift()

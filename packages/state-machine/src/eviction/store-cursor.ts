@@ -6,6 +6,7 @@ import { WalkPosition } from '../entries/walk-position.ts'
 import type { EntryWalk, WalkedEntries } from '../reads/shard-scan.ts'
 import { rowKind } from '../rows/row-kind.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
+import { isKept } from './kept-entries.ts'
 import type { S3Fifo } from './s3-fifo.ts'
 import { bytesFreedBy, type VictimBatch } from './victim-batch.ts'
 
@@ -19,6 +20,7 @@ export interface SparedEntry {
   readonly version: number
   readonly freedBytes: number
   readonly uses: number
+  readonly isKept: boolean
 }
 
 export interface StorePage {
@@ -94,10 +96,12 @@ export class StoreCursor {
     // The hand over the overlays examines this key.
     if (this.#known.isDirty(key, hash)) return
     const entry = viewEntryRow(value)
-    if (entry.pinned || this.#policy.isQueued(entry.version)) return
+    const kept = isKept(entry)
+    if (entry.pinned || (kept && batch.sparesKept) || this.#policy.isQueued(entry.version)) return
     const { version } = entry
     const uses = this.#policy.age(hash)
-    if (uses === 0) batch.add(Uint8Array.from(key), version, bytesFreedBy(key, entry))
-    else if (batch.request.isUrgent) spared.push({ key, version, freedBytes: bytesFreedBy(key, entry), uses })
+    if (uses === 0) batch.add(Uint8Array.from(key), version, bytesFreedBy(key, entry), kept)
+    else if (batch.request.isUrgent)
+      spared.push({ key, version, freedBytes: bytesFreedBy(key, entry), uses, isKept: kept })
   }
 }

@@ -18,6 +18,7 @@ import type { EntryWalk, WalkedEntries } from '../reads/shard-scan.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
 import { DatabaseHand, type DatabaseRules } from './database-hand.ts'
 import { EvictionHand } from './eviction-hand.ts'
+import type { KeptEntries } from './kept-entries.ts'
 import type { S3Fifo, ShardUsage } from './s3-fifo.ts'
 import type { QueuedKey } from './small-queue.ts'
 import { type SparedEntry, StoreCursor } from './store-cursor.ts'
@@ -43,6 +44,7 @@ export class VictimSearch {
   readonly #policy: S3Fifo
   readonly #loader: Pick<ShardLoader, 'hasLoaded'>
   readonly #databases: DatabaseCounts
+  readonly #kept: KeptEntries
   readonly #hand: EvictionHand
   readonly #cursor: StoreCursor
   /** The revolutions of the clock since it last found a victim. */
@@ -53,8 +55,9 @@ export class VictimSearch {
     slots: SlotTable,
     policy: S3Fifo,
     loader: Pick<ShardLoader, 'hasLoaded'>,
-    databases: DatabaseCounts,
+    { databases, kept }: { readonly databases: DatabaseCounts; readonly kept: KeptEntries },
   ) {
+    this.#kept = kept
     this.#databases = databases
     this.#known = known
     this.#slots = slots
@@ -67,6 +70,19 @@ export class VictimSearch {
   /** Every replica calls this after applying entries, and when the limit changes. */
   setUsage(usage: ShardUsage): void {
     this.#policy.setUsage(usage)
+  }
+
+  /**
+   * The size of the kept entries that count against the shard's limit, as far as they are loaded. An estimate for the other slots could be
+   * far too high, because a hash tag or one long list puts many kept bytes into one slot.
+   */
+  get keptBytes(): number {
+    return this.#kept.bytes
+  }
+
+  /** Returns the size of the kept entries of the pinned database in this slot, as far as they are loaded. */
+  keptBytesIn(slot: number): number {
+    return this.#kept.pinnedBytesIn(slot)
   }
 
   /** Called when this replica becomes the leader. */
@@ -114,15 +130,15 @@ export class VictimSearch {
   }
 
   /** Adds a key from the small queue to the batch if it is unused. A key that is not chosen has thereby moved to the main queue. */
-  #judge({ key, hash, version, entryBytes }: QueuedKey, batch: VictimBatch): void {
+  #judge({ key, hash, version, entryBytes, isKept }: QueuedKey, batch: VictimBatch): void {
     if (isCollectionKey(key) || !this.#slots.isServed(slotOf(key))) return
     const { table, ref } = this.#known.locate(key, 0, key.length, hash)
     this.#known.clearLastResult()
     // A cold entry is not read here, because apply compares its version anyway (rule 23).
     const isChanged = ref === 0 ? !this.#known.mayBeCold(hash) : table.records.version(ref) !== version
     // The counter of a changed key is left alone, because the key may have been queued again.
-    if (isChanged || this.#policy.promote(hash)) return
-    batch.add(key, version, ref === 0 ? entryBytes : bytesFreedBy(key, table.view(ref)))
+    if (isChanged || this.#policy.promote(hash) || (isKept && batch.sparesKept)) return
+    batch.add(key, version, ref === 0 ? entryBytes : bytesFreedBy(key, table.view(ref)), isKept)
     this.#policy.addGhost(hash)
   }
 
@@ -166,6 +182,7 @@ function addLeastUsed(spared: readonly SparedEntry[], batch: VictimBatch): void 
   const wanted = Math.ceil(spared.length * URGENT_FRACTION) - batch.victims.length
   if (wanted <= 0) return
   const leastUsed = spared.toSorted((left, right) => left.uses - right.uses).slice(0, wanted)
-  for (const { key, version, freedBytes } of leastUsed)
-    if (!batch.isFull) batch.add(Uint8Array.from(key), version, freedBytes)
+  for (const { key, version, freedBytes, isKept } of leastUsed)
+    if (!batch.isFull && !(isKept && batch.sparesKept))
+      batch.add(Uint8Array.from(key), version, freedBytes, isKept)
 }

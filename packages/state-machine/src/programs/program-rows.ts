@@ -83,6 +83,7 @@ export class ProgramRows {
       version: entry.version,
       expiresAt: entry.deadline,
       pinned: entry.pinned,
+      entryClass: entry.entryClass,
     }
   }
 

@@ -38,7 +38,7 @@ export interface PagePlan {
   readonly walk: EntryWalk | null
 }
 
-type PagedEntry = Pick<ShardEntry, 'value' | 'version' | 'deadline' | 'pinned'>
+type PagedEntry = Pick<ShardEntry, 'value' | 'version' | 'deadline' | 'pinned' | 'entryClass'>
 
 /** A `view` of a value is valid only until the next write. */
 type Take = 'copy' | 'view'
@@ -134,11 +134,11 @@ export class PageReader {
     const entries: CopyPageEntry[] = []
     let bytes = 0
     for (const { slot, key, entry } of this.#walk(section, limits.slots, { rows, isWhole }, take)) {
-      const { version, deadline, pinned } = entry
+      const { version, deadline, pinned, entryClass } = entry
       const copied = {
         key,
         version,
-        ...(values ? { value: entryValue(entry), expiresAt: deadline, pinned } : {}),
+        ...(values ? { value: entryValue(entry), expiresAt: deadline, pinned, entryClass } : {}),
       }
       entries.push(copied)
       bytes += copied.value === undefined ? key.length : stagedEntryBytes({ key, value: copied.value })

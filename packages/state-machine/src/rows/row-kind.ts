@@ -11,3 +11,6 @@ export const rowKind = {
   /** A row of the deadline index, which is sorted by (deadline, key). */
   deadline: 5,
 } as const
+
+/** The format of an entry's row is this number plus the entry's flags. All these formats have the same fields. */
+export const ENTRY_FORMAT = 1

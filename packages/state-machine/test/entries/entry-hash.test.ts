@@ -33,21 +33,30 @@ const entries = fc.record({
   version: fc.maxSafeNat(),
   deadline: fc.maxSafeNat(),
   pinned: fc.boolean(),
+  entryClass: fc.constantFrom(undefined, 'loaded' as const, 'kept' as const),
 })
 
 test('every path gives an entry the same bytes and the plain hash, at any length and alignment', () => {
   fc.assert(
     fc.property(entries, fc.nat(7), ({ key, ...fields }, offset) => {
-      const { value, version, deadline, pinned } = fields
+      const { value, version, deadline, pinned, entryClass } = fields
+      const flags = Number(pinned) + 2 * [undefined, 'loaded', 'kept'].indexOf(entryClass)
       const words = [
         ...[key, value].flatMap(wordsOfBytes),
-        ...[version, deadline, ...(pinned ? [1] : [])].flatMap(wordsOfNumber),
+        ...[version, deadline, ...(flags > 0 ? [flags] : [])].flatMap(wordsOfNumber),
       ]
       const expected = { ...fields, low: murmur(0x9747b28c, words), high: murmur(0x3c6ef372, words) }
       const payload = new Uint8Array(offset + value.length + 16).fill(0xff)
       payload.set(value, offset)
 
-      const entry = makeEntry(key, payload.subarray(offset, offset + value.length), version, deadline, pinned)
+      const entry = makeEntry(
+        key,
+        payload.subarray(offset, offset + value.length),
+        version,
+        deadline,
+        pinned,
+        entryClass,
+      )
       expect(entry).toEqual(expected)
 
       const table = new EntryTable()
@@ -62,7 +71,7 @@ test('every path gives an entry the same bytes and the plain hash, at any length
         value.length,
         version,
         deadline,
-        pinned,
+        flags,
       )
       expect(table.known(ref)).toEqual(expected)
 

@@ -7,6 +7,8 @@ import { VictimBatch } from '../../src/eviction/victim-batch.ts'
 
 const [database = expect.unreachable()] = pinnedDatabases
 
+const anyBatch = new VictimBatch({ bytes: Infinity, count: 1, isUrgent: true })
+
 function createDatabase() {
   const entries = new Map<string, StagedEntry>()
   let version = 0
@@ -14,15 +16,15 @@ function createDatabase() {
     { database, policy: 'volatile-lru', lockPrefixes: [], isTracked: () => false },
     { countCandidates: () => entries.size, age: () => 0 },
   )
-  const put = (name: string, expiresAt: number): void => {
+  const put = (name: string, expiresAt: number, entryClass?: 'kept'): void => {
     const key = Buffer.concat([database.prefix, Buffer.from(name)])
     const value = { type: 'integer', integer: 1 } as const
-    entries.set(keyName(key), { key, value, version: (version += 1), expiresAt, pinned: true })
+    entries.set(keyName(key), { key, value, version: (version += 1), expiresAt, pinned: true, entryClass })
     if (expiresAt !== 0) hand.addCandidate(key)
   }
-  const evict = (count: number): void => {
-    const batch = new VictimBatch({ bytes: Infinity, count, isUrgent: true })
-    const keys = hand.nextKeys()
+  const evict = (count: number, keptBytesMax = Infinity): void => {
+    const batch = new VictimBatch({ bytes: Infinity, count, isUrgent: true, keptBytesMax })
+    const keys = hand.nextKeys(batch)
     if (keys === null) {
       const after = keyName(hand.nextPage(batch.request).after)
       const names = [...entries.keys()].filter((name) => name > after).toSorted()
@@ -44,7 +46,7 @@ test.each([
   for (let at = 0; at < 50; at += 1) put(`${at}`, 0)
   evictUntilExhausted()
   for (let at = 0; at < count; at += 1) put(`${at}-`.padEnd(1_000, 'x'), 1)
-  expect([hand.isExhausted, hand.nextKeys() !== null]).toEqual([false, isListed])
+  expect([hand.isExhausted, hand.nextKeys(anyBatch) !== null]).toEqual([false, isListed])
   evictUntilExhausted()
   expect([hand.isExhausted, entries.size]).toEqual([true, 50])
 })
@@ -53,10 +55,10 @@ test('a stopped hand no longer lists the new keys of its database', () => {
   const { hand, put, evictUntilExhausted } = createDatabase()
   for (let at = 0; at < 50; at += 1) put(`${at}`, 0)
   evictUntilExhausted()
-  expect(hand.nextKeys()).toEqual([])
+  expect(hand.nextKeys(anyBatch)).toEqual([])
   hand.stop()
   put('new', 1)
-  expect(hand.nextKeys()).toBeNull()
+  expect(hand.nextKeys(anyBatch)).toBeNull()
 })
 
 test('the hand reaches old keys although new keys keep arriving ahead of it in key order', () => {
@@ -86,4 +88,21 @@ test('an urgent search evicts recent keys after it has spared 65,536, and the ne
     victimsAmong(all.slice(65_536, 66_000), true),
     victimsAmong(all.slice(66_000), false),
   ]).toEqual([0, 10, 0])
+})
+
+test('the hand lists the few keys beside many kept ones, and takes kept keys only when no other is left', () => {
+  const { entries, hand, put, evict } = createDatabase()
+  const sparing = new VictimBatch({ bytes: Infinity, count: 1, isUrgent: true, keptBytesMax: 0 })
+  for (let at = 0; at < 1_000; at += 1) put(`claim${at}`, 1, 'kept')
+  for (let at = 0; at < 10; at += 1) put(`page${at}`, 1)
+  evict(1_000, 0)
+  expect(hand.nextKeys(sparing)?.length).toBeLessThanOrEqual(10)
+  for (let round = 0; round < 100 && entries.size > 1_000; round += 1) evict(1, 0)
+  expect([...entries.values()].map(({ entryClass }) => entryClass)).toEqual(Array(1_000).fill('kept'))
+  for (let round = 0; round < 100 && entries.size === 1_000; round += 1) evict(1, 0)
+  expect([hand.isExhausted, entries.size]).toEqual([false, 999])
+  hand.rest()
+  put('page', 1)
+  for (let round = 0; round < 100 && entries.size > 999; round += 1) evict(1, 0)
+  expect([...entries.values()].every(({ entryClass }) => entryClass === 'kept')).toBe(true)
 })

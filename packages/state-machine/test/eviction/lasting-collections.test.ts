@@ -1,4 +1,4 @@
-// Collections without a deadline skip the small queue (docs/internals/eviction.md, "Collections without a deadline").
+// Collections without a deadline skip the small queue (docs/internals/eviction.md, "Classes").
 import {
   COLLECTION_HEADER_BYTES,
   encodeLargeValueHead,

@@ -14,6 +14,8 @@ export class EvictionTestShard {
   readonly replica: StateTestReplica
   #sequence = 0
   isLeader = false
+  /** True at `ENTRY_CLASSES_LEVEL`. */
+  sparesKept = false
   #limit = 0
 
   constructor(hotBytesMax = 1_048_576) {
@@ -92,7 +94,10 @@ export class EvictionTestShard {
   shrink(): string[] {
     const evicted: string[] = []
     while (this.replica.state.stats.bytes > this.#limit) {
-      const victims = this.#victims(1)
+      const victims = this.#victims(
+        1,
+        this.sparesKept ? { keptBytesMax: this.replica.state.eviction.keptBytes - this.#limit / 2 } : {},
+      )
       if (victims.length === 0) throw new Error('nothing can be evicted')
       evicted.push(...this.evict(...victims).map((line) => line.slice('evicted '.length)))
     }

@@ -3,7 +3,7 @@ import type {
   Answer,
   TransactionChange,
   Command,
-  Condition,
+  EntryClass,
   LockSection,
   Position,
   Result,
@@ -17,15 +17,7 @@ import type { AppliedEntry } from '../../src/index.ts'
 import { modelLimit } from './limit-model.ts'
 import { keyOf, nameOf, slotOfName } from './key-names.ts'
 import { plain } from './plain.ts'
-
-interface ModelEntry {
-  readonly value: Value
-  readonly version: number
-  /** 0 = none. */
-  readonly deadline: number
-  /** Written with `evict: false`. */
-  readonly pinned: boolean
-}
+import { isMet, type ModelEntry, onlyKept } from './model-entry.ts'
 
 /** The owner of a slot: `move` is 0 unless a move has it in its hands, `last` the newest move or founding that touched it. */
 export interface ModelOwner {
@@ -52,14 +44,6 @@ interface ModelSession {
 export type ModelEntryInput = Pick<AppliedEntry, 'stamp'> & { readonly sections: readonly Section[] | null }
 
 const unnamed = { sequence: 0, notAfter: 0 }
-
-const isMet = (condition: Condition, before: ModelEntry | undefined): boolean =>
-  ({
-    always: true,
-    ifAbsent: before === undefined,
-    ifPresent: before !== undefined,
-    ifVersion: condition.type === 'ifVersion' && before?.version === condition.version,
-  })[condition.type]
 
 export class ShardModel {
   clock = 0
@@ -106,8 +90,8 @@ export class ShardModel {
   /** Returns what the source of a move would say of a slot with these entries. The hash is the only thing that is not the model's own. */
   sealOf(slot: number): SlotDigest {
     const seal = { count: 0, low: 0, high: 0 }
-    for (const [name, { value, version, deadline, pinned }] of this.entriesOf(slot)) {
-      const { low, high } = makeEntry(keyOf(name), encodeValue(value), version, deadline, pinned)
+    for (const [name, { value, version, deadline, pinned, entryClass }] of this.entriesOf(slot)) {
+      const { low, high } = makeEntry(keyOf(name), encodeValue(value), version, deadline, pinned, entryClass)
       seal.count += 1
       seal.low = (seal.low + low) >>> 0
       seal.high = (seal.high + high) >>> 0
@@ -251,8 +235,9 @@ export class ShardModel {
       return owner.state === state && owner.move === move
     }
     if (section.kind === 'stage') {
-      for (const { key, version, value, expiresAt, pinned } of section.entries)
-        if (isIn(key, 'arriving')) this.entries[nameOf(key)] = { value, version, deadline: expiresAt, pinned }
+      for (const { key, version, value, expiresAt, pinned, entryClass } of section.entries)
+        if (isIn(key, 'arriving'))
+          this.entries[nameOf(key)] = { value, version, deadline: expiresAt, pinned, entryClass }
       for (const key of section.absent) if (isIn(key, 'arriving')) delete this.entries[nameOf(key)]
       return { type: 'done' }
     }
@@ -382,7 +367,13 @@ export class ShardModel {
     for (const change of changes) {
       const before = this.#visible(nameOf(change.key), this.clock)
       if (change.op === 'set' && change.keeps === true && before !== undefined)
-        this.#put(nameOf(change.key), change.value, before.deadline, before.pinned)
+        this.#put(
+          nameOf(change.key),
+          change.value,
+          change.ttl === 0 ? before.deadline : this.clock + change.ttl,
+          before.pinned || change.evict === false,
+          change.entryClass ?? onlyKept(before),
+        )
       else if (change.op !== 'check') this.#execute({ ...change, ...unnamed })
     }
     return { type: 'written', version: this.lastVersion }
@@ -394,7 +385,7 @@ export class ShardModel {
     const before = this.#visible(name, this.clock)
     if (command.op === 'limit')
       return modelLimit(command, before?.value, this.clock, (value, deadline) =>
-        this.#put(name, value, deadline, false),
+        this.#put(name, value, deadline, command.evict === false),
       )
     if (command.op === 'incr') {
       if (before?.value.type === 'bytes') return { type: 'notANumber' }
@@ -405,7 +396,8 @@ export class ShardModel {
         name,
         { type: 'integer', integer: Number(sum) },
         before?.deadline ?? 0,
-        before?.pinned,
+        before?.pinned === true || command.evict === false,
+        onlyKept(before),
       )
       return { type: 'counted', version, integer: Number(sum) }
     }
@@ -419,7 +411,10 @@ export class ShardModel {
     }
     if (command.op === 'set') {
       const deadline = command.ttl === 0 ? 0 : this.clock + command.ttl
-      return { type: 'written', version: this.#put(name, command.value, deadline, command.evict === false) }
+      return {
+        type: 'written',
+        version: this.#put(name, command.value, deadline, command.evict === false, command.entryClass),
+      }
     }
     if (command.op === 'touch' || command.op === 'persist') {
       if (before === undefined) return { type: 'touched', version: 0 }
@@ -427,7 +422,15 @@ export class ShardModel {
       const same = deadline === before.deadline
       return {
         type: 'touched',
-        version: same ? before.version : this.#put(name, before.value, deadline, before.pinned),
+        version: same
+          ? before.version
+          : this.#put(
+              name,
+              before.value,
+              deadline,
+              before.pinned,
+              (command.op === 'touch' && command.entryClass) || before.entryClass,
+            ),
       }
     }
     if (before === undefined) return { type: 'deleted', existed: false }
@@ -441,9 +444,9 @@ export class ShardModel {
     return entry === undefined || (entry.deadline !== 0 && entry.deadline <= t) ? undefined : entry
   }
 
-  #put(name: string, value: Value, deadline: number, pinned = false): number {
+  #put(name: string, value: Value, deadline: number, pinned = false, entryClass?: EntryClass): number {
     this.lastVersion += 1
-    this.entries[name] = { value, version: this.lastVersion, deadline, pinned }
+    this.entries[name] = { value, version: this.lastVersion, deadline, pinned, entryClass }
     return this.lastVersion
   }
 

@@ -8,6 +8,7 @@ import { ShardModel } from './model.ts'
 import { plain } from './plain.ts'
 import { type DelayedRead, foundFor, GROUP, payloadOf, StateTestReplica } from './replica.ts'
 import { allKeys, type Step } from './scenario.ts'
+import { isKept, type ModelEntry } from './model-entry.ts'
 
 /** Bytes that no version would write. */
 const garbage = Uint8Array.of(0xf7, 1, 2, 3)
@@ -114,6 +115,7 @@ export class ShardScenarioRun {
           value: { type: 'integer', integer: at } as const,
           expiresAt: deadlines[at] === undefined ? 0 : clock + deadlines[at],
           pinned: at % 3 === 2,
+          entryClass: ([undefined, 'kept', 'loaded'] as const)[(at + move) % 3],
         }))
         return { kind: 'stage', group: GROUP, move, entries, absent: keys.slice(0, 1) }
       }
@@ -197,19 +199,20 @@ export class ShardScenarioRun {
       slots: Object.keys(this.model.slots).length,
       keys: this.model.entriesOf('served').length,
       bytes: this.#bytesOf('served', () => true),
-      pinnedBytes: this.#bytesOf('served', (pinned) => pinned),
+      pinnedBytes: this.#bytesOf('served', ({ pinned }) => pinned),
       unservedBytes: this.#bytesOf('strange', () => true),
       sessions: Object.keys(this.model.sessions).length,
     })
+    if (!state.cache.needsLoad) assert.equal(state.eviction.keptBytes, this.#bytesOf('served', isKept))
     this.#compareEarliest()
     const hash = state.stateHash()
     this.#onState?.(this.model.canonical(), hash)
   }
 
-  #bytesOf(which: 'served' | 'strange', counts: (pinned: boolean) => boolean): number {
+  #bytesOf(which: 'served' | 'strange', counts: (entry: ModelEntry) => boolean): number {
     return this.model
       .entriesOf(which)
-      .filter(([, { pinned }]) => counts(pinned))
+      .filter(([, entry]) => counts(entry))
       .reduce((sum, [name, { value }]) => {
         const length = value.type === 'integer' ? 9 : value.bytes.length + 1
         return sum + name.length / 2 + 64 + length

@@ -97,19 +97,30 @@ const sameSlotKeys = ['user:{1}', '{1}', '{1}b']
   .map((text) => new TextEncoder().encode(text))
   .toSorted((one, other) => Buffer.compare(one, other))
 
+const entryClass = fc.constantFrom(undefined, 'loaded' as const, 'kept' as const)
+const evict = fc.constantFrom(undefined, undefined, false as const)
+
 const change = (own: Uint8Array): fc.Arbitrary<TransactionChange | null> => {
   const common = { key: fc.constant(own), condition }
   return fc.oneof(
     fc.constant(null),
-    fc.record({ op: fc.constant('set' as const), ...common, value, ttl: fc.oneof(fc.constant(0), ttl) }),
     fc.record({
       op: fc.constant('set' as const),
       ...common,
       value,
-      ttl: fc.constant(0),
+      ttl: fc.oneof(fc.constant(0), ttl),
+      entryClass,
+    }),
+    fc.record({
+      op: fc.constant('set' as const),
+      ...common,
+      value,
+      ttl: fc.oneof(fc.constant(0), ttl),
+      evict,
+      entryClass,
       keeps: fc.constant(true as const),
     }),
-    fc.record({ op: fc.constant('touch' as const), ...common, ttl }),
+    fc.record({ op: fc.constant('touch' as const), ...common, ttl, entryClass }),
     fc.record({ op: fc.constantFrom('del' as const, 'persist' as const, 'check' as const), ...common }),
   )
 }
@@ -138,11 +149,12 @@ const command: fc.Arbitrary<Command> = fc.oneof(
         condition,
         ttl: fc.oneof(fc.constant(0), ttl),
         evict: fc.constant(false as const),
+        entryClass,
       },
       { requiredKeys: ['op', 'sequence', 'notAfter', 'key', 'value', 'condition', 'ttl'] },
     ),
   },
-  fc.record({ op: fc.constant('touch' as const), sequence, notAfter, key, condition, ttl }),
+  fc.record({ op: fc.constant('touch' as const), sequence, notAfter, key, condition, ttl, entryClass }),
   fc.record({ op: fc.constant('persist' as const), sequence, notAfter, key, condition }),
   fc.record({ op: fc.constant('del' as const), sequence, notAfter, key, condition }),
   fc.record({
@@ -153,12 +165,14 @@ const command: fc.Arbitrary<Command> = fc.oneof(
     max: fc.nat(4),
     windowMs: ttl,
     cost: fc.nat(2),
+    evict,
   }),
   fc.record({
     op: fc.constant('incr' as const),
     sequence,
     notAfter,
     key,
+    evict,
     by: fc.constantFrom(1, 1, -1, 5, Number.MAX_SAFE_INTEGER, Number.MIN_SAFE_INTEGER),
   }),
 )

@@ -220,7 +220,13 @@ function entryAfter(effect: Effect, before: ProgramEntry | null): ProgramEntry |
   if (effect.op === 'delete') return null
   const { expiresAt } = effect
   if (effect.op === 'put')
-    return { value: effect.value, version: NO_VERSION, expiresAt, pinned: effect.pinned }
+    return {
+      value: effect.value,
+      version: NO_VERSION,
+      expiresAt,
+      pinned: effect.pinned,
+      entryClass: effect.entryClass,
+    }
   return before && { ...before, version: NO_VERSION, expiresAt }
 }
 
@@ -236,6 +242,7 @@ function isPredicted(
     (seen.version > 0 ? seen.version === actual.version : isUnapplied) &&
     seen.expiresAt === actual.expiresAt &&
     seen.pinned === actual.pinned &&
+    seen.entryClass === actual.entryClass &&
     Buffer.compare(encodeValue(seen.value), encodeValue(actual.value)) === 0
   )
 }
@@ -244,8 +251,8 @@ const copyOf = (value: Value): Value => decodeValue(Buffer.from(encodeValue(valu
 
 function describe(entry: ProgramEntry | null): string {
   if (entry === null) return 'absent'
-  const { version, expiresAt, pinned } = entry
+  const { version, expiresAt, pinned, entryClass = 'plain' } = entry
   const bytes = Buffer.from(encodeValue(entry.value))
   const value = `${bytes.length} bytes ending in ${bytes.subarray(-SHOWN_BYTES).toString('hex')}`
-  return `${value} (version ${version}, deadline ${expiresAt}${pinned ? ', pinned' : ''})`
+  return `${value} (version ${version}, deadline ${expiresAt}, ${entryClass}${pinned ? ', pinned' : ''})`
 }

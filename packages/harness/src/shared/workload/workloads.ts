@@ -5,6 +5,7 @@ import { combined } from './combined.ts'
 import { consumerGroups } from './consumer-groups.ts'
 import { contention } from './contention.ts'
 import { fills } from './fills.ts'
+import { keptEntries } from './kept-entries.ts'
 import { keyedWorkload } from './keyed.ts'
 import { large } from './large.ts'
 import { largeCalls } from './large-calls.ts'
@@ -98,4 +99,5 @@ export const workloads: readonly Workload[] = [
   tracking,
   resends,
   buffers,
+  keptEntries,
 ]

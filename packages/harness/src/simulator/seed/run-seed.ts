@@ -34,7 +34,7 @@ import { nodeNames, SimulatedCluster } from '../cluster/simulated-cluster.ts'
 import { wallMsAt } from '../cluster/simulated-process.ts'
 import { drawWorkloads, EXTENDED_MS, hasOwnLoad, planRun, type RunPlan, type RunOverrides } from './swarm.ts'
 import { isDemandedBetweenRegions } from './geography.ts'
-import { withDelayedLongKeys } from './upgrade.ts'
+import { isFinalized, withDelayedLongKeys } from './upgrade.ts'
 import { longKeys } from '../../shared/workload/long-keys.ts'
 import { setUpTenant } from './tenant-setup.ts'
 import { Trace, type TraceLine } from '../cluster/trace.ts'
@@ -357,7 +357,10 @@ class SeedRun {
 
   #upgradeTally(): Tally {
     if (this.#plan.raiseAtMs === undefined) return {}
-    return { 'directories refused': this.#cluster.machines.reduce((sum, one) => sum + one.formatRefusals, 0) }
+    return {
+      'directories refused': this.#cluster.machines.reduce((sum, one) => sum + one.formatRefusals, 0),
+      'upgrades finalized': Number(isFinalized(this.#cluster)),
+    }
   }
 
   #climateTally(): Tally {

@@ -8,7 +8,7 @@
 // stay the same. After healing, the planner has 40 s, plus 2 s per shard, to finish and stay idle for 3 s. With `--slot-moves`, every slot
 // must end where the last operator wanted it.
 import type { NodeSettings } from '@quorate/node'
-import { pinnedDatabaseOf, VALUE_FILES_LEVEL } from '@quorate/protocol'
+import { LEVEL, pinnedDatabaseOf } from '@quorate/protocol'
 import type { ValueFileSizes } from '@quorate/storage'
 import { swarmFaults } from '../../shared/nemesis/faults.ts'
 import { combined } from '../../shared/workload/combined.ts'
@@ -83,7 +83,7 @@ export interface RunOverrides extends TenantOverrides {
   readonly isSlow?: boolean | undefined
   /** Whether the cluster starts old. By default, it does in half of the runs. */
   readonly isOld?: boolean | undefined
-  /** Whether the cluster starts at the level of value files. By default, it does in half of the runs without an upgrade. */
+  /** Whether the cluster starts at the newest level, and so with value files and classes. By default, it does in half of the runs without an upgrade. */
   readonly hasValueFiles?: boolean | undefined
   /** Kinds of faults to inject in addition to the randomly chosen ones. */
   readonly faults?: readonly string[] | undefined
@@ -340,7 +340,7 @@ function withValueFiles(plan: RunPlan, seed: number, { hasValueFiles, upgrade }:
   const valueFiles = { valueBytesMin: random.wholeBetween(1, 32), fileBytes: 2 ** random.wholeBetween(9, 13) }
   if (upgrade === true) return { ...plan, valueFiles }
   if (!(hasValueFiles ?? isDrawn)) return plan
-  return { ...plan, valueFiles, settings: { ...plan.settings, initialLevel: VALUE_FILES_LEVEL } }
+  return { ...plan, valueFiles, settings: { ...plan.settings, initialLevel: LEVEL } }
 }
 
 /** Returns the plan with an age, if the seed draws one or `isOld` is set. */

@@ -88,6 +88,14 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
       cache: true,
       counts: ['evictions'],
     },
+    {
+      seed: 1,
+      workload: 'kept-entries',
+      seconds: 3,
+      ...moving,
+      cache: true,
+      counts: ['evictions', 'kept entries written'],
+    },
     { seed: 6, workload: 'buffers', seconds: 2, counts: ['evictions', 'expiries', 'large values read'] },
   ],
   'scripts and streams': [

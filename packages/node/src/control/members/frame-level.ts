@@ -3,17 +3,17 @@
 // A level in each frame would spare this inspection, but leaders of 0.6.0 would not send it. A node inspects nothing once its directory has
 // the format of every level that adds to logs, as in a new or finalized cluster.
 import {
+  ENTRY_CLASSES_LEVEL,
   levelOfKeys,
   levelOfPayload,
   META_GROUP,
   type PeerFrame,
   type SlotAnswer,
-  SPLICE_RANGES_LEVEL,
 } from '@quorate/protocol'
 import { levelOfRow } from '@quorate/state-machine'
 
 /** The highest level that any frame needs. */
-export const FRAME_LEVEL_MAX: number = SPLICE_RANGES_LEVEL
+export const FRAME_LEVEL_MAX: number = ENTRY_CLASSES_LEVEL
 
 /**
  * Returns the highest level of the frame's log entries, snapshot rows or moved entries, or 0 if every supported release reads them. A level
@@ -35,6 +35,8 @@ export function levelOfFrame(frame: PeerFrame, allowed: number): number {
 
 function levelOfMoved(answer: SlotAnswer): number {
   if (!('entries' in answer)) return 0
+  if (answer.entries.some((entry) => 'entryClass' in entry && entry.entryClass !== undefined))
+    return ENTRY_CLASSES_LEVEL
   const keys = answer.entries.map(({ key }) => key)
   return levelOfKeys(answer.type === 'changes' ? [...keys, ...answer.absent] : keys)
 }

@@ -13,6 +13,7 @@ import {
   type DirId,
   LEVEL_MIN,
   limits,
+  LONG_KEYS_LEVEL,
   type MapNode,
   type Operation,
   type OperationAnswer,
@@ -61,9 +62,11 @@ export class LevelRaiser {
     if (this.#isDue(level)) void this.#raise(level)
   }
 
-  /** Returns null if a write that needs `level` may enter a log. Otherwise returns its refusal, and raises the level if all members have it. */
+  /** Returns null if a write that needs `level` may enter a log. Otherwise returns its refusal. A long key raises the level if all members have it. */
   readonly requireLevel = (level: number): Rejection | null => {
     if (this.#deps.level.has(level)) return null
+    // A raise ends the way back, so the levels after that of long keys wait for the operator.
+    if (level > LONG_KEYS_LEVEL) return level <= this.#deps.level.known ? 'not_ready' : 'MIXED_VERSIONS'
     const { map } = this.#deps
     if (level > LEVEL_MIN && map.map !== null && this.membersBelow(level, map.map).length > 0)
       return 'MIXED_VERSIONS'

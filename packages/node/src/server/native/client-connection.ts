@@ -18,6 +18,7 @@ import {
   NODE_FEATURES,
   isIncompatibleHello,
   type OverloadReason,
+  PROTOCOL_ENTRY_CLASSES,
   PROTOCOL_UPLOAD_KEEPALIVES,
   PROTOCOL_VERSION_MAX,
   PROTOCOL_VERSION_MIN,
@@ -391,6 +392,7 @@ export class ClientConnection {
     this.#copies ??= new CopyRequests({
       service,
       overloads,
+      readsClasses: this.#protocol >= PROTOCOL_ENTRY_CLASSES,
       readsLongKeys: (this.#features & FEATURE_LONG_KEYS) !== 0,
       denied: this.#denied,
       audit: (who, { type, group }) =>
@@ -634,6 +636,7 @@ export class ClientConnection {
         isSkipped: one.isSkipped,
       })),
       reportsVersions: given.section.reportsVersions === true && bundle === null,
+      entryClass: given.section.entryClass,
       usedKeys: [],
       blockedUntil: null,
     }

@@ -1,5 +1,6 @@
 // Handles one client's requests for shard copies: checks permissions, tracks the client's open copies, and closes them.
 import {
+  type CopiedEntry,
   type CopyAnswer,
   type ShardCopyRequest,
   describeOverload,
@@ -30,6 +31,8 @@ export interface CopyRequestsDeps {
   readonly overloads: OverloadCounts
   /** Whether the client announced `FEATURE_LONG_KEYS`. */
   readonly readsLongKeys: boolean
+  /** Whether the client speaks `PROTOCOL_ENTRY_CLASSES`. Otherwise it gets all entries as plain ones. */
+  readonly readsClasses: boolean
   /** Returns the message that explains why a remote client without a token cannot change the cluster. */
   readonly localOnlyMessage: () => string
 }
@@ -74,9 +77,10 @@ export class CopyRequests {
 
   /** A copy never omits a key, because the backup would look complete. */
   async #next(id: number, copy: ServedCopy): Promise<CopyAnswer> {
-    const page = await copy.next()
-    if (this.#deps.readsLongKeys || !page.entries.some(({ key }) => isLongKey(key)))
-      return { type: 'entries', ...page }
+    const { entries, isLast } = await copy.next()
+    const { readsLongKeys, readsClasses } = this.#deps
+    if (readsLongKeys || !entries.some(({ key }) => isLongKey(key)))
+      return { type: 'entries', entries: readsClasses ? entries : entries.map(asPlain), isLast }
     this.#end(id, copy)
     return refusal(
       'MIXED_VERSIONS',
@@ -148,6 +152,8 @@ export class CopyRequests {
     return { type: 'refused', code: 'OVERLOADED', leader: null, message }
   }
 }
+
+const asPlain = (entry: CopiedEntry): CopiedEntry => ({ ...entry, entryClass: undefined })
 
 const mayCopy = ({ rights, prefixes }: Caller): boolean => rights.has('read') && prefixes === null
 

@@ -46,7 +46,10 @@ export function markIfDead(
   if (owner.keepUntil > host.now && !replies.isDropped(host.slot, id))
     return { effects: [], finding: owner.keepUntil - host.now }
   const value = { type: 'bytes', bytes: encodeOwnerRecord({ ...owner, isDead: true }) } as const
-  return { effects: [{ op: 'put', key, value, expiresAt: 0, pinned: entry.pinned }], finding: 'dead' }
+  return {
+    effects: [{ op: 'put', key, value, expiresAt: 0, pinned: entry.pinned, entryClass: undefined }],
+    finding: 'dead',
+  }
 }
 
 /** A step ends once it has deleted this much (2 MiB), because every replica has to read the rows that it deletes. */

@@ -10,6 +10,7 @@ import {
   collectionIdOf,
   isCollectionKey,
   isOwnerKey,
+  isPinnedDatabaseSlot,
   OWNER_PREFIX,
   ownerKey,
   pagePrefix,
@@ -107,6 +108,13 @@ export class GarbageCollector {
   /** Like `pinnedGarbageBytes`, but leaves out the garbage of unknown size. */
   knownPinnedGarbageBytes(slot: number): number {
     return this.#pinnedBytes.get(slot) ?? 0
+  }
+
+  /** The size of the pinned pages outside the databases that are about to be freed. */
+  get lockGarbageBytes(): number {
+    let sum = 0
+    for (const [slot, bytes] of this.#pinnedBytes) if (!isPinnedDatabaseSlot(slot)) sum += bytes
+    return sum
   }
 
   add({ slot, id, bytes, pinned }: GarbageCandidate, isUnmeasured = false): void {

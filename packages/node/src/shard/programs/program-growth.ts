@@ -45,7 +45,13 @@ export function changesOf(view: ProgramView, effects: readonly Effect[]): KeyCha
 function pendingEntry(effect: Effect, before: ProgramEntry | null): ProgramEntry | null {
   const source = effect.op === 'put' ? effect : before
   if (effect.op === 'delete' || source === null) return null
-  return { value: source.value, version: -1, expiresAt: effect.expiresAt, pinned: source.pinned }
+  return {
+    value: source.value,
+    version: -1,
+    expiresAt: effect.expiresAt,
+    pinned: source.pinned,
+    entryClass: source.entryClass,
+  }
 }
 
 export const entryBytes = (key: Uint8Array, entry: Pick<ProgramEntry, 'value'> | null): number =>

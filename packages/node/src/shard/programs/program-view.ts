@@ -48,7 +48,7 @@ export type PendingEntries = ReadonlyMap<string, ProgramEntry | null>
 
 export type ProgramSettings = Pick<
   ProgramHost,
-  'random' | 'pageBytes' | 'rowBytes' | 'collectionBytesMax' | 'clockLeadMs'
+  'random' | 'pageBytes' | 'rowBytes' | 'collectionBytesMax' | 'clockLeadMs' | 'hasClasses'
 >
 
 /** What the runs of one batch share. */
@@ -74,6 +74,7 @@ interface Mark {
 export class ProgramView implements ProgramHost {
   readonly now: number
   readonly clockLeadMs: number
+  readonly hasClasses: boolean
   readonly slot: number
   readonly isReadOnly: boolean
   readonly random: () => number
@@ -127,6 +128,7 @@ export class ProgramView implements ProgramHost {
     this.#pending = pending
     this.now = now
     this.clockLeadMs = settings.clockLeadMs ?? 0
+    this.hasClasses = settings.hasClasses === true
     this.slot = slot
     this.isReadOnly = pending === null
   }

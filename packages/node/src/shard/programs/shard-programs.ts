@@ -1,5 +1,5 @@
 // Program support for a shard's replica: writing programs, read-only programs, stored replies, and the garbage collector of collections.
-import { decodeStoredReplyRequest, limits, type ProgramAttempt } from '@quorate/protocol'
+import { decodeStoredReplyRequest, ENTRY_CLASSES_LEVEL, limits, type ProgramAttempt } from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
 import type { Rejection } from '../../base/overloads.ts'
 import { isAbandoned } from '../../base/read-waiter.ts'
@@ -61,6 +61,7 @@ export class ShardPrograms {
       rowBytes: host.settings.rowBytes,
       collectionBytesMax: byteLimitOf(host, replica.state) * COLLECTION_FRACTION || Infinity,
       clockLeadMs: replica.clockLeadMs(),
+      hasClasses: host.hasLevel(ENTRY_CLASSES_LEVEL),
     })
     const replies = new ReplyTable({
       ...deps,
@@ -93,6 +94,12 @@ export class ShardPrograms {
   pinnedGarbageBytes(slot: number): number {
     this.applied()
     return this.#collector?.pinnedGarbageBytes(slot) ?? 0
+  }
+
+  /** Returns the size of the pinned pages outside the databases that are about to be freed. */
+  lockGarbageBytes(): number {
+    this.applied()
+    return this.#collector?.lockGarbageBytes ?? 0
   }
 
   /** Like `pinnedGarbageBytes`, but leaves out the garbage of unknown size. */

@@ -37,7 +37,7 @@ export function spliced(effect: Effect, before: ProgramEntry | null, cluster: Le
   )
     tail += BLOCK_BYTES
   while (head + tail < common && old[length - 1 - tail] === next[next.length - 1 - tail]) tail += 1
-  const { key, expiresAt, pinned } = effect
+  const { key, expiresAt, pinned, entryClass } = effect
   const span = {
     offset: head,
     removed: length - head - tail,
@@ -47,7 +47,7 @@ export function spliced(effect: Effect, before: ProgramEntry | null, cluster: Le
   const ranges = maySplit ? splitAtEqualBytes(span, old) : [span]
   // A split saves at least one block.
   if (ranges.length === 1 && head + tail < SAVED_BYTES_MIN) return effect
-  return { op: 'splice', key, expiresAt, pinned, ranges }
+  return { op: 'splice', key, expiresAt, pinned, entryClass, ranges }
 }
 
 /**

@@ -1,6 +1,8 @@
 // Rule 46: a node that goes back to an older release either refuses its directory, or has nothing that it would skip.
 import { planRecord } from '@quorate/cluster'
 import {
+  encodeSection,
+  ENTRY_CLASSES_LEVEL,
   LEVEL,
   LEVEL_MIN,
   LONG_KEYS_LEVEL,
@@ -222,11 +224,11 @@ it('an older node whose stored plan has a higher level applies nothing, even wit
 })
 
 describe('the level that a node knows', () => {
-  function levelOf(): { level: ClusterLevel; raised: number[] } {
+  function levelOf(format = 7): { level: ClusterLevel; raised: number[] } {
     const raised: number[] = []
     const storage = {
-      identity: { format: 7 },
-      raiseFormat: async (format: number) => void raised.push(format),
+      identity: { format },
+      raiseFormat: async (to: number) => void raised.push(to),
     }
     return { level: new ClusterLevel({ settings: { supportedLevel: LEVEL }, storage }), raised }
   }
@@ -242,8 +244,40 @@ describe('the level that a node knows', () => {
     ['a deadline', 5, 8 + 1_025, false],
     ['the deadline of a short key', 5, 8 + 1_024, true],
   ])("is that of a snapshot's row for %s", (_, kind, length, isAdmitted) => {
-    const rows = [{ kind, key: new Uint8Array(length) }]
+    const rows = [{ kind, key: new Uint8Array(length), value: Uint8Array.of(1) }]
     expect(levelOf().level.admits({ type: 'snapshotChunk', group: 1, rows })).toBe(isAdmitted)
+  })
+
+  const entry = {
+    key: Uint8Array.of(1),
+    version: 1,
+    value: { type: 'integer', integer: 1 },
+    expiresAt: 0,
+    pinned: true,
+  }
+  const staged = (entries: object[]) =>
+    encodeSection({ kind: 'stage', group: 1, move: 1, entries, absent: [] })
+  const frames: Record<string, (entryClass?: string) => object> = {
+    'a log entry': (entryClass) => {
+      const payloads = [
+        { type: 'commands', payload: Buffer.concat([staged([entry]), staged([{ ...entry, entryClass }])]) },
+      ]
+      return { type: 'messages', messages: [{ group: 1, payloads }] }
+    },
+    'a snapshot': (entryClass) => {
+      const rows = [{ kind: 4, key: entry.key, value: Uint8Array.of(entryClass === undefined ? 2 : 3) }]
+      return { type: 'snapshotChunk', group: 1, rows }
+    },
+    'a slot move': (entryClass) => ({
+      type: 'slotAnswer',
+      answer: { type: 'entries', entries: [{ ...entry, entryClass }] },
+    }),
+  }
+
+  it.each(Object.entries(frames))('rises for a class in %s, which waits for the format', (_, frameOf) => {
+    const { level, raised } = levelOf(11)
+    expect([level.checksFrames, level.admits(frameOf()), raised]).toEqual([true, true, []])
+    expect([level.admits(frameOf('loaded')), level.known, raised]).toEqual([false, ENTRY_CLASSES_LEVEL, [12]])
   })
 
   it('does not rise for a peer that merely supports a higher level, or for a malformed entry', () => {

@@ -22,6 +22,7 @@ const holder = (rights: readonly Right[], prefixes: readonly string[] | null = n
 function desk(
   opened: Promise<void> = Promise.resolve(),
   raised: RaisedVersions | Rejection = { lastVersion: 5, clock: 6 },
+  { entries = [], readsClasses = true } = {},
 ) {
   const closed: number[] = []
   const noted: string[] = []
@@ -29,7 +30,7 @@ function desk(
   const copy: ServedCopy = {
     index: 7,
     content: { clock: 1, lastVersion: 2, slots, count: 0, bytes: 0 },
-    next: async () => ({ entries: [], isLast: true }),
+    next: async () => ({ entries, isLast: true }),
     close: () => void closed.push(7),
   }
   const shard: ServedShard = {
@@ -58,6 +59,7 @@ function desk(
     sendMap: () => void shown.push('the newest map'),
     localOnlyMessage: () => 'go there',
     overloads: new OverloadCounts(),
+    readsClasses,
   })
   return { requests, closed, noted, shown }
 }
@@ -110,4 +112,18 @@ it('a client that raises versions is first sent the newest map, unless the reque
   expect(shown).toEqual(['the newest map'])
   const busy = desk(Promise.resolve(), 'not_ready')
   expect([codeOf(await busy.requests.answer(raise, anonymousAdmin)), busy.shown]).toEqual(['OVERLOADED', []])
+})
+
+it.each([
+  [true, 'kept'],
+  [false, undefined],
+])('a copy has classes only if the client reads them (%s)', async (readsClasses, entryClass) => {
+  const entry = { key: Uint8Array.of(1), value: Uint8Array.of(0), version: 1, expiresAt: 0, pinned: true }
+  const { requests } = desk(undefined, undefined, {
+    entries: [{ ...entry, entryClass: 'kept' }],
+    readsClasses,
+  })
+  await requests.answer(begin, anonymousAdmin)
+  const page = await requests.answer({ type: 'next', copy: 1 }, anonymousAdmin)
+  expect(page).toEqual({ type: 'entries', entries: [{ ...entry, entryClass }], isLast: true })
 })

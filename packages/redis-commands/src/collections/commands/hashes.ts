@@ -64,9 +64,11 @@ export const hashCommands: KeyCommands = {
     setFields(fieldsOf(args, 1, 'hmset'), openHash(host, args[0]))
     return OK
   }),
-  hsetnx: writing(3, 3, ([key, field = NO_BYTES, value = NO_BYTES], host) => {
+  hsetnx: writing(3, 3, ([key = NO_BYTES, field = NO_BYTES, value = NO_BYTES], host) => {
     const hash = openHash(host, key)
-    return hash.get(field) === null ? setFields([{ key: field, value }], hash) : 0
+    if (hash.get(field) !== null) return 0
+    host.noteClaim(key)
+    return setFields([{ key: field, value }], hash)
   }),
   hincrby: writing(3, 3, incrementInteger),
   hincrbyfloat: writing(3, 3, incrementDecimal),

@@ -10,6 +10,7 @@ import { encodeLimitError, limitError, NO_LOOKUPS } from '@quorate/redis-command
 import {
   type Answer,
   encodeSection,
+  ENTRY_CLASSES_LEVEL,
   limits,
   type ProgramAttempt,
   type ProgramResult,
@@ -146,7 +147,7 @@ export class LargeProgram {
 
   #jobOf({ base, stamp }: Run): LargeJob {
     const { host, replica, large, settings } = this.#deps
-    const { slot, body, caller } = this.#request
+    const { slot, body, caller, entryClass } = this.#request
     const { pageBytes, rowBytes, entryPartEffects, sessionReplyBytes } = host.settings
     return {
       group: replica.group,
@@ -161,6 +162,8 @@ export class LargeProgram {
       collectionBytesMax: settings().collectionBytesMax,
       mayUseAllKeys: caller.mayUseAllKeys === true,
       hasSpliceRanges: host.hasLevel(SPLICE_RANGES_LEVEL),
+      hasClasses: host.hasLevel(ENTRY_CLASSES_LEVEL),
+      entryClass,
       pageBytes,
       rowBytes,
       entryPartEffects,

@@ -2,6 +2,7 @@
 import type { Lookups } from '@quorate/redis-commands'
 import type {
   ChannelMessage,
+  EntryClass,
   GroupId,
   LargeProgramLimits,
   ProgramAttempt,
@@ -34,6 +35,9 @@ export interface LargeJob extends Pick<
   readonly mayUseAllKeys: boolean
   /** True if the cluster has `SPLICE_RANGES_LEVEL`. */
   readonly hasSpliceRanges: boolean
+  /** True if the cluster has `ENTRY_CLASSES_LEVEL`. */
+  readonly hasClasses: boolean
+  readonly entryClass: EntryClass | undefined
 }
 
 export type RowAccess = 'read' | 'write'

@@ -2,13 +2,16 @@
 import {
   ByteReader,
   ByteWriter,
+  classIn,
   decodeValue,
+  entryFlagsOf,
+  isPinnedIn,
   type ProgramEntry,
   valueLength,
   writeValue,
 } from '@quorate/protocol'
 
-/** Each is `exists bool | [version f64 | expiresAt f64 | pinned bool | length u32 | tagged value]`. */
+/** Each is `exists bool | [version f64 | expiresAt f64 | flags u8 | length u32 | tagged value]`. */
 export function packRows(entries: readonly (ProgramEntry | null)[]): Uint8Array {
   const writer = new ByteWriter(0)
   for (const entry of entries) {
@@ -16,7 +19,7 @@ export function packRows(entries: readonly (ProgramEntry | null)[]): Uint8Array 
     if (entry === null) continue
     writer.natural(entry.version, 'version')
     writer.natural(entry.expiresAt, 'expiresAt')
-    writer.flag(entry.pinned)
+    writer.u8(entryFlagsOf(entry.pinned, entry.entryClass), 'flags')
     writer.u32(valueLength(entry.value), 'value length')
     writeValue(writer, entry.value)
   }
@@ -32,6 +35,12 @@ export function unpackRows(packed: Uint8Array): (ProgramEntry | null)[] {
 }
 
 function readEntry(reader: ByteReader): ProgramEntry {
-  const [version, expiresAt, pinned] = [reader.natural(), reader.natural(), reader.flag()]
-  return { value: decodeValue(reader.view(reader.u32())), version, expiresAt, pinned }
+  const [version, expiresAt, flags] = [reader.natural(), reader.natural(), reader.u8()]
+  return {
+    value: decodeValue(reader.view(reader.u32())),
+    version,
+    expiresAt,
+    pinned: isPinnedIn(flags),
+    entryClass: classIn(flags),
+  }
 }

@@ -52,7 +52,7 @@ export class JobRun {
   readonly #draws: number[] = []
 
   constructor(job: LargeJob, runner: Pick<ProgramRunner, 'run'>) {
-    const { now, attempt, limits, pageBytes, rowBytes, collectionBytesMax, clockLeadMs } = job
+    const { now, attempt, limits, pageBytes, rowBytes, collectionBytesMax, clockLeadMs, hasClasses } = job
     this.#job = job
     this.#runner = runner
     this.#shard = new RemoteShard(job)
@@ -61,8 +61,15 @@ export class JobRun {
       rows: this.#shard,
       now,
       pending: attempt === null ? null : new Map(),
-      settings: { random: () => this.#random.next(), pageBytes, rowBytes, collectionBytesMax, clockLeadMs },
-      large: { limits, listKeys: (prefix) => this.#shard.listKeys(prefix) },
+      settings: {
+        random: () => this.#random.next(),
+        pageBytes,
+        rowBytes,
+        collectionBytesMax,
+        clockLeadMs,
+        hasClasses,
+      },
+      large: { limits, entryClass: job.entryClass, listKeys: (prefix) => this.#shard.listKeys(prefix) },
     }
   }
 

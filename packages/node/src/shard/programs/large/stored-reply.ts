@@ -57,7 +57,14 @@ export interface ReplyRows {
 type ReplyHost = Pick<ProgramHost, 'now' | 'slot' | 'read'>
 
 function put(slot: number, key: Uint8Array, bytes: Uint8Array): Effect {
-  return { op: 'put', key, value: { type: 'bytes', bytes }, expiresAt: 0, pinned: isPinnedDatabaseSlot(slot) }
+  return {
+    op: 'put',
+    key,
+    value: { type: 'bytes', bytes },
+    expiresAt: 0,
+    pinned: isPinnedDatabaseSlot(slot),
+    entryClass: undefined,
+  }
 }
 
 /**

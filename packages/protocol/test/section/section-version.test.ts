@@ -1,0 +1,79 @@
+// Sections of version 2: when a section has it, and what remains of it for an older node or level.
+import fc from 'fast-check'
+import { expect, it } from 'vitest'
+import {
+  type Command,
+  decodeSection,
+  encodeSection,
+  ENTRY_CLASSES_LEVEL,
+  levelOfPayload,
+  needsClassesLevel,
+  removeClasses,
+  validateSection,
+} from '../../src/index.ts'
+import { section as anySection } from '../support/arbitraries.ts'
+
+const session = { group: 1, version: 1 }
+const name = { key: Uint8Array.of(1), sequence: 1, notAfter: 1 }
+const set = {
+  op: 'set',
+  ...name,
+  value: { type: 'integer', integer: 1 },
+  condition: { type: 'always' },
+  ttl: 0,
+} as const
+const replace = (options: object): Command => ({
+  op: 'transact',
+  ...name,
+  changes: [{ ...set, keeps: true, ...options }],
+})
+const encoded = (command: Command): Uint8Array =>
+  encodeSection({ kind: 'commands', group: 1, session, ackedUpTo: 0, commands: [command] })
+
+const withoutClass = (command: object): object =>
+  'changes' in command
+    ? { ...command, changes: (command.changes as object[]).map(withoutClass) }
+    : { ...command, entryClass: undefined }
+
+const needLevel: Record<string, Command> = {
+  'an incr that pins': { op: 'incr', ...name, by: 1, evict: false },
+  'a limit that pins': { op: 'limit', ...name, max: 1, windowMs: 1, cost: 1, evict: false },
+  'a replace that pins': replace({ evict: false }),
+  'a replace with a ttl': replace({ ttl: 5 }),
+}
+const haveClass: Record<string, Command> = {
+  'a set with a class': { ...set, entryClass: 'loaded' },
+  'a touch with a class': { op: 'touch', ...name, condition: set.condition, ttl: 5, entryClass: 'kept' },
+  'a replace with a class': replace({ entryClass: 'kept' }),
+}
+
+it.each(Object.entries({ ...needLevel, ...haveClass }))('%s is valid only in version 2', (title, command) => {
+  const bytes = encoded(command)
+  const { hasClasses, level } = validateSection(bytes, { origin: 'client' })
+  expect([hasClasses, level === ENTRY_CLASSES_LEVEL]).toEqual([true, title in needLevel])
+  expect(levelOfPayload(bytes, ENTRY_CLASSES_LEVEL - 1)).toBe(ENTRY_CLASSES_LEVEL)
+  bytes[1] = 1
+  expect(() => validateSection(bytes, { origin: 'client' })).toThrow(/unknown flag|with keeps/)
+})
+
+it('a section has version 2 exactly if it has a class or needs the level, and then a follower sees the level', () => {
+  fc.assert(
+    fc.property(anySection, (section) => {
+      const needsLevel = section.kind === 'commands' && section.commands.some(needsClassesLevel)
+      const isNewer = needsLevel || JSON.stringify(section).includes('"entryClass"')
+      const bytes = encodeSection(section)
+      expect([bytes[1], levelOfPayload(bytes) === ENTRY_CLASSES_LEVEL]).toEqual([isNewer ? 2 : 1, isNewer])
+    }),
+  )
+})
+
+it('removing the classes gives the bytes of the same commands without them', () => {
+  fc.assert(
+    fc.property(anySection, (section) => {
+      fc.pre(section.kind === 'commands' && !section.commands.some(needsClassesLevel))
+      const plain = { ...section, commands: section.commands.map(withoutClass) }
+      expect(removeClasses(encodeSection(section))).toEqual(encodeSection(plain))
+      expect(decodeSection(encodeSection(section)).section).toEqual(section)
+    }),
+  )
+})

@@ -1,0 +1,46 @@
+// Turns the changed rows of a draft into effects, and gives each entry its class (docs/internals/eviction.md, "Classes").
+import { type Effect, type EntryClass, isCollectionHead, pageBytesAt, type Value } from '@quorate/protocol'
+import { plainValueOf } from './draft-entry.ts'
+import type { Row } from './draft-rows.ts'
+
+/** Locks, claims and the state of rate limiters fit into this size. Most cached pages and rows that `NX` or a script stores do not. */
+const SMALL_BYTES_MAX = 1_024
+
+/** A collection is small while its head holds all its members. */
+function isSmall(value: Value): boolean {
+  if (value.type === 'integer') return true
+  return isCollectionHead(value.bytes)
+    ? pageBytesAt(value.bytes) === 0
+    : value.bytes.length <= SMALL_BYTES_MAX
+}
+
+const classOf = ({ entryClass }: Row, value: Value): EntryClass | undefined =>
+  entryClass === 'keptIfSmall' ? (isSmall(value) ? 'kept' : undefined) : entryClass
+
+export function effectsOf(changed: readonly Row[], hasClasses: boolean): Effect[] {
+  const effects: Effect[] = []
+  for (const row of changed) {
+    const { key, stored, written = null } = row
+    if (written === null) {
+      if (stored !== null) effects.push({ op: 'delete', key })
+      continue
+    }
+    const { expiresAt, pinned } = written
+    // Each written row has an effect, even if it ends with the bytes and the deadline that it had, because WATCH sees only a new version.
+    // Values are compared by identity, so only a row whose value was never replaced gets the short effect.
+    if (written.value === stored?.value && pinned === stored.pinned)
+      effects.push({ op: 'expire', key, expiresAt })
+    else {
+      const value = plainValueOf(written.value)
+      effects.push({
+        op: 'put',
+        key,
+        value,
+        expiresAt,
+        pinned,
+        entryClass: hasClasses ? classOf(row, value) : undefined,
+      })
+    }
+  }
+  return effects
+}

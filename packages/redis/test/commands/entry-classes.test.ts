@@ -1,0 +1,258 @@
+// The classes of entries, from the client and the Redis port to eviction, on real nodes in virtual time (docs/internals/eviction.md, "Classes").
+import { AS_KEPT, AS_LOADED, ENTRY_CLASSES_LEVEL, type RawClient, VACANT } from '@quorate/protocol'
+import { describe, expect, it, vi } from 'vitest'
+import { formatOf } from '../../../node/test/support/directory-format.ts'
+import { type NodePort, startNodes } from '../support/node-ports.ts'
+
+vi.setConfig({ testTimeout: 60_000 })
+
+const LIMIT = 200_000
+const PAGE = 'x'.repeat(2_000)
+const unfinalized = { initialLevel: ENTRY_CLASSES_LEVEL - 1 }
+
+async function start(settings: object = {}, maxBytes = LIMIT, names = ['n1']) {
+  const { cluster, open } = await startNodes(names, 1, {
+    maxBytes,
+    settings: { shardBytesMin: 0, ...settings },
+  })
+  const port = await open()
+  const change = async (plan: object): Promise<void> => {
+    const answer = await cluster.wait(cluster.machines[0].node.operate({ do: 'change', change: plan }))
+    expect(answer).toMatchObject({ ok: true })
+    await cluster.run(500)
+  }
+  /** Returns the class and the pin of an entry, as a backup sees them. */
+  const stored = async (key: string): Promise<string> => {
+    const client = await cluster.client((await cluster.served()).name)
+    const slots = new Uint8Array(2_048).fill(0xff)
+    const { copy } = await cluster.wait(client.copy({ type: 'begin', group: 1, slots }))
+    let entry
+    for (let isLast = false; !isLast;) {
+      const page = await cluster.wait(client.copy({ type: 'next', copy }))
+      entry ??= page.entries.find((one) => Buffer.from(one.key).toString() === key)
+      isLast = page.isLast
+    }
+    client.close()
+    return entry === undefined ? 'missing' : `${entry.entryClass ?? 'plain'}${entry.pinned ? ', pinned' : ''}`
+  }
+  const write = (key: string, command: object): Promise<unknown> =>
+    cluster.wait((port.cache as unknown as RawClient).writeInOrder([{ key: Buffer.from(key), command }]))
+  return { cluster, open, change, stored, write, ...port, wait: cluster.wait.bind(cluster) }
+}
+
+/** Writes five times the limit in pages, and reads each of them twice. */
+async function flood({ ask }: Pick<NodePort, 'ask'>, prefix = 'page'): Promise<void> {
+  for (let at = 0; at < (5 * LIMIT) / PAGE.length; at += 5) {
+    const keys = [0, 1, 2, 3, 4].map((one) => `${prefix}:${at + one}`)
+    expect(await ask(...keys.map((key) => `SET ${key} ${PAGE} EX 1000`))).toEqual(keys.map(() => '+OK'))
+    await ask(...[...keys, ...keys].map((key) => `STRLEN ${key}`))
+  }
+}
+
+const redisKeys: Record<string, string> = {
+  jobs: 'RPUSH jobs one two',
+  claim: `SET claim ${'o'.repeat(200)} NX EX 1000`,
+  number: `EVAL "redis.call('set',KEYS[1],4711,'ex',1000)" 1 number`,
+  hash: `EVAL "redis.call('hincrby',KEYS[1],'owner',1) redis.call('expire',KEYS[1],1000)" 1 hash`,
+  semaphore: `EVAL "redis.call('zadd',KEYS[1],1,'owner') redis.call('expire',KEYS[1],1000)" 1 semaphore`,
+}
+
+async function survivors({ ask }: Pick<NodePort, 'ask'>, keys: readonly string[]): Promise<string[]> {
+  const replies = await ask(...keys.map((key) => `EXISTS ${key}`))
+  return keys.filter((_, at) => replies[at] === ':1')
+}
+
+describe.each([
+  ['at level 16', {}, true],
+  ['before the upgrade is finalized', unfinalized, false],
+])('%s', (_, settings, isKept) => {
+  const verb = isKept ? 'keeps' : 'evicts'
+
+  it(`a full shard ${verb} a session, a rate limit, a list, claims and locks`, async () => {
+    const world = await start(settings)
+    await world.wait(world.cache.set('session', 'ada', { ...AS_KEPT, ttl: '1h' }))
+    await world.wait(world.cache.limit('logins', { max: 3, window: '1h' }))
+    await world.ask(...Object.values(redisKeys), 'SET unread 1')
+    await flood(world)
+    // A list skips the small queue at every level, so chance decides whether the clock finds it.
+    const keys = ['session', 'logins', ...Object.keys(redisKeys)].filter((key) => isKept || key !== 'jobs')
+    expect(await survivors(world, [...keys, 'unread'])).toEqual(isKept ? keys : [])
+  })
+
+  it(`a full database under allkeys-lru ${verb} them too`, async () => {
+    const world = await start(settings)
+    await world.change({ redis: { policies: { 16: 'allkeys-lru' } } })
+    await world.ask('SELECT 16', ...Object.values(redisKeys), 'SET unread 1')
+    await flood(world)
+    const keys = Object.keys(redisKeys)
+    expect(await survivors(world, [...keys, 'unread'])).toEqual(isKept ? keys : [])
+  })
+})
+
+it.each([0, 16])(
+  'database %i refuses no write when it holds only kept entries, and gives half of itself to others',
+  async (database) => {
+    const world = await start()
+    await world.change({ redis: { policies: { 16: 'allkeys-lru' } } })
+    await world.ask(`SELECT ${database}`)
+    const keys = Array.from({ length: 1_000 }, (_, at) => `claim:${at}`)
+    const value = 'o'.repeat(900)
+    for (const key of keys) expect(await world.ask(`SET ${key} ${value} NX EX 1000`)).toEqual(['+OK'])
+    await flood(world)
+    const share =
+      ((await survivors(world, keys)).length * (value.length + 90)) / (database === 0 ? LIMIT : LIMIT / 2)
+    expect(share).toBeCloseTo(0.5, 1)
+  },
+)
+
+it('kept entries give way to a write that would not fit beside them', async () => {
+  const world = await start()
+  for (let at = 0; at < 45; at += 1) await world.wait(world.cache.set(`session:${at}`, PAGE, AS_KEPT))
+  await world.wait(world.cache.set('huge', 'x'.repeat(0.9 * LIMIT)))
+  expect(await world.stored('session:44')).toBe('kept')
+})
+
+it('getOrSet writes loaded entries, and a change of the value leaves only the class kept', async () => {
+  const { cache, wait, stored } = await start({}, 0)
+  const large = 'x'.repeat(1_100_000)
+  await wait(cache.getOrSet('row', () => 1))
+  await wait(cache.getOrSet('tagged', () => 1, { tags: ['a'] }))
+  await wait(cache.getOrSet('large', () => large, { allowLarge: true }))
+  await wait(cache.touch('row', '1h'))
+  await wait(cache.set('session', 1, AS_KEPT))
+  await wait(cache.set('large session', large, AS_KEPT))
+  const keys = ['row', 'tagged', 'large', 'session', 'large session']
+  const classes = async (): Promise<string[]> => {
+    const found = []
+    for (const key of keys) found.push(await stored(key))
+    return found
+  }
+  expect(await classes()).toEqual(['loaded', 'loaded', 'loaded', 'kept', 'kept'])
+  for (const key of ['row', 'session']) await wait(cache.incr(key))
+  for (const key of ['large', 'large session']) await wait(cache.update(key, () => `${large}!`))
+  await wait(cache.set('tagged', 2))
+  expect(await classes()).toEqual(['plain', 'plain', 'plain', 'kept', 'kept'])
+})
+
+const replace = (key: string, options: object): object => ({
+  op: 'transact',
+  changes: [
+    {
+      op: 'set',
+      key: Buffer.from(key),
+      value: { type: 'integer', integer: 7 },
+      condition: { type: 'always' },
+      ttl: 0,
+      keeps: true,
+      ...options,
+    },
+  ],
+})
+const pinningWrites: Record<string, object> = {
+  incr: { op: 'incr', by: 1, evict: false },
+  limit: { op: 'limit', max: 3, windowMs: 60_000, cost: 1, evict: false },
+  replace: replace('replace', { evict: false }),
+}
+
+it.each(Object.entries(pinningWrites))(
+  '%s can pin the entry that it creates, once the operator has raised the level',
+  async (key, command) => {
+    const { cluster, change, stored, write } = await start(unfinalized)
+    await expect(write(key, command)).rejects.toMatchObject({ code: 'MIXED_VERSIONS', outcome: 'not-done' })
+    await cluster.run(5_000)
+    expect([await stored(key), formatOf(cluster.machines[0])]).toEqual(['missing', '11'])
+    await change({ level: ENTRY_CLASSES_LEVEL })
+    await write(key, command)
+    expect(await stored(key)).toBe('plain, pinned')
+  },
+)
+
+it('one change sets a ttl and keeps the pin and the class kept, and makes a loaded entry plain', async () => {
+  const { cache, wait, stored, write } = await start()
+  await wait(cache.set('kept', 1, { ...AS_KEPT, evict: false }))
+  await wait(cache.set('loaded', 1, { ...AS_LOADED, ttl: '1h' }))
+  const found = []
+  for (const key of ['kept', 'loaded']) {
+    await write(key, replace(key, { ttl: 60_000 }))
+    const { value, ttl } = await wait(cache.getEntry(key))
+    found.push([await stored(key), value, Math.round(ttl / 10_000)])
+  }
+  expect(found).toEqual([
+    ['kept, pinned', 7, 6],
+    ['plain', 7, 6],
+  ])
+})
+
+it('no class is stored before the upgrade is finalized, and a touch then gives an older session its class', async () => {
+  const { cache, ask, wait, change, stored, cluster } = await start(unfinalized, 0, ['n1', 'n2', 'n3'])
+  await wait(cache.set('session', 1, AS_KEPT))
+  await wait(cache.transact([{ op: 'set', key: 'changed', value: 1, ...AS_KEPT }]))
+  await wait(cache.set('large', 'x'.repeat(1_100_000), AS_LOADED))
+  await ask(redisKeys.claim)
+  for (const key of ['session', 'changed', 'large', 'claim']) expect(await stored(key)).toBe('plain')
+  expect(cluster.machines.map(formatOf)).toEqual(['11', '11', '11'])
+  await change({ level: ENTRY_CLASSES_LEVEL })
+  await wait(cache.touch('session', '1h', AS_KEPT))
+  expect([await stored('session'), ...cluster.machines.map(formatOf)]).toEqual(['kept', '12', '12', '12'])
+})
+
+it('a client sends no class to a node of protocol 2, and no write that needs the level', async () => {
+  const { open, wait, stored } = await start({}, 0)
+  const { cache } = await open({ protocol: 2 })
+  await wait(cache.set('session', 1, AS_KEPT))
+  await wait(cache.set('large', 'x'.repeat(1_100_000), AS_KEPT))
+  expect([await stored('session'), await stored('large')]).toEqual(['plain', 'plain'])
+  const refused = (cache as unknown as RawClient).writeInOrder([
+    { key: Buffer.from('a'), command: pinningWrites.incr },
+  ])
+  await expect(wait(refused)).rejects.toMatchObject({ code: 'MIXED_VERSIONS', outcome: 'not-done' })
+})
+
+it.each([
+  ['nearly filled it', 56_000, false],
+  ['made some of them go', 62_000, true],
+])('a database spares its kept keys after a write that %s', async (_, bytes, losesSome) => {
+  const world = await start()
+  await world.change({ redis: { policies: { 16: 'allkeys-lru' } } })
+  const keys = Array.from({ length: 120 }, (_, at) => `claim:${at}`)
+  await world.ask('SELECT 16', ...keys.map((key) => `SET ${key} ${'o'.repeat(260)} NX EX 1000`))
+  expect(await world.ask(`SET big ${'x'.repeat(bytes)}`)).toEqual(['+OK'])
+  await world.ask('DEL big')
+  const left = await survivors(world, keys)
+  await flood(world)
+  expect([left.length > 60, left.length < 120, await survivors(world, keys)]).toEqual([true, losesSome, left])
+})
+
+it.each(['SET', 'GETSET'])(
+  'a database evicts the keys that %s has made plain, although it has spared them before',
+  async (name) => {
+    const world = await start()
+    await world.change({ redis: { policies: { 16: 'allkeys-lru' } } })
+    const keys = Array.from({ length: 400 }, (_, at) => `claim:${at}`)
+    await world.ask('SELECT 16', ...keys.map((key) => `SET ${key} 1 NX EX 1000`))
+    await flood(world)
+    await world.ask(...keys.slice(0, 20).map((key) => `${name} ${key} ${PAGE}`))
+    await flood(world, 'later')
+    expect(await survivors(world, keys)).toEqual(keys.slice(20))
+  },
+)
+
+it('a change that pins takes no deadline from a placeholder', async () => {
+  const { cache, wait, write } = await start()
+  await wait(cache.set('row', VACANT, { ttl: 500 }))
+  await write('row', replace('row', { evict: false }))
+  expect(await wait(cache.getEntry('row'))).toEqual({ value: 7, version: expect.any(Number) })
+})
+
+it('a collection that fills the quota of locks can be trimmed, and a lock fits once it is deleted', async () => {
+  const { change, ask } = await start({}, 2_000_000)
+  await change({ redis: { lockPrefixes: ['lock:'] } })
+  const push = `RPUSH lock:q ${Array.from({ length: 10 }, () => 'm'.repeat(200)).join(' ')}`
+  const fill = async (): Promise<void> => {
+    for (const command of [push, 'RPUSH lock:q m']) while (!(await ask(command))[0].startsWith('-OOM'));
+  }
+  await fill()
+  expect(await ask('LTRIM lock:q 1 49')).toEqual(['+OK'])
+  await fill()
+  expect(await ask('DEL lock:q', `SET lock:a ${PAGE} NX`)).toEqual([':1', '+OK'])
+})

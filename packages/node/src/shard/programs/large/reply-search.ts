@@ -5,13 +5,14 @@ import {
   isCollectionKey,
   isOwnerKey,
   OWNER_PREFIX,
+  ownerKey,
   pagePrefix,
   slotOf,
   type StagedEntry,
 } from '@quorate/protocol'
 import { type MovingShard, noKey, type RowCursor } from '../../moving-shard.ts'
 import { entryBytes } from '../program-growth.ts'
-import { isDroppableMark, type ReplyRows, pageCountOf } from './stored-reply.ts'
+import { isDroppableMark, pageCountOf, REPLY_ID_MAX, type ReplyRows } from './stored-reply.ts'
 
 /** The maximum number of rows and of slots in one step. */
 const ROWS = 1_024
@@ -32,13 +33,19 @@ export async function* findReplies(
   deps: ReplySearchDeps,
   slots: readonly number[],
 ): AsyncGenerator<FoundReply> {
-  for await (const row of rowsOf(deps, slots, OWNER_PREFIX)) {
+  for await (const row of rowsOf(deps, slots, OWNER_PREFIX, skipCollections)) {
     const owner =
       isOwnerKey(row.key) && row.value.type === 'bytes' ? decodeOwnerRecord(row.value.bytes) : null
     if (owner === null || owner.keepUntil === 0) continue
     const reply = await measure(deps, row, owner.isDead)
     if (reply !== null) yield reply
   }
+}
+
+/** Leaves a slot after its last possible reply. A database is one slot with any number of collections, and eviction waits for the search. */
+function skipCollections(next: RowCursor): RowCursor {
+  const isPastReplies = Buffer.compare(next.after, ownerKey(next.slot, REPLY_ID_MAX)) >= 0
+  return isPastReplies ? { slot: next.slot + 1, after: noKey } : next
 }
 
 /**
@@ -68,17 +75,19 @@ async function* rowsOf(
   { moving, pause }: ReplySearchDeps,
   all: readonly number[],
   prefix: Uint8Array,
+  skip = (next: RowCursor): RowCursor => next,
 ): AsyncGenerator<StagedEntry> {
   for (let at = 0; at < all.length; at += SLOTS) {
     const some = all.slice(at, at + SLOTS)
     for (let from: RowCursor = { slot: 0, after: noKey }; ;) {
       const { slot: first, after } = from
       const range = { slots: some.filter((slot) => slot >= first), after, prefix, limit: ROWS }
+      if (range.slots.length === 0) break
       const page = (await pause()) ? await moving.entries(range) : null
       if (page === null) return
       yield* page.entries
       if (page.next === null) break
-      from = page.next
+      from = skip(page.next)
     }
   }
 }

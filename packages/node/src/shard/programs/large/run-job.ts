@@ -11,7 +11,6 @@ import {
   type ProgramRunner,
 } from '@quorate/redis-commands'
 import {
-  COLLECTION_ID_BYTES,
   decodeStoredReplyRequest,
   encodeStoredReplyRequest,
   isCollectionKey,
@@ -26,7 +25,13 @@ import { ProgramView, tooLarge, type ViewSource } from '../program-view.ts'
 import { entryPayloadOf } from './entry-payload.ts'
 import type { LargeJob, LargeOutcome, Querying } from './messages.ts'
 import { RemoteShard } from './remote-shard.ts'
-import { mayHaveTakenData, type ReplyRows, replyRows, runStoredReplyRequest } from './stored-reply.ts'
+import {
+  mayHaveTakenData,
+  newReplyId,
+  type ReplyRows,
+  replyRows,
+  runStoredReplyRequest,
+} from './stored-reply.ts'
 
 /**
  * The worker begins without rows, so commands always wait for pages. Other keys are guessed for this long, because one query confirms a
@@ -163,7 +168,7 @@ export class JobRun {
 
   *#unusedId(changes: readonly KeyChange[]): Querying<Uint8Array> {
     for (;;) {
-      const id = Uint8Array.from({ length: COLLECTION_ID_BYTES }, () => Math.floor(256 * this.#random.next()))
+      const id = newReplyId(this.#random)
       const key = ownerKey(this.#job.slot, id)
       const name = keyName(key)
       yield* this.#shard.fetch([key])

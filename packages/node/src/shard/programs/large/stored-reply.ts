@@ -7,6 +7,7 @@ import {
   type ProgramOutcome,
 } from '@quorate/redis-commands'
 import {
+  COLLECTION_ID_BYTES,
   decodeOwnerRecord,
   type Effect,
   encodeOwnerRecord,
@@ -18,6 +19,7 @@ import {
   type StoredReplyRequest,
   type Value,
 } from '@quorate/protocol'
+import type { Random } from '@quorate/runtime'
 import type { ProgramCaller } from '../../../base/requests.ts'
 import type { KeyChange } from '../program-growth.ts'
 
@@ -27,6 +29,15 @@ const PAGE_BYTES = 524_288
 const MARK = Buffer.from('\u00C1quorate reply', 'latin1')
 /** If a page with this mark follows the reply, a leader may drop the reply early. Release 0.11.0 ignores that page, and frees it too. */
 const DROPPABLE_MARK = Buffer.from('\u00C1may drop', 'latin1')
+
+/**
+ * A reply's id begins with two zeros, so that its owner record precedes those of nearly all collections, and a search can end early. A
+ * search may miss a reply of release 0.11.0, which then counts as entries.
+ */
+export const REPLY_ID_MAX: Uint8Array = new Uint8Array(COLLECTION_ID_BYTES).fill(0xff, 2)
+
+export const newReplyId = (random: Random): Uint8Array =>
+  REPLY_ID_MAX.map((max) => Math.floor((max + 1) * random.next()))
 
 const replyGone = encodeProgramReply({
   type: 'failed',

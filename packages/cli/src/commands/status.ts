@@ -46,7 +46,7 @@ export const addStatus: AddCommand = (program, context, finish) => {
               const color = useStdoutColor(context, options)
               const tables = `${nodeTable(nodes, color)}\n${shardTable(shards, color, context.screen)}`
               const note = context.screen.outIsTerminal ? KEYS_NOTE : ''
-              return `${tables}\n${totalsTable(cacheTotals(nodes, map), color)}${note}${diskTable(nodes, color)}${movingSlotsTable(moving, color)}`
+              return `${tables}\n${totalsTable(cacheTotals(nodes, map), color, shards)}${note}${diskTable(nodes, color)}${movingSlotsTable(moving, color)}`
             },
           })
           return unservedGroups(nodes, map).length === 0 ? exitCodes.done : exitCodes.unhealthy

@@ -7,6 +7,7 @@ import {
   type ShardSummary,
   totalSize,
 } from '@quorate/inspection'
+import { META_GROUP } from '@quorate/protocol'
 import type { Screen } from '../context.ts'
 import { type Cell, fitColumns, formatTable } from '../terminal/table.ts'
 
@@ -34,14 +35,26 @@ export function nodeTable(nodes: readonly ListedNode[], color: boolean): string 
   return formatTable([head, ...rows], color)
 }
 
+/** Without one, a shard's figures are unknown, because a stopped or quarantined replica reports none. */
+const hasLiveReplica = ({ replicas, failing }: ShardSummary): boolean => replicas > failing.length
+
 export function shardTable(shards: readonly ShardSummary[], color: boolean, screen: Screen): string {
   const rows = shards.map((shard): Cell[] => [
     shardName(shard.group),
     shard.leader === null ? { text: 'NONE', style: 'red' } : shard.leader,
-    ...[shard.term, shard.commitIndex, shard.lagMax, shard.keys].map(String),
-    // A unit is a further word, which would shift the columns for a script.
-    screen.outIsTerminal ? humanBytes(shard.bytes) : String(shard.bytes),
-    ...[shard.hits, shard.misses, shard.evictions, shard.expiries, shard.replicas].map(String),
+    ...[
+      shard.term,
+      shard.commitIndex,
+      shard.lagMax,
+      shard.keys,
+      // A unit is a further word, which would shift the columns for a script.
+      screen.outIsTerminal ? humanBytes(shard.bytes) : shard.bytes,
+      shard.hits,
+      shard.misses,
+      shard.evictions,
+      shard.expiries,
+    ].map((figure) => (hasLiveReplica(shard) ? String(figure) : '-')),
+    String(shard.replicas),
     { text: shard.failing.join('; '), style: 'red' },
   ])
   const isHealthy = shards.every(({ failing }) => failing.length === 0)
@@ -49,12 +62,22 @@ export function shardTable(shards: readonly ShardSummary[], color: boolean, scre
   return formatTable(fitColumns([shardHead, ...rows], spare, screen), color)
 }
 
-export function totalsTable(totals: CacheTotals, color: boolean): string {
+/** The totals are lower bounds if some of `shards` have no live replica. */
+export function totalsTable(
+  totals: CacheTotals,
+  color: boolean,
+  shards: readonly ShardSummary[] = [],
+): string {
+  const withKeys = shards.filter(({ group }) => group !== META_GROUP)
+  const total = (figure: string | number): string =>
+    withKeys.every(hasLiveReplica) ? String(figure) : withKeys.some(hasLiveReplica) ? `≥${figure}` : '-'
   const { keys, hits, misses, evictions, databases } = totals
   const { bytes, maxBytes } = totalSize(totals)
   const hitRate = hits + misses === 0 ? '-' : `${((100 * hits) / (hits + misses)).toFixed(1)} %`
-  const row = [String(keys), usage(bytes, maxBytes), hitRate, String(evictions)]
-  const lines = databases.map((one) => `Redis database ${one.database}: ${usage(one.bytes, one.bytesMax)}\n`)
+  const row = [total(keys), total(usage(bytes, maxBytes)), hitRate, total(evictions)]
+  const lines = databases.map(
+    (one) => `Redis database ${one.database}: ${total(usage(one.bytes, one.bytesMax))}\n`,
+  )
   return formatTable([['KEYS', 'SIZE', 'HIT RATE', 'EVICTED'], row], color) + lines.join('')
 }
 

@@ -86,8 +86,19 @@ test('status shows NONE as the leader of a shard whose nodes are all unreachable
   ]
   const { code, out } = await terminal.type('status')
   expect(code).toBe(5)
-  expect(out).toMatch(/^2 +NONE( +0){10}$/m)
+  expect(out).toMatch(/^2 +NONE( +-){9} +0$/m)
   expect((await terminal.type('shards', '-o', 'name')).out).toBe('meta\n1\n2\n3\n')
+})
+
+test('the totals of status are lower bounds while a shard has no live replica, and unknown if no shard has one', async () => {
+  const statusWith = async (state: 'live' | 'condemned'): Promise<string> => {
+    const shards = [shardStatus(0, 'leader'), shardStatus(1, 'follower', { state, keys: 7, bytes: 900 })]
+    terminal.cache.reports = [answered(nodeStatus('n1', shards)), unanswered('n2')]
+    return (await terminal.type('status')).out
+  }
+  terminal.cache.map = shardMap([['n1'], ['n2']])
+  expect(await statusWith('live')).toMatch(/^≥7 +≥900 B, no limit +- +≥0$/m)
+  expect(await statusWith('condemned')).toMatch(/^KEYS +SIZE .*\n- +- +- +-$/m)
 })
 
 test('status -o json includes a node that does not answer', async () => {

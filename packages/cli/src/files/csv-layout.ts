@@ -79,7 +79,7 @@ export function detectLayout(head: string, flags: LayoutFlags, note: (text: stri
     if (names.length > CELLS_MAX) throw tooManyCells(skipped + at + 1)
     const columns = columnsOf(flags.columns ?? names, note)
     const isPadded = line.replaceAll(/"[^"]*"/g, '""').includes(`${delimiter} `)
-    if (!isPadded && shareOfPaddedRows(lines.slice(at + 1).join(''), delimiter) === 1)
+    if (!isPadded && shareOfPaddedRows(lines.slice(at + 1).join(''), delimiter) > 1 / 2)
       throw unevenPadding(`the header in line ${skipped + at + 1}`, delimiter)
     return { delimiter, columns, paddedBy: isPadded ? 'header' : null, ...offsetAfter(skipped + at + 1) }
   }

@@ -85,6 +85,7 @@ test.each<[string, string | Uint8Array, ...string[]]>([
   ['"1.10" in line 3 would become the number 1.1, but may be a version', 'key,value\na,1.9\nb,1.10\n'],
   ['because line 9003 has "2.7"', `key,value\na,3.10\n${'b,cdefghi\n'.repeat(9_000)}c,2.7\n`],
   ['because line 2 has "1.2.3"', 'key,value\na,1.2.3\nb,1.20\n'],
+  ['the header in line 1 has no space after ","', 'key,value\na, x\nb, y\nc,z\n'],
   ['is a workbook', 'PK\x03\x04'],
   ['a JSON array', '[{"key":"a","value":1}]\n'],
 ])('a CSV import fails with "%s", and changes nothing', async (message, file, ...flags) => {

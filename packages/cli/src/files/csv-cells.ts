@@ -4,7 +4,7 @@
 // `+4930123`, `10.0.0.1`, 16 digits or more and anything else are texts. `'42` and `'=A1` are texts without their apostrophe. `1,234` is
 // refused without `--decimal`, and so is `1.234` unless the delimiter is a comma. `4.11111E+15` is refused with any type. `--type number`
 // refuses cells such as `n/a` or an empty one.
-import { quoted, InvalidEntryError } from './entry.ts'
+import { AmbiguousEntryError, quoted, InvalidEntryError } from './entry.ts'
 
 export const cellTypes = ['text', 'number'] as const
 export type CellType = (typeof cellTypes)[number]
@@ -111,8 +111,11 @@ function parseNumberCell(cell: string, { decimal, delimiter }: CellStyle): numbe
   throw ambiguousNumberError(cell)
 }
 
-const ambiguousNumberError = (cell: string): InvalidEntryError =>
-  new InvalidEntryError(`${quoted(cell)} is ambiguous: add --decimal point, --decimal comma or --type text`)
+const ambiguousNumberError = (cell: string): AmbiguousEntryError =>
+  new AmbiguousEntryError(
+    `${quoted(cell)} is ambiguous`,
+    'add --decimal point, --decimal comma or --type text',
+  )
 
 /**
  * The longest double has about 1,100 characters. Without a limit, millions of digit groups would overflow the regular expression's stack.

@@ -9,7 +9,7 @@
 // expiry; `-infinity` and `-2` mean that the entry has expired.
 import { limits } from '@quorate/protocol'
 import { parseTtl } from '../usage/arguments.ts'
-import { type FileEntry, quoted, InvalidEntryError } from './entry.ts'
+import { AmbiguousEntryError, type FileEntry, quoted, InvalidEntryError } from './entry.ts'
 import { type Field, type RawFields, isMissing, textOf } from './fields.ts'
 import { parseUtcOffset, type TimeZone, utcTimesOf } from './time-zone.ts'
 
@@ -105,8 +105,9 @@ function parseDeadline(text: string, timeZone: TimeZone | undefined): number {
     )
   if (offset !== undefined) return local - offset
   if (timeZone === undefined)
-    throw new InvalidEntryError(
-      `expiresAt ${quoted(text)} has no time zone: add an option such as --time-zone UTC`,
+    throw new AmbiguousEntryError(
+      `expiresAt ${quoted(text)} has no time zone`,
+      'add an option such as --time-zone UTC',
     )
   const [deadline, other] = utcTimesOf(local, timeZone)
   if (deadline !== undefined && other === undefined) return deadline

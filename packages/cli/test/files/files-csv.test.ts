@@ -86,6 +86,8 @@ test.each<[string, string | Uint8Array, ...string[]]>([
   ['because line 9003 has "2.7"', `key,value\na,3.10\n${'b,cdefghi\n'.repeat(9_000)}c,2.7\n`],
   ['because line 2 has "1.2.3"', 'key,value\na,1.2.3\nb,1.20\n'],
   ['the header in line 1 has no space after ","', 'key,value\na, x\nb, y\nc,z\n'],
+  ['line 3: "1,234" is ambiguous', 'key;value\na;5\nb;1,234\n'],
+  ['line 3: expiresAt "2030-01-31" has no time zone', 'key,value,expiresAt\na,1,\nb,2,2030-01-31\n'],
   ['is a workbook', 'PK\x03\x04'],
   ['a JSON array', '[{"key":"a","value":1}]\n'],
 ])('a CSV import fails with "%s", and changes nothing', async (message, file, ...flags) => {
@@ -214,7 +216,7 @@ test('an import warns if the last row has no trailing newline and may be truncat
 test('a ttlSeconds cell may have its own unit, and an ambiguous decimal mark in it is refused', async () => {
   const file = 'key;value;ttlSeconds\na;1;5m\nb;1;86.400\n'
   const target = openStored()
-  expect((await imported(target, file)).err).toContain('line 3, key b: "86.400" is ambiguous')
+  expect((await imported(target, file)).err).toContain('line 3: "86.400" is ambiguous')
   await imported(target, file, '--decimal', 'comma')
   expect([...target.kept.values()].map(({ expiresAt = 0 }) => expiresAt - CLOCK)).toEqual([
     300_000, 86_400_000,

@@ -137,7 +137,7 @@ test.each([
 })
 
 test.each([
-  [{ expiresAt: '2030-01-31 12:00:00' }, 'add an option such as --time-zone UTC'],
+  [{ expiresAt: '2030-01-31 12:00:00' }, 'has no time zone'],
   [{ expiresAt: '0000-00-00 00:00:00' }, 'is neither'],
   [{ expiresAt: '2030-01-31 12:00:00+25' }, 'is neither'],
   [{ expiresAt: 3_600 }, 'is neither'],

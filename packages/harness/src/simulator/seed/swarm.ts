@@ -8,7 +8,7 @@
 // stay the same. After healing, the planner has 40 s, plus 2 s per shard, to finish and stay idle for 3 s. With `--slot-moves`, every slot
 // must end where the last operator wanted it.
 import type { NodeSettings } from '@quorate/node'
-import { LEVEL, pinnedDatabaseOf } from '@quorate/protocol'
+import { LEVEL, pinnedDatabaseOf, VALUE_FILES_LEVEL } from '@quorate/protocol'
 import type { ValueFileSizes } from '@quorate/storage'
 import { swarmFaults } from '../../shared/nemesis/faults.ts'
 import { combined } from '../../shared/workload/combined.ts'
@@ -101,6 +101,8 @@ export interface RunOverrides extends TenantOverrides {
   readonly large?: boolean | undefined
   /** If true, nodes restart as older releases, and the level rises amid the faults. The caller adds the workload `long-keys`. */
   readonly upgrade?: boolean | undefined
+  /** Set if some nodes run another build, which may lack the newest level. */
+  readonly otherBuild?: object | undefined
   /**
    * Workloads to run in addition to the randomly chosen ones. Eviction is only enabled if all of them can check histories with evictions.
    */
@@ -334,13 +336,18 @@ function withTurnBudget(plan: RunPlan, seed: number): RunPlan {
 }
 
 /** Values of a few bytes go into files of a few values, so that collections run all the time. An upgrade reaches their level by itself. */
-function withValueFiles(plan: RunPlan, seed: number, { hasValueFiles, upgrade }: RunOverrides): RunPlan {
+function withValueFiles(
+  plan: RunPlan,
+  seed: number,
+  { hasValueFiles, upgrade, otherBuild }: RunOverrides,
+): RunPlan {
   const random = new SeededRandom(seed, 'value-files')
   const isDrawn = random.chance(0.5)
   const valueFiles = { valueBytesMin: random.wholeBetween(1, 32), fileBytes: 2 ** random.wholeBetween(9, 13) }
   if (upgrade === true) return { ...plan, valueFiles }
   if (!(hasValueFiles ?? isDrawn)) return plan
-  return { ...plan, valueFiles, settings: { ...plan.settings, initialLevel: LEVEL } }
+  const initialLevel = otherBuild === undefined ? LEVEL : VALUE_FILES_LEVEL
+  return { ...plan, valueFiles, settings: { ...plan.settings, initialLevel } }
 }
 
 /** Returns the plan with an age, if the seed draws one or `isOld` is set. */

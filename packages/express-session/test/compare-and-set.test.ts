@@ -71,6 +71,15 @@ test('300 concurrent saves of one session all succeed', async () => {
   expect(new Set(await virtual.run(Promise.all(saves)))).toEqual(new Set(['saved']))
 })
 
+test('compareAndSet writes the session and its time to live together, so that no destroy comes between them', async () => {
+  const versionNow = async (): Promise<number> =>
+    (await virtual.run(virtual.cache.keyspace(`shop${shops}:`, { codec: 'raw' }).getEntry('id'))).version
+  await virtual.run(shop.set('id', sessionOf('id', 'ada')))
+  const before = await versionNow()
+  expect(await virtual.run(save('id', sessionOf('id', 'bob', HOUR)))).toBe('saved')
+  expect(await versionNow()).toBe(before + 1)
+})
+
 test('no concurrent compareAndSet undoes a destroy or a regeneration', async () => {
   const logouts = {
     destroy: () => shop.destroy('id'),

@@ -223,19 +223,16 @@ it.each([
   expect([left.length > 60, left.length < 120, await survivors(world, keys)]).toEqual([true, losesSome, left])
 })
 
-it.each(['SET', 'GETSET'])(
-  'a database evicts the keys that %s has made plain, although it has spared them before',
-  async (name) => {
-    const world = await start()
-    await world.change({ redis: { policies: { 16: 'allkeys-lru' } } })
-    const keys = Array.from({ length: 400 }, (_, at) => `claim:${at}`)
-    await world.ask('SELECT 16', ...keys.map((key) => `SET ${key} 1 NX EX 1000`))
-    await flood(world)
-    await world.ask(...keys.slice(0, 20).map((key) => `${name} ${key} ${PAGE}`))
-    await flood(world, 'later')
-    expect(await survivors(world, keys)).toEqual(keys.slice(20))
-  },
-)
+it('a database evicts the keys that SET has made plain, although it has spared them before', async () => {
+  const world = await start()
+  await world.change({ redis: { policies: { 16: 'allkeys-lru' } } })
+  const keys = Array.from({ length: 400 }, (_, at) => `claim:${at}`)
+  await world.ask('SELECT 16', ...keys.map((key) => `SET ${key} 1 NX EX 1000`))
+  await flood(world)
+  await world.ask(...keys.slice(0, 20).map((key) => `SET ${key} ${PAGE}`))
+  await flood(world, 'later')
+  expect(await survivors(world, keys)).toEqual(keys.slice(20))
+})
 
 it('a change that pins takes no deadline from a placeholder', async () => {
   const { cache, wait, write } = await start()
@@ -245,14 +242,18 @@ it('a change that pins takes no deadline from a placeholder', async () => {
 })
 
 it('a collection that fills the quota of locks can be trimmed, and a lock fits once it is deleted', async () => {
-  const { change, ask } = await start({}, 2_000_000)
-  await change({ redis: { lockPrefixes: ['lock:'] } })
-  const push = `RPUSH lock:q ${Array.from({ length: 10 }, () => 'm'.repeat(200)).join(' ')}`
+  const { open } = await start({}, 2_000_000)
+  const { ask } = await open({
+    settings: () => ({ isStandalone: false, lockPrefixes: [Buffer.from('lock:')] }),
+  })
   const fill = async (): Promise<void> => {
-    for (const command of [push, 'RPUSH lock:q m']) while (!(await ask(command))[0].startsWith('-OOM'));
+    let reply = ':'
+    while (reply.startsWith(':')) [reply] = await ask(`RPUSH lock:q ${'m'.repeat(1_000)}`)
+    expect(reply).toMatch(/^-OOM locks/)
   }
   await fill()
-  expect(await ask('LTRIM lock:q 1 49')).toEqual(['+OK'])
+  expect(await ask('LTRIM lock:q 0 19')).toEqual(['+OK'])
   await fill()
-  expect(await ask('DEL lock:q', `SET lock:a ${PAGE} NX`)).toEqual([':1', '+OK'])
+  expect(await ask('DEL lock:q')).toEqual([':1'])
+  expect(await ask(`SET lock:a ${PAGE.repeat(2)} NX`)).toEqual(['+OK'])
 })

@@ -1,8 +1,9 @@
 // Kept entries are evicted last (docs/internals/eviction.md, "Classes").
-import { COLLECTION_HEADER_BYTES, slotOf, writeCollectionHeader } from '@quorate/protocol'
-import { describe, expect, test } from 'vitest'
+import { COLLECTION_HEADER_BYTES, pinnedDatabases, slotOf, writeCollectionHeader } from '@quorate/protocol'
+import { describe, expect, test, vi } from 'vitest'
 import { bytesOf, EvictionTestShard } from '../support/eviction-shard.ts'
 import { churn, ENTRY, fullShard, range } from '../support/full-shard.ts'
+import { commandsEntry, GROUP } from '../support/replica.ts'
 
 function headOf(pageBytes: number) {
   const bytes = new Uint8Array(COLLECTION_HEADER_BYTES)
@@ -96,4 +97,37 @@ test('while a shard loads, kept entries in its first slots are spared', () => {
     100,
     [],
   ])
+})
+
+test('the kept entries of a slot count only while the shard serves it', () => {
+  const shard = new EvictionTestShard()
+  for (const name of ['kept00', 'kept01']) shard.set(name, { entryClass: 'kept' })
+  const move = {
+    kind: 'move',
+    group: GROUP,
+    move: 8,
+    slots: [slotOf(bytesOf('kept00'))],
+    digests: [],
+    lastVersion: 0,
+    clock: 0,
+  } as const
+  const sizes = (['freeze', 'thaw'] as const).map((step) => {
+    shard.replica.append(commandsEntry(1_000, { ...move, step }))
+    return shard.replica.state.eviction.keptBytes
+  })
+  expect(sizes).toEqual([ENTRY, 2 * ENTRY])
+})
+
+test("a database's hand hears of a key that a set has made plain", () => {
+  const shard = new EvictionTestShard()
+  const [database] = pinnedDatabases
+  const name = `${Buffer.from(database.prefix).toString()}claim`
+  shard.set(name, { entryClass: 'kept', evict: false })
+  const rules = { database, policy: 'allkeys-lru', lockPrefixes: [], isTracked: () => false } as const
+  const heard = vi.spyOn(shard.replica.state.eviction.handOf(rules), 'addCandidate')
+  const calls = (['kept', undefined, undefined] as const).map((entryClass) => {
+    shard.set(name, { entryClass, evict: false })
+    return heard.mock.calls.length
+  })
+  expect(calls).toEqual([0, 1, 1])
 })

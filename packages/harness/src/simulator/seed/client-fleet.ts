@@ -29,7 +29,8 @@ import { SeededRandom } from '../../shared/seeded-random.ts'
 import { clockOf, createSimulatedClient, type SimulatedClient, SLOWDOWN } from './simulated-client.ts'
 import type { SimulatedCluster } from '../cluster/simulated-cluster.ts'
 import { SimulatedPorts } from './simulated-ports.ts'
-import type { DrawnWorkload, RunPlan } from './swarm.ts'
+import type { RunPlan } from './run-plan.ts'
+import type { DrawnWorkload } from './swarm.ts'
 import type { World } from '../cluster/world.ts'
 
 /**

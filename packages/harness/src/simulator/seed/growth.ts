@@ -8,7 +8,7 @@ import type { SimulatedCluster } from '../cluster/simulated-cluster.ts'
 import { VirtualOperator } from '../cluster/virtual-operator.ts'
 import { ALL_KEYS_TOKEN } from '../../shared/workload/tenant.ts'
 import { createSimulatedClient } from './simulated-client.ts'
-import type { RunPlan } from './swarm.ts'
+import type { RunPlan } from './run-plan.ts'
 
 const VALUE = 'x'.repeat(8_192)
 /** The values under each of two hash tags. The planner regards shards of up to 64 KiB as equal. */

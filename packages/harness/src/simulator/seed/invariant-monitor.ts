@@ -36,7 +36,7 @@ import { type CrashPointCounts, CrashPoints } from '../cluster/crash-points.ts'
 import { observeFrame, type ObservedMessage, readPeerFrame } from '../cluster/observed-message.ts'
 import type { SimulatedCluster } from '../cluster/simulated-cluster.ts'
 import type { SimulatedMachine } from '../cluster/simulated-machine.ts'
-import type { RunPlan } from './swarm.ts'
+import type { RunPlan } from './run-plan.ts'
 import type { World } from '../cluster/world.ts'
 
 /** Membership changes never shrink a group below this number of replicas. */

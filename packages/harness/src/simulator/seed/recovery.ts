@@ -3,7 +3,7 @@ import { limits } from '@quorate/protocol'
 import { PlanPoller } from '../cluster/plan-poller.ts'
 import type { SimulatedCluster } from '../cluster/simulated-cluster.ts'
 import { SlotMovePoller } from '../cluster/slot-move-poller.ts'
-import type { RunPlan } from './swarm.ts'
+import type { RunPlan } from './run-plan.ts'
 
 /** After everything is healed, every shard must be served within this time. */
 const RECOVERY_BUDGET_MS = 20_000

@@ -4,7 +4,7 @@ import type { CrashableClients } from '../../../src/shared/nemesis/fault.ts'
 import { parseSchedule } from '../../../src/shared/nemesis/schedule.ts'
 import { Nemesis } from '../../../src/simulator/seed/nemesis.ts'
 import { SimulatedCluster } from '../../../src/simulator/cluster/simulated-cluster.ts'
-import type { RunPlan } from '../../../src/simulator/seed/swarm.ts'
+import type { RunPlan } from '../../../src/simulator/seed/run-plan.ts'
 import { Trace } from '../../../src/simulator/cluster/trace.ts'
 import { World } from '../../../src/simulator/cluster/world.ts'
 

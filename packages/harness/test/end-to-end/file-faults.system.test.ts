@@ -3,6 +3,7 @@ import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import workerThreads from 'node:worker_threads'
 import zlib from 'node:zlib'
 import { type Cache, connect } from '@quorate/client'
 import { createNode, type NodeEvent, type QuorateNode } from '@quorate/node'
@@ -10,7 +11,14 @@ import { ACCEPT_LOSS_FILE } from '@quorate/storage'
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest'
 
 // A worker thread would take some reads of value files, and `spoil` cannot reach those. Without the class, the pool makes all reads.
-vi.mock('node:worker_threads', async (importOriginal) => ({ ...(await importOriginal()), Worker: undefined }))
+// `vi.mock` would not reach the built packages, which Node loads itself.
+const { Worker } = workerThreads
+Object.assign(workerThreads, { Worker: undefined })
+syncBuiltinESMExports()
+afterAll(() => {
+  Object.assign(workerThreads, { Worker })
+  syncBuiltinESMExports()
+})
 
 /**
  * Each cell is one of these outcomes, and after a colon the text that the message must contain. `FILE` stands for the file's name.

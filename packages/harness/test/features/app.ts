@@ -49,7 +49,7 @@ export class App {
   }
 
   /** Lists all keys of the cluster, whichever codec wrote them. A scan does not count as a use, so it saves no entry from eviction. */
-  async keys(): Promise<{ key: string; isPinned: boolean }[]> {
+  async keys(): Promise<string[]> {
     const raw = await connect(this.#cluster.endpoints, {
       timeout: TIMEOUT_MS,
       token: this.#token,
@@ -57,7 +57,7 @@ export class App {
     })
     try {
       const keys = []
-      for await (const { key, evict } of raw.scan('')) keys.push({ key, isPinned: evict === false })
+      for await (const { key } of raw.scan('')) keys.push(key)
       return keys
     } finally {
       await raw.close()

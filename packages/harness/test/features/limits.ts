@@ -91,24 +91,17 @@ export const limits: readonly Limit[] = [
   },
   {
     columns: ['full cluster'],
-    rows: /express-session, ended/,
-    outcome: 'lost',
-    page: 'guide/adapters.md',
-    sentence: 'If a full cluster evicts that mark, a slow request can bring the session back.',
-  },
-  {
-    columns: ['full cluster'],
-    rows: /Rate limit/,
-    outcome: 'lost',
-    page: 'guide/rate-limits.md',
-    sentence: 'A full cluster can evict a rate limit, which then starts again from zero.',
-  },
-  {
-    columns: ['full cluster'],
-    rows: /^(plain|expiring|tagged) entry|^getOrSet|^express-session$|^Keyv|^unstorage|^Next|Cache-aside|^Redis (script|database (?!16|31))/,
+    rows: /^(plain|expiring|tagged) entry|^getOrSet|^Keyv|^unstorage|^Next|Cache-aside|^Redis database (?!16|31)\d+(, 2 MiB string)?$/,
     outcome: 'lost',
     page: 'guide/client.md',
     sentence: 'A full cluster evicts the entries that are used least often',
+  },
+  {
+    columns: ['full cluster'],
+    rows: /^Redis database 0, collections$/,
+    outcome: 'lost if expiring',
+    page: 'internals/eviction.md',
+    sentence: 'Redis collections without a deadline',
   },
   {
     columns: ['allkeys-lru in database 16'],

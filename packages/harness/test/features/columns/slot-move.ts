@@ -13,7 +13,7 @@ export const slotMove: Column = {
     await scenario.write(() => app)
     // A row may use its prefix as a key that does not exist now, such as a lock that was released.
     const keys = scenario.rows.map(({ prefix }) => prefix)
-    for (const { key } of await app.keys()) keys.push(key)
+    keys.push(...(await app.keys()))
     const slots = slotsOf(keys)
     for (const to of [2, 1]) await applyShardChange(app.cache, { do: 'move', to, slots })
     const owners = (): Set<unknown> => new Set(slots.map((slot) => app.cache.shardMap().slots[slot]))

@@ -104,6 +104,7 @@ function collections(number: number): Row {
     outcomes: {
       kept: [true, members, members.length, members, ['one'], [['1-1', members]]],
       lost: [false, null, 0, [], [], []],
+      'lost if expiring': [false, null, members.length, members, ['one'], [['1-1', members]]],
     },
   }
 }

@@ -16,6 +16,7 @@ import {
   keyOfDraft,
   limits,
   type RelaxedRead,
+  sectionVersionOf,
 } from '../../src/index.ts'
 import { clientSection, group, key, natural } from '../support/arbitraries.ts'
 
@@ -174,7 +175,8 @@ function commandDraft(chunk: DraftChunk, command: Command): CommandDraft {
   const offset = chunk.length
   chunk.command(command.key, command)
   const length = commandDraftBytes(command.key, command)
-  return { chunk, offset, length, sequence: command.sequence, notAfter: command.notAfter }
+  const { sequence, notAfter } = command
+  return { chunk, offset, length, sequence, notAfter, sectionVersion: sectionVersionOf(command) }
 }
 
 function keyDraft(chunk: DraftChunk, bytes: Uint8Array): DraftLocation {

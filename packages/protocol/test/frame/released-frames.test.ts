@@ -35,6 +35,10 @@ beforeAll(() => {
 
 afterAll(() => rmSync(directory, { recursive: true }))
 
+interface FrameWithEntries {
+  readonly answer?: { readonly entries?: readonly { readonly entryClass?: string }[] }
+}
+
 interface Direction {
   readonly name: string
   readonly frames: fc.Arbitrary<object>
@@ -43,6 +47,17 @@ interface Direction {
   /** How many MessagePack frames there are, counting each request and answer inside a frame. */
   readonly kinds: number
 }
+
+/** Returns the frame with plain entries, which are all that the last release knows. */
+function withoutClasses<Frame extends object>(frame: Frame): Frame {
+  const { answer } = frame as FrameWithEntries
+  if (answer?.entries === undefined) return frame
+  const entries = answer.entries.map(({ entryClass: _entryClass, ...plain }) => plain)
+  return { ...frame, answer: { ...answer, entries } }
+}
+
+const hasClasses = (frame: FrameWithEntries | null): boolean =>
+  frame?.answer?.entries?.some(({ entryClass }) => entryClass !== undefined) === true
 
 const directions: readonly Direction[] = [
   {
@@ -55,7 +70,7 @@ const directions: readonly Direction[] = [
   },
   {
     name: 'server frames',
-    frames: serverFrame,
+    frames: serverFrame.map(withoutClasses),
     encode: (codecs, frame) => codecs.encodeServerFrame(frame),
     decode: 'decodeServerFrame',
     kinds: 11,
@@ -63,7 +78,7 @@ const directions: readonly Direction[] = [
   {
     name: 'peer frames',
     // Some slot requests would otherwise be too rare to appear under every seed.
-    frames: fc.oneof(peerFrame, slotFrame),
+    frames: fc.oneof(peerFrame, slotFrame).map(withoutClasses),
     encode: (codecs, frame) => codecs.encodePeerFrame(frame),
     decode: 'decodePeerFrame',
     kinds: 37,
@@ -148,7 +163,9 @@ describe.each(directions)('$name', ({ frames, encode, decode, kinds }) => {
   /** Returns whether both decoders refused the bytes. */
   function assertDecodedAlike(bytes: Uint8Array): boolean {
     const before = unlessRefused<object>(released[decode], bytes)
-    const now = unlessRefused<object>(current[decode], bytes)
+    const decoded = unlessRefused<object>(current[decode], bytes)
+    // The last release must refuse an entry with a class, and never take it for a plain one.
+    const now = decoded === null || hasClasses(decoded) ? null : withoutClasses(decoded)
     // `assert.deepEqual` would take minutes to print the difference between two long frames.
     if (!isDeepStrictEqual(now, before))
       assert.fail(`the release read ${inspect(before, SHORT)}, and this build reads ${inspect(now, SHORT)}`)

@@ -211,7 +211,7 @@ it('a client sends no class to a node of protocol 2, and no write that needs the
 it.each([
   ['nearly filled it', 56_000, false],
   ['made some of them go', 62_000, true],
-])('a database spares its kept keys after a write that %s', async (_, bytes, losesSome) => {
+])('a database spares its kept keys after a write that %s', async (_title, bytes, losesSome) => {
   const world = await start()
   await world.change({ redis: { policies: { 16: 'allkeys-lru' } } })
   const keys = Array.from({ length: 120 }, (_, at) => `claim:${at}`)

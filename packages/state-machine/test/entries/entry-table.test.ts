@@ -1,5 +1,6 @@
 // Tables of records, compared with a map of entries: keys, values and bytes are the same after any puts, freezes, releases and evictions.
 import assert from 'node:assert/strict'
+import { entryFlagsOf } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { runsOf } from '../../../../scripts/property-runs.ts'
@@ -179,14 +180,15 @@ describe('the entry table', () => {
 
   test('readHeader returns the header of a record and the offset of its value, for any key length', () => {
     const table = new EntryTable()
-    const header = { exists: false, version: 0, deadline: 0, pinned: false, valueLength: 0, low: 0, high: 0 }
+    const header = { exists: false, version: 0, deadline: 0, flags: 0, valueLength: 0, low: 0, high: 0 }
     for (let length = 1; length <= 8; length++) {
       const key = new Uint8Array(length)
       const entry = makeEntry(key, Uint8Array.of(0, length, 9), length, 2 ** 40, length % 2 === 0)
-      const { value, low, high, ...fields } = entry
+      const { value, low, high, pinned, entryClass, ...fields } = entry
+      const flags = entryFlagsOf(pinned, entryClass)
       const ref = table.putEntry(key, length, entry)
       const at = table.records.readHeader(ref, header)
-      expect(header).toEqual({ ...fields, exists: true, valueLength: 3, low: low | 0, high: high | 0 })
+      expect(header).toEqual({ ...fields, flags, exists: true, valueLength: 3, low: low | 0, high: high | 0 })
       expect(table.records.chunk(ref).bytes.subarray(at, at + 3)).toEqual(value)
       table.records.readHeader(table.putEntry(key, length, null), header)
       expect(header.exists).toBe(false)

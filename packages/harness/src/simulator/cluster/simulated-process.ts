@@ -28,6 +28,8 @@ export class SimulatedProcess implements EventOwner {
   #deferredCount = 0
   /** The number of queued arrivals that have not been handled yet. Later arrivals must not overtake them. */
   #waiting = 0
+  /** The lowest rate that the clock has had. A timer keeps the rate at which it was set, so it can be late by this factor. */
+  slowestRate = 1
   #rate = 1
   #wallOffsetMs = 0
   // Local time is extrapolated from the last rate change, so that it never jumps backwards when the rate changes.
@@ -135,6 +137,7 @@ export class SimulatedProcess implements EventOwner {
     this.#localAnchorMs = this.#localMs()
     this.#anchorMs = this.#time.nowMs
     this.#rate = fault.rate
+    this.slowestRate = Math.min(this.slowestRate, fault.rate)
     this.#wallOffsetMs = fault.wallOffsetMs
   }
 

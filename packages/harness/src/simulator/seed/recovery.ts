@@ -71,13 +71,17 @@ export async function waitForSlotMoves(cluster: SimulatedCluster): Promise<void>
     world.fail(`the shards own ${cluster.slotsOwned()} slots in total, expected ${limits.slots}`)
 }
 
-/** Lets the lifetime of stored replies pass. All nodes are paused meanwhile, because ten minutes of heartbeats are slow to simulate. */
+/**
+ * Lets the lifetime of stored replies pass, also for a timer that was set while its clock was slow. All nodes are paused meanwhile, because
+ * ten minutes of heartbeats are slow to simulate.
+ */
 export async function outliveStoredReplies(cluster: SimulatedCluster): Promise<void> {
   const { world, machines } = cluster
-  world.note('world', `all nodes pause for ${STORED_REPLY_MS} ms`)
   const processes = machines.map(({ process }) => process)
+  const pauseMs = Math.ceil(STORED_REPLY_MS / Math.min(...processes.map(({ slowestRate }) => slowestRate)))
+  world.note('world', `all nodes pause for ${pauseMs} ms`)
   for (const process of processes) process.pause()
-  await world.pass(STORED_REPLY_MS)
+  await world.pass(pauseMs)
   for (const process of processes) process.resume()
   if (!(await world.until(() => cluster.served(), RECOVERY_BUDGET_MS)))
     world.fail(

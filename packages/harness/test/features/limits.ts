@@ -105,10 +105,17 @@ export const limits: readonly Limit[] = [
   },
   {
     columns: ['allkeys-lru in database 16'],
-    rows: /^Redis database 16/,
+    rows: /^Redis database 16$/,
     outcome: 'lost',
     page: 'guide/from-redis.md',
     sentence: 'evicts any key, including jobs',
+  },
+  {
+    columns: ['allkeys-lru in database 16'],
+    rows: /^Redis database 16, collections$/,
+    outcome: 'lost if expiring',
+    page: 'guide/from-redis.md',
+    sentence: 'collections without a deadline last',
   },
 ]
 

@@ -25,9 +25,9 @@ function decimalsOf(cell: string, value: string | number): string | undefined {
 }
 
 export class VersionDetector {
-  /** Of the cells that lose a zero, the first with the most decimals. */
+  /** The first cell with the most decimals, among those that lose a zero. */
   #longest: Cell | null = null
-  /** Of all cells, the first with the fewest decimals. */
+  /** The first cell with the fewest decimals. */
   #shortest: Cell | null = null
 
   /**

@@ -173,6 +173,7 @@ export {
   isDefaultRedisSettings,
   parseRedisSettings,
   type RedisSettings,
+  STANDALONE_COMMAND,
 } from './operator/redis-settings.ts'
 export { noSlotPlan, type SlotOrder, type SlotPlan } from './operator/slot-plan.ts'
 export {

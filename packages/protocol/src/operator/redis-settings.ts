@@ -21,6 +21,9 @@ export interface RedisSettings {
   readonly lockPrefixes: readonly string[] | null
 }
 
+/** The command that prepares a cluster whose `standalone` is false for the plain port (docs/operations/upgrade.md). */
+export const STANDALONE_COMMAND = 'quorate redis --standalone on --copy-keys'
+
 export const defaultRedisSettings: RedisSettings = { standalone: false, policies: {}, lockPrefixes: null }
 
 export const isDefaultRedisSettings = ({ standalone, policies, lockPrefixes }: RedisSettings): boolean =>

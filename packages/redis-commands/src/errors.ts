@@ -55,6 +55,10 @@ export class CrossSlotError extends CommandError {
 export const wrongType: ErrorReply = new ErrorReply(
   'WRONGTYPE Operation against a key holding the wrong kind of value',
 )
+/** The port cannot check whether an entry with tags was invalidated, so no command shows its value. */
+export const taggedEntry: ErrorReply = new ErrorReply(
+  `${wrongType.text}: it has tags, so only Quorate's own client can read it`,
+)
 export const overflow: ErrorReply = new ErrorReply('ERR increment or decrement would overflow')
 export const wrongKeyLength: ErrorReply = new ErrorReply(
   `ERR a key must be 1 to ${limits.keyBytes} bytes long`,

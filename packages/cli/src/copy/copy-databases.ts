@@ -167,7 +167,7 @@ export class DatabaseCopy {
   #warnOfNativeEntries({ source, target }: DatabasePair): void {
     if (source.isSharedWithClient && target.isSharedWithClient)
       this.warnings.push(
-        "objects and tagged entries of Quorate's client arrive as strings or bytes; to keep them, use quorate backup and quorate restore",
+        "objects of Quorate's client arrive as strings or bytes, and its tagged entries are skipped; to keep them, use quorate backup and quorate restore",
       )
   }
 

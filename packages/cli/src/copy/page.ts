@@ -1,4 +1,5 @@
 // The unit in which a value is read, written and compared.
+import { taggedEntry } from '@quorate/redis-commands'
 import type { RedisConnection } from './redis-connection.ts'
 import { type RespCommand, KeyError, type RespReply, ReplyTooLarge } from './resp.ts'
 
@@ -45,7 +46,7 @@ export const changedWhileRead = (): KeyError => new KeyError(CHANGED)
 /** A key that another program deletes or replaces between two reads causes an error of the server. */
 export const isChangeError = (error: KeyError): boolean =>
   error.message === CHANGED ||
-  ['WRONGTYPE', 'NOGROUP'].includes(error.code) ||
+  (['WRONGTYPE', 'NOGROUP'].includes(error.code) && error.message !== taggedEntry.text) ||
   error.isGeneric(/no such key/i)
 
 export const areEqual = (one: readonly unknown[], other: readonly unknown[]): boolean =>

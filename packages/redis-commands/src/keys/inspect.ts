@@ -1,10 +1,11 @@
 // OBJECT and MEMORY, which report how data is stored. Most tools and libraries only check that these commands succeed.
+import { valueLength } from '@quorate/protocol'
 import { EMPTY_BUFFER, integerOf, keywordOf, parseLong, syntaxError, unsupported } from '../arguments.ts'
 import { describeCollection } from '../collections/whole-key.ts'
 import { type CommandContext, type KeyCommand, type KeyCommands, keyOf } from '../command.ts'
 import { helpOf } from '../help.ts'
 import type { Reply } from '../reply.ts'
-import { isString, stringOf } from '../strings/access.ts'
+import { isString, stringOrNull } from '../strings/access.ts'
 import { largeHeadOf } from '../strings/large-value.ts'
 
 /** The memory overhead of an entry, excluding its key and value. */
@@ -23,7 +24,8 @@ function describe(context: CommandContext, key: Buffer): Description | null {
   if (!isString(entry.value)) return describeCollection(context, key)
   const head = largeHeadOf(entry.value)
   if (head !== null) return { encoding: 'raw', bytes: head.pageBytes }
-  const text = stringOf(context, key, entry.value)
+  const text = stringOrNull(context, key, entry.value)
+  if (text === null) return { encoding: 'raw', bytes: valueLength(entry.value) }
   const encoding = parseLong(text) === null ? (text.length > EMBEDDED_BYTES_MAX ? 'raw' : 'embstr') : 'int'
   return { encoding, bytes: text.length }
 }

@@ -8,7 +8,7 @@ import { sampleOf } from '../draft-entry.ts'
 import type { DraftEntry } from '../draft.ts'
 import { CommandError, CrossSlotError, valuesTooLarge, wrongKeyLength } from '../errors.ts'
 import { ErrorReply, REPLY_BYTES_MAX } from '../reply.ts'
-import { stringOf } from '../strings/access.ts'
+import { stringOrNull } from '../strings/access.ts'
 
 /** The member takes the place between `before` and `after`. */
 interface KeyPattern {
@@ -72,7 +72,7 @@ export class PatternReader {
     if (entry === null) return null
     // The kind also rules out the records of locks and tags, which hold no data of a client.
     if (keyKindOf(key, sampleOf(entry.value)) !== (field === null ? 'string' : 'hash')) return null
-    if (field === null) return stringOf(this.#context, key, entry.value)
+    if (field === null) return stringOrNull(this.#context, key, entry.value)
     return new Dictionary(Collection.open(host, name, 'hash')).get(field)
   }
 

@@ -1,10 +1,17 @@
 // Reads and writes the strings of a draft. Keys include the prefix of their database.
 import { isUtf8 } from 'node:buffer'
-import { isCollectionHead, isLargeValueHead, limits, type Value, valueLength } from '@quorate/protocol'
+import {
+  isCollectionHead,
+  isLargeValueHead,
+  isTaggedValue,
+  limits,
+  type Value,
+  valueLength,
+} from '@quorate/protocol'
 import { EMPTY_BUFFER } from '../arguments.ts'
 import type { CommandContext } from '../command.ts'
 import { draftEntry } from '../draft.ts'
-import { CommandError, valueTooLarge, wrongType } from '../errors.ts'
+import { CommandError, taggedEntry, valueTooLarge, wrongType } from '../errors.ts'
 import { bufferOf, headerBytesOf, isBinary, plainStringOf, redisStringOf, storedValueOf } from '../values.ts'
 import { ChunkedBytes } from '../formats/chunked-bytes.ts'
 import { EditedValue } from '../formats/edited-value.ts'
@@ -32,14 +39,25 @@ export const isString = (value: Value): boolean =>
   !isCollectionHead(value.bytes) ||
   isLargeValueHead(value.bytes)
 
-/** `stored` is the value of the key's entry. The result may be a view of it, so do not modify it. */
-export function stringOf(context: CommandContext, key: Buffer, stored: Value): Buffer {
-  if (!isString(stored)) throw new CommandError(wrongType)
+/**
+ * Returns null for a collection or a tagged entry. `stored` is the value of the key's entry. The result may be a view of it, so do not
+ * modify it.
+ */
+export function stringOrNull(context: CommandContext, key: Buffer, stored: Value): Buffer | null {
+  if (!isString(stored)) return null
   if (stored instanceof EditedValue) context.budget.charge(stored.length / JOINED_BYTES_PER_WORK)
   const value = wholeValueOf(context, key, stored)
   const plain = plainStringOf(value)
+  if (plain === null && value.type === 'bytes' && isTaggedValue(value.bytes)) return null
   context.budget.charge(valueLength(value) / (plain === null ? DECODED_BYTES_PER_WORK : PLAIN_BYTES_PER_WORK))
   return plain ?? redisStringOf(value)
+}
+
+/** Works like `stringOrNull`, but fails with `WRONGTYPE` instead of returning null. */
+export function stringOf(context: CommandContext, key: Buffer, stored: Value): Buffer {
+  const text = stringOrNull(context, key, stored)
+  if (text === null) throw new CommandError(isString(stored) ? taggedEntry : wrongType)
+  return text
 }
 
 export function readString(context: CommandContext, key: Buffer): Buffer | null {

@@ -12,7 +12,7 @@ import {
   openString,
   readString,
   replaceString,
-  stringOf,
+  stringOrNull,
   type StringRanges,
   writeString,
 } from './access.ts'
@@ -27,9 +27,8 @@ function mget(names: readonly Buffer[], context: CommandContext): Reply {
   return names.map((name) => {
     const key = keyOf(context, name)
     const entry = context.draft.get(key)
-    if (entry === null || !isString(entry.value)) return null
-    const text = stringOf(context, key, entry.value)
-    bytes += text.length
+    const text = entry === null ? null : stringOrNull(context, key, entry.value)
+    bytes += text?.length ?? 0
     if (bytes > REPLY_BYTES_MAX) throw new CommandError(valuesTooLarge)
     return text
   })

@@ -5,6 +5,7 @@ import {
   createBoundedUnpacker,
   isCollectionHead,
   isLargeValueHead,
+  isTaggedValue,
   KEEPS_LARGE_HEAD,
   KEEPS_TAG_HEADER,
   READS_SLICES,
@@ -49,9 +50,9 @@ export const clientValueOf = (value: Value): unknown =>
 export const stringOfDecoded = (value: unknown): Buffer =>
   value instanceof OpaqueBytes ? redisStringOf({ type: 'bytes', bytes: value }) : toRedisString(value)
 
-/** Returns the Redis type of a value that `redisCodec` has decoded. */
+/** Returns the Redis type of a value that `redisCodec` has decoded, or `tagged` for a value that no command shows. */
 export const typeOfDecoded = (value: unknown): string =>
-  value instanceof OpaqueBytes ? redisTypeOf(value) : 'string'
+  value instanceof OpaqueBytes ? (isTaggedValue(value) ? 'tagged' : redisTypeOf(value)) : 'string'
 
 /** Returns true if `redisCodec` has decoded the head of a large string. */
 export const isDecodedLargeHead = (value: unknown): boolean =>

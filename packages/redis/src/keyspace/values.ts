@@ -6,9 +6,10 @@ import {
   isString,
   redisStringOf,
   STRING_BYTES_MAX,
+  taggedEntry,
   wrongType,
 } from '@quorate/redis-commands'
-import { isLargeValueHead, type Value } from '@quorate/protocol'
+import { isLargeValueHead, isTaggedValue, type Value } from '@quorate/protocol'
 import type { PortRequest } from '../context.ts'
 import { encodeBulk, EncodedReply, LONG_BULK_BYTES, type PortReply } from '../protocol/reply.ts'
 
@@ -29,6 +30,7 @@ export function replyOfStored(value: Value): PortReply {
     // The decoder replaces invalid UTF-8 in a string, and GET must return the same value as other commands.
     if (isBinary(bytes) || isUtf8(reply)) return new EncodedReply(reply)
   }
+  if (isTaggedValue(bytes)) return taggedEntry
   return isString(value) ? redisStringOf(value) : wrongType
 }
 

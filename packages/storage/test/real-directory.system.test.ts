@@ -249,3 +249,33 @@ test('value files begin with format 11, outlast a restart, and are left alone by
   fs.rmSync(values, { recursive: true })
   expect(await stateOfReplica()).toBe('condemned')
 })
+
+test.each([
+  ['LevelDB', 10],
+  ['a value file', 5_000],
+])('a node whose directory was replaced changes nothing there, with a row for %s', async (_, valueBytes) => {
+  const { storage: old } = await open()
+  await old.store.nextGeneration()
+  await old.raiseFormat(11)
+  const other = path.join(directory, 'other')
+  const { storage: successor } = await open(openLevelStateStore, other)
+  await successor.raiseFormat(11)
+  await successor.close()
+  const content = (): string[][] =>
+    fs.readdirSync(data(), { recursive: true, encoding: 'utf8' }).map((name) => {
+      const file = path.join(data(), name)
+      return fs.statSync(file).isFile() ? [name, fs.readFileSync(file).toString('base64')] : [name]
+    })
+  fs.rmSync(data(), { recursive: true })
+  fs.renameSync(other, data())
+  const before = content()
+
+  const row = { kind: 1, slot: 0, key: Buffer.from('a'), value: Buffer.alloc(valueBytes) }
+  const refusal = /deleted or replaced/
+  await expect(old.writeFile('map', Buffer.from('old'))).rejects.toThrow(refusal)
+  await expect(
+    old.store.checkpoint([{ head: head(1, 0), changes: [row] }], old.log.syncedPosition),
+  ).rejects.toThrow(refusal)
+  await old.close()
+  expect(content()).toEqual(before)
+})

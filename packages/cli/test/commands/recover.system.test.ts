@@ -4,18 +4,18 @@ import { chownSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, test } from 'vitest'
 import { binPath } from '../../src/bin-path.ts'
 import { freePort, quorate, type Running, start, until } from '../support/shell.ts'
 
 let folder = ''
 const running = new Map<string, Running>()
 
-beforeAll(async () => {
+beforeEach(async () => {
   folder = await mkdtemp(path.join(tmpdir(), 'quorate-recover-'))
 })
 
-afterAll(async () => {
+afterEach(async () => {
   await stopAll()
   await rm(folder, { recursive: true, force: true })
 })
@@ -45,7 +45,6 @@ test.each([
   ['', false],
   [', even if slots have moved since it stopped', true],
 ])('recover --unsafe lets the last node serve its data%s', async (_, hasMoved) => {
-  await rm(folder, { recursive: true, force: true })
   const places: { readonly name: string; readonly listen: string; readonly peers: string }[] = []
   for (const name of ['n1', 'n2', 'n3'])
     places.push({ name, listen: `127.0.0.1:${await freePort()}`, peers: `127.0.0.1:${await freePort()}` })

@@ -4,7 +4,7 @@ import path from 'node:path'
 import { type AsyncDisk, DiskError, type DiskFile, type ReadableFile } from '../disk.ts'
 import { FileReadQueue } from './file-read-queue.ts'
 import { freeBytesOf, totalBytesOf } from './file-system-size.ts'
-import { takeLock } from './lock-file.ts'
+import { checkLockCovering, takeLock } from './lock-file.ts'
 import { chownToParent } from './owner.ts'
 import { makePrivate, PRIVATE_DIRECTORY_MODE, PRIVATE_FILE_MODE } from './permissions.ts'
 import { systemErrorCode } from './system-error.ts'
@@ -20,7 +20,7 @@ import { walkDirectory } from './walk-directory.ts'
 export function createRealDisk(): AsyncDisk {
   return {
     create: (file) => {
-      const made = realFile(file, 'wx+')
+      const made = realFile(changeable(file), 'wx+')
       chownToParent(file)
       return made
     },
@@ -31,16 +31,22 @@ export function createRealDisk(): AsyncDisk {
     list: (directory) => guarded('list', directory, () => fs.readdirSync(directory).toSorted()),
     makeDirectory,
     makePrivate,
-    rename: (from, to) => guarded('rename', from, () => fs.renameSync(from, to)),
-    replace: (from, to) => completed('rename', from, (done) => fs.rename(from, to, done)),
-    unlink: (file) => guarded('unlink', file, () => fs.unlinkSync(file)),
-    remove: (file) => completed('unlink', file, (done) => fs.unlink(file, done)),
+    rename: (from, to) => guarded('rename', from, () => fs.renameSync(from, changeable(to))),
+    replace: (from, to) => completed('rename', from, (done) => fs.rename(from, changeable(to), done)),
+    unlink: (file) => guarded('unlink', file, () => fs.unlinkSync(changeable(file))),
+    remove: (file) => completed('unlink', file, (done) => fs.unlink(changeable(file), done)),
     syncDirectory,
     freeBytes: (directory) => guarded('statfs', directory, () => freeBytesOf(directory)),
     totalBytes: (directory) => guarded('statfs', directory, () => totalBytesOf(directory)),
     walk: walkDirectory,
     lock: (file) => guarded('lock', file, () => takeLock(file)),
   }
+}
+
+/** Returns the path, or throws if its directory is no longer the one that this process locked. */
+function changeable(file: string): string {
+  checkLockCovering(file)
+  return file
 }
 
 /** Avoids `existsSync`, which also reports a file as missing when the lookup fails, for example on an unresponsive network mount. */
@@ -124,7 +130,7 @@ function realFile(file: string, flags: string): DiskFile {
 }
 
 async function writeNewFile(file: string, bytes: Uint8Array): Promise<void> {
-  const descriptor = await openInPool(file, 'wx')
+  const descriptor = await openInPool(changeable(file), 'wx')
   try {
     chownToParent(file)
     for (let at = 0; at < bytes.length;) at += await writeSome(descriptor, file, bytes.subarray(at), at)

@@ -27,6 +27,9 @@ interface Owner {
   readonly nonce: string
 }
 
+/** The locks that this thread has taken and not released, by the absolute path of their directory with a separator at its end. */
+const taken = new Map<string, { readonly file: string; readonly nonce: string }>()
+
 /** Takes the lock. Throws `DiskError` with code `LOCKED` if a running process holds the lock, including this process. */
 export function takeLock(file: string): DiskLock {
   const own: Owner = {
@@ -44,10 +47,36 @@ export function takeLock(file: string): DiskLock {
     fs.rmSync(temporary, { force: true })
   }
   removeLeftOvers(file)
+  const directory = path.join(path.resolve(file, '..'), path.sep)
+  taken.set(directory, { file: path.resolve(file), nonce: own.nonce })
   return {
     release: () => {
+      if (taken.get(directory)?.nonce === own.nonce) taken.delete(directory)
       if (readOwner(file)?.nonce === own.nonce) fs.unlinkSync(file)
     },
+  }
+}
+
+/**
+ * Throws a `DiskError` with code `LOCKED` if `target` is in a directory whose lock this thread has lost. A lock is deleted with its
+ * directory, and files are created and removed by path, so the former holder would damage a new directory at the same path.
+ */
+export function checkLockCovering(target: string): void {
+  const absolute = path.resolve(target)
+  for (const [directory, { file, nonce }] of taken)
+    if (absolute.startsWith(directory) && isLost(file, nonce))
+      throw new DiskError(
+        'LOCKED',
+        `${file} was deleted or replaced while this process was using its directory`,
+      )
+}
+
+/** A failed read proves nothing. For example, a process without free descriptors must still be able to remove files. */
+function isLost(file: string, nonce: string): boolean {
+  try {
+    return readOwner(file)?.nonce !== nonce
+  } catch {
+    return false
   }
 }
 

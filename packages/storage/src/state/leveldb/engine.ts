@@ -3,7 +3,7 @@
 //
 // LevelDB runs without compression, and its directory is synced after every batch. Batches are filled over many turns. The memory
 // engine for tests passes the same conformance suite.
-import { asError, createRealDisk, PRIVATE_DIRECTORY_MODE } from '@quorate/runtime'
+import { asError, checkLockCovering, createRealDisk, PRIVATE_DIRECTORY_MODE } from '@quorate/runtime'
 import { mkdir } from 'node:fs/promises'
 import { diskLimitsFor } from '../../disk-limits.ts'
 import { type BatchDatabase, LevelBatches } from './batches.ts'
@@ -228,6 +228,8 @@ class LevelEngine implements RowEngine {
         // snapshots.
         await this.#outdated
         if (this.#failedSync !== null) throw this.#failedSync
+        // A write may start a compaction, which creates and deletes tables by path.
+        checkLockCovering(this.#directory)
         try {
           await batch.write()
         } finally {

@@ -124,7 +124,7 @@ export class WriteAdmission {
       return 'protected_entries'
     for (const [slot, added] of databases)
       if (!isReserved && !this.#databases.fits(slot, added))
-        return this.#mayGetRoom(slot, added) ? 'eviction' : 'protected_entries'
+        return this.#mayGetRoom(slot, added, false) ? 'eviction' : 'protected_entries'
     // What a pinned database holds does not count against the shard's own limit.
     const inShard = Math.max(
       0,
@@ -147,16 +147,8 @@ export class WriteAdmission {
     const inDatabase = isPinnedDatabaseSlot(slot) ? pinnedBytes : 0
     const growth = Math.max(0, bytes - inDatabase)
     const pinned = Math.max(0, pinnedBytes - inDatabase)
-    if (inDatabase > 0 && !this.#databases.fits(slot, inDatabase, removesFirst) && !shrinks('pinned')) {
-      if (this.#mayGetRoom(slot, inDatabase)) return 'eviction'
-      // The client tries again while the collector frees space, for example after FLUSHDB. Admitting the program at once would exceed the
-      // quota if the pages turn out to be alive, as they do after RENAME. It also tries again if pending native writes, which may only
-      // overwrite, have reserved the space.
-      const garbageBytes = this.#deps.garbage().pinnedGarbageBytes(slot)
-      return this.#databases.mayFit(slot, inDatabase, removesFirst, garbageBytes)
-        ? 'eviction'
-        : 'databaseFull'
-    }
+    if (inDatabase > 0 && !this.#databases.fits(slot, inDatabase, removesFirst) && !shrinks('pinned'))
+      return this.#mayGetRoom(slot, inDatabase, removesFirst) ? 'eviction' : 'databaseFull'
     const excess =
       pinned > 0 ? this.#stats.pinnedBytes + this.#pendingPinned + pinned - limit * PINNED_FRACTION : 0
     // A collection under a lock prefix can fill this quota, and must then shrink as one in a full database does.
@@ -167,9 +159,14 @@ export class WriteAdmission {
     return this.#reserve({ growth, pinned, locks: 0, databases, isEstimate: false })
   }
 
-  /** Returns true if the write should be repeated, because the database evicts for it, or may turn out to hold stored replies. */
-  #mayGetRoom(slot: number, growth: number): boolean {
-    return this.#eviction.databases.makeRoom(slot, growth) || this.#deps.garbage().replyBytes(slot) === null
+  /** Returns true if the write should be repeated, because the database evicts for it, or may turn out to hold less than it seems. */
+  #mayGetRoom(slot: number, growth: number, removesFirst: boolean): boolean {
+    const garbage = this.#deps.garbage()
+    if (this.#eviction.databases.makeRoom(slot, growth) || garbage.replyBytes(slot) === null) return true
+    // The client tries again while the collector frees space, for example after FLUSHDB. Admitting the write at once would exceed the
+    // quota if the pages turn out to be alive, as they do after RENAME. It also tries again if pending native writes, which may only
+    // overwrite, have reserved the space.
+    return this.#databases.mayFit(slot, growth, removesFirst, garbage.pinnedGarbageBytes(slot))
   }
 
   /** Returns the function that releases the reservation. */

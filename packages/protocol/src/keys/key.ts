@@ -39,7 +39,9 @@ export function borrowKey(text: string): Uint8Array {
 export function assertKey(key: Uint8Array): void {
   if (key.length === 0) throw invalidKey('a key must not be empty')
   if (key.length > limits.keyBytes && exceedsKeyLimit(key))
-    throw invalidKey(`a key must be at most ${limits.keyBytes} bytes, got ${key.length}`)
+    throw invalidKey(
+      `a key must be at most ${limits.keyBytes} bytes, got ${key.length - databasePrefixBytes(key)}`,
+    )
 }
 
 /** The prefix of a Redis database does not count, so that every database takes the same keys, and clients can read and restore them. */
@@ -52,8 +54,9 @@ export const isLongKey = (key: Uint8Array): boolean => key.length > limits.short
 /** Error messages quote at most this many bytes of a key, so that the escaped key still fits in a frame's message field. */
 const QUOTED_BYTES_MAX = 128
 
-/** Quotes a key for an error message, truncating it if it is long. */
-export function quotedKey(key: Uint8Array): string {
+/** Quotes a key for an error message as its user wrote it, without the prefix of its Redis database. Truncates a long key. */
+export function quotedKey(stored: Uint8Array): string {
+  const key = stored.subarray(databasePrefixBytes(stored))
   const text = Buffer.from(key.subarray(0, QUOTED_BYTES_MAX)).toString()
   return JSON.stringify(key.length > QUOTED_BYTES_MAX ? `${text}…` : text)
 }

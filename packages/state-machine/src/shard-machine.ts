@@ -15,6 +15,7 @@ import { frozenEntryRows } from './entries/entry-rows.ts'
 import { KeptEntries } from './eviction/kept-entries.ts'
 import { S3Fifo } from './eviction/s3-fifo.ts'
 import { VictimSearch } from './eviction/victim-search.ts'
+import { LoadedLocks } from './loading/loaded-locks.ts'
 import { ShardLoader } from './loading/shard-loader.ts'
 import { ShardCache } from './shard-cache.ts'
 import { hashOf, hashToHex } from './hash.ts'
@@ -89,6 +90,7 @@ export class ShardMachine implements ShardState {
   #scan: RowScan | null = null
   #removals: readonly Removal[] = []
   #lockChanges: readonly LockChange[] = []
+  readonly #loadedLocks: LoadedLocks = new LoadedLocks()
   #changes = noChanges
   #slotChange: SlotChange | null = null
   /** `#freezes` is one more than `#releases` while a checkpoint is in progress. Otherwise the two counters are equal. */
@@ -105,7 +107,12 @@ export class ShardMachine implements ShardState {
     this.#policy = policy
     this.#known = new InMemoryEntries(() => Math.max(quota() / 2, quota() - policy.bytes), keySeed, chunkPool)
     this.#deadlines = new DeadlineIndex(options.deadlineWindow ?? DEADLINE_WINDOW, this.#slots, this.#known)
-    this.#loader = new ShardLoader(this, this.#known, this.#slots, [policy, this.#databases, this.#kept])
+    this.#loader = new ShardLoader(this, this.#known, this.#slots, [
+      policy,
+      this.#databases,
+      this.#kept,
+      this.#loadedLocks,
+    ])
     this.cache = new ShardCache(this.#known, this.#loader, policy)
     this.#reads = new PointReads(this, this.#known, this.#slots, this.counts, policy)
     const counted = {
@@ -216,8 +223,8 @@ export class ShardMachine implements ShardState {
 
   readonly forEachSlotSize: ShardState['forEachSlotSize'] = (visit) => this.#slots.forEachServedSize(visit)
 
-  pinnedSlots(): readonly number[] {
-    return this.#slots.pinnedSlots()
+  takeLoadedLocks(): readonly Uint8Array[] {
+    return this.#loadedLocks.take()
   }
 
   get slotChange(): SlotChange | null {

@@ -51,8 +51,8 @@ export interface ShardState extends ReplicatedState {
   pinnedBytesIn(slot: number): number
   /** Visits each served slot that holds entries, with its part of `stats.bytes`. */
   forEachSlotSize(visit: (slot: number, bytes: number) => void): void
-  /** Returns the slots that hold pinned entries, in ascending order, whether or not they are served. */
-  pinnedSlots(): readonly number[]
+  /** Returns the keys of the locks that the loader has found since the last call. Call it before the next `apply`, which may remove one. */
+  takeLoadedLocks(): readonly Uint8Array[]
   /** All changes made by the latest `apply`, in version order, if `reportsChanges` was set. Copy any keys or values that you keep. */
   readonly changes: readonly EntryChange[]
   /** The changes of collections' pages and owner records, which `changes` leaves out. */

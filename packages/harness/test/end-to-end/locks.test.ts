@@ -1,6 +1,6 @@
 // Real clients take locks at real nodes, in virtual time (rule 30).
 import type { LockContext } from '@quorate/client'
-import { encodeLockValue } from '@quorate/protocol'
+import { encodeLockValue, pinnedDatabases } from '@quorate/protocol'
 import { describe, expect, test } from 'vitest'
 import {
   faultFreeWorld,
@@ -251,6 +251,22 @@ describe('locks under faults', () => {
     await near.pass(TTL / 2)
     expect(await near.wait(other.cache.get(NAME))).toBeUndefined()
   })
+})
+
+test('the lock of a dead holder expires after a restart, also behind thousands of keys in a Redis database', async () => {
+  const { near, holder, other } = await holding({})
+  const prefix = Buffer.from(pinnedDatabases[0]?.prefix ?? []).toString()
+  const entries = Array.from({ length: 3_000 }, (_, at) => [`a${at}`, at] as const)
+  await near.wait(holder.cache.keyspace(prefix).setMany(entries, { evict: false }))
+  await near.wait(holder.cache.lock(`${prefix}lock`, { ttl: TTL }))
+  await near.pass(11_000)
+  holder.process.kill()
+  for (const { name } of near.cluster.machines) near.cluster.crashNode(name, { powerLoss: false })
+  for (const { name } of near.cluster.machines) near.cluster.restartNode(name)
+  await near.pass(TTL)
+  expect(await near.wait(other.cache.get(`${prefix}lock`))).toBeDefined()
+  await near.pass(TTL / 2)
+  expect(await near.wait(other.cache.get(`${prefix}lock`))).toBeUndefined()
 })
 
 test('a lock is granted only when no near cache shows it as free (rule 28)', async () => {

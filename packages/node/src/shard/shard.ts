@@ -116,7 +116,7 @@ export class Shard implements ReplicaBehaviour {
     )
     moving.urgentStepQueued = () => this.#programs.interruptLarge()
     this.moving = moving
-    this.locks = new ShardLocks(host, this, this.moving)
+    this.locks = new ShardLocks(host, this)
     this.#notifier = new KeyspaceNotifier(host, this.#barriers)
     this.watch = new ShardWatch({ host, replica, barriers: this.#barriers, watches })
     this.#hashes = hashes
@@ -384,7 +384,7 @@ export class Shard implements ReplicaBehaviour {
 
   applied(entry: LogEntry): void {
     this.#barriers.applied()
-    this.locks.applied(entry.index)
+    this.locks.applied()
     this.#notifier.applied(this.state)
     this.watch.applied()
     this.#programs.applied()

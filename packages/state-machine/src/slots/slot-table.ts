@@ -2,7 +2,7 @@
 import { failInvariant } from '../assert.ts'
 import { BadStateError } from '../rows/bad-state-error.ts'
 import { addHash, type Hash } from '../hash.ts'
-import { limits, type SlotDigest } from '@quorate/protocol'
+import type { SlotDigest } from '@quorate/protocol'
 import type { RowChange } from '../replicated-state.ts'
 import { rowKind } from '../rows/row-kind.ts'
 import { decodeContentRow, encodeContentRow } from './slot-content.ts'
@@ -103,13 +103,6 @@ export class SlotTable {
     this.#contents.forEachSize((slot, bytes) => {
       if (this.isServed(slot)) visit(slot, bytes)
     })
-  }
-
-  pinnedSlots(): number[] {
-    const slots: number[] = []
-    for (let slot = 0; slot < limits.slots && this.#pinnedBytes > 0; slot += 1)
-      if (this.#contents.has(slot) && this.#contents.of(slot).pinnedBytes > 0) slots.push(slot)
-    return slots
   }
 
   /** Returns the count and hash of the slot's entries. */

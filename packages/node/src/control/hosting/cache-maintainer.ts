@@ -115,7 +115,9 @@ export class CacheMaintainer {
         ? { rows: [], isWhole: true }
         : await this.#host.store.walk(replica.group, replica.generation, walk)
     // If the replica stopped or a snapshot replaced the state during the read, the rows are outdated.
-    if (!this.#isClosed && replica.condition === 'live' && replica.state === state) complete(walked)
+    if (this.#isClosed || replica.condition !== 'live' || replica.state !== state) return
+    complete(walked)
+    shard.locks.loaded()
   }
 
   #next(isDue: (state: ShardState) => boolean): Shard | undefined {

@@ -46,6 +46,9 @@ class Sandbox {
       return 1
     })
     this.#sealLibraries(main)
+    // Valkey calls the table `server`. The alias is made after the proxy, so that both names have the same value.
+    lua.getField(main, 'redis')
+    lua.setField(main, 'server')
     this.#sealStringMetatable(main)
 
     api.lua_createtable(main, 0, 2)

@@ -9,6 +9,10 @@ it.each(['io', 'os', 'debug', 'require', 'dofile', 'loadfile', 'print', 'newprox
   },
 )
 
+it('`server` is the same table as `redis`, as in Valkey', () => {
+  expect(replyOf('return rawequal(server, redis) and type(server.call)')).toBe('function')
+})
+
 it('a script cannot change any table that outlives the script', () => {
   const script = `
     local seen, count, changed = {[KEYS] = true, [ARGV] = true}, 0, 0

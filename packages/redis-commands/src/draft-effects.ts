@@ -32,14 +32,12 @@ export function effectsOf(changed: readonly Row[], hasClasses: boolean): Effect[
       effects.push({ op: 'expire', key, expiresAt })
     else {
       const value = plainValueOf(written.value)
-      effects.push({
-        op: 'put',
-        key,
-        value,
-        expiresAt,
-        pinned,
-        entryClass: hasClasses ? classOf(row, value) : undefined,
-      })
+      const entryClass = hasClasses ? classOf(row, value) : undefined
+      effects.push(
+        hasClasses && written.value === row.counted
+          ? { op: 'put', key, value, expiresAt, pinned, entryClass, isCounted: true }
+          : { op: 'put', key, value, expiresAt, pinned, entryClass },
+      )
     }
   }
   return effects

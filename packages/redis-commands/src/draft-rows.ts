@@ -12,6 +12,8 @@ export interface Row {
   written: DraftEntry | null | undefined
   /** The class that the written entry gets. A rollback leaves it as it is, which at worst keeps a key that needs no keeping. */
   entryClass: EntryClass | 'keptIfSmall' | undefined
+  /** The last value that `INCR` or a relative gave the key. It counts only while `written` has this very object. */
+  counted: Value | null
   /** False while only commands that protect nothing from eviction have read `stored`. */
   isTouched: boolean
   /** The number of the last command that has looked the key up, and whether its first lookup found it. */

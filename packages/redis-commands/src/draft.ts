@@ -187,9 +187,10 @@ export class Draft {
     return this.#host.read(key)?.version ?? 0
   }
 
-  /** In a pinned database, the entry is always pinned. */
-  put(key: Buffer, { value, expiresAt, pinned, isNewLock }: DraftEntry): void {
+  /** In a pinned database, the entry is always pinned. `isCounted` gives the change the notification of `INCR`. */
+  put(key: Buffer, { value, expiresAt, pinned, isNewLock }: DraftEntry, isCounted = false): void {
     const row = this.#userRow(key, 'write')
+    if (isCounted) row.counted = value
     if (this.#isInScript) row.entryClass = 'keptIfSmall'
     this.#write(row, draftEntry(value, expiresAt, pinned || this.isInPinnedDatabase(key), isNewLock))
   }
@@ -387,6 +388,7 @@ export class Draft {
         stored: undefined,
         written: undefined,
         entryClass: undefined,
+        counted: null,
         isTouched: false,
         lookedUpBy: 0,
         wasFound: false,

@@ -84,3 +84,8 @@ it('a loaded entry becomes plain when a command changes its value, but not its d
   })
   expect(classes).toEqual(['loaded', undefined])
 })
+
+it.each([true, false])('INCR marks its effect only if the cluster has the level for it: %s', (hasClasses) => {
+  const { effects } = Object.assign(new MemoryHost(), { hasClasses }).run([['incr', KEY]])
+  expect(effects.map((effect) => 'isCounted' in effect)).toEqual([hasClasses])
+})

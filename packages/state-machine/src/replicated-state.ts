@@ -49,7 +49,7 @@ export type EntryContent = 'nothing' | 'placeholder' | 'value'
  * entry's payload.
  */
 export interface EntryChange {
-  /** `counted`: the value was changed by `incr`. `redated`: only the deadline changed. */
+  /** `counted`: the value was changed by `incr`, or by a program's `INCR`. `redated`: only the deadline changed. */
   readonly kind: 'set' | 'counted' | 'redated' | 'deleted' | 'expired' | 'evicted'
   readonly key: Uint8Array
   readonly slot: number

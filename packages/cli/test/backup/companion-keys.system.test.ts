@@ -315,7 +315,7 @@ describe('tokens with a prefix', () => {
   test('the error for a token without access names the forbidden key or prefix', async () => {
     const limited = await limitedTo('named', '{t}a')
     await expect(limited.get('b')).rejects.toThrow('right to read the key "b"')
-    await expect(limited.set('\0db3\0b', 1)).rejects.toThrow('right to write the key "\\u0000db3\\u0000b"')
+    await expect(limited.set('\0db3\0b', 1)).rejects.toThrow('right to write the key "b"')
     await expect(limited.incr('b', 1, { ttl: 1_000 })).rejects.toThrow('right to write the key "b"')
     await expect(limited.lock('b'.repeat(1_024))).rejects.toThrow(/not allowed to write the key "b{128}…"/)
     const changes = ['{t}a', '{t}b'].map((key) => ({ op: 'del' as const, key }))

@@ -36,6 +36,20 @@ it('a keyspace notification for a pinned database names the database, and the ke
   expect(message).toEqual(['__keyevent@16__:set', 'a'])
 })
 
+it('in a pinned database, the last command that changed a value decides between `incrby` and `set`', async () => {
+  const subscriber = redis.duplicate()
+  onTestFinished(() => subscriber.disconnect())
+  const events: string[] = []
+  subscriber.on('message', (_, event: string) => events.push(event))
+  await redis.config('SET', 'notify-keyspace-events', 'K$')
+  await subscriber.subscribe('__keyspace@16__:n')
+  await queues.incr('n')
+  await queues.multi().decrby('n', 2).expire('n', 99).exec()
+  await queues.multi().incr('n').set('n', 7).exec()
+  await queues.eval("return server.call('incrby', KEYS[1], 5)", 1, 'n')
+  await expect.poll(() => events, { timeout: 20_000 }).toEqual(['incrby', 'incrby', 'set', 'incrby'])
+})
+
 it('GET, INCR, DEL and other basic commands treat a key that holds a collection as Redis does', async () => {
   await redis.hset('h', 'f', 1)
   await expect(redis.get('h')).rejects.toThrow(/^WRONGTYPE/)

@@ -133,7 +133,13 @@ export interface ProgramEntry extends EntryRetention {
 
 /** The net change of one key. A deadline is 0, or later than the time at which the program ran. */
 export type Effect = { readonly key: Uint8Array } & (
-  | ({ readonly op: 'put'; readonly value: Value; readonly expiresAt: number } & EntryRetention)
+  | ({
+      readonly op: 'put'
+      readonly value: Value
+      readonly expiresAt: number
+      /** True if the value comes from `INCR` or a relative, which have their own keyspace notification. Needs `ENTRY_CLASSES_LEVEL`. */
+      readonly isCounted?: true
+    } & EntryRetention)
   /** Changes only the deadline of an existing entry. */
   | { readonly op: 'expire'; readonly expiresAt: number }
   | { readonly op: 'delete' }

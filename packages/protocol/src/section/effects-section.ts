@@ -26,6 +26,8 @@ export const attemptBytes = (attempt: ProgramAttempt | null): number => (attempt
 const effectCodes = { put: 1, expire: 2, delete: 3, splice: 4 } as const
 /** The code of a splice with several ranges, which a u16 counts. Only a section with the code `EFFECTS_WITH_RANGES` may have one. */
 const SPLICE_RANGES = 5
+/** The code of a put with `isCounted`. Only a section of version 2 may have one. */
+const COUNTED_PUT = 8
 /** `offset u32 | removed u32 | inserted u32` */
 const RANGE_HEADER_BYTES = 12
 
@@ -96,7 +98,8 @@ export function readEffects(reader: ByteReader, form: EffectsForm): Omit<Effects
 
 function writeEffect(writer: ByteWriter, effect: LoggedEffect): void {
   const hasRanges = effect.op === 'splice' && effect.ranges.length > 1
-  writer.u8(hasRanges ? SPLICE_RANGES : effectCodes[effect.op], 'effect')
+  const isCounted = effect.op === 'put' && effect.isCounted === true
+  writer.u8(hasRanges ? SPLICE_RANGES : isCounted ? COUNTED_PUT : effectCodes[effect.op], 'effect')
   writeKey(writer, effect.key)
   if (effect.op === 'delete') return
   writer.natural(effect.expiresAt, 'expiresAt')
@@ -124,8 +127,12 @@ function readEffect(reader: ByteReader, { hasRanges, hasClasses }: EffectsForm):
   const flags = readEntryFlags(reader, hasClasses)
   const pinned = isPinnedIn(flags)
   const entryClass = classIn(flags)
-  if (code === effectCodes.put)
-    return { op: 'put', key, expiresAt, pinned, entryClass, value: readValue(reader, reader.u32(), 'view') }
+  if (code === effectCodes.put || (code === COUNTED_PUT && hasClasses)) {
+    const value = readValue(reader, reader.u32(), 'view')
+    return code === COUNTED_PUT
+      ? { op: 'put', key, expiresAt, pinned, entryClass, value, isCounted: true }
+      : { op: 'put', key, expiresAt, pinned, entryClass, value }
+  }
   if (code !== effectCodes.splice && (code !== SPLICE_RANGES || !hasRanges)) reader.fail('unknown effect')
   const count = code === SPLICE_RANGES ? reader.u16() : 1
   if (code === SPLICE_RANGES && count < 2) reader.fail('range count out of range')

@@ -34,7 +34,9 @@ export function versionOfSection(section: Section): number {
         : section.kind === 'effects' &&
           section.programs.some(({ effects }) =>
             effects.some(
-              (effect) => (effect.op === 'put' || effect.op === 'splice') && effect.entryClass !== undefined,
+              (effect) =>
+                ((effect.op === 'put' || effect.op === 'splice') && effect.entryClass !== undefined) ||
+                (effect.op === 'put' && effect.isCounted === true),
             ),
           )
   return isNewer ? SECTION_VERSION_CLASSES : SECTION_VERSION

@@ -37,6 +37,7 @@ const result = fc.record({
 const stored = { key, expiresAt: natural, pinned: fc.boolean() }
 const effect = fc.oneof(
   fc.record({ op: fc.constant('put'), ...stored, value }),
+  fc.record({ op: fc.constant('put'), ...stored, value, isCounted: fc.constant(true) }),
   fc.record({
     op: fc.constant('splice'),
     ...stored,

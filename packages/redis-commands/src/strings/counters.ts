@@ -26,13 +26,18 @@ function negated(step: Integer): Integer {
 }
 
 /**
- * Writes an incremented value. A key that one program creates with NX and then increments is a rate limiter's counter, so it is not
- * treated as a lock.
+ * Returns the entry for an incremented value. A key that one program creates with NX and then increments is a rate limiter's counter, so
+ * it is not treated as a lock.
  */
-function writeCounter(context: CommandContext, key: Buffer, before: DraftEntry | null, value: Value): void {
+function counterEntry(
+  context: CommandContext,
+  key: Buffer,
+  before: DraftEntry | null,
+  value: Value,
+): DraftEntry {
   const staysPinned = before !== null && before.pinned && before.isNewLock !== true
   const pinned = staysPinned || isUnderLockPrefix(key, context.settings)
-  context.draft.put(key, draftEntry(value, before?.expiresAt ?? 0, pinned))
+  return draftEntry(value, before?.expiresAt ?? 0, pinned)
 }
 
 const counterCommand = (count: 1 | 2, stepOf: (args: readonly Buffer[]) => Integer): KeyCommand => ({
@@ -41,13 +46,15 @@ const counterCommand = (count: 1 | 2, stepOf: (args: readonly Buffer[]) => Integ
   run: (args, context) => {
     const step = stepOf(args)
     const key = keyOf(context, args[0] ?? EMPTY_BUFFER)
-    const entry = context.draft.get(key)
+    const entry = context.draft.get(key, 'write')
     const value = entry?.value ?? ZERO
+    // As with a native `incr`, the right to write reveals an integer, but no other value.
+    if (value.type !== 'integer') context.draft.get(key, 'read')
     const before = value.type === 'integer' ? value.integer : exactIntegerOf(stringOf(context, key, value))
     const integer = addIntegers(before, step)
     const after: Value =
       typeof integer === 'number' ? { type: 'integer', integer } : storedValueOf(Buffer.from(String(integer)))
-    writeCounter(context, key, entry, after)
+    context.draft.put(key, counterEntry(context, key, entry, after), true)
     return integer
   },
 })
@@ -62,7 +69,7 @@ function incrbyfloat(
   context.budget.charge((before.length + by.length) / DIGITS_PER_WORK)
   const text = Buffer.from(formatDecimal(parseDecimal(before) + parseDecimal(by)))
   context.budget.charge(text.length / DIGITS_PER_WORK)
-  writeCounter(context, key, entry, storedValueOf(text))
+  context.draft.put(key, counterEntry(context, key, entry, storedValueOf(text)))
   return text
 }
 

@@ -56,7 +56,7 @@ function alternates(jobs: CallJobs, { tracking }: Context): boolean {
   return calls >= ALTERNATIONS_MIN
 }
 
-/** No effect of a program gives the notification `incrby`. */
+/** A program announces only the last change of a key, and `incrby` only from level 16 on. */
 const isNativeCount = (job: Job): boolean => isNativeWrite(job) && job.request.definition?.counts === true
 
 /** Returns the jobs before the first later one that begins a call of its own. */

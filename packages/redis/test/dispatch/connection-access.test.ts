@@ -65,12 +65,42 @@ it.each([0, 16])(
   'in database %i, `write` alone allows only commands that read no value',
   async (database) => {
     const { ask } = await openAs(`writer${database}`, { rights: ['write'] })
-    const allowed = ['SET a 1 EX 9', 'SET a 1 NX', 'MSET a 1 b 2', 'EXPIRE a 9', 'DEL b', 'PUBLISH c 1']
-    const refused = ['LPUSH l 1', 'HSET h a 1', 'XADD x * a 1', 'APPEND a 1', 'PERSIST a', 'SET a 1 KEEPTTL']
+    const allowed = [
+      'SET a 1 EX 9',
+      'SET a 1 NX',
+      'MSET a 1 b 2',
+      'EXPIRE a 9',
+      'DEL b',
+      'PUBLISH c 1',
+      'INCR a',
+      'DECRBY n 2',
+      'SET s 9007199254740993',
+    ]
+    const refused = [
+      'LPUSH l 1',
+      'HSET h a 1',
+      'XADD x * a 1',
+      'APPEND a 1',
+      'PERSIST a',
+      'SET a 1 KEEPTTL',
+      'INCRBY s 0',
+    ]
     const seen = []
-    for (const line of [`SELECT ${database}`, ...allowed, ...refused, 'INCR a'])
+    for (const line of [`SELECT ${database}`, ...allowed, ...refused])
       if (String(await ask(line)).startsWith('-NOPERM')) seen.push(line)
-    expect(seen).toEqual(database === 0 ? refused : [...refused, 'INCR a'])
-    expect((await ask('MULTI', 'INCR a', 'EXEC')).at(-1)).toMatch(/^-NOPERM/)
+    expect(seen).toEqual(refused)
+    expect((await ask('MULTI', 'INCR a', 'EXEC')).at(-1)).toMatch(/:3\b/)
+  },
+)
+
+it.each([3, 16])(
+  'in database %i, a refusal shows the key or prefix as the client sent it',
+  async (database) => {
+    const { ask } = await openAs(`bank${database}`, { rights: ['read', 'write'], prefixes: ['own:'] })
+    await ask(`SELECT ${database}`)
+    const commands = ['GET', 'INCR', 'DEL', 'MGET', 'HGETALL', 'WATCH'].map((name) => `${name} bank:other`)
+    const script = `EVAL "return redis.call('get', KEYS[1])" 1 bank:other`
+    for (const line of [...commands, 'SET bank:other 1', 'BLPOP bank:other 1', 'KEYS bank:other*', script])
+      expect(String(await ask(line)), line).toMatch(/NOPERM [^"]* "bank:other"/)
   },
 )

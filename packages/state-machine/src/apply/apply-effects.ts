@@ -64,7 +64,14 @@ function applyAll(effects: readonly LoggedEffect[], slot: number, context: Apply
     if (before === null && after === null) continue
     context.lastVersion += 1
     // Report the change first, because `putEntry` may overwrite the old value.
-    reportChange(effectKinds[effect.op], hashedKey, before, after, context, first)
+    reportChange(
+      effect.op === 'put' && effect.isCounted === true ? 'counted' : effectKinds[effect.op],
+      hashedKey,
+      before,
+      after,
+      context,
+      first,
+    )
     putEntry(hashedKey, before, after, context)
   }
 }

@@ -143,6 +143,7 @@ export const slowUnitTests: readonly string[] = [
   'redis/test/dispatch/program-order.test.ts',
   'redis/test/dispatch/sequential-property.test.ts',
   'redis/test/keyspace/count-keys.test.ts',
+  'redis/test/keyspace/native-databases.test.ts',
   'redis/test/keyspace/values.test.ts',
   'redis/test/multi/atomicity.test.ts',
   'redis/test/peers/scan-cursors.test.ts',

@@ -1,22 +1,27 @@
-// The dependencies and settings of a `QuorateCache`. A keyspace may have its own settings, but uses the same dependencies.
+// The dependencies and settings of a `QuorateCache`. A keyspace or a database may have its own settings, but uses the same dependencies.
 import type { Admin } from './api/admin.ts'
-import type { Consistency, RetryInvalidations } from './api/options.ts'
+import type { Duration } from './api/duration.ts'
+import type { KeyspaceOptions } from './api/keyspace.ts'
+import { checkedFlag, type Consistency, type RetryInvalidations } from './api/options.ts'
+import { checkedConsistency } from './api/read-options.ts'
+import { checkedRetryInvalidations, checkedTagScope, NO_TAGS, withTags } from './api/tags.ts'
 import type { PendingWork } from './calls/pending-work.ts'
 import type { DeadlineScopes } from './compound/deadline-scope.ts'
 import type { UpdateQueue } from './compound/update-queue.ts'
+import type { DatabaseGate } from './database/database-gate.ts'
 import type { CallDispatcher } from './dispatch/call-dispatcher.ts'
 import type { NearCacheReader } from './dispatch/near-cache-reader.ts'
-import type { UserOperations } from './dispatch/user-operations.ts'
+import type { KeyOperations, UserOperations } from './dispatch/user-operations.ts'
 import type { Waiters } from './fill/waiters.ts'
 import type { Locks } from './locks/locks.ts'
 import type { Events } from './observe/events.ts'
 import type { Topology } from './route/topology.ts'
 import type { ClientRuntime } from './runtime.ts'
 import type { InvalidationRetries } from './tags/invalidation-retries.ts'
-import type { TagScope } from './tags/tag-scope.ts'
+import { TagScope } from './tags/tag-scope.ts'
 import { withBuffers } from './values/buffers.ts'
 import { type DecodePolicy, withFrozen } from './values/cached-value.ts'
-import type { ValueSettings } from './values/settings.ts'
+import { type ValueSettings, valueSettings } from './values/settings.ts'
 import { isBuiltIn, withOwnBytes } from './values/value.ts'
 import type { WatchRegistry } from './watch/watch-registry.ts'
 
@@ -24,7 +29,12 @@ export interface QuorateCacheOptions extends ValueSettings {
   readonly runtime: ClientRuntime
   readonly calls: CallDispatcher
   readonly topology: Topology
-  readonly operations: UserOperations
+  /** Runs the operations on the user's keys. In a database, it pins their writes. */
+  readonly operations: KeyOperations
+  /** Runs the operations on the state of tags, batches and programs, which are the same in a database. */
+  readonly clientOperations: UserOperations
+  /** Undefined outside a database. */
+  readonly database: DatabaseGate | undefined
   readonly events: Events
   readonly work: PendingWork
   readonly scopes: DeadlineScopes
@@ -45,6 +55,37 @@ export interface QuorateCacheOptions extends ValueSettings {
   /** The tags of a keyspace; undefined without that option. */
   readonly tags: readonly string[] | undefined
   readonly timeoutMs: number
+}
+
+/**
+ * Returns the options of a keyspace in a cache, or `outer` itself if none differs.
+ * @throws QuorateError `ARGUMENT_INVALID`, `not-done`.
+ */
+export function keyspaceOptionsOf(
+  outer: QuorateCacheOptions,
+  options: KeyspaceOptions<Duration>,
+): QuorateCacheOptions {
+  const { consistency, near = true, frozen = false, tags, tagScope } = options
+  const inherited = outer.retryInvalidations
+  // The entries of another scope may lack the client's overflow tag.
+  const isSameScope = tagScope === undefined || tagScope === outer.tagScope.name
+  const own = {
+    ...valueSettings(options, outer.events.warnOfBuffer, outer),
+    consistency: checkedConsistency(consistency, outer.consistency),
+    isNear: checkedFlag(near, 'near'),
+    isFrozen: checkedFlag(frozen, 'frozen'),
+    tags: tags === undefined ? undefined : withTags(NO_TAGS, tags),
+    tagScope:
+      tagScope === undefined
+        ? outer.tagScope
+        : new TagScope(checkedTagScope(tagScope), { ...outer, operations: outer.clientOperations }),
+    retryInvalidations: checkedRetryInvalidations(
+      options.retryInvalidations,
+      isSameScope ? inherited : inherited !== false,
+    ),
+  }
+  const isSame = Object.entries(own).every(([name, value]) => outer[name as keyof typeof own] === value)
+  return isSame ? outer : { ...outer, ...own }
 }
 
 export function decodePolicyOf({ codec, bytes, isFrozen }: QuorateCacheOptions): DecodePolicy {

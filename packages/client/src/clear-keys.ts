@@ -2,7 +2,7 @@
 //
 // It also deletes and counts rate limits, invalidated entries and the entries of longer prefixes. Only a keyspace has `clear`, and its
 // prefix is never empty.
-import { deletePrefix, QuorateError, type RawClient } from '@quorate/protocol'
+import { deletePrefix, QuorateError, type RawClient, withoutDatabase } from '@quorate/protocol'
 import type { Cache } from './api/cache.ts'
 import type { Duration } from './api/duration.ts'
 import type { OperationOptions } from './api/options.ts'
@@ -20,8 +20,8 @@ export async function clearKeys(
     await deletePrefix(prefix, {
       cache,
       listing: { timeout, signal: options.signal },
-      // The key that equals the prefix is outside the keyspace, whose own keys are never empty.
-      includes: (key) => key.length > prefix.length,
+      // The key that equals the prefix is outside the keyspace, whose own keys are never empty. A Redis client may have an empty key.
+      includes: (key) => key.length > prefix.length || withoutDatabase(key).length === 0,
       delMany: (keys) => cache.delMany(keys, options),
       onDeleted: (_, isPlaceholder) => {
         hasDeleted = true

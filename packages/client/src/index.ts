@@ -1,6 +1,6 @@
 // The package's entry point. `connect` resolves with a `Client`.
 export type { Admin, AdminOptions, ApplyOptions, Grant, SettledOptions } from './api/admin.ts'
-export type { Cache, Client } from './api/cache.ts'
+export type { Cache, Client, RedisDatabase } from './api/cache.ts'
 export type { ClientEvents, Health, Listener, NodeReport, ShardHealth, TopologyView } from './api/cluster.ts'
 export { type Duration, durationMs } from './api/duration.ts'
 export type {

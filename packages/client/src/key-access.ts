@@ -8,7 +8,7 @@ import { ttlOf } from './api/ttl.ts'
 import type { ReadBody } from './calls/operation-body.ts'
 import type { KeyState, KeyHandle } from './compound/key-handle.ts'
 import type { AnswerMapper } from './dispatch/user-call.ts'
-import type { UserOperations } from './dispatch/user-operations.ts'
+import type { KeyOperations } from './dispatch/user-operations.ts'
 import { type AnswerDecoder, withoutValue } from './answer-decoder.ts'
 import { IF_LARGE, type IfLargeOption } from './values/large-value.ts'
 import { placeholder } from './values/placeholder.ts'
@@ -20,10 +20,10 @@ type Writes = Pick<Cache, 'set' | 'transact' | 'touch'>
 
 export class KeyAccess {
   readonly #cache: Writes
-  readonly #operations: UserOperations
+  readonly #operations: KeyOperations
   readonly #decoder: AnswerDecoder
 
-  constructor(cache: Writes, operations: UserOperations, decoder: AnswerDecoder) {
+  constructor(cache: Writes, operations: KeyOperations, decoder: AnswerDecoder) {
     this.#cache = cache
     this.#operations = operations
     this.#decoder = decoder

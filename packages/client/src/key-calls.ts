@@ -25,7 +25,7 @@ import { checkedTtl } from './api/ttl.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
 import type { ReadBody } from './calls/operation-body.ts'
 import type { AnswerMapper } from './dispatch/user-call.ts'
-import type { UserOperations } from './dispatch/user-operations.ts'
+import type { KeyOperations } from './dispatch/user-operations.ts'
 import { type ReadKind, TaggedReads } from './tagged-reads.ts'
 import { TaggedWrites } from './tagged-writes.ts'
 import type { Codec } from './values/codec.ts'
@@ -42,7 +42,7 @@ const READ_CHECK_INTERVAL = 1_009
 
 export class KeyCalls {
   readonly #options: QuorateCacheOptions
-  readonly #operations: UserOperations
+  readonly #operations: KeyOperations
   readonly #codec: Codec
   readonly #reads: TaggedReads
   readonly #tagged: TaggedWrites

@@ -38,7 +38,7 @@ export async function getMany<V, K extends Key>(
 }
 
 export async function delMany<K extends Key>(
-  { operations, timeoutMs }: QuorateCacheOptions,
+  { clientOperations, timeoutMs }: QuorateCacheOptions,
   keys: Iterable<K>,
   options: OperationOptions<Duration> & AbortOption,
   del: (key: K, options: OperationOptions<Duration>) => Promise<boolean>,
@@ -51,7 +51,7 @@ export async function delMany<K extends Key>(
     ...(isAborted === undefined ? {} : { [IS_ABORTED]: isAborted }),
   }
   const results = await runMany<K, [K, boolean | QuorateError]>(
-    operations,
+    clientOperations,
     distinctKeys(keys, options, 'delMany'),
     {
       start: async (key) => [key, await del(key, each)],

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { classOption, ENTRY_CLASS, QuorateError, type ShardMap } from '@quorate/protocol'
 import { AnswerDecoder } from './answer-decoder.ts'
 import type { Admin } from './api/admin.ts'
-import type { Cache, Client } from './api/cache.ts'
+import type { Cache, Client, RedisDatabase } from './api/cache.ts'
 import type { ClientEvents, Health, Listener, NodeReport, TopologyView } from './api/cluster.ts'
 import type { Duration } from './api/duration.ts'
 import {
@@ -33,25 +33,20 @@ import {
   type UnconditionalOptions,
   type UnconditionalSetOptions,
   type UpdateOptions,
-  checkedFlag,
   checkedTimeout,
 } from './api/options.ts'
 import { PrefixedCache, checkedPrefix } from './api/prefixed-cache.ts'
-import { checkedConsistency } from './api/read-options.ts'
 import type { ConditionalResult, Entry, Scanned, Updated, Written } from './api/results.ts'
-import {
-  checkedRetryInvalidations,
-  checkedTagScope,
-  type InvalidateOptions,
-  NO_TAGS,
-  withTags,
-} from './api/tags.ts'
+import type { InvalidateOptions } from './api/tags.ts'
 import type { Change, Transacted } from './api/transaction.ts'
 import { ttlOf } from './api/ttl.ts'
 import { checkedTarget, type Watch, type WatchOptions, type WatchTarget } from './api/watch.ts'
-import { decodePolicyOf, type QuorateCacheOptions } from './cache-options.ts'
+import { decodePolicyOf, keyspaceOptionsOf, type QuorateCacheOptions } from './cache-options.ts'
 import { clearKeys } from './clear-keys.ts'
 import { updateKey } from './compound/update.ts'
+import type { DatabaseGate } from './database/database-gate.ts'
+import { DatabaseOperations } from './database/database-operations.ts'
+import { Databases } from './database/databases.ts'
 import { writeMany } from './dispatch/run-many.ts'
 import type { UserOperations } from './dispatch/user-operations.ts'
 import { waitUntilIdle } from './dispatch/wait-until-idle.ts'
@@ -60,19 +55,18 @@ import { KeyCalls, none } from './key-calls.ts'
 import { CLOSE_STEP_MS } from './limits.ts'
 import { countNever } from './fill/count-once.ts'
 import { delMany, getMany } from './many-keys.ts'
-import { traceCall, traceCompoundCall, traceScan } from './observe/call-tracing.ts'
+import { traceCall, traceCompoundCall, type TracedMethod, traceScan } from './observe/call-tracing.ts'
 import { callChannel } from './observe/channels.ts'
 import { healthOf } from './observe/health.ts'
 import { type RequestStatus, queryAllNodes } from './observe/status.ts'
 import { topologyView } from './observe/topology-view.ts'
+import type { CallTrace } from './observe/traces.ts'
 import { RawCache } from './raw-cache.ts'
 import { ReadThrough } from './read-through.ts'
 import { scanValues } from './scan-values.ts'
 import { TaggedReads } from './tagged-reads.ts'
 import { TaggedWrites } from './tagged-writes.ts'
-import { TagScope } from './tags/tag-scope.ts'
 import type { Codec } from './values/codec.ts'
-import { valueSettings } from './values/settings.ts'
 import { withStoredForm } from './values/stringify.ts'
 
 export class QuorateCache extends RawCache implements Client {
@@ -87,12 +81,13 @@ export class QuorateCache extends RawCache implements Client {
   readonly #tagged: TaggedWrites
   readonly #readThrough: ReadThrough
   readonly #access: KeyAccess
+  #databases: Databases | null = null
   #closing: Promise<void> | null = null
 
   constructor(options: QuorateCacheOptions) {
     super(options)
     this.#options = options
-    this.#operations = options.operations
+    this.#operations = options.clientOperations
     this.#codec = options.codec
     const policy = decodePolicyOf(options)
     this.#reader = policy.codec
@@ -100,9 +95,23 @@ export class QuorateCache extends RawCache implements Client {
     this.#reads = new TaggedReads(options, decoder, policy)
     this.#tagged = new TaggedWrites(options, this.#reads)
     this.#keys = new KeyCalls(options, this.#reads, this.#tagged)
-    this.#access = new KeyAccess(this.#keys, this.#operations, decoder)
+    this.#access = new KeyAccess(this.#keys, options.operations, decoder)
     this.#readThrough = new ReadThrough(options, this.#access, this.#reads, policy.codec)
     this.admin = options.admin
+  }
+
+  #call<T>(method: TracedMethod, key: Key | undefined, start: (trace?: CallTrace) => Promise<T>): Promise<T> {
+    return traceCall(method, key, start, this.#options.database)
+  }
+
+  #compoundCall<T>(method: TracedMethod, key: Key | undefined, start: () => Promise<T>): Promise<T> {
+    return traceCompoundCall(method, key, start, this.#options.database)
+  }
+
+  /** Undefined unless calls must wait for a database. A batch starts its operations synchronously, so it waits as a whole. */
+  get #gate(): DatabaseGate | undefined {
+    const { database } = this.#options
+    return database?.isOpen === false ? database : undefined
   }
 
   // `get`, `set` and `getOrSet` leave the closure for `traceCall` to another method, because a function that contains a closure allocates
@@ -113,7 +122,7 @@ export class QuorateCache extends RawCache implements Client {
   }
 
   #tracedGet<V>(key: Key, options: ReadOptions<Duration>): Promise<V | undefined> {
-    return traceCall('get', key, () => this.#keys.get(key, options))
+    return this.#call('get', key, () => this.#keys.get(key, options))
   }
 
   set(key: Key, value: unknown, options?: UnconditionalSetOptions<Duration>): Promise<Written>
@@ -125,7 +134,7 @@ export class QuorateCache extends RawCache implements Client {
   }
 
   #tracedSet(key: Key, value: unknown, options: SetOptions<Duration>): Promise<ConditionalResult> {
-    return traceCall('set', key, () => this.#keys.set(key, value, options))
+    return this.#call('set', key, () => this.#keys.set(key, value, options))
   }
 
   getOrSet<V = unknown>(
@@ -142,7 +151,7 @@ export class QuorateCache extends RawCache implements Client {
     loader: Loader<V, LoadContext>,
     options: GetOrSetOptions<Duration>,
   ): Promise<V> {
-    return traceCall('getOrSet', key, (trace) =>
+    return this.#call('getOrSet', key, (trace) =>
       this.#readThrough.getOrSet(
         key,
         loader,
@@ -153,11 +162,11 @@ export class QuorateCache extends RawCache implements Client {
   }
 
   getEntry<V = unknown>(key: Key, options: GetEntryOptions<Duration> = none): Promise<Entry<V> | undefined> {
-    return traceCall('getEntry', key, () => this.#keys.getEntry(key, options))
+    return this.#call('getEntry', key, () => this.#keys.getEntry(key, options))
   }
 
   has(key: Key, options: ReadOptions<Duration> = none): Promise<boolean> {
-    return traceCall('has', key, () => this.#keys.has(key, options))
+    return this.#call('has', key, () => this.#keys.has(key, options))
   }
 
   del(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
@@ -165,21 +174,21 @@ export class QuorateCache extends RawCache implements Client {
   del(key: Key, options: DelOptions<Duration> = none): Promise<boolean | ConditionalResult> {
     // Options that are not an object are refused, and need no warning.
     if (options !== none && typeof options === 'object') warnOfSingleKeyOptions(options, 'del')
-    return traceCall('del', key, () => this.#keys.del(key, options))
+    return this.#call('del', key, () => this.#keys.del(key, options))
   }
 
   touch(key: Key, ttl: Duration, options?: UnconditionalOptions<Duration>): Promise<boolean>
   touch<V = unknown>(key: Key, ttl: Duration, options: DelOptions<Duration>): Promise<ConditionalResult<V>>
   touch(key: Key, ttl: Duration, options: DelOptions<Duration> = none): Promise<boolean | ConditionalResult> {
     warnOfMisspelledOptions(options)
-    return traceCall('touch', key, () => this.#keys.touch(key, ttl, options))
+    return this.#call('touch', key, () => this.#keys.touch(key, ttl, options))
   }
 
   persist(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
   persist<V = unknown>(key: Key, options: DelOptions<Duration>): Promise<ConditionalResult<V>>
   persist(key: Key, options: DelOptions<Duration> = none): Promise<boolean | ConditionalResult> {
     warnOfMisspelledOptions(options)
-    return traceCall('persist', key, () => this.#keys.persist(key, options))
+    return this.#call('persist', key, () => this.#keys.persist(key, options))
   }
 
   transact(
@@ -187,17 +196,19 @@ export class QuorateCache extends RawCache implements Client {
     options: OperationOptions<Duration> = none,
   ): Promise<Transacted> {
     warnOfMisspelledOptions(options)
-    return traceCall('transact', undefined, () => this.#keys.transact(changes, options))
+    return this.#call('transact', undefined, () => this.#keys.transact(changes, options))
   }
 
   getMany<V = unknown, K extends Key = string>(
     keys: Iterable<K>,
     options: GetManyOptions<Duration> = {},
   ): Promise<Map<K, V>> {
-    return traceCompoundCall('getMany', undefined, () => {
+    return this.#compoundCall('getMany', undefined, () => {
       // Validate the options before starting any read.
       this.#keys.checkReadOptions(options)
-      return getMany(this.#operations, keys, options, (key) => this.#keys.get<V>(key, options))
+      const read = (rest: typeof options): Promise<Map<K, V>> =>
+        getMany(this.#operations, keys, rest, (key) => this.#keys.get<V>(key, rest))
+      return this.#gate?.pass(options, read) ?? read(options)
     })
   }
 
@@ -205,12 +216,15 @@ export class QuorateCache extends RawCache implements Client {
     entries: Iterable<readonly [K, unknown]>,
     options: SetManyOptions<Duration> = {},
   ): Promise<Map<K, Written | QuorateError>> {
-    return traceCompoundCall('setMany', undefined, () => {
+    return this.#compoundCall('setMany', undefined, () => {
       // An invalid ttl is not specific to one key, so it rejects the whole call.
       ttlOf(options)
-      const wanted = [...distinctEntries(entries)]
-      if (this.#tagged.applyTo(options)) return this.#tagged.setMany(wanted, options)
-      return writeMany(this.#operations, wanted, (key, value) => this.#keys.set(key, value, options))
+      const wanted = distinctEntries(entries)
+      const write = (rest: typeof options): Promise<Map<K, Written | QuorateError>> =>
+        this.#tagged.applyTo(rest)
+          ? this.#tagged.setMany([...wanted], rest)
+          : writeMany(this.#operations, [...wanted], (key, value) => this.#keys.set(key, value, rest))
+      return this.#gate?.passMany('setMany', wanted.keys(), options, write) ?? write(options)
     })
   }
 
@@ -219,7 +233,13 @@ export class QuorateCache extends RawCache implements Client {
     options: OperationOptions<Duration> = {},
   ): Promise<Map<K, boolean | QuorateError>> {
     warnOfMisspelledOptions(options)
-    return traceCompoundCall('delMany', undefined, () => this.#delMany(keys, options))
+    const remove = (rest: typeof options): Promise<Map<K, boolean | QuorateError>> =>
+      this.#delMany(keys, rest)
+    return this.#compoundCall(
+      'delMany',
+      undefined,
+      () => this.#gate?.passMany('delMany', keys, options, remove) ?? remove(options),
+    )
   }
 
   readonly #delMany: Cache['delMany'] = (keys, options = none) =>
@@ -247,7 +267,7 @@ export class QuorateCache extends RawCache implements Client {
     warnOfMisspelledOptions(options)
     try {
       const entries = scanValues(this.#options, this.#reads, prefix, options)
-      return callChannel.hasSubscribers ? traceScan(prefix, entries) : entries
+      return callChannel.hasSubscribers ? traceScan(prefix, entries, this.#options.database) : entries
     } catch (error) {
       throw namedError(error, 'scan', prefix)
     }
@@ -260,7 +280,7 @@ export class QuorateCache extends RawCache implements Client {
     let name: Key | undefined
     try {
       name = checkedTarget(target).name
-      return this.#options.watches.open(target, options, this.#reads)
+      return this.#options.watches.open(target, options, this.#reads, { database: this.#options.database })
     } catch (error) {
       throw namedError(error, 'watch', name)
     }
@@ -271,7 +291,7 @@ export class QuorateCache extends RawCache implements Client {
     change: (value: V | undefined) => V | undefined | PromiseLike<V | undefined>,
     options: UpdateOptions<Duration> = {},
   ): Promise<Updated<V>> {
-    return traceCompoundCall('update', key, () => this.#update(key, change, options))
+    return this.#compoundCall('update', key, () => this.#update(key, change, options))
   }
 
   #update<V>(
@@ -312,8 +332,8 @@ export class QuorateCache extends RawCache implements Client {
     third?: LockedWork<unknown>,
   ): Promise<unknown> {
     warnOfMisspelledOptions(second)
-    return traceCall('lock', name, (trace) =>
-      this.#options.locks.lock(name, second, third, trace).catch((error: unknown) => {
+    return this.#call('lock', name, (trace) =>
+      this.#options.locks.lock(name, second, third, trace, this.#options.database).catch((error: unknown) => {
         // A copy would not be the `reason` of a lost lock's signal.
         throw nameInPlace(error, 'lock', name)
       }),
@@ -322,37 +342,42 @@ export class QuorateCache extends RawCache implements Client {
 
   lead(name: Key, work: LockedWork<unknown>, options?: LeadOptions<Duration>): Promise<void> {
     warnOfMisspelledOptions(options)
-    return withNamedRejection(this.#options.locks.lead(name, work, options), 'lead', name)
+    return withNamedRejection(
+      this.#options.locks.lead(name, work, options, this.#options.database),
+      'lead',
+      name,
+    )
   }
 
   keyspace<V>(prefix: string, options: KeyspaceOptions<Duration> = {}): Keyspace<V> {
     checkedPrefix(prefix)
-    const { consistency, near = true, frozen = false, tags, tagScope } = options
     warnOfUnknownOptions(options, 'keyspace')
     const ttl = ttlOf({ ttl: options.ttl }) || undefined
-    const inherited = this.#options.retryInvalidations
-    // The entries of another scope may lack the client's overflow tag.
-    const isSameScope = tagScope === undefined || tagScope === this.#options.tagScope.name
-    const own = {
-      ...valueSettings(options, this.#options.events.warnOfBuffer, this.#options),
-      consistency: checkedConsistency(consistency, this.#options.consistency),
-      isNear: checkedFlag(near, 'near'),
-      isFrozen: checkedFlag(frozen, 'frozen'),
-      tags: tags === undefined ? undefined : withTags(NO_TAGS, tags),
-      tagScope:
-        tagScope === undefined
-          ? this.#options.tagScope
-          : new TagScope(checkedTagScope(tagScope), this.#options),
-      retryInvalidations: checkedRetryInvalidations(
-        options.retryInvalidations,
-        isSameScope ? inherited : inherited !== false,
-      ),
-    }
-    const isSame = Object.entries(own).every(
-      ([name, value]) => this.#options[name as keyof typeof own] === value,
-    )
-    const cache = isSame ? this : new QuorateCache({ ...this.#options, ...own })
-    return new PrefixedCache<V>(cache, cache.#tagged.commands, traceCall, prefix, ttl)
+    const own = keyspaceOptionsOf(this.#options, options)
+    const cache = own === this.#options ? this : new QuorateCache(own)
+    return cache.#prefixed(prefix, ttl)
+  }
+
+  database(number: number): RedisDatabase {
+    const options = this.#options
+    this.#databases ??= new Databases({ ...options, links: options.calls.links }, (database) => {
+      const operations = new DatabaseOperations(options.operations, database)
+      const cache = new QuorateCache({ ...options, operations, database })
+      const keyspace: RedisDatabase['keyspace'] = (prefix, own) => cache.keyspace(prefix, own)
+      // A keyspace has the methods of a database, but fixes the type of their values.
+      const keys = cache.#prefixed('', undefined) as unknown as RedisDatabase
+      return Object.assign(keys, { number: database.number, keyspace })
+    })
+    return this.#databases.get(number)
+  }
+
+  #prefixed<V>(prefix: string, ttl: number | undefined): Keyspace<V> {
+    const databasePrefix = this.#options.database?.prefix ?? ''
+    return new PrefixedCache<V>(this, this.#tagged.commands, this.#call.bind(this), {
+      prefix,
+      databasePrefix,
+      ttl,
+    })
   }
 
   /** Only a keyspace offers this, so that no call can empty the whole cluster by mistake. */
@@ -360,7 +385,7 @@ export class QuorateCache extends RawCache implements Client {
     assert(prefix.length > 0, 'a keyspace has an empty prefix')
     const cache = { scanKeys: this.scanKeys.bind(this), delMany: this.#delMany }
     warnOfMisspelledOptions(options)
-    return traceCompoundCall('clear', prefix, () =>
+    return this.#compoundCall('clear', prefix, () =>
       this.#options.work.track(
         clearKeys(cache, keyBytes(prefix), options, checkedTimeout(options.timeout, this.#options.timeoutMs)),
       ),
@@ -369,7 +394,7 @@ export class QuorateCache extends RawCache implements Client {
 
   health(options: OperationOptions<Duration> = {}): Promise<Health> {
     warnOfMisspelledOptions(options)
-    return traceCompoundCall('health', undefined, async () =>
+    return this.#compoundCall('health', undefined, async () =>
       healthOf(await this.#status(options), this.#options.topology),
     )
   }
@@ -384,22 +409,22 @@ export class QuorateCache extends RawCache implements Client {
 
   invalidate(tags: string | readonly string[], options: InvalidateOptions<Duration> = none): Promise<void> {
     warnOfMisspelledOptions(options)
-    return traceCompoundCall('invalidate', undefined, () => this.#tagged.invalidate(tags, options))
+    return this.#compoundCall('invalidate', undefined, () => this.#tagged.invalidate(tags, options))
   }
 
   invalidateAll(options: OperationOptions<Duration> = none): Promise<void> {
     warnOfMisspelledOptions(options)
-    return traceCompoundCall('invalidateAll', undefined, () => this.#tagged.invalidateAll(options))
+    return this.#compoundCall('invalidateAll', undefined, () => this.#tagged.invalidateAll(options))
   }
 
   moment(options: OperationOptions<Duration> = none): Promise<Moment> {
     warnOfMisspelledOptions(options)
-    return traceCompoundCall('moment', undefined, () => this.#tagged.moment(options))
+    return this.#compoundCall('moment', undefined, () => this.#tagged.moment(options))
   }
 
   status(options: OperationOptions<Duration> = {}): Promise<readonly NodeReport[]> {
     warnOfMisspelledOptions(options)
-    return traceCompoundCall('status', undefined, () => this.#status(options))
+    return this.#compoundCall('status', undefined, () => this.#status(options))
   }
 
   #status(options: OperationOptions<Duration>): Promise<readonly NodeReport[]> {

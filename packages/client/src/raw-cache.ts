@@ -30,7 +30,7 @@ import { promiseTry } from './api/promise-try.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
 import { ProgramSender } from './dispatch/program-sender.ts'
 import { RawOperations } from './dispatch/raw-operations.ts'
-import type { UserOperations } from './dispatch/user-operations.ts'
+import type { KeyOperations } from './dispatch/user-operations.ts'
 import { traceCall } from './observe/call-tracing.ts'
 import type { Recounting } from './observe/recount.ts'
 import { queryHistory, type RequestStatus } from './observe/status.ts'
@@ -43,7 +43,7 @@ export abstract class RawCache
   implements RawClient, PageScanner, HistoryReader, TagChecker, OutageSwitch, Recounting
 {
   readonly #options: QuorateCacheOptions
-  readonly #operations: UserOperations
+  readonly #operations: KeyOperations
   #rawOperations: RawOperations | null = null
   #programs: ProgramSender | null = null
   #inspector: TagInspector | null = null
@@ -83,14 +83,14 @@ export abstract class RawCache
   }
 
   get #raw(): RawOperations {
-    const { calls, topology } = this.#options
-    return (this.#rawOperations ??= new RawOperations(this.#operations, calls.drafts, topology))
+    const { clientOperations, calls, topology } = this.#options
+    return (this.#rawOperations ??= new RawOperations(clientOperations, calls.drafts, topology))
   }
 
   runProgram(bundle: SharedProgram): Promise<ProgramResult | Refused>
   runProgram(program: Program): Promise<ProgramResult>
   runProgram(program: Program | SharedProgram): Promise<ProgramResult | Refused> {
-    this.#programs ??= new ProgramSender(this.#operations, this.#options.runtime)
+    this.#programs ??= new ProgramSender(this.#options.clientOperations, this.#options.runtime)
     return this.#programs.run(program)
   }
 

@@ -9,12 +9,12 @@ import { TagScope } from './tags/tag-scope.ts'
 const SCOPES_MAX = 1_000
 
 export class TagInspector {
-  readonly #deps: QuorateCacheOptions & { readonly isReadOnly: true }
+  readonly #deps: ConstructorParameters<typeof TagScope>[1]
   /** The scopes found so far, by origin. The entries of one scope share its lookups. */
   readonly #scopes = new Map<string, TagScope>()
 
   constructor(options: QuorateCacheOptions) {
-    this.#deps = { ...options, isReadOnly: true }
+    this.#deps = { ...options, operations: options.clientOperations, isReadOnly: true }
   }
 
   async freshnessOf(

@@ -16,7 +16,7 @@ import {
   type TagOptions,
 } from './api/options.ts'
 import type { ConditionalResult, Written } from './api/results.ts'
-import { type SetBody, setBody } from './api/set-body.ts'
+import { type SetBody, setBody, withOwnValue } from './api/set-body.ts'
 import { checkedTags, type InvalidateOptions, NO_TAGS } from './api/tags.ts'
 import { ttlOf } from './api/ttl.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
@@ -56,8 +56,7 @@ export class TaggedWrites {
   set(key: Key, body: SetBody, options: SetOptions<Duration>): Promise<ConditionalResult> {
     // Copy the key and the value, because the caller or the codec may reuse their arrays before the write starts.
     const bytes = keyBytes(key)
-    const value =
-      body.value.type === 'bytes' ? { ...body.value, bytes: new Uint8Array(body.value.bytes) } : body.value
+    const { value } = withOwnValue(body)
     return this.#prepared(options, async (tagger, rest) =>
       this.#options.operations.run(bytes, { ...body, value: tagger(value) }, rest, this.#reads.conditional),
     )
@@ -68,9 +67,9 @@ export class TaggedWrites {
     entries: readonly (readonly [K, unknown])[],
     options: SetOptions<Duration>,
   ): Promise<Map<K, Written | QuorateError>> {
-    const { operations, codec } = this.#options
+    const { operations, clientOperations, codec } = this.#options
     return this.#prepared(options, (tagger, rest) =>
-      writeMany(operations, entries, (key, value) => {
+      writeMany(clientOperations, entries, (key, value) => {
         const body = setBody(value, codec, rest)
         return operations.run(key, { ...body, value: tagger(body.value) }, rest, written)
       }),

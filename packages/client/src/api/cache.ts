@@ -190,6 +190,13 @@ export interface Cache extends AsyncDisposable, Counting, Locking, Tagging {
    * @throws QuorateError `KEY_INVALID` for a prefix that no key can begin with, `ARGUMENT_INVALID`.
    */
   keyspace<Value>(prefix: string, options?: KeyspaceOptions<Duration>): Keyspace<Value>
+  /**
+   * Returns the keys of a database of the Redis port, which Redis clients read and write too. `number` is 0 to 15; 16 to 31 name the same
+   * databases again. In a cluster that an earlier release created, the calls of 0 to 15 reject with `MIXED_VERSIONS` until an operator has
+   * run the command that the error names.
+   * @throws QuorateError `ARGUMENT_INVALID`.
+   */
+  database(number: number): RedisDatabase
   /** Queries every node, and resolves with the state of each node and shard. Does not reject if a node is down. */
   health(options?: OperationOptions<Duration>): Promise<Health>
   /** Returns the nodes and shards as this client knows them, without a request. */
@@ -218,4 +225,26 @@ export interface Client extends Cache {
    * held locks and waits for a lock do not count. Never rejects, and several calls may wait at once.
    */
   settled(): Promise<void>
+}
+
+/**
+ * The operations of {@link Cache} on the keys of one database of the Redis port. All its keys share a slot, so any of them can change
+ * together in `transact`.
+ *
+ * Every write counts as `evict: false`, so only the database's own policy can evict an entry. In a full database, a write rejects with
+ * `OVERLOADED` without waiting for its `timeout`. Until an upgrade to this release is finalized, `incr`, `limit`, the change `replace` and
+ * the `update` of an existing entry reject with `MIXED_VERSIONS`. Tags belong to the client's `tagScope`, and not to the database.
+ */
+export interface RedisDatabase extends Omit<
+  Cache,
+  'admin' | 'close' | 'database' | 'health' | 'on' | 'shardMap' | 'status' | 'topology' | symbol
+> {
+  /** The number that was passed to `database`. */
+  readonly number: number
+  /**
+   * Deletes all entries of the database at one moment, as `FLUSHDB` does, and resolves with their number just before. Held locks stay, and
+   * watches emit `gap`. Until an upgrade to this release is finalized, it deletes key by key, like a keyspace's `clear`. The token must
+   * cover all keys; with a prefix, clear the keyspace of that prefix.
+   */
+  clear(options?: OperationOptions<Duration>): Promise<number>
 }

@@ -7,6 +7,7 @@ import {
   limits,
   exceedsKeyLimit,
   isLongKey,
+  withoutDatabase,
 } from '@quorate/protocol'
 import { isBytes } from '../values/realm.ts'
 import type { Key } from './options.ts'
@@ -31,8 +32,15 @@ export function borrowKeyBytes(key: Key): Uint8Array {
 export function lockNameBytes(name: Key): Uint8Array {
   const key = keyBytes(name)
   if (!isLongKey(key)) return key
-  const message = `the name of a lock must be at most ${limits.shortKeyBytes} bytes, got ${key.length}`
+  const { length } = withoutDatabase(key)
+  const message = `the name of a lock must be at most ${limits.shortKeyBytes - (key.length - length)} bytes, got ${length}`
   throw new QuorateError('KEY_INVALID', 'not-done', message, { hint: 'use a hash of the name' })
+}
+
+/** Returns the key as its user wrote it, without the prefix of a database. */
+export function ownKey(key: Key): Key {
+  if (isBytes(key)) return key[0] === 0 ? withoutDatabase(key) : key
+  return key.startsWith('\0') ? Buffer.from(withoutDatabase(Buffer.from(key))).toString() : key
 }
 
 /** Returns the key as a string with one character per byte, for use in a `Map` or `Set`. */
@@ -58,7 +66,7 @@ export function keyText(key: Uint8Array): string {
   try {
     return strict.decode(key)
   } catch (cause) {
-    const message = `the key 0x${Buffer.from(key).toString('hex')} is not valid UTF-8`
+    const message = `the key 0x${Buffer.from(withoutDatabase(key)).toString('hex')} is not valid UTF-8`
     throw new QuorateError('KEY_INVALID', 'not-done', message, {
       hint: 'pass the prefix as a Uint8Array to receive keys as bytes',
       cause,

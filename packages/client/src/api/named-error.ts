@@ -1,6 +1,7 @@
 // Gives an error the `operation` and `key` of the call that failed (docs/guide/errors.md).
 import { QuorateError } from '@quorate/protocol'
 import { isBytes } from '../values/realm.ts'
+import { ownKey } from './key.ts'
 import type { Key } from './options.ts'
 
 /** The errors that a function of the application has thrown, such as a loader. The enclosing call passes them on unchanged. */
@@ -33,7 +34,12 @@ export function nameInPlace<Thrown>(error: Thrown, operation: string, key: Key |
   Object.assign(error, { operation })
   // Loggers print the enumerable fields, and a key can be a secret, such as the id of a session.
   if (typeof key === 'string' || isBytes(key))
-    Object.defineProperty(error, 'key', { value: key, enumerable: false, writable: true, configurable: true })
+    Object.defineProperty(error, 'key', {
+      value: ownKey(key),
+      enumerable: false,
+      writable: true,
+      configurable: true,
+    })
   return error
 }
 

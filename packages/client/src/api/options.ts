@@ -156,6 +156,8 @@ export interface OperationEvent {
   readonly op: 'get' | 'scan' | CommandBody['op']
   /** The key. For a scan it is the prefix, and for a transaction the first key. */
   readonly key: Uint8Array
+  /** For an operation of a database: its number. `key` is then the key in that database. */
+  readonly database?: number
   /** `ok`, or the outcome of the error. */
   readonly outcome: 'ok' | Outcome
   /** The code of the error; null if the outcome is `ok`. */

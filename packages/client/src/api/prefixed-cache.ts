@@ -38,12 +38,21 @@ export function checkedPrefix(prefix: string): void {
 
 type DataCache = Omit<
   Cache,
-  'admin' | 'close' | 'status' | 'health' | 'topology' | 'on' | 'keyspace' | symbol
+  'admin' | 'close' | 'status' | 'health' | 'topology' | 'on' | 'keyspace' | 'database' | symbol
 > & { clearPrefix(prefix: string, options?: OperationOptions<Duration>): Promise<number> }
+
+interface KeyspaceSettings {
+  readonly prefix: string
+  /** Empty outside a database. */
+  readonly databasePrefix: string
+  readonly ttl: number | undefined
+}
 
 export class PrefixedCache<Value> extends CountingCache implements Keyspace<Value> {
   readonly prefix: string
   readonly #cache: DataCache
+  /** The prefix of the stored keys, which begins with that of the database. */
+  readonly #stored: string
   readonly #prefixBytes: Uint8Array
   readonly #ttl: number | undefined
 
@@ -51,8 +60,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     cache: DataCache,
     runner: CommandRunner,
     call: CallRunner,
-    prefix: string,
-    ttl: number | undefined,
+    { prefix, databasePrefix, ttl }: KeyspaceSettings,
   ) {
     super(
       { run: (key, body, options, map) => runner.run(this.#key(key), body, options, map) },
@@ -60,7 +68,8 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     )
     this.#cache = cache
     this.prefix = prefix
-    this.#prefixBytes = encodeKey(prefix)
+    this.#stored = databasePrefix + prefix
+    this.#prefixBytes = encodeKey(this.#stored)
     this.#ttl = ttl
   }
 
@@ -146,7 +155,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
   }
 
   clear(options?: OperationOptions<Duration>): Promise<number> {
-    return this.#cache.clearPrefix(this.prefix, options)
+    return this.#cache.clearPrefix(this.#stored, options)
   }
 
   async update(
@@ -198,7 +207,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
           this.#prefixBytes.byteLength,
           limit,
         )
-      : unprefixed(this.#cache.scan<Value>(this.prefix + prefix, more), this.prefix.length, limit)
+      : unprefixed(this.#cache.scan<Value>(this.#stored + prefix, more), this.#stored.length, limit)
   }
 
   // The keyspace's `ttl` is for entries, and does not apply to locks.
@@ -221,7 +230,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
   watch(target: WatchTarget<Uint8Array>, options?: WatchOptions): Watch<Value, Uint8Array>
   watch(target: WatchTarget<Key>, options: WatchOptions = {}): Watch<Value, Key> {
     const { name, isPrefix } = checkedTarget(target)
-    const prefix = isBytes(name) ? this.#prependPrefix(name) : this.prefix + name
+    const prefix = isBytes(name) ? this.#prependPrefix(name) : this.#stored + name
     const own = isPrefix ? { prefix } : { key: this.#key(name) }
     return unprefixedWatch(
       this.#cache.watch<Value>(own as WatchTarget, this.#withUnprefixedKeys(options)),
@@ -241,7 +250,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     const { onUnreadable } = options
     if (typeof onUnreadable !== 'function') return options
     const report = (error: QuorateError, key: Key): void => {
-      const own = key.slice(isBytes(key) ? this.#prefixBytes.byteLength : this.prefix.length)
+      const own = key.slice(isBytes(key) ? this.#prefixBytes.byteLength : this.#stored.length)
       if (own.length > 0) onUnreadable(error, own)
     }
     return { ...options, onUnreadable: report }
@@ -249,7 +258,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
 
   /** Prepends the prefix. An invalid key is returned unchanged so that the cache rejects it, since the prefix could make it valid. */
   #key(key: Key): Key {
-    if (!isBytes(key)) return typeof key === 'string' && key !== '' ? this.prefix + key : key
+    if (!isBytes(key)) return typeof key === 'string' && key !== '' ? this.#stored + key : key
     return key.byteLength === 0 ? key : this.#prependPrefix(key)
   }
 

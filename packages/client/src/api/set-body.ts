@@ -9,6 +9,12 @@ import { ttlOf } from './ttl.ts'
 
 export type SetBody = Extract<KeyCommandBody, { op: 'set' }>
 
+/** Returns the write with a copy of its value, for a write that starts later. The caller or the codec may reuse the array meanwhile. */
+export const withOwnValue = <Write extends Pick<SetBody, 'value'>>(write: Write): Write =>
+  write.value.type === 'bytes'
+    ? { ...write, value: { type: 'bytes', bytes: new Uint8Array(write.value.bytes) } }
+    : write
+
 /** @throws QuorateError `ARGUMENT_INVALID`, `VALUE_INVALID` or `VALUE_TOO_LARGE`; `not-done`. */
 export function setBody(value: unknown, codec: Codec, options: SetOptions<Duration>): SetBody {
   const condition = conditionOf(options)

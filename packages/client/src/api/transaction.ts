@@ -1,5 +1,12 @@
 // Transactions (atomic changes to several keys): the public types and their conversion to the wire format.
-import { classOption, type TransactionChange, limits, QuorateError, slotOf } from '@quorate/protocol'
+import {
+  classOption,
+  type TransactionChange,
+  limits,
+  QuorateError,
+  quotedKey,
+  slotOf,
+} from '@quorate/protocol'
 import type { Codec } from '../values/codec.ts'
 import { encodeUserValue } from '../values/value.ts'
 import { argumentInvalid } from './argument-invalid.ts'
@@ -8,6 +15,7 @@ import type { Duration } from './duration.ts'
 import { warnOfIgnoredTags } from './foreign-options.ts'
 import { keyBytes } from './key.ts'
 import type { EvictOption, Key, SetOptions, TtlOption } from './options.ts'
+import { withOwnValue } from './set-body.ts'
 import { checkedTtl, ttlOf } from './ttl.ts'
 
 /** The condition of a change: at most one of the three. A transaction changes nothing unless all its conditions hold. */
@@ -67,9 +75,7 @@ export function wireChanges(changes: Iterable<Change<unknown, Duration>>, codec:
   for (const [at, { key }] of wanted.entries()) {
     const before = wanted[at - 1]
     if (before !== undefined && Buffer.compare(before.key, key) === 0)
-      throw argumentInvalid(
-        `a transaction cannot change the key ${JSON.stringify(Buffer.from(key).toString())} twice`,
-      )
+      throw argumentInvalid(`a transaction cannot change the key ${quotedKey(key)} twice`)
     if (first !== undefined && slotOf(key) !== slotOf(first.key))
       throw argumentInvalid('the keys of a transaction must all be in one slot', HINT)
   }
@@ -77,9 +83,7 @@ export function wireChanges(changes: Iterable<Change<unknown, Duration>>, codec:
 }
 
 const copied = (change: TransactionChange): TransactionChange =>
-  change.op === 'set' && change.value.type === 'bytes'
-    ? { ...change, value: { type: 'bytes', bytes: Uint8Array.from(change.value.bytes) } }
-    : change
+  change.op === 'set' ? withOwnValue(change) : change
 
 const bytesOf = (change: TransactionChange): number =>
   change.key.length +

@@ -1,6 +1,7 @@
 // Lets a multi-key read continue past an entry that it cannot decode (docs/guide/client.md, "Entries that cannot be decoded").
 import { QuorateError } from '@quorate/protocol'
 import { argumentInvalid } from './argument-invalid.ts'
+import { ownKey } from './key.ts'
 import { callbackError, namedError } from './named-error.ts'
 import type { Key, UnreadableOption } from './options.ts'
 
@@ -41,7 +42,7 @@ export function decodedKey(key: Uint8Array, keyOf: (key: Uint8Array) => Key): Ke
 export function withKey(error: unknown, key: Key): unknown {
   if (!(error instanceof QuorateError)) return error
   const { code, outcome, hint, message } = error
-  return new QuorateError(code, outcome, `${Buffer.from(key).toString()}: ${message}`, {
+  return new QuorateError(code, outcome, `${Buffer.from(ownKey(key)).toString()}: ${message}`, {
     cause: error,
     hint: `${hint}, or pass onUnreadable to skip it`,
   })

@@ -217,6 +217,11 @@ export abstract class Call implements DraftOwner {
     return false
   }
 
+  /** Whether the write ends when its own quota of pinned entries is full, as a Redis command does, instead of waiting for a deletion. */
+  get failsWhenFull(): boolean {
+    return false
+  }
+
   /** True if the caller no longer wants the call, which must then make no further attempt. */
   get isAborted(): boolean {
     return this.abortCheck?.(this.openAttempts > 0) === true

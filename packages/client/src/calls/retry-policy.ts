@@ -83,8 +83,11 @@ export const mayConcernOnePart = ({ code, reason }: Failure): boolean =>
   code === 'MIXED_VERSIONS'
 
 /** Whether the refusal ends a call that has no open attempt. */
-export const endsCall = ({ isShared }: Call, failure: Failure): boolean =>
-  isFinal(failure.code) || (isShared && mayConcernOnePart(failure))
+export const endsCall = (call: Call, failure: Failure): boolean =>
+  isFinal(failure.code) || (call.isShared && mayConcernOnePart(failure)) || isFullFor(call, failure)
+
+const isFullFor = (call: Call, { reason }: Pick<Failure, 'code' | 'reason'>): boolean =>
+  reason === 'protected_entries' && call.failsWhenFull
 
 /**
  * Returns the delay before a call's next attempt. The delay doubles with each failed round of connecting to all nodes, or with each further
@@ -100,11 +103,15 @@ export function backoffMs(
 }
 
 /**
- * Whether another call in the request may have caused the refusal, so that this call should be retried alone. One forbidden key fails a
- * whole request.
+ * Whether another call in the request may have caused the refusal, so that this call should be retried alone. One forbidden key or one
+ * full quota fails a whole request.
  */
-export function mayConcernAnotherCall(code: ErrorCode, call: Call, request: Request): boolean {
-  return code === 'NOT_ALLOWED' && request.commands > call.commands
+export function mayConcernAnotherCall(
+  refusal: Pick<Failure, 'code' | 'reason'>,
+  call: Call,
+  request: Request,
+): boolean {
+  return (refusal.code === 'NOT_ALLOWED' || isFullFor(call, refusal)) && request.commands > call.commands
 }
 
 /**

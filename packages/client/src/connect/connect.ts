@@ -126,6 +126,8 @@ async function connectTo(
     calls,
     topology,
     operations,
+    clientOperations: operations,
+    database: undefined,
     events,
     work,
     scopes,

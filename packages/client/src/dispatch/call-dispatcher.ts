@@ -292,7 +292,7 @@ export class CallDispatcher
     const code = given === 'BAD_FRAME' && call.needsLevel ? 'MIXED_VERSIONS' : given
     call.openAttempts -= 1
     if (time !== null) this.#topology.noteTime(request.group, time)
-    const isShared = mayConcernAnotherCall(code, call, request)
+    const isShared = mayConcernAnotherCall({ code, reason }, call, request)
     if (isShared) call.isUnbatched = true
     const reaction = time !== null || isShared ? 'again' : retryActionFor(code)
     const message = `${request.destination.address} answered ${code}${refusalCause(call, code)}${overloadCause(reason)}`

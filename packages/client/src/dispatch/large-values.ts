@@ -167,7 +167,11 @@ function repliedIn(ended: CallResult): Replied | Failed {
   assert(result.type === 'program', 'the link accepted another result for a program')
   if (result.status === 'tooLarge') return refusalOf(Buffer.from(result.reply).toString())
   if (result.status === 'pinnedFull' || result.status === 'databaseFull')
-    return notDone({ code: 'OVERLOADED', message: 'the quota of entries that are never evicted is used up' })
+    return notDone({
+      code: 'OVERLOADED',
+      reason: 'protected_entries',
+      message: 'the quota of entries that are never evicted is used up',
+    })
   try {
     const reply = decodeLargeValueReply(result.reply)
     return reply.type === 'error' ? refusalOf(reply.text) : { ...reply, position, group: ended.group }

@@ -2,6 +2,7 @@
 import { asError } from '@quorate/runtime'
 import { type AbortCheck, type AbortOption, type GroupId, IS_ABORTED, type Outcome } from '@quorate/protocol'
 import type { Duration } from '../api/duration.ts'
+import { databaseIn } from '../api/in-database.ts'
 import { namedError, nameInPlace, withNamedRejection } from '../api/named-error.ts'
 import type { Key, OperationOptions } from '../api/options.ts'
 import { Call } from '../calls/call.ts'
@@ -86,6 +87,10 @@ export class UserCall extends Call {
     return this.abortCheck === undefined
   }
 
+  override get failsWhenFull(): boolean {
+    return databaseIn(this.options) !== undefined
+  }
+
   groupIn(topology: Topology): GroupId {
     return topology.groupOf(this.slot)
   }
@@ -113,7 +118,11 @@ export class UserCall extends Call {
   failed(failure: Failure, outcome: Outcome): void {
     this.stopListening?.()
     this.#owner.failed(this, failure, outcome)
-    this.#reject(nameInPlace(errorOf(failure, outcome), this.#method, this.#key))
+    const reject = (error: Error): void => this.#reject(nameInPlace(error, this.#method, this.#key))
+    const database = databaseIn(this.options)
+    if (database === undefined || failure.reason !== 'protected_entries' || outcome !== 'not-done')
+      reject(errorOf(failure, outcome))
+    else void database.fullError(this.deadlineAt).then(reject)
   }
 }
 

@@ -1,7 +1,16 @@
 // Starts user operations within the client's in-flight limits, and notifies observers when they end.
 import assert from 'node:assert/strict'
-import { type GroupId, type Outcome, type Program, keyOfDraft, limits, slotOf } from '@quorate/protocol'
+import {
+  type GroupId,
+  type Outcome,
+  type Program,
+  keyOfDraft,
+  limits,
+  slotOf,
+  withoutDatabase,
+} from '@quorate/protocol'
 import type { Duration } from '../api/duration.ts'
+import { databaseIn } from '../api/in-database.ts'
 import { keyBytes, borrowKeyBytes } from '../api/key.ts'
 import { nameInPlace, withNamedRejection } from '../api/named-error.ts'
 import { type Key, type OperationEvent, type OperationOptions, checkedTimeout } from '../api/options.ts'
@@ -61,6 +70,9 @@ export interface Batch {
   /** A batch is pending work even between two of its operations. */
   readonly generation: Generation
 }
+
+/** The operations on a user's keys, which a database changes. */
+export type KeyOperations = Pick<UserOperations, 'run' | 'runCleanup' | 'fromNearCache' | 'page' | 'keyPage'>
 
 export class UserOperations implements CallOwner {
   readonly #calls: CallDispatcher
@@ -457,7 +469,9 @@ export class UserOperations implements CallOwner {
   }
 
   /** Calls the observers. Their exceptions are caught, so that this operation and the others in the same frame still settle. */
-  #notifyObservers(options: OperationOptions<Duration>, event: OperationEvent): void {
+  #notifyObservers(options: OperationOptions<Duration>, stored: OperationEvent): void {
+    const database = databaseIn(options)?.number
+    const event = database === undefined ? stored : { ...stored, key: withoutDatabase(stored.key), database }
     for (const observer of [this.#observer, options.observer]) {
       try {
         observer?.(event)

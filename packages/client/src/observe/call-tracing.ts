@@ -1,6 +1,7 @@
 // Traces the calls of the application on the channel `quorate:call` (docs/guide/observing.md, "Traces").
 import { QuorateError } from '@quorate/protocol'
 import { isError } from '@quorate/runtime'
+import type { DatabaseAccess } from '../api/in-database.ts'
 import type { LimitResult } from '../api/limit.ts'
 import { tryCall, withNamedRejection } from '../api/named-error.ts'
 import type { Key } from '../api/options.ts'
@@ -9,8 +10,9 @@ import { isBytes } from '../values/realm.ts'
 import { inCurrentContext } from './async-context.ts'
 import { callChannel } from './channels.ts'
 import type { CallTrace } from './traces.ts'
+import { keyAttributes } from './tracing.ts'
 
-type Method = CallTrace['db.operation.name']
+export type TracedMethod = CallTrace['db.operation.name']
 type Ending = Pick<CallTrace, 'quorate.outcome' | 'error.type'>
 
 /**
@@ -18,12 +20,17 @@ type Ending = Pick<CallTrace, 'quorate.outcome' | 'error.type'>
  * does not show, or undefined without a subscriber. It must not call a traced method, because that would be no call of the application.
  */
 export function traceCall<T>(
-  method: Method,
+  method: TracedMethod,
   key: Key | undefined,
   start: (trace?: CallTrace) => Promise<T>,
+  database?: DatabaseAccess,
 ): Promise<T> {
   if (!callChannel.hasSubscribers) return tryCall(method, key, start)
-  const trace: CallTrace = { 'db.system.name': 'quorate', 'db.operation.name': method, ...keyAttribute(key) }
+  const trace: CallTrace = {
+    'db.system.name': 'quorate',
+    'db.operation.name': method,
+    ...attributesOf(key, database),
+  }
   const resolved = (result: T): void => {
     if (trace['quorate.outcome'] === undefined) Object.assign(trace, endingOf(method, result))
   }
@@ -43,25 +50,32 @@ export function traceCall<T>(
 
 /** Runs a call that consists of several operations, whose errors would otherwise name those operations. */
 export function traceCompoundCall<T>(
-  method: Method,
+  method: TracedMethod,
   key: Key | undefined,
   start: () => Promise<T>,
+  database?: DatabaseAccess,
 ): Promise<T> {
-  return traceCall(method, key, () => withNamedRejection(start(), method, key))
+  return traceCall(method, key, () => withNamedRejection(start(), method, key), database)
 }
 
 /** Traces a scan as one call, from the request for its first entry until the iteration ends or is left. */
 export async function* traceScan<T>(
   prefix: Key,
   entries: AsyncGenerator<T, void, undefined>,
+  database?: DatabaseAccess,
 ): AsyncGenerator<T, void, undefined> {
   let next = (): Promise<IteratorResult<T, void>> => entries.next()
   let end: ((ending?: Promise<never>) => void) | undefined
-  const traced = traceCall('scan', prefix, () => {
-    // The application asks for each entry in its own context, but the pages belong to the scan.
-    next = inCurrentContext(next)
-    return new Promise<void>((resolve) => void (end = resolve))
-  })
+  const traced = traceCall(
+    'scan',
+    prefix,
+    () => {
+      // The application asks for each entry in its own context, but the pages belong to the scan.
+      next = inCurrentContext(next)
+      return new Promise<void>((resolve) => void (end = resolve))
+    },
+    database,
+  )
   try {
     for (let step = await next(); step.done !== true; step = await next()) yield step.value
   } catch (error) {
@@ -75,14 +89,18 @@ export async function* traceScan<T>(
 }
 
 /** Copies the key without checking it, because the call itself refuses an invalid key. */
-function keyAttribute(key: Key | undefined): Pick<CallTrace, 'quorate.key'> {
-  if (typeof key === 'string') return { 'quorate.key': encoder.encode(key) }
-  return isBytes(key) ? { 'quorate.key': new Uint8Array(key) } : {}
+function attributesOf(
+  key: Key | undefined,
+  database: DatabaseAccess | undefined,
+): Pick<CallTrace, 'db.namespace' | 'quorate.key'> {
+  if (typeof key === 'string') return keyAttributes(encoder.encode(key), database)
+  if (isBytes(key)) return keyAttributes(new Uint8Array(key), database)
+  return database === undefined ? {} : { 'db.namespace': String(database.number) }
 }
 
 const encoder = new TextEncoder()
 
-function endingOf(method: Method, result: unknown): Ending {
+function endingOf(method: TracedMethod, result: unknown): Ending {
   if (method !== 'setMany' && method !== 'delMany') return { 'quorate.outcome': outcomeOf(method, result) }
   // These calls resolve although keys have failed, and a trace that says `ok` would hide that.
   for (const ofKey of (result as Map<Key, unknown>).values())
@@ -90,7 +108,7 @@ function endingOf(method: Method, result: unknown): Ending {
   return { 'quorate.outcome': 'ok' }
 }
 
-const conditionalWrites: ReadonlySet<Method> = new Set([
+const conditionalWrites: ReadonlySet<TracedMethod> = new Set([
   'set',
   'del',
   'touch',
@@ -99,7 +117,7 @@ const conditionalWrites: ReadonlySet<Method> = new Set([
   'update',
 ])
 
-function outcomeOf(method: Method, result: unknown): NonNullable<CallTrace['quorate.outcome']> {
+function outcomeOf(method: TracedMethod, result: unknown): NonNullable<CallTrace['quorate.outcome']> {
   if (method === 'has') return result === true ? 'hit' : 'miss'
   if (method === 'getEntry' && (result as Entry | undefined)?.stale === true) return 'stale'
   if (method === 'get' || method === 'getEntry') return result === undefined ? 'miss' : 'hit'

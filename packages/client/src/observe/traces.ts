@@ -8,7 +8,9 @@ import type { OperationEvent } from '../api/options.ts'
 export interface CallTrace {
   /** Always `quorate`. */
   readonly 'db.system.name': 'quorate'
-  /** The method that the application called, on the cache or on a keyspace. */
+  /** For a call of a database: its number, as text. The key is then the key in that database. */
+  readonly 'db.namespace'?: string
+  /** The method that the application called, on the cache, a keyspace or a database. */
   readonly 'db.operation.name':
     | 'clear'
     | 'del'
@@ -64,6 +66,8 @@ export interface CallTrace {
 export interface CommandTrace {
   /** Always `quorate`. */
   readonly 'db.system.name': 'quorate'
+  /** For an operation of a database: its number, as text. The key is then the key in that database. */
+  readonly 'db.namespace'?: string
   /** The kind of operation. */
   readonly 'db.operation.name': OperationEvent['op']
   /** The key, as bytes. */

@@ -1,6 +1,14 @@
 // Traces single operations on the channel `quorate:command`, and their retries.
-import { type ErrorCode, isPlaceholder, QuorateError, type Result, slotOf } from '@quorate/protocol'
+import {
+  type ErrorCode,
+  isPlaceholder,
+  QuorateError,
+  type Result,
+  slotOf,
+  withoutDatabase,
+} from '@quorate/protocol'
 import type { Duration } from '../api/duration.ts'
+import { type DatabaseAccess, databaseIn } from '../api/in-database.ts'
 import type { OperationEvent, OperationOptions } from '../api/options.ts'
 import { commandChannel, retryChannel } from './channels.ts'
 import type { CommandTrace } from './traces.ts'
@@ -23,7 +31,7 @@ export function traced<T, Options extends OperationOptions<Duration>>(
   const context: CommandTrace = {
     'db.system.name': 'quorate',
     'db.operation.name': op,
-    'quorate.key': key.slice(),
+    ...keyAttributes(key.slice(), databaseIn(options)),
     'quorate.slot': slotOf(key),
   }
   const observer = (event: OperationEvent): void => {
@@ -44,6 +52,15 @@ export function traced<T, Options extends OperationOptions<Duration>>(
   }
   return commandChannel.tracePromise(start, context).then(result, result)
 }
+
+/** Returns the attributes that name a key. `key` must be a copy. */
+export const keyAttributes = (
+  key: Uint8Array,
+  database: DatabaseAccess | undefined,
+): Pick<CommandTrace, 'db.namespace' | 'quorate.key'> =>
+  database === undefined
+    ? { 'quorate.key': key }
+    : { 'db.namespace': String(database.number), 'quorate.key': withoutDatabase(key) }
 
 /** The running traces, by the observer that `traced` has put into their operation's options. */
 const contexts = new WeakMap<object, CommandTrace>()

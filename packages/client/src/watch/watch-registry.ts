@@ -1,6 +1,7 @@
 // The watches of one client.
 import { type KeyWatch, QuorateError } from '@quorate/protocol'
 import { argumentInvalid } from '../api/argument-invalid.ts'
+import { type DatabaseAccess, IN_DATABASE, type InDatabaseOption } from '../api/in-database.ts'
 import { keyBytes, keyText, prefixBytes } from '../api/key.ts'
 import type { Key } from '../api/options.ts'
 import { checkedTarget, type WatchOptions, type WatchTarget } from '../api/watch.ts'
@@ -20,6 +21,11 @@ export interface WatchRegistryDeps extends StreamDeps {
   readonly events: Pick<Events, 'on' | 'emit'>
 }
 
+interface WatchKind {
+  readonly keysOnly?: boolean
+  readonly database?: DatabaseAccess | undefined
+}
+
 export class WatchRegistry {
   readonly #deps: WatchRegistryDeps
   /** The active watches, each with a function that removes its listeners. */
@@ -35,7 +41,7 @@ export class WatchRegistry {
     target: WatchTarget<Key>,
     options: WatchOptions,
     reads: WatchSpec['entries'],
-    keysOnly = false,
+    { keysOnly = false, database }: WatchKind = {},
   ): WatchRun {
     const { name, isPrefix } = checkedTarget(target)
     const { current = false, renewals = false, signal } = options
@@ -55,11 +61,12 @@ export class WatchRegistry {
       valueOf: (key, value) => reads.valueOf(key, value),
       isVisible: (entry, t) => withoutContext(() => reads.isVisible(entry, t)),
     }
+    const inDatabase: InDatabaseOption = { [IN_DATABASE]: database }
     const run = new WatchRun(
       { filter, current, cursor, keyOf, entries, onUnreadableEntry, onUnreadableChange },
       {
         ...this.#deps,
-        page: (spec, abort) => withoutContext(() => operations.page(spec, { signal: abort })),
+        page: (spec, abort) => withoutContext(() => operations.page(spec, { signal: abort, ...inDatabase })),
         ended: this.#ended,
       },
     )
@@ -68,15 +75,22 @@ export class WatchRegistry {
     if (this.#isClosed) run.failed(closed())
     else if (signal?.aborted === true) aborted()
     else {
-      const stops = [
-        events.on('topology', run.poll),
-        events.on('replaced', run.poll),
-        ...(signal === undefined ? [] : [onAbort(signal, aborted)]),
-      ]
+      const stops = signal === undefined ? [] : [onAbort(signal, aborted)]
       this.#runs.set(run, () => {
         for (const stop of stops) stop()
       })
-      run.poll()
+      const start = (): void => {
+        if (!this.#runs.has(run)) return
+        stops.push(events.on('topology', run.poll), events.on('replaced', run.poll))
+        run.poll()
+      }
+      if (database?.isOpen === false) {
+        const ended = new AbortController()
+        stops.push(() => ended.abort())
+        database
+          .opened({ timeout: Infinity, signal: ended.signal })
+          .then(start, (error: unknown) => run.failed(error))
+      } else start()
     }
     return run
   }
@@ -87,7 +101,7 @@ export class WatchRegistry {
       { prefix },
       { renewals: true },
       { valueOf: () => null, isVisible: () => true },
-      true,
+      { keysOnly: true },
     ) as KeyWatch
   }
 

@@ -6,6 +6,7 @@ import {
   decodeSection,
   isCollectionKey,
   isOwnerKey,
+  leasedNameOf,
   mainKeyOf,
   mainPrefixOf,
   type Right,
@@ -92,7 +93,7 @@ function dependsOnOwner([owner, ...pages]: readonly TransactionChange[]): boolea
 
 /** Permission for a key also covers the auxiliary keys that features store on its behalf. */
 const isWithin = (key: Uint8Array, prefixes: readonly Uint8Array[]): boolean =>
-  hasPrefix(key, prefixes) || hasPrefix(mainKeyOf(key), prefixes)
+  hasPrefix(key, prefixes) || hasPrefix(mainKeyOf(key), prefixes) || hasPrefix(leasedNameOf(key), prefixes)
 
 const hasPrefix = (key: Uint8Array | null, prefixes: readonly Uint8Array[]): boolean =>
   key !== null && prefixes.some((prefix) => startsWith(key, prefix))

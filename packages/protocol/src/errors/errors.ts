@@ -199,8 +199,9 @@ export const errorCodes = [
   'UNSAFE',
   /**
    * Some nodes are too old for this `admin` change, or for a feature such as `transact`, `limit`, `lock`, `watch` or Redis collections.
+   * Or an upgrade lacks a step that `database` needs.
    * @outcome not-done
-   * @do Upgrade all nodes.
+   * @do Upgrade all nodes, finalize the upgrade, or run the command that the error names.
    */
   'MIXED_VERSIONS',
   /**
@@ -253,8 +254,8 @@ export class QuorateError extends Error {
   /** The method of the cache or keyspace that failed, such as `incr`. Missing for `connect` and `admin`. */
   declare readonly operation?: string
   /**
-   * The key, the name of the lock or the prefix that failed, with the keyspace's prefix. Missing if no single key failed. It is not
-   * enumerable, so that a logged error does not show it.
+   * The key, the name of the lock or the prefix that failed, with the keyspace's prefix but not a database's. Missing if no single key
+   * failed. It is not enumerable, so that a logged error does not show it.
    */
   declare readonly key?: string | Uint8Array
   constructor(

@@ -4,7 +4,7 @@
 //
 // The names are therefore reserved: an application's own key of such a form is open to the token of the main key.
 import { decodeUtf8, utf8 } from '../bytes/text.ts'
-import { pinnedDatabases } from './pinned-database.ts'
+import { pinnedDatabaseOf, pinnedDatabases } from './pinned-database.ts'
 import { startsWith } from '../bytes/starts-with.ts'
 
 /** `getOrSet` stores the fill lease for a background load at `FILL_LEASE_PREFIX + key`. */
@@ -56,6 +56,13 @@ export function mainKeyOf(key: Uint8Array): Uint8Array | null {
   const keyv = keyvCompanionOf(key)
   if (keyv === null) return null
   return utf8(keyv.namespace === '' ? `${keyv.prefix}:` : `${keyv.prefix}:${keyv.namespace}:`)
+}
+
+/** For the fill lease of a key in a pinned database, returns that key's own main key. Returns null for any other key. */
+export function leasedNameOf(key: Uint8Array): Uint8Array | null {
+  if (!startsWith(key, FILL_LEASE_PREFIX)) return null
+  const leased = key.subarray(FILL_LEASE_PREFIX.length)
+  return pinnedDatabaseOf(leased) === undefined ? null : mainKeyOf(leased)
 }
 
 /** Returns `prefix` and the prefixes of its keys' companion keys. Keyv's companion keys are left out, because no prefix describes them. */

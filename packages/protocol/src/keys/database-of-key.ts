@@ -1,6 +1,6 @@
 // Finds the Redis database that a stored key belongs to.
 import { utf8 } from '../bytes/text.ts'
-import { DATABASE_PREFIXES } from './companion-keys.ts'
+import { DATABASE_PREFIXES, FILL_LEASE_PREFIX } from './companion-keys.ts'
 import { hasAt } from '../bytes/starts-with.ts'
 
 const DATABASE_MARK = utf8('\0db')
@@ -27,3 +27,10 @@ export function databaseOfKey(key: Uint8Array): number {
 /** Returns the length of the prefix that the key's Redis database adds, which is 0 for database 0. */
 export const databasePrefixBytes = (key: Uint8Array): number =>
   DATABASE_PREFIXES[databaseOfKey(key) - 1]?.length ?? 0
+
+/** Returns the key as the users of its Redis database name it, and the key of a fill lease with that name in it. The result may be a view. */
+export function withoutDatabase(key: Uint8Array): Uint8Array {
+  if (!hasAt(key, 0, FILL_LEASE_PREFIX)) return key.subarray(databasePrefixBytes(key))
+  const main = key.subarray(FILL_LEASE_PREFIX.length)
+  return Uint8Array.of(...FILL_LEASE_PREFIX, ...main.subarray(databasePrefixBytes(main)))
+}

@@ -5,7 +5,7 @@
 // failed scan or watch would break an application that never wrote the key. Their backups fail, because a backup that lacks keys would
 // look complete. A call with a long key travels in a request of its own, so that a refusal by an older node fails no other call. Names of
 // locks stay short, because leaders reserve the largest size for each.
-import { databasePrefixBytes } from './database-of-key.ts'
+import { databasePrefixBytes, withoutDatabase } from './database-of-key.ts'
 import { isWellFormed, utf8 } from '../bytes/text.ts'
 import { QuorateError } from '../errors/errors.ts'
 import { limits } from '../limits.ts'
@@ -56,7 +56,7 @@ const QUOTED_BYTES_MAX = 128
 
 /** Quotes a key for an error message as its user wrote it, without the prefix of its Redis database. Truncates a long key. */
 export function quotedKey(stored: Uint8Array): string {
-  const key = stored.subarray(databasePrefixBytes(stored))
+  const key = withoutDatabase(stored)
   const text = Buffer.from(key.subarray(0, QUOTED_BYTES_MAX)).toString()
   return JSON.stringify(key.length > QUOTED_BYTES_MAX ? `${text}…` : text)
 }

@@ -1,7 +1,7 @@
 // Which key a companion key belongs to. Tokens rely on this, so a wrong answer gives a token the keys of another.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { mainKeyOf, mainPrefixOf, quotedKey } from '../../src/index.ts'
+import { leasedNameOf, mainKeyOf, mainPrefixOf, quotedKey } from '../../src/index.ts'
 
 const textOf = (bytes: Uint8Array | null): string | null => bytes && Buffer.from(bytes).toString()
 
@@ -20,6 +20,15 @@ test.each([
   ['user:1', null],
 ])('mainKeyOf maps the key %j to %j', (key, main) => {
   expect(textOf(mainKeyOf(Buffer.from(key)))).toBe(main)
+})
+
+test.each([
+  ['\0fill:\0db16\0{16}user:1', 'user:1'],
+  ['\0db16\0{16}\0fill:user:1', null],
+  ['\0fill:ended/user:1', null],
+  ['\0fill:user:1', null],
+])('leasedNameOf maps the key %j to %j', (key, name) => {
+  expect(textOf(leasedNameOf(Buffer.from(key)))).toBe(name)
 })
 
 test("every key with a given prefix has a main key that starts with that prefix's main prefix", () => {

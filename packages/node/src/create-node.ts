@@ -214,7 +214,7 @@ class Node implements QuorateNode {
   }
 
   async slotEntries(group: number, slot: number): Promise<readonly StagedEntry[] | null> {
-    const range = { slots: [slot], after: new Uint8Array(0), limit: Number.MAX_SAFE_INTEGER }
+    const range = { slots: [slot], after: new Uint8Array(0), limit: 2 ** 31 - 1, isFlushed: false }
     const page = await this.#deps?.replicas.get(group)?.shard?.moving.entries(range)
     if (page?.next) throw new RangeError(`slot ${slot} is too large to be read at once`)
     return page?.entries ?? null

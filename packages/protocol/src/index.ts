@@ -80,7 +80,7 @@ export { stagedEntryBytes } from './section/slot-sections.ts'
 export type * from './scan/scan.ts'
 export { nextSlotIn } from './keys/slot-bitmap.ts'
 export type { CountPage, DatabaseCount, KeyPage, ScannedKey } from './scan/key-scan.ts'
-export { isDataKind, keyKindOf, mayBeLockOrPlaceholder, redisTypeOf } from './scan/key-kind.ts'
+export { isDataKind, isFlushedWith, keyKindOf, mayBeLockOrPlaceholder, redisTypeOf } from './scan/key-kind.ts'
 export { databaseOfKey, withoutDatabase } from './keys/database-of-key.ts'
 export { scannedEntryBytes } from './scan/scan-codec.ts'
 export { startsWith } from './bytes/starts-with.ts'
@@ -91,6 +91,7 @@ export { copiedEntryBytes } from './client/copy-codec.ts'
 export type * from './client/client-frame.ts'
 export type * from './client/near.ts'
 export * from './client/raw-client.ts'
+export { flushAtOnce } from './client/flush-database.ts'
 export { deleteKeys, deletePrefix, type KeyDeletion } from './client/delete-prefix.ts'
 export type * from './client/watch.ts'
 export { isAfter, slotOfFilter } from './client/watch.ts'
@@ -270,6 +271,7 @@ export {
   clusterLevelFromFeatures,
   directoryFormatOf,
   ENTRY_CLASSES_LEVEL,
+  FLUSH_LEVEL,
   FIRST_LEVEL,
   LEVEL,
   LEVEL_MIN,

@@ -9,6 +9,8 @@ export const LEVEL: number = 16
  * its deadline but keep the rest. No write asks for it, so that the cluster can roll back until the upgrade is finalized.
  */
 export const ENTRY_CLASSES_LEVEL: number = 16
+/** The effect `flush` needs this level. Until the upgrade is finalized, a database is flushed key by key. */
+export const FLUSH_LEVEL: number = 16
 /** Nodes write value files from this level on. It adds nothing to logs or frames, and only its directory format matters. */
 export const VALUE_FILES_LEVEL: number = 15
 /**

@@ -33,6 +33,7 @@ export interface Savepoint {
   readonly messages: number
   readonly messageBytes: number
   readonly removesFirst: boolean | null
+  readonly flushed: Buffer | null
 }
 
 /** What `retractAttempt` restores beside the writes. */

@@ -8,11 +8,10 @@ import {
   type Effect,
   type EntryClass,
   isCollectionKey,
-  type LargeProgramLimits,
+  isFlushedWith,
   limits,
   pinnedDatabaseOf,
   programLimits,
-  quotedKey,
   slotOf,
   type Value,
   exceedsKeyLimit,
@@ -20,12 +19,20 @@ import {
 } from '@quorate/protocol'
 import { HeadValue } from './formats/head.ts'
 import { effectsOf } from './draft-effects.ts'
-import { type DraftEntry, draftEntry, editedSizeOf, sizeOf, visible } from './draft-entry.ts'
-import { CommandError, CrossSlotError, TooLarge, TransactionAbort, wrongKeyLength } from './errors.ts'
+import { type DraftEntry, draftEntry, editedSizeOf, sampleOf, sizeOf, visible } from './draft-entry.ts'
+import { checkLargeWrites, checkUsedKeys, PUBLISHED_BYTES_MAX, publishedBytesOf } from './draft-limits.ts'
+import {
+  CommandError,
+  CrossSlotError,
+  keyNotAllowed,
+  notAllowed,
+  TransactionAbort,
+  wrongKeyLength,
+} from './errors.ts'
 import type { ProgramHost } from './host.ts'
 import { type ListedAccess, withAccess } from './listed-access.ts'
 import type { KeyListing } from './key-listing.ts'
-import { limitError, programLimitError } from './limit-errors.ts'
+import { limitError } from './limit-errors.ts'
 import type { Attempt, Row, Savepoint } from './draft-rows.ts'
 import { exceedsMainThreadBudget } from './work-limit.ts'
 
@@ -38,16 +45,8 @@ type Access = 'read' | 'write'
  * only after the run.
  */
 const WRITTEN_BYTES_MAX = 268_435_456
-/** 16 MiB for the messages of one transaction, including the overhead of each. */
-export const PUBLISHED_BYTES_MAX = 16_777_216
-const MESSAGE_BYTES = 128
 /** An entry counts towards `touchedBytes` with this many bytes more than its value. */
 const ENTRY_BYTES = 100
-/**
- * A large program may use this many times its limit of entries in keys, because missing and listed keys take memory too. A queue deletes
- * about five missing keys with each job.
- */
-const USED_KEYS_PER_ENTRY = 4
 /** `sizeOf` counts one byte for the type of a value. */
 const ROW_BYTES_MAX = 1 + limits.valueBytes
 const ACCESS_WORK = 0.5
@@ -55,9 +54,6 @@ const NEW_ROW_WORK = 1.5
 /** A key of 16 KiB is looked up by its digest. */
 const DIGEST_WORK = 64
 const WRITTEN_BYTES_PER_WORK = 2_048
-
-export const publishedBytesOf = ({ channel, payload }: ChannelMessage): number =>
-  channel.length + payload.length + MESSAGE_BYTES
 
 export class Draft {
   readonly messages: ChannelMessage[] = []
@@ -100,6 +96,8 @@ export class Draft {
   #messageBytes = 0
   /** Whether the program's first write removed something. Null until the first write. */
   #removesFirst: boolean | null = null
+  /** The prefix of the database that the program has flushed. Invariant: no row has a `written` from before the flush that it removes. */
+  #flushed: Buffer | null = null
 
   constructor(host: ProgramHost, budget: WorkBudget) {
     this.#host = host
@@ -108,6 +106,10 @@ export class Draft {
 
   get removesFirst(): boolean {
     return this.#removesFirst === true
+  }
+
+  get hasFlushed(): boolean {
+    return this.#flushed !== null
   }
 
   /**
@@ -133,7 +135,7 @@ export class Draft {
     this.#listings.set(prefix, listing)
     this.#attempt?.newListings.push(prefix)
     this.#listedKeys += listing.keys.length
-    this.#checkUsedKeys()
+    checkUsedKeys(this.#rows.size + this.#listedKeys, this.#host.large?.limits)
   }
 
   /** Returns the keys with this prefix that the program has written or deleted, and that the token may read. */
@@ -146,9 +148,10 @@ export class Draft {
     return keys
   }
 
-  /** Takes a key in Latin-1. Returns null if the program has deleted it, and undefined if the program has not changed it. */
+  /** Takes a key in Latin-1. Returns null if the program has deleted or flushed it, and undefined if the program has not changed it. */
   writtenEntry(name: string): DraftEntry | null | undefined {
-    return this.#rows.get(name)?.written
+    const written = this.#rows.get(name)?.written
+    return written === undefined && this.hasFlushed ? null : written
   }
 
   /** Returns null for a missing key and for a placeholder. A command that reveals no value may ask for the right to write instead. */
@@ -231,6 +234,17 @@ export class Draft {
     return visible(entry) !== null
   }
 
+  /** Removes all keys of the pinned database with this prefix, except native locks. The collector frees their pages. */
+  flush(prefix: Buffer): void {
+    this.checkKey(prefix)
+    // Rights are given by prefixes, so the right to write this key covers the whole database.
+    if (!this.#host.may('write', prefix)) throw notAllowed('write all keys of the database')
+    this.#budget.charge(this.#changed.length * ACCESS_WORK)
+    this.#removesFirst ??= true
+    this.#flushed = prefix
+    for (const row of this.#changed) if (this.#isFlushed(row, row.written ?? null)) this.#write(row, null)
+  }
+
   /** Reads a collection's page or owner record. The caller has checked the rights at the collection's own key. */
   getInternal(key: Buffer): DraftEntry | null {
     return this.#current(this.#row(key))
@@ -287,6 +301,7 @@ export class Draft {
       messages: this.messages.length,
       messageBytes: this.#messageBytes,
       removesFirst: this.#removesFirst,
+      flushed: this.#flushed,
     })
   }
 
@@ -308,6 +323,7 @@ export class Draft {
     this.messages.length = savepoint.messages
     this.#messageBytes = savepoint.messageBytes
     this.#removesFirst = savepoint.removesFirst
+    this.#flushed = savepoint.flushed
   }
 
   /** Opens a savepoint that also covers reads, for a command that may have to be repeated. Attempts do not nest. */
@@ -354,7 +370,8 @@ export class Draft {
   }
 
   effects(): Effect[] {
-    return effectsOf(this.#changed, this.#host.hasClasses === true)
+    const effects = effectsOf(this.#changed, this.#host.hasClasses === true)
+    return this.#flushed === null ? effects : [{ op: 'flush', key: this.#flushed }, ...effects]
   }
 
   #userRow(key: Buffer, access: Access): Row {
@@ -397,33 +414,21 @@ export class Draft {
       this.#rows.set(name, row)
       this.#attempt?.newRows.push(row)
       this.#budget.charge(NEW_ROW_WORK)
-      this.#checkUsedKeys()
+      checkUsedKeys(this.#rows.size + this.#listedKeys, this.#host.large?.limits)
     }
     return row
   }
 
-  /** In an ordinary program, the limit of work bounds these keys. */
-  #checkUsedKeys(): void {
-    const keysMax = USED_KEYS_PER_ENTRY * (this.#host.large?.limits.keys ?? Infinity)
-    if (this.#rows.size + this.#listedKeys > keysMax)
-      throw new TooLarge(
-        limitError(
-          'keys',
-          `ERR the command, script or transaction uses more than ${keysMax} keys, including missing and listed ones; nothing was done`,
-        ),
-      )
-  }
-
-  /** The host sees the writes only after the run, and they would extend the limit of work of an endless loop until then. */
-  #checkLargeWrites(large: LargeProgramLimits): void {
-    if (this.#writtenEntries > large.keys) throw new TooLarge(programLimitError('keys', 0, large))
-    // The log holds only the changed part of a value that was read.
-    if (this.#writtenBytes > large.entryBytes + this.#foundBytes)
-      throw new TooLarge(programLimitError('written_bytes', this.#writtenBytes - this.#foundBytes, large))
-  }
-
   #current(row: Row): DraftEntry | null {
-    return row.written === undefined ? this.#stored(row) : row.written
+    if (row.written !== undefined) return row.written
+    const stored = this.#stored(row)
+    return this.#isFlushed(row, stored) ? null : stored
+  }
+
+  #isFlushed({ key }: Row, entry: DraftEntry | null): boolean {
+    return (
+      this.#flushed !== null && entry !== null && isFlushedWith(this.#flushed, key, sampleOf(entry.value))
+    )
   }
 
   #stored(row: Row): DraftEntry | null {
@@ -467,7 +472,8 @@ export class Draft {
       this.#writtenBytes + ENTRY_BYTES * this.#writtenEntries,
     )
     const large = this.#host.large?.limits
-    if (large !== undefined) this.#checkLargeWrites(large)
+    if (large !== undefined)
+      checkLargeWrites(this.#writtenEntries, this.#writtenBytes - this.#foundBytes, large)
     // The leader would refuse so many entries too, but only after the whole run.
     if (this.hasMainThreadBudget && this.#writtenEntries > programLimits.keys) throw exceedsMainThreadBudget()
   }
@@ -488,10 +494,3 @@ export class Draft {
     row.written = written
   }
 }
-
-const notAllowed = (action: string): TransactionAbort =>
-  new TransactionAbort(`NOPERM the token is not allowed to ${action}; nothing was done`)
-
-/** The key is converted because each character of an error reply stands for one byte. */
-const keyNotAllowed = (access: Access, key: Buffer): TransactionAbort =>
-  notAllowed(`${access} the key ${Buffer.from(quotedKey(key)).toString('latin1')}`)

@@ -1,5 +1,5 @@
 // The ways in which a command fails.
-import { type LargeProgramLimits, limits } from '@quorate/protocol'
+import { type LargeProgramLimits, limits, quotedKey } from '@quorate/protocol'
 import { limitError, memoryAdvice } from './limit-errors.ts'
 import { ErrorReply, REPLY_BYTES_MAX, REPLY_VALUES_MAX } from './reply.ts'
 
@@ -85,3 +85,10 @@ export const noScript: ErrorReply = new ErrorReply('NOSCRIPT No matching script.
 
 export const wrongArgumentCount = (name: string): ErrorReply =>
   new ErrorReply(`ERR wrong number of arguments for '${name}' command`)
+
+export const notAllowed = (action: string): TransactionAbort =>
+  new TransactionAbort(`NOPERM the token is not allowed to ${action}; nothing was done`)
+
+/** The key is converted because each character of an error reply stands for one byte. */
+export const keyNotAllowed = (access: 'read' | 'write', key: Buffer): TransactionAbort =>
+  notAllowed(`${access} the key ${Buffer.from(quotedKey(key)).toString('latin1')}`)

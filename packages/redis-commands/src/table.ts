@@ -8,6 +8,7 @@ import { keylessCommands } from './keyless.ts'
 import { type CountedCommand, withLookupRules } from './lookups.ts'
 import { copyCommands } from './keys/copy.ts'
 import { databaseWideCommands } from './keys/database-wide.ts'
+import { flushCommands } from './keys/flush.ts'
 import { inspectingCommands } from './keys/inspect.ts'
 import { genericCommands } from './keys/keys.ts'
 import { sortCommands } from './keys/sort.ts'
@@ -50,6 +51,7 @@ export const commandsInPrograms: ReadonlyMap<string, CountedCommand> = withLooku
   ...databaseWideCommands,
   ...nativeValueCommands,
   ...groupPollCommands,
+  ...flushCommands,
 })
 
 /** Longer than any command's name. */

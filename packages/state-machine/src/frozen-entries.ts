@@ -5,6 +5,7 @@ import { viewEntryRow } from './entries/entry.ts'
 import { decodeMachineHeader } from './machine-header.ts'
 import { rowKind } from './rows/row-kind.ts'
 import type { CheckpointRow } from './shard-state.ts'
+import { Flushes, isFlushRow } from './slots/flushes.ts'
 import { decodeContentRow } from './slots/slot-content.ts'
 import { isServed } from './slots/slot-owner.ts'
 import { SlotOwnership } from './slots/slot-ownership.ts'
@@ -22,7 +23,7 @@ export class FrozenEntries {
   readonly lastVersion: number
   /** A bitmap of the requested slots that this shard serves. This field, `count` and `bytes` are final once `hasMetadata` is true. */
   readonly slots: Uint8Array = new Uint8Array(limits.slots / 8)
-  /** The number of entries in these slots, including expired entries that have not been swept yet. */
+  /** The number of entries in these slots, including expired and flushed entries that have not been removed yet. */
   count = 0
   bytes = 0
   /** True once all ownership and slot rows, which precede the entry rows, have been read. */
@@ -30,6 +31,7 @@ export class FrozenEntries {
   /** True once there are no more entries to read. */
   isDone = false
   readonly #wanted: Uint8Array
+  readonly #flushes: Flushes = new Flushes()
 
   /** `machine` is the encoded header (`Frozen.machine`) of the checkpoint being read. `wanted` is a bitmap of the slots to copy. */
   constructor(machine: Uint8Array, wanted: Uint8Array) {
@@ -46,6 +48,7 @@ export class FrozenEntries {
     const entries: CopiedEntry[] = []
     for (const row of rows) {
       if (row.kind === rowKind.ownership) this.#readOwnership(row)
+      else if (isFlushRow(row)) this.#flushes.restore(row.slot, row.value)
       else if (row.kind === rowKind.slot) this.#count(row)
       else this.hasMetadata = true
       if (row.kind === rowKind.entry && has(this.slots, row.slot)) this.#add(row, entries)
@@ -87,6 +90,7 @@ export class FrozenEntries {
     const { value, version, deadline, pinned, entryClass } = viewEntryRow(row)
     // Skip entries that had expired at the time of the checkpoint, even if they were not swept yet.
     if (deadline !== 0 && deadline <= this.clock) return
+    if (this.#flushes.hides(key, { version, value })) return
     entries.push({ key, value, version, expiresAt: deadline, pinned, entryClass })
   }
 }

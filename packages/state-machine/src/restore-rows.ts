@@ -3,6 +3,7 @@ import { BadStateError } from './rows/bad-state-error.ts'
 import { rowKind } from './rows/row-kind.ts'
 import type { SessionTable } from './sessions/session-table.ts'
 import type { CheckpointRow } from './shard-state.ts'
+import { isFlushRow } from './slots/flushes.ts'
 import type { SlotTable } from './slots/slot-table.ts'
 
 export function restoreRows(rows: Iterable<CheckpointRow>, slots: SlotTable, sessions: SessionTable): void {
@@ -10,6 +11,7 @@ export function restoreRows(rows: Iterable<CheckpointRow>, slots: SlotTable, ses
   for (const row of rows) {
     const { slot, key, value } = row
     if (row.kind === rowKind.ownership) slots.restoreOwnership(slot, key, value)
+    else if (isFlushRow(row)) slots.flushes.restore(slot, value)
     else if (row.kind === rowKind.slot) slots.restoreContent(slot, key, value)
     else if (row.kind === rowKind.session) sessionRows.push(row)
     else throw new BadStateError(`unexpected row kind ${row.kind}`)

@@ -13,6 +13,7 @@ import { decodeMachineHeader, encodeMachineHeader } from './machine-header.ts'
 import { rowKind } from './rows/row-kind.ts'
 import { decodeSessionRow, hashSession } from './sessions/session.ts'
 import type { CheckpointRow } from './shard-state.ts'
+import { Flushes, isFlushRow } from './slots/flushes.ts'
 import { decodeContentRow, hashContent, noContent, type SlotContent } from './slots/slot-content.ts'
 import { SlotOwnership } from './slots/slot-ownership.ts'
 
@@ -43,6 +44,7 @@ class ShardScrub implements Scrub {
   readonly #machine: Uint8Array | null
   /** The ownership row sorts first, so ownership is known by the time the slot rows are checked. */
   readonly #ownership: SlotOwnership = new SlotOwnership()
+  readonly #flushes: Flushes = new Flushes()
   /** The totals declared by slot rows that have not been compared with their entries yet. */
   readonly #declared = new Map<number, SlotContent>()
   /** Running totals of the rows, for comparison with the checkpoint header. */
@@ -105,7 +107,7 @@ class ShardScrub implements Scrub {
       case rowKind.ownership:
         return this.#ownershipRow(row)
       case rowKind.slot:
-        return this.#slotRow(row)
+        return isFlushRow(row) ? this.#flushRow(row) : this.#slotRow(row)
       case rowKind.session:
         return this.#sessionRow(row)
       case rowKind.entry:
@@ -132,6 +134,11 @@ class ShardScrub implements Scrub {
     this.#totals.entries += content.count
     this.#totals.entryBytes += content.bytes
     addHash(this.#totals.slotHash, hashContent(content))
+  }
+
+  #flushRow({ slot, value }: CheckpointRow): void {
+    if (!this.#declared.has(slot)) throw new BadStateError(`slot ${slot}: found a flush, but no slot row`)
+    this.#flushes.restore(slot, value)
   }
 
   #sessionRow({ slot, key, value }: CheckpointRow): void {
@@ -177,6 +184,8 @@ class ShardScrub implements Scrub {
 
   #compareHead(machine: Uint8Array): void {
     const { clock, lastVersion, isTracked, isWatched, hasHadPages } = decodeMachineHeader(machine)
+    const slotHash = { ...this.#totals.slotHash }
+    addHash(slotHash, this.#flushes.hash())
     // The header's encoding is canonical, so comparing bytes is equivalent to comparing fields.
     const rebuilt = encodeMachineHeader({
       group: this.#group,
@@ -186,6 +195,7 @@ class ShardScrub implements Scrub {
       isWatched,
       hasHadPages,
       ...this.#totals,
+      slotHash,
     })
     if (rebuilt.some((byte, at) => byte !== machine[at]))
       throw new BadStateError('slot and session rows do not add up to the totals in the checkpoint header')

@@ -59,7 +59,7 @@ export class ShardMachine implements ShardState {
   readonly group: number
   readonly #slots: SlotTable = new SlotTable()
   readonly #sessions: SessionTable = new SessionTable()
-  readonly #databases: DatabaseCounts = new DatabaseCounts()
+  readonly #databases: DatabaseCounts = new DatabaseCounts(this.#slots.flushes)
   readonly #kept: KeptEntries = new KeptEntries(this.#slots)
   readonly #known: InMemoryEntries
   readonly #deadlines: DeadlineIndex
@@ -71,6 +71,8 @@ export class ShardMachine implements ShardState {
   readonly #pages: PageReads
   readonly counts: ShardCounts = { ...zeroShardCounts }
   garbageCandidates: readonly GarbageCandidate[] = []
+  readonly flushes: ShardState['flushes'] = this.#slots.flushes
+  flushedPrefixes: readonly Uint8Array[] = []
   hasHadPages = false
   isPartlyApplied = false
   pageChanges: readonly EntryChange[] = noChanges
@@ -319,6 +321,7 @@ export class ShardMachine implements ShardState {
       lockChanges: previous?.lockChanges ?? [],
       pageChanges: previous?.pageChanges ?? [],
       garbageCandidates: previous?.garbageCandidates ?? [],
+      flushedPrefixes: previous?.flushedPrefixes ?? [],
       changes: previous === null ? (reportsChanges ? [] : null) : previous.changes,
       needsAnswers,
       returnedValueBytes: 0,
@@ -353,6 +356,7 @@ export class ShardMachine implements ShardState {
     this.#removals = removals
     this.#lockChanges = context.lockChanges
     this.garbageCandidates = context.garbageCandidates
+    this.flushedPrefixes = context.flushedPrefixes
     this.hasHadPages ||= context.garbageCandidates.length > 0
     this.pageChanges = context.pageChanges
     this.#changes = context.changes ?? noChanges

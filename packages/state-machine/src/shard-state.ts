@@ -14,6 +14,7 @@ import type { ReadStep, ReadTicket } from './reads/shard-read.ts'
 import type { CopyRequest, CopyStep, CopyTicket } from './reads/shard-copy.ts'
 import type { ScanStep, ScanTicket, SearchBudget, WalkedEntries } from './reads/shard-scan.ts'
 import type { EntryChange, Removal, ReplicatedState, RowScan, SlotChange } from './replicated-state.ts'
+import type { Flushes } from './slots/flushes.ts'
 import type { SlotOwner, SlotState } from './slots/slot-owner.ts'
 import type { ShardCounts } from './shard-counts.ts'
 
@@ -43,6 +44,10 @@ export interface ShardState extends ReplicatedState {
   readonly lockChanges: readonly LockChange[]
   /** The collections whose pages may have become garbage in the latest `apply`. */
   readonly garbageCandidates: readonly GarbageCandidate[]
+  /** The prefixes of the databases that the latest `apply` flushed. `changes` has nothing about their entries. */
+  readonly flushedPrefixes: readonly Uint8Array[]
+  /** The flushes whose entries are not all freed yet. `stats` and the totals of slots still include those entries. */
+  readonly flushes: Pick<Flushes, 'isEmpty' | 'all' | 'of' | 'hides'>
   /** True once the shard has held a paged collection. While it is false, the leader need not search for garbage. */
   readonly hasHadPages: boolean
   /** Increases whenever this shard starts or stops serving slots. Not part of the replicated state. */

@@ -20,7 +20,7 @@ import {
   VictimBatch,
   type VictimRequest,
 } from '@quorate/state-machine'
-import { databaseQuotaOf } from './database-quotas.ts'
+import { databaseBytesIn, databaseQuotaOf } from './database-quotas.ts'
 import { fetchRows } from './fetch-rows.ts'
 import { type EvictionQuota, Evictor, type EvictorDeps } from './evictor.ts'
 
@@ -126,7 +126,7 @@ export class DatabaseEviction implements EvictionQuota {
     const { host, replica, garbageBytes } = this.#deps
     const quota = databaseQuotaOf(host.map)
     // Known garbage counts as freed. Otherwise the database would be emptied while the collector works.
-    const kept = replica.state.pinnedBytesIn(this.#slot) - garbageBytes(this.#slot)
+    const kept = databaseBytesIn(replica.state, this.#slot) - garbageBytes(this.#slot)
     if (quota === 0 || kept <= 0) return 0
     const wanted = kept + this.#neededBytes
     this.#isShrinking ||= wanted > quota * EVICTION_START

@@ -1,5 +1,5 @@
 // The quotas of the pinned databases. The pinned bytes of such a database's slot count against the database, and not against its shard
-// (docs/internals/programs.md, "Pinned databases"). Stored replies count against neither.
+// (docs/internals/programs.md, "Pinned databases"). Stored replies and flushed entries count against neither.
 //
 // A program that would fit once the collector has freed the slot's garbage is refused as `OVERLOADED`, so that the client repeats it. A
 // new leader assumes this until it has examined the slot's owner records. A program that makes at least twice as much garbage as it
@@ -28,7 +28,13 @@ export type QuotaId = 'shard' | number
 
 export const quotaIdOf = (slot: number): QuotaId => (isPinnedDatabaseSlot(slot) ? slot : 'shard')
 
-type PinnedState = Pick<ShardState, 'stats' | 'pinnedBytesIn'>
+type PinnedState = Pick<ShardState, 'stats' | 'pinnedBytesIn' | 'flushes'>
+
+const flushedBytesIn = (state: PinnedState, slot: number): number => state.flushes.of(slot)?.bytes ?? 0
+
+/** Returns the size of the database in a slot, without the entries that a flush has yet to free. */
+export const databaseBytesIn = (state: PinnedState, slot: number): number =>
+  Math.max(0, state.pinnedBytesIn(slot) - flushedBytesIn(state, slot))
 
 /** Returns the shard's statistics with the sizes that count against its own limit. */
 export function statsWithoutDatabases(state: PinnedState): ShardStats {
@@ -56,7 +62,7 @@ export function slotSizesWithoutDatabases(state: ShardState): SlotSize[] {
 /** Returns the lowest size limit of the cluster with which the shard's databases are within their quotas. */
 export const limitForDatabases = (state: PinnedState): number =>
   Math.ceil(
-    Math.max(...pinnedDatabases.map(({ slot }) => state.pinnedBytesIn(slot))) / PINNED_DATABASE_FRACTION,
+    Math.max(...pinnedDatabases.map(({ slot }) => databaseBytesIn(state, slot))) / PINNED_DATABASE_FRACTION,
   )
 
 /** Returns the quota of each pinned database in bytes, or 0 for no limit. */
@@ -84,8 +90,20 @@ export class DatabaseQuotas {
 
   fits(slot: number, growth: number, removesFirst = false): boolean {
     const quota = databaseQuotaOf(this.#map) * (removesFirst ? REMOVAL_HEADROOM : 1)
-    const bytes = this.#replica.state.pinnedBytesIn(slot) + (this.#pending.get(slot) ?? 0) + growth
+    const stored = databaseBytesIn(this.#replica.state, slot) + this.flushBacklog(slot)
+    const bytes = stored + (this.#pending.get(slot) ?? 0) + growth
     return bytes <= quota || bytes - this.#replyBytes(slot) <= quota
+  }
+
+  /**
+   * Returns the flushed bytes beyond those of one full database. They count against the quota until they are freed, or a client that fills
+   * and flushes faster than the leader frees would fill the disk.
+   */
+  flushBacklog(slot: number): number {
+    return Math.max(
+      0,
+      flushedBytesIn(this.#replica.state, slot) - databaseQuotaOf(this.#map) * REMOVAL_HEADROOM,
+    )
   }
 
   /** Returns true if the growth may fit once this much of the database has been freed, and the pending native writes are applied. */
@@ -93,7 +111,7 @@ export class DatabaseQuotas {
     return this.fits(
       slot,
       growth -
-        Math.min(freedBytes, this.#replica.state.pinnedBytesIn(slot) - this.#replyBytes(slot)) -
+        Math.min(freedBytes, databaseBytesIn(this.#replica.state, slot) - this.#replyBytes(slot)) -
         (this.#estimated.get(slot) ?? 0),
       removesFirst,
     )

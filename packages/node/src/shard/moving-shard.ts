@@ -18,6 +18,8 @@ export interface SlotRows {
   readonly after: Uint8Array
   /** If set, the range has only the keys that begin with it. */
   readonly prefix?: Uint8Array
+  /** If set, the range has only the flushed entries, or only the others. */
+  readonly isFlushed?: boolean
   readonly limit: number
 }
 
@@ -40,7 +42,7 @@ export interface RowPage<Row> {
 
 export interface MovingShard {
   readonly group: GroupId
-  readonly state: Pick<ShardState, 'slotOwner' | 'slotContent' | 'lastVersion'>
+  readonly state: Pick<ShardState, 'slotOwner' | 'slotContent' | 'lastVersion' | 'flushes'>
   readonly dirtyKeys: DirtyKeys
   /** True if this replica leads, and has applied all that earlier leaders committed. */
   readonly leads: boolean

@@ -20,6 +20,7 @@ import { byteLimitOf } from './byte-limit.ts'
 import { ShardEviction } from './shard-eviction.ts'
 import { WriteAdmission } from './write-admission.ts'
 import { executeRead, type ReadCallbacks } from './execute-read.ts'
+import { FlushCollector } from './flush-collector.ts'
 import { HostedShard } from './hosted-shard.ts'
 import type { ReplicaHost } from '../replication/group/host.ts'
 import { ShardLocks } from './locks/shard-locks.ts'
@@ -99,6 +100,7 @@ export class Shard implements ReplicaBehaviour {
   readonly #barriers: ShardBarriers
   readonly #notifier: KeyspaceNotifier
   readonly #programs: ShardPrograms
+  readonly #flushes: FlushCollector
   #isBootstrapping = false
   /** True if the shard has ever had slots. */
   #isBootstrapped = false
@@ -127,6 +129,8 @@ export class Shard implements ReplicaBehaviour {
     this.#admission = new WriteAdmission({ ...deps, lockCount: () => this.locks.count }, this.#eviction)
     const [admission, eviction, fetches] = [this.#admission, this.#eviction, this.#fetches]
     this.#programs = new ShardPrograms({ ...parts, executor, large, admission, eviction, moving, fetches })
+    const hasGarbage = (slot: number): boolean => this.#programs.pinnedGarbageBytes(slot) > 0
+    this.#flushes = new FlushCollector({ host, replica, moving, hasGarbage })
   }
 
   get state(): ShardState {
@@ -400,6 +404,7 @@ export class Shard implements ReplicaBehaviour {
     this.#sweeper.schedule()
     this.#eviction.maybeEvict()
     this.#programs.caughtUp()
+    this.#flushes.maybeStart()
   }
 
   ended(): void {
@@ -414,6 +419,7 @@ export class Shard implements ReplicaBehaviour {
     this.watch.stop()
     this.#sweeper.stop()
     this.#eviction.stop()
+    this.#flushes.stop()
     this.#programs.stop('REPLICA_STOPPED')
   }
 

@@ -12,7 +12,12 @@ import { ENTRY_OVERHEAD_BYTES, type ShardStats } from '@quorate/state-machine'
 import type { Rejection } from '../base/overloads.ts'
 import type { Requester } from '../base/requests.ts'
 import { byteLimitOf } from './byte-limit.ts'
-import { DatabaseQuotas, pinnedGrowthBySlot, statsWithoutDatabases } from './database-quotas.ts'
+import {
+  databaseBytesIn,
+  DatabaseQuotas,
+  pinnedGrowthBySlot,
+  statsWithoutDatabases,
+} from './database-quotas.ts'
 import type { ShardEviction, ShardEvictionDeps } from './shard-eviction.ts'
 
 /** Maximum number of bytes by which an entry can be larger than the command that creates it. */
@@ -42,6 +47,8 @@ export interface ProgramGrowth {
   /** The change in the size of pinned entries. */
   readonly pinnedBytes: number
   readonly removesFirst: boolean
+  /** True if the program flushes its database. The sizes then leave out the entries that it flushes. */
+  readonly flushes: boolean
   /**
    * Returns true if, among these entries, the program's garbage is at least twice its growth, as after a trim that writes the remaining
    * members anew.
@@ -141,13 +148,23 @@ export class WriteAdmission {
   }
 
   /** Admits a program after its run, because a short script can write megabytes. A program that grows nothing is always admitted. */
-  admitProgram({ slot, bytes, pinnedBytes, removesFirst, shrinks }: ProgramGrowth): ProgramAdmission {
+  admitProgram({
+    slot,
+    bytes,
+    pinnedBytes,
+    removesFirst,
+    flushes,
+    shrinks,
+  }: ProgramGrowth): ProgramAdmission {
     const limit = this.#limit
     if (limit === 0) return () => {}
     const inDatabase = isPinnedDatabaseSlot(slot) ? pinnedBytes : 0
     const growth = Math.max(0, bytes - inDatabase)
     const pinned = Math.max(0, pinnedBytes - inDatabase)
-    if (inDatabase > 0 && !this.#databases.fits(slot, inDatabase, removesFirst) && !shrinks('pinned'))
+    if (inDatabase > 0 && flushes) {
+      if (!this.#databases.fits(slot, inDatabase - databaseBytesIn(this.#deps.replica.state, slot)))
+        return this.#databases.flushBacklog(slot) > 0 ? 'eviction' : 'databaseFull'
+    } else if (inDatabase > 0 && !this.#databases.fits(slot, inDatabase, removesFirst) && !shrinks('pinned'))
       return this.#mayGetRoom(slot, inDatabase, removesFirst) ? 'eviction' : 'databaseFull'
     const excess =
       pinned > 0 ? this.#stats.pinnedBytes + this.#pendingPinned + pinned - limit * PINNED_FRACTION : 0
@@ -161,9 +178,10 @@ export class WriteAdmission {
 
   /** Returns true if the write should be repeated, because the database evicts for it, or may turn out to hold less than it seems. */
   #mayGetRoom(slot: number, growth: number, removesFirst: boolean): boolean {
+    if (this.#databases.flushBacklog(slot) > 0) return true
     const garbage = this.#deps.garbage()
     if (this.#eviction.databases.makeRoom(slot, growth) || garbage.replyBytes(slot) === null) return true
-    // The client tries again while the collector frees space, for example after FLUSHDB. Admitting the write at once would exceed the
+    // The client tries again while the collector frees space, for example after a DEL. Admitting the write at once would exceed the
     // quota if the pages turn out to be alive, as they do after RENAME. It also tries again if pending native writes, which may only
     // overwrite, have reserved the space.
     return this.#databases.mayFit(slot, growth, removesFirst, garbage.pinnedGarbageBytes(slot))

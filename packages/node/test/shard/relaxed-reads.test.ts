@@ -50,6 +50,7 @@ class World {
 
 function shardOf(world: World): Shard {
   const state = {
+    flushes: { isEmpty: true },
     get appliedIndex() {
       return world.appliedIndex
     },

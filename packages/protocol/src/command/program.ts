@@ -143,6 +143,8 @@ export type Effect = { readonly key: Uint8Array } & (
   /** Changes only the deadline of an existing entry. */
   | { readonly op: 'expire'; readonly expiresAt: number }
   | { readonly op: 'delete' }
+  /** Flushes the pinned database whose prefix is `key`. It is the first effect of its program, and needs `FLUSH_LEVEL`. */
+  | { readonly op: 'flush' }
 )
 
 /** The session fields of one attempt of a writing program. They have the same meaning as in a command. */
@@ -192,7 +194,7 @@ export interface LoggedProgram {
   readonly slot: number
   /** Null if the leader did not run the program. Apply then finds its stored answer or the reason to refuse it. */
   readonly result: ProgramResult | null
-  /** Invariant: the keys are distinct and in `slot`, and the list is empty unless the status is `replied`. */
+  /** Invariant: the keys are in `slot` and, apart from that of a flush, distinct, and the list is empty unless the status is `replied`. */
   readonly effects: readonly LoggedEffect[]
 }
 

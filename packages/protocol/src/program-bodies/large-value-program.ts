@@ -1,12 +1,13 @@
-// The two programs with which a native client reads and writes a large value (docs/internals/collections.md, "Large values"). They have the encoding of
-// the package `redis-commands`, which a client is not to load, so the few fields that they use are repeated here.
+// The two programs with which a native client reads and writes a large value (docs/internals/collections.md, "Large values"), and
+// the parts that its flush shares. They have the encoding of the package `redis-commands`, which a client is not to load, so
+// the few fields that they use are repeated here.
 import { ByteReader } from '../bytes/byte-reader.ts'
 import type { Condition } from '../command/command.ts'
 import type { Value } from '../values/value.ts'
 
 const FORMAT = 1
 const replyTypes = { ran: 0, failed: 1, tooLarge: 5 } as const
-const tags = { null: 0, integer: 4, bulk: 6, array: 7 } as const
+const tags = { null: 0, ok: 2, integer: 4, bulk: 6, array: 7 } as const
 
 export interface LargeWrite {
   readonly bytes: Uint8Array
@@ -41,12 +42,14 @@ export function encodeLargeWrite(key: Uint8Array, { bytes, condition, ttl, mode 
 /** A failed condition has found a value, or else nothing or a placeholder. */
 export const largeWriteOutcomes = { written: 0, foundValue: 1, foundNoValue: 2 } as const
 
-function encodeCommand(argv: readonly (string | Uint8Array)[]): Uint8Array {
+/** Returns the body of a program with this one command. */
+export function encodeCommand(argv: readonly (string | Uint8Array)[], database = 0): Uint8Array {
   const words = argv.map((word) => (typeof word === 'string' ? Buffer.from(word) : word))
-  // Zeros stand for the flags, the seed, the database, and the empty lists of watched keys and of scripts.
+  // Zeros stand for the flags, the seed, and the empty lists of watched keys and of scripts.
   const body = Buffer.alloc(words.reduce((sum, { length }) => sum + 4 + length, 23))
   body.writeUInt8(FORMAT)
   body.writeUInt32LE(1, 6)
+  body.writeUInt8(database, 10)
   let at = body.writeUInt32LE(words.length, 11)
   for (const word of words) {
     body.set(word, body.writeUInt32LE(word.length, at))
@@ -75,6 +78,14 @@ export function decodeLargeValueReply(bytes: Uint8Array): LargeValueReply {
   for (let left = reader.u32() - 1; left > 0; left -= 1)
     integers.push(reader.u8() === tags.integer ? reader.integer() : reader.fail('expected an integer'))
   return { type: 'fields', integers, value: readValue(reader) }
+}
+
+/** Returns true if the reply of a program with one command is OK. */
+export function isOkReply(bytes: Uint8Array): boolean {
+  const reader = new ByteReader(bytes)
+  return (
+    reader.u8() === FORMAT && reader.u8() === replyTypes.ran && reader.u32() === 1 && reader.u8() === tags.ok
+  )
 }
 
 function readValue(reader: ByteReader): Value | null {

@@ -22,6 +22,10 @@ export function keyKindOf(key: Uint8Array, value: Value): KeyKind {
   return isLockRecord(key, bytes) ? 'lock' : redisTypeOf(bytes)
 }
 
+/** Returns true if a flush of the database with this prefix removes the entry. A native lock stays. */
+export const isFlushedWith = (prefix: Uint8Array, key: Uint8Array, value: Value): boolean =>
+  hasAt(key, 0, prefix) && keyKindOf(key, value) !== 'lock'
+
 /** Returns what TYPE answers for the bytes of a value. */
 export const redisTypeOf = (bytes: Uint8Array): CollectionType | 'string' =>
   isLargeValueHead(bytes) ? 'string' : (decodeCollectionHeader(bytes)?.type ?? 'string')

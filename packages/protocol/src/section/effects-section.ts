@@ -23,7 +23,7 @@ export const EFFECTS_HEADER_BYTES: number = SECTION_HEADER_BYTES + 10
 /** Returns the size of `hasAttempt u8 | [session group u32 | session version f64 | sequence f64 | ackedUpTo f64 | notAfter f64 | settles u8]`. */
 export const attemptBytes = (attempt: ProgramAttempt | null): number => (attempt === null ? 1 : 38)
 
-const effectCodes = { put: 1, expire: 2, delete: 3, splice: 4 } as const
+const effectCodes = { put: 1, expire: 2, delete: 3, splice: 4, flush: 6 } as const
 /** The code of a splice with several ranges, which a u16 counts. Only a section with the code `EFFECTS_WITH_RANGES` may have one. */
 const SPLICE_RANGES = 5
 /** The code of a put with `isCounted`. Only a section of version 2 may have one. */
@@ -101,7 +101,7 @@ function writeEffect(writer: ByteWriter, effect: LoggedEffect): void {
   const isCounted = effect.op === 'put' && effect.isCounted === true
   writer.u8(hasRanges ? SPLICE_RANGES : isCounted ? COUNTED_PUT : effectCodes[effect.op], 'effect')
   writeKey(writer, effect.key)
-  if (effect.op === 'delete') return
+  if (effect.op === 'delete' || effect.op === 'flush') return
   writer.natural(effect.expiresAt, 'expiresAt')
   if (effect.op === 'expire') return
   writer.u8(entryFlagsOf(effect.pinned, effect.entryClass), 'flags')
@@ -122,6 +122,7 @@ function readEffect(reader: ByteReader, { hasRanges, hasClasses }: EffectsForm):
   const code = reader.u8()
   const key = readKey(reader)
   if (code === effectCodes.delete) return { op: 'delete', key }
+  if (code === effectCodes.flush && hasClasses) return { op: 'flush', key }
   const expiresAt = reader.natural()
   if (code === effectCodes.expire) return { op: 'expire', key, expiresAt }
   const flags = readEntryFlags(reader, hasClasses)

@@ -9,6 +9,7 @@ import {
   type Section,
   type TransactionChange,
 } from '../command/command.ts'
+import type { LoggedEffect } from '../command/program.ts'
 import { CommandCursor } from './command-cursor.ts'
 import { CLASS_MASK } from './command-flags.ts'
 import { FLAGS_OFFSET } from './draft-chunk.ts'
@@ -24,6 +25,11 @@ function hasClass(command: CommandBody | TransactionChange): boolean {
 export const sectionVersionOf = (command: CommandBody): number =>
   hasClass(command) || needsClassesLevel(command) ? SECTION_VERSION_CLASSES : SECTION_VERSION
 
+const isNewerEffect = (effect: LoggedEffect): boolean =>
+  effect.op === 'flush' ||
+  ((effect.op === 'put' || effect.op === 'splice') && effect.entryClass !== undefined) ||
+  (effect.op === 'put' && effect.isCounted === true)
+
 /** Returns the lowest version in which the section can be encoded. */
 export function versionOfSection(section: Section): number {
   const isNewer =
@@ -31,14 +37,7 @@ export function versionOfSection(section: Section): number {
       ? section.commands.some((command) => sectionVersionOf(command) !== SECTION_VERSION)
       : section.kind === 'stage'
         ? section.entries.some(({ entryClass }) => entryClass !== undefined)
-        : section.kind === 'effects' &&
-          section.programs.some(({ effects }) =>
-            effects.some(
-              (effect) =>
-                ((effect.op === 'put' || effect.op === 'splice') && effect.entryClass !== undefined) ||
-                (effect.op === 'put' && effect.isCounted === true),
-            ),
-          )
+        : section.kind === 'effects' && section.programs.some(({ effects }) => effects.some(isNewerEffect))
   return isNewer ? SECTION_VERSION_CLASSES : SECTION_VERSION
 }
 

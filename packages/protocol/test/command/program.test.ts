@@ -46,7 +46,7 @@ const effect = fc.oneof(
       .map((ranges) => ranges.map((range, at) => ({ offset: 1_000 * at, ...range }))),
   }),
   fc.record({ op: fc.constant('expire'), key, expiresAt: natural }),
-  fc.record({ op: fc.constant('delete'), key }),
+  fc.record({ op: fc.constantFrom('delete', 'flush'), key }),
 )
 const logged = fc
   .record({

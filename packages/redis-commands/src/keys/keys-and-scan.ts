@@ -56,7 +56,7 @@ function listingOf(
   const name = prefix.toString('latin1')
   let listing = draft.listings.get(name)
   if (listing === undefined) {
-    const stored = large.listKeys(prefix)
+    const stored = draft.hasFlushed ? [] : large.listKeys(prefix)
     if (stored.length > large.limits.keys) throw new TooLarge(programLimitError('keys', 0, large.limits))
     listing = new KeyListing()
     budget.charge(listing.add(stored) * LISTED_KEY_WORK)

@@ -1,5 +1,6 @@
 // Commands that operate on all keys of a database.
 import {
+  areFlushOptions,
   CommandError,
   DATABASES,
   EMPTY_BUFFER,
@@ -13,7 +14,7 @@ import { databaseOfKey, limits, type ScanCursor, slotOf, isLongKey } from '@quor
 import { ALL_SLOTS, rangesWithin, type SlotRange } from '../cluster/topology.ts'
 import { type PortCommand, type Commands, type Context, keyOf } from '../context.ts'
 import { countDatabase } from '../keyspace/count-keys.ts'
-import { areFlushOptions, flushKeys } from '../keyspace/flush.ts'
+import { flushKeys } from '../keyspace/flush.ts'
 import { matcherOf } from '../keyspace/glob.ts'
 import { type NameFilter, listedSlots, listNames } from '../keyspace/list-names.ts'
 

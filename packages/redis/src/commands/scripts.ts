@@ -1,5 +1,6 @@
 // SCRIPT and FUNCTION. Scripts themselves run as programs.
 import {
+  areFlushOptions,
   CommandError,
   EMPTY_BUFFER,
   keywordOf,
@@ -9,7 +10,6 @@ import {
   unsupported,
 } from '@quorate/redis-commands'
 import type { Commands, Context } from '../context.ts'
-import { areFlushOptions } from '../keyspace/flush.ts'
 import { help } from './help.ts'
 
 async function exists(shas: readonly Buffer[], { scripts, client }: Context): Promise<Reply> {

@@ -1,11 +1,17 @@
 // Deletes the keys of one database or of all (docs/internals/redis-port.md, "Whole databases").
 //
-// A flush command in the log would need a level, and each replica would still have to read every entry, for the state hash, the
-// deadlines, watchers and locks. Ordinary deletes already happen exactly once, follow moving slots, check the token's rights, and work on
-// a full disk. A flush takes time for each key, and sends each key over the network twice.
+// A database that lies in one slot is flushed with one log entry (docs/internals/flush.md). The keys of other databases are listed
+// and deleted one by one, as are all keys until the upgrade is finalized. That takes time for each key, and sends each key over the network twice.
 import { QuorateError } from '@quorate/client'
-import { bufferOf, keywordOf, OK, prefixOf, type Reply } from '@quorate/redis-commands'
-import { databaseOfKey, type KeyRange, pinnedDatabases } from '@quorate/protocol'
+import { bufferOf, isPinnedDatabase, OK, prefixOf, type Reply } from '@quorate/redis-commands'
+import {
+  databaseOfKey,
+  FLUSH_LEVEL,
+  flushAtOnce,
+  type KeyRange,
+  pinnedDatabases,
+  type Program,
+} from '@quorate/protocol'
 import { ALL_SLOTS } from '../cluster/topology.ts'
 import type { ClientState, Context } from '../context.ts'
 import { failureOf, partialFailure } from '../protocol/failure-of.ts'
@@ -15,6 +21,10 @@ import { nameOf } from './key-read.ts'
 const BATCH_KEYS = 1_000
 /** With two batches in flight, followers and disks work on one while the leader prepares the other. More would delay other clients. */
 const BATCHES_IN_FLIGHT = 2
+
+/** Returns true if this connection's flush of the stored database can be one log entry, and so a command of a program. */
+export const flushesAtOnce = ({ server }: Pick<Context, 'server'>, database: number): boolean =>
+  isPinnedDatabase(database) && server.hasLevel(FLUSH_LEVEL) && server.writesAllKeys()
 
 /**
  * Deletes the keys of all slots, even on the cluster port. A client may not know every node after a restart, and must not get OK while keys
@@ -29,9 +39,12 @@ export async function flushKeys(context: Context, isAll: boolean): Promise<Reply
       if (typeof end !== 'boolean') failures.push(end)
     }
   }
+  const flushed = await flushWholeDatabases(context, isAll, failures)
+  hasStarted ||= flushed.size > 0
+  const ranges = failures.length > 0 ? [] : rangesOf(context.client, isAll, flushed)
   const running: Promise<unknown>[] = []
   try {
-    for await (const batch of batchesOf(context, isAll)) {
+    for await (const batch of batchesOf(context, ranges, isAll, flushed)) {
       running.push(clear(batch).catch((error: unknown) => failures.push(error)))
       if (running.length === BATCHES_IN_FLIGHT) await running.shift()
       if (failures.length > 0) break
@@ -47,27 +60,66 @@ export async function flushKeys(context: Context, isAll: boolean): Promise<Reply
   throw error
 }
 
-/** Every kind of flush takes SYNC, ASYNC or nothing. */
-export const areFlushOptions = (options: readonly Buffer[]): boolean =>
-  options.length <= 1 && options.every((option) => ['SYNC', 'ASYNC'].includes(keywordOf(option)))
+/** Flushes each database that takes only one log entry, and resolves with their numbers once every call has ended. */
+async function flushWholeDatabases(
+  context: Context,
+  isAll: boolean,
+  failures: unknown[],
+): Promise<Set<number>> {
+  const { cache, client, overlay, isAbandoned } = context
+  const flushed = new Set<number>()
+  // The keys of the overlay were written after this command.
+  if ((overlay?.size ?? 0) > 0) return flushed
+  const sender = {
+    runProgram: (program: Program) => cache.runProgram({ ...program, isAborted: isAbandoned }),
+  }
+  const chosen = pinnedDatabases.filter(
+    ({ number }) => (isAll || number === client.database) && flushesAtOnce(context, number),
+  )
+  await Promise.all(
+    chosen.map(async (database) => {
+      try {
+        if (await flushAtOnce(sender, database)) flushed.add(database.number)
+      } catch (error) {
+        // The reply must not say that nothing was done if any flush may have happened.
+        if (error instanceof QuorateError && error.outcome === 'unknown') failures.unshift(error)
+        else failures.push(error)
+      }
+    }),
+  )
+  return flushed
+}
 
 /** In standalone mode, FLUSHALL spares the databases that the client cannot select, and so the keys of Quorate's client. */
-function rangesOf({ database, settings }: ClientState, isAll: boolean): KeyRange[] {
+function rangesOf(
+  { database, settings }: ClientState,
+  isAll: boolean,
+  flushed: ReadonlySet<number>,
+): KeyRange[] {
+  if (!isAll && flushed.has(database)) return []
   if (isAll && settings.isStandalone)
-    return pinnedDatabases.map(({ prefix, slot }) => ({ prefix, slots: [{ first: slot, last: slot }] }))
+    return pinnedDatabases
+      .filter(({ number }) => !flushed.has(number))
+      .map(({ prefix, slot }) => ({ prefix, slots: [{ first: slot, last: slot }] }))
   return [{ prefix: prefixOf(isAll ? 0 : database), slots: ALL_SLOTS }]
 }
 
 /** Yields the stored keys that the flush deletes. */
-async function* batchesOf({ cache, overlay, client }: Context, isAll: boolean): AsyncGenerator<Buffer[]> {
+async function* batchesOf(
+  { cache, overlay, client }: Context,
+  ranges: readonly KeyRange[],
+  isAll: boolean,
+  flushed: ReadonlySet<number>,
+): AsyncGenerator<Buffer[]> {
   const batch: Buffer[] = []
-  for (const range of rangesOf(client, isAll))
+  for (const range of ranges)
     for await (const { keys, workUs } of cache.scanKeys(range)) {
       client.work?.scanned(workUs, keys.length)
       for (const { key: stored, kind } of keys) {
         // Placeholders go too, or a value that was loaded before the flush could be stored after it. Tag state would stay for ever if its
         // entries had no time to live.
-        if (kind === 'lock' || !(isAll || databaseOfKey(stored) === client.database)) continue
+        const database = databaseOfKey(stored)
+        if (kind === 'lock' || flushed.has(database) || !(isAll || database === client.database)) continue
         const key = bufferOf(stored)
         if (overlay?.has(nameOf(key)) !== true && batch.push(key) === BATCH_KEYS) yield batch.splice(0)
       }

@@ -174,6 +174,7 @@ const alone: ClusterContact = {
   reachesLeader: () => true,
   members: () => [],
   shardMap: () => null,
+  hasLevel: () => false,
   clockAheadMs: () => 0,
 }
 
@@ -246,10 +247,10 @@ function statisticsFor(
   token: string | null,
   counters: PortCounters,
   { slowLog }: SharedState,
-  { mayResetStats = () => true, readsAllKeys = () => false }: RedisServerOptions,
+  { mayResetStats = () => true, readsAllKeys = () => false, contact = alone }: RedisServerOptions,
 ): Pick<
   ServerInfo,
-  'activity' | 'commandStats' | 'numbers' | 'peakOf' | 'resetStats' | 'slowLog' | 'writesAllKeys'
+  'activity' | 'commandStats' | 'hasLevel' | 'numbers' | 'peakOf' | 'resetStats' | 'slowLog' | 'writesAllKeys'
 > {
   return {
     activity: () => counters.activity,
@@ -262,6 +263,7 @@ function statisticsFor(
       () => mayResetStats(token),
     ),
     writesAllKeys: () => mayResetStats(token),
+    hasLevel: (level) => contact.hasLevel(level),
     resetStats: () => {
       const isAllowed = mayResetStats(token)
       if (isAllowed) counters.reset()

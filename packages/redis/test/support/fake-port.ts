@@ -22,6 +22,9 @@ export interface FakePortOptions extends Partial<ConnectionDeps> {
   readonly hotKeyCounts?: ServerInfo['hotKeyCounts']
   readonly countReads?: ServerInfo['countReads']
   readonly isIsolated?: () => boolean
+  /** By default, the cluster has no level, because the fake cluster runs no programs. */
+  readonly hasLevel?: ServerInfo['hasLevel']
+  readonly writesAllKeys?: ServerInfo['writesAllKeys']
   /** The client of another connection. The two connections then share batches, as those of one port and token do. */
   readonly cache?: Cache
 }
@@ -67,6 +70,8 @@ export async function connectFake(
         numbers: () => ({ ...emptyStats, keys: 7, largestDatabaseBytes }),
         activity: () => ({ connected: 1 }),
         commandStats,
+        hasLevel: deps.hasLevel ?? (() => false),
+        writesAllKeys: deps.writesAllKeys ?? (() => true),
         hotKeyCounts: deps.hotKeyCounts,
         countReads: deps.countReads,
         connectionsMax: () => Infinity,

@@ -53,6 +53,7 @@ export async function startNodes(names: readonly string[], shards = 1, options: 
   await cluster.formed({ allowAdmin: true, ...options })
   const { time, hub } = cluster
   let ports = 0
+  const liveNode = () => cluster.machines.find(({ process }) => process.alive)?.node ?? expect.unreachable()
   /** Without `cache`, a connection has a client of its own, as if it went to another node's port. */
   const open = async ({
     token,
@@ -74,6 +75,8 @@ export async function startNodes(names: readonly string[], shards = 1, options: 
       {
         openMessages: (_, listener) =>
           (cluster.machines[0]?.node ?? expect.unreachable()).openMessages(_, listener),
+        hasLevel: (level) => liveNode().portLink().hasLevel(level),
+        writesAllKeys: () => liveNode().admits(token, 'write'),
         ...deps,
       },
     )

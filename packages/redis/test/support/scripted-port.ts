@@ -70,6 +70,7 @@ export function scriptedPort(
     serverInfoFor: (token: string | null) => ({
       isCluster: false,
       isIsolated: () => false,
+      hasLevel: () => false,
       commandStats,
       slowLog: shared.slowLog.viewFor(
         token,

@@ -7,7 +7,7 @@ import { isKept, isLastingCollection, keptBytesOf, type KeptEntries } from '../e
 import type { S3Fifo } from '../eviction/s3-fifo.ts'
 import type { ShardLoader } from '../loading/shard-loader.ts'
 import { contentOf } from '../entries/entry-content.ts'
-import { type ShardEntry, entryBytes, type MaybeEntry, pinnedBytes } from '../entries/entry.ts'
+import { type ShardEntry, entryBytes, isExpired, type MaybeEntry, pinnedBytes } from '../entries/entry.ts'
 import { keyName } from '../entries/key-name.ts'
 import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
 import type { EntryChange, Removal, SlotChange } from '../replicated-state.ts'
@@ -50,6 +50,8 @@ export interface ApplyContext {
   readonly pageChanges: EntryChange[]
   readonly lockChanges: LockChange[]
   readonly garbageCandidates: GarbageCandidate[]
+  /** The prefixes of the databases that this log entry has flushed so far. */
+  readonly flushedPrefixes: Uint8Array[]
   /** False if the host will discard the answers, in which case apply skips building the most common answers. */
   readonly needsAnswers: boolean
   /** The total size of the values in the answers so far. */
@@ -108,6 +110,14 @@ export function storedEntry(
   return entry
 }
 
+/** Returns the entry, or null if it is flushed. */
+export const unlessFlushed = (key: Uint8Array, entry: MaybeEntry, { slots }: ApplyContext): MaybeEntry =>
+  entry !== null && slots.flushes.hides(key, entry) ? null : entry
+
+/** Returns the entry as commands see it. An expired or flushed entry is absent, but stays in the totals and the deadline index until it is removed. */
+export const seenEntry = (key: Uint8Array, entry: MaybeEntry, context: ApplyContext): MaybeEntry =>
+  entry !== null && isExpired(entry.deadline, context.clock) ? null : unlessFlushed(key, entry, context)
+
 /** Locks are pinned. So are the collections of a pinned database, which change far more often. */
 const mayBeLock = (key: Uint8Array, entry: MaybeEntry): entry is ShardEntry =>
   entry?.pinned === true && !isCollectionKey(key) && !isCollectionHead(entry.value, 1)
@@ -152,7 +162,8 @@ export function putIndexedEntry(
     context.loader.countEntry(key, 0, key.length, after === null ? -1 : 1)
   // The rows of an arriving slot are not new, and their versions are those of another shard.
   if (context.slots.isServed(slot)) informPolicy(key, hash, before, after, context.policy)
-  countKey(key, slot, weightOf(key, before), weightOf(key, after), context)
+  countKey(key, slot, weightOf(key, unlessFlushed(key, before, context)), weightOf(key, after), context)
+  if (before !== null) updateFlush(slot, before.version, pinnedBytes(key, before), context.slots)
   const keptBefore = keptBytesOf(key, before)
   const keptAfter = keptBytesOf(key, after)
   if (keptBefore + keptAfter > 0 && context.loader.hasPassed(key, 0, key.length)) {
@@ -164,6 +175,12 @@ export function putIndexedEntry(
   const { active } = context.known.overlay
   const ref = after === null ? active.putEntry(key, hash, null) : active.putHashed(key, hash, after)
   if (before !== null && after !== null) active.records.setVisited(ref, true)
+}
+
+function updateFlush(slot: number, replacedVersion: number, replacedBytes: number, slots: SlotTable): void {
+  if (slots.flushes.isEmpty) return
+  slots.flushes.subtract(slot, replacedVersion, replacedBytes)
+  if (slots.contentOf(slot).count === 0) slots.flushes.end(slot)
 }
 
 /** Adjusts the count of the key's database. If the loader has yet to reach the key, it will count the entry that it finds then. */

@@ -1,6 +1,7 @@
 // Applies the effects of the programs that a leader has run, and stores their results (docs/internals/programs.md).
 import {
   type Answer,
+  databaseOfKey,
   type LoggedEffect,
   type EffectsSection,
   encodeValue,
@@ -57,6 +58,10 @@ function applyProgram({ attempt, slot, result, effects }: LoggedProgram, context
 function applyAll(effects: readonly LoggedEffect[], slot: number, context: ApplyContext): void {
   const first = context.firstVersion ?? context.lastVersion + 1
   for (const effect of effects) {
+    if (effect.op === 'flush') {
+      flush(effect.key, slot, context)
+      continue
+    }
     const hashedKey = { key: effect.key, hash: context.known.hash(effect.key), slot }
     // Only `expire` passes the old value on to the new entry, and so needs a copy.
     const before = effect.op === 'expire' ? getEntry(hashedKey, context) : viewEntry(hashedKey, context)
@@ -76,7 +81,20 @@ function applyAll(effects: readonly LoggedEffect[], slot: number, context: Apply
   }
 }
 
-function entryAfter(effect: LoggedEffect, before: MaybeEntry, version: number): MaybeEntry {
+/** Takes constant time, because it only records that the database's entries so far are absent (docs/internals/flush.md). */
+function flush(prefix: Uint8Array, slot: number, context: ApplyContext): void {
+  const { count, pinnedBytes } = context.slots.contentOf(slot)
+  context.lastVersion += 1
+  if (count > 0) context.slots.flushes.begin(slot, context.lastVersion, pinnedBytes)
+  context.databases.flushed(databaseOfKey(prefix))
+  context.flushedPrefixes.push(Uint8Array.from(prefix))
+}
+
+function entryAfter(
+  effect: Exclude<LoggedEffect, { op: 'flush' }>,
+  before: MaybeEntry,
+  version: number,
+): MaybeEntry {
   const { key } = effect
   if (effect.op === 'put')
     return makeEntry(

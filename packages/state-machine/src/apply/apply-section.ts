@@ -4,11 +4,10 @@
 // decoded. Apply throws only for a broken invariant or a bad row. That stops the replica, so half an entry never reaches a checkpoint.
 import type { Answer, CommandCursor, RefusalCode, Result } from '@quorate/protocol'
 import { limits, withoutPlaceholderFlag } from '@quorate/protocol'
-import { type ApplyContext, getEntry, putEntry } from './apply-context.ts'
+import { type ApplyContext, getEntry, putEntry, seenEntry } from './apply-context.ts'
 import { applyEffects } from './apply-effects.ts'
 import { applySet } from './apply-set.ts'
 import { checkAttempt, positionOf, refused } from './check-attempt.ts'
-import { isExpired } from '../entries/entry.ts'
 import { contentOf } from '../entries/entry-content.ts'
 import { reportChange } from './entry-change.ts'
 import { evict } from './evict.ts'
@@ -121,7 +120,12 @@ function applyCommand(
   const instead = checkAttempt(cursor, owner, session, context)
   if (instead !== null) return instead
   const { epoch } = owner
-  if (cursor.op === 'set' && applySet(cursor, hash, ref, slot, context)) {
+  // The fast path knows nothing of flushed entries.
+  if (
+    cursor.op === 'set' &&
+    context.slots.flushes.of(slot) === undefined &&
+    applySet(cursor, hash, ref, slot, context)
+  ) {
     const version = context.lastVersion
     context.sessions.storeWritten(session, sequence, epoch, version, context.clock)
     if (!context.needsAnswers) return discardedAnswer
@@ -164,8 +168,7 @@ function executeAt(command: SingleCommand, hash: number, slot: number, context: 
   const hashedKey = { key: command.key, hash, slot }
   const before = getEntry(hashedKey, context)
   const { clock } = context
-  // Commands treat an expired entry as absent, but the entry stays in the totals and the deadline index until a sweep removes it.
-  const seen = before !== null && isExpired(before.deadline, clock) ? null : before
+  const seen = seenEntry(command.key, before, context)
   const execution = execute(command, seen, { version: context.lastVersion + 1, clock })
   if (execution.changed) {
     context.lastVersion += 1

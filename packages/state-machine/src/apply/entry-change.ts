@@ -3,7 +3,7 @@ import { isCollectionKey } from '@quorate/protocol'
 import { contentOf } from '../entries/entry-content.ts'
 import type { MaybeEntry } from '../entries/entry.ts'
 import type { EntryChange } from '../replicated-state.ts'
-import type { ApplyContext, HashedKey } from './apply-context.ts'
+import { type ApplyContext, type HashedKey, unlessFlushed } from './apply-context.ts'
 
 /**
  * Reports the change that was just made, whose version is `context.lastVersion`. `firstVersion` is the version of the first change in the
@@ -12,12 +12,13 @@ import type { ApplyContext, HashedKey } from './apply-context.ts'
 export function reportChange(
   kind: EntryChange['kind'],
   { key, slot }: HashedKey,
-  before: MaybeEntry,
+  stored: MaybeEntry,
   after: MaybeEntry,
   context: ApplyContext,
   firstVersion: number = context.lastVersion,
 ): void {
   if (context.changes === null) return
+  const before = unlessFlushed(key, stored, context)
   const changes = isCollectionKey(key) ? context.pageChanges : context.changes
   changes.push({
     kind,

@@ -7,8 +7,8 @@ import {
   type Result,
   slotOf,
 } from '@quorate/protocol'
-import { isExpired, makeEntry } from '../entries/entry.ts'
-import { type ApplyContext, getEntry, putEntry } from './apply-context.ts'
+import { makeEntry } from '../entries/entry.ts'
+import { type ApplyContext, getEntry, putEntry, seenEntry } from './apply-context.ts'
 import { reportChange } from './entry-change.ts'
 
 export function applyLock(
@@ -26,7 +26,7 @@ export function applyLock(
   if (!slots.isServed(hashedKey.slot) || slots.epoch(hashedKey.slot) !== epoch)
     return { type: 'refused', code: 'MOVED', position: position() }
   const before = getEntry(hashedKey, context)
-  const found = before === null || isExpired(before.deadline, clock) ? 0 : before.version
+  const found = seenEntry(key, before, context)?.version ?? 0
   if (found !== version)
     return applied({ type: 'lost', version: found, value: null, valueOmitted: found > 0 })
   if (claim === null && found === 0) return applied({ type: 'deleted', existed: false })

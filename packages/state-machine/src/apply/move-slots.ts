@@ -23,7 +23,10 @@ export function moveSlots(section: MoveSection, context: ApplyContext): Result {
   const { step, move, slots } = section
   if (step === 'accept') return acceptSlots(section, context)
   if (step === 'own') return ownSlots(section, context)
-  const holds = stepSlots(step, move, slots, context)
+  // A flush does not move with its slot, so the target would serve the flushed entries. No other slot of the batch is frozen meanwhile.
+  const { slots: table } = context
+  const waits = step === 'freeze' && slots.some((slot) => table.flushes.of(slot) !== undefined)
+  const holds = stepSlots(step, move, waits ? slots.filter((slot) => !table.isServed(slot)) : slots, context)
   return {
     type: 'slots',
     holds,

@@ -232,7 +232,7 @@ export function expiringKey(text: string, known: InMemoryEntries): ExpiringKey {
 }
 
 function* changedKeys({ programs }: EffectsSection): Iterable<Uint8Array> {
-  for (const { effects } of programs) for (const { key } of effects) yield key
+  for (const { effects } of programs) for (const { op, key } of effects) if (op !== 'flush') yield key
 }
 
 const movesSlots = (kind: Section['kind']): boolean => kind === 'move' || kind === 'stage' || kind === 'purge'

@@ -21,14 +21,15 @@ export function sweep(limit: number, prepared: readonly ExpiringKey[], context: 
     if (before === null || !isExpired(before.deadline, clock))
       failInvariant(`group ${context.group}: indexed deadline ${deadline} has no matching entry`)
     context.lastVersion += 1
-    context.removals.push({
-      cause: 'expired',
-      slotEpoch: context.slots.epoch(hashedKey.slot),
-      version: context.lastVersion,
-      removedVersion: before.version,
-      deadline,
-      key: hashedKey.key,
-    })
+    if (!context.slots.flushes.hides(hashedKey.key, before))
+      context.removals.push({
+        cause: 'expired',
+        slotEpoch: context.slots.epoch(hashedKey.slot),
+        version: context.lastVersion,
+        removedVersion: before.version,
+        deadline,
+        key: hashedKey.key,
+      })
     // Report the change first, because the removal may free the memory of the value.
     reportChange('expired', hashedKey, before, null, context)
     deadlines.removeFirst(text)

@@ -7,9 +7,9 @@ import {
   conditionHolds,
 } from '@quorate/protocol'
 import { contentOf } from '../entries/entry-content.ts'
-import { type ShardEntry, isExpired, type MaybeEntry, makeEntry } from '../entries/entry.ts'
+import { type ShardEntry, type MaybeEntry, makeEntry } from '../entries/entry.ts'
 import type { StoredResult } from '../sessions/stored-answer.ts'
-import { type ApplyContext, type HashedKey, getEntry, putEntry } from './apply-context.ts'
+import { type ApplyContext, type HashedKey, getEntry, putEntry, seenEntry } from './apply-context.ts'
 import { reportChange } from './entry-change.ts'
 import { changeKinds, execute } from './execute.ts'
 
@@ -17,7 +17,7 @@ interface LookedUpChange {
   readonly change: TransactionChange
   readonly hashedKey: HashedKey
   readonly before: MaybeEntry
-  /** The same as `before`, but null if the entry has expired. */
+  /** The same as `before`, but null if the entry has expired or is flushed. */
   readonly seen: MaybeEntry
 }
 
@@ -35,7 +35,7 @@ export function transact(
       change,
       hashedKey,
       before,
-      seen: before !== null && isExpired(before.deadline, clock) ? null : before,
+      seen: seenEntry(change.key, before, context),
     }
   })
   const failed = found.find(({ change, seen }) => !conditionHolds(change.condition, seen?.version ?? 0))

@@ -14,8 +14,9 @@ import {
   TAG_BYTES,
 } from '@quorate/protocol'
 import { failInvariant } from '../assert.ts'
-import type { ShardEntry } from '../entries/entry.ts'
+import type { EntryFields, ShardEntry } from '../entries/entry.ts'
 import type { LoadListener } from '../loading/shard-loader.ts'
+import type { Flushes } from '../slots/flushes.ts'
 
 /** What an entry adds to its database if its key is counted at all: 0 for nothing, 1 for a key, 3 for a key with a deadline. */
 export type Weight = 0 | 1 | 3
@@ -52,11 +53,16 @@ export const weightOf = (key: Uint8Array, entry: WeighedEntry | null): Weight =>
 const BLOCK_BITS = 8
 const BLOCK_SLOTS = 1 << BLOCK_BITS
 
-/** Invariant: the counts cover exactly the entries that the loader has passed. A shard that began empty has nothing to load. */
+/** Invariant: the counts cover exactly the entries that the loader has passed, and that are not flushed. A shard that began empty has nothing to load. */
 export class DatabaseCounts implements LoadListener {
   /** By database and block: two numbers for each slot, the keys and those of them with a deadline. Unserved slots are counted too. */
   readonly #blocks: ((Uint32Array | undefined)[] | undefined)[] = []
   readonly #listeners: (((key: Uint8Array, weight: Weight) => void) | undefined)[] = []
+  readonly #flushes: Pick<Flushes, 'hides'>
+
+  constructor(flushes: Pick<Flushes, 'hides'>) {
+    this.#flushes = flushes
+  }
 
   /** Sets the function that is called when a key joins the database, or gets a deadline. The key may be a view. */
   onGrowth(database: number, listener: (key: Uint8Array, weight: Weight) => void): void {
@@ -68,11 +74,16 @@ export class DatabaseCounts implements LoadListener {
     this.#listeners[databaseOfKey(key)]?.(key, weight)
   }
 
-  loaded(key: Uint8Array, _hash: number, slot: number, entry: WeighedEntry): void {
-    this.change(key, slot, 0, weightOf(key, entry))
+  loaded(key: Uint8Array, _hash: number, slot: number, entry: EntryFields): void {
+    if (!this.#flushes.hides(key, entry)) this.change(key, slot, 0, weightOf(key, entry))
   }
 
   finished(): void {}
+
+  /** Records the flush of a pinned database. It leaves only locks, which have no weight. */
+  flushed(database: number): void {
+    this.#blocks[database] = undefined
+  }
 
   /** Records that the weight of a key's entry has changed. Call it only for a key that the loader has passed. */
   change(key: Uint8Array, slot: number, before: Weight, after: Weight): void {

@@ -143,7 +143,16 @@ export class DatabaseHand {
     const { slot, prefix } = this.#rules.database
     const limit = Math.min(PAGE_ROWS.max, this.#isSkipping ? Infinity : Math.max(PAGE_ROWS.min, 3 * count))
     const after = this.#after
-    return { slots: [slot], after, prefix, limit, bytesMax: PAGE_BYTES, values: true, areViews: true }
+    return {
+      slots: [slot],
+      after,
+      prefix,
+      limit,
+      bytesMax: PAGE_BYTES,
+      values: true,
+      areViews: true,
+      isFlushed: false,
+    }
   }
 
   /** Adds the page's victims to the batch, and moves the hand past the keys that it has examined. `lastVersion` is that of the shard. */

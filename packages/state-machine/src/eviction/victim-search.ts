@@ -80,9 +80,9 @@ export class VictimSearch {
     return this.#kept.bytes
   }
 
-  /** Returns the size of the kept entries of the pinned database in this slot, as far as they are loaded. */
+  /** Returns the size of the kept entries of the pinned database in this slot, as far as they are loaded. After a flush it is a lower bound. */
   keptBytesIn(slot: number): number {
-    return this.#kept.pinnedBytesIn(slot)
+    return Math.max(0, this.#kept.pinnedBytesIn(slot) - (this.#slots.flushes.of(slot)?.bytes ?? 0))
   }
 
   /** Called when this replica becomes the leader. */

@@ -9,6 +9,7 @@ import type { RowKey } from '../replicated-state.ts'
 import { rowKind } from '../rows/row-kind.ts'
 import type { AccessListener, AccessKind } from '../reads/read-state.ts'
 import type { ShardCounts } from '../shard-counts.ts'
+import type { Flushes } from '../slots/flushes.ts'
 
 interface ListedAccess {
   readonly key: Uint8Array
@@ -23,6 +24,7 @@ interface Progress {
   readonly releases: number
   readonly isPartlyApplied: boolean
   readonly counts: ShardCounts
+  readonly flushes: Pick<Flushes, 'hides'>
 }
 
 export class ProgramRows {
@@ -53,7 +55,7 @@ export class ProgramRows {
   }
 
   /**
-   * Returns the entry, even if it has expired, or undefined if its row must be fetched. If `touches`, a hit protects the entry from
+   * Returns the entry, even if it has expired, null if it is missing or flushed, or undefined if its row must be fetched. If `touches`, a hit protects the entry from
    * eviction. A view is valid only until the caller yields.
    */
   read(
@@ -72,6 +74,7 @@ export class ProgramRows {
     const entry =
       ref !== 0 ? table.view(ref) : known.mayBeCold(hash) ? this.#fetched.get(name ?? keyName(key)) : null
     if (entry === null || entry === undefined) return entry
+    if (this.#state.flushes.hides(key, entry)) return null
     if (touches) this.#policy.used(hash)
     const value = entryValue(entry)
     return {

@@ -125,8 +125,9 @@ export class KeySearch {
       const { table, ref } = this.#entries.locate(key, 0, key.length, this.#entries.hash(key))
       this.#entries.clearLastResult()
       if (ref === 0 || table.records.isAbsent(ref)) continue
-      const { value, deadline } = table.view(ref)
-      if (isExpired(deadline, clock)) continue
+      const entry = table.view(ref)
+      const { value, deadline } = entry
+      if (isExpired(deadline, clock) || this.#slots.flushes.hides(key, entry)) continue
       if (isExpired(deadline, t)) return null
       keys.push({ key, kind: keyKindOf(key, decodeValue(value)), isExpiring: deadline !== 0 })
     }

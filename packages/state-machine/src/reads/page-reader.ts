@@ -90,7 +90,7 @@ export class PageReader {
     const entries: ScannedEntry[] = []
     let bytes = 0
     for (const { slot, key, entry } of this.#walk(section, end, { rows, isWhole })) {
-      if (isCollectionKey(key)) continue
+      if (isCollectionKey(key) || this.#slots.flushes.hides(key, entry)) continue
       if (isExpired(entry.deadline, clock)) continue
       if (isExpired(entry.deadline, t)) return null
       const scanned = { key, version: entry.version, value: entryValue(entry), expiresAt: entry.deadline }
@@ -116,6 +116,7 @@ export class PageReader {
     }
     for (const { slot, key, entry } of this.#walk(section, end, walked, 'view')) {
       if (isCollectionKey(key) || isExpired(entry.deadline, clock)) continue
+      if (this.#slots.flushes.hides(key, entry)) continue
       if (isExpired(entry.deadline, t)) return null
       keys.push({ key, kind: keyKindOf(key, decodeValue(entry.value)), isExpiring: entry.deadline !== 0 })
       bytes += key.length
@@ -124,9 +125,9 @@ export class PageReader {
     return pageUpTo(cursorAfterPage(section, end, walked))
   }
 
-  /** Builds an unfiltered page for a copy. It includes expired entries and ignores the state of their slots. */
+  /** Builds a page for a copy. It includes expired entries and ignores the state of their slots. */
   copy(
-    { slots, after, prefix = noKey, limit, bytesMax, values, areViews = false }: CopyRequest,
+    { slots, after, prefix = noKey, limit, bytesMax, values, areViews = false, isFlushed }: CopyRequest,
     { rows, isWhole }: WalkedEntries,
   ): CopiedPage {
     const section = { slots: bitmapOf(slots), after, prefix }
@@ -134,6 +135,7 @@ export class PageReader {
     const entries: CopyPageEntry[] = []
     let bytes = 0
     for (const { slot, key, entry } of this.#walk(section, limits.slots, { rows, isWhole }, take)) {
+      if (isFlushed !== undefined && this.#slots.flushes.hides(key, entry) !== isFlushed) continue
       const { version, deadline, pinned, entryClass } = entry
       const copied = {
         key,

@@ -145,7 +145,8 @@ export class PointReads {
   }
 
   #answer(key: Uint8Array, found: ReadResult, position: Position, isInternal: boolean): Answer {
-    const result = hasExpired(found, position.t) ? absent : found
+    const isFlushed = found.type === 'entry' && this.#slots.flushes.hides(key, found)
+    const result = isFlushed || hasExpired(found, position.t) ? absent : found
     if (result.type === 'absent') this.#counts.misses += 1
     else this.#counts.hits += 1
     if (isInternal || outcomeAtNode(key, result.type === 'entry' ? result.value : null) === 'nothing')

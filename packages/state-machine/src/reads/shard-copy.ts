@@ -17,6 +17,8 @@ export interface CopyRequest {
   readonly after: Uint8Array
   /** If set, only the keys that begin with it are copied. */
   readonly prefix?: Uint8Array
+  /** If set, only the flushed entries are copied, or only the others. */
+  readonly isFlushed?: boolean
   /** The maximum number of entries in the page. */
   readonly limit: number
   /** The page ends as soon as it reaches or exceeds this size. */

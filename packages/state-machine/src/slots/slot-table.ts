@@ -5,6 +5,7 @@ import { addHash, type Hash } from '../hash.ts'
 import type { SlotDigest } from '@quorate/protocol'
 import type { RowChange } from '../replicated-state.ts'
 import { rowKind } from '../rows/row-kind.ts'
+import { Flushes } from './flushes.ts'
 import { decodeContentRow, encodeContentRow } from './slot-content.ts'
 import { SlotContents } from './slot-contents.ts'
 import { isServed, type SlotOwner, type SlotState } from './slot-owner.ts'
@@ -33,6 +34,8 @@ const noKey = new Uint8Array(0)
 export class SlotTable {
   readonly #ownership: SlotOwnership = new SlotOwnership()
   readonly #contents: SlotContents = new SlotContents()
+  readonly flushes: Flushes = new Flushes()
+  #frozenFlushes: readonly RowChange[] = []
   /** The number of move steps that have changed which slots are served. */
   steps = 0
   #count = 0
@@ -187,6 +190,7 @@ export class SlotTable {
   hash(): Hash {
     const sum = { ...this.#contents.hash() }
     addHash(sum, this.#ownership.hash)
+    addHash(sum, this.flushes.hash())
     return sum
   }
 
@@ -194,7 +198,10 @@ export class SlotTable {
   freeze(): number {
     this.#ownership.freeze()
     this.#contents.freeze()
-    return this.#contents.frozenCount + (this.#ownership.frozenRow === null ? 0 : 1)
+    this.#frozenFlushes = this.flushes.takeChanges()
+    return (
+      this.#contents.frozenCount + this.#frozenFlushes.length + (this.#ownership.frozenRow === null ? 0 : 1)
+    )
   }
 
   *frozenRows(): Generator<RowChange> {
@@ -204,6 +211,7 @@ export class SlotTable {
       const value = content.count === 0 ? null : encodeContentRow(content)
       yield { kind: rowKind.slot, slot: content.slot, key: noKey, value }
     }
+    yield* this.#frozenFlushes
   }
 
   release(): void {

@@ -139,6 +139,12 @@ export class ProgramReadChecker implements ProgramObserver {
           )
       }
       for (const effect of effects) {
+        // A later program of the section would be compared with the entries from before the flush.
+        if (effect.op === 'flush') {
+          if (at < batch.programs.length - 1)
+            violate(`program ${at} flushes, but is not the last of its batch`)
+          continue
+        }
         const name = keyName(effect.key)
         changed.set(name, entryAfter(effect, entryOf(name)))
       }
@@ -216,7 +222,10 @@ function skippedIn(runs: readonly ObservedRun[]): SkippedAttempt[] {
     )
 }
 
-function entryAfter(effect: Effect, before: ProgramEntry | null): ProgramEntry | null {
+function entryAfter(
+  effect: Exclude<Effect, { op: 'flush' }>,
+  before: ProgramEntry | null,
+): ProgramEntry | null {
   if (effect.op === 'delete') return null
   const { expiresAt } = effect
   if (effect.op === 'put')

@@ -256,6 +256,11 @@ export class MoveRun {
     this.#progress.frozenAt ??= now()
     const requestedAt = target.leaderTime()
     const answer = await this.#querySource({ type: 'freeze', move, slots })
+    // The source still serves the batch, and frees the entries of a flush. The target copies those deletions before it asks again.
+    if (answer?.type === 'refused' && answer.code === 'OVERLOADED' && this.#progress.seals.size === 0) {
+      this.#progress.frozenAt = null
+      this.#progress.preCopied.clear()
+    }
     if (answer?.type !== 'holds' || answer.digests.length !== answer.slots.length) return 'again'
     if (!this.#clocksAgree(answer.clock, requestedAt)) {
       this.#logClockSkew(answer.clock)

@@ -28,10 +28,13 @@ export async function answerTarget(
       return hasRows(shard, request) ? answerChanges(shard, request) : refused('NOT_HERE')
     case 'sizes': {
       if (!shard.leads) return refused('NOT_LEADER')
+      if (awaitsFlush(shard, request.slots)) return refused('OVERLOADED')
       const bytes = request.slots.map((slot) => shard.state.slotContent(slot).bytes)
       return { type: 'sizes', clock: shard.leaderTime(), bytes }
     }
     case 'freeze':
+      if (shard.leads && awaitsFlush(shard, request.slots)) return refused('OVERLOADED')
+      return step(shard, request.type, request.move, request.slots)
     case 'thaw':
       return step(shard, request.type, request.move, request.slots)
     case 'purge': {
@@ -42,6 +45,10 @@ export async function answerTarget(
     }
   }
 }
+
+/** A slot cannot be frozen until its flushed entries are freed, and copying them would be in vain (docs/internals/flush.md). */
+const awaitsFlush = ({ state }: MovingShard, slots: readonly number[]): boolean =>
+  slots.some((slot) => state.flushes.of(slot) !== undefined && state.slotOwner(slot).state === 'owned')
 
 /** Returns true if this replica can serve the requested rows. A follower may not have applied the freeze yet. */
 function hasRows({ state }: MovingShard, request: RowsRequest | ChangesRequest): boolean {

@@ -149,11 +149,15 @@ export class InvalidationBarrier {
   /**
    * Like `write`, but for a program or bundle whose effects become the next log entry. `keys` lists what each program read or wrote, or is
    * null if none ran. It may then be a retry that gets a stored answer. That answer must not overtake the original, so it
-   * waits for all invalidations.
+   * waits for all invalidations. Near caches lose the whole slot of a database that is flushed.
    */
-  program(keys: readonly (readonly Uint8Array[])[] | null, requester: Requester): Requester {
+  program(
+    keys: readonly (readonly Uint8Array[])[] | null,
+    requester: Requester,
+    flushedSlot?: number,
+  ): Requester {
     if (this.#trackingFlag.phase === 'clear') return requester
-    if (keys !== null) return this.#writeTo(keys, requester, null)
+    if (keys !== null) return this.#writeTo(keys, requester, null, flushedSlot)
     return {
       answers: (answers) =>
         this.passAll(
@@ -193,13 +197,16 @@ export class InvalidationBarrier {
     commands: readonly (readonly Uint8Array[])[],
     requester: Requester,
     client: NearClient | null,
+    flushedSlot?: number,
   ): Requester {
     const written = this.#keys.writeBegins(commands.flat())
     return {
       answers: (answers) => {
         this.#keys.writeEnded(written)
         this.#loadTrackingFlag()
-        this.#held.hold(ofOtherClients([...this.#invalidateKeysOf(commands), ...this.#inherited], client), {
+        const awaited = [...this.#invalidateKeysOf(commands), ...this.#inherited]
+        const all = flushedSlot === undefined ? awaited : [...awaited, ...this.#invalidateSlot(flushedSlot)]
+        this.#held.hold(ofOtherClients(all, client), {
           release: () => requester.answers(answers),
           abandon: () => requester.open('LEADERSHIP_LOST'),
         })
@@ -207,6 +214,13 @@ export class InvalidationBarrier {
       refused: (code) => (this.#keys.writeEnded(written), requester.refused(code)),
       open: (code) => (this.#keys.writeEnded(written), requester.open(code)),
     }
+  }
+
+  /** Returns the invalidations that a change of all the slot's keys must wait for. Answers about any of its keys wait for them too. */
+  #invalidateSlot(slot: number): readonly Invalidation[] {
+    const invalidations = this.#keys.invalidateSlots([slot])
+    this.#keys.blockSlot(slot, invalidations)
+    return invalidations
   }
 
   /** Holds a notification about the log entry just applied, until no near cache has an old value of any key that the entry changed. */

@@ -32,6 +32,7 @@ export class BlockedReads {
 
   applied(programs: readonly LoggedProgram[]): void {
     if (this.#byKey.size === 0) return
+    if (programs.some(({ effects }) => effects[0]?.op === 'flush')) return this.wakeAll()
     for (const { effects } of programs)
       for (const { key } of effects) for (const read of this.#byKey.get(keyName(key)) ?? []) this.#wake(read)
   }

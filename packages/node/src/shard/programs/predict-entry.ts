@@ -11,6 +11,8 @@ export interface BatchEffects {
   readonly attempts: PendingAttempts
   /** The size of the values in `changes`. A small splice in the log can stand for a value of 1 MiB. */
   readonly valueBytes: number
+  /** True if the batch ends with a flush, of which `changes` shows nothing. */
+  readonly hasFlush: boolean
 }
 
 /** The sections of a log entry, apart from the leader's own `effects` section at its beginning. */

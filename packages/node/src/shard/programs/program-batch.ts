@@ -34,7 +34,7 @@ import { type BatchEffort, givesUp, mayWait, type MissPolicy, missPolicyOf } fro
 import type { BatchEffects } from './predict-entry.ts'
 import { PredictedRows } from './predicted-rows.ts'
 import { SLICE_WORK } from './program-executor.ts'
-import { changesOf, type KeyChange, type ProgramWrites, writesOf } from './program-growth.ts'
+import { changesOf, hasFlush, type KeyChange, type ProgramWrites, writesOf } from './program-growth.ts'
 import { type ProgramSettings, ProgramView, tooLarge, type ViewSource, withoutReply } from './program-view.ts'
 import { type LevelSource, spliced } from './splice.ts'
 import { attemptsOf, type UnappliedEntry } from './unapplied-entries.ts'
@@ -114,12 +114,14 @@ export class ProgramBatch {
   readonly #reached = new Map<SessionProgram, number>()
   #restarts = 0
   #waits = 0
-  /** The logged programs of `runs`, and then those of an unfinished bundle. The next four fields summarize them. */
+  /** The logged programs of `runs`, and then those of an unfinished bundle. The next five fields summarize them. */
   readonly #logged: AdmittedRun[] = []
   #pending = new Map<string, ProgramEntry | null>()
   #sessions: ProgramSessions
   #bytes = EFFECTS_HEADER_BYTES
   #rewrittenBytes = 0
+  /** No program follows a flush, because `#pending` cannot show it. */
+  #hasFlush = false
 
   /** The log must not grow until the batch has ended, and its log entry must have this stamp. */
   constructor(deps: ProgramBatchDeps, programs: readonly BatchedProgram[], stamp: number) {
@@ -135,7 +137,12 @@ export class ProgramBatch {
 
   /** What later batches may build on, once the runs are in the log. */
   get effects(): BatchEffects {
-    return { changes: this.#pending, attempts: this.#sessions.attempts, valueBytes: this.#rewrittenBytes }
+    return {
+      changes: this.#pending,
+      attempts: this.#sessions.attempts,
+      valueBytes: this.#rewrittenBytes,
+      hasFlush: this.#hasFlush,
+    }
   }
 
   /**
@@ -174,6 +181,7 @@ export class ProgramBatch {
     this.#sessions = this.#newSessions()
     this.#bytes = EFFECTS_HEADER_BYTES
     this.#rewrittenBytes = 0
+    this.#hasFlush = false
     for (const one of kept) this.#record(one)
   }
 
@@ -346,6 +354,7 @@ export class ProgramBatch {
   get #mayGrow(): boolean {
     return (
       this.rows.conflictIndex === 0 &&
+      !this.#hasFlush &&
       this.#bytes < limits.entryBytes &&
       this.#rewrittenBytes < REWRITTEN_BYTES &&
       this.#logged.length < LOGGED_MAX
@@ -388,11 +397,12 @@ export class ProgramBatch {
     this.#logged.push(one)
     this.#sessions.add(logged)
     this.#bytes += loggedProgramBytes(logged)
+    this.#hasFlush ||= hasFlush(changes)
     for (const { effect, name, after } of changes) {
       if (after !== null) this.#rewrittenBytes += valueLength(after.value)
       // A sweep in the same log entry relies on this.
       assert(
-        effect.op === 'delete' || !isExpired(effect.expiresAt, this.#source.now),
+        effect.op === 'delete' || effect.op === 'flush' || !isExpired(effect.expiresAt, this.#source.now),
         'an effect has already expired',
       )
       if (name.length >= UNHASHED_LENGTH) {

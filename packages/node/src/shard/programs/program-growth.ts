@@ -4,6 +4,7 @@ import {
   decodeCollectionHeader,
   type Effect,
   isCollectionKey,
+  isFlushedWith,
   type ProgramEntry,
   valueLength,
   limits,
@@ -15,9 +16,9 @@ import type { ProgramView } from './program-view.ts'
 /** An effect, with the entries that it replaces and leaves. */
 export interface KeyChange {
   readonly effect: Effect
-  /** The name of the effect's key. */
+  /** The name of the effect's key. It is empty for a flush, which stands for no single key. */
   readonly name: string
-  /** It may have expired. */
+  /** It may have expired. It is null if the program has flushed it. */
   readonly before: ProgramEntry | null
   /** The entry as later programs of the batch see it. Its version is negative, so that their WATCH detects the change. */
   readonly after: ProgramEntry | null
@@ -34,15 +35,24 @@ export interface ProgramWrites extends ProgramGrowth {
 
 /** Also looks up keys that were written but not read, so that the view lists all keys and counts those that are new. */
 export function changesOf(view: ProgramView, effects: readonly Effect[]): KeyChange[] {
+  const flushed = effects[0]?.op === 'flush' ? effects[0].key : null
   return effects.map((effect) => {
+    if (effect.op === 'flush') return { effect, name: '', before: null, after: null }
     const name = keyName(effect.key)
-    const before = view.stored(effect.key, name)
-    if (before === null) view.countEntry()
+    const stored = view.stored(effect.key, name)
+    if (stored === null) view.countEntry()
+    const before =
+      flushed !== null && stored !== null && isFlushedWith(flushed, effect.key, stored.value) ? null : stored
     return { effect, name, before, after: pendingEntry(effect, before) }
   })
 }
 
-function pendingEntry(effect: Effect, before: ProgramEntry | null): ProgramEntry | null {
+export const hasFlush = (changes: readonly KeyChange[]): boolean => changes[0]?.effect.op === 'flush'
+
+function pendingEntry(
+  effect: Exclude<Effect, { op: 'flush' }>,
+  before: ProgramEntry | null,
+): ProgramEntry | null {
   const source = effect.op === 'put' ? effect : before
   if (effect.op === 'delete' || source === null) return null
   return {
@@ -76,6 +86,7 @@ export function writesOf(
     bytes,
     pinnedBytes,
     removesFirst,
+    flushes: hasFlush(changes),
     storesValues: changes.some(({ effect }) => effect.op === 'put'),
     hasLongKey,
     writtenBytes,

@@ -1,6 +1,6 @@
 // Queues a leader's writing programs, drives each batch, and proposes its effects (docs/internals/programs.md, "A batch").
 import assert from 'node:assert/strict'
-import { encodeSection, limits, LONG_KEYS_LEVEL } from '@quorate/protocol'
+import { encodeSection, FLUSH_LEVEL, limits, LONG_KEYS_LEVEL } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
 import type { ShardState } from '@quorate/state-machine'
 import type { Rejection } from '../../base/overloads.ts'
@@ -22,7 +22,7 @@ import {
   ProgramBatch,
 } from './program-batch.ts'
 import { type ProgramExecutor, SLICE_WORK } from './program-executor.ts'
-import type { ProgramWrites } from './program-growth.ts'
+import { hasFlush, type ProgramWrites } from './program-growth.ts'
 import { withVersions } from './program-versions.ts'
 import type { ProgramSettings } from './program-view.ts'
 import { UnappliedEntries } from './unapplied-entries.ts'
@@ -235,7 +235,8 @@ export class ProgramQueue {
 
   readonly #admit = (writes: ProgramWrites): ProgramAdmission => {
     const { host, replica, admission } = this.#deps
-    const lacksLevel = writes.hasLongKey ? host.requireLevel(LONG_KEYS_LEVEL) : null
+    const level = writes.flushes ? FLUSH_LEVEL : writes.hasLongKey ? LONG_KEYS_LEVEL : 0
+    const lacksLevel = level > 0 ? host.requireLevel(level) : null
     if (lacksLevel !== null) return lacksLevel
     if (host.memory.admission === 'diskFull' || host.eligibility.quorumIsFull(replica)) {
       const refusal = this.#refusalOnFullDisk(writes)
@@ -333,8 +334,12 @@ export class ProgramQueue {
         accepted.push(...logged)
         reportsVersions ||= logged[0]?.reportsVersions === true
         const keys = views.length === 0 ? null : views.map((view) => view.keys)
+        const flushedSlot = logged.find(({ changes }) => hasFlush(changes))?.logged.slot
         // No client sees the answer to the leader's own program, and the collector must learn of its deletions when they are applied.
-        requesters.set(accepted.length - 1, attempt === null ? requester : barrier.program(keys, requester))
+        requesters.set(
+          accepted.length - 1,
+          attempt === null ? requester : barrier.program(keys, requester, flushedSlot),
+        )
       }
     }
     const programs = coalesce(accepted, host)

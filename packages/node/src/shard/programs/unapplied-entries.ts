@@ -83,7 +83,8 @@ export class UnappliedEntries {
       const proposed = this.#batches.get(index)
       // If the batch's section was dropped, another one has taken its index.
       const batch = proposed !== undefined && proposed.requester === requesters[0] ? proposed : null
-      const sections = predictSections(payload, batch?.sectionBytes ?? 0)
+      const sections =
+        batch?.effects.hasFlush === true ? null : predictSections(payload, batch?.sectionBytes ?? 0)
       if (sections === null) {
         this.waitFor(index)
         break

@@ -1,7 +1,8 @@
 // Splits watch records into batches, one per frame.
 import { encodeWatchBatch, WATCH_RECORDS_BYTES_MAX, type WatchProgress } from '@quorate/protocol'
 import type { RecordBatch } from './watcher.ts'
-import type { HistoryRecord } from './history-window.ts'
+import type { HistoryChange } from './history-change.ts'
+import type { HistoryMove, HistoryRecord } from './history-window.ts'
 
 /** A batch is complete once it reaches this size. A change is never split, and a `transact` only for watchers with `keysOnly`. */
 const BATCH_BYTES = 65_536
@@ -11,19 +12,20 @@ export const isSameTransact = (one: HistoryRecord | undefined, other: HistoryRec
 
 /**
  * Returns at least one batch, and the last batch reports progress up to `upTo`. Returns null if a `transact` or a Redis program has
- * changed more megabytes of values than fit in a frame.
+ * changed more megabytes of values than fit in a frame, or if a record is a flush.
  */
 export function batchesOf(
   records: readonly HistoryRecord[],
   upTo: WatchProgress,
   t: number,
-  encode: (kept: HistoryRecord) => Uint8Array,
+  encode: (kept: HistoryChange | HistoryMove) => Uint8Array,
   keysOnly: boolean,
 ): RecordBatch[] | null {
   const batches: RecordBatch[] = []
   let encoded: Uint8Array[] = []
   let [bytes, changes] = [0, 0]
   for (const [at, kept] of records.entries()) {
+    if (kept.type === 'flush') return null
     const record = keysOnly && kept.type === 'change' ? kept.encodedKey() : encode(kept)
     encoded.push(record)
     bytes += record.length

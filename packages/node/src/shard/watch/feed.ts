@@ -223,7 +223,7 @@ export class Feed {
       else for (const batch of batches) watcher.deliver(batch)
   }
 
-  readonly #encode = (kept: HistoryRecord): Uint8Array => {
+  readonly #encode = (kept: Exclude<HistoryRecord, { type: 'flush' }>): Uint8Array => {
     if (kept.type === 'change') return kept.encoded()
     const { record, isUndone } = kept
     const move = this.deps.watches.moveOf(record.move)

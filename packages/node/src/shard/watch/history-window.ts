@@ -8,10 +8,10 @@ import {
   type WatchPosition,
   type WatchProgress,
 } from '@quorate/protocol'
-import type { EntryChange, ShardState, SlotChange } from '@quorate/state-machine'
+import { type EntryChange, keyName, type ShardState, type SlotChange } from '@quorate/state-machine'
 import { ChunkAllocator, HistoryChange } from './history-change.ts'
 
-/** Memory used per move record, and per slot in that record. */
+/** Memory used per record of a move or a flush, and per slot of a move. */
 const MOVE_BYTES = 250
 const SLOT_BYTES = 40
 
@@ -29,15 +29,33 @@ export interface HistoryMove extends WatchProgress {
   readonly isUndone: boolean
 }
 
-export type HistoryRecord = HistoryChange | HistoryMove
+/** The flush of a database. It lists no keys, so a stream that may have some of them gets a gap. */
+interface HistoryFlush extends WatchProgress {
+  readonly type: 'flush'
+  readonly at: number
+  /** The prefix of the database, with one character for each byte. */
+  readonly prefix: string
+}
+
+export type HistoryRecord = HistoryChange | HistoryMove | HistoryFlush
 
 export type WindowState = Pick<
   ShardState,
-  'appliedIndex' | 'lastVersion' | 'clock' | 'changes' | 'slotChange' | 'slotOwner' | 'stats'
+  | 'appliedIndex'
+  | 'lastVersion'
+  | 'clock'
+  | 'changes'
+  | 'slotChange'
+  | 'slotOwner'
+  | 'stats'
+  | 'flushedPrefixes'
+  | 'versionBeforeEntry'
 >
 
 const bytesOf = (kept: HistoryRecord): number =>
-  kept.type === 'change' ? kept.memoryBytes : MOVE_BYTES + SLOT_BYTES * kept.slots.size
+  kept.type === 'change'
+    ? kept.memoryBytes
+    : MOVE_BYTES + (kept.type === 'move' ? SLOT_BYTES * kept.slots.size : 0)
 
 export class HistoryWindow {
   /** Ordered by position. The elements before `#first` have been dropped and are undefined. */
@@ -90,6 +108,15 @@ export class HistoryWindow {
     const { appliedIndex: index, lastVersion: version, slotChange } = state
     const stepped = slotChange === null || slotChange.move > limits.moveMax ? 0 : slotChange.move
     this.#head = { version, index, move: Math.max(this.#head.move, stepped) }
+    // A flush comes first, so that no stream gets a later change of its log entry before the gap.
+    for (const prefix of state.flushedPrefixes)
+      this.#append({
+        type: 'flush',
+        ...this.#head,
+        version: state.versionBeforeEntry,
+        at: now,
+        prefix: keyName(prefix),
+      })
     let transactionVersion = 0
     for (const change of state.changes) {
       if (!change.joinsPrevious) transactionVersion = change.version

@@ -24,6 +24,8 @@ export class WatcherGroup {
 
   matches(kept: HistoryRecord): boolean {
     if (kept.type === 'move') return this.slot === null || kept.slots.has(this.slot)
+    if (kept.type === 'flush')
+      return this.name.startsWith(kept.prefix) || (this.#filter.isPrefix && kept.prefix.startsWith(this.name))
     if (kept.isRenewal && !this.#filter.renewals) return false
     const name = kept.name()
     if (name.length > limits.shortKeyBytes && !this.#readsLongKeys) return false
@@ -85,7 +87,7 @@ export class WatcherGroups {
       }
     }
     for (const kept of records) {
-      if (kept.type === 'move') offer(this.all(), kept)
+      if (kept.type !== 'change') offer(this.all(), kept)
       else {
         const name = kept.name()
         for (const [length, named] of this.#byLength)

@@ -21,7 +21,7 @@ import {
 } from '@quorate/protocol'
 import type { Random } from '@quorate/runtime'
 import type { ProgramCaller } from '../../../base/requests.ts'
-import type { KeyChange } from '../program-growth.ts'
+import { hasFlush, type KeyChange } from '../program-growth.ts'
 
 /** 512 KiB. */
 const PAGE_BYTES = 524_288
@@ -83,6 +83,7 @@ function put(slot: number, key: Uint8Array, bytes: Uint8Array): Effect {
  * pop that is followed by a push, so every change of an existing collection counts.
  */
 export const mayHaveTakenData = (changes: readonly KeyChange[]): boolean =>
+  hasFlush(changes) ||
   changes.some((change) => change.before !== null && change.effect.op !== 'expire' && !raisesCounter(change))
 
 const raisesCounter = ({ before, after }: KeyChange): boolean =>

@@ -1,0 +1,24 @@
+// Flushes a pinned database with one log entry, for FLUSHDB and for a database's `clear` (docs/internals/flush.md).
+import type { Program, ProgramResult } from '../command/program.ts'
+import { QuorateError } from '../errors/errors.ts'
+import type { PinnedDatabase } from '../keys/pinned-database.ts'
+import { encodeCommand, isOkReply } from '../program-bodies/large-value-program.ts'
+
+/**
+ * Resolves with false if nothing was done, and the caller must delete the keys one by one: the upgrade is not finalized, the leader does not
+ * know the command, or the token may write only some of the keys.
+ */
+export async function flushAtOnce(
+  client: { runProgram(program: Program): Promise<ProgramResult> },
+  { number, prefix }: PinnedDatabase,
+): Promise<boolean> {
+  try {
+    const body = encodeCommand(['flushdb'], number)
+    const { status, reply } = await client.runProgram({ key: prefix, body, isReadOnly: false })
+    return status === 'replied' && isOkReply(reply)
+  } catch (error) {
+    if (error instanceof QuorateError && error.code === 'MIXED_VERSIONS' && error.outcome === 'not-done')
+      return false
+    throw error
+  }
+}

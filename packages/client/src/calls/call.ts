@@ -117,7 +117,7 @@ export abstract class Call implements DraftOwner {
   isUnbatched = false
   /** Invariant: such a call is unbatched, because an older node or level refuses the whole request. */
   hasLongKey = false
-  /** Invariant: such a call is unbatched too, for the same reason. */
+  /** Invariant: such a call shares a request only with calls like it, for the same reason. */
   needsClassesLevel = false
   sectionVersion: number = SECTION_VERSION
   /** Addresses of the nodes that refused this stale read or did not answer it in time. Allocated on first use. */
@@ -204,7 +204,6 @@ export abstract class Call implements DraftOwner {
 
   noteClassesLevel(): void {
     this.needsClassesLevel = true
-    this.isUnbatched = true
   }
 
   /** Only the writes and programs of the Redis port have one. */
@@ -367,6 +366,7 @@ export class Request implements Alarm<CallAlarm> {
   canFit(call: Call): boolean {
     return (
       this.state === 'queued' &&
+      this.calls[0]?.needsClassesLevel === call.needsClassesLevel &&
       this.commands + call.commands <= limits.sectionCommands &&
       this.draftBytes + call.length + REQUEST_HEAD_BYTES_MAX <= limits.entryBytes
     )

@@ -51,7 +51,8 @@ export class DatabaseOperations implements KeyOperations {
   }
 
   #marked(options: Options): Options & InDatabaseOption {
-    return { ...options, [IN_DATABASE]: this.#gate }
+    // The symbol comes first. After the spread, V8 takes as long to add it as a near cache takes for a hit.
+    return { [IN_DATABASE]: this.#gate, ...options }
   }
 
   /** Copies the key and the value, because the operation starts later. */

@@ -252,6 +252,24 @@ it('until the upgrade is finalized, a write either pins its entry or rejects wit
   expect(await wait(cache.database(0).clear())).toBe(pins.length - 2)
 })
 
+it.each([
+  { initialLevel: ENTRY_CLASSES_LEVEL, ends: [true, 11, 12, true, 21] },
+  {
+    initialLevel: ENTRY_CLASSES_LEVEL - 1,
+    ends: [true, 'MIXED_VERSIONS', 'MIXED_VERSIONS', true, 'MIXED_VERSIONS'],
+  },
+])(
+  'at level $initialLevel, the counters of one turn neither overtake nor fail its other writes',
+  async ({ initialLevel, ends }) => {
+    const { wait, connectBoth } = await startDatabases({ settings: { initialLevel } })
+    const database = (await connectBoth()).cache.database(16)
+    const set = async (value: number): Promise<boolean> => (await database.set('key', value)).applied
+    const incr = (): Promise<unknown> => database.incr('key').catch(({ code }: QuorateError) => code)
+    await wait(set(0))
+    expect(await wait(Promise.all([set(10), incr(), incr(), set(20), incr()]))).toEqual(ends)
+  },
+)
+
 describe('the gate', () => {
   const firstCalls: Record<Exclude<Method, 'invalidate' | 'invalidateAll' | 'moment'>, Call> = {
     ...(Object.fromEntries(Object.entries(writes).map(([method, [call]]) => [method, call])) as Record<

@@ -44,6 +44,7 @@ import { checkedTarget, type Watch, type WatchOptions, type WatchTarget } from '
 import { decodePolicyOf, keyspaceOptionsOf, type QuorateCacheOptions } from './cache-options.ts'
 import { clearKeys } from './clear-keys.ts'
 import { updateKey } from './compound/update.ts'
+import { flushDatabase } from './database/flush.ts'
 import type { DatabaseGate } from './database/database-gate.ts'
 import { DatabaseOperations } from './database/database-operations.ts'
 import { Databases } from './database/databases.ts'
@@ -380,16 +381,20 @@ export class QuorateCache extends RawCache implements Client {
     })
   }
 
-  /** Only a keyspace offers this, so that no call can empty the whole cluster by mistake. */
+  /** Only a keyspace or a database offers this, so that no call can empty the whole cluster by mistake. */
   clearPrefix(prefix: string, options: OperationOptions<Duration> = none): Promise<number> {
     assert(prefix.length > 0, 'a keyspace has an empty prefix')
-    const cache = { scanKeys: this.scanKeys.bind(this), delMany: this.#delMany }
     warnOfMisspelledOptions(options)
-    return this.#compoundCall('clear', prefix, () =>
-      this.#options.work.track(
-        clearKeys(cache, keyBytes(prefix), options, checkedTimeout(options.timeout, this.#options.timeoutMs)),
-      ),
-    )
+    return this.#compoundCall('clear', prefix, () => this.#options.work.track(this.#clear(prefix, options)))
+  }
+
+  async #clear(prefix: string, options: OperationOptions<Duration>): Promise<number> {
+    const { database, timeoutMs } = this.#options
+    const step = { timeout: checkedTimeout(options.timeout, timeoutMs), signal: options.signal }
+    const flushed =
+      database?.prefix === prefix ? await flushDatabase(this.#options, database.stored, step) : null
+    const cache = { scanKeys: this.scanKeys.bind(this), delMany: this.#delMany }
+    return flushed ?? clearKeys(cache, keyBytes(prefix), options, step.timeout)
   }
 
   health(options: OperationOptions<Duration> = {}): Promise<Health> {

@@ -211,6 +211,21 @@ it('Redis clients and the native client see each other’s keys, in the same dat
   expect(await wait(database.has('lock'))).toBe(true)
 })
 
+it('a reader sees all keys of a database until `clear`, and none afterwards', async () => {
+  const { wait, connectBoth } = await startDatabases()
+  const { cache } = await connectBoth()
+  const keys = Array.from({ length: 2_500 }, (_, at) => `key${at}`)
+  await wait(cache.database(0).setMany(keys.map((key) => [key, 1])))
+  const watch = cache.database(0).watch({ prefix: '' })
+  await wait(watch.ready)
+  const cleared = cache.database(0).clear()
+  const sizes = new Set<number>()
+  const ends = keys.toSorted().filter((_, at) => at === 0 || at === keys.length - 1)
+  while (!sizes.has(0)) sizes.add((await wait(cache.database(0).getMany(ends))).size)
+  expect([await wait(cleared), sizes]).toEqual([keys.length, new Set([2, 0])])
+  expect((await wait(watch.next())).value).toEqual({ type: 'gap' })
+})
+
 it('a token’s prefix applies to the keys within a database, also to the lease of a background reload', async () => {
   const { cluster, wait, connectBoth } = await startDatabases()
   const { cache, ask } = await connectBoth({ tagScope: 'app:' }, ['app:'])

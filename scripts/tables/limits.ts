@@ -150,7 +150,11 @@ const sizesAndCounts: readonly Row[] = [
   ],
   ['**[Pub/sub](docs/guide/pubsub.md)**', '', ''],
   ['message', '3 MiB', 'refused'],
-  ['messages of one transaction or script', size('redis-commands/draft', 'PUBLISHED_BYTES_MAX'), '`ERR`'],
+  [
+    'messages of one transaction or script',
+    size('redis-commands/draft-limits', 'PUBLISHED_BYTES_MAX'),
+    '`ERR`',
+  ],
   [
     'channel or pattern',
     '2 KiB',

@@ -116,6 +116,19 @@ test.each([
   expect(await keysOf(target, 1)).toEqual(expect.arrayContaining(['user', 'visits']))
 })
 
+test('a tagged entry is skipped and counted, also by a check', async () => {
+  await source.cache.database(16).set('page', 'old', { tags: ['pages'] })
+  await source.db(16).set('plain', 1)
+  const refusals = [{ key: 'page', reason: expect.stringContaining('it has tags') }]
+  for (const flags of [['--check'], []])
+    expect(await runCopy(`${source.url}/16`, `${target.url}/16`, ...flags)).toMatchObject({
+      code: 1,
+      skipped: 1,
+      refusals,
+    })
+  expect(await keysOf(target, 16)).toEqual(['plain'])
+})
+
 test('a mirror of a source without any key fails, even if the target is empty too', async () => {
   const failure: unknown = expect.stringContaining('FLUSHDB')
   expect(await mirror(source.url, target.url, '--db', '1')).toMatchObject({

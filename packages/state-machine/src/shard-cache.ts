@@ -3,6 +3,7 @@ import { type EntrySize, entrySizes } from './entries/entry-sizes.ts'
 import type { HotEntries } from './entries/hot-entries.ts'
 import type { InMemoryEntries } from './entries/in-memory-entries.ts'
 import type { LoadPage, ShardLoader } from './loading/shard-loader.ts'
+import type { Flushes } from './slots/flushes.ts'
 
 /** The work of one `trim`, in bytes copied: about 1 ms. */
 const TRIM_WORK = 1_048_576
@@ -12,8 +13,15 @@ export class ShardCache {
   readonly #hot: HotEntries
   readonly #loader: ShardLoader
   readonly #policy: { readonly bytes: number }
+  readonly #flushes: Pick<Flushes, 'hides'>
 
-  constructor(entries: InMemoryEntries, loader: ShardLoader, policy: { readonly bytes: number }) {
+  constructor(
+    entries: InMemoryEntries,
+    loader: ShardLoader,
+    policy: { readonly bytes: number },
+    flushes: Pick<Flushes, 'hides'>,
+  ) {
+    this.#flushes = flushes
     this.#entries = entries
     this.#hot = entries.hot
     this.#loader = loader
@@ -42,7 +50,7 @@ export class ShardCache {
 
   /** Lists the entries in memory whose keys have hashes of at least `from` and below `to`. The state must not change meanwhile. */
   entrySizes(from: number, to: number, clock: number): Iterable<EntrySize> {
-    return entrySizes(this.#entries, from, to, clock)
+    return entrySizes(this.#entries, this.#flushes, from, to, clock)
   }
 
   /** True if `trim` has something to do. Apply also trims, but an idle shard depends on the host. */

@@ -115,7 +115,7 @@ export class ShardMachine implements ShardState {
       this.#kept,
       this.#loadedLocks,
     ])
-    this.cache = new ShardCache(this.#known, this.#loader, policy)
+    this.cache = new ShardCache(this.#known, this.#loader, policy, this.#slots.flushes)
     this.#reads = new PointReads(this, this.#known, this.#slots, this.counts, policy)
     const counted = {
       databases: this.#databases,

@@ -6,6 +6,7 @@ import { memoryStatus } from './memory-status.ts'
 import type { NodeDeps } from '../lifecycle/node-deps.ts'
 import type { HostedReplica } from '../control/hosting/host-replica.ts'
 import type { NodeMeasures, ShardMeasures } from '../measures.ts'
+import { statsWithoutFlushed } from '../shard/database-quotas.ts'
 import type { LockFigures } from '../status.ts'
 
 export interface ClientCounts {
@@ -83,7 +84,12 @@ function copiesMissing({ map, copies }: NodeDeps): NodeMeasures['copiesMissing']
 
 function collectShardMetrics({ replica, shard }: HostedReplica, checkpointIndex: number): ShardMeasures {
   const { raft, state } = replica
-  const { slots = 0, keys = 0, bytes = 0, sessions = 0 } = shard?.state.stats ?? {}
+  const {
+    slots = 0,
+    keys = 0,
+    bytes = 0,
+    sessions = 0,
+  } = shard === null ? {} : statsWithoutFlushed(shard.state)
   return {
     group: replica.group,
     state: replica.condition,

@@ -6,7 +6,7 @@ import { durationBoundsMs, type LogStats, type RecoveredReplica } from '@quorate
 import type { MapHolder } from '../control/members/map-holder.ts'
 import type { HostedReplica } from '../control/hosting/host-replica.ts'
 import type { NodeDeps } from '../lifecycle/node-deps.ts'
-import { slotSizesWithoutDatabases } from '../shard/database-quotas.ts'
+import { slotSizesWithoutDatabases, statsWithoutFlushed } from '../shard/database-quotas.ts'
 import type { ClientCounts } from './metrics.ts'
 import { databaseStatus } from './database-status.ts'
 import { memoryStatus } from './memory-status.ts'
@@ -70,7 +70,7 @@ const noContent = {
 }
 
 function contentStatus({ state, bytesMax }: NonNullable<HostedReplica['shard']>): typeof noContent {
-  const { bytes, pinnedBytes } = state.stats
+  const { bytes, pinnedBytes } = statsWithoutFlushed(state)
   const { lastVersion } = state
   return { bytes, pinnedBytes, bytesMax, ...state.counts, lastVersion }
 }

@@ -36,16 +36,28 @@ const flushedBytesIn = (state: PinnedState, slot: number): number => state.flush
 export const databaseBytesIn = (state: PinnedState, slot: number): number =>
   Math.max(0, state.pinnedBytesIn(slot) - flushedBytesIn(state, slot))
 
+/**
+ * Returns the shard's statistics for its status and metrics. Their readers subtract the sizes of the databases, and would take the flushed
+ * entries for other keys.
+ */
+export function statsWithoutFlushed(state: PinnedState): ShardStats {
+  const { stats } = state
+  let bytes = 0
+  for (const { slot } of state.flushes.all) bytes += state.pinnedBytesIn(slot) - databaseBytesIn(state, slot)
+  return withoutPinned(stats, bytes)
+}
+
 /** Returns the shard's statistics with the sizes that count against its own limit. */
 export function statsWithoutDatabases(state: PinnedState): ShardStats {
   const { stats } = state
   if (stats.pinnedBytes === 0) return stats
   let bytes = 0
   for (const { slot } of pinnedDatabases) bytes += state.pinnedBytesIn(slot)
-  return bytes === 0
-    ? stats
-    : { ...stats, bytes: stats.bytes - bytes, pinnedBytes: stats.pinnedBytes - bytes }
+  return withoutPinned(stats, bytes)
 }
+
+const withoutPinned = (stats: ShardStats, bytes: number): ShardStats =>
+  bytes === 0 ? stats : { ...stats, bytes: stats.bytes - bytes, pinnedBytes: stats.pinnedBytes - bytes }
 
 const databaseSlots = new Set(pinnedDatabases.map(({ slot }) => slot))
 

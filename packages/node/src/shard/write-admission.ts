@@ -14,6 +14,7 @@ import type { Requester } from '../base/requests.ts'
 import { byteLimitOf } from './byte-limit.ts'
 import {
   databaseBytesIn,
+  databaseQuotaOf,
   DatabaseQuotas,
   pinnedGrowthBySlot,
   statsWithoutDatabases,
@@ -162,8 +163,9 @@ export class WriteAdmission {
     const growth = Math.max(0, bytes - inDatabase)
     const pinned = Math.max(0, pinnedBytes - inDatabase)
     if (inDatabase > 0 && flushes) {
+      // Pending writes and the backlog of a flush take room only for a while, so the refusal is final only if the program alone is too large.
       if (!this.#databases.fits(slot, inDatabase - databaseBytesIn(this.#deps.replica.state, slot)))
-        return this.#databases.flushBacklog(slot) > 0 ? 'eviction' : 'databaseFull'
+        return inDatabase <= databaseQuotaOf(this.#deps.host.map) ? 'eviction' : 'databaseFull'
     } else if (inDatabase > 0 && !this.#databases.fits(slot, inDatabase, removesFirst) && !shrinks('pinned'))
       return this.#mayGetRoom(slot, inDatabase, removesFirst) ? 'eviction' : 'databaseFull'
     const excess =

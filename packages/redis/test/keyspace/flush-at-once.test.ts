@@ -198,7 +198,7 @@ describe('a database of 100 kB', () => {
     await ask('FLUSHDB')
     port.send(fill('b'))
     await cluster.run(200)
-    expect(shard().bytes).toBeLessThan(225_000)
+    expect(shard().bytes).toBeLessThan(60_000)
     release()
     await (await open()).ask('SELECT 0', 'SET other 1')
     expect(await port.answers()).toEqual(stored)
@@ -211,6 +211,27 @@ describe('a database of 100 kB', () => {
     expect(await cluster.wait(transaction(port, ['FLUSHDB', `SET b ${value(110_000)}`]))).toBe('databaseFull')
     expect(await port.ask('DBSIZE')).toEqual([':9'])
     expect(await cluster.wait(transaction(port, ['FLUSHDB', `SET b ${value(90_000)}`]))).toEqual([OK, OK])
+  })
+
+  it('does not charge a transaction for the writes that it flushes before they are applied', async () => {
+    const { cluster, open } = await start(['n1'], { maxBytes: 200_000 })
+    const port = await open()
+    await port.ask('APPEND session opened')
+    const set = `SET a ${value(60_000)}`
+    const calls = [transaction(port, [set]), transaction(port, ['FLUSHDB', set])]
+    expect(await cluster.wait(Promise.all(calls))).toEqual([[OK], [OK, OK]])
+  })
+
+  it('reports its flushed entries neither as the size of other keys nor among the largest keys', async () => {
+    const { cluster, open, shard } = await start(['n1'], { maxBytes: 200_000 })
+    holdCollector()
+    await (await open()).ask(...fill('a'), 'FLUSHDB', 'SET new 1')
+    const { node } = cluster.machine('n1')
+    const bytes = shard().databases?.[0].bytes
+    expect.soft(shard()).toMatchObject({ bytes, pinnedBytes: bytes })
+    expect.soft(node.measures()?.shards.at(-1)?.bytes).toBe(bytes)
+    const { largestKeys } = await cluster.wait(node.hotKeys(1_000))
+    expect(largestKeys.map(({ key }) => Buffer.from(key).toString())).toEqual([`${PREFIX}new`])
   })
 
   it('evicts none of the new keys for the flushed ones, and evicts new keys once they fill it', async () => {

@@ -1,6 +1,7 @@
 // Lists the sizes of the entries in memory by the hashes of their keys. A range of hashes is a uniform sample, whatever the keys' names and
 // slots are, and listing it reads no other record and counts as no use.
 import { decodeCollectionHeader, decodeValue, isCollectionKey, type Value } from '@quorate/protocol'
+import type { Flushes } from '../slots/flushes.ts'
 import { ENTRY_OVERHEAD_BYTES, isExpired } from './entry.ts'
 import type { InMemoryEntries } from './in-memory-entries.ts'
 
@@ -22,9 +23,10 @@ export function sizeWithPages(key: Uint8Array, value: Value): number {
   return key.length + valueBytes + ENTRY_OVERHEAD_BYTES
 }
 
-/** Yields each entry whose key has an unsigned hash of at least `from` and below `to`, unless it has expired by `clock`. */
+/** Yields each entry whose key has an unsigned hash of at least `from` and below `to`, unless it is flushed, or has expired by `clock`. */
 export function* entrySizes(
   entries: InMemoryEntries,
+  flushes: Pick<Flushes, 'hides'>,
   from: number,
   to: number,
   clock: number,
@@ -40,9 +42,10 @@ export function* entrySizes(
       const length = records.keyLength(ref)
       if (isCollectionKey(bytes, at, length)) continue
       if (newer.some((one) => one.find(bytes, at, length, records.keyHash(ref)) !== 0)) continue
-      const { value, deadline } = table.view(ref)
+      const entry = table.view(ref)
       const key = bytes.subarray(at, at + length)
-      if (!isExpired(deadline, clock)) yield { key, bytes: sizeWithPages(key, decodeValue(value)) }
+      if (isExpired(entry.deadline, clock) || flushes.hides(key, entry)) continue
+      yield { key, bytes: sizeWithPages(key, decodeValue(entry.value)) }
     }
   }
 }

@@ -138,6 +138,7 @@ export const slowUnitTests: readonly string[] = [
   'redis/test/commands/logged-edits.test.ts',
   'redis/test/commands/moving-slots.test.ts',
   'redis/test/commands/scans.test.ts',
+  'redis/test/keyspace/flush-at-once.test.ts',
   'redis/test/dispatch/order.test.ts',
   'redis/test/dispatch/pipelines-property.test.ts',
   'redis/test/dispatch/program-order.test.ts',
@@ -146,6 +147,7 @@ export const slowUnitTests: readonly string[] = [
   'redis/test/keyspace/native-databases.test.ts',
   'redis/test/keyspace/values.test.ts',
   'redis/test/multi/atomicity.test.ts',
+  'redis/test/multi/one-redis.test.ts',
   'redis/test/peers/scan-cursors.test.ts',
   'redis/test/programs/absolute-times.test.ts',
   'redis/test/programs/long-reads.test.ts',
@@ -185,7 +187,7 @@ export const slowUnitTests: readonly string[] = [
 export const quickSystemTests: readonly string[] = [
   // The command line, and a cluster of real processes that loses a node by `kill -9`.
   'cli/test/dev/kill-leader.system.test.ts',
-  // One simulated seed.
+  // Two simulated seeds.
   'harness/test/simulator/command-line/one-seed.system.test.ts',
   // The Redis port.
   'harness/test/redis-port/redis-guarantees.system.test.ts',

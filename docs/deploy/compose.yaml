@@ -1,5 +1,5 @@
 # Three nodes on one machine, for applications in the same Compose network: `connect('quorate://n1:7400,n2:7400,n3:7400')`, or
-# redis://n1:7450, or n1:7460 for Redis clients in cluster mode. Prometheus there scrapes n1:7600, n2:7600 and n3:7600.
+# redis://n1:7450. Port 7460 is Redis Cluster, with other keys. Prometheus there scrapes n1:7600, n2:7600 and n3:7600.
 # For applications outside, add compose-ports.yaml.
 x-node: &node
   image: quorate:0.12.0-dev
@@ -14,8 +14,6 @@ x-environment: &environment
   QUORATE_MAX_BYTES: 1GiB
   QUORATE_REDIS: 0.0.0.0:7450
   QUORATE_REDIS_CLUSTER: 0.0.0.0:7460
-  # Leads cluster clients to their port, even if they start at 7450. List the nodes that you add, too.
-  QUORATE_REDIS_ADVERTISE: n1=n1:7460,n2=n2:7460,n3=n3:7460
 
 services:
   n1:

@@ -3,7 +3,7 @@ id: n1
 data: /var/lib/quorate
 listen: 10.0.0.1:7400
 peerListen: 10.0.0.1:7500
-# For Redis clients. Standalone mode and eviction policies belong to the cluster: see `quorate redis --help`.
+# For Redis clients. A full database refuses writes unless the cluster gives it an eviction policy: see `quorate redis --help`.
 # redis: 10.0.0.1:7450
 # Health and metrics. For Prometheus on another machine, use an address that it can reach, for example 10.0.0.1:7600.
 http: 127.0.0.1:7600

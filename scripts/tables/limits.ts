@@ -180,9 +180,9 @@ const sizesAndCounts: readonly Row[] = [
   ],
   ['**[The Redis port](docs/guide/from-redis.md)**', '', ''],
   [
-    'command, script or `MULTI` in one slot',
+    'command, script or `MULTI`',
     '[see below](docs/operations/limits.md#limits-of-redis-commands)',
-    '`ERR`, and the slot is unchanged',
+    '`ERR`, and nothing is done',
   ],
   [
     'command before a required `AUTH`',
@@ -206,14 +206,14 @@ const sizesAndCounts: readonly Row[] = [
   ],
   ['databases', count('redis-commands/databases', 'DATABASES'), '`ERR`'],
   [
-    'size of a [single-slot database](docs/operations/settings.md#redis-databases)',
+    'size of a [database](docs/operations/settings.md#redis-databases)',
     'half of `maxBytes`',
     '`OOM`, or its policy evicts',
   ],
   [
     'reply of `MGET` or `EXEC`',
-    `${size('redis-commands/reply', 'REPLY_BYTES_MAX')}; for \`EXEC\` also ${count('redis-commands/reply', 'REPLY_VALUES_MAX')} values, not counting slots with over 256 KiB of replies`,
-    '`ERR`; in a `MULTI`, it says if a write was executed',
+    `${size('redis-commands/reply', 'REPLY_BYTES_MAX')}; for \`EXEC\` also ${count('redis-commands/reply', 'REPLY_VALUES_MAX')} values`,
+    '`ERR`',
   ],
   [
     'commands between `MULTI` and `EXEC`',
@@ -231,11 +231,6 @@ const sizesAndCounts: readonly Row[] = [
     "values that one connection's large reads hold [at the port](docs/internals/redis-port.md#runs-at-the-port)",
     size('redis/state/transaction-memory', 'HELD_BYTES_MAX'),
     '`ERR` for the command that needs more',
-  ],
-  [
-    '`KEYS`, `DBSIZE` and the like in `MULTI`',
-    `${count('redis/multi/plan', 'SPANNED_MAX')} between the first and the last command on a slot`,
-    '`ERR`, and nothing is done',
   ],
   [
     '[tracked keys](docs/guide/client-tracking.md) of a node',
@@ -354,12 +349,12 @@ const redisLimits: readonly Row[] = [
   ],
   [
     '`collection_bytes`',
-    "a collection or string in the databases 0 to 15: half of its shard's size limit, then `OOM`",
-    'raise `--max-bytes`, or use a single-slot database',
+    "a collection or string at the cluster port: half of its shard's size limit, then `OOM`",
+    'raise `--max-bytes`, or use the Redis port',
   ],
   [
     '`argument_bytes`†',
-    `${size('protocol/command/program', 'bodyBytes')} in one command or slot, and ${count('redis/protocol/command-reader', 'ARGUMENTS_MAX')} arguments in one command`,
+    `${size('protocol/command/program', 'bodyBytes')} in one command or transaction, and ${count('redis/protocol/command-reader', 'ARGUMENTS_MAX')} arguments in one command`,
     'send smaller batches',
   ],
   [

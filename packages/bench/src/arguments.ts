@@ -63,8 +63,6 @@ export interface BenchOptions {
   readonly shards: number
   readonly seed: number
   readonly delays: SteadyDelays
-  /** Whether Quorate's Redis port is in standalone mode. */
-  readonly standalone: boolean
   /** The host:port of a running server that speaks the Redis protocol. It is measured as the system `external`. */
   readonly external: string | undefined
   /** How many leaders to kill, to measure how long their shards are unavailable. */
@@ -112,7 +110,6 @@ const flags = {
   seed: { type: 'string', default: '1' },
   'round-trip-delay': { type: 'string', default: '0' },
   'sync-delay': { type: 'string', default: '0' },
-  standalone: { type: 'boolean', default: false },
   external: { type: 'string' },
   kills: { type: 'string' },
   json: { type: 'string' },
@@ -197,21 +194,21 @@ function parseSetUp(
   values: ReturnType<typeof parseArgs<{ options: typeof flags }>>['values'],
   loadSpecs: readonly LoadSpec[],
   systems: readonly SystemName[],
-): Pick<BenchOptions, 'delays' | 'standalone' | 'external'> {
+): Pick<BenchOptions, 'delays' | 'external'> {
   const delays = {
     roundTripMs: parseDelay('round-trip-delay', values['round-trip-delay']),
     syncMs: parseDelay('sync-delay', values['sync-delay']),
   }
-  const { standalone, external } = values
-  if ((values.sizing || values.scale) && (hasDelays(delays) || standalone || external !== undefined))
-    throw new Error('--scale and --sizing cannot be used with delays, --standalone or --external')
+  const { external } = values
+  if ((values.sizing || values.scale) && (hasDelays(delays) || external !== undefined))
+    throw new Error('--scale and --sizing cannot be used with delays or --external')
   if (values.check && hasDelays(delays))
     throw new Error('--check cannot be used with delays, because the targets assume none')
-  if ((standalone || external !== undefined) && !loadSpecs.some(usesRedisProtocol))
-    throw new Error('--standalone and --external need a Redis line, such as --lines redis-set-50')
+  if (external !== undefined && !loadSpecs.some(usesRedisProtocol))
+    throw new Error('--external needs a Redis line, such as --lines redis-set-50')
   if (external === undefined ? systems.includes('external') : !/^[\w.-]+:\d+$/.test(external))
     throw new Error(`--external expects host:port, got ${external ?? 'nothing'}`)
-  return { delays, standalone, external }
+  return { delays, external }
 }
 
 function baselineOf(against: string | undefined, shards: string | undefined, ownShards: number): Baseline {

@@ -1,6 +1,5 @@
 // The systems of `--systems`: how each is started, what it needs, and which lines it runs.
 import path from 'node:path'
-import { runQuorate } from '@quorate/harness'
 import type { BenchOptions } from './arguments.ts'
 import { clientsOf, isFleet, isPlain, usesRedisProtocol } from './lines.ts'
 import { etcdPackages } from './load/etcd-loader.ts'
@@ -70,8 +69,6 @@ export async function startQuorate(
   })
   return prepared(system, async () => {
     if (name === 'quorate-even') await system.setLeaders('even')
-    if (options.standalone && needsRedisPort)
-      await runQuorate(['redis', '--standalone', 'on', '--yes'], system.endpoints, system.build.launcher)
     if (credentials !== undefined) system.access = await credentials.createClientAccess(system.endpoints)
   })
 }

@@ -131,15 +131,7 @@ describe('the benchmark', () => {
   }, 180_000)
 
   it('the benchmark delays the round trips and syncs of every system, and reports the delays that they got', async () => {
-    const load = [
-      '--systems',
-      'quorate,ceiling',
-      '--lines',
-      'write-1,redis-multi-1',
-      '--standalone',
-      '--shards',
-      '1',
-    ]
+    const load = ['--systems', 'quorate,ceiling', '--lines', 'write-1,redis-multi-1', '--shards', '1']
     const delays = ['--round-trip-delay', '10', '--sync-delay', '5', '--kills', '0']
     const { code, output, lines } = await runBench('delays', ...load, ...delays)
     expect(output).not.toContain('FAILED')

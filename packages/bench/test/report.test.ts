@@ -209,13 +209,13 @@ test('an invalid benchmark flag is refused with an error that names the flag', (
   expect(() => parseBenchOptions(['--unknown'])).toThrow('--unknown')
 })
 
-test('delays, standalone mode and an external server are refused where they would have no effect', () => {
+test('delays and an external server are refused where they would have no effect', () => {
   const refused = [
     ['--sync-delay', '2ms'],
     ['--round-trip-delay', '1000'],
     ['--scale', '--sync-delay', '2'],
     ['--check', '--round-trip-delay', '2'],
-    ['--standalone', '--lines', 'write-1'],
+    ['--external', '127.0.0.1:6379', '--lines', 'write-1'],
     ['--external', '127.0.0.1'],
   ]
   for (const flags of refused) expect(() => parseBenchOptions(flags)).toThrow(flags[0])

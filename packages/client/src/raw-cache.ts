@@ -139,6 +139,10 @@ export abstract class RawCache
     return this.#options.watches.openKeys(prefix)
   }
 
+  watchKinds(prefix: Uint8Array): ReturnType<RawClient['watchKinds']> {
+    return this.#options.watches.openKinds(prefix)
+  }
+
   declareOutage(): void {
     this.#options.calls.breaker.declareOutage()
   }

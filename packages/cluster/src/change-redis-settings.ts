@@ -1,5 +1,11 @@
 // Applies an operator's change to the settings of the Redis port.
-import { type EvictionPolicy, evictionPolicies, pinnedDatabases, type RedisSettings } from '@quorate/protocol'
+import {
+  type EvictionPolicy,
+  evictionPolicies,
+  pinnedDatabases,
+  type RedisSettings,
+  STANDALONE_OFF_REFUSAL,
+} from '@quorate/protocol'
 import { badRequest, formatInput, requireArray, requireObject } from './validate-input.ts'
 
 /** Every write of a string is compared with every prefix. */
@@ -8,11 +14,13 @@ const LOCK_PREFIX_BYTES_MAX = 255
 
 /** `input` is unvalidated client input. Settings that it omits stay as they are. */
 export function applyRedisChange(input: unknown, settings: RedisSettings): RedisSettings {
-  const { standalone = settings.standalone, policies, lockPrefixes, ...rest } = requireObject(input, 'redis')
+  const { standalone, policies, lockPrefixes, ...rest } = requireObject(input, 'redis')
   for (const field of Object.keys(rest)) badRequest(`there is no setting redis.${field}`)
+  if (standalone !== undefined && standalone !== true)
+    badRequest(standalone === false ? STANDALONE_OFF_REFUSAL : 'standalone can only be true')
   return {
     ...settings,
-    standalone: typeof standalone === 'boolean' ? standalone : badRequest('standalone must be true or false'),
+    standalone: standalone === true || settings.standalone,
     policies: policies === undefined ? settings.policies : applyPolicyChange(policies, settings),
     lockPrefixes: lockPrefixes === undefined ? settings.lockPrefixes : parseLockPrefixes(lockPrefixes),
   }

@@ -43,6 +43,7 @@ describe('changes of the plan', () => {
     ['{"bytesPerSecond":0}', 'changed'],
     ['{"bytesPerSecond":1048576}', 'changed'],
     ['{"redis":{"standalone":"on"}}', 'BAD_REQUEST'],
+    ['{"redis":{"standalone":false}}', 'BAD_REQUEST'],
     ['{"redis":{"policy":"allkeys-lru"}}', 'BAD_REQUEST'],
     ['{"redis":{"policies":{"15":"allkeys-lru"}}}', 'BAD_REQUEST'],
     ['{"redis":{"policies":{"16":"allkeys-lfu"}}}', 'BAD_REQUEST'],
@@ -61,6 +62,7 @@ describe('changes of the plan', () => {
     expect(result).toMatchObject({
       plan: { redis: { ...redis, policies: { 16: 'allkeys-lru', 17: 'volatile-lru' } } },
     })
+    expect(changePlan(map, { ...emptyPlan, redis }, { paused: true })).toMatchObject({ plan: { redis } })
   })
 
   it('a plan change with deeply nested lists as node names is refused', () => {

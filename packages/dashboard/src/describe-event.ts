@@ -44,6 +44,7 @@ const sentences: Readonly<Record<string, (fields: LoggedEvent) => string>> = {
   level_raised: ({ to }) => `has raised the cluster's level to ${String(to)}`,
   peer_found: ({ name, address }) => `has found ${String(name)} at ${String(address)}`,
   certificate_taken: ({ between }) => `uses a new certificate for ${String(between)}`,
+  redis_opened: () => 'has opened its Redis port',
   redis_isolation_ended: () => 'serves Redis clients again',
   starvation_began: ({ stallMs }) => `sees most nodes stall, for up to ${String(stallMs)} ms`,
   leader_stuck: ({ group }) => `cannot commit as the leader of ${groupName(group)}`,

@@ -25,8 +25,6 @@ export interface ClusterOverview {
   readonly replicaMoves: ReplicaMovesOverview | null
   /** Null unless slots are left to move. */
   readonly slotMoves: SlotMovesOverview | null
-  /** Present in standalone mode. Documents and URLs still have the stored numbers of databases, which only the views translate. */
-  readonly isStandalone?: true
   /** Whether the server shows keys and their values to this viewer. */
   readonly showsKeys: boolean
   /** The name of the node that serves the page; absent from `quorate dev`. */

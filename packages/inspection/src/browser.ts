@@ -2,12 +2,13 @@
 export type { CacheActivity, CacheCounts, CacheTotals } from './cluster/cache-counts.ts'
 export { type DiskOverview, diskUsageCategories, usedBytesOf } from './cluster/disk.ts'
 export { hitRateOf } from './cluster/hit-rate.ts'
-export { totalSize } from './cluster/total-size.ts'
+export { listUsages, totalSize, usageText } from './cluster/total-size.ts'
 export { olderNodesNote, prefixAccesses, prefixSizes, unsampledBytes } from './entries/hot-prefixes.ts'
 export {
   databaseLabel,
-  FIRST_STANDALONE,
+  FIRST_PINNED,
   isBinaryName,
+  labelledKey,
   labelOf,
   latin1Of,
   selectedNumber,

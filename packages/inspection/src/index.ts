@@ -20,7 +20,7 @@ export {
 } from './cluster/cluster-status.ts'
 export { type FeatureLevels, featureLevelsOf } from './cluster/feature-level.ts'
 export { byName, labelText, preferredNodes } from './cluster/labels.ts'
-export { databaseBytes, isStandaloneMode, listDatabases } from './cluster/pinned-databases.ts'
+export { databaseBytes, listDatabases } from './cluster/pinned-databases.ts'
 export { nodesOf, shardSlots, type OwnedSlots, slotRanges } from './cluster/ring.ts'
 export { type NodeRates, type Rates, ratesBetween, type Sample } from './cluster/sample.ts'
 export { explainAwaited, explainSkip, explainSkips } from './cluster/skipped-nodes.ts'

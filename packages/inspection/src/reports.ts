@@ -18,8 +18,6 @@ export interface LoggedEvent {
 
 export interface HotResponse {
   readonly node: string
-  /** True if the Redis port is in standalone mode. Absent from older nodes. */
-  readonly standalone?: boolean
   /** The prefix that was asked for. Nodes up to 0.10.0 ignore it, and omit it, `accesses`, `standardError` and `unsampledBytes`. */
   readonly prefix?: string
   readonly seconds: number

@@ -293,7 +293,8 @@ class Node implements QuorateNode {
     const phase = isEnding ? 'stopping' : this.#phase
     const detail = running || phase !== 'running' ? phase : 'starting'
     const first = { name: 'running', ok: running, detail }
-    return this.#deps === null || !running ? [first] : [first, ...readinessOf(readinessInfoOf(this.#deps))]
+    if (this.#deps === null || !running) return [first]
+    return [first, ...readinessOf(readinessInfoOf(this.#deps, this.#ports.has('redis')))]
   }
 
   transferLeadership(group: number): boolean {

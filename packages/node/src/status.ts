@@ -438,7 +438,7 @@ export type RequestKind = 'read' | 'write'
  */
 export type RequestDurations = Readonly<Record<'read' | 'write' | 'scan', Durations>>
 
-/** One check of `/readyz`. Its name is `running`, `storage`, `certificate`, `cluster`, `map`, `level`, `copies`, `meta group`, or a shard (`shard 3`). */
+/** One check of `/readyz`. Its name is `running`, `storage`, `certificate`, `cluster`, `map`, `level`, `redis`, `copies`, `meta group`, or a shard (`shard 3`). */
 export type ReadinessCheck = HealthCheck
 
 /** Lock operations that this node's current replicas handled as leaders since the node started. */

@@ -81,7 +81,7 @@ export type * from './scan/scan.ts'
 export { nextSlotIn } from './keys/slot-bitmap.ts'
 export type { CountPage, DatabaseCount, KeyPage, ScannedKey } from './scan/key-scan.ts'
 export { isDataKind, isFlushedWith, keyKindOf, mayBeLockOrPlaceholder, redisTypeOf } from './scan/key-kind.ts'
-export { databaseOfKey, withoutDatabase } from './keys/database-of-key.ts'
+export { databaseOfKey, databasePrefixBytes, withoutDatabase } from './keys/database-of-key.ts'
 export { scannedEntryBytes } from './scan/scan-codec.ts'
 export { startsWith } from './bytes/starts-with.ts'
 export type * from './client/copy.ts'
@@ -175,6 +175,7 @@ export {
   parseRedisSettings,
   type RedisSettings,
   STANDALONE_COMMAND,
+  STANDALONE_OFF_REFUSAL,
 } from './operator/redis-settings.ts'
 export { noSlotPlan, type SlotOrder, type SlotPlan } from './operator/slot-plan.ts'
 export {

@@ -32,7 +32,7 @@ export function storedKey(database: number, name: Buffer): Buffer {
   return key
 }
 
-/** Returns the database that a client means by a number. In standalone mode, 16 to 31 still mean themselves, so that URLs with them work. */
+/** Returns the database that a client means by a number. At the plain port, 16 to 31 still mean themselves, so that URLs with them work. */
 export const storedDatabase = (number: number, { isStandalone }: CommandSettings): number =>
   isStandalone && !isPinnedDatabase(number) ? number + EVICTABLE_DATABASES : number
 

@@ -34,12 +34,12 @@ export class TooLarge extends Error {
 
 /** The error for keys in different slots. Its first sentence matches Redis's, because client libraries look for it. */
 export const crossSlot: ErrorReply = new ErrorReply(
-  "CROSSSLOT Keys in request don't hash to the same slot. Give them one {hash tag}, use one of the databases 16 to 31, or run: quorate redis --standalone on",
+  "CROSSSLOT Keys in request don't hash to the same slot. Give them one {hash tag}, or use the plain Redis port",
 )
 
-/** Takes the place of `crossSlot` in standalone mode. */
+/** Takes the place of `crossSlot` at the plain port. */
 export const crossDatabase: ErrorReply = new ErrorReply(
-  'ERR a command, a script or a watched transaction can use the keys of only one database',
+  'ERR a command, a script or a transaction can use the keys of only one database',
 )
 
 /** The error for a key outside the program's slot. It also aborts and rolls back the calling script. */

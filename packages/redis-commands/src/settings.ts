@@ -1,7 +1,7 @@
 // The cluster's settings that change what a command does. A program carries them, so that it has the same effect wherever it runs.
 
 export interface CommandSettings {
-  /** If true, the databases 0 to 15 in arguments mean the databases 16 to 31. */
+  /** True at the plain port, where the databases 0 to 15 in arguments mean the databases 16 to 31. */
   readonly isStandalone: boolean
   /** Exactly the keys whose names begin with one of these are locks. If null, commands and values decide. */
   readonly lockPrefixes: readonly Buffer[] | null

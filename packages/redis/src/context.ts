@@ -34,9 +34,8 @@ export interface ClientState extends KnownClient {
   library: string
   /** The major version of the library, or 0 if it has not reported one. */
   libraryMajor: number
-  /** The stored number of the selected database, which is 16 to 31 in standalone mode. */
+  /** The stored number of the selected database, which is 16 to 31 at the plain port. */
   database: number
-  /** Invariant: `isStandalone` never changes, because the client's commands would reach other keys. */
   settings: CommandSettings
   /** The CLIENT REPLY mode: `off` suppresses all replies, and `skip` suppresses the reply to the next command. */
   replies: 'on' | 'off' | 'skip'
@@ -55,8 +54,6 @@ export interface ClientState extends KnownClient {
   isPopping: boolean
   /** True if the last blocking pop or XREADGROUP did not have to wait. */
   hasJustPopped: boolean
-  /** True once a plain INFO has said `cluster_enabled:1`. */
-  hasSeenCluster: boolean
   /** The work of the command whose handler runs with this state, or null. */
   work: CommandWork | null
   readonly slice: TimeSlice
@@ -89,7 +86,6 @@ export const newClient = (
   unblock: null,
   isPopping: false,
   hasJustPopped: false,
-  hasSeenCluster: false,
   work: null,
   slice,
   heldBytes: { total: 0 },
@@ -97,6 +93,8 @@ export const newClient = (
 
 export interface MultiQueue {
   readonly commands: PortRequest[]
+  /** The database that is selected after the queued commands. */
+  database: number
   /** The total size of all queued arguments. */
   bytes: number
   /** The number of leading `commands` that keep no slab of Node's pool alive. */
@@ -126,13 +124,6 @@ export interface Context {
   readonly client: ClientState
   readonly subscriber: Subscriber
   readonly tracking: ClientTracking
-  /**
-   * Lets a database-wide command inside MULTI, such as KEYS, ignore later commands that have already committed. Holds the keys of those
-   * commands as they were at this command's position in the MULTI.
-   */
-  readonly overlay?: ReadonlyMap<string, KeyWithType>
-  /** Set for a handler that runs beside earlier commands. Resolves when they are answered. */
-  readonly earlierAnswered?: () => Promise<void>
   /** Present only on the cluster-mode port. */
   readonly clusterClient?: ClusterClient
   readonly mapReaders: MapReaders
@@ -150,17 +141,13 @@ export interface Context {
   readonly now: () => number
 }
 
-export interface KeyWithType {
-  readonly key: Buffer
-  /** Null if the key is absent. */
-  readonly type: string | null
-}
-
 /** Some keys of a database, without its prefix. */
 export interface NamePage {
   readonly names: readonly Buffer[]
   /** The number of slots and rows that a shard looked at to find them. */
   readonly examined: number
+  /** The shard's version counter when it read the page. */
+  readonly version: number
   /** The position from which a SCAN can resume after this page, or null if it must take the next page. */
   readonly listedUpTo: ScanCursor | null
 }
@@ -206,8 +193,6 @@ export interface PortCommand extends CommandSpec {
   readonly mayBlock?: (args: readonly Buffer[]) => boolean
   /** For a command that can write, returns true if it does not with these arguments. It then needs no log entry. */
   readonly onlyReads?: (args: readonly Buffer[]) => boolean
-  /** Set for a *push*, which can wake a blocked client. It waits for its connection's earlier writes of a lower rank. Other writes have 0. */
-  readonly pushRank?: 1 | 2
   /** Set if the command takes an element out of a collection, and only its reply tells a client which element that was. */
   readonly isPop?: true
   /** Set if the command often writes nothing, as when idle workers repeat it. The port tries it as a read-only program first. */
@@ -221,17 +206,8 @@ export interface PortCommand extends CommandSpec {
   readonly takesSlot?: true
   /** For EVAL and its variants, whether the first argument is the script's source or its SHA-1. */
   readonly script?: EvalSpec['script']
-  /** For a command that may be split by slot, how to merge the replies: a total, one value per key, or OK. */
-  readonly split?: 'count' | 'values' | 'ok'
-  /**
-   * Set for database-wide commands such as KEYS. If a MULTI has such a command between two commands on the same slot, that slot's program
-   * applies it to its own keys at that point. This function returns the command for these stored keys.
-   */
-  readonly databaseWide?: (
-    keys: readonly Buffer[],
-    args: readonly Buffer[],
-    database: number,
-  ) => readonly Buffer[]
+  /** Set for a command that covers all keys of a database, such as KEYS. */
+  readonly databaseWide?: true
   /**
    * The command's role in pub/sub. Pub/sub commands take effect in the order of their calls. Only their replies wait for other nodes to
    * acknowledge.

@@ -10,6 +10,7 @@ import { anyCodec } from '../../inspection/src/entries/any-codec.ts'
 import { BackupReader } from '../../cli/src/backup/backup-reader.ts'
 import { binPath } from '../../cli/src/bin-path.ts'
 import { connectFromHere } from '../../cli/src/connection/container-client.ts'
+import { redisClusterPortOffset } from '../../cli/src/connection/dev-addresses.ts'
 import type { CliContext } from '../../cli/src/context.ts'
 import { run } from '../../cli/src/run.ts'
 import { freeDevPort, type Running, start, until } from '../../cli/test/support/shell.ts'
@@ -45,9 +46,9 @@ async function typed(...args: string[]): Promise<string> {
   return out
 }
 
-/** Sends the commands to the Redis port of n1. */
+/** Sends the commands to the cluster port of n1, whose database 0 is the native keyspace. */
 function ask(...commands: string[]): Promise<string> {
-  const socket = dial(port + 50, '127.0.0.1')
+  const socket = dial(port + redisClusterPortOffset, '127.0.0.1')
   socket.write([...commands, 'QUIT', ''].join('\r\n'))
   return text(socket)
 }

@@ -1,9 +1,8 @@
 // Loads the slots and sessions of a checkpoint. Entries and deadlines stay in the store.
 import { BadStateError } from './rows/bad-state-error.ts'
-import { rowKind } from './rows/row-kind.ts'
+import { isFlushRow, rowKind } from './rows/row-kind.ts'
 import type { SessionTable } from './sessions/session-table.ts'
 import type { CheckpointRow } from './shard-state.ts'
-import { isFlushRow } from './slots/flushes.ts'
 import type { SlotTable } from './slots/slot-table.ts'
 
 export function restoreRows(rows: Iterable<CheckpointRow>, slots: SlotTable, sessions: SessionTable): void {

@@ -15,7 +15,6 @@ import {
   optional,
   printLine,
   text,
-  toggle,
 } from '@quorate/harness'
 import { parseBenchOptions } from '../arguments.ts'
 import { compare } from '../compare.ts'
@@ -37,7 +36,6 @@ export const fleet: NamedRun = checkRun({
     settle: amount('seconds of load for each system before the first round', 35),
     shards: count('shards of the cluster', 8),
     ...delayFlags,
-    standalone: toggle('put the Redis port into standalone mode, for Redis lines'),
     external: optional(text('host:port of a running server that also gets the Redis lines')),
     json: optional(text('a file for one line of JSON for each measurement')),
   },
@@ -58,7 +56,6 @@ export const fleet: NamedRun = checkRun({
     }
     const given = parseBenchOptions([
       '--alone',
-      ...(values.standalone ? ['--standalone'] : []),
       ...Object.entries(flags).flatMap(([flag, value]) => (value === undefined ? [] : `--${flag}=${value}`)),
     ])
     const options: typeof given =

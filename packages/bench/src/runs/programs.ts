@@ -29,8 +29,6 @@ const TIMEOUT_MS = 300_000
 
 interface Server {
   readonly port: string
-  /** The database for collections. */
-  readonly database: number
 }
 
 interface Load {
@@ -40,8 +38,7 @@ interface Load {
   readonly run: (server: Server, requests: number) => Promise<number>
 }
 
-async function redisBenchmark({ port, database }: Server, n: number, ...command: string[]): Promise<number> {
-  const words = ['--dbnum', String(database), ...command]
+async function redisBenchmark({ port }: Server, n: number, ...words: string[]): Promise<number> {
   return (await runRedisBenchmark(`127.0.0.1:${port}`, { c: 50, r: 100_000, n }, words)).perSecond
 }
 
@@ -49,7 +46,7 @@ const limiter = (key: string): Load => ({
   target: 0.2,
   run: async ({ port }, requests) => {
     const sha = await outputOf('redis-cli', ['-h', '127.0.0.1', '-p', port, 'SCRIPT', 'LOAD', LIMITER])
-    return redisBenchmark({ port, database: 0 }, requests, 'EVALSHA', sha.trim(), '1', key, '60000')
+    return redisBenchmark({ port }, requests, 'EVALSHA', sha.trim(), '1', key, '60000')
   },
 })
 
@@ -59,9 +56,9 @@ const command = (target: number, ...words: string[]): Load => ({
 })
 
 /** Adds and processes jobs at the same time, with 50 in flight each. */
-async function bullmq({ port, database }: Server, requests: number): Promise<number> {
+async function bullmq({ port }: Server, requests: number): Promise<number> {
   const jobs = Math.ceil(requests / 5)
-  const load = new JobLoad(connectionsWith({ host: '127.0.0.1', port: Number(port), db: database }))
+  const load = new JobLoad(connectionsWith({ host: '127.0.0.1', port: Number(port), db: 0 }))
   const signal = AbortSignal.timeout(TIMEOUT_MS)
   try {
     const start = performance.now()
@@ -113,7 +110,7 @@ export const programBenchmark: NamedRun = checkRun({
           all.some(({ shards }) => shards.every(({ group, role }) => group === 0 || role === 'leader')),
         )
       const servers = [
-        async (): Promise<Server> => ({ port: portIn(redis.redisAddress), database: 1 }),
+        async (): Promise<Server> => ({ port: portIn(redis.redisAddress) }),
         ...clusters.map((cluster) => () => leaderOf(cluster)),
       ]
       for (const [name, load] of Object.entries(loads))
@@ -128,7 +125,7 @@ export const programBenchmark: NamedRun = checkRun({
 })
 
 async function leaderOf(cluster: QuorateCluster): Promise<Server> {
-  return { port: portIn((await mainLeaderOf(cluster)).address('redis').listen), database: 16 }
+  return { port: portIn((await mainLeaderOf(cluster)).address('redis').listen) }
 }
 
 /** Resolves with the rates of each server. Every second round reverses the order of the servers. */

@@ -45,7 +45,7 @@ interface Plan extends Pick<ClusterOptions, 'directory' | 'shards' | 'launcher' 
   readonly credentials?: BenchCredentials | undefined
   readonly statusTimeoutMs?: number
   /** The optional ports on which each node listens. `machine.address` knows them by these names. */
-  readonly ports?: readonly ('redis' | 'http')[]
+  readonly ports?: readonly ('redis' | 'redis-cluster' | 'http')[]
   /** Loads probe.ts into each node. With `counts`, it also counts calls and allocations, which makes the node several times slower. */
   readonly probe?: 'samples' | 'counts'
 }
@@ -60,7 +60,10 @@ interface CachePlan extends Omit<Plan, 'shards' | 'flags'> {
 /** Resolves when every shard is available. */
 export async function startCluster(plan: Plan): Promise<QuorateSystem> {
   const system = await QuorateSystem.create(plan)
-  return prepared(system, () => system.startNodes())
+  return prepared(system, async () => {
+    await system.startNodes()
+    if (plan.ports?.includes('redis') === true) await system.makeStandalone()
+  })
 }
 
 export class QuorateSystem extends QuorateCluster implements CacheSystem {
@@ -83,7 +86,10 @@ export class QuorateSystem extends QuorateCluster implements CacheSystem {
     const observer = { ...credentials?.admin, timeout: given.statusTimeoutMs ?? STATUS_TIMEOUT_MS }
     const directory = newFolder(given.directory, 'quorate')
     const plan = { ...given, build, launcher, nodes, observer, directory }
-    const { machines } = await QuorateCluster.open({ ...plan, extraPorts: ['probe', 'redis', 'http'] })
+    const { machines } = await QuorateCluster.open({
+      ...plan,
+      extraPorts: ['probe', 'redis', 'redis-cluster', 'http'],
+    })
     return new QuorateSystem(machines, plan)
   }
 
@@ -161,6 +167,15 @@ export class QuorateSystem extends QuorateCluster implements CacheSystem {
     } finally {
       await cache.close()
     }
+  }
+
+  /** Gives the Redis port of 0.11.0 or older the databases of today's port, so that both builds do the same work. It must have no keys yet. */
+  async makeStandalone(): Promise<void> {
+    const isStandalone = (all: readonly NodeStatus[]): boolean =>
+      all.length === this.machines.length && all.every(({ redis }) => redis?.standalone === true)
+    if (isStandalone(await this.statuses())) return
+    await this.asOperator((cache) => cache.admin.apply({ redis: { standalone: true } }))
+    await this.waitFor('all nodes know that the cluster is standalone', READY_TIMEOUT_MS, isStandalone)
   }
 
   setLeaders(leaders: LeaderPolicy): Promise<void> {

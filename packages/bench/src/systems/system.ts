@@ -57,7 +57,7 @@ export function startLoader(
 
 /** Runs `work` with a new client in this process, and closes the client afterwards. */
 export async function withClient<Result>(
-  { destination }: CacheSystem,
+  { destination }: Pick<CacheSystem, 'destination'>,
   work: (client: CacheClient) => Promise<Result>,
 ): Promise<Result> {
   const client = await connectClient(destination)

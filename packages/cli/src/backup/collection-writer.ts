@@ -5,12 +5,12 @@ import type { Change, Transacted } from '@quorate/client'
 import type { CallOptions } from '@quorate/inspection'
 import {
   COLLECTION_ID_BYTES,
-  collectionIdOf,
   type CopiedEntry,
   encodeOwnerRecord,
   ENTRY_CLASS,
   limits,
   ownerKey,
+  pagePrefix,
   QuorateError,
   slotOf,
   writeCollectionHeader,
@@ -139,10 +139,10 @@ export class CollectionWriter {
   }
 
   #setPages(pages: readonly CopiedEntry[]): Change[] {
+    const prefix = pagePrefix(slotOf(this.#head.key), this.#id)
     return pages.map((page) => {
-      const key = Buffer.from(page.key)
-      collectionIdOf(key).set(this.#id)
-      return { op: 'set', key, value: page.value.subarray(1), evict: !page.pinned }
+      const key = Buffer.concat([prefix, page.key.subarray(prefix.length)])
+      return { op: 'set', key, value: page.value.subarray(1), evict: !page.pinned && !this.#head.pinned }
     })
   }
 

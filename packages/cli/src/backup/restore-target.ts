@@ -7,6 +7,7 @@ import {
   listDatabases,
   type ListedNode,
   listNodes,
+  selectedNumber,
 } from '@quorate/inspection'
 import {
   COLLECTION_ID_BYTES,
@@ -38,7 +39,7 @@ const MARGIN_BYTES = 2_048
 const POLL_MS = 1_000
 
 /** Returns the size of an entry with its pages and their owner record. */
-function restoredSizeOf(entry: CopiedEntry): number {
+export function restoredSizeOf(entry: CopiedEntry): number {
   const pageBytes = pageBytesOf(entry)
   if (pageBytes === 0) return sizeOf(entry)
   const record = encodeOwnerRecord({ key: entry.key, isDead: false, keepUntil: 0 })
@@ -98,19 +99,18 @@ export async function inspectTarget(deps: TargetDeps, content: RedisContent): Pr
   const { cache, call, bytesMax } = deps
   if (content.hasLongKeys) checkLongKeys(listNodes(await cache.status(call)))
   if (content.needsPrograms) checkLevel(listNodes(await cache.status(call)))
-  const quota = bytesMax === 0 ? Infinity : bytesMax * PINNED_DATABASE_FRACTION
   const occupied = new Set<PinnedDatabase>()
   for (const [database, bytes] of content.databaseBytes) {
     if (await hasSelectedKey(deps, database)) occupied.add(database)
-    const room = quota - MARGIN_BYTES - bytes
+    const room = roomOf(bytesMax) - bytes
     // An occupied database is checked too, or the user would learn of its size only after flushing it.
     const used = occupied.has(database) || room < 0 ? 0 : await usedBytes(deps, database, room)
     if (used <= room) continue
     const needed = Math.max(bytes + used, ...content.databaseBytes.values())
     const others = used === 0 ? '' : ` and holds ${humanBytes(used)} of other data`
     throw new HintedError(
-      `database ${database.number} has ${humanBytes(bytes)} in the backup${others}, but may have only ${humanBytes(quota)} here: nothing was restored`,
-      `a database may have half of the size limit; raise it with: quorate rebalance set --max-bytes ${mebibytesFor(needed)}MiB`,
+      `database ${selectedNumber(database.number)} has ${humanBytes(bytes)} in the backup${others}, but may have only ${humanBytes(bytesMax * PINNED_DATABASE_FRACTION)} here: nothing was restored`,
+      raiseLimitHint(needed),
     )
   }
   return { occupied, hasRoomFor: bytesMax === 0 ? () => true : roomCheckOf(cache.shardMap(), bytesMax) }
@@ -155,15 +155,20 @@ export async function enableLongKeys(cache: Pick<CliCache, 'set'>, call: CallOpt
   }
 }
 
-/** Returns a size limit at which a database of this size is at most 80 % full. */
-const mebibytesFor = (bytes: number): number => Math.ceil(bytes / PINNED_DATABASE_FRACTION / 0.8 / 2 ** 20)
+/** Returns the bytes that can be written into an empty database under this size limit. */
+export const roomOf = (bytesMax: number): number =>
+  bytesMax === 0 ? Infinity : bytesMax * PINNED_DATABASE_FRACTION - MARGIN_BYTES
+
+/** Names a size limit at which a database of this size is at most 80 % full. */
+export const raiseLimitHint = (bytes: number): string =>
+  `a database may have half of the size limit; raise it with: quorate rebalance set --max-bytes ${Math.ceil(bytes / PINNED_DATABASE_FRACTION / 0.8 / 2 ** 20)}MiB`
 
 /**
  * Returns the size of the keys that the restore does not select, and of pages that are not freed yet. While that exceeds `room`, it waits
  * for as long as the database shrinks, as it does just after FLUSHDB.
  */
-async function usedBytes(
-  { cache, call, sleep }: TargetDeps,
+export async function usedBytes(
+  { cache, call, sleep }: Pick<TargetDeps, 'cache' | 'call' | 'sleep'>,
   { number }: PinnedDatabase,
   room: number,
 ): Promise<number> {
@@ -186,7 +191,8 @@ async function hasSelectedKey(
     return false
   } catch (error) {
     if (!(error instanceof QuorateError) || error.code !== 'NOT_ALLOWED') throw error
-    const hint = 'a restore of databases 16 to 31 also needs the read right, to check that they are empty'
+    const hint =
+      'a restore of the databases of the --redis port also needs the read right, to check that they are empty'
     throw new QuorateError(error.code, error.outcome, error.message, { hint })
   }
 }

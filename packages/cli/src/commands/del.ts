@@ -33,7 +33,7 @@ export const addDel: AddCommand = (program, context, finish) => {
           'quorate del --prefix user:',
           'delete all keys with the prefix; preview them with "quorate scan user:"',
         ],
-        ['quorate del --prefix session: --db 0', 'delete keys of Redis clients, also in standalone mode'],
+        ['quorate del --prefix session: --db 0', 'delete keys of the --redis port'],
       ),
     )
     .action(async (keys: readonly string[], options: DelFlags) => {
@@ -94,7 +94,7 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
       onDeleted: (deleted, isPlaceholder) => {
         if (isPlaceholder) return
         count += 1
-        if (output === 'name') context.out(nameLine(context, displayKey(names.nameOf(deleted) ?? deleted)))
+        if (output === 'name') context.out(nameLine(context, displayKey(names.nameOf(deleted))))
       },
     }
     const progress = showProgress(context, () => `deleted ${pluralize(count, 'key')} so far`, 1_000)
@@ -106,7 +106,7 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
           ...deletion,
           cache: keyLister(cache),
           listing: call,
-          includes: (stored) => names.nameOf(stored) !== null,
+          includes: () => true,
           includesLock: async (stored) => {
             const isRecord = await isOnceRecord(cache, stored, call)
             if (!isRecord) heldLocks += 1

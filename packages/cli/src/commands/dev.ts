@@ -48,7 +48,7 @@ export const addDev: AddCommand = (program, context, finish) => {
         ['quorate dev', 'start three nodes with eight shards; data is kept in .quorate between runs'],
         ['quorate dev --nodes 4', 'add a fourth node to that cluster'],
         ['quorate dev --tls', 'enable TLS and tokens, and print the environment variables that clients need'],
-        ['quorate dev --standalone', 'serve Redis programs that expect a single server, such as job queues'],
+        ['quorate dev --eviction-policy allkeys-lru', 'let full Redis databases evict keys, as a cache does'],
         ['quorate dev --nodes 1 --port 9000 --data /tmp/try --fresh', 'start an empty single-node cluster'],
         [
           "curl 'http://127.0.0.1:7600/readyz?verbose'",

@@ -6,6 +6,7 @@
 //
 // The finding about evicted queues stays until the nodes restart, and covers only lists and streams.
 import {
+  cacheTotals,
   checks,
   describeFailureTolerance,
   describeRoom,
@@ -15,6 +16,7 @@ import {
   fetchHashTags,
   fetchWithTraffic,
   fullThreads,
+  listUsages,
   roomHintOf,
   runChecks,
 } from '@quorate/inspection'
@@ -47,7 +49,10 @@ export const addDoctor: AddCommand = (program, context, finish) => {
           const findings = runChecks({ ...info, hashTags: await fetchHashTags(info, cache, call) })
           const failureTolerance = failureToleranceOf(info)
           const room = roomHintOf(info)
+          const usages = listUsages(cacheTotals(info.nodes, info.map)).map((usage) => usage.join(': '))
           const summary = [
+            // Without a leader of each shard, the sizes would be too low.
+            failureTolerance === null ? '' : `${usages.join('; ')}\n`,
             room === null ? '' : `${describeRoom(room)}\n`,
             failureTolerance === null ? '' : `${describeFailureTolerance(failureTolerance, info)}\n`,
           ].join('')

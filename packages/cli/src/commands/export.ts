@@ -23,6 +23,7 @@ import { type ExportCounts, exportEntries, hasPinnedEntry } from '../files/expor
 import { addFileOptions, extensionOf, type FileFlags, formatOf } from '../files/format-options.ts'
 import { jsonLines } from '../files/json-lines.ts'
 import { RefusalReporter } from '../files/refusal-reporter.ts'
+import { fetchKeyNames } from '../keys/database-option.ts'
 import { examples } from '../usage/help.ts'
 import { formatCounts, perSecond } from '../operator/sizes.ts'
 import { printOne } from '../terminal/output.ts'
@@ -44,6 +45,7 @@ export const addExport: AddCommand = (program, context, finish) => {
       'after',
       examples(
         ['quorate export keys.jsonl', 'export all entries with their expiry times'],
+        ['quorate export keys.jsonl --db 0', 'export the strings of the --redis port under their own keys'],
         ['quorate export prices.csv --prefix price:', 'export strings and numbers for a spreadsheet'],
         [
           `quorate export prices.csv --delimiter ';' --decimal comma`,
@@ -67,7 +69,8 @@ async function exportTo(
 ): Promise<ExitCode> {
   const { delimiter = extensionOf(file) === '.tsv' ? '\t' : ',', decimal } = options
   const rateLimiter = new EntryRateLimiter(options.rate, () => performance.now())
-  const source = { cache, call, selection: options, rateLimiter }
+  const names = await fetchKeyNames(cache, options, call)
+  const source = { cache, call, selection: options, names, rateLimiter }
   const [pinned, clockLeadOf] = await Promise.all([
     pinnedEntriesOf(cache, call),
     fetchKeyClockLeads(cache, call),

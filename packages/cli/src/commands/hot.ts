@@ -4,7 +4,7 @@ import {
   escapeLine,
   type HotResponse,
   humanBytes,
-  labelOf,
+  labelledKey,
   olderNodesNote,
   pluralize,
   prefixAccesses,
@@ -94,15 +94,11 @@ function tables(reports: readonly HotResponse[], color: boolean): string {
     reports.reduce((all, report) => all + report[name], 0)
   const operations = sum('operations')
   const percentOf = (count: number): string => `${((100 * count) / Math.max(1, operations)).toFixed(1)} %`
-  const isStandalone = reports.some(({ standalone }) => standalone === true)
   const table = (heads: readonly string[], rows: readonly (readonly string[])[]): string =>
     rows.length === 0
       ? ''
       : formatTable(
-          [
-            heads,
-            ...rows.slice(0, rowsMax).map(([key = '', ...cells]) => [keyText(key, isStandalone), ...cells]),
-          ],
+          [heads, ...rows.slice(0, rowsMax).map(([key = '', ...cells]) => [labelledKey(key), ...cells])],
           color,
         )
   // Merge the nodes' reports. A key is counted by its leader, and by each Redis port that merges commands on it.
@@ -158,11 +154,6 @@ function tables(reports: readonly HotResponse[], color: boolean): string {
 }
 
 type Counts = readonly (readonly [name: string, count: number])[]
-
-function keyText(key: string, isStandalone: boolean): string {
-  const { kind, name } = labelOf(key, isStandalone)
-  return kind === '' ? name : `[${kind}] ${name}`
-}
 
 function summed(counts: Counts): Counts {
   const sums = new KeyMap<string, number>()

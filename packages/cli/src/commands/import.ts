@@ -21,7 +21,7 @@ import { type ExitCode, exitCodes, PartlyDoneError, UsageError } from '../exit-c
 import { countEvictions } from '../backup/cluster-stats.ts'
 import { type CellType, cellTypes } from '../files/csv-cells.ts'
 import { encodingNamed } from '../files/encodings.ts'
-import { openEntryFile } from '../files/entry-file.ts'
+import { openEntryFile, withKeyPrefix } from '../files/entry-file.ts'
 import { addFileOptions, type FileFlags, formatOf } from '../files/format-options.ts'
 import {
   type ImportIndex,
@@ -36,6 +36,7 @@ import { RefusalReporter } from '../files/refusal-reporter.ts'
 import { type FileCodec, codecNames } from '../files/stored-value.ts'
 import { type TimeZone, timeZoneNamed } from '../files/time-zone.ts'
 import { Warnings } from '../files/warnings.ts'
+import { databaseNamed, requireDatabase } from '../keys/database-option.ts'
 import { examples } from '../usage/help.ts'
 import { formatCounts, perSecond } from '../operator/sizes.ts'
 import { printOne } from '../terminal/output.ts'
@@ -154,7 +155,7 @@ async function importFrom(context: CliContext, options: ImportFlags, name: strin
       throw new UsageError(`${name === '-' ? 'standard input' : name} is empty: nothing was done`)
     const refusals = new RefusalReporter(context, options.output)
     const deps = {
-      file,
+      file: options.db === undefined ? file : withKeyPrefix(file, databaseNamed(options.db).prefix),
       select: selectionOf(options),
       includesSessions: includesSessions(options),
       generations: new SavedGenerations(),
@@ -189,6 +190,7 @@ async function write(
 ): Promise<ExitCode> {
   const { counts, last } = indexed
   const { replace = false, evict, ttl } = options
+  await requireDatabase(cache, options, { signal, timeout })
   hintAtRate(context, options, indexed.chargedBytes)
   const call = { signal, timeout: Math.max(WRITE_TIMEOUT_MS, timeout) }
   const [evictions, clockLeadOf] = await Promise.all([

@@ -1,16 +1,17 @@
 // `quorate redis`: shows and changes the settings of the Redis port that all nodes share.
-import { escapeLine, featureLevelsOf, listNodes } from '@quorate/inspection'
+import { escapeLine, featureLevelsOf, listDatabases } from '@quorate/inspection'
 import {
   defaultRedisSettings,
   isDefaultRedisSettings,
   LEVEL_MIN,
   type RedisSettings,
+  STANDALONE_COMMAND,
 } from '@quorate/protocol'
 import { Option } from 'commander'
 import { choiceOption } from '../usage/arguments.ts'
-import { addClientOptions, withCache } from '../connection/client-options.ts'
+import { addClientOptions, reportFailure, withCache } from '../connection/client-options.ts'
 import type { AddCommand, CliContext } from '../context.ts'
-import { type ExitCode, exitCodes } from '../exit-code.ts'
+import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
 import { changeCluster, type ChangeOptions } from '../operator/change.ts'
 import { addYes } from '../operator/confirm.ts'
@@ -22,39 +23,47 @@ import {
   policyDescription,
   redisChangeOf,
   type RedisFlags,
-  requireEmptyDatabases,
 } from '../operator/redis-settings.ts'
+import { addSelection } from '../backup/selection-options.ts'
+import type { SelectionFlags } from '../backup/selection.ts'
+import { aliasWarning, KeyCopy } from '../standalone/copy-keys.ts'
 import { printOne } from '../terminal/output.ts'
 
-interface RedisOptions extends ChangeOptions, Omit<RedisFlags, 'standalone'> {
+interface RedisOptions extends ChangeOptions, SelectionFlags, Omit<RedisFlags, 'standalone'> {
   readonly standalone?: 'on' | 'off'
   readonly guessLocks?: true
+  readonly copyKeys?: true
   readonly force?: true
 }
 
 export const addRedis: AddCommand = (program, context, finish) => {
-  addYes(addClientOptions(program.command('redis')))
+  const command = addYes(addClientOptions(program.command('redis')))
     .description('show or change how the Redis port behaves')
+    .option('--eviction-policy <policy>', policyDescription, parsePolicies)
+    .option('--lock-prefixes <prefixes>', lockPrefixesDescription, parseLockPrefixes)
+    .addOption(new Option('--guess-locks', 'unset the prefixes of locks').conflicts('lockPrefixes'))
     .addOption(
-      choiceOption('--standalone <mode>', 'make the --redis port behave as a standalone Redis', [
+      choiceOption('--standalone <mode>', 'on opens the --redis port of an older cluster; off is refused', [
         'on',
         'off',
       ]),
     )
-    .option('--eviction-policy <policy>', policyDescription, parsePolicies)
-    .option('--lock-prefixes <prefixes>', lockPrefixesDescription, parseLockPrefixes)
-    .addOption(new Option('--guess-locks', 'unset the prefixes of locks').conflicts('lockPrefixes'))
-    .option('--force', 'change --standalone although the databases hold keys')
+    .addOption(
+      new Option(
+        '--copy-keys',
+        'with --standalone on: first copy the old keys of the databases 0 to 15',
+      ).conflicts('force'),
+    )
+  addSelection(command)
+    .option('--force', 'with --standalone on: copy nothing, although the databases hold keys')
     .option('--dry-run', 'only show what would change; exits 10 if anything would')
     .addHelpText(
       'after',
       examples(
         ['quorate redis', 'show the settings'],
-        [
-          'quorate redis --standalone on --eviction-policy 1=allkeys-lru',
-          'keep queues in database 0, and a cache in 1',
-        ],
+        ['quorate redis --eviction-policy 1=allkeys-lru', 'keep queues in database 0, and a cache in 1'],
         ['quorate redis --lock-prefixes lock:,redlock:', 'never evict the keys under these prefixes'],
+        [STANDALONE_COMMAND, 'copy the Redis keys of an older cluster to where the --redis port finds them'],
       ),
     )
     .action(async (options: RedisOptions) => {
@@ -64,8 +73,20 @@ export const addRedis: AddCommand = (program, context, finish) => {
         lockPrefixes: options.guessLocks ? null : options.lockPrefixes,
       }
       const isChange = Object.values(flags).some((value) => value !== undefined)
-      finish(await (isChange ? change(context, options, flags) : show(context, options)))
+      finish(
+        await reportFailure(context, options, async () => {
+          checkCopyFlags(options)
+          return isChange ? change(context, options, flags) : show(context, options)
+        }),
+      )
     })
+}
+
+function checkCopyFlags({ standalone, copyKeys, prefix, except }: RedisOptions): void {
+  if (copyKeys && standalone !== 'on')
+    throw new UsageError('--copy-keys needs --standalone on', `run: ${STANDALONE_COMMAND}`)
+  if (!copyKeys && (prefix ?? except) !== undefined)
+    throw new UsageError('--prefix and --except need --copy-keys', `add them to: ${STANDALONE_COMMAND}`)
 }
 
 function show(context: CliContext, options: RedisOptions): Promise<ExitCode> {
@@ -85,28 +106,36 @@ function show(context: CliContext, options: RedisOptions): Promise<ExitCode> {
   })
 }
 
-function change(context: CliContext, options: RedisOptions, flags: RedisFlags): Promise<ExitCode> {
-  return changeCluster(context, options, async ({ view }, cache, call) => {
+async function change(context: CliContext, options: RedisOptions, flags: RedisFlags): Promise<ExitCode> {
+  const copy = options.copyKeys ? new KeyCopy(context, options) : null
+  const buildRequest: Parameters<typeof changeCluster>[2] = async ({ view, nodes }, cache, call) => {
     const { redis: before = defaultRedisSettings } = view
-    const redis = redisChangeOf(flags, before)
-    if ((redis.standalone ?? before.standalone) !== before.standalone && !options.force)
-      await requireEmptyDatabases(
-        cache,
-        call.timeout,
-        'add --force if Redis clients may lose sight of these keys, or reach those of other programs',
-      )
-    const { current } = featureLevelsOf(listNodes(await cache.status(call)))
+    const copied = (await copy?.explain(cache, call, nodes)) ?? []
+    const { current } = featureLevelsOf(nodes)
     return {
-      change: { redis },
-      explain: ({ view: { redis: after = defaultRedisSettings } }) => explain(before, after, current),
+      change: { redis: redisChangeOf(flags) },
+      force: options.force ?? copy !== null,
+      ...(copy !== null && { run: (apply) => copy.run(cache, call, apply) }),
+      explain: ({ view: { redis: after = defaultRedisSettings } }) => [
+        ...explain(after, current),
+        ...copied,
+        ...(copy === null && after.standalone !== before.standalone
+          ? [NO_COPY, ...listDatabases(nodes).map(({ database }) => aliasWarning(database))]
+          : []),
+      ],
     }
-  })
+  }
+  try {
+    return await changeCluster(context, options, buildRequest, { codec: 'raw' })
+  } finally {
+    await copy?.close()
+  }
 }
 
-function explain(before: RedisSettings, after: RedisSettings, level: number): string[] {
+const NO_COPY = 'no key will move, so the --redis port will no longer show the keys of the databases 0 to 15'
+
+function explain(after: RedisSettings, level: number): string[] {
   const sentences = describeRedisSettings(after)
-  if (after.standalone !== before.standalone)
-    sentences.push('all clients of the --redis ports will be disconnected, and no key will move')
   if (level < LEVEL_MIN && !isDefaultRedisSettings(after))
     sentences.push(
       `the cluster's level will rise from ${level} to ${LEVEL_MIN}; then no node can go back to an older version`,

@@ -11,6 +11,7 @@ import {
   humanBytes,
   humanDuration,
   pluralize,
+  selectedNumber,
 } from '@quorate/inspection'
 import { QuorateError, type RedisSettings } from '@quorate/protocol'
 import { Option } from 'commander'
@@ -29,7 +30,7 @@ import {
   type RestoreDeps,
   restoreEntries,
 } from '../backup/restore-entries.ts'
-import { fetchRedisSettings, redisSettingsWarnings } from '../backup/redis-settings.ts'
+import { fetchRedisSettings, oldKeysNote, redisSettingsWarnings } from '../backup/redis-settings.ts'
 import { restoreCollections } from '../backup/restore-collections.ts'
 import { enableLongKeys, inspectTarget } from '../backup/restore-target.ts'
 import { mayHaveKeys } from '../backup/scan-selected.ts'
@@ -175,7 +176,7 @@ async function restore(
     checked.content,
   )
   for (const { number } of target.occupied)
-    context.err(`warning: database ${number} is not empty, so nothing is restored into it\n`)
+    context.err(`warning: database ${selectedNumber(number)} is not empty, so nothing is restored into it\n`)
   warnIfOverLimit(context, checked, bytesMax)
   warnOfRedisSettings(context, checked, await fetchRedisSettings(cache, { signal, timeout }))
   hintAtRate(context, options, checked.chargedBytes)
@@ -210,6 +211,8 @@ async function restore(
     table: summaryOf(counts, seconds),
     name: null,
   })
+  const note = counts.written + counts.present > 0 ? oldKeysNote(checked.header) : null
+  if (note !== null) context.err(`${note}\n`)
   return isComplete ? exitCodes.done : exitCodes.failed
 }
 
@@ -279,7 +282,7 @@ function adviseAfterFailure(
   for (const database of mayHaveWritten ? checked.content.databaseBytes.keys() : [])
     if (!target.occupied.has(database))
       context.err(
-        `database ${database.number} may be incomplete: run FLUSHDB there before you restore again\n`,
+        `database ${selectedNumber(database.number)} may be incomplete: run FLUSHDB there before you restore again\n`,
       )
   if (counts.written > 0)
     context.err(

@@ -24,6 +24,7 @@ import {
   databaseWords,
   fetchKeyNames,
   hintAtDatabases,
+  keyCell,
   type KeyNames,
 } from '../keys/database-option.ts'
 import { exitCodes } from '../exit-code.ts'
@@ -50,7 +51,7 @@ export const addScan: AddCommand = (program, context, finish) => {
       'after',
       examples(
         ['quorate scan user:', 'list keys, versions and values; a terminal also shows each time to live'],
-        ['quorate scan session: --db 0', 'list the keys of Redis clients, also in standalone mode'],
+        ['quorate scan session: --db 0', 'list keys of the --redis port'],
         ['quorate scan user: -o jsonl', 'stream one JSON object per entry'],
         ['quorate scan -o name --limit 10', 'list ten arbitrary keys'],
       ),
@@ -60,10 +61,8 @@ export const addScan: AddCommand = (program, context, finish) => {
         await withCache(context, options, async (cache, call) => {
           const names = await fetchKeyNames(cache, options, call)
           const stored = names.storedKey(prefix ?? '')
-          // The keys of other databases must not count against the limit.
-          const limit = options.db === 0 && stored === '' ? undefined : options.limit
-          const found = cache.scan(new TextEncoder().encode(stored), { ...call, limit })
-          const count = await printEntries(context, options, named(found, names, options.limit))
+          const found = cache.scan(new TextEncoder().encode(stored), { ...call, limit: options.limit })
+          const count = await printEntries(context, options, named(found, names))
           if (count > 0) return exitCodes.done
           if (prefix?.includes('*')) context.err(hintForPattern(prefix, options))
           await hintAtDatabases(context, cache, options, call)
@@ -73,20 +72,12 @@ export const addScan: AddCommand = (program, context, finish) => {
     })
 }
 
-/** Yields up to `limit` entries of the selected database, under their names. */
+/** Yields the entries under their names. */
 async function* named(
   found: AsyncIterable<InspectedEntry>,
   { nameOf }: KeyNames,
-  limit: number = Infinity,
 ): AsyncGenerator<InspectedEntry> {
-  let count = 0
-  for await (const entry of found) {
-    const key = nameOf(entry.key)
-    if (key === null) continue
-    yield { ...entry, key }
-    count += 1
-    if (count === limit) return
-  }
+  for await (const entry of found) yield { ...entry, key: nameOf(entry.key) }
 }
 
 /** Suggests a prefix scan to a user who typed `*` as a wildcard. The scan treats `*` literally, because keys may contain it. */
@@ -167,7 +158,7 @@ async function textOf(
       // Scripts take everything after the second column as the value, so a pipe gets no further column.
       const onTerminal = (cell: string): string[] => (context.screen.outIsTerminal ? [cell] : [])
       const cells = rows.map(({ key, version, ttl, text }) => [
-        displayKey(key),
+        keyCell(key),
         String(version),
         ...onTerminal(ttlText(ttl)),
         text,

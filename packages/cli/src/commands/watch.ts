@@ -10,6 +10,7 @@ import {
   databaseOption,
   fetchKeyNames,
   hintAtDatabases,
+  keyCell,
   type KeyNames,
 } from '../keys/database-option.ts'
 import { exitCodes } from '../exit-code.ts'
@@ -90,16 +91,12 @@ function readyWithin({ ready }: Pick<Watch, 'ready'>, timeoutMs: number): Promis
   })
 }
 
-/** Yields the events of the selected database, with the names of their keys. */
+/** Yields the events with the names of their keys. */
 async function* named(
   events: AsyncIterable<RawWatchEvent>,
   { nameOf }: KeyNames,
 ): AsyncGenerator<RawWatchEvent> {
-  for await (const event of events)
-    if ('key' in event) {
-      const key = nameOf(event.key)
-      if (key !== null) yield { ...event, key }
-    } else yield event
+  for await (const event of events) yield 'key' in event ? { ...event, key: nameOf(event.key) } : event
 }
 
 async function printEvents(
@@ -126,6 +123,6 @@ async function textOf(context: CliContext, { output }: WatchFlags, event: RawWat
 }
 
 function lineOf(event: RawWatchEvent): string {
-  if (event.type === 'set') return `set ${displayKey(event.key)} ${event.version} ${formatValue(event.value)}`
-  return event.type === 'gone' ? `${event.why} ${displayKey(event.key)} ${event.version}` : event.type
+  if (event.type === 'set') return `set ${keyCell(event.key)} ${event.version} ${formatValue(event.value)}`
+  return event.type === 'gone' ? `${event.why} ${keyCell(event.key)} ${event.version}` : event.type
 }

@@ -158,7 +158,7 @@ export class DatabaseCopy {
     const alias = target.storedNumberOf(number)
     if (alias !== number && this.mappings.some(({ to }) => to === alias))
       throw new HintedError(
-        `the target is in standalone mode, where ${number} and ${alias} are the same database`,
+        `${number} and ${alias} are the same database of the target`,
         'give each database its own number below 16 with --db',
       )
   }
@@ -189,7 +189,7 @@ export class DatabaseCopy {
       else lacks.push(lack)
       if (pair.target.isQuorate && mayCrossSlots(used ?? [], pair.source, pair.target))
         this.warnings.push(
-          `the source runs scripts or commands on several keys, which may fail with CROSSSLOT in database ${pair.target.number} of the target; run "quorate redis --standalone on" before the copy`,
+          `the source runs scripts or commands on several keys, which may fail with CROSSSLOT in database ${pair.target.number} of the target; copy to a --redis port instead, which is one Redis`,
         )
       this.#warnOfEviction(pair)
     })

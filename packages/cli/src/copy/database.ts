@@ -146,12 +146,12 @@ export class Database {
     return this.#slotPrefix
   }
 
-  /** In Quorate's standalone mode, the numbers 0 and 16 name one database, and so do 1 and 17. */
+  /** At Quorate's plain port, the numbers 0 and 16 name one database, and so do 1 and 17. */
   storedNumberOf(number: number): number {
     return this.isQuorate && !this.isSharded && !isPinnedDatabase(number) ? number + DATABASES / 2 : number
   }
 
-  /** True for a cluster, and for Quorate unless it is set to behave as a standalone Redis. */
+  /** True for a cluster, for Quorate's cluster port, and for the plain port of 0.11.0 unless its cluster is standalone. */
   get isSharded(): boolean {
     return this.#isSharded
   }
@@ -163,7 +163,7 @@ export class Database {
     )
   }
 
-  /** True for the database in which Quorate's own client keeps its entries. */
+  /** True for the database in which Quorate's own client keeps its entries by default. With `cache.database`, it can use any other. */
   get isSharedWithClient(): boolean {
     return this.isQuorate && this.isSharded && this.number === 0
   }
@@ -237,8 +237,8 @@ export class Database {
 
   /** Resolves with whether each key exists, or with the server's error for it. */
   async exist(keys: readonly string[]): Promise<(boolean | KeyError)[]> {
-    // Quorate counts keys of any slots in one command, at a third of the cost, and mostly all of them exist or none.
-    if (this.isQuorate && keys.length > 1) {
+    // Quorate's plain port counts many keys in one command at a third of the cost, and mostly all of them exist or none.
+    if (this.isQuorate && !this.isSharded && keys.length > 1) {
       const [count] = await this.nodeOf(keys[0] ?? '').pipeline([['EXISTS', ...keys]])
       if (count === '0' || count === String(keys.length)) return keys.map(() => count !== '0')
     }

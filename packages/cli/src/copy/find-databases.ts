@@ -57,7 +57,7 @@ async function isEmptyQuorate(server: Database): Promise<boolean> {
 }
 
 async function databasesToAsk(server: Database): Promise<number> {
-  // In standalone mode, the upper half of the numbers names the same databases again.
+  // At the plain port, the upper half of the numbers names the same databases again.
   if (server.isQuorate) return server.isSharded ? DATABASES : DATABASES / 2
   // Kvrocks answers OK to any SELECT, and ignores it. Its keys would be copied into every database.
   return (await server.select(IMPOSSIBLE_DATABASE)) === null ? 1 : ASKED_DATABASES_MAX

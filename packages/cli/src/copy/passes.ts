@@ -141,7 +141,7 @@ export class Passes {
     for (const key of keys) this.listed?.add(pair.source.number, key)
     for (const key of unequal) this.#unequal?.add(pair.source.number, key)
     // A database that looks empty may hold locks, and a conditional write spares them without a question for each key.
-    await this.#write(pair, unequal, !(isTargetEmpty && pair.target.isSharedWithClient))
+    await this.#write(pair, unequal, !(isTargetEmpty && pair.target.isQuorate))
   }
 
   /** A mirror does not read a key again that it has just found equal, and only asks whether a later write has evicted it. */
@@ -196,7 +196,7 @@ export class Passes {
   }
 
   #sparesLocks({ target }: DatabasePair): boolean {
-    return this.#options.mirrors && target.isSharedWithClient
+    return this.#options.mirrors && target.isQuorate
   }
 
   /**

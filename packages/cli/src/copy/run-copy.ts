@@ -153,7 +153,7 @@ function sweepTable({ examples, failures }: Sweep, counts: CopyCounts, { check, 
 }
 
 const MIRROR_CAUTION =
-  "--mirror also deletes the entries of Quorate's client in database 0, and after the switch it destroys new data; --check --mirror shows what would go"
+  "--mirror also deletes the entries that Quorate's client has in these databases, and after the switch it destroys new data; --check --mirror shows what would go"
 
 function countWarnings(
   { copied, existing, skipped, onlyInTarget }: CopyCounts,

@@ -187,7 +187,7 @@ export class Sweep {
     try {
       if (answer instanceof KeyError) throw answer
       // A client may have taken a lock of this name since SCAN listed the key.
-      if (answer !== false || (target.isSharedWithClient && (await kindOfKey(target, key)) !== 'data')) return
+      if (answer !== false || (target.isQuorate && (await kindOfKey(target, key)) !== 'data')) return
       // The source loses a key that it had in the comparison if the key expires, but also if it is a replica whose primary restarts empty.
       if (
         this.#passes.listed?.mayHave(source.number, key) === true &&

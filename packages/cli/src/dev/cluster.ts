@@ -77,10 +77,8 @@ export async function runCluster(context: CliContext, deps: DevClusterDeps): Pro
     if (!nodes.members.some(({ id }) => /^n[123]$/.test(id)))
       context.err(`export QUORATE_ENDPOINTS=${addresses.join(',')}\n`)
     if (secured !== null) context.err(`${await secured.open(context, addresses)}\n`)
-    if (Object.values(deps.redis).some((flag) => flag !== undefined)) {
-      const access = secured === null ? {} : { ...secured.access, token: secured.token() }
-      await applyRedisFlags(context, addresses, access, deps.redis)
-    }
+    const access = secured === null ? {} : { ...secured.access, token: secured.token() }
+    await applyRedisFlags(context, addresses, access, deps.redis)
     const [first] = nodes.members.flatMap(({ redisAddress }) => redisAddress ?? [])
     if (first !== undefined) context.err(`Redis clients: redis${secured === null ? '' : 's'}://${first}\n`)
     page = await openPage(context, deps, nodes)

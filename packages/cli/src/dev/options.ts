@@ -67,7 +67,7 @@ export const devSettings: readonly Setting[] = [
   {
     path: 'standalone',
     flags: '--standalone',
-    description: 'make the Redis port behave as a standalone Redis; the cluster remembers this',
+    description: 'open the Redis port of an older cluster that holds no keys; a new cluster needs no flag',
     variable: 'QUORATE_STANDALONE',
   },
   {

@@ -63,6 +63,17 @@ export async function openEntryFile(
   return { bytes: stats.size, lines: () => readCsv(textChunks(), { ...options, quotes }) }
 }
 
+/** Returns the file with the stored keys of a Redis database. */
+export const withKeyPrefix = (file: EntryFile, prefix: Uint8Array): EntryFile => ({
+  bytes: file.bytes,
+  async *lines() {
+    for await (const lines of file.lines())
+      yield lines.map((line) =>
+        line.key === null ? line : { ...line, key: Buffer.concat([prefix, line.key]) },
+      )
+  },
+})
+
 async function* chunksOf(
   handle: FileHandle,
   { size, mtimeMs }: Stats,

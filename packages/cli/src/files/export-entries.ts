@@ -13,6 +13,7 @@ import { type ScannedCache, scanSelected } from '../backup/scan-selected.ts'
 import { type SelectionFlags, selectionOf } from '../backup/selection.ts'
 import { type ExportedEntry, type Format, type StoredValue, InvalidEntryError } from './entry.ts'
 import { interrupted } from '../exit-code.ts'
+import type { KeyNames } from '../keys/database-option.ts'
 import type { RefusalReporter } from './refusal-reporter.ts'
 import { isCollection, isLock, sizeOf } from './stored-value.ts'
 
@@ -35,6 +36,7 @@ export interface ExportSource {
   readonly cache: ScannedCache
   readonly call: CallOptions
   readonly selection: SelectionFlags
+  readonly names: KeyNames
   readonly rateLimiter: EntryRateLimiter
 }
 
@@ -86,23 +88,22 @@ export async function hasPinnedEntry(source: ExportSource): Promise<boolean> {
 }
 
 async function* linesOf(deps: ExportDeps): AsyncGenerator<string> {
-  const { selection, format, counts, refusals, clockLeadOf } = deps
+  const { selection, format, counts, refusals, clockLeadOf, names } = deps
   const select = selectionOf(selection)
   for await (const entry of entriesOf(deps)) {
     if (select(entry) !== null) counts.leftOut += 1
     else if (isLock(entry.stored)) counts.locks += 1
     else if (isCollection(entry.stored)) counts.collections += 1
     else {
+      const key = names.nameOf(entry.key)
       try {
-        const { key, expiresAt } = entry
-        yield format.lineOf(
-          expiresAt === undefined ? entry : { ...entry, expiresAt: expiresAt - clockLeadOf(key) },
-        )
+        const expiresAt = entry.expiresAt === undefined ? undefined : entry.expiresAt - clockLeadOf(entry.key)
+        yield format.lineOf({ ...entry, key, expiresAt })
         counts.entries += 1
       } catch (error) {
         if (!(error instanceof InvalidEntryError)) throw error
         counts.refused += 1
-        refusals.add(null, entry.key, error.message)
+        refusals.add(null, key, error.message)
       }
     }
   }
@@ -113,10 +114,11 @@ async function* entriesOf({
   cache,
   call,
   selection,
+  names,
   rateLimiter,
 }: ExportSource): AsyncGenerator<ExportedEntry> {
   try {
-    const scanned = scanSelected(cache, selection.prefix ?? [''], call)
+    const scanned = scanSelected(cache, (selection.prefix ?? ['']).map(names.storedKey), call)
     for await (const { key, value, version, expiresAt, evict } of scanned) {
       const stored = value as StoredValue
       const waitMs = rateLimiter.consumeOne(sizeOf(key, stored))

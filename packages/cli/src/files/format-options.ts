@@ -6,13 +6,14 @@ import type { RateFlags } from '../backup/rate-hint.ts'
 import { ENTRY_BYTES_MIN } from '../backup/rate-limiter.ts'
 import type { SelectionFlags } from '../backup/selection.ts'
 import { addSelection } from '../backup/selection-options.ts'
-import { addClientOptions, type ClientOptions } from '../connection/client-options.ts'
+import { addClientOptions } from '../connection/client-options.ts'
+import { type DatabaseFlags, databaseOption } from '../keys/database-option.ts'
 import { type DecimalMark, decimalMarks } from './csv-cells.ts'
 
 const formatNames = ['jsonl', 'csv'] as const
 export type FormatName = (typeof formatNames)[number]
 
-export interface FileFlags extends ClientOptions, SelectionFlags, RateFlags {
+export interface FileFlags extends DatabaseFlags, SelectionFlags, RateFlags {
   readonly format?: FormatName
   readonly delimiter?: string
   readonly decimal?: DecimalMark
@@ -21,6 +22,7 @@ export interface FileFlags extends ClientOptions, SelectionFlags, RateFlags {
 /** `rate` is the default for `--rate`, in entries per second. */
 export const addFileOptions = (command: Command, rate: number): Command =>
   addSelection(addClientOptions(command))
+    .addOption(databaseOption())
     .addOption(
       new Option('--rate <entries>', 'entries per second; a large entry counts once per kB; 0: no limit')
         .argParser(parseEntryRate)

@@ -1,52 +1,60 @@
-// The option `--db`, which lets `get`, `scan`, `del` and `watch` name keys as a client of the `--redis` port does.
-import type { CallOptions } from '@quorate/inspection'
-import { databaseOfKey, pinnedDatabases, QuorateError } from '@quorate/protocol'
+// The option `--db`, which lets `get`, `scan`, `del`, `watch`, `export` and `import` name keys as a client of the `--redis` port does.
+import assert from 'node:assert/strict'
+import { type CallOptions, displayKey, labelledKey, listDatabases, listNodes } from '@quorate/inspection'
+import {
+  databaseOfKey,
+  type PinnedDatabase,
+  pinnedDatabases,
+  QuorateError,
+  STANDALONE_COMMAND,
+} from '@quorate/protocol'
 import { Option } from 'commander'
 import { integerBetween } from '../usage/arguments.ts'
-import { fetchRedisSettings } from '../backup/redis-settings.ts'
+import { fetchRedisSettings, FIRST_TIMEOUT_MS } from '../backup/redis-settings.ts'
 import type { ClientOptions } from '../connection/client-options.ts'
 import type { CliCache, CliContext } from '../context.ts'
+import { HintedError } from '../exit-code.ts'
 
 export interface DatabaseFlags extends ClientOptions {
   readonly db?: number
 }
 
 export const databaseOption = (): Option =>
-  new Option('--db <n>', 'use the keys of this Redis database, as a Redis client names them').argParser(
+  new Option('--db <n>', 'use the keys of this database of the --redis port').argParser(
     integerBetween(0, Math.max(...pinnedDatabases.map(({ number }) => number))),
   )
 
 /** Translates between the names that the user types and reads, and the stored keys. */
 export interface KeyNames {
   readonly storedKey: (name: string) => string
-  /** Returns null for a key of another database. Database 0 has no prefix, so a scan or watch of all its keys finds those too. */
-  readonly nameOf: (key: Uint8Array) => Uint8Array | null
+  readonly nameOf: (key: Uint8Array) => Uint8Array
 }
+
+/** The numbers 16 to 31 name the same databases again, and mean the same in every cluster. */
+export const databaseNamed = (db: number): PinnedDatabase =>
+  pinnedDatabases[db % pinnedDatabases.length] ?? assert.fail(`no database ${db}`)
 
 /** Without `--db`, the names are the stored keys. */
 export async function fetchKeyNames(
   cache: CliCache,
-  { db }: DatabaseFlags,
+  flags: DatabaseFlags,
   call: CallOptions,
 ): Promise<KeyNames> {
-  if (db === undefined) return { storedKey: (name) => name, nameOf: (key) => key }
-  // Every command loads this file at its start, and few need the Redis commands.
-  const { isPinnedDatabase, prefixOf, storedDatabase } = await import('@quorate/redis-commands')
-  const database = isPinnedDatabase(db)
-    ? db
-    : storedDatabase(db, { isStandalone: await fetchIsStandalone(cache, call), lockPrefixes: null })
-  const prefix = prefixOf(database)
-  return {
-    storedKey: (name) => prefix.toString() + name,
-    nameOf: (key) => (databaseOfKey(key) === database ? key.subarray(prefix.length) : null),
-  }
+  if (flags.db === undefined) return { storedKey: (name) => name, nameOf: (key) => key }
+  await requireDatabase(cache, flags, call)
+  const prefix = Buffer.from(databaseNamed(flags.db).prefix)
+  return { storedKey: (name) => prefix.toString() + name, nameOf: (key) => key.subarray(prefix.length) }
 }
+
+/** Returns a key for a table. A stored key of a Redis database gets the number and the name that its clients use. */
+export const keyCell = (key: Uint8Array): string =>
+  databaseOfKey(key) > 0 ? labelledKey(displayKey(key)) : displayKey(key)
 
 /** Returns the words that select the same database in a suggested command. */
 export const databaseWords = ({ db }: DatabaseFlags): string[] =>
   db === undefined ? [] : ['--db', String(db)]
 
-/** Points to `--db` in standalone mode. It asks the nodes for the mode, so it spares the formats that scripts use. */
+/** Points to `--db` if the plain port has keys. It asks the nodes, so it spares the formats that scripts use. */
 export async function hintAtDatabases(
   context: CliContext,
   cache: CliCache,
@@ -55,15 +63,33 @@ export async function hintAtDatabases(
 ): Promise<void> {
   if (db !== undefined || output !== 'table') return
   // The command has its result already, which a failure to find a hint must not change.
-  if (await fetchIsStandalone(cache, call).catch(() => false))
-    context.err('hint: in standalone mode, the keys of Redis clients need --db, as in --db 0\n')
+  const reports = await cache
+    .status({ ...call, timeout: Math.min(FIRST_TIMEOUT_MS, call.timeout) })
+    .catch(() => [])
+  if (listDatabases(listNodes(reports)).length > 0)
+    context.err('hint: the keys of the --redis port need --db, as in --db 0\n')
 }
 
-/** Never guesses, because `del` would then delete the keys of another database. */
-async function fetchIsStandalone(cache: CliCache, call: CallOptions): Promise<boolean> {
-  const settings = await fetchRedisSettings(cache, call)
-  if (settings !== null) return settings.standalone
-  throw new QuorateError('CANNOT_CONNECT', 'not-done', 'no node has said whether standalone mode is on', {
-    hint: '"quorate status" shows which nodes answer',
-  })
+/** Never guesses: until the cluster is standalone, Redis clients have other keys, and `del` would delete the wrong ones. */
+export async function requireDatabase(
+  cache: CliCache,
+  { db }: DatabaseFlags,
+  call: CallOptions,
+): Promise<void> {
+  if (db === undefined || databaseNamed(db).number === db) return
+  const found = await fetchRedisSettings(cache, call, 'leader')
+  if (found === null)
+    throw new QuorateError(
+      'NO_LEADER',
+      'not-done',
+      'the leader of the meta group has not confirmed that the cluster is standalone',
+      {
+        hint: '"quorate status" shows which nodes answer; --db 16 names database 0 without this check',
+      },
+    )
+  if (!found.standalone)
+    throw new HintedError(
+      'the --redis port has no databases until the cluster is standalone',
+      `run: ${STANDALONE_COMMAND}`,
+    )
 }

@@ -5,7 +5,9 @@ import {
   humanBytes,
   type ListedNode,
   type ShardSummary,
+  listUsages,
   totalSize,
+  usageText,
 } from '@quorate/inspection'
 import { META_GROUP } from '@quorate/protocol'
 import type { Screen } from '../context.ts'
@@ -74,15 +76,16 @@ export function totalsTable(
   const { keys, hits, misses, evictions, databases } = totals
   const { bytes, maxBytes } = totalSize(totals)
   const hitRate = hits + misses === 0 ? '-' : `${((100 * hits) / (hits + misses)).toFixed(1)} %`
-  const row = [total(keys), total(usage(bytes, maxBytes)), hitRate, total(evictions)]
-  const lines = databases.map(
-    (one) => `Redis database ${one.database}: ${total(usage(one.bytes, one.bytesMax))}\n`,
-  )
+  const row = [
+    total(keys),
+    total(maxBytes === null ? humanBytes(bytes) : usageText(bytes, maxBytes)),
+    hitRate,
+    total(evictions),
+  ]
+  const lines =
+    databases.length === 0 ? [] : listUsages(totals).map(([name, usage]) => `${name}: ${total(usage)}\n`)
   return formatTable([['KEYS', 'SIZE', 'HIT RATE', 'EVICTED'], row], color) + lines.join('')
 }
-
-const usage = (bytes: number, limit: number): string =>
-  `${humanBytes(bytes)}${limit === 0 ? ', no limit' : ` of ${humanBytes(limit)}`}`
 
 const shardHead =
   'SHARD LEADER TERM COMMIT LAG KEYS BYTES HITS MISSES EVICTED EXPIRED REPLICAS FAILING'.split(' ')

@@ -1,19 +1,16 @@
 // The settings of the Redis port, as `quorate redis` and `quorate dev` take, check and show them.
-import { pluralize } from '@quorate/inspection'
+import { FIRST_PINNED, selectedNumber } from '@quorate/inspection'
 import {
   type EvictionPolicy,
   evictionPolicies,
   evictionPolicyOf,
-  limits,
   pinnedDatabases,
-  QuorateError,
-  type RawClient,
   type RedisSettings,
+  STANDALONE_COMMAND,
 } from '@quorate/protocol'
 import { InvalidArgumentError } from 'commander'
 import { parseChoice } from '../usage/arguments.ts'
-import type { CliCache } from '../context.ts'
-import { UsageError } from '../exit-code.ts'
+import { databaseNamed } from '../keys/database-option.ts'
 
 /** Policies by the database numbers that the user typed. A null number stands for all databases. */
 type PolicyFlag = readonly (readonly [database: number | null, policy: EvictionPolicy])[]
@@ -23,8 +20,6 @@ export interface RedisFlags {
   readonly evictionPolicy?: PolicyFlag | undefined
   readonly lockPrefixes?: readonly string[] | null | undefined
 }
-
-const FIRST_PINNED = 16
 
 export const policyDescription: string = `what a full database does: ${evictionPolicies.join(', ')}; for all databases, or as 0=POLICY,1=POLICY`
 export const lockPrefixesDescription =
@@ -47,67 +42,40 @@ export function parseLockPrefixes(text: string): string[] {
 }
 
 /** Returns the change that the flags ask for, which is empty without flags. */
-export function redisChangeOf(flags: RedisFlags, before: RedisSettings): Partial<RedisSettings> {
-  const { standalone, evictionPolicy, lockPrefixes } = flags
+export function redisChangeOf({
+  standalone,
+  evictionPolicy,
+  lockPrefixes,
+}: RedisFlags): Partial<RedisSettings> {
   return {
     ...(standalone !== undefined && { standalone }),
-    ...(evictionPolicy !== undefined && {
-      policies: policiesOf(evictionPolicy, standalone ?? before.standalone),
-    }),
+    ...(evictionPolicy !== undefined && { policies: policiesOf(evictionPolicy) }),
     ...(lockPrefixes !== undefined && { lockPrefixes }),
   }
 }
 
-function policiesOf(flag: PolicyFlag, isStandalone: boolean): RedisSettings['policies'] {
+function policiesOf(flag: PolicyFlag): RedisSettings['policies'] {
   const policies: Record<number, EvictionPolicy> = {}
   for (const [database, policy] of flag)
-    if (database === null) for (const { number } of pinnedDatabases) policies[number] = policy
-    else if (database >= FIRST_PINNED) policies[database] = policy
-    else if (isStandalone) policies[database + FIRST_PINNED] = policy
-    else
-      throw new UsageError(
-        `database ${database} has an eviction policy only in standalone mode`,
-        'turn on --standalone, or name one of the databases 16 to 31',
-      )
+    for (const { number } of database === null ? pinnedDatabases : [databaseNamed(database)])
+      policies[number] = policy
   return policies
-}
-
-/**
- * Refuses a change of standalone mode while any database holds keys. No key moves, so Redis clients would lose sight of some keys, and
- * their FLUSHDB could reach the keys of other programs.
- */
-export async function requireEmptyDatabases(cache: CliCache, timeout: number, hint: string): Promise<void> {
-  const range = { prefix: new Uint8Array(), slots: [{ first: 0, last: limits.slots - 1 }] }
-  // Every client that `connect` returns is also a `RawClient`.
-  const counts = await (cache as CliCache & RawClient).countKeys(range, timeout).catch((error: unknown) => {
-    if (error instanceof QuorateError && error.code === 'NOT_ALLOWED')
-      return 'the token may not read all keys'
-    throw error
-  })
-  const refuse = (message: string): never => {
-    throw new QuorateError('UNSAFE', 'not-done', message, { hint })
-  }
-  if (counts === null || typeof counts === 'string')
-    return refuse(
-      `cannot check that the databases are empty: ${counts ?? 'a shard is still counting its keys'}`,
-    )
-  const held = counts.map(({ database, keys }) => `database ${database} holds ${pluralize(keys, 'key')}`)
-  if (held.length > 0) refuse(`changing standalone mode moves no keys, and ${held.join(', ')}`)
 }
 
 /** Returns one line for each setting. The databases have the numbers that clients of the plain port use. */
 export function describeRedisSettings(redis: RedisSettings): string[] {
   const { standalone, lockPrefixes } = redis
-  const offset = standalone ? FIRST_PINNED : 0
   const policies = evictionPolicies.flatMap((policy) => {
     const numbers = pinnedDatabases
       .filter(({ number }) => evictionPolicyOf({ redis }, number) === policy)
-      .map(({ number }) => number - offset)
+      .map(({ number }) => selectedNumber(number))
     return numbers.length === 0 ? [] : `${policy} in ${rangesOf(numbers)}`
   })
   const prefixes = lockPrefixes?.map((prefix) => JSON.stringify(prefix)).join(', ')
   return [
-    `standalone: ${standalone ? 'on' : 'off'}`,
+    ...(standalone
+      ? []
+      : [`standalone: off, so the --redis port serves no command; run: ${STANDALONE_COMMAND}`]),
     `eviction policy: ${policies.join('; ')}`,
     `lock prefixes: ${prefixes === undefined ? 'unset, so the port guesses' : prefixes || 'none'}`,
   ]

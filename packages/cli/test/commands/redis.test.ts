@@ -1,17 +1,17 @@
 // `quorate redis` shows and changes the settings of the Redis port.
-import { defaultRedisSettings, QuorateError, type RawClient } from '@quorate/protocol'
-import { expect, test } from 'vitest'
+import { defaultRedisSettings } from '@quorate/protocol'
+import { expect, test, vi } from 'vitest'
 import { openTerminal, type Terminal } from '../support/fake-cache.ts'
+import { answered, nodeStatus, shardStatus } from '../../../inspection/test/support/reports.ts'
 
-function withCounts(countKeys: RawClient['countKeys'] = async () => []): Terminal {
+function openRedis(): Terminal {
   const terminal = openTerminal()
-  Object.assign(terminal.cache, { countKeys })
   terminal.cache.admin.follows = ({ redis }) => ({ redis: { ...defaultRedisSettings, ...redis } })
   return terminal
 }
 
 test('redis shows the databases under the numbers that Redis clients use', async () => {
-  const terminal = withCounts()
+  const terminal = openRedis()
   const { admin } = terminal.cache
   admin.current = {
     ...admin.current,
@@ -19,12 +19,12 @@ test('redis shows the databases under the numbers that Redis clients use', async
   }
   expect(await terminal.type('redis')).toMatchObject({
     code: 0,
-    out: 'standalone: on\neviction policy: noeviction in 0, 2-15; allkeys-lru in 1\nlock prefixes: "lock:"\n',
+    out: 'eviction policy: noeviction in 0, 2-15; allkeys-lru in 1\nlock prefixes: "lock:"\n',
   })
 })
 
 test('redis changes the settings only after a confirmation', async () => {
-  const terminal = withCounts()
+  const terminal = openRedis()
   const words =
     'redis --standalone on --eviction-policy 1=allkeys-lru,18=volatile-lru --lock-prefixes a:,b:'.split(' ')
   expect((await terminal.type(...words, '--dry-run')).code).toBe(10)
@@ -41,32 +41,38 @@ test('redis changes the settings only after a confirmation', async () => {
   ])
 })
 
-test.each<[string, RawClient['countKeys'], string]>([
-  [
-    'a database holds keys',
-    async () => [{ database: 16, keys: 2, expiring: 0, isExact: true }],
-    'database 16 holds 2 keys',
-  ],
-  ['a shard is still counting', async () => null, 'cannot check'],
-  [
-    'the token may not count',
-    () => Promise.reject(new QuorateError('NOT_ALLOWED', 'not-done', 'no')),
-    'cannot check',
-  ],
-])('redis changes standalone mode only with --force if %s', async (_, countKeys, message) => {
-  const terminal = withCounts(countKeys)
-  const { code, err } = await terminal.type('redis', '--standalone', 'on', '--yes')
-  expect([code, err, terminal.cache.admin.requests]).toEqual([1, expect.stringContaining(message), []])
-  await terminal.type('redis', '--standalone', 'on', '--yes', '--force')
-  expect(terminal.cache.admin.requests).toEqual([{ redis: { standalone: true } }])
+test('redis names the step while the cluster is not standalone', async () => {
+  expect((await openRedis().type('redis')).out).toMatch(/^standalone: off.* --copy-keys\n/)
 })
 
 test.each([
-  ['--eviction-policy', '0=allkeys-lru', 'only in standalone mode'],
+  [[], undefined],
+  [['--force'], true],
+])('redis --standalone on %j leaves the check for keys to the client', async (flags, force) => {
+  const terminal = openRedis()
+  const spies = [vi.spyOn(terminal.cache.admin, 'plan'), vi.spyOn(terminal.cache.admin, 'apply')]
+  expect((await terminal.type('redis', '--standalone', 'on', '--yes', ...flags)).err).toContain(
+    'no key will move',
+  )
+  expect(spies.map(({ mock }) => mock.calls[0]?.[1]?.force)).toEqual([force, force])
+})
+
+test('redis --standalone on --force says that database 0 will reach the keys of database 16', async () => {
+  const terminal = openRedis()
+  const databases = [{ database: 16, bytes: 100, bytesMax: 0 }]
+  terminal.cache.reports = [answered(nodeStatus('n1', [shardStatus(1, 'leader', { databases })]))]
+  const { err } = await terminal.type('redis', '--standalone', 'on', '--force', '--yes')
+  expect(err).toContain('database 16 is in use, and will also be database 0, whose FLUSHDB')
+})
+
+test.each([
   ['--eviction-policy', '32=allkeys-lru', 'There is no database 32'],
   ['--eviction-policy', 'allkeys-lfu', 'allkeys-lru'],
+  ['--copy-keys', '--dry-run', 'needs --standalone on'],
+  ['--copy-keys', '--force', 'cannot be used with'],
+  ['--prefix', 'user:', 'need --copy-keys'],
   ['--lock-prefixes', 'lock:,', 'An empty prefix'],
 ])('redis refuses %s %s', async (flag, value, message) => {
-  const { code, err } = await withCounts().type('redis', flag, value, '--yes')
+  const { code, err } = await openRedis().type('redis', flag, value, '--yes')
   expect([code, err]).toEqual([2, expect.stringContaining(message)])
 })

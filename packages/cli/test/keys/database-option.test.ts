@@ -3,6 +3,7 @@ import { DATABASES } from '@quorate/redis-commands'
 import { defaultRedisSettings } from '@quorate/protocol'
 import { expect, test, vi } from 'vitest'
 import { openTerminal, type Terminal } from '../support/fake-cache.ts'
+import { imported, openStored } from '../support/stored-cache.ts'
 import { answered, nodeStatus, shardStatus } from '../../../inspection/test/support/reports.ts'
 
 /** The stored key of `s:1`, by database. */
@@ -12,25 +13,31 @@ const keys = [stored[1], stored[16], stored[17], stored[0]]
 function open(standalone: boolean, ...screen: Parameters<typeof openTerminal>): Terminal {
   const terminal = openTerminal(...screen)
   const redis = { ...defaultRedisSettings, standalone }
-  terminal.cache.reports = [answered({ ...nodeStatus('n1', []), redis })]
+  const databases = [{ database: 16, bytes: 100, bytesMax: 0 }]
+  const shards = [shardStatus(0, 'leader'), shardStatus(1, 'leader', standalone ? { databases } : {})]
+  terminal.cache.reports = [answered({ ...nodeStatus('n1', shards), redis })]
   for (const key of keys) terminal.cache.entries.set(key, { value: keys.indexOf(key), version: 1 })
-  const events = async function* (): AsyncGenerator {
-    for (const [value, key] of keys.entries()) yield { type: 'set', key: Buffer.from(key), value, version: 1 }
+  const events = async function* (prefix: string): AsyncGenerator {
+    for (const [value, key] of keys.entries())
+      if (key.startsWith(prefix)) yield { type: 'set', key: Buffer.from(key), value, version: 1 }
   }
-  const watch = Object.assign(events(), { ready: Promise.resolve() }) as unknown as Watch<unknown, Uint8Array>
-  vi.spyOn(terminal.cache, 'watch').mockReturnValue(watch)
+  vi.spyOn(terminal.cache, 'watch').mockImplementation((target) => {
+    const prefix = Buffer.from((target as { prefix?: Uint8Array }).prefix ?? []).toString()
+    return Object.assign(events(prefix), { ready: Promise.resolve() }) as unknown as Watch<
+      unknown,
+      Uint8Array
+    >
+  })
   return terminal
 }
 
 test.each([
-  [false, '0', stored[0]],
-  [false, '1', stored[1]],
   [false, '16', stored[16]],
   [true, '0', stored[16]],
   [true, '1', stored[17]],
   [true, '17', stored[17]],
 ])(
-  'with standalone mode %s, --db %s reaches only the keys that a Redis client sees',
+  'with standalone %s, --db %s reaches only the keys that a Redis client sees',
   async (standalone, db, key) => {
     const terminal = open(standalone)
     const out = async (...args: string[]): Promise<string> => (await terminal.type(...args, '--db', db)).out
@@ -52,22 +59,29 @@ test.each([
   },
 )
 
-test('--db takes the mode from the leader of the meta group, because another node may be cut off', async () => {
+test("--db deletes nothing unless the meta group's leader confirms that the cluster is standalone", async () => {
   const terminal = open(true)
+  const cutOff = answered({
+    ...nodeStatus('n1', [shardStatus(0, 'follower')]),
+    redis: { ...defaultRedisSettings, standalone: true },
+  })
+  terminal.cache.reports = [cutOff]
+  expect((await terminal.type('del', 's:1', '--db', '0')).err).toContain('has not confirmed')
   terminal.cache.reports.push(answered(nodeStatus('n2', [shardStatus(0, 'leader')])))
-  expect((await terminal.type('get', 's:1', '--db', '1')).out).toBe(`${keys.indexOf(stored[1])}\n`)
-})
-
-test('del --db deletes nothing if no node reports the mode, or if the database does not exist', async () => {
-  const terminal = open(true)
-  terminal.cache.reports = []
-  expect((await terminal.type('del', 's:1', '--db', '0')).err).toContain('whether standalone mode is on')
+  expect((await terminal.type('del', 's:1', '--db', '0')).err).toContain('--copy-keys')
   expect((await terminal.type('del', 's:1', '--db', String(DATABASES))).code).toBe(2)
   expect([...terminal.cache.entries.keys()]).toEqual(keys)
 })
 
+test('without --db, tables show the database and the name of each key', async () => {
+  for (const command of ['scan', 'watch']) {
+    const { out } = await open(true).type(command)
+    for (const key of ['[db 0] s:1', '[db 1] s:1', '[cluster db 1] s:1']) expect(out).toContain(key)
+  }
+})
+
 test.each(['get x', 'scan x', 'del x', 'del --prefix x --yes', 'watch x'])(
-  '%s hints at --db only in standalone mode',
+  '%s hints at --db only if the plain port has keys',
   async (line) => {
     const err = async (standalone: boolean, ...flags: string[]): Promise<string> =>
       (await open(standalone, { errIsTerminal: true }).type(...line.split(' '), ...flags)).err
@@ -83,4 +97,14 @@ test("a script's miss does not wait for the status of the nodes", async () => {
   const status = vi.spyOn(terminal.cache, 'status')
   expect(await terminal.type('get', 'x')).toEqual({ code: 3, out: '', err: '' })
   expect(status).not.toHaveBeenCalled()
+})
+
+test('export --db writes the names of one database, and import --db pins them in another', async () => {
+  const source = openStored(keys.map((key, value) => [key, { stored: value }]))
+  const { out: file } = await source.type('export', '-', '--db', '16', '--prefix', 's:')
+  expect(JSON.parse(file)).toMatchObject({ key: 's:1', value: keys.indexOf(stored[16]) })
+  const target = openStored()
+  expect([(await imported(target, file, '--db', '1')).code, target.kept.size]).toEqual([1, 0])
+  expect((await imported(target, file, '--db', '17')).code).toBe(0)
+  expect([...target.kept]).toEqual([[stored[17], { stored: keys.indexOf(stored[16]), evict: false }]])
 })

@@ -5,6 +5,7 @@ import {
   type Operation,
   type PlanChange,
   QuorateError,
+  STANDALONE_OFF_REFUSAL,
   tokenHash,
 } from '@quorate/protocol'
 import type { Admin, AdminOptions, ApplyOptions, Grant, SettledOptions } from '../api/admin.ts'
@@ -13,18 +14,25 @@ import { type Duration, durationMs } from '../api/duration.ts'
 import { warnOfMisspelledOptions } from '../api/foreign-options.ts'
 import { checkedTimeout } from '../api/options.ts'
 import type { DeadlineScope } from '../compound/deadline-scope.ts'
+import type { UserOperations } from '../dispatch/user-operations.ts'
 import { SETTLED_POLL_MS, SETTLED_SILENCE_MS } from '../limits.ts'
+import { countKeys } from '../scan/key-scan.ts'
 import { type AdminContext, AdminRpcClient } from './admin-rpc-client.ts'
+import { requireEmptyDatabases } from './empty-databases.ts'
 
 /** The length of a token's random secret. It matches the length of the hash, which is too long to brute-force. */
 const TOKEN_BYTES = 32
 
+type KeyPages = Pick<UserOperations, 'keyPage'>
+
 export class ClusterAdmin implements Admin {
   readonly #rpc: AdminRpcClient
   readonly #context: AdminContext
+  readonly #keys: KeyPages
 
-  constructor(context: AdminContext) {
+  constructor(context: AdminContext, keys: KeyPages) {
     this.#context = context
+    this.#keys = keys
     this.#rpc = new AdminRpcClient(context)
   }
 
@@ -32,8 +40,12 @@ export class ClusterAdmin implements Admin {
     return this.#requestView({ do: 'view', onlyLooks: true }, options)
   }
 
-  async plan(change: PlanChange = {}, options: AdminOptions<Duration> = {}): Promise<ClusterView> {
-    return this.#requestView({ do: 'view', change: checkedChange(change), onlyLooks: true }, options)
+  async plan(
+    change: PlanChange = {},
+    options: Omit<ApplyOptions<Duration>, 'basis'> = {},
+  ): Promise<ClusterView> {
+    if (checkedChange(change).redis?.standalone !== undefined) await this.#checkStandalone(change, options)
+    return this.#requestView({ do: 'view', change, onlyLooks: true }, options)
   }
 
   async apply(change: PlanChange, options: ApplyOptions<Duration> = {}): Promise<ClusterView> {
@@ -44,7 +56,8 @@ export class ClusterAdmin implements Admin {
         `basis must be the basis string returned by view() or plan(), got ${String(basis)}`,
       )
     const condition = basis === undefined ? {} : { basis }
-    return this.#requestView({ do: 'change', change: checkedChange(change), ...condition }, options)
+    if (checkedChange(change).redis?.standalone !== undefined) await this.#checkStandalone(change, options)
+    return this.#requestView({ do: 'change', change, ...condition }, options)
   }
 
   async drain(node: string, options?: AdminOptions<Duration>): Promise<ClusterView> {
@@ -129,6 +142,18 @@ export class ClusterAdmin implements Admin {
     const timeoutMs = timeout === undefined ? Number.POSITIVE_INFINITY : durationMs(timeout, 'timeout')
     if (!(timeoutMs > 0)) throw argumentInvalid(`timeout must be greater than 0 ms, got ${String(timeout)}`)
     return this.#context.scopes.run({ timeoutMs, signal }, (scope) => this.#untilSettled(scope, onProgress))
+  }
+
+  /** The client refuses `false` too, because a leader of 0.11.0 would accept it. */
+  async #checkStandalone({ redis }: PlanChange, options: ApplyOptions<Duration>): Promise<void> {
+    const { force, timeout, signal } = options
+    if (redis?.standalone === false) throw argumentInvalid(STANDALONE_OFF_REFUSAL)
+    if (force === true || (await this.view(options)).redis?.standalone === true) return
+    const { topology, timeoutMs } = this.#context
+    const pageTimeout = checkedTimeout(timeout, timeoutMs)
+    await requireEmptyDatabases((range) =>
+      countKeys(range, { topology, fetch: (page) => this.#keys.keyPage(page, pageTimeout, signal) }),
+    )
   }
 
   async #requestView(operation: Operation, options: AdminOptions<Duration>): Promise<ClusterView> {

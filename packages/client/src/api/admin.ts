@@ -8,6 +8,8 @@ export type AdminOptions<Time extends Duration = number> = Pick<OperationOptions
 
 /** Options of {@link Admin.apply}. */
 export interface ApplyOptions<Time extends Duration = number> extends AdminOptions<Time> {
+  /** Allows `redis.standalone: true` in an older cluster that holds keys. No key moves, so the plain port no longer shows its old keys. */
+  readonly force?: boolean | undefined
   /** The `basis` of the view that you planned the change with. If the cluster has changed since, the call rejects with `STALE`. */
   readonly basis?: string | undefined
 }
@@ -42,7 +44,7 @@ export interface Admin {
   /** Resolves with the cluster's nodes, its settings, and its running and planned moves. */
   view(options?: AdminOptions<Duration>): Promise<ClusterView>
   /** Previews `change` without making it. `next` of the result lists the moves that the change would cause. */
-  plan(change?: PlanChange, options?: AdminOptions<Duration>): Promise<ClusterView>
+  plan(change?: PlanChange, options?: Omit<ApplyOptions<Duration>, 'basis'>): Promise<ClusterView>
   /** Makes the change. If you pass a `basis`, the change is made only if the cluster still matches that view. */
   apply(change: PlanChange, options?: ApplyOptions<Duration>): Promise<ClusterView>
   /** Moves all replicas away from a node, and keeps it empty until `undrain`. */

@@ -20,6 +20,7 @@ export const CALL_OPTION_NAMES = [
   'current',
   'cursor',
   'evict',
+  'force',
   'frozen',
   'holder',
   'ifAbsent',

@@ -135,7 +135,7 @@ async function connectTo(
     locks: new Locks({ runtime, topology, links: calls.links, events, work, timeoutMs, holder }),
     queue: new UpdateQueue(),
     watches: new WatchRegistry({ runtime, topology, links: calls.links, operations, events }),
-    admin: new ClusterAdmin({ runtime, links: calls.links, topology, scopes, timeoutMs }),
+    admin: new ClusterAdmin({ runtime, links: calls.links, topology, scopes, timeoutMs }, operations),
     ...values,
     consistency,
     isNear: true,

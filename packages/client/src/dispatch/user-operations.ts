@@ -409,9 +409,9 @@ export class UserOperations implements CallOwner {
     const call = new PageCall(request, this.#calls.now, timeoutMs)
     const end = await this.#endOf(call, signal)
     if ('failure' in end) throw errorOf(end.failure, end.outcome)
-    const { result } = end.answer
+    const { result, position } = end.answer
     assert(call.accepts(result), 'the link accepted another result for a scan')
-    return { result, section: call.sectionFor(end.group) }
+    return { result, version: position.version, section: call.sectionFor(end.group) }
   }
 
   async #endOf(call: PageCall, signal: AbortSignal | undefined): Promise<CallResult> {

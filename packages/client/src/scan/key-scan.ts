@@ -23,7 +23,13 @@ const COUNTED_SHARDS = 64
 
 export interface KeyScanDeps {
   readonly topology: Topology
-  readonly fetch: (request: ScanPageRequest) => Promise<{ result: ScanResult; section: ScanSection }>
+  readonly fetch: (request: ScanPageRequest) => Promise<FetchedKeys & { section: ScanSection }>
+}
+
+interface FetchedKeys {
+  readonly result: ScanResult
+  /** The shard's version counter when it read the page. */
+  readonly version: number
 }
 
 export async function* scanKeys(
@@ -31,14 +37,14 @@ export async function* scanKeys(
   limit: number,
   deps: KeyScanDeps,
 ): AsyncGenerator<ListedPage> {
-  for await (const { result, listedUpTo } of pagesOf(
+  for await (const { result, version, listedUpTo } of pagesOf(
     range,
     { returns: 'keys', limit, ...(range.pattern !== undefined && { pattern: range.pattern }) },
     LISTED_SHARDS,
     deps,
   )) {
     assert(result.type !== 'counts', 'the link accepted counts for a key scan')
-    yield { ...(result.type === 'keys' ? result : keysOf(result)), listedUpTo }
+    yield { ...(result.type === 'keys' ? result : keysOf(result)), version, listedUpTo }
   }
 }
 
@@ -79,12 +85,12 @@ async function* pagesOf(
   kind: Pick<ScanSection, 'returns' | 'limit' | 'pattern'>,
   concurrency: number,
   { topology, fetch }: KeyScanDeps,
-): AsyncGenerator<{ readonly result: ScanResult; readonly listedUpTo: ScanCursor | null }> {
+): AsyncGenerator<FetchedKeys & { readonly listedUpTo: ScanCursor | null }> {
   const { prefix } = range
   const parts = ScanProgress.byShard(range, topology)
-  const nextPage = async (progress: ScanProgress): Promise<ScanResult> => {
+  const nextPage = async (progress: ScanProgress): Promise<FetchedKeys> => {
     const { slot, after } = progress.position ?? assert.fail('a finished part of a scan was resumed')
-    const { result, section } = await fetch({
+    const { result, version, section } = await fetch({
       prefix,
       slot,
       returns: kind.returns,
@@ -92,14 +98,14 @@ async function* pagesOf(
     })
     progress.advance(section.slots, result.next)
     if (progress.position !== null) parts.push(progress)
-    return result
+    return { result, version }
   }
   while (parts.length > 0) {
     const before = lowestPositionOf(parts)
     const results = await Promise.all(parts.splice(0, concurrency).map(nextPage))
     // The parts have already moved past all of these pages, but the caller has seen them only with the last one.
-    for (const [at, result] of results.entries())
-      yield { result, listedUpTo: at === results.length - 1 ? lowestPositionOf(parts) : before }
+    for (const [at, page] of results.entries())
+      yield { ...page, listedUpTo: at === results.length - 1 ? lowestPositionOf(parts) : before }
   }
 }
 

@@ -38,6 +38,14 @@ export class CurrentEntries {
     this.#finishedAt = new Float64Array(slot === null ? limits.slots : 1).fill(Infinity)
   }
 
+  /** Returns a scan that is complete without a page, so that every change is newer. */
+  static none(filter: WatchFilter): CurrentEntries {
+    const entries = new CurrentEntries(filter)
+    entries.#isDone = true
+    entries.#finishedAt.fill(-1)
+    return entries
+  }
+
   /** Returns the request for the next page, or null if the scan is complete. */
   nextPageRequest(topology: Topology): ScanPageRequest | null {
     const { position } = this.#progress

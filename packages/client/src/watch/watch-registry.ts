@@ -1,5 +1,5 @@
 // The watches of one client.
-import { type KeyWatch, QuorateError } from '@quorate/protocol'
+import { keyKindOf, type KeyWatch, type KindWatch, QuorateError } from '@quorate/protocol'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import { type DatabaseAccess, IN_DATABASE, type InDatabaseOption } from '../api/in-database.ts'
 import { keyBytes, keyText, prefixBytes } from '../api/key.ts'
@@ -103,6 +103,10 @@ export class WatchRegistry {
       { valueOf: () => null, isVisible: () => true },
       { keysOnly: true },
     ) as KeyWatch
+  }
+
+  openKinds(prefix: Uint8Array): KindWatch {
+    return this.open({ prefix }, {}, { valueOf: keyKindOf, isVisible: () => true }) as KindWatch
   }
 
   close(): void {

@@ -69,6 +69,14 @@ interface Scan {
   isCatchingUp: boolean
 }
 
+const scanOf = (entries: CurrentEntries): Scan => ({
+  entries,
+  abort: new AbortController(),
+  isFetching: false,
+  passed: 0,
+  isCatchingUp: false,
+})
+
 /** A tagged entry that was taken from a stream or the scan, but not emitted yet. No later event may overtake it. */
 interface HeldEntry {
   readonly entry: ScannedEntry
@@ -142,6 +150,12 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   async return(): Promise<IteratorResult<AnyWatchEvent>> {
     this.stop(new QuorateError('ABORTED', 'not-done', 'the watch was ended before it was ready'))
     return { done: true, value: undefined }
+  }
+
+  /** See `KindWatch`. The watch must be ready. */
+  requestCurrent(): void {
+    this.#scan ??= scanOf(CurrentEntries.none(this.filter))
+    this.#serve()
   }
 
   /** Ends the iteration without an error. `ready` rejects with `reason` unless it has resolved. */
@@ -244,16 +258,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     if (state === 'ready') {
       this.#aligner = null
       streams.cursorLog.reset(streams.all.map(({ cursor }) => cursor))
-      if (this.#spec.current) {
-        const entries = new CurrentEntries(this.filter)
-        this.#scan = {
-          entries,
-          abort: new AbortController(),
-          isFetching: false,
-          passed: 0,
-          isCatchingUp: false,
-        }
-      }
+      if (this.#spec.current) this.#scan = scanOf(new CurrentEntries(this.filter))
     }
     if (this.#aligner !== null) return
     if (this.#readiness !== null && streams.all.every(({ head }) => head !== null)) {

@@ -1,6 +1,7 @@
 // `cache.admin` against nodes that answer, refuse, are silent or old.
-import type { ClusterView, MoveView, Operation, OperationRefusal } from '@quorate/protocol'
+import type { ClusterView, MoveView, Operation, OperationRefusal, RawClient } from '@quorate/protocol'
 import { expect, test } from 'vitest'
+import { requireEmptyDatabases } from '../../src/admin/empty-databases.ts'
 import { QuorateError } from '../../src/index.ts'
 import type { FakeNode } from '../support/fake-cluster.ts'
 import { type Scripted, createScripted, ending } from '../support/scripted.ts'
@@ -301,4 +302,33 @@ test('admin.settled does not wait for paused moves, and its timeout error lists 
     message: 'the deadline passed with 0 changes in progress and 1 pending; n4 is silent',
   })
   await until(cache.close())
+})
+
+test('standalone: false reaches no node, because a leader of the last release would accept it', async () => {
+  const { admin, received, until } = await createAdmin(() => answered)
+  for (const method of ['plan', 'apply'] as const)
+    await expect(until(admin[method]({ redis: { standalone: false } }, { force: true }))).rejects.toThrow(
+      '--redis-cluster',
+    )
+  expect(received).toEqual([])
+})
+
+test.each<[string, RawClient['countKeys'], string]>([
+  [
+    'a database holds keys',
+    async () => [{ database: 16, keys: 2, expiring: 0, isExact: true }],
+    'database 16 holds 2 keys',
+  ],
+  ['a shard is still counting', async () => null, 'cannot check'],
+  [
+    'the token may not count',
+    () => Promise.reject(new QuorateError('NOT_ALLOWED', 'not-done', 'no')),
+    'cannot check',
+  ],
+])('it is unsafe to make a cluster standalone if %s', async (_, countKeys, message) => {
+  await expect(requireEmptyDatabases(countKeys)).rejects.toMatchObject({
+    code: 'UNSAFE',
+    message: expect.stringContaining(message),
+    hint: expect.stringContaining('--copy-keys'),
+  })
 })

@@ -14,7 +14,7 @@ export function cacheCharts({ history, totals }: ClusterOverview): Markup {
   const { bytes: used = 0, maxBytes = 0 } = totals === null ? {} : totalSize(totals)
   // Draw the limit only when usage is near enough, because a much higher limit would flatten the curve.
   const limit =
-    maxBytes > 0 && used > maxBytes / 4
+    maxBytes !== null && maxBytes > 0 && used > maxBytes / 4
       ? [{ name: 'limit', values: history.times.map(() => maxBytes), isLimit: true }]
       : []
   return chartGrid('All nodes', history, [

@@ -12,14 +12,14 @@ import { useRequest } from './use-request.ts'
 
 const SECONDS = 5
 
+const keyLink = (key: string): string => linkTo('keys', searchFor(key))
+
 export function Hot({ picture, query: { prefix = '' } }: ViewProps): Markup {
-  const isStandalone = picture.isStandalone === true
   const [round, setRound] = useState(0)
   const { data: last, error, isLoading } = useRequest(() => count(prefix), [round, prefix])
   // The last answer stays on display during a count, unless it is about other keys.
   const data = last?.prefix === prefix ? last : undefined
-  const ofKeys = { isStandalone, linkOf: (key: string) => linkTo('keys', searchFor(key)) }
-  const ofPrefixes = { isStandalone, linkOf: (name: string) => linkBelow(name, prefix) }
+  const prefixLink = (name: string): string => linkBelow(name, prefix)
   const sizeOf = (amount: number): string => `${data?.unsampledBytes === 0 ? '' : '≥'}${humanBytes(amount)}`
   return html`<div class="caption">
       <p class="note" role="status">
@@ -32,18 +32,19 @@ export function Hot({ picture, query: { prefix = '' } }: ViewProps): Markup {
     ${
       prefix !== '' &&
       html`<p class="note below">
-        ${'Only keys below '}${keyLabel(prefix, isStandalone)}${' · '}<a href=${ofKeys.linkOf(prefix)}
-          >Browse them</a
-        >${' · '}<a href=${linkTo('hot')}>Count all keys</a>
+        ${'Only keys below '}${keyLabel(prefix)}${' · '}<a href=${keyLink(prefix)}>Browse them</a>${' · '}<a
+          href=${linkTo('hot')}
+          >Count all keys</a
+        >
       </p>`
     }
     ${errorBanner(error)}${missingNote(data ? describeMissingReports(picture, data.reports) : null)}
     <div class="rankings" aria-busy=${isLoading} hidden=${data?.shards === 0}>
-      ${ranking('Busiest keys', data?.busiestKeys, perSecond, ofKeys)}
-      ${ranking('Busiest prefixes', data?.busiestPrefixes, perSecond, ofPrefixes)}
-      ${ranking('Largest keys', data?.largestKeys, humanBytes, ofKeys)}
-      ${ranking('Largest prefixes', data?.largestPrefixes, sizeOf, ofPrefixes)}
-      ${data?.olderNodesNote == null && ranking('Most missed prefixes', data?.missedPrefixes, perSecond, ofPrefixes)}
+      ${ranking('Busiest keys', data?.busiestKeys, perSecond, keyLink)}
+      ${ranking('Busiest prefixes', data?.busiestPrefixes, perSecond, prefixLink)}
+      ${ranking('Largest keys', data?.largestKeys, humanBytes, keyLink)}
+      ${ranking('Largest prefixes', data?.largestPrefixes, sizeOf, prefixLink)}
+      ${data?.olderNodesNote == null && ranking('Most missed prefixes', data?.missedPrefixes, perSecond, prefixLink)}
     </div>`
 }
 
@@ -81,8 +82,8 @@ function describeCount({
 const describeAccesses = ({ reads, misses, writes }: Accesses): string =>
   `reads ${perSecond(reads)}, misses ${perSecond(misses)}, writes ${perSecond(writes)}`
 
-function keyLabel(key: string, isStandalone: boolean): Markup {
-  const { kind, name } = labelOf(key, isStandalone)
+function keyLabel(key: string): Markup {
+  const { kind, name } = labelOf(key)
   return html`${kind !== '' && html`<span class="badge">${literal(kind)}</span>`}${literal(name)}`
 }
 
@@ -90,12 +91,12 @@ function ranking(
   title: string,
   rows: readonly HotRow[] | undefined,
   textOf: (amount: number) => string,
-  { isStandalone, linkOf }: { readonly isStandalone: boolean; readonly linkOf: (name: string) => string },
+  linkOf: (name: string) => string,
 ): Markup {
   const most = Math.max(...(rows ?? []).map(({ amount }) => amount ?? 0)) || 1
   const item = ({ name, amount, accesses }: HotRow): Markup =>
     html`<li key=${name}>
-      <a href=${linkOf(name)}>${keyLabel(name, isStandalone)}</a>${
+      <a href=${linkOf(name)}>${keyLabel(name)}</a>${
         amount === null
           ? html`<small class="note">too few samples</small>`
           : html`${bar(amount / most)}<span>${textOf(amount)}</span>`

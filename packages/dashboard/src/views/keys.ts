@@ -1,6 +1,6 @@
 // The key browser: a search, a page of keys, and the chosen entry beside them.
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { databaseLabel, FIRST_STANDALONE, humanBytes, pluralize } from '@quorate/inspection/browser'
+import { databaseLabel, FIRST_PINNED, humanBytes, pluralize } from '@quorate/inspection/browser'
 import { fetchEntries } from '../api.ts'
 import type { EntryPage, EntryRow } from '../entries.ts'
 import { formatInteger, formatTtl, leftAt, percent } from '../format.ts'
@@ -22,25 +22,34 @@ import {
 } from './parts.ts'
 import { useRequest } from './use-request.ts'
 
-const DATABASES = Array.from({ length: 32 }, (_, number) => number)
-/** Standalone mode hides the databases 1 to 15 from clients. The keys of Quorate's own client are still in database 0. */
-const STANDALONE_DATABASES = [...DATABASES.slice(FIRST_STANDALONE), 0]
+/** The stored numbers, which URLs and documents have too: first the databases of the plain port, and then those of the cluster port. */
+const DATABASES = Array.from({ length: 32 }, (_, at) => (FIRST_PINNED + at) % 32)
 
 interface BrowserProps {
   readonly query: Query
   readonly now: number
-  readonly isStandalone: boolean
 }
 
 export const Keys = ({ picture, query, now }: ViewProps): Markup =>
   picture.showsKeys
-    ? html`<${KeyBrowser} query=${query} now=${now} isStandalone=${picture.isStandalone === true} />`
+    ? html`<${KeyBrowser}
+        query=${query}
+        now=${now}
+        firstDatabase=${picture.totals?.databases[0]?.database}
+      />`
     : html`<div class="panel">
         ${emptyState('Keys are hidden', 'Without tokens, a node shows keys only on its own machine, or through ssh -L.')}
       </div>`
 
-function KeyBrowser({ query, now, isStandalone }: BrowserProps): Markup {
-  const { db = isStandalone ? String(FIRST_STANDALONE) : '', cursor = '', key = '' } = query
+/** Opens the first database of the plain port that is in use, or else the keys of Quorate's client. */
+function KeyBrowser({
+  query,
+  now,
+  firstDatabase,
+}: BrowserProps & { readonly firstDatabase: number | undefined }): Markup {
+  // The choice stays while the browser is open, although databases fill and empty.
+  const [opened] = useState(String(firstDatabase ?? ''))
+  const { db = opened, cursor = '', key = '' } = query
   const match = escapeSearch(query['match'] ?? '')
   const [typed, setTyped] = useState(match)
   const [round, setRound] = useState(0)
@@ -59,7 +68,7 @@ function KeyBrowser({ query, now, isStandalone }: BrowserProps): Markup {
     location.assign(linkTo('keys', { db: currentTarget.value, match: typed }))
   return html`<form class="search" role="search" onSubmit=${search}>
       <select aria-label="Database" value=${db || '0'} onChange=${chooseDatabase}>
-        ${(isStandalone ? STANDALONE_DATABASES : DATABASES).map((number) => html`<option value=${String(number)}>${databaseLabel(number, isStandalone)}</option>`)}
+        ${DATABASES.map((number) => html`<option value=${String(number)}>${databaseLabel(number)}</option>`)}
         <option value="all">All keys</option>
       </select>
       <input
@@ -75,7 +84,7 @@ function KeyBrowser({ query, now, isStandalone }: BrowserProps): Markup {
     ${errorBanner(error)}
     <div class=${key === '' ? 'browser' : 'browser open'}>
       <section class="panel key-list" aria-busy=${isLoading}>
-        ${data && html`<${KeyTable} key=${linkTo('keys', { db, match, cursor })} page=${data} readAt=${readAt} now=${now} query=${query} isStandalone=${isStandalone} />`}
+        ${data && html`<${KeyTable} key=${linkTo('keys', { db, match, cursor })} page=${data} readAt=${readAt} now=${now} query=${query} />`}
         ${data && html`<${Pager} key=${`${db} ${match}`} cursor=${cursor} next=${data.next} status=${(isLoading ? 'Searching… ' : '') + describePage(data)} linkOf=${(to: string) => linkTo('keys', { ...query, cursor: to })} />`}
       </section>
       ${key === '' ? html`<section class="panel entry">${emptyState('No key selected', 'Choose a key to see its value. This page never changes one.')}</section>` : html`<${EntryView} key=${key} query=${query} now=${now} />`}
@@ -101,7 +110,6 @@ function KeyTable({
   readAt,
   now,
   query,
-  isStandalone,
 }: BrowserProps & { readonly page: EntryPage; readonly readAt: number }): Markup {
   if (rows.length === 0)
     return next === null
@@ -116,7 +124,7 @@ function KeyTable({
       data-key=${row.id}
       aria-current=${row.id === query['key']}
     >
-      ${query['db'] === 'all' && row.database > 0 && badge(databaseLabel(row.database, isStandalone))}${tagBadge(row)}${row.name === '' ? badge('empty name') : literal(row.name)}
+      ${query['db'] === 'all' && row.database > 0 && badge(databaseLabel(row.database))}${tagBadge(row)}${row.name === '' ? badge('empty name') : literal(row.name)}
     </a>`
   const columns: readonly Column<EntryRow>[] = [
     { title: 'Type', cell: typeBadge },

@@ -1,4 +1,4 @@
-// The six numbers at the top of the overview, and the limits of the Redis databases 16 to 31.
+// The six numbers at the top of the overview, and the limits of the cache and of the plain port's databases.
 import {
   type CacheTotals,
   hitRateOf,
@@ -6,6 +6,7 @@ import {
   pluralize,
   selectedNumber,
   totalSize,
+  usageText,
 } from '@quorate/inspection/browser'
 import { formatCount, formatInteger, milliseconds, percent } from '../format.ts'
 import type { Series } from '../history.ts'
@@ -40,8 +41,14 @@ export function Tiles({ picture }: ViewProps): Markup {
       ${totalTile(
         'Size',
         humanBytes(bytes),
-        maxBytes === 0 ? 'no limit' : `${percent(bytes / maxBytes)} of ${humanBytes(maxBytes)}`,
-        maxBytes === 0 || unknownShards > 0 ? sparkline(cache.bytes) : bar(bytes / maxBytes),
+        maxBytes === null
+          ? 'cache and databases'
+          : maxBytes === 0
+            ? 'no limit'
+            : `${percent(bytes / maxBytes)} of ${humanBytes(maxBytes)}`,
+        maxBytes === null || maxBytes === 0 || unknownShards > 0
+          ? sparkline(cache.bytes)
+          : bar(bytes / maxBytes),
       )}
       ${tile('Hit rate', percent(rate), period, sparkline(cache.hitRate))}
       ${tile(
@@ -71,7 +78,7 @@ export function Tiles({ picture }: ViewProps): Markup {
       totals !== null &&
       totals.databases.length > 0 &&
       html`<ul class="panel databases">
-        ${totals.databases.map((one) => databaseUsage(one, picture.isStandalone === true))}
+        ${cacheUsage(totals)}${totals.databases.map(databaseUsage)}
       </ul>`
     }`
 }
@@ -114,14 +121,21 @@ function sparkline(series: Series): Markup {
   </svg>`
 }
 
-const databaseUsage = (
-  { database, bytes: used, bytesMax, policy }: CacheTotals['databases'][number],
-  isStandalone: boolean,
-): Markup =>
+const cacheUsage = ({ bytes, maxBytes }: CacheTotals): Markup =>
+  html`<li>
+    <a href=${linkTo('keys', { db: '0' })}>Cache</a>
+    ${maxBytes > 0 && bar(bytes / maxBytes)}
+    <span class="note">${usageText(bytes, maxBytes)}</span>
+  </li>`
+
+const databaseUsage = ({
+  database,
+  bytes: used,
+  bytesMax,
+  policy,
+}: CacheTotals['databases'][number]): Markup =>
   html`<li class=${policy === undefined && bytesMax > 0 && used > bytesMax * NEARLY_FULL ? 'warn' : ''}>
-    <a href=${linkTo('keys', { db: String(database) })}
-      >${`Database ${selectedNumber(database, isStandalone)}`}</a
-    >
+    <a href=${linkTo('keys', { db: String(database) })}>${`Database ${selectedNumber(database)}`}</a>
     ${bytesMax > 0 && bar(used / bytesMax)}
     <span class="note"
       >${`${humanBytes(used)}${bytesMax > 0 ? ` of ${humanBytes(bytesMax)}` : ''}, ${policy ?? 'never evicted'}`}</span

@@ -24,15 +24,16 @@ const contents: Readonly<Record<ViewName, Readonly<Record<SceneName, Content>>>>
     healthy: {
       [TILES]: [
         'Keys 12,000 internal keys included',
-        'Size 82 MiB 55.4 % of 148 MiB',
+        'Size 82 MiB cache and databases',
         'Hit rate 75 % in the last minute',
         'Operations/s 850 50 writes/s',
         'Latency, p99 2 ms median 1 ms',
         'Evictions 17 3 per second',
       ],
       '.databases li': [
-        'Database 16 9.0 MiB of 10 MiB, never evicted',
-        'Database 17 9.0 MiB of 10 MiB, allkeys-lru',
+        'Cache 64 MiB of 128 MiB',
+        'Database 0 9.0 MiB of 10 MiB, never evicted',
+        'Database 1 9.0 MiB of 10 MiB, allkeys-lru',
       ],
       [TITLES]: ['2 nodes, 2 shards', 'Recent events on n1'],
       '.node': ['n1 1 2 750 ops/s · memory 90 MiB', 'n2 1 2 0 ops/s · memory 80 MiB'],
@@ -43,7 +44,7 @@ const contents: Readonly<Record<ViewName, Readonly<Record<SceneName, Content>>>>
         'Hit rate hits 75 %',
         'Latency p50 1 ms p99 2 ms',
         'Keys keys 12k',
-        'Size used 82 MiB limit 148 MiB',
+        'Size used 82 MiB',
         'Removals/s expired 4 evicted 3',
       ],
     },
@@ -123,7 +124,7 @@ const contents: Readonly<Record<ViewName, Readonly<Record<SceneName, Content>>>>
         '750 operations per second in 2 shards led by n1. Sizes come from 50 % of the entries, and include the key and 64 bytes.',
       ],
       '.rankings > *': [
-        'Busiest keys user:1 100/s db 3 cart 10/s',
+        'Busiest keys user:1 100/s cluster db 3 cart 10/s',
         'Busiest prefixes user: 400/s',
         'Largest keys report 1.0 MiB',
         'Largest prefixes page: 20 MiB',
@@ -338,22 +339,24 @@ test('the frame keeps the last data and says why if the server has stopped answe
   })
 })
 
-describe('in standalone mode', () => {
-  const standalone = (answers: Scene['answers'] = {}): Scene => ({
-    ...answering(answers),
-    picture: { ...well, isStandalone: true },
-  })
-
-  test("the key browser opens the clients' database 0, and offers their numbers", async () => {
-    const requests = await show('#/keys', standalone())
+describe('the databases of the plain port', () => {
+  test('the key browser opens the first database in use, and offers the numbers of both ports', async () => {
+    const requests = await show('#/keys', answering({}))
     expect(requests).toContainEqual(expect.stringContaining('page/entries?db=16&'))
     const numbers = Array.from({ length: 16 }, (_, number) => `db ${number}`)
-    expectContent({ option: [...numbers, 'Quorate clients', 'All keys'], 'option[value="16"]': ['db 0'] })
+    const ofCluster = numbers.slice(1).map((one) => `cluster ${one}`)
+    expectContent({
+      option: [...numbers, 'Quorate clients', ...ofCluster, 'All keys'],
+      'option[value="16"]': ['db 0'],
+    })
   })
 
-  test("the overview has the clients' numbers", async () => {
-    await show('#/overview', standalone())
-    expectContent({ '.databases a[href="#/keys?db=16"]': ['Database 0'] })
+  test("the overview has the clients' numbers, and the cache beside them", async () => {
+    await show('#/overview', answering({}))
+    expectContent({
+      '.databases a[href="#/keys?db=16"]': ['Database 0'],
+      '.databases a[href="#/keys?db=0"]': ['Cache'],
+    })
   })
 
   test("hot keys have the clients' numbers, and tags their names", async () => {
@@ -361,7 +364,7 @@ describe('in standalone mode', () => {
       key,
       operations: 5,
     }))
-    await show('#/hot', standalone({ hot: [{ ...nothingHot, busiestKeys }] }))
+    await show('#/hot', answering({ hot: [{ ...nothingHot, busiestKeys }] }))
     expectContent({ '.ranking a': ['db 1 job', 'tag users', 'page'] })
     expect(element('.ranking li:last-child a').getAttribute('href')).toBe('#/keys?db=0&match=page')
   })

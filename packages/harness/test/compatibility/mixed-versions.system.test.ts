@@ -11,6 +11,7 @@ import { unpackLastRelease } from '../../src/real/releases/released-build.ts'
 import { makeWorkDirectory, removeWorkDirectory } from '../../src/real/processes/work-directory.ts'
 import { QuorateCluster } from '../../src/real/store/quorate-cluster.ts'
 import { dataDirectoryOf, launcher, runQuorate } from '../../src/real/store/quorate-serve.ts'
+import { makeStandalone, REDIS_PORTS, redisPortFlags } from '../../src/real/store/redis-port-cluster.ts'
 import { LAST_RELEASE_LEVEL } from '../support/releases.ts'
 
 type Step = (name: string, clients: { cache: Cache; redis: Redis }) => Promise<void>
@@ -73,9 +74,9 @@ async function expectLevel(level: number): Promise<void> {
     .toEqual(NODES.map(() => [level, directoryFormatOf(level)]))
 }
 
-/** Returns a client of the node's database 16, which waits for the node while it restarts. */
-function redisOf(name: string): Redis {
-  const redis = new Redis(`redis://${cluster.machine(name).address('redis').listen}/16`, {
+/** Returns a client of one of the node's Redis ports, which waits for the node while it restarts. */
+function redisOf(name: string, port = 'redis'): Redis {
+  const redis = new Redis(`redis://${cluster.machine(name).address(port).listen}`, {
     maxRetriesPerRequest: null,
   })
   redis.on('error', () => {})
@@ -85,7 +86,7 @@ function redisOf(name: string): Redis {
 
 /** Expects that a tracking client of one node hears of a write through another node. */
 async function expectInvalidation(tracking: string, writing: string): Promise<void> {
-  const url = `redis://${cluster.machine(tracking).address('redis').listen}/16`
+  const url = `redis://${cluster.machine(tracking).address('redis').listen}`
   const reader = await createClient({ url, RESP: 3, clientSideCache: {} }).connect()
   try {
     const before = Number(await reader.get('tracked'))
@@ -102,14 +103,15 @@ beforeAll(async () => {
     shards: 2,
     directory,
     launcher: released,
-    extraPorts: ['redis'],
+    extraPorts: REDIS_PORTS,
     flags: (machine) => ({
-      redis: machine.address('redis').listen,
+      ...redisPortFlags(machine),
       // As in a container, the Redis port of n3 dials peer ports.
       ...(machine.name === 'n3' && { advertise: machine.address('client').listen }),
     }),
   })
   await cluster.start(TIMEOUT_MS)
+  await makeStandalone(cluster)
   cache = await connect(cluster.endpoints, { timeout: 30_000 })
 })
 afterAll(async () => {
@@ -118,7 +120,7 @@ afterAll(async () => {
   removeWorkDirectory(directory)
 })
 
-test('both builds share consumer groups, large values, scripts and tracked keys', async () => {
+test('both builds share consumer groups, large values, scripts, flushes and tracked keys', async () => {
   await restartInTurn({ n3: launcher })
   const [today, older] = [redisOf('n3'), redisOf('n1')]
   const large = Buffer.alloc(2 ** 21, 'large')
@@ -137,6 +139,18 @@ test('both builds share consumer groups, large values, scripts and tracked keys'
       expect((await reader.getdelBuffer('large'))?.equals(large)).toBe(true)
       const hash = String(await writer.script('LOAD', `return '${id}'`))
       expect(await reader.evalsha(hash, 0)).toBe(id)
+      // Each build's port has its own way to run these in a transaction.
+      const flush = writer.multi().select(1).mset('a', 1, 'b', 2).keys('a').flushdb().set('c', 3).select(0)
+      expect((await flush.exec())?.map(([error, reply]) => error ?? reply)).toEqual([
+        'OK',
+        'OK',
+        ['a'],
+        'OK',
+        'OK',
+        'OK',
+      ])
+      const listing = await reader.pipeline().select(1).keys('*').del('c').select(0).exec()
+      expect(listing?.[1]).toEqual([null, ['c']])
     }
     await expectInvalidation('n3', 'n1')
     await expectInvalidation('n1', 'n3')
@@ -153,15 +167,15 @@ test('both builds share long keys, bitmaps and large counters, and a node can go
     ['n3', 'n1'],
   ] as const) {
     await gatherLeaders(leader)
-    await writeAll(writer, { cache, redis: redisOf(writer) })
+    await writeAll(writer, { cache, redis: redisOf(writer, 'redis-cluster') })
   }
   // The way back stays open when no older node is left.
   await restartInTurn({ n1: launcher, n2: launcher })
-  await writeAll('n2', { cache, redis: redisOf('n2') })
+  await writeAll('n2', { cache, redis: redisOf('n2', 'redis-cluster') })
   await expectLevel(LAST_RELEASE_LEVEL)
   await restartInTurn({ n3: released })
   await gatherLeaders('n3')
-  const redis = redisOf('n3')
+  const redis = redisOf('n3', 'redis-cluster')
   for (const writer of NODES) for (const check of checks) await check(writer, { cache, redis })
 }, 180_000)
 

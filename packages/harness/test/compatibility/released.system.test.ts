@@ -42,7 +42,8 @@ interface Cluster {
 }
 
 async function startCluster(nodes: number): Promise<Cluster> {
-  const flags = ['--nodes', `${nodes}`, '--shards', '4', '--max-bytes', '256MiB']
+  // The flag changes nothing today. It gives 0.11.0 the same plain port.
+  const flags = ['--standalone', '--nodes', `${nodes}`, '--shards', '4', '--max-bytes', '256MiB']
   const child = spawn(process.execPath, [path.join(project, 'support/cluster.mjs'), ...flags], {
     env: environment,
     stdio: ['pipe', 'pipe', 'inherit'],

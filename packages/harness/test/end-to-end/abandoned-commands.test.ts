@@ -3,6 +3,7 @@ import { afterEach, beforeAll, expect, it } from 'vitest'
 import { propertySeed } from '../../../../scripts/property-runs.ts'
 import { SimulatedPorts } from '../../src/simulator/seed/simulated-ports.ts'
 import { isError, PortConnection } from '../../src/shared/workload/port-connection.ts'
+import { portKindOf } from '../../src/shared/workload/tenant.ts'
 import { NearWorld } from '../support/near-world.ts'
 
 /** `@` becomes a key of its own for each line. Each line would create that key, or delete it if it begins with a minus sign. */
@@ -11,13 +12,12 @@ const WRITES = [
   'GET @; SET @ old',
   'HSET @ f old',
   'APPEND @ old',
-  'MSET @ old @2 old',
+  'MSET @ old {@}2 old',
   'MULTI; SET @ old; EXEC',
-  'MULTI; SET @ old; SET @2 old; EXEC',
+  'MULTI; SET @ old; SET {@}2 old; EXEC',
   'WATCH @; MULTI; SET @ old; EXEC',
   "EVAL return(redis.call('set',KEYS[1],'old')) 1 @",
-  '-DEL @ @2',
-  '-DEL @ {@}2 @3',
+  '-DEL @ {@}2',
 ]
 const NOTHING_DONE = /ERR ABORTED: .*; nothing was done/
 
@@ -37,7 +37,12 @@ afterEach(async () => {
 const follower = () => near.cluster.machines.find((one) => one !== near.leader()) ?? expect.unreachable()
 
 async function open(node: string, database = 0) {
-  const connection = new PortConnection(ports, node, { token: null, database, isPipelined: false })
+  const connection = new PortConnection(ports, node, {
+    port: portKindOf(database),
+    token: null,
+    database,
+    isPipelined: false,
+  })
   const key = `key${(keys += 1)}-`
   const send = (line: string): Promise<string[]> =>
     connection.send(line.split('; ').map((command) => command.replaceAll('@', key).split(' ')))
@@ -88,7 +93,7 @@ it('no write runs whose client has left after 200 ms of a failover, and a half-c
 })
 
 it('writes outlast a failover if QUIT came with them, and their client closed at once', async () => {
-  const lines = [...WRITES, `-${'DEL @2; '.repeat(40)}DEL @`].map((line) => `${line}; QUIT`)
+  const lines = [...WRITES, `-${'DEL {@}2; '.repeat(40)}DEL @`].map((line) => `${line}; QUIT`)
   const [halfClosed, closed] = [
     await openWriters(follower().name, lines),
     await openWriters(follower().name, ['-DEL @; QUIT']),
@@ -106,9 +111,9 @@ it('writes outlast a failover if QUIT came with them, and their client closed at
 
 it.each([
   ['a timeout, QUIT and a close', ['SET @ old', 50, 'QUIT']],
-  ['a timeout, another write with QUIT, and a close', ['SET @ old', 200, 'SET @2 old; QUIT']],
+  ['a timeout, another write with QUIT, and a close', ['SET @ old', 200, 'SET {@}2 old; QUIT']],
   ['QUIT, a timeout and a close', ['SET @ old; QUIT', 100]],
-  ['a value that looks like QUIT, and a close', ['SET @ old; WAIT 0 0; SET @2 *1\r\n$4\r\nQUIT']],
+  ['a value that looks like QUIT, and a close', ['SET @ old; WAIT 0 0; SET {@}2 *1\r\n$4\r\nQUIT']],
 ])('after %s, the old write does not undo a newer one', async (_, steps) => {
   const [old, newer] = [await open(follower().name), await open(follower().name)]
   await crashLeader()

@@ -3,7 +3,6 @@ import { limits, slotOf } from '@quorate/protocol'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { propertySeed } from '../../../../scripts/property-runs.ts'
 import { SimulatedPorts } from '../../src/simulator/seed/simulated-ports.ts'
-import { setUpTenant } from '../../src/simulator/seed/tenant-setup.ts'
 import { SeededRandom } from '../../src/shared/seeded-random.ts'
 import { isError, PortConnection } from '../../src/shared/workload/port-connection.ts'
 import { type Argv, evalOf } from '../../src/shared/workload/program-calls.ts'
@@ -34,10 +33,10 @@ const programs: Readonly<Record<string, Load>> = {
 }
 
 describe.each([
-  ['default', false],
-  ['standalone', true],
-])('in the %s mode', (_mode, isStandalone) => {
-  const tenant = { ...defaultTenant, isStandalone }
+  ['cluster', 0],
+  ['plain', 16],
+] as const)('at the %s port', (port, database) => {
+  const tenant = { ...defaultTenant, database }
   const random = new SeededRandom(propertySeed(1), 'pauses')
   let near: NearWorld
   let ports: SimulatedPorts
@@ -46,7 +45,6 @@ describe.each([
   beforeAll(async () => {
     near = await NearWorld.start({ seed: propertySeed(1), shards: 2 })
     await near.until(() => near.cluster.slotsOwned() === limits.slots)
-    await near.wait(setUpTenant(near.cluster, tenant, []))
     const names = near.cluster.machines.map(({ name }) => name)
     const delaysFrom = (from: string) =>
       Object.fromEntries(names.map((to) => [to, to === from ? 0 : ROUND_TRIP_MS / 2]))
@@ -68,6 +66,7 @@ describe.each([
     const { time, process } = near.world
     const key = load.key(client)
     const connection = new PortConnection(ports, leaderOf(key), {
+      port,
       token: null,
       database: 0,
       isPipelined: false,

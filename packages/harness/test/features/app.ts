@@ -2,6 +2,7 @@
 import { type Cache, connect } from '@quorate/client'
 import { Redis } from 'ioredis'
 import { outputOf } from '../../src/shared/os/restartable-process.ts'
+import { portKindOf } from '../../src/shared/workload/tenant.ts'
 import type { QuorateCluster } from '../../src/real/store/quorate-cluster.ts'
 import { launcher } from '../../src/real/store/quorate-serve.ts'
 
@@ -9,6 +10,8 @@ export const TIMEOUT_MS = 60_000
 
 export class App {
   readonly cache: Cache
+  /** If true, `redis(0)` to `redis(15)` mean the plain port's databases too. */
+  usesOnlyPlainPort = false
   readonly #cluster: QuorateCluster
   readonly #token: string | undefined
   readonly #connections: Redis[] = []
@@ -27,9 +30,14 @@ export class App {
     return `redis://${this.#cluster.machine('n1').address('redis').listen}`
   }
 
-  /** Opens a connection to a Redis database. It does not reconnect, so open one for each step. */
+  /**
+   * Opens a connection to a stored database: 0 to 15 at the cluster port, and 16 to 31 at the plain port. It does not reconnect, so open
+   * one for each step.
+   */
   redis(database = 0): Redis {
-    const redis = new Redis(`${this.redisUrl}/${database}`, {
+    const isPlain = this.usesOnlyPlainPort || portKindOf(database) === 'plain'
+    const { listen } = this.#cluster.machine('n1').address(isPlain ? 'redis' : 'redis-cluster')
+    const redis = new Redis(`redis://${listen}/${database}`, {
       password: this.#token,
       retryStrategy: () => null,
     })

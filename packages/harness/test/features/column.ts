@@ -9,6 +9,8 @@ export interface Column {
   readonly rows?: RegExp
   /** The outcome of every row that no limit names. */
   readonly outcome: 'kept' | 'lost'
+  /** Matches the names of the rows that the thing is meant to delete. They are `lost` instead. Default: none. */
+  readonly deletes?: RegExp
   /** Starts a cluster, has all rows written, and lets the thing happen once. Returns the apps that read. */
   readonly run: (scenario: Scenario) => Promise<AppOf>
 }

@@ -76,18 +76,18 @@ export const limits: readonly Limit[] = [
     sentence: 'JSON lines hold all but Redis collections',
   },
   {
-    columns: ['FLUSHDB', 'FLUSHALL'],
+    columns: ['FLUSHDB at the cluster port', 'FLUSHALL at the cluster port'],
     rows: /^lock$|One cron job|--once/,
     outcome: 'kept',
     page: 'guide/from-redis.md',
     sentence: 'Only its locks and the records of `quorate lock --once` stay.',
   },
   {
-    columns: ['FLUSHDB'],
-    rows: /^(?!Redis database [1-9])/,
+    columns: ['FLUSHDB at the cluster port'],
+    rows: /^(?!Redis)/,
     outcome: 'lost',
     page: 'guide/from-redis.md',
-    sentence: "Quorate's client sees the keys of database 0, so `FLUSHDB` deletes its entries too.",
+    sentence: "`FLUSHDB` at that port deletes the client's entries too.",
   },
   {
     columns: ['full cluster'],

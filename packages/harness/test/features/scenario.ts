@@ -4,6 +4,7 @@ import type { Machine } from '../../src/shared/lab/machine.ts'
 import { makeWorkDirectory, removeWorkDirectory } from '../../src/real/processes/work-directory.ts'
 import type { Flags } from '../../src/real/store/flags.ts'
 import { QuorateCluster } from '../../src/real/store/quorate-cluster.ts'
+import { REDIS_PORTS, redisPortFlags } from '../../src/real/store/redis-port-cluster.ts'
 import { App, TIMEOUT_MS } from './app.ts'
 import type { AppOf, Read, Row } from './row.ts'
 
@@ -31,7 +32,7 @@ export class Scenario {
     return path.join(this.#directory, name)
   }
 
-  /** Installs a cluster of one node with a Redis port, without starting it. */
+  /** Installs a cluster of one node with both Redis ports, without starting it. */
   async install({ shards = 2, flags, launcher }: ClusterOptions = {}): Promise<QuorateCluster> {
     this.#clustersOpened += 1
     const cluster = await QuorateCluster.open({
@@ -39,8 +40,8 @@ export class Scenario {
       shards,
       launcher,
       directory: this.file(`cluster-${this.#clustersOpened}`),
-      extraPorts: ['redis'],
-      flags: (machine: Machine) => ({ redis: machine.address('redis').listen, ...flags }),
+      extraPorts: REDIS_PORTS,
+      flags: (machine: Machine) => ({ ...redisPortFlags(machine), ...flags }),
     })
     this.#clusters.push(cluster)
     return cluster

@@ -23,7 +23,7 @@ export function testColumns(columns: readonly Column[]): void {
 
     for (const row of scenario.rows) {
       const limit = limitOf(column, row)
-      const outcome = limit?.outcome ?? column.outcome
+      const outcome = limit?.outcome ?? (column.deletes?.test(row.name) === true ? 'lost' : column.outcome)
       test(`${row.name} has the outcome "${outcome}" after ${column.name}${limit === undefined ? '' : `, as ${limit.page} says`}`, async () => {
         const isCited = limit === undefined || wordsOf(limit.page).includes(limit.sentence)
         expect(isCited, `the manual says: ${limit?.sentence}`).toBe(true)

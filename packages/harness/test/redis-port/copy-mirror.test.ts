@@ -3,6 +3,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { KeyFilter } from '../../../cli/src/copy/key-filter.ts'
 import { KeyError, listOf, textsOf } from '../../../cli/src/copy/resp.ts'
 import { openTerminal } from '../../../cli/test/support/fake-cache.ts'
+import { PINNED_DATABASE, storedKey } from '../../src/shared/workload/program-calls.ts'
 import { type CopyEnd, useCopyEnds } from '../support/copy-ends.ts'
 import { checkMirror, type MirrorEnd } from '../support/mirror-property.ts'
 import { type Overrides, startProxy } from '../support/redis-proxy.ts'
@@ -14,6 +15,8 @@ useCopyEnds((...ends) => ([source, target] = ends))
 
 const keysOf = async (end: CopyEnd, number = 0): Promise<string[]> =>
   (await end.db(number).keys('*')).toSorted()
+/** Returns the name under which Quorate's client finds a key of the plain port's database 0. */
+const nativeKey = (key: string): string => storedKey(PINNED_DATABASE, key).toString()
 const mirror = (from: string, to: string, ...flags: string[]) => runCopy(from, to, '--mirror', ...flags)
 
 /** The source has deleted `ended` and changed `visits` since an earlier copy. */
@@ -26,7 +29,7 @@ test('without --mirror, a key that only the target has gets a warning, also in a
   await copyEarlier()
   await target.db(3).rpush('jobs', 'finished')
   const warning: unknown = expect.stringMatching(
-    /2 keys that the source lacks.*jobs run again.*--mirror.*database 0.*after the switch/,
+    /2 keys that the source lacks.*jobs run again.*--mirror.*these databases.*after the switch/,
   )
   const expected = { code: 0, onlyInTarget: 2, deleted: 0, warnings: expect.arrayContaining([warning]) }
   expect(await runCopy(source.url, target.url, '--replace', '--check')).toMatchObject(expected)
@@ -39,7 +42,7 @@ test('the hint after a difference names --mirror and its dangers, and --check --
   const type = (...flags: string[]) =>
     openTerminal().type('copy', `${source.url}/1`, `${target.url}/1`, ...flags)
   expect((await type()).err).toMatch(
-    /hint: stop all writers, and run with --mirror.*database 0.*destroys new data/,
+    /hint: stop all writers, and run with --mirror.*these databases.*destroys new data/,
   )
   expect((await type('--check', '--mirror')).out).toMatch(
     /1 only in the target, and would be deleted\n.*key ended \(database 1\)/,
@@ -49,10 +52,10 @@ test('the hint after a difference names --mirror and its dangers, and --check --
 
 test("a mirror deletes the entries of Quorate's client, but neither deletes nor overwrites its locks", async () => {
   await copyEarlier()
-  const lock = await target.cache.lock('leader')
+  const lock = await target.cache.lock(nativeKey('leader'))
   onTestFinished(() => lock.release())
   const held = await target.db(0).get('leader')
-  await target.cache.set('entry', 'cached')
+  await target.cache.set(nativeKey('entry'), 'cached')
   expect(await mirror(source.url, target.url, '--db', '0')).toMatchObject({ code: 0, deleted: 2 })
   await source.db(0).set('leader', 'a value')
   const refused = { code: 1, refusals: [{ key: 'leader', reason: expect.stringContaining('has a lock') }] }
@@ -63,7 +66,7 @@ test("a mirror deletes the entries of Quorate's client, but neither deletes nor 
 
 test('a mirror spares a lock and a record of lock --once that were written after SCAN had listed their names', async () => {
   await copyEarlier()
-  const lock = await target.cache.lock('leader')
+  const lock = await target.cache.lock(nativeKey('leader'))
   onTestFinished(() => lock.release())
   await target.db(0).set('job:once', JSON.stringify({ startedAt: 1, keptMs: 2 }))
   const to = await startProxy(target.port, {
@@ -286,7 +289,7 @@ test('the filter of listed keys knows each of a million keys, and takes few othe
 test('a mirror makes the selection equal to the source, and changes nothing else', async () => {
   const endOf = (end: CopyEnd): MirrorEnd => ({
     url: end.url,
-    databases: new Map([0, 16].map((number) => [number, end.db(number)])),
+    databases: new Map([0, 5].map((number) => [number, end.db(number)])),
   })
   await checkMirror(endOf(source), endOf(target), 15)
 })

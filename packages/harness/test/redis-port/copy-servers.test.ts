@@ -25,10 +25,12 @@ test.each<[string, Overrides]>([
   ['counts 0 keys', { ...infoWith('db0:keys=0,expires=0'), DBSIZE: () => '0' }],
   ['refuses INFO and HELLO', { INFO: refused, HELLO: unknown, CLUSTER: unknown }],
 ])('all databases are copied from a source that %s', async (_, overrides) => {
-  await Promise.all([0, 3, 20].map((number) => source.db(number).set('key', number)))
-  expect(await copyFrom(overrides)).toMatchObject({ code: 0, copied: 3 })
+  // The cluster port has 32 databases without aliases, as a Redis may.
+  await Promise.all([0, 3, 20].map((number) => source.db(number, source.clusterPort).set('key', number)))
+  const from = await startProxy(source.clusterPort, overrides)
+  expect(await runCopy(from, target.url)).toMatchObject({ code: 0, copied: 3 })
   expect(await target.db(20).get('key')).toBe('20')
-  expect(await copyFrom(overrides, '--db', '0', '--db', '20')).toMatchObject({
+  expect(await runCopy(from, target.url, '--db', '0', '--db', '20')).toMatchObject({
     warnings: warning('database 3 of the source has keys'),
   })
 })
@@ -123,8 +125,8 @@ test.each<[string, Overrides, string[]]>([
 )
 
 test('--check says what it cannot learn from the servers', async () => {
-  await source.db(0).rpush('jobs', 'job')
-  const from = await startProxy(source.port, {
+  await source.db(0, source.clusterPort).rpush('jobs', 'job')
+  const from = await startProxy(source.clusterPort, {
     ...infoWith('cmdstat_get:calls=1'),
     FUNCTION: () => [['library_name', 'lib']],
   })
@@ -240,7 +242,9 @@ test.each<[string, (redis: CopyEnd) => Promise<unknown>]>([
   expect(await runCopy(from, target.url)).toMatchObject({ code: 1, copied: 0, existing: 1, different: 1 })
   expect([await target.db(0).get('key'), await target.db(0).ttl('key')]).toEqual(['theirs', -1])
   await target.db(0).del('key')
-  expect(await runCopy(source.url, target.url)).toMatchObject({ code: 0, copied: 1 })
+  // Only the cluster port tells locks from other keys, because the plain port pins them all.
+  const to = `redis://127.0.0.1:${target.clusterPort}`
+  expect(await runCopy(source.url, to)).toMatchObject({ code: 0, copied: 1 })
   const [{ status }] = await target.cache.status()
   expect(new Set(status.shards.map(({ pinnedBytes }) => pinnedBytes))).toEqual(new Set([0]))
 })
@@ -257,4 +261,10 @@ test('pending entries are copied from a server whose XPENDING takes no id as its
   await redis.xreadgroup('GROUP', 'all', 'ada', 'STREAMS', 'stream', '>')
   const XPENDING: Overrides[string] = (args, forward) => (args[3] === '+' ? forward() : [])
   expect(await copyFrom({ XPENDING })).toMatchObject({ code: 0, identical: 1 })
+})
+
+test("a copy between cluster ports warns that it changes the entries of Quorate's client", async () => {
+  await source.cache.set('native', 1)
+  const [from = '', to = ''] = [source, target].map(({ clusterPort }) => `redis://127.0.0.1:${clusterPort}`)
+  expect(await runCopy(from, to)).toMatchObject({ code: 0, copied: 1, warnings: warning('quorate backup') })
 })

@@ -52,10 +52,11 @@ async function spawnRedis(args: readonly string[], readyLine: string): Promise<v
   await vi.waitFor(() => expect(log).toContain(readyLine), WAIT)
 }
 
-async function startQuorate(maxBytes?: number): Promise<Server> {
+/** Resolves with the plain port, and with the URL of the cluster port. */
+async function startQuorate(maxBytes?: number): Promise<Server & { readonly clusterUrl: string }> {
   const server = await startTestServer(maxBytes === undefined ? {} : { maxBytes })
   onTestFinished(() => server.close())
-  return clientOf(server.port)
+  return { ...clientOf(server.port), clusterUrl: `redis://127.0.0.1:${server.clusterPort}` }
 }
 
 function fileWith(name: string, text: string): string {
@@ -124,7 +125,7 @@ test('--check writes nothing, and lists the keys, the memory and the commands th
     redis.function('LOAD', "#!lua name=lib\nredis.register_function('one', function() return 1 end)"),
     ...Array.from({ length: 18 }, (_, at) => redis.setrange(`big:${at}`, 1_000_000, 'x')),
   ])
-  expect(await runCopy('--check', url, quorate.url, '--db', '0:16')).toMatchObject({
+  expect(await runCopy('--check', url, quorate.url)).toMatchObject({
     code: 1,
     copied: 19,
     skipped: 4,
@@ -133,28 +134,28 @@ test('--check writes nothing, and lists the keys, the memory and the commands th
     missingCommands: expect.arrayContaining([{ name: 'geoadd', calls: 1 }]),
     exceededLimits: [expect.stringContaining('may take 8.0 MiB: half of --max-bytes')],
   })
-  expect(await runCopy('--check', url, quorate.url, '--prefix', 'big:')).toMatchObject({
+  expect(await runCopy('--check', url, quorate.clusterUrl, '--prefix', 'big:')).toMatchObject({
     exceededLimits: [expect.stringContaining('free')],
   })
   await redis.eval('return 1', 0)
-  const warningsFor = async (database: string): Promise<string> =>
-    String((await runCopy('--check', url, quorate.url, '--db', database, '--prefix', 'places')).warnings)
-  expect(await warningsFor('0:0')).toContain('CROSSSLOT in database 0')
-  expect(await warningsFor('0:16')).not.toContain('CROSSSLOT')
+  const warningsFor = async (to: string): Promise<string> =>
+    String((await runCopy('--check', url, to, '--prefix', 'places')).warnings)
+  expect(await warningsFor(quorate.clusterUrl)).toContain('CROSSSLOT in database 0')
+  expect(await warningsFor(quorate.url)).not.toContain('CROSSSLOT')
   expect(await quorate.redis.info('keyspace')).not.toContain('keys=')
   const copied = await runCopy(url, quorate.url, '--except', 'big:')
   expect(copied).toMatchObject({ code: 1, copied: 1, skipped: 4, identical: 1, different: 0 })
 })
 
 test('all databases are copied, and a database that the target lacks fails before anything is written', async () => {
-  const [quorate, { url, redis }] = [await startQuorate(), await startRedis()]
-  await send(quorate.redis, 'SET zero 0\nSELECT 3\nSET three 3\nSELECT 16\nRPUSH jobs 1')
+  const [quorate, { url, redis }] = [await startQuorate(), await startRedis('--databases', '4')]
+  await send(quorate.redis, 'SET zero 0\nSELECT 3\nSET three 3\nSELECT 9\nRPUSH jobs 1')
   expect(await runCopy(quorate.url, url)).toMatchObject({
     code: 1,
-    err: expect.stringContaining('--db 16:0'),
+    err: expect.stringContaining('--db 9:0'),
   })
   expect(await redis.dbsize()).toBe(0)
-  const mapped = await runCopy(quorate.url, url, '--db', '3', '--db', '16:1')
+  const mapped = await runCopy(quorate.url, url, '--db', '3', '--db', '9:1')
   expect(mapped).toMatchObject({ code: 0, copied: 2, warnings: [expect.stringContaining('database 0 ')] })
   const databases = [1, 3].map((number) => ({ from: number, to: number }))
   expect(await runCopy(url, quorate.url)).toMatchObject({ code: 0, databases, copied: 1, identical: 2 })
@@ -378,26 +379,33 @@ test('a Sentinel is refused, a replica is refused as the target, and a replica w
 test('--check --mirror counts only new keys against the free memory, and warns if they may not fit beside the old ones', async () => {
   const [{ url, redis }, quorate] = [await startRedis(), await startQuorate(16_777_216)]
   await redis.setrange('old', 500_000, 'x')
-  for (const database of ['0:1', '0:16'])
-    expect(await runCopy(url, quorate.url, '--db', database)).toMatchObject({ code: 0 })
-  const nearlyFull = await startProxy(Number(new URL(quorate.url).port), {
-    INFO: async (_, forward) => {
-      const info = String(await forward())
-      return info.replace(/^used_memory:\d+/m, `used_memory:${/^maxmemory:(\d+)/m.exec(info)?.[1] - 100_000}`)
-    },
-  })
-  const check = (database: string) => runCopy('--check', '--mirror', url, nearlyFull, '--db', database)
-  for (const database of ['0:1', '0:16'])
-    expect(await check(database)).toMatchObject({ code: 0, warnings: [] })
+  const nearlyFull = async (to: string): Promise<string> => {
+    expect(await runCopy(url, to)).toMatchObject({ code: 0 })
+    return startProxy(Number(new URL(to).port), {
+      INFO: async (_, forward) => {
+        // The copy would follow CLUSTER SLOTS past the proxy.
+        const info = String(await forward()).replace('redis_mode:cluster', 'redis_mode:standalone')
+        return info.replace(
+          /^used_memory:\d+/m,
+          `used_memory:${/^maxmemory:(\d+)/m.exec(info)?.[1] - 100_000}`,
+        )
+      },
+    })
+  }
+  const [evicting, plain] = [await nearlyFull(quorate.clusterUrl), await nearlyFull(quorate.url)]
+  const check = (to: string) => runCopy('--check', '--mirror', url, to)
+  for (const to of [evicting, plain]) expect(await check(to)).toMatchObject({ code: 0, warnings: [] })
   await redis.setrange('new', 200_000, 'x')
-  expect(await check('0:1')).toMatchObject({ code: 1, exceededLimits: [expect.stringContaining('free')] })
-  expect(await check('0:16')).toMatchObject({ warnings: [expect.stringMatching(/too full.*FLUSHDB/)] })
+  expect(await check(evicting)).toMatchObject({ code: 1, exceededLimits: [expect.stringContaining('free')] })
+  expect(await check(plain)).toMatchObject({ warnings: [expect.stringMatching(/too full.*FLUSHDB/)] })
 })
 
 test('a queue gets a warning only in a database that may evict it', async () => {
   const [{ url, redis }, quorate] = [await startRedis(), await startQuorate(20_000_000)]
   await redis.rpush('jobs', 'job')
-  const warningsOf = async (number: number) =>
-    (await runCopy(`${url}/0`, `${quorate.url}/${number}`)).warnings
-  expect([await warningsOf(1), await warningsOf(16)]).toEqual([[expect.stringContaining('may evict')], []])
+  const warningsOf = async (to: string) => (await runCopy(url, to)).warnings
+  expect([await warningsOf(quorate.clusterUrl), await warningsOf(quorate.url)]).toEqual([
+    [expect.stringContaining('may evict')],
+    [],
+  ])
 })

@@ -1,8 +1,7 @@
 // `quorate copy` between two databases of one node. copy.system.test.ts has the tests with redis-server.
 import assert from 'node:assert/strict'
-import type { Cache } from '@quorate/client'
 import { Redis } from 'ioredis'
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { Database } from '../../../cli/src/copy/database.ts'
 import { differenceOf } from '../../../cli/src/copy/paged-key.ts'
 import { parseRedisUrl } from '../../../cli/src/copy/redis-url.ts'
@@ -186,17 +185,9 @@ test('a stream is written to Redis 6 without the counters of Redis 7, and compar
   expect(await differenceOf(described, to)).toBeNull()
 })
 
-test('two databases are not copied into two numbers of one database in standalone mode', async () => {
-  let cache: Cache | undefined
-  const other = await startMemoryServer({ withSnapshot: (opened) => (cache = opened) })
-  const redis = new Redis(other.port)
-  onTestFinished(async () => {
-    redis.disconnect()
-    await other.close()
-  })
-  await redis.get('key')
-  await cache?.admin.apply({ redis: { standalone: true } })
-  await vi.waitFor(async () => expect(await redis.info()).toContain('cluster_enabled:0'))
+test('two databases are not copied into two numbers of one database', async () => {
+  const other = await startMemoryServer()
+  onTestFinished(() => other.close())
   const [from, to] = [`redis://127.0.0.1:${server.port}`, `redis://127.0.0.1:${other.port}`]
   expect(await runCopy(from, to, '--db', '1', '--db', '17')).toMatchObject({
     code: 1,

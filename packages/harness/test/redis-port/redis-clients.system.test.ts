@@ -23,7 +23,7 @@ afterAll(() => server.close())
 
 describe.each([
   ['alone', () => new Redis(server.port, '127.0.0.1')],
-  ['in cluster mode', () => new Cluster([{ host: '127.0.0.1', port: server.port }])],
+  ['in cluster mode', () => new Cluster([{ host: '127.0.0.1', port: server.clusterPort }])],
 ] as const)('ioredis %s', (_, open) => {
   it('ioredis reads, writes and runs a transaction', async () => {
     const redis = open()
@@ -42,7 +42,10 @@ describe.each([
 
 describe.each([
   ['alone', () => createClient({ url: `redis://${server.address}` })],
-  ['in cluster mode', () => createCluster({ rootNodes: [{ url: `redis://${server.address}` }] })],
+  [
+    'in cluster mode',
+    () => createCluster({ rootNodes: [{ url: `redis://127.0.0.1:${server.clusterPort}` }] }),
+  ],
 ] as const)('node-redis %s', (_, open) => {
   it('node-redis reads, writes and runs a transaction', async () => {
     const redis = open()
@@ -60,7 +63,9 @@ it(
   async (context) => {
     skipWithout(context, { 'redis-tools': 'redis-cli' })
     const type = async (...words: readonly string[]): Promise<string> =>
-      (await promisify(execFile)('redis-cli', ['-c', '-p', String(server.port), ...words])).stdout.trim()
+      (
+        await promisify(execFile)('redis-cli', ['-c', '-p', String(server.clusterPort), ...words])
+      ).stdout.trim()
     expect(await type('set', 'typed', 'é x')).toBe('OK')
     expect(await type('get', 'typed')).toBe('é x')
     expect(await type('cluster', 'keyslot', 'typed')).toMatch(/^\d+$/)

@@ -6,15 +6,22 @@ import path from 'node:path'
 import { Redis, type RedisOptions } from 'ioredis'
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import { QuorateCluster } from '../../src/real/store/quorate-cluster.ts'
+import { REDIS_PORTS, redisPortFlags } from '../../src/real/store/redis-port-cluster.ts'
 import { portOf } from '../../src/real/store/redis.ts'
 
 const directory = mkdtempSync(path.join(tmpdir(), 'quorate-failover-'))
-const cluster = await QuorateCluster.open({ nodes: 3, shards: 2, directory, extraPorts: ['redis'] })
+const cluster = await QuorateCluster.open({ nodes: 3, shards: 2, directory, extraPorts: REDIS_PORTS })
 const addressOf = (machine): string => machine.address('redis').listen
 const advertised = cluster.machines.map((machine) => `${machine.name}=${addressOf(machine)}`).join()
 for (const machine of cluster.machines)
   cluster.install(machine, {
-    flags: { redis: addressOf(machine), 'redis-advertise': advertised, 'redis-sentinel': 'cache' },
+    flags: {
+      redis: addressOf(machine),
+      // A node with a cluster port takes the advertised addresses for those of cluster ports, so only the last node has one.
+      ...(machine.name === 'n3' && redisPortFlags(machine)),
+      'redis-advertise': advertised,
+      'redis-sentinel': 'cache',
+    },
   })
 await cluster.start(60_000)
 const [n1, n2, n3] = cluster.machines
@@ -46,10 +53,11 @@ it('a node without its peers fails every check of a client, serves pub/sub, and 
   await once(earlier, 'end')
 
   const [redis, subscriber] = [open({ ...own, password: 'any' }), open({ ...own, protocol: 3 })]
+  const inCluster = open(portOf(n3, 'redis-cluster'))
   await expect(redis.ping()).rejects.toThrow(/^CLUSTERDOWN /)
   expect(await redis.info()).toMatch(/^role:slave/m)
-  expect(await redis.cluster('INFO')).toMatch(/^cluster_state:fail/)
-  await expect(redis.cluster('SLOTS')).rejects.toThrow(/^CLUSTERDOWN /)
+  expect(await inCluster.cluster('INFO')).toMatch(/^cluster_state:fail/)
+  await expect(inCluster.cluster('SLOTS')).rejects.toThrow(/^CLUSTERDOWN /)
   expect(await redis.call('SENTINEL', 'get-master-addr-by-name', 'cache')).toBeNull()
   expect(JSON.stringify(await redis.call('SENTINEL', 'masters'))).toContain('master,s_down,o_down')
   await expect(redis.call('SENTINEL', 'master', 'cache')).rejects.toThrow(/^CLUSTERDOWN /)
@@ -59,7 +67,7 @@ it('a node without its peers fails every check of a client, serves pub/sub, and 
 
   for (const machine of [n1, n2]) machine.signal('SIGCONT')
   await vi.waitFor(async () => expect(await redis.get('key')).toBe('value'), 30_000)
-  expect([await redis.ping(), await redis.cluster('INFO')]).toEqual([
+  expect([await redis.ping(), await inCluster.cluster('INFO')]).toEqual([
     'PONG',
     expect.stringMatching(/^cluster_state:ok/),
   ])

@@ -8,8 +8,10 @@ import { startTestServer, startWithClients } from '../support/redis-test-server.
 const TOO_LARGE = 'x'.repeat(16_777_217)
 const server = await startWithClients()
 const { redis, other, cache } = server
-beforeEach(async () => void (await redis.flushall()))
-afterAll(() => server.close())
+/** Shares its keys with `cache`. */
+const sharing = new Redis(server.clusterPort)
+beforeEach(async () => void (await sharing.flushall()))
+afterAll(() => (sharing.disconnect(), server.close()))
 
 /** Sends bytes as they are, and returns what is answered until the connection ends. */
 async function answersTo(sent: string): Promise<string> {
@@ -46,18 +48,18 @@ it('a Redis command keeps the type, deadline and evict flag of an entry, unless 
   const first = await end()
   for (const given of [['persist'], ['getex', 'EX', '90'], ['expire', '100', 'GT']]) {
     const [name = '', ...rest] = given
-    await redis.call(name, 'o', ...rest)
+    await sharing.call(name, 'o', ...rest)
     expect(await cache.get('o')).toEqual(value)
   }
   expect(await end()).toBeGreaterThan(first)
-  await redis.set('hits', 1, 'PX', 50_000)
+  await sharing.set('hits', 1, 'PX', 50_000)
   const before = (await cache.getEntry('hits'))?.expiresAt
-  await redis.multi().incr('hits').exec()
-  await redis.append('hits', '0')
-  await redis.incrbyfloat('hits', 0.5)
+  await sharing.multi().incr('hits').exec()
+  await sharing.append('hits', '0')
+  await sharing.incrbyfloat('hits', 0.5)
   expect(await cache.getEntry('hits')).toMatchObject({ value: '20.5', expiresAt: before })
   const limiter = `redis.call('set', KEYS[1], 0, 'NX', 'PX', ARGV[1]) return { redis.call('incr', KEYS[1]), redis.call('pttl', KEYS[1]) }`
-  const count = async (): Promise<unknown> => await redis.eval(limiter, 1, 'window', 50_000)
+  const count = async (): Promise<unknown> => await sharing.eval(limiter, 1, 'window', 50_000)
   await count()
   const windowEnd = (await cache.getEntry('window'))?.expiresAt
   expect(await count()).toEqual([2, expect.any(Number)])
@@ -73,31 +75,31 @@ it('SET with IFEQ writes only if the current value matches', async () => {
 })
 
 it.each([
-  ['DEL', async () => await redis.del('page')],
-  ['GETDEL', async () => await redis.getdel('page')],
-  ['DEL in a transaction', async () => await redis.multi().del('page').exec()],
-  ['GETDEL in a transaction', async () => await redis.multi().getdel('page').exec()],
-  ['FLUSHALL', async () => await redis.flushall()],
+  ['DEL', async () => await sharing.del('page')],
+  ['GETDEL', async () => await sharing.getdel('page')],
+  ['DEL in a transaction', async () => await sharing.multi().del('page').exec()],
+  ['GETDEL in a transaction', async () => await sharing.multi().getdel('page').exec()],
+  ['FLUSHALL', async () => await sharing.flushall()],
 ])('a value whose load began before %s is not stored afterwards', async (_, remove) => {
   const { end, loaded } = await loadingOf('page')
   await remove()
   end('old')
   expect(await loaded).toBe('old')
-  expect(await redis.get('page')).toBe(null)
+  expect(await sharing.get('page')).toBe(null)
 })
 
 it('a Redis transaction does not wait for a key that getOrSet is loading', async () => {
   const { end, loaded } = await loadingOf('{l}a')
-  await redis.watch('{l}a')
-  expect(await redis.multi().set('{l}b', 1).exec()).toEqual([[null, 'OK']])
-  expect(await redis.multi().setnx('{l}c', 1).setnx('{l}a', 2).get('{l}a').exec()).toEqual([
+  await sharing.watch('{l}a')
+  expect(await sharing.multi().set('{l}b', 1).exec()).toEqual([[null, 'OK']])
+  expect(await sharing.multi().setnx('{l}c', 1).setnx('{l}a', 2).get('{l}a').exec()).toEqual([
     [null, 1],
     [null, 1],
     [null, '2'],
   ])
   end('late')
   await loaded
-  expect(await redis.get('{l}a')).toBe('2')
+  expect(await sharing.get('{l}a')).toBe('2')
 })
 
 it('EXEC fails if its replies exceed 64 MiB in total, and the connection stays usable', async () => {

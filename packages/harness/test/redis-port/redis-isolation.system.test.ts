@@ -43,7 +43,7 @@ const late = (cache: Cache): Cache => {
   })
 }
 
-const server = await startWithClients({ withSnapshot: late })
+const server = await startWithClients({ withSnapshot: late, clientsAt: 'cluster' })
 const { redis, other, cache } = server
 beforeEach(async () => {
   beforeRead = noWriter

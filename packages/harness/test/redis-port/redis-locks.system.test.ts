@@ -11,7 +11,7 @@ const EXTEND =
 const LOCK_ALL = `for _, key in ipairs(KEYS) do if redis.call("exists", key) == 1 then return 0 end end
   for _, key in ipairs(KEYS) do redis.call("set", key, ARGV[1], "PX", ARGV[2]) end return #KEYS`
 
-const server = await startWithClients({ maxBytes: MAX_BYTES })
+const server = await startWithClients({ maxBytes: MAX_BYTES, clientsAt: 'cluster' })
 const { redis, cache } = server
 beforeEach(async () => void (await redis.flushall()))
 afterAll(() => server.close())
@@ -79,19 +79,19 @@ it('the unlock script, DELIFEQ and DELEX release a Redis lock only for its holde
 it.each([
   ['FLUSHDB', () => redis.flushdb()],
   ['FLUSHALL', () => redis.flushall()],
-  ['KEYS and DEL', async () => redis.del(await redis.keys('*'))],
-  ['SCAN and UNLINK', async () => redis.unlink((await redis.scan(0, 'COUNT', 100))[1])],
+  ['KEYS and DEL', async () => Promise.all((await redis.keys('*')).map((key) => redis.del(key)))],
+  [
+    'SCAN and UNLINK',
+    async () => Promise.all((await redis.scan(0, 'COUNT', 100))[1].map((key) => redis.unlink(key))),
+  ],
 ])('a native lock keeps its holder when the cache is cleared by %s', async (_, clear) => {
   const lock = await cache.lock('deploy')
   await cache.set('page', { holder: 'somebody' }, { evict: false })
   await redis.set('mark', 'me', 'PX', 600_000, 'NX')
   await clear()
   await expect(cache.lock('deploy', { timeout: 0 })).rejects.toMatchObject({ code: 'LOCK_HELD' })
-  expect([await redis.exists('page', 'mark'), await redis.dbsize(), await redis.randomkey()]).toEqual([
-    0,
-    0,
-    null,
-  ])
+  const left = [redis.exists('page'), redis.exists('mark'), redis.dbsize(), redis.randomkey()]
+  expect(await Promise.all(left)).toEqual([0, 0, 0, null])
   await lock.release()
 })
 

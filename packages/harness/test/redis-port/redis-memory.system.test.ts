@@ -2,7 +2,6 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { connect } from '@quorate/client'
 import { Redis } from 'ioredis'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { portOf } from '../../src/real/store/redis.ts'
@@ -10,20 +9,15 @@ import { startWithRedisPorts } from '../../src/real/store/redis-port-cluster.ts'
 
 const MAX_BYTES = 16 * 2 ** 20
 
-it('every node shows a full database in standalone mode, also one that does not host it', async () => {
+it('every node shows a full database, also one that does not host it', async () => {
   const directory = mkdtempSync(path.join(tmpdir(), 'quorate-redis-memory-'))
   const cluster = await startWithRedisPorts({ nodes: 4, shards: 1, directory }, { 'max-bytes': MAX_BYTES })
   onTestFinished(async () => {
     await cluster.kill()
     rmSync(directory, { recursive: true, force: true })
   })
-  const cache = await connect(cluster.endpoints)
-  await cache.admin.apply({ redis: { standalone: true } })
-  await cache.close()
   const clients = cluster.machines.map((machine) => new Redis(portOf(machine, 'redis')).on('error', () => {}))
   onTestFinished(() => clients.forEach((client) => client.disconnect()))
-  for (const client of clients)
-    await vi.waitFor(async () => expect(await client.info('cluster')).toContain('cluster_enabled:0'), 30_000)
 
   // An exporter stays in database 0.
   const producer = clients[0].duplicate({ db: 3 }).on('error', () => {})

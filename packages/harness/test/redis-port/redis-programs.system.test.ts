@@ -1,12 +1,12 @@
-// Programs through the Redis port of a real node: pinned databases, blocking, and large calls.
+// Programs through the Redis ports of a real node: pinned databases, blocking, and large calls.
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { afterAll, beforeEach, expect, it, onTestFinished } from 'vitest'
 import { startWithClients } from '../support/redis-test-server.ts'
 
-const server = await startWithClients({ maxBytes: 268_435_456 })
-const { redis, other } = server
-const queues = redis.duplicate({ db: 16 })
+const server = await startWithClients({ maxBytes: 268_435_456, clientsAt: 'cluster' })
+const { redis } = server
+const queues = redis.duplicate({ port: server.port })
 
 beforeEach(async () => void (await redis.flushall()))
 afterAll(async () => {
@@ -14,8 +14,8 @@ afterAll(async () => {
   await server.close()
 })
 
-it('a pinned database has one slot and separate keys, and reports the policy noeviction', async () => {
-  await expect(redis.msetnx('a', 1, 'b', 2)).rejects.toThrow(/^CROSSSLOT .* 16 to 31/)
+it('a database of the plain port has one slot and separate keys, and reports the policy noeviction', async () => {
+  await expect(redis.msetnx('a', 1, 'b', 2)).rejects.toThrow(/^CROSSSLOT .* plain Redis port/)
   await queues.multi().msetnx('a', 1, '{x}b', 2).rpush('q', 'job').exec()
   await redis.flushdb()
   expect([await redis.keys('*'), (await queues.keys('*')).toSorted()]).toEqual([[], ['a', 'q', '{x}b']])
@@ -55,8 +55,8 @@ it('GET, INCR, DEL and other basic commands treat a key that holds a collection 
   await expect(redis.get('h')).rejects.toThrow(/^WRONGTYPE/)
   await expect(redis.incr('h')).rejects.toThrow(/^WRONGTYPE/)
   const replies = [
-    redis.mget('h', 'b'),
-    redis.exists('h', 'b'),
+    redis.mget('h', '{h}b'),
+    redis.exists('h', '{h}b'),
     redis.setnx('h', 1),
     redis.expire('h', 99),
     redis.del('h'),
@@ -64,12 +64,15 @@ it('GET, INCR, DEL and other basic commands treat a key that holds a collection 
   expect(await Promise.all(replies)).toEqual([[null, null], 1, 0, 1, 1])
 })
 
-it('a blocking pop over several slots takes the first non-empty key, and otherwise waits for any of the keys', async () => {
-  await Promise.all([redis.rpush('b', 1), redis.rpush('c', 2)])
-  expect(await redis.blpop('a', 'c', 'b', 0)).toEqual(['c', '2'])
-  const popped = other.blmpop(0, 2, 'a', 'c', 'LEFT', 'COUNT', 5)
-  await expect.poll(() => redis.info('clients'), { timeout: 20_000 }).toContain('blocked_clients:1')
-  await redis.rpush('c', 3, 4)
+it('a blocking pop of any keys takes the first non-empty one or waits for all, but the cluster port refuses several slots', async () => {
+  const worker = queues.duplicate()
+  onTestFinished(() => worker.disconnect())
+  await expect(redis.blpop('a', 'c', 0)).rejects.toThrow(/^CROSSSLOT/)
+  await Promise.all([queues.rpush('b', 1), queues.rpush('c', 2)])
+  expect(await queues.blpop('a', 'c', 'b', 0)).toEqual(['c', '2'])
+  const popped = worker.blmpop(0, 2, 'a', 'c', 'LEFT', 'COUNT', 5)
+  await expect.poll(() => queues.info('clients'), { timeout: 20_000 }).toContain('blocked_clients:1')
+  await queues.rpush('c', 3, 4)
   expect(await popped).toEqual(['c', ['3', '4']])
 })
 

@@ -1,11 +1,10 @@
-// The Redis port with the cluster's settings, on a real node in memory.
-import { once } from 'node:events'
+// The Redis ports with the cluster's settings, on a real node in memory.
 import type { Cache, RedisSettings } from '@quorate/client'
 import { type ChainableCommander, Redis } from 'ioredis'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { startMemoryServer } from '../support/redis-test-server.ts'
 
-async function open(settings: Partial<RedisSettings>) {
+async function open(settings?: Partial<RedisSettings>) {
   const caches: Cache[] = []
   const server = await startMemoryServer({
     withSnapshot: (cache) => {
@@ -14,23 +13,21 @@ async function open(settings: Partial<RedisSettings>) {
     },
   })
   onTestFinished(() => server.close())
-  const client = (db = 0): Redis => {
-    const one = new Redis(server.port, '127.0.0.1', { db, retryStrategy: null })
+  const client = (db = 0, port = server.port): Redis => {
+    const one = new Redis(port, '127.0.0.1', { db, retryStrategy: null })
     onTestFinished(() => one.disconnect())
     return one
   }
-  const earlier = client()
+  const earlier = client(0, server.clusterPort)
   await earlier.ping()
-  const ended = once(earlier, 'end')
   const [cache = expect.unreachable()] = caches
-  await cache.admin.apply({ redis: settings })
-  return { cache, client, earlier, ended, redis: client() }
+  if (settings !== undefined) await cache.admin.apply({ redis: settings })
+  return { cache, client, earlier, redis: client() }
 }
 
-describe('in standalone mode', () => {
-  it('commands, transactions and scripts take any keys, and an earlier connection is closed', async () => {
-    const { redis, ended } = await open({ standalone: true })
-    await ended
+describe('at the plain port', () => {
+  it('commands, transactions and scripts take any keys', async () => {
+    const { redis } = await open()
     await redis.watch('a', 'b')
     const replies = await redis.multi().msetnx('a', 1, 'b', 2).rename('a', 'c').exec()
     expect(replies?.map(([, reply]) => reply)).toEqual([1, 'OK'])
@@ -38,13 +35,13 @@ describe('in standalone mode', () => {
   })
 
   it('the prefix of the database does not count towards the limit of a key', async () => {
-    const { redis } = await open({ standalone: true })
+    const { redis } = await open()
     expect(await redis.sadd('k'.repeat(16_384), 'member')).toBe(1)
     await expect(redis.sadd('k'.repeat(16_385), 'member')).rejects.toThrow('1 to 16384 bytes')
   })
 
   it('the databases 0 to 15 are the databases 16 to 31 in SELECT, RESET, MULTI, COPY and scripts', async () => {
-    const { redis, client } = await open({ standalone: true })
+    const { redis, client } = await open()
     await redis.set('connect', 1)
     await redis.multi().select(1).set('multi', 1).copy('multi', 'copy', 'DB', 1).exec()
     await redis.eval("redis.call('select', 1) redis.call('set', 'script', 1)", 0)
@@ -59,7 +56,7 @@ describe('in standalone mode', () => {
   })
 
   it('every way to use the keys of two databases together fails with an error that says so', async () => {
-    const { redis } = await open({ standalone: true })
+    const { redis } = await open()
     const script = (call: string) =>
       `redis.call('get', 'a') redis.call('select', 1) return redis.${call}('get', 'b')`
     const lastOf = async (transaction: ChainableCommander) => (await transaction.exec())?.at(-1)?.[0]
@@ -69,7 +66,7 @@ describe('in standalone mode', () => {
       () => redis.eval(script('pcall'), 1, 'a'),
       () => lastOf(redis.multi().copy('a', 'b', 'DB', 1)),
       () => lastOf(redis.multi().set('a', 1).eval(script('call'), 0)),
-      () => lastOf(redis.multi().select(2).set('a', 1).select(0).set('a', 1).eval(script('call'), 1, 'a')),
+      () => lastOf(redis.multi().select(2).set('a', 1).select(0).set('a', 1)),
       () => redis.watch('a').then(() => lastOf(redis.multi().select(1).set('b', 1))),
       async () => {
         await redis.pipeline().watch('a').select(1).exec()
@@ -84,7 +81,7 @@ describe('in standalone mode', () => {
   })
 
   it("INFO and FLUSHALL leave out the keys of Quorate's client, and CLUSTER is refused", async () => {
-    const { redis, client, cache } = await open({ standalone: true })
+    const { redis, client, cache } = await open()
     await Promise.all([cache.set('native', 1), redis.mset('a', 1, 'b', 1), client(15).set('c', 1)])
     expect((await redis.info('keyspace')).match(/db\d+:keys=\d+/g)).toEqual(['db0:keys=2', 'db15:keys=1'])
     await redis.flushall()
@@ -94,7 +91,7 @@ describe('in standalone mode', () => {
   })
 
   it("a subscriber hears each change once, under its own number, and nothing of Quorate's client", async () => {
-    const { redis, client, cache } = await open({ standalone: true })
+    const { redis, client, cache } = await open()
     await redis.config('SET', 'notify-keyspace-events', 'K$')
     const [subscriber, channels] = [client(), [] as string[]]
     subscriber.on('pmessage', (_, channel) => channels.push(channel))

@@ -3,7 +3,7 @@ import { connect } from '@quorate/client'
 import { afterAll, expect, it } from 'vitest'
 import { startWithClients } from '../support/redis-test-server.ts'
 
-const server = await startWithClients()
+const server = await startWithClients({ clientsAt: 'cluster' })
 const { redis, clientAddress } = server
 const json = await connect(clientAddress, { codec: 'json' })
 const raw = await connect(clientAddress, { codec: 'raw' })

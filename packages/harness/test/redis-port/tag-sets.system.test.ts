@@ -7,7 +7,7 @@ const PAGE = 'x'.repeat(50_000)
 const range = (count: number): number[] => [...Array(count).keys()]
 
 it('a full cache keeps the unread sets of tags while a crawler writes as much as it holds', async () => {
-  const server = await startWithClients({ maxBytes: MAX_BYTES })
+  const server = await startWithClients({ maxBytes: MAX_BYTES, clientsAt: 'cluster' })
   onTestFinished(() => server.close())
   const { redis } = server
   let crawled = 0

@@ -5,11 +5,11 @@ import { Redis } from 'ioredis'
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import { startWithClients } from '../support/redis-test-server.ts'
 
-const server = await startWithClients({ maxBytes: 13 * 1_048_576 })
+const server = await startWithClients({ maxBytes: 13 * 1_048_576, clientsAt: 'cluster' })
 afterAll(() => server.close())
 
 it("ioredis gets the invalidation of a write by Quorate's client on the connection that REDIRECT names", async () => {
-  const { redis, cache, port } = server
+  const { redis, cache, clusterPort: port } = server
   const target = new Redis(port, { protocol: 2 })
   onTestFinished(() => target.disconnect())
   const id = await target.client('ID')
@@ -23,7 +23,7 @@ it("ioredis gets the invalidation of a write by Quorate's client on the connecti
 })
 
 it('a RESP3 client gets the invalidation of an evicted key', async () => {
-  const { other, port } = server
+  const { other, clusterPort: port } = server
   const socket = connect(port, '127.0.0.1')
   onTestFinished(() => void socket.destroy())
   let received = ''

@@ -6,27 +6,32 @@ import { afterAll, beforeAll, beforeEach } from 'vitest'
 import { startMemoryServer } from './redis-test-server.ts'
 
 export interface CopyEnd {
+  /** The plain port's. */
   readonly url: string
   readonly port: number
+  readonly clusterPort: number
   /** The client that the Redis port itself uses. */
   readonly cache: Cache
-  db(number: number): Redis
+  /** Returns a client of the database. The default port is the plain one. */
+  db(number: number, port?: number): Redis
   close(): Promise<void>
 }
 
 async function startEnd(): Promise<CopyEnd> {
   let cache: Cache | undefined
   const server = await startMemoryServer({ withSnapshot: (opened) => (cache = opened) })
-  const clients = new Map<number, Redis>()
-  const db = (number: number): Redis => {
-    const client = clients.get(number) ?? new Redis(server.port, { db: number })
-    clients.set(number, client)
+  const clients = new Map<string, Redis>()
+  const db = (number: number, port = server.port): Redis => {
+    const name = `${port}/${number}`
+    const client = clients.get(name) ?? new Redis(port, { db: number })
+    clients.set(name, client)
     return client
   }
   await db(0).get('key')
   return {
     url: `redis://127.0.0.1:${server.port}`,
     port: server.port,
+    clusterPort: server.clusterPort,
     cache: cache ?? assert.fail('the port has no client'),
     db,
     close: async () => {
@@ -43,6 +48,6 @@ export function useCopyEnds(onStart: (source: CopyEnd, target: CopyEnd) => void)
     ends.push(source, target)
     onStart(source, target)
   })
-  beforeEach(async () => void (await Promise.all(ends.map((end) => end.db(0).flushall()))))
+  beforeEach(async () => void (await Promise.all(ends.map((end) => end.db(0, end.clusterPort).flushall()))))
   afterAll(async () => void (await Promise.all(ends.map((end) => end.close()))))
 }

@@ -1,19 +1,22 @@
-// A node with a Redis server, in this process.
+// A node with both Redis ports, in this process.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { type Cache, connect, type ConnectOptions } from '@quorate/client'
 import { createNode, type QuorateNode } from '@quorate/node'
-import { createSharedState, openRedisServer, redisCodec } from '@quorate/redis'
+import { createSharedState, openRedisServer, redisCodec, type RedisServer } from '@quorate/redis'
 import { Redis } from 'ioredis'
 import { startMemoryNode } from '../../../testing/src/memory-node.ts'
 import { TestTime } from '../../../testing/src/test-time.ts'
+import type { RedisPortKind } from '../../src/shared/workload/tenant.ts'
 
 export interface TestRedisServer {
-  /** `host:port` for Redis clients, and for those of Quorate. */
+  /** `host:port` of the plain port, and of the port for Quorate's client. */
   readonly address: string
   readonly clientAddress: string
+  /** The number of the plain port. */
   readonly port: number
+  readonly clusterPort: number
   close(): Promise<void>
 }
 
@@ -52,7 +55,7 @@ export async function startTestServer({
   }
 }
 
-/** The node has its disk and network in memory, and skips its election timeouts. Only the Redis port is a real socket. */
+/** The node has its disk and network in memory, and skips its election timeouts. Only the Redis ports are real sockets. */
 export async function startMemoryServer({
   withSnapshot,
 }: Pick<TestServerOptions, 'withSnapshot'> = {}): Promise<TestRedisServer> {
@@ -60,45 +63,56 @@ export async function startMemoryServer({
   return serve(node, { codec: redisCodec, runtime: clientRuntime }, withSnapshot)
 }
 
-/** Opens a Redis port for a running node. `close` also stops the node. */
+/** Opens the Redis ports for a running node. `close` also stops the node. */
 async function serve(
   node: QuorateNode,
   options: ConnectOptions,
   through = (cache: Cache): Cache => cache,
 ): Promise<TestRedisServer> {
-  let port = 0
   // A test's clock leaves out the stalls of the process. With `Date`, the port would shift each absolute deadline by their sum.
   const clock = options.runtime?.clock
-  const server = await openRedisServer({
-    host: '127.0.0.1',
-    port: 0,
-    ...(clock !== undefined && { shared: createSharedState(undefined, { now: () => clock.wallMs() }) }),
-    connect: async () => through(await connect(node.clientAddress, options)),
-    openMessages: (token, listener) => node.openMessages(token, listener),
-    openShare: (address, resume) => node.openShare(address, resume),
-    watchSettings: (listener) => node.watchRedisSettings(listener),
-    ownAddress: node.clientAddress,
-    endpointOf: () => ({ host: '127.0.0.1', port }),
-    failed: (error) => {
-      throw error
-    },
-  })
-  port = Number(server.address.split(':').at(-1))
+  const shared = createSharedState(undefined, clock === undefined ? {} : { now: () => clock.wallMs() })
+  const open = async (isCluster: boolean): Promise<RedisServer> => {
+    const server: RedisServer = await openRedisServer({
+      host: '127.0.0.1',
+      port: 0,
+      isCluster,
+      shared,
+      connect: async () => through(await connect(node.clientAddress, options)),
+      openMessages: (token, listener) => node.openMessages(token, listener),
+      openShare: (address, resume) => node.openShare(address, resume),
+      watchSettings: (listener) => node.watchRedisSettings(listener),
+      ownAddress: node.clientAddress,
+      endpointOf: () => ({ host: '127.0.0.1', port: portOf(server) }),
+      failed: (error) => {
+        throw error
+      },
+    })
+    return server
+  }
+  const [plain, cluster] = [await open(false), await open(true)]
   return {
-    address: server.address,
+    address: plain.address,
     clientAddress: node.clientAddress,
-    port,
+    port: portOf(plain),
+    clusterPort: portOf(cluster),
     close: async () => {
-      await server.close()
+      await Promise.all([plain.close(), cluster.close()])
       await node.stop()
     },
   }
 }
 
-export async function startWithClients(options: TestServerOptions = {}): Promise<ServerWithClients> {
+const portOf = ({ address }: RedisServer): number => Number(address.split(':').at(-1))
+
+/** The Redis clients use the plain port by default. At the cluster port, they share their keys with `cache`, and a full cache evicts. */
+export async function startWithClients(
+  options: TestServerOptions & { readonly clientsAt?: RedisPortKind } = {},
+): Promise<ServerWithClients> {
   const server = await startTestServer(options)
   const cache = await connect(server.clientAddress)
-  const [redis, other] = [new Redis(server.port), new Redis(server.port)]
+  const port = options.clientsAt === 'cluster' ? server.clusterPort : server.port
+  const [redis, other] = [new Redis(port), new Redis(port)]
   return {
     ...server,
     redis,

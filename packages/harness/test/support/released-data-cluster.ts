@@ -125,12 +125,13 @@ export class ReleasedDataCluster {
     return cache
   }
 
-  /** Calls `use` with a Redis client of the first node. */
+  /** Calls `use` with a client of the first node's cluster port, whose databases are those in which the release stored its keys. */
   async withRedis(use: (redis: Redis) => Promise<void>): Promise<void> {
     const [node = unused()] = this.nodes
     const server = await openRedisServer({
       host: '127.0.0.1',
       port: 0,
+      isCluster: true,
       connect: () => this.open({ codec: redisCodec }),
       openMessages: (token, listener) => node.openMessages(token, listener),
       openShare: (address, resume) => node.openShare(address, resume),

@@ -4,12 +4,14 @@ import type { NodeStatus, ShardStatus } from '@quorate/node'
 import { assessGroups, limits, META_GROUP, PINNED_DATABASE_FRACTION } from '@quorate/protocol'
 import { sum } from './cache-totals.ts'
 import type { ListedNode } from './cluster-status.ts'
-import { isStandaloneMode, listDatabases } from './pinned-databases.ts'
+import { databaseBytes, listDatabases } from './pinned-databases.ts'
 
 /** Under writes, the log and the rows that await compaction bring a disk to this multiple of the entries' size. */
 const DISK_PEAK_FACTOR = 3
 /** An entry in memory takes this multiple of its size. */
 const MEMORY_FACTOR = 1.3
+/** A cluster whose clients use only databases still has a few internal keys outside them. */
+const IN_USE_FRACTION = 0.01
 
 /** The highest size limits that a node can carry once the moves of the view are done. */
 export interface NodeCapacity {
@@ -42,18 +44,19 @@ export function capacitiesOf(view: ClusterView, nodes: readonly ListedNode[]): N
 
 /** Returns the fraction of the size limit that each shard may hold: that of its slots, and that of its databases in use. */
 function sharesOf(view: ClusterView, nodes: readonly ListedNode[]): Map<number, number> {
-  const usesSlots = !isStandaloneMode(nodes) || listDatabases(nodes).length === 0
+  const shards = assessGroups<ShardStatus>(nodes).filter(({ group }) => group !== META_GROUP)
+  const contents = shards.flatMap(({ leader, replicas }) => leader ?? replicas[0] ?? [])
+  const cacheBytes = sum(contents.map((shard) => shard.bytes - databaseBytes(shard)))
+  const usesSlots = listDatabases(nodes).length === 0 || cacheBytes >= IN_USE_FRACTION * (view.maxBytes ?? 0)
   // A shard that is yet to be created has no nodes, so its slots count where they are now.
   const allocations = view.slots?.shards ?? []
   const planned = allocations.some(({ state }) => state === 'planned') ? [] : allocations
   return new Map(
-    assessGroups<ShardStatus>(nodes)
-      .filter(({ group }) => group !== META_GROUP)
-      .map(({ group, leader, replicas }) => {
-        const { slots = 0, databases = [] } = leader ?? replicas[0] ?? {}
-        const owned = planned.find(({ shard }) => shard === group)?.slotsPlanned ?? slots
-        return [group, (usesSlots ? owned / limits.slots : 0) + databases.length * PINNED_DATABASE_FRACTION]
-      }),
+    shards.map(({ group, leader, replicas }) => {
+      const { slots = 0, databases = [] } = leader ?? replicas[0] ?? {}
+      const owned = planned.find(({ shard }) => shard === group)?.slotsPlanned ?? slots
+      return [group, (usesSlots ? owned / limits.slots : 0) + databases.length * PINNED_DATABASE_FRACTION]
+    }),
   )
 }
 

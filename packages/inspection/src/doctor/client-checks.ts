@@ -1,6 +1,6 @@
 // The `quorate doctor` checks for the cluster's clients.
 import { pluralize, humanDuration } from '../text/units.ts'
-import { nameOfDatabase } from '../cluster/pinned-databases.ts'
+import { FIRST_PINNED, selectedNumber } from '../entries/key-label.ts'
 import type { Check, Finding } from './finding.ts'
 
 /** After a network fault every client may be affected, so only the worst ones are listed. */
@@ -73,7 +73,7 @@ export const exceededLimits: Check = ({ nodes }) =>
     .map(({ node, limit, count, command, database, lastMsAgo }): Finding => ({
       level: 'advice',
       node,
-      what: `${pluralize(count, 'Redis command')} at ${node} exceeded the limit "${limit}", most recently ${command.toUpperCase()} in database ${nameOfDatabase(database, nodes)}, ${humanDuration(lastMsAgo)} ago`,
+      what: `${pluralize(count, 'Redis command')} at ${node} exceeded the limit "${limit}", most recently ${command.toUpperCase()} in database ${selectedNumber(database)}${database < FIRST_PINNED ? ' of the cluster port' : ''}, ${humanDuration(lastMsAgo)} ago`,
       means:
         'such a command changes nothing, and a library may hide the error, so jobs can fail or old values can stay',
       do: `look for redis_limit_exceeded in the log of ${node}, which gives the error unless a script raised it; docs/operations/limits.md says what to do`,

@@ -1,8 +1,9 @@
-// Finds busy Redis databases from 16 to 31 that share a shard. Each database is one slot, so a slot move separates them.
+// Finds busy databases of the plain port that share a shard. Each database is one slot, so a slot move separates them.
 import type { ShardTraffic } from '@quorate/node'
 import { type PinnedDatabase, pinnedDatabases } from '@quorate/protocol'
 import { trafficByShard } from '../cluster/traffic.ts'
-import { listDatabases, nameOfDatabase } from '../cluster/pinned-databases.ts'
+import { listDatabases } from '../cluster/pinned-databases.ts'
+import { selectedNumber } from '../entries/key-label.ts'
 import { type Check, type ClusterInfo, type Finding, withPlan } from './finding.ts'
 
 /** Below this number of calls per second, a database hardly delays its neighbours. */
@@ -33,7 +34,7 @@ export const sharedDatabases: Check = withPlan(({ slots }, { nodes }) => {
       targets.shift()
       findings.push({
         level: 'advice',
-        what: `the busy databases ${nameOfDatabase(largest.number, nodes)} and ${nameOfDatabase(number, nodes)} share shard ${source.shard}`,
+        what: `the busy databases ${selectedNumber(largest.number)} and ${selectedNumber(number)} share shard ${source.shard}`,
         means: 'they have one leader and one log, so each delays the other',
         do: `quorate shard move --to ${target.shard} --slots ${slot}`,
       })

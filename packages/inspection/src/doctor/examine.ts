@@ -24,7 +24,7 @@ import {
   skippedNodes,
 } from './plan-checks.ts'
 import { fullPinnedQuotas } from './pinned-checks.ts'
-import { fullPorts } from './port-checks.ts'
+import { closedRedisPorts, fullPorts } from './port-checks.ts'
 import { decliningReplicas, failingReplicas, laggingReplicas } from './replica-checks.ts'
 import { crowdedShards } from './room-checks.ts'
 import {
@@ -56,6 +56,8 @@ export const checks: Readonly<Record<string, Check>> = {
   'nodes answer': unreachableNodes,
   /** A node that is not serving, for example because it has halted. */
   'nodes serve': nonServingNodes,
+  /** A `--redis` port of a cluster that is not standalone. As advice while its nodes run 0.11.0, which still serve it. */
+  'Redis port is open': closedRedisPorts,
   /** A node whose main thread or worker has been 80 % busy with clients' work for three seconds, and the client that causes most of it. */
   'threads keep up': fullThreads,
   /** A link between running nodes that was silent or lost three times in ten minutes. Only advice after a quiet minute. */
@@ -64,7 +66,7 @@ export const checks: Readonly<Record<string, Check>> = {
   'elections are rare': repeatedElections,
   /** A full disk. As advice: less free space than twice the reserve, or than the reserve plus a quarter of the node's data. As wrong: no space for the snapshots that the node needs, or a log that has used 75 % of its segment numbers. */
   'disks have space': (info) => [...fullDisks(info), ...endingLogs(info)],
-  /** A Redis database from 16 to 31 that is 80 % full; from 95 % on, this counts as wrong. With an eviction policy, only from 95 % on. */
+  /** A database of the `--redis` port that is 80 % full; from 95 % on, this counts as wrong. With an eviction policy, only from 95 % on. */
   'databases have space': fullDatabases,
   /** A shard whose locks and `evict: false` entries fill 80 % of their limit; from 95 % on, this counts as wrong. */
   'protected entries have space': fullPinnedQuotas,
@@ -116,7 +118,7 @@ export const checks: Readonly<Record<string, Check>> = {
   'leaders are near': distantLeaders,
   /** A shard without a copy on a node that `--prefer-leaders` names, or an older node that suspends the preference. */
   'leaders can be preferred': unmetPreference,
-  /** Two Redis databases from 16 to 31 in one shard, each with 200 calls a second, while another shard could take one. */
+  /** Two databases of the `--redis` port in one shard, each with 200 calls a second, while another shard could take one. */
   'busy databases are apart': sharedDatabases,
   /** An empty node that you can remove. */
   'drained nodes go': drainedNodes,

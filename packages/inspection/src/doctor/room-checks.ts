@@ -23,7 +23,7 @@ const GROWTH_MIN = 1.25
 const SLOTS_MAX = 0.75 * limits.slots
 const MIB = 1_048_576
 const MORE_NODES =
-  'enlarge the disks, or add nodes with --join (a hash tag or standalone database must fit on one node), and run doctor again'
+  'enlarge the disks, or add nodes with --join (a hash tag or a database of the --redis port must fit on one node), and run doctor again'
 
 export interface ShardFill {
   readonly group: number

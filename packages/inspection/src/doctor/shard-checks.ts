@@ -5,7 +5,8 @@ import { clockLeadsOf } from '../cluster/clock-leads.ts'
 import { nodesOf } from '../cluster/ring.ts'
 import { byName, preferredNodes } from '../cluster/labels.ts'
 import { humanDuration, pluralize, humanBytes } from '../text/units.ts'
-import { listDatabases, nameOfDatabase } from '../cluster/pinned-databases.ts'
+import { listDatabases } from '../cluster/pinned-databases.ts'
+import { selectedNumber } from '../entries/key-label.ts'
 import { type Check, type ClusterInfo, formatShards, withPlan } from './finding.ts'
 import {
   BUILD_NEW_CLUSTER,
@@ -94,12 +95,12 @@ export const fullDatabases: Check = ({ nodes }) =>
     )
     .map(({ database, bytes, bytesMax, policy }) => ({
       level: bytes >= bytesMax * QUOTA_FULL ? 'wrong' : 'advice',
-      what: `Redis database ${nameOfDatabase(database, nodes)} uses ${humanBytes(bytes)} of its ${humanBytes(bytesMax)}`,
+      what: `Redis database ${selectedNumber(database)} uses ${humanBytes(bytes)} of its ${humanBytes(bytesMax)}`,
       means:
         policy === undefined
           ? 'its keys are never evicted, so commands that add data fail with OOM once it is full'
           : `${policy} finds too few keys to evict, or the writers outrun it, so commands that add data may fail with OOM`,
-      do: `remove finished jobs or add workers; if the disks have room, raise the size limit: quorate rebalance set --max-bytes ${limitFor(Math.max(bytes, bytesMax))}`,
+      do: `remove finished jobs or add workers${policy === undefined ? '; if it is a cache, give it an --eviction-policy with "quorate redis"' : ''}; if the disks have room, raise the size limit: quorate rebalance set --max-bytes ${limitFor(Math.max(bytes, bytesMax))}`,
     }))
 
 const MIB = 1_048_576
@@ -120,7 +121,7 @@ export const evictedQueues: Check = ({ nodes }) => {
       level: 'advice',
       what: `${formatShards(groups)} evicted ${total === 1 ? '1 list or stream' : `${total} lists or streams`} without a time to live`,
       means: 'if such a key was a queue, its jobs are lost; the count starts again when the nodes restart',
-      do: 'keep queues in a Redis database from 16 to 31 (in standalone mode, in any) whose policy is noeviction or volatile-lru, and give cached lists a time to live',
+      do: 'keep queues at the --redis port, in a database whose policy is noeviction or volatile-lru, and give cached lists a time to live',
     },
   ]
 }

@@ -7,8 +7,8 @@ const TAG_STATE = /^([^\0]*)\0tags\{[\da-f]{4}\}(?:head$|(tag|hard|family)(?:\/|
 const FILL_LEASE_PREFIX = '\0fill:'
 const tagKinds: Readonly<Record<string, string>> = { tag: 'tag', hard: 'tag, hard', family: 'tag family' }
 
-/** The stored database that clients select as 0 in standalone mode. */
-export const FIRST_STANDALONE = 16
+/** The stored database that clients of the plain port select as 0. */
+export const FIRST_PINNED = 16
 
 export interface KeyLabel {
   /** The key's Redis database, or its purpose if it is internal. Empty for an ordinary key. */
@@ -17,9 +17,9 @@ export interface KeyLabel {
 }
 
 /** `key` is a key or a prefix as the nodes report it. */
-export function labelOf(key: string, isStandalone: boolean): KeyLabel {
+export function labelOf(key: string): KeyLabel {
   const { database, name } = splitDatabase(key)
-  if (database > 0) return { kind: databaseLabel(database, isStandalone), name }
+  if (database > 0) return { kind: databaseLabel(database), name }
   const [prefix, scope = '', kind = 'tag'] = TAG_STATE.exec(key) ?? []
   if (prefix !== undefined)
     return {
@@ -30,16 +30,18 @@ export function labelOf(key: string, isStandalone: boolean): KeyLabel {
   return { kind: 'fill lease', name: key.slice(FILL_LEASE_PREFIX.length) || '*' }
 }
 
-/** Returns the number that clients select for a stored database, or null if standalone mode hides the database from them. */
-export function selectedNumber(database: number, isStandalone: boolean): number | null {
-  if (!isStandalone) return database
-  return database >= FIRST_STANDALONE ? database - FIRST_STANDALONE : null
+/** Returns a key or a prefix with its kind in front, as in `[db 0] user:1`. */
+export function labelledKey(key: string): string {
+  const { kind, name } = labelOf(key)
+  return kind === '' ? name : `[${kind}] ${name}`
 }
 
-export function databaseLabel(database: number, isStandalone: boolean): string {
-  const number = selectedNumber(database, isStandalone)
-  if (number !== null) return `db ${number}`
-  return database === 0 ? 'Quorate clients' : `hidden db ${database}`
+/** Returns the number that clients select for a stored database: from 16 on at the plain port, and below 16 at the cluster port. */
+export const selectedNumber = (database: number): number => database % FIRST_PINNED
+
+export function databaseLabel(database: number): string {
+  if (database === 0) return 'Quorate clients'
+  return `${database < FIRST_PINNED ? 'cluster ' : ''}db ${selectedNumber(database)}`
 }
 
 /** Splits a stored key into its stored Redis database and the name that Redis clients use. */

@@ -55,19 +55,7 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
   [
     'databases have space',
     withDatabase(80e6, 100e6),
-    'Redis database 16 uses 76 MiB of its 95 MiB',
-    '--max-bytes',
-  ],
-  [
-    'databases have space',
-    {
-      nodes: listNodes(reports).map((node) => ({
-        ...node,
-        redis: { standalone: true, policies: {}, lockPrefixes: null },
-        shards: [shardStatus(2, 'leader', { databases: [{ database: 17, bytes: 80e6, bytesMax: 100e6 }] })],
-      })),
-    },
-    'Redis database 17 (1 in standalone mode) uses 76 MiB of its 95 MiB',
+    'Redis database 0 uses 76 MiB of its 95 MiB',
     '--max-bytes',
   ],
   [
@@ -325,7 +313,7 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
         ],
       }),
     },
-    '2 Redis commands at n2 exceeded the limit "keys", most recently EVALSHA in database 16, 5 s ago',
+    '2 Redis commands at n2 exceeded the limit "keys", most recently EVALSHA in database 0, 5 s ago',
     'redis_limit_exceeded',
   ],
 ]
@@ -366,6 +354,8 @@ test.each(Object.keys(checks))(
       'threads keep up',
       // Its cases are in address-checks.test.ts.
       'addresses are distinct',
+      // Its cases are in port-checks.test.ts.
+      'Redis port is open',
     ]).toContain(check)
     expect(checks[check]?.(infoWith())).toEqual([])
   },
@@ -443,14 +433,14 @@ describe('the doctor command', () => {
   test('doctor exits 0 if nothing is wrong, and 5 otherwise', async () => {
     expect(await terminal.type('doctor')).toEqual({
       code: 0,
-      out: 'the cluster survives the failure of 1 node\nnothing is wrong: 39 checks\n',
+      out: 'cache: 0 B, no limit\nthe cluster survives the failure of 1 node\nnothing is wrong: 40 checks\n',
       err: '',
     })
     terminal.cache.admin.current = { ...soundView, replaceAfterMs: 0 }
     expect(await terminal.type('doctor')).toMatchObject({
       code: 0,
       out: expect.stringMatching(
-        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\nthe cluster survives .*\nnothing is wrong: 39 checks; 1 could be better\n$/,
+        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\ncache: .*\nthe cluster survives .*\nnothing is wrong: 40 checks; 1 could be better\n$/,
       ) as string,
     })
     terminal.cache.admin.current = { ...soundView, paused: true }

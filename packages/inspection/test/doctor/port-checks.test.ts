@@ -1,4 +1,4 @@
-import { describeOverload } from '@quorate/protocol'
+import { defaultRedisSettings, describeOverload, LEVEL } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { runChecks } from '../../src/doctor/examine.ts'
 import { type Change, infoWith, withNode } from '../support/cluster-info.ts'
@@ -45,3 +45,22 @@ test.each([
     { check: 'ports have room', level, what, do: expect.stringContaining(hint) as string },
   ])
 })
+
+test.each([
+  [false, LEVEL, 'redis', ['wrong']],
+  [false, 15, 'redis', ['advice']],
+  [false, LEVEL, 'redis-cluster', []],
+  [true, LEVEL, 'redis', []],
+])(
+  'with standalone %s, a node of level %s and its %s port, doctor names the step as %j',
+  (standalone, supported, port, levels) => {
+    const nodes = withNode(1, {
+      redis: { ...defaultRedisSettings, standalone },
+      level: { cluster: 15, supported },
+      ports: [{ port, connections: 0, connectionsMax: 100, isLimitedByFiles: false, dropped: 0, hosts: [] }],
+    })
+    expect(
+      runChecks(infoWith({ nodes })).filter(({ check }) => check === 'Redis port is open'),
+    ).toMatchObject(levels.map((level) => ({ level, do: expect.stringContaining('--copy-keys') as string })))
+  },
+)

@@ -146,10 +146,12 @@ test('slot moves without a complete forecast do not promise that nothing is evic
     ])
 })
 
-test('the total size of a full standalone cluster is that of its database', () => {
+test('the totals say what the cache and each database in use may hold', () => {
   const database = { database: 16, bytes: 120 * MIB, bytesMax: 128 * MIB }
   const { nodes, map } = cluster((group) =>
     group === 6 ? { bytes: database.bytes, databases: [database] } : {},
   )
-  expect(totalsTable(cacheTotals(nodes, map), false)).toMatch(/^\d+ +120 MiB of 128 MiB /m)
+  expect(totalsTable(cacheTotals(nodes, map), false)).toMatch(
+    /^\d+ +120 MiB +-.*\ncache: 0 B of 256 MiB\nRedis database 0: 120 MiB of 128 MiB\n$/m,
+  )
 })

@@ -384,6 +384,8 @@ export const withoutScenario: Readonly<Record<string, string>> = {
   'certificates are believed': NEEDS_AUTHORITY,
   'certificates hold': NEEDS_AUTHORITY,
   'one version': 'nodes in memory all run the same build',
+  'Redis port is open':
+    'only an earlier release creates such a cluster; standalone-step.system.test.ts follows the advice',
   'queues are kept': IN_APPLICATION,
   'commands are within limits': IN_APPLICATION,
   'ports have room': IN_APPLICATION,
@@ -427,7 +429,9 @@ async function withClient<T>(
 
 export async function expectHealthy(operator: AdvisedOperator): Promise<void> {
   await operator.succeed('quorate health')
-  expect(await operator.succeed('quorate doctor')).toMatch(/^the cluster survives the failure of \d/)
+  expect(await operator.succeed('quorate doctor')).toMatch(
+    /^cache: .*\nthe cluster survives the failure of \d/,
+  )
   const entries = await withClient(operator, (cache) =>
     Promise.all(KEYS.map((key) => cache.getEntry(key, call))),
   )

@@ -74,7 +74,7 @@ export class RedisPorts {
   #report(listeners: readonly SettingsListener[]): void {
     if (this.#deps === null) return
     const { record, isFromDisk } = this.#deps.plan
-    // An unreadable plan has the defaults, which would turn standalone mode off.
+    // An unreadable plan has the defaults, which would close the plain port.
     if (!record.isReadable) return
     for (const listener of listeners) listener(record.plan.redis, record.epoch > 0 && !isFromDisk)
   }

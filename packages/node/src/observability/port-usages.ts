@@ -10,6 +10,10 @@ export class PortUsages {
     if (usage !== undefined) this.#ports.set(port, usage)
   }
 
+  has(port: PortStatus['port']): boolean {
+    return this.#ports.has(port)
+  }
+
   get status(): Pick<NodeStatus, 'ports'> {
     return this.#ports.size === 0
       ? {}

@@ -12,6 +12,7 @@ import {
   replicaCheck,
   type ReplicaReadiness,
   type ShardMap,
+  STANDALONE_COMMAND,
 } from '@quorate/protocol'
 import type { NodeDeps } from '../lifecycle/node-deps.ts'
 import type { Replica } from '../replication/group/replica.ts'
@@ -28,6 +29,8 @@ export interface ReadinessInfo {
   readonly map: ShardMap | null
   /** The names of the members that are too old, or null once the cluster has `LEVEL_MIN`. */
   readonly tooOld: readonly string[] | null
+  /** True if the node has a plain Redis port, and the plan does not let that port serve. */
+  readonly isRedisClosed: boolean
   readonly isReachable: (node: DirId) => boolean
   readonly replicaOf: (group: number) => ReadinessReplica | undefined
   /** Returns true if the group's replica has caught up with the commit index at least once since this process started. */
@@ -48,7 +51,7 @@ export type ReadinessReplica = Pick<Replica, 'group' | 'condition' | 'reason'> &
   readonly raft: Pick<Replica['raft'], 'role' | 'leader' | 'servesReads'>
 }
 
-export function readinessInfoOf(deps: NodeDeps): ReadinessInfo {
+export function readinessInfoOf(deps: NodeDeps, hasRedisPort: boolean): ReadinessInfo {
   const { dirId, clusterId } = deps.identity()
   const { map } = deps.map
   return {
@@ -59,6 +62,7 @@ export function readinessInfoOf(deps: NodeDeps): ReadinessInfo {
     dirId,
     map,
     tooOld: map === null || deps.level.has(LEVEL_MIN) ? null : deps.levelRaiser.membersBelow(LEVEL_MIN, map),
+    isRedisClosed: hasRedisPort && !deps.plan.record.plan.redis.standalone,
     isReachable: (node) => deps.peerHealth.isActive(node),
     replicaOf: (group) => deps.replicas.get(group)?.replica,
     hasCaughtUp: (group) => {
@@ -93,6 +97,7 @@ export function readinessOf(info: ReadinessInfo): ReadinessCheck[] {
     healthCheck('cluster', clusterId !== null, clusterId ?? 'has not joined a cluster yet'),
     healthCheck('map', formed, formed ? `epoch ${map.epoch}` : 'has no shards yet'),
     ...(formed && info.tooOld !== null ? [levelCheck(info.tooOld)] : []),
+    ...(formed && info.isRedisClosed ? [redisCheck] : []),
     ...(groups.has(META_GROUP) ? [] : [healthCheck('meta group', formed, 'not hosted here')]),
     // On a node without a complete replica, no per-group check would reveal a partition, so check that peers are reachable. A partitioned
     // node could only redirect clients to nodes that it cannot reach.
@@ -111,6 +116,13 @@ export function readinessOf(info: ReadinessInfo): ReadinessCheck[] {
       .map((group) => groupCheck(info, group, arriving.has(group))),
   ]
 }
+
+/** Stops a rollout at its first node, while the other nodes still serve the Redis keys where 0.11.0 kept them. */
+const redisCheck = healthCheck(
+  'redis',
+  false,
+  `the Redis port is closed until you run: ${STANDALONE_COMMAND}`,
+)
 
 /** Stops a rollout beside an older release at its first node, while the other nodes still have their majority. */
 function levelCheck(tooOld: readonly string[]): ReadinessCheck {

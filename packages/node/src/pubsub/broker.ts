@@ -153,10 +153,6 @@ export class Broker implements BusTargets {
     return peers.reduce((sum, peer) => sum + peer.subscribersOf(topics), localReceivers)
   }
 
-  get isStandalone(): boolean {
-    return this.#deps.plan.record.plan.redis.standalone
-  }
-
   /** Publishes a keyspace notification without waiting for delivery, so that the shard is never slowed down. */
   notify(message: ChannelMessage): void {
     this.counts.notifications += 1

@@ -31,8 +31,8 @@ export class KeyspaceNotifier {
     const barrier = this.#barriers.current
     // Skip entries from earlier terms, because their leader may already have published the notifications.
     if (barrier?.term !== appliedTerm) return
-    const { events, isStandalone } = this.#host.broker
-    const messages = changes.flatMap((change) => notificationsOf(change, clock, events, isStandalone))
+    const { events } = this.#host.broker
+    const messages = changes.flatMap((change) => notificationsOf(change, clock, events))
     if (messages.length === 0) return
     const held = { messages, hasPassed: false }
     this.#held.add(held)

@@ -46,23 +46,17 @@ function eventsOf(
 }
 
 /**
- * Returns the messages for the events enabled in the `wanted` bitmask. The messages share no memory with the change. In standalone mode, the
- * databases 16 to 31 also have the numbers 0 to 15, and the Redis port picks the messages that a connection sees.
+ * Returns the messages for the events enabled in the `wanted` bitmask. The messages share no memory with the change. At the plain port, the
+ * databases 16 to 31 also have the numbers 0 to 15, and each port picks the messages that a connection sees.
  */
-export function notificationsOf(
-  change: EntryChange,
-  clock: number,
-  wanted: number,
-  isStandalone = false,
-): ChannelMessage[] {
+export function notificationsOf(change: EntryChange, clock: number, wanted: number): ChannelMessage[] {
   const events = eventsOf(change, clock).filter((event) => (wanted & classes[event]) !== 0)
   if (events.length === 0) return []
   const key = Buffer.from(change.key)
   const [prefix = '', database = '0'] = (key[0] === 0 ? DATABASE.exec(key.toString('latin1')) : null) ?? []
   const pinned = pinnedDatabaseOf(key)
   const name = key.subarray((pinned?.prefix ?? prefix).length)
-  const numbers =
-    isStandalone && pinned !== undefined ? [database, pinnedDatabases.indexOf(pinned)] : [database]
+  const numbers = pinned !== undefined ? [database, pinnedDatabases.indexOf(pinned)] : [database]
   const messages: ChannelMessage[] = []
   for (const event of events)
     for (const number of numbers) {

@@ -2,7 +2,7 @@
 import type { CommandBody, Result } from '../command/command.ts'
 import type { CopyAnswer, ShardCopyRequest } from './copy.ts'
 import type { GroupId } from '../identity.ts'
-import type { CountPage, KeyPage } from '../scan/key-scan.ts'
+import type { CountPage, KeyKind, KeyPage } from '../scan/key-scan.ts'
 import type { AbortCheck, Program, ProgramResult, SharedProgram } from '../command/program.ts'
 import type { ScanCursor } from '../scan/scan.ts'
 import type { TagHeader } from '../values/tags.ts'
@@ -19,6 +19,8 @@ export interface KeyRange {
 }
 
 export interface ListedPage extends KeyPage {
+  /** The shard's version counter when it read the page. */
+  readonly version: number
   /** All keys before this position, in the order of slot and key, have been listed. Null once the listing is complete. */
   readonly listedUpTo: ScanCursor | null
 }
@@ -68,6 +70,19 @@ export interface KeyWatch extends AsyncIterable<
   return(): Promise<unknown>
 }
 
+/** A watch that reports what kind of entry each changed key now has. */
+export interface KindWatch extends AsyncIterable<
+  | { readonly type: 'set'; readonly key: Uint8Array; readonly value: KeyKind }
+  | { readonly type: 'gone'; readonly key: Uint8Array }
+  | { readonly type: 'gap' | 'current' }
+> {
+  /** Resolves once the watch is sure to report every later write. */
+  readonly ready: Promise<void>
+  /** Makes the watch emit `current`, between two transactions, once it has reported every write that ended before this call. */
+  requestCurrent(): void
+  return(): Promise<unknown>
+}
+
 /** The option that gives `set`, `delMany` or `transact` an `AbortCheck`. */
 export const IS_ABORTED: unique symbol = Symbol('is aborted')
 
@@ -110,6 +125,8 @@ export interface RawClient {
   runProgram(program: Program): Promise<ProgramResult>
   /** Watches the keys with this prefix. It decodes no value and checks no tag, so no entry can hide a change or end the watch. */
   watchKeys(prefix: Uint8Array): KeyWatch
+  /** Like `watchKeys`, but the nodes send the values, so a transaction that exceeds a frame is a gap. */
+  watchKinds(prefix: Uint8Array): KindWatch
   /** Sends the calls that have just begun, which would otherwise wait for the end of the turn. */
   flush(): void
   /** Lists the keys in pages of up to `limit`, with the guarantees of `scan`. The pages of different shards come in any order. `timeout` applies to each request. */

@@ -68,7 +68,7 @@ export interface PlanChange {
   readonly transactions?: true
   /** Tokens to add, and names of tokens to revoke. Revoking happens first, so one change can replace a token. */
   readonly tokens?: { readonly add?: readonly AccessToken[]; readonly revoke?: readonly string[] }
-  /** Settings of the Redis port. A database that `policies` omits keeps its policy. No key moves when `standalone` changes. */
+  /** Settings of the Redis port. A database that `policies` omits keeps its policy. `standalone` can only be set to true, which moves no key. */
   readonly redis?: Partial<RedisSettings>
 }
 

@@ -13,7 +13,10 @@ export type EvictionPolicy = (typeof evictionPolicies)[number]
 
 /** The settings of the Redis port that all nodes share. */
 export interface RedisSettings {
-  /** If true, the plain port behaves as a standalone Redis: its databases 0 to 15 are the databases 16 to 31. */
+  /**
+   * True in every new cluster. While it is false, the plain Redis port refuses all commands, because its keys may still be where 0.11.0
+   * kept them. `quorate redis --standalone on --copy-keys` sets it.
+   */
   readonly standalone: boolean
   /** The eviction policies of the databases 16 to 31, by number. A database that is not listed has `noeviction`. */
   readonly policies: Readonly<Record<number, EvictionPolicy>>
@@ -23,6 +26,8 @@ export interface RedisSettings {
 
 /** The command that prepares a cluster whose `standalone` is false for the plain port (docs/operations/upgrade.md). */
 export const STANDALONE_COMMAND = 'quorate redis --standalone on --copy-keys'
+export const STANDALONE_OFF_REFUSAL =
+  'standalone cannot be turned off: the --redis port is always one Redis; to spread keys over all shards, start the nodes with --redis-cluster, and use clients in cluster mode'
 
 export const defaultRedisSettings: RedisSettings = { standalone: false, policies: {}, lockPrefixes: null }
 

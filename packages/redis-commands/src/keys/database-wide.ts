@@ -1,5 +1,5 @@
-// The part of KEYS, FLUSHDB and their relatives that runs inside a slot's transaction. The port names that transaction's keys, and handles
-// all other keys itself.
+// The commands with which a Redis port of 0.11.0 runs KEYS, FLUSHDB and their relatives in a MULTI. During a rolling upgrade, such a port
+// sends them to leaders of this release.
 import { keyKindOf } from '@quorate/protocol'
 import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
 import { sampleOf } from '../draft-entry.ts'

@@ -26,7 +26,7 @@ const BYTES_PER_WORK = 256
 const INVALID_KEY_WORK = 10
 
 const leavesSlot = new ErrorReply(
-  "CROSSSLOT A pattern of BY or GET names a key outside the slot of the sorted key. Put that key's {hash tag} into the pattern, use one of the databases 16 to 31, or run: quorate redis --standalone on",
+  "CROSSSLOT A pattern of BY or GET names a key outside the slot of the sorted key. Put that key's {hash tag} into the pattern, or use the plain Redis port",
 )
 
 export function parsePattern(text: Buffer): Pattern {

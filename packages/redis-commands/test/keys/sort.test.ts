@@ -15,7 +15,7 @@ it.each(['BY', 'GET'])(
   'a pattern of %s that leaves the slot fails with its cause and the remedies',
   (option) => {
     const host = hostWith(['1'])
-    const refusal = /^-CROSSSLOT A pattern of BY or GET .*\{hash tag\}.*16 to 31.*--standalone on/
+    const refusal = /^-CROSSSLOT A pattern of BY or GET .*\{hash tag\}.*the plain Redis port/
     expect(host.send('SORT', '{a}', option, 'w*', 'STORE', '{a}to')).toMatch(refusal)
     const script = `redis.call('SET', '{a}to', 1) return redis.pcall('SORT', '{a}', '${option}', 'w*')`
     expect(host.send('EVAL', script, '0')).toMatch(refusal)

@@ -1,5 +1,4 @@
 // BLPOP, XREAD BLOCK and their relatives. Inside a program they try once; these handlers add the waiting.
-import assert from 'node:assert/strict'
 import {
   CommandError,
   EMPTY_BUFFER,
@@ -10,11 +9,10 @@ import {
   parseTimeout,
   storedKey,
 } from '@quorate/redis-commands'
-import { checkSlots, commonSlotOf } from '../cluster/slots.ts'
-import type { PortCommand, CommandHandler, Context, PortRequest } from '../context.ts'
+import { checkSlots } from '../cluster/slots.ts'
+import type { PortCommand, CommandHandler, Context } from '../context.ts'
 import { causeOf } from '../protocol/error-causes.ts'
 import { errorReplyOf } from '../protocol/failure-of.ts'
-import { storedKeysOf } from '../keyspace/split.ts'
 import { probe } from '../programs/leader.ts'
 import { type PreparedCommand, programOf } from '../programs/prepare.ts'
 import { runAsProgram, runOne } from '../programs/run-program.ts'
@@ -55,32 +53,12 @@ function runCommand(context: Context, command: PreparedCommand): Promise<Command
   return runOne(context, { ...programOf([command], context), isAborted })
 }
 
-/** Returns the whole pop if its keys share a slot, and otherwise one pop for each key. */
-function popsOf(request: PortRequest, layout: Layout, context: Context): PreparedCommand[] {
-  const { argv, keys } = request
-  if (
-    layout === 'move' ||
-    keys.length === 0 ||
-    commonSlotOf(storedKeysOf(request, context.client.database)) !== null
-  )
-    return [commandOf(context, argv, keys, false)]
-  const before = layout === 'keys' ? argv.slice(0, 1) : [...argv.slice(0, 2), word('1')]
-  const after = argv.slice(before.length + keys.length)
-  return keys.map((key) => commandOf(context, [...before, key, ...after], [key], false))
-}
-
-/** Tries the pops in their order. */
-async function popFirst(context: Context, pops: readonly PreparedCommand[]): Promise<CommandReply> {
+/** Tries the pop once. */
+async function popFirst(context: Context, pop: PreparedCommand): Promise<CommandReply> {
   // Probe with a read-only program first, so that an empty pop needs no log entry. A busy worker skips this extra round trip.
-  const skipsProbe = context.client.hasJustPopped && pops.length === 1
-  const probes = skipsProbe ? null : await Promise.all(pops.map((pop) => mayFind(context, pop)))
-  for (const [at, pop] of pops.entries()) {
-    // An earlier step can last as long as an election. If the worker has died meanwhile, its element would be lost.
-    if (context.isEnding()) break
-    const reply = probes?.[at] === false ? null : await runCommand(context, pop)
-    if (!isNothing(reply)) return reply
-  }
-  return null
+  if (!context.client.hasJustPopped && !(await mayFind(context, pop))) return null
+  // The probe can last as long as an election. If the worker has died meanwhile, its element would be lost.
+  return context.isEnding() ? null : runCommand(context, pop)
 }
 
 /** Probes for an element by running the pop as a read-only program. If there is one, the pop tries to write and fails. */
@@ -94,19 +72,20 @@ export const blockingPop = (length: 'llen' | 'zcard', layout: Layout): BlockingP
   run: async (args, context, request) => {
     if (request.keys.length > KEYS_MAX)
       throw new CommandError(`ERR a blocking command takes at most ${KEYS_MAX} keys`)
-    const pops = popsOf(request, layout, context)
-    const first = await popFirst(context, pops)
+    const command = commandOf(context, request.argv, request.keys, false)
+    const first = await popFirst(context, command)
     context.client.hasJustPopped = !isNothing(first)
     if (!isNothing(first)) return first
     const blocked = new BlockedClient(context, parseTimeout(args.at(layout === 'counted' ? 0 : -1)))
-    const leaves = request.keys.slice(0, layout === 'move' ? 1 : KEYS_MAX).map((key, at) => {
-      const command = pops[at] ?? pops[0] ?? assert.fail('a pop has no command')
-      const pop = (): Promise<CommandReply> =>
-        runCommand(context, command).catch((error: unknown) =>
-          isTransient(error) ? null : errorReplyOf(error),
-        )
-      return joinQueue(context, commandOf(context, [word(length), key], [key], true), { blocked, pop })
-    })
+    const pop = (): Promise<CommandReply> =>
+      runCommand(context, command).catch((error: unknown) =>
+        isTransient(error) ? null : errorReplyOf(error),
+      )
+    const leaves = request.keys
+      .slice(0, layout === 'move' ? 1 : KEYS_MAX)
+      .map((key) =>
+        joinQueue(context, commandOf(context, [word(length), key], [key], true), { blocked, pop }),
+      )
     return blocked.reply.finally(() => {
       for (const leave of leaves) leave()
     })

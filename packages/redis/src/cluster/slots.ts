@@ -1,6 +1,10 @@
-// Groups keys by slot. Keys can be read or changed atomically only if they are in the same slot.
-import { CommandError, crossSlot } from '@quorate/redis-commands'
+// Finds the slot of a command. Keys can be read or changed atomically only if they are in the same slot.
+import { CommandError, crossSlot, storedKey } from '@quorate/redis-commands'
 import { slotOf } from '@quorate/protocol'
+
+/** Leaves out the empty keys that a script may declare. */
+export const storedKeysOf = ({ keys }: { readonly keys: readonly Buffer[] }, database: number): Buffer[] =>
+  keys.filter(({ length }) => length > 0).map((name) => storedKey(database, name))
 
 /** Returns the slot of the keys, or null if they have none or several. */
 export function commonSlotOf(keys: readonly Uint8Array[]): number | null {
@@ -12,19 +16,4 @@ export function commonSlotOf(keys: readonly Uint8Array[]): number | null {
 /** Throws a CROSSSLOT error unless all keys are in the same slot. */
 export function checkSlots(keys: readonly Uint8Array[]): void {
   if (keys.length > 1 && commonSlotOf(keys) === null) throw new CommandError(crossSlot)
-}
-
-/** Groups the items by slot, preserving their order. */
-export function groupBySlot<Item>(
-  items: Iterable<Item>,
-  keyOf: (item: Item) => Uint8Array,
-): Map<number, Item[]> {
-  const groups = new Map<number, Item[]>()
-  for (const item of items) {
-    const slot = slotOf(keyOf(item))
-    const group = groups.get(slot)
-    if (group === undefined) groups.set(slot, [item])
-    else group.push(item)
-  }
-  return groups
 }

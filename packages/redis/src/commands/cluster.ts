@@ -62,23 +62,13 @@ const info = ({ endpoints }: PortTopology, isIsolated: boolean): string => {
   ].join('\r\n')
 }
 
-/**
- * Detects StackExchange.Redis by its library name or, in older versions, its client name. That library sends CLUSTER to every server, and
- * any successful reply switches it to cluster mode, where it refuses databases and MGET.
- */
-const STACKEXCHANGE_REDIS = /\bSE\.Redis/i
-
 const CLUSTER_DISABLED = 'ERR This instance has cluster support disabled'
 
 function cluster(
   [subcommand, ...args]: readonly Buffer[],
   { topology, client, server, clusterClient, mapReaders, now }: Context,
 ): Reply {
-  if (
-    client.settings.isStandalone ||
-    (!server.isCluster && STACKEXCHANGE_REDIS.test(`${client.library} ${client.name}`))
-  )
-    throw new CommandError(CLUSTER_DISABLED)
+  if (!server.isCluster) throw new CommandError(CLUSTER_DISABLED)
   const wanted = keywordOf(subcommand)
   const [key] = args
   if (wanted === 'KEYSLOT' && key !== undefined) return slotOf(key)
@@ -111,7 +101,7 @@ function cluster(
 /** READONLY and READWRITE are no-ops, because reads are linearizable on every node. */
 const readMode: PortCommand = {
   arguments: [0, 0],
-  run: (_, { client }) => (client.settings.isStandalone ? new ErrorReply(CLUSTER_DISABLED) : OK),
+  run: (_, { server }) => (server.isCluster ? OK : new ErrorReply(CLUSTER_DISABLED)),
 }
 
 export const clusterCommands: Commands = {

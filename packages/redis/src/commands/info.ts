@@ -135,16 +135,7 @@ const sections: Readonly<Record<string, Section>> = {
     Object.fromEntries(
       [...server.commandStats.errors].map(([code, count]) => [`errorstat_${code}`, `count=${count}`]),
     ),
-  // Outside standalone mode, the plain port serves cluster clients too, and the cluster client of redis-py 4.3 to 5.0.4 and `redis-cli
-  // --cluster` refuse a server without `cluster_enabled:1`. `redis_mode` still says `standalone`, or StackExchange.Redis would refuse
-  // databases and MGET across slots. A cluster client knows only database 0, so a tool that has selected another one must not turn into
-  // one. A plain INFO does not take its 1 back, because `quorate copy` of 0.6.0 asks again after SELECT, and would assume standalone mode.
-  Cluster: ({ client }, _, hasNames) => {
-    const isEnabled =
-      !client.settings.isStandalone && (client.database === 0 || (client.hasSeenCluster && !hasNames))
-    if (!hasNames) client.hasSeenCluster = isEnabled
-    return { cluster_enabled: Number(isEnabled) }
-  },
+  Cluster: ({ server }) => ({ cluster_enabled: Number(server.isCluster) }),
   Keyspace: keyspaceLines,
 }
 

@@ -3,7 +3,7 @@ import { evalCommands, keyCommands, sortDestinationOf } from '@quorate/redis-com
 import { blockingPop, blockingStreamRead, xread, xreadgroup } from '../blocking/commands.ts'
 import type { PortCommand, Commands } from '../context.ts'
 import { runAsProgram } from '../programs/run-program.ts'
-import { countOf, deleteKeys, mget, mset } from './multi-key.ts'
+import { deleteKeys } from './delete-keys.ts'
 import {
   nativeCount,
   nativeDelete,
@@ -13,9 +13,6 @@ import {
   nativeSetWith,
 } from './native.ts'
 
-// Sorted sets rank lower than lists and streams, because a producer often adds a job to an index before it pushes the id.
-const sortedPush = { pushRank: 1 } as const
-const push = { pushRank: 2 } as const
 const pop = { isPop: true } as const
 const addition = { onlyAdds: true } as const
 
@@ -33,12 +30,8 @@ const atThePort: Readonly<Record<string, Partial<PortCommand>>> = {
   pexpire: { native: nativeExpire('PX', 'pexpire') },
   expireat: { native: nativeExpire('EXAT', 'expireat') },
   pexpireat: { native: nativeExpire('PXAT', 'pexpireat') },
-  del: { native: nativeDelete, split: 'count', run: deleteKeys },
-  unlink: { native: nativeDelete, split: 'count', run: deleteKeys },
-  exists: { split: 'count', run: countOf },
-  touch: { split: 'count', run: countOf },
-  mget: { split: 'values', run: mget },
-  mset: { split: 'ok', run: mset },
+  del: { native: nativeDelete, run: deleteKeys },
+  unlink: { native: nativeDelete, run: deleteKeys },
   copy: { crossesDatabases: true },
   sort: { onlyReads: (args) => sortDestinationOf(args) === undefined },
   // Its patterns may read any key of the slot.
@@ -48,32 +41,29 @@ const atThePort: Readonly<Record<string, Partial<PortCommand>>> = {
   hmset: addition,
   hsetnx: addition,
   hincrby: addition,
-  lpush: { ...push, ...addition },
-  rpush: { ...push, ...addition },
-  lpushx: push,
-  rpushx: push,
-  linsert: push,
+  lpush: addition,
+  rpush: addition,
   lpop: pop,
   rpop: pop,
   lmpop: pop,
-  lmove: { ...push, ...pop },
-  rpoplpush: { ...push, ...pop },
+  lmove: pop,
+  rpoplpush: pop,
   blpop: { ...pop, ...blockingPop('llen', 'keys') },
   brpop: { ...pop, ...blockingPop('llen', 'keys') },
   blmpop: { ...pop, ...blockingPop('llen', 'counted') },
-  blmove: { ...push, ...pop, ...blockingPop('llen', 'move') },
-  brpoplpush: { ...push, ...pop, ...blockingPop('llen', 'move') },
+  blmove: { ...pop, ...blockingPop('llen', 'move') },
+  brpoplpush: { ...pop, ...blockingPop('llen', 'move') },
   sadd: addition,
   spop: pop,
-  zadd: { ...sortedPush, ...addition },
-  zincrby: { ...sortedPush, ...addition },
+  zadd: addition,
+  zincrby: addition,
   zpopmin: pop,
   zpopmax: pop,
   zmpop: pop,
   bzpopmin: { ...pop, ...blockingPop('zcard', 'keys') },
   bzpopmax: { ...pop, ...blockingPop('zcard', 'keys') },
   bzmpop: { ...pop, ...blockingPop('zcard', 'counted') },
-  xadd: { ...push, ...addition },
+  xadd: addition,
   xread: blockingStreamRead(xread),
   xreadgroup: { ...pop, polls: true, ...blockingStreamRead(xreadgroup) },
   xautoclaim: { polls: true },

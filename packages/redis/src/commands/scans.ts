@@ -4,19 +4,27 @@ import {
   CommandError,
   DATABASES,
   EMPTY_BUFFER,
+  ErrorReply,
   integerOf,
+  limitOf,
   parseOptions,
   prefixOf,
   type Reply,
   syntaxError,
 } from '@quorate/redis-commands'
-import { databaseOfKey, limits, type ScanCursor, slotOf, isLongKey } from '@quorate/protocol'
+import { limits, type ScanCursor, slotOf, isLongKey } from '@quorate/protocol'
 import { ALL_SLOTS, rangesWithin, type SlotRange } from '../cluster/topology.ts'
 import { type PortCommand, type Commands, type Context, keyOf } from '../context.ts'
 import { countDatabase } from '../keyspace/count-keys.ts'
 import { flushKeys } from '../keyspace/flush.ts'
 import { matcherOf } from '../keyspace/glob.ts'
+import { namesAtOneMoment } from '../keyspace/key-snapshot.ts'
 import { type NameFilter, listedSlots, listNames } from '../keyspace/list-names.ts'
+import { keysInProgram } from '../programs/database-wide.ts'
+import { programOf } from '../programs/prepare.ts'
+import { runOne } from '../programs/run-program.ts'
+import { errorReplyOf } from '../protocol/failure-of.ts'
+import type { CommandReply } from '../protocol/reply.ts'
 
 const COUNT = 10
 /** The number of slots with which a SCAN begins. */
@@ -48,10 +56,6 @@ function filterOf(whole: Buffer): NameFilter {
   const pattern = whole.subarray(literalPrefix.length)
   return pattern.length > limits.scanPatternBytes ? { literalPrefix } : { literalPrefix, pattern }
 }
-
-const [LIST_KEYS, FLUSH_KEYS] = [Buffer.from('listkeys'), Buffer.from('flushkeys')]
-
-const listedAmong = (stored: readonly Buffer[]): Buffer[] => [LIST_KEYS, ...stored]
 
 async function scan([cursor = EMPTY_BUFFER, ...rest]: readonly Buffer[], context: Context): Promise<Reply> {
   const options = parseOptions(rest, { MATCH: 'value', COUNT: 'value', TYPE: 'value' } as const)
@@ -150,14 +154,28 @@ const namesBefore = ({ slot, after }: ScanCursor, names: readonly Buffer[], cont
     return (slotOf(key) - slot || Buffer.compare(key, after)) <= 0
   })
 
-async function keys([pattern = EMPTY_BUFFER]: readonly Buffer[], context: Context): Promise<Reply> {
+async function keys([pattern = EMPTY_BUFFER]: readonly Buffer[], context: Context): Promise<CommandReply> {
   await context.listingStarts.take(LISTING_START_US)
   const matches = matcherOf(pattern)
+  const filter = filterOf(pattern)
+  if (context.client.settings.isStandalone) {
+    const snapshot =
+      (await namesAtOneMoment(context, filter, (names) => matching(context, names, matches))) ??
+      (await namesFromProgram(pattern, context))
+    if (snapshot !== null) return snapshot
+  }
   const found: Buffer[] = []
   const slots = listedSlots(context)
-  for await (const { names } of listNames(context, filterOf(pattern), slots))
+  for await (const { names } of listNames(context, filter, slots))
     for (const name of noteListed(context, slots, await matching(context, names, matches))) found.push(name)
   return found
+}
+
+/** The shard's writes wait for this program, so it is the last resort. Resolves with null if the keys exceed its limits. */
+async function namesFromProgram(pattern: Buffer, context: Context): Promise<CommandReply | null> {
+  const program = programOf([keysInProgram(pattern, context.client.database)], context)
+  const reply = await runOne(context, program).catch(errorReplyOf)
+  return reply instanceof ErrorReply && limitOf(reply) !== null ? null : reply
 }
 
 async function randomKey(_: readonly Buffer[], context: Context): Promise<Reply> {
@@ -183,18 +201,15 @@ const flushCommand = (isAll: boolean): PortCommand => ({
     context.tracking.node.flushed(context.tracking.token)
     return reply
   },
-  databaseWide: (stored, given, database) => [
-    FLUSH_KEYS,
-    ...stored.filter((key) => areFlushOptions(given) && (isAll || databaseOfKey(key) === database)),
-  ],
+  databaseWide: true,
 })
 
 export const scanCommands: Commands = {
-  keys: { databaseWide: listedAmong, isReadOnly: true, arguments: [1, 1], run: keys },
-  scan: { databaseWide: listedAmong, isReadOnly: true, arguments: [1, Infinity], run: scan },
-  randomkey: { databaseWide: listedAmong, isReadOnly: true, arguments: [0, 0], run: randomKey },
+  keys: { databaseWide: true, isReadOnly: true, arguments: [1, 1], run: keys },
+  scan: { databaseWide: true, isReadOnly: true, arguments: [1, Infinity], run: scan },
+  randomkey: { databaseWide: true, isReadOnly: true, arguments: [0, 0], run: randomKey },
   dbsize: {
-    databaseWide: listedAmong,
+    databaseWide: true,
     isReadOnly: true,
     arguments: [0, 0],
     run: (_, context) => countDatabase(context),

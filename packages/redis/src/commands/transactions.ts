@@ -1,5 +1,6 @@
 // MULTI, EXEC and WATCH. Commands are queued, and then executed together.
 import { CommandError, ErrorReply, NULL_ARRAY, OK, type Reply } from '@quorate/redis-commands'
+import { checkSlots } from '../cluster/slots.ts'
 import { type CommandExecutor, type Commands, type Context, keyOf } from '../context.ts'
 import { startInSlices } from '../keyspace/batches.ts'
 import { nameOf } from '../keyspace/key-read.ts'
@@ -27,6 +28,7 @@ async function watch(names: readonly Buffer[], context: Context): Promise<Reply>
     const key = keyOf(context, name)
     keys.set(nameOf(key), key)
   })
+  checkSlots([...keys.values()])
   // A key that is already watched keeps the version from its first WATCH.
   const added = [...keys].filter(([name]) => !watched.has(name))
   const all = [...Array.from(watched.values(), ({ key }) => key), ...added.map(([, key]) => key)]
@@ -76,7 +78,7 @@ export const transactionCommands = (executor: CommandExecutor): Commands => ({
     inMulti: 'runs',
     run: (_, { client }) => {
       if (client.queue !== null) throw new CommandError('ERR MULTI calls can not be nested')
-      client.queue = { commands: [], bytes: 0, unpooled: 0, isDirty: false }
+      client.queue = { commands: [], database: client.database, bytes: 0, unpooled: 0, isDirty: false }
       return OK
     },
   },

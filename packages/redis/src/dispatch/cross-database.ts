@@ -1,4 +1,4 @@
-// In standalone mode, only the keys of different databases are in different slots, so the advice of `crossSlot` would mislead.
+// At the plain port, only the keys of different databases are in different slots, so the advice of `crossSlot` would mislead.
 import { crossDatabase } from '@quorate/redis-commands'
 import type { PortRequest } from '../context.ts'
 import { causeOf } from '../protocol/error-causes.ts'

@@ -50,6 +50,8 @@ export interface DispatcherDeps extends Pick<
   readonly plainTopologyOf: (cache: Cache) => PortTopology
   /** Returns the server information that a client with this token is allowed to see. */
   readonly serverInfoFor: (token: string | null) => ServerInfo
+  /** Returns the reply to every command while the port must not serve, and otherwise null. */
+  readonly refusal: () => ErrorReply | null
   /** Returns false while clients need a token. */
   readonly allowsAnonymous: () => boolean
   /** Called with the name of an unsupported command or subcommand. */
@@ -75,10 +77,6 @@ export interface DispatcherOwner
 type PooledCache = Cache & RawClient
 
 const batchers = new WeakMap<PooledCache, Batcher>()
-
-const MODE_CHANGED = new ErrorReply(
-  'ERR standalone mode was turned on or off; connect again; nothing was done',
-)
 
 /** The name of an unsupported command is truncated to this length in the log. */
 const SHOWN_BYTES = 64
@@ -120,8 +118,6 @@ export class Dispatcher implements JobOwner {
   #acquiring = 0
   /** True once the connection has waited for the cluster in vain. Commands that need no cluster do not wait again. */
   #hasTimedOut = false
-  /** Set once the connection's databases are no longer those of the cluster's settings. */
-  isOutdated = false
 
   constructor(deps: DispatcherDeps, owner: DispatcherOwner, pipeline: JobOwner['pipeline']) {
     this.pipeline = pipeline
@@ -212,16 +208,15 @@ export class Dispatcher implements JobOwner {
   }
 
   #dispatch(job: Job, context: Context): void {
-    if (this.isOutdated) return this.finish(job, MODE_CHANGED)
     const { abandoned } = this.#owner
     try {
-      const refusal = abandoned.refusalOf(job)
+      const refusal = this.#guard.atGate(this.#deps.refusal()) ?? abandoned.refusalOf(job)
       if (refusal !== null) return this.#refuse(job, refusal, context)
       // The later jobs that share this job's call have the same slot, and need no check.
       const moved = redirection(job, context)
       if (moved !== null) this.finish(job, moved)
       else if (job.order === 'key') startCall(job, context, this, abandoned.isFromBeforeStall(job))
-      else this.#run(job, this.#contextOf(job, isReadJob(job) ? readContextOf(context) : context))
+      else this.#run(job, isReadJob(job) ? readContextOf(context) : context)
     } catch (error) {
       this.finish(job, this.errorReply(error))
     }
@@ -246,26 +241,16 @@ export class Dispatcher implements JobOwner {
     const { clock } = this.#deps.runtime
     const startedAt = order === 'atOnce' ? null : clock.monotonicMs()
     if (startedAt !== null) job.work = new CommandWork(this.work, startedAt)
-    // Only these handlers reach a leader. A barrier runs alone, and the other kind has its own copy of the client's state.
-    if (order === 'barrier' || order === 'crossSlot') client.work = job.work
+    // Only a barrier's handler reaches a leader, and it runs alone.
+    if (order === 'barrier') client.work = job.work
     const end = (reply: PortReply): void =>
       this.finish(job, reply, job.isSilent || (order === 'barrier' && client.replies !== 'on'))
     // A later MULTI may have begun while the job waited.
-    const reply = (order === 'inTurn' || order === 'crossSlot' ? runCommand : executeCommand)(
-      request,
-      context,
-    )
+    const reply = (order === 'inTurn' ? runCommand : executeCommand)(request, context)
     if (startedAt !== null) job.work?.add((clock.monotonicMs() - startedAt) * 1_000)
     if (reply instanceof Promise)
       void reply.catch((error: unknown) => this.errorReply(error)).then((one) => (end(one), this.proceed()))
     else end(reply)
-  }
-
-  /** A handler that runs beside later commands needs its own context, because they may select another database. */
-  #contextOf(job: Job, context: Context): Context {
-    if (job.order !== 'crossSlot') return context
-    const client = { ...context.client, database: job.database }
-    return { ...context, client, earlierAnswered: () => this.earlierAnswered(job) }
   }
 
   startClock(jobs: readonly Job[]): void {

@@ -4,7 +4,7 @@
 // operation could not serve one. If their shared program was refused, or aborted without effect, the first job of each connection starts
 // again alone. If the call has failed, they get its error.
 import type { ErrorReply } from '@quorate/redis-commands'
-import { failureOfSome, isAbortedWithoutEffect } from '../protocol/failure-of.ts'
+import { isAbortedWithoutEffect } from '../protocol/failure-of.ts'
 import type { PortReply } from '../protocol/reply.ts'
 import type { Job, SendMode } from './job.ts'
 import type { Pipeline } from './pipeline.ts'
@@ -66,7 +66,5 @@ function requeue(jobs: readonly Job[], { pipeline }: JobOwner, route?: SendMode)
 
 function fail(jobs: readonly Job[], error: unknown, owner: JobOwner): void {
   const reply = owner.errorReply(error)
-  // A command that may be split gets the same message for one slot as for several.
-  const ofSome = failureOfSome([reply], 1)
-  for (const job of jobs) owner.finish(job, job.request.definition?.split === undefined ? reply : ofSome)
+  for (const job of jobs) owner.finish(job, reply)
 }

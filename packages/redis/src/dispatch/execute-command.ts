@@ -1,9 +1,11 @@
 // Looks up a command by name and executes it. Errors use the same messages as Redis where possible.
 import {
   acceptsCount,
+  crossSlot,
   EMPTY_BUFFER,
   ErrorReply,
   fullNameOf,
+  isPinnedDatabase,
   keysIn,
   leftOutMessageOf,
   lowerCaseOf,
@@ -15,6 +17,7 @@ import {
   wrongKeyLength,
 } from '@quorate/redis-commands'
 import { limits } from '@quorate/protocol'
+import { commonSlotOf, storedKeysOf } from '../cluster/slots.ts'
 import { clusterCommands } from '../commands/cluster.ts'
 import { configCommands } from '../commands/config.ts'
 import { connectionCommands } from '../commands/connection.ts'
@@ -34,6 +37,7 @@ import { ARGUMENTS_MAX, type SkippedCommand } from '../protocol/command-reader.t
 import type { PortReply } from '../protocol/reply.ts'
 import { errorReplyOf, SHOWN_BYTES } from '../protocol/failure-of.ts'
 import { unpooledWords } from '../protocol/unpooled.ts'
+import { databaseAfter } from '../tracking/key-uses.ts'
 
 const executor: CommandExecutor = async (request, context) => {
   await context.client.slice.yieldIfOver()
@@ -122,13 +126,23 @@ export function executeCommand(request: PortRequest, context: Context): Promise<
   const fault =
     queue.bytes > QUEUED_BYTES_MAX
       ? tooLong
-      : (validateRequest(request) ?? (changesSubscriptions(request) ? notInTransaction : null))
+      : (validateRequest(request) ?? refusalInMulti(request, queue.database))
   if (fault !== null) {
     queue.isDirty = true
     return fault
   }
   queue.commands.push(request)
+  if (name === 'select')
+    queue.database = databaseAfter(request.args[0], queue.database, context.client.settings)
   return QUEUED
+}
+
+/** As Redis Cluster does, the port refuses a command over several slots when it is queued, and a whole such transaction at EXEC. */
+function refusalInMulti(request: PortRequest, database: number): ErrorReply | null {
+  if (changesSubscriptions(request)) return notInTransaction
+  if (request.keys.length < 2 || isPinnedDatabase(database)) return null
+  const keys = storedKeysOf(request, database)
+  return keys.length > 1 && commonSlotOf(keys) === null ? crossSlot : null
 }
 
 /** Returns an error if the command is unknown or its arguments exceed the limits. */

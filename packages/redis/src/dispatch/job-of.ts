@@ -2,13 +2,12 @@
 //
 // A script without keys is a barrier, except in the databases 16 to 31, where it takes the slot of its database.
 import { EMPTY_BUFFER, isPinnedDatabase, prefixOf, storedKey } from '@quorate/redis-commands'
-import { limits, slotOf } from '@quorate/protocol'
-import { commonSlotOf, groupBySlot } from '../cluster/slots.ts'
+import { limits, slotOf, slotOfPrefix } from '@quorate/protocol'
+import { commonSlotOf, storedKeysOf } from '../cluster/slots.ts'
 import { mayTakeSteps } from '../commands/pubsub.ts'
 import type { ClientState, MultiQueue, OrderSetting, PortRequest } from '../context.ts'
-import { storedKeysOf } from '../keyspace/split.ts'
 import { validateRequest } from './execute-command.ts'
-import { Job, type JobClient, type JobKey } from './job.ts'
+import { Job, type JobClient } from './job.ts'
 
 /** A longer transaction (1 MiB of arguments) is a barrier, whose preparation yields to the event loop. */
 const TRANSACTION_BYTES_MAX = 1_048_576
@@ -53,37 +52,23 @@ function concurrentJobOf(request: PortRequest, setting: JobSetting): Job | null 
 }
 
 /** Returns null for a command that fails or blocks, and for one with too many keys. */
-function keyJobOf(request: PortRequest, { client, mayRunEarly }: JobSetting): Job | null {
+function keyJobOf(request: PortRequest, { client }: JobSetting): Job | null {
   const { database } = client
   const { keys, definition, args } = request
   if (definition === undefined || keys.length > limits.sectionCommands) return null
   if (definition.mayBlock?.(args) === true || validateRequest(request) !== null) return null
-  // Other commands take their slot: a script may use any of its keys, and the order of writing programs is promised (rule 33).
+  // Other commands take their slot: a script may use any of its keys, and the order of writing programs is promised (rule 33). So does a key
+  // with a hash tag, because its client relies on the order of that tag's keys, as at Redis Cluster.
+  const [first = EMPTY_BUFFER] = keys
   const takesOnlyKey =
     keys.length === 1 &&
     definition.takesSlot !== true &&
     !isPinnedDatabase(database) &&
-    (definition.native !== undefined || (definition.isReadOnly === true && definition.script === undefined))
-  const key = takesOnlyKey
-    ? storedKey(database, keys[0] ?? EMPTY_BUFFER).toString('latin1')
-    : slotOfRequest(request, database)
-  if (key !== null) return new Job(request, 'key', client, key)
-  if (definition.split === undefined || !mayRunEarly) return null
-  return new Job(request, 'crossSlot', client, null, crossSlotKeysOf(request, database))
-}
-
-/** In each slot, the command takes its only key, or else the slot. A long key takes its slot too, because a `Map` would not hash it. */
-function crossSlotKeysOf(request: PortRequest, database: number): Map<JobKey, number> {
-  const taken = new Map<JobKey, number>()
-  for (const [slot, [key = EMPTY_BUFFER, second]] of groupBySlot(
-    storedKeysOf(request, database),
-    (one) => one,
-  ))
-    taken.set(
-      second === undefined && key.length <= limits.shortKeyBytes ? key.toString('latin1') : slot,
-      slot,
-    )
-  return taken
+    (definition.native !== undefined ||
+      (definition.isReadOnly === true && definition.script === undefined)) &&
+    slotOfPrefix(first) === null
+  const key = takesOnlyKey ? storedKey(database, first).toString('latin1') : slotOfRequest(request, database)
+  return key === null ? null : new Job(request, 'key', client, key)
 }
 
 const pinnedSlots: number[] = []
@@ -93,7 +78,7 @@ function slotOfRequest(request: PortRequest, database: number): number | null {
   return (pinnedSlots[database] ??= slotOf(prefixOf(database)))
 }
 
-/** Returns null unless the transaction is one program. Any other needs a plan. */
+/** Returns null unless all commands fit one small program. Any other is a barrier. */
 function slotOfTransaction(queue: MultiQueue, database: number): number | null {
   if (queue.isDirty) return null
   let slot: number | null = null

@@ -1,5 +1,5 @@
 // A command in its connection's pipeline, and the states that it passes through (docs/internals/redis-port.md, "The path of a command").
-import type { ErrorReply } from '@quorate/redis-commands'
+import { type ErrorReply, isPinnedDatabase } from '@quorate/redis-commands'
 import type { ClientState, MultiQueue, PortRequest } from '../context.ts'
 import { prepareCommand, type PreparedCommand } from '../programs/prepare.ts'
 import type { PortReply } from '../protocol/reply.ts'
@@ -8,13 +8,12 @@ import type { CommandWork } from '../state/command-work.ts'
 
 /**
  * - `key`: waits for the earlier jobs on its key or slot, and leaves in a batch.
- * - `crossSlot`: waits for the earlier jobs on each of its keys or slots, and runs its own handler.
  * - `atOnce`: changes only what later commands mean, so it runs when it is parsed.
  * - `inTurn`: waits until all earlier jobs have finished or had their turn. No later job with a key waits for it.
  * - `subscribe`, `unsubscribe`: like a barrier, but consecutive jobs of one kind do not wait for each other.
  * - `barrier`: waits until all earlier jobs are answered, and all later jobs wait for it.
  */
-export type JobOrdering = 'key' | 'crossSlot' | 'atOnce' | 'inTurn' | 'subscribe' | 'unsubscribe' | 'barrier'
+export type JobOrdering = 'key' | 'atOnce' | 'inTurn' | 'subscribe' | 'unsubscribe' | 'barrier'
 
 /**
  * - `waiting`: has had no effect, and waits for earlier jobs. It may join the call of the job before it on its key.
@@ -46,14 +45,10 @@ export class Job {
   readonly database: number
   /** The key or slot that the job takes. Null unless `order` is `key`. */
   readonly key: JobKey | null
-  /** The keys and slots that the job takes, each with its slot. Null unless `order` is `crossSlot`. */
-  readonly crossSlotKeys: ReadonlyMap<JobKey, number> | null
   /** The commands of an EXEC. */
   readonly transaction: MultiQueue | null
   /** True if the job takes keys and may change them. */
   readonly writes: boolean
-  /** The highest `pushRank` of the job's commands, or 0. */
-  readonly pushRank: number
   /** What a pub/sub command counts towards the pipeline's limit of such bytes, and otherwise 0. */
   readonly messageBytes: number
   /** True if CLIENT REPLY suppresses the reply. A barrier may be CLIENT REPLY ON, so only its end shows whether replies are off. */
@@ -69,14 +64,12 @@ export class Job {
   /** Null until the job has finished. */
   readonly reply: PortReply = null
   readonly next: Job | null = null
-  /** The next job with the same `key`. Invariant: unless it is a push, it waits for no job but this one. */
+  /** The next job with the same `key`. Invariant: it waits for no job but this one. */
   readonly nextOfKey: Job | null = null
   /** The other jobs that wait for this job. */
   readonly dependents: Job[] | null = null
   /** The number of unfinished jobs that have this job among their `dependents`, or as their `nextOfKey`. */
   readonly awaited: number = 0
-  /** The lowest rank of the job's writes, or the rank of the unfinished push whose key this job also uses. */
-  readonly rank: number
   /** The slot of `key`. It is computed only if a job that takes a whole slot is in flight at the same time. */
   readonly slot: number | null = null
 
@@ -96,30 +89,18 @@ export class Job {
     order: JobOrdering,
     { database, queue, replies, watched }: JobClient,
     key: Job['key'] = null,
-    crossSlotKeys: Job['crossSlotKeys'] = null,
   ) {
     const { definition, argv, bytes } = request
     this.request = request
     this.order = order
     this.database = database
     this.key = key
-    this.crossSlotKeys = crossSlotKeys
     this.transaction = queue !== null && definition?.inMulti === 'commits' ? queue : null
     const isMessage = queue === null && definition?.pubsub !== undefined
     this.messageBytes = isMessage ? bytes + argv.length * ARGUMENT_COST_BYTES : 0
     this.isSilent = replies === 'skip' || (replies === 'off' && order !== 'barrier')
     this.mayRedirect = replies === 'on' && (queue === null || order === 'key') && watched.size === 0
-    const takesKeys = key !== null || crossSlotKeys !== null
-    let pushRank = takesKeys ? (definition?.pushRank ?? 0) : 0
-    let writeRank = takesKeys ? writeRankOf(request) : Infinity
-    if (takesKeys && queue !== null)
-      for (const queued of queue.commands) {
-        pushRank = Math.max(pushRank, queued.definition?.pushRank ?? 0)
-        writeRank = Math.min(writeRank, writeRankOf(queued))
-      }
-    this.pushRank = pushRank
-    this.writes = writeRank !== Infinity
-    this.rank = this.writes ? writeRank : 0
+    this.writes = key !== null && (queue === null ? changesKeys(request) : queue.commands.some(changesKeys))
   }
 
   /** The size of the job's arguments. */
@@ -136,9 +117,8 @@ export class Job {
 
 export type PipelineJob = { -readonly [Field in keyof Job]: Job[Field] }
 
-/** Returns Infinity for a command that changes no key. */
-const writeRankOf = ({ definition }: PortRequest): number =>
-  definition?.fitsProgram && definition.isReadOnly !== true ? (definition.pushRank ?? 0) : Infinity
+const changesKeys = ({ definition }: PortRequest): boolean =>
+  definition?.fitsProgram === true && definition.isReadOnly !== true
 
 /** Returns the job's command, or those of its transaction, as parts of a program. One that fails before that gives its reply. */
 export const preparedOf = (job: Job): readonly (PreparedCommand | ErrorReply)[] =>
@@ -153,5 +133,8 @@ export type CallJobs = [Job, ...Job[]]
 export const CALL_BYTES_MAX = 262_144
 
 /** Returns true for a write that has a version and keyspace notifications of its own, which it must keep in a program. */
-export const isNativeWrite = ({ key, route, request }: Job): boolean =>
-  typeof key === 'string' && route === 'any' && typeof request.definition?.native === 'function'
+export const isNativeWrite = ({ database, route, request }: Job): boolean =>
+  route === 'any' &&
+  typeof request.definition?.native === 'function' &&
+  request.keys.length === 1 &&
+  !isPinnedDatabase(database)

@@ -15,8 +15,6 @@ const IN_FLIGHT_MAX = 256
 export const ANSWERS_BYTES: number = 16 * 1_048_576
 /** The limit on `Job.messageBytes` of all commands in flight. */
 const MESSAGE_BYTES_MAX = 4_194_304
-/** Commands across slots may have this many keys for each command that may be in flight, because an MGET holds a value for each key. */
-const KEYS_PER_COMMAND = 2
 
 export interface PipelineOwner {
   /** Executes a job. The owner must call `finish` or `requeue` for it, synchronously or later. */
@@ -47,8 +45,6 @@ export class Pipeline {
   #answered = 0
   #inFlightMax = IN_FLIGHT_INITIAL
   #messageBytes = 0
-  /** The number of keys of the unanswered commands across slots. */
-  #crossSlotKeys = 0
   readonly #waiters = new Map<number, (() => void)[]>()
 
   constructor(owner: PipelineOwner) {
@@ -78,7 +74,6 @@ export class Pipeline {
     return (
       this.#last?.order !== 'barrier' &&
       this.inFlight < this.#inFlightMax &&
-      this.#crossSlotKeys < KEYS_PER_COMMAND * this.#inFlightMax &&
       this.#messageBytes < MESSAGE_BYTES_MAX
     )
   }
@@ -100,8 +95,7 @@ export class Pipeline {
     this.#last = job
     this.#due ??= job
     this.#messageBytes += job.messageBytes
-    if (job.order === 'crossSlot') this.#crossSlotKeys += job.request.keys.length
-    this.#dependencies.add(job, this.#first)
+    this.#dependencies.add(job)
     if (job.order === 'atOnce') move(job, 'waiting', 'running')
     else if (job.order === 'inTurn') {
       move(job, 'waiting', 'awaitingTurn')
@@ -177,7 +171,6 @@ export class Pipeline {
     job.next = null
     if (this.#first === null) this.#last = null
     this.#answered += 1
-    if (job.order === 'crossSlot') this.#crossSlotKeys -= job.request.keys.length
     const fitting = Math.max(1, Math.floor(ANSWERS_BYTES / this.#owner.send(job.reply)))
     this.#inFlightMax = Math.min(this.#inFlightMax + 1, fitting, IN_FLIGHT_MAX)
     if (this.#waiters.size === 0) return

@@ -24,6 +24,10 @@ export interface Arrival {
 
 export const NO_TOKEN: ErrorReply = new ErrorReply('NOAUTH Authentication required.')
 
+const PORT_OPENED = new ErrorReply(
+  'ERR the Redis port was closed, and is open now; connect again; nothing was done',
+)
+
 /** The cluster clients of these libraries keep a node in their slot map until it says CLUSTERDOWN or a command loses its connection. */
 const KEEPS_SLOT_MAP = /^(?:redis-py|rueidis)/
 
@@ -39,6 +43,8 @@ export class RefusalGuard {
   #shouldFailOver = false
   /** True once NOAUTH has refused a MULTI or SELECT. */
   #hasLostState = false
+  /** Never cleared, because the closed port may have refused a SELECT, a HELLO or a command of a transaction. */
+  #hasMetGate = false
 
   constructor(connection: GuardedConnection) {
     this.#connection = connection
@@ -55,6 +61,17 @@ export class RefusalGuard {
     if (!this.#hasSaidClusterDown || !mayWrite(request)) return request
     // Once the node serves again, a refusal would last for ever. A new connection can write.
     return standIn(request, isIsolated ? refusing : closing)
+  }
+
+  /**
+   * Returns the error for a command that is about to start, given that of a closed port. The connection ends only once the port has
+   * opened, because ioredis shows no error of a connection that ends during its handshake.
+   */
+  atGate(closed: ErrorReply | null): ErrorReply | null {
+    this.#hasMetGate ||= closed !== null
+    if (closed !== null || !this.#hasMetGate) return closed
+    this.#connection.client.end(true)
+    return PORT_OPENED
   }
 
   /** Call this for each reply that is no error, until `mayHaveWritten` is true. */

@@ -21,7 +21,8 @@ export function startCall(first: Job, context: Context, owner: JobOwner, onlyRea
   if (jobs.length >= ALTERNATIONS_MIN && alternates(jobs, context))
     startPrograms(upTo(jobs, isNativeCount), context, owner)
   else if (!startNative(jobs, context, owner)) {
-    upTo(jobs, isNativeWrite)
+    // The keys of a hash tag wait for each other, so a call for each of their writes would make a long pipeline slow.
+    if (typeof first.key === 'string') upTo(jobs, isNativeWrite)
     startPrograms(jobs, jobs.every(isReadJob) ? readContextOf(context) : context, owner)
   }
 }

@@ -6,7 +6,7 @@
 // which the leader admits without reading old values. `SET NX` is always a program, because only a program treats a placeholder as
 // missing, and reports a full quota of locks at once.
 import assert from 'node:assert/strict'
-import { recountRead } from '@quorate/client'
+import { QuorateError, recountRead } from '@quorate/client'
 import {
   CommandError,
   EMPTY_BUFFER,
@@ -46,9 +46,18 @@ export function startNative(jobs: CallJobs, context: Context, owner: JobOwner): 
   for (const { request } of jobs) bytes += request.bytes
   context.batcher.write(writes, bytes, context.isAbandoned).then(
     (results) => endCall(jobs, answerWrites(jobs, results, context, owner), owner),
-    (error: unknown) => endCall(jobs, { stop: 'failed', error }, owner),
+    (error: unknown) => endCall(jobs, progressAfter(error, jobs), owner),
   )
   return true
+}
+
+/** The series of a hash tag has several keys, and the token may lack the right to only one of them. */
+function progressAfter(error: unknown, jobs: CallJobs): CallProgress {
+  const isRefused =
+    error instanceof QuorateError && error.code === 'NOT_ALLOWED' && error.outcome === 'not-done'
+  return isRefused && jobs.length > 1 && typeof jobs[0].key === 'number'
+    ? { stop: 'needsProgram', ran: 0 }
+    : { stop: 'failed', error }
 }
 
 function keepFirst(jobs: CallJobs, count: number, { pipeline }: JobOwner): void {
@@ -143,8 +152,7 @@ function seriesOf(jobs: CallJobs, first: RawWrite, context: Context): [RawWrite,
   const writes: [RawWrite, ...RawWrite[]] = [first]
   for (let last = first; writes.length < jobs.length;) {
     const next = writeOf(jobs[writes.length] as Job, context)
-    if (next === null && typeof jobs[0].key === 'number') return null
-    if (next === null || !mayFollow(last.command, next.command)) break
+    if (next === null || !mayFollow(last, next)) return typeof jobs[0].key === 'number' ? null : writes
     writes.push((last = next))
   }
   return writes
@@ -153,14 +161,16 @@ function seriesOf(jobs: CallJobs, first: RawWrite, context: Context): [RawWrite,
 /**
  * Returns whether `next` may follow `last` in the same series.
  *
- * - Only an INCR may follow an INCR. An INCR that finds a string or overflows 2^53 fails and is repeated as a program. No later write may
- *   overtake that program, and further INCRs fail on the same string. After an overflow, see `overtaken`.
+ * - Only an INCR of the same key may follow an INCR. An INCR that finds a string or overflows 2^53 fails and is repeated as a program. No
+ *   later write may overtake that program, and further INCRs fail on the same string. After an overflow, see `overtaken`.
  * - Nothing follows a conditional write, which is repeated as a program too if it fails.
  * - Deletes share a series only with deletes, because they are still accepted when the disk is full.
  */
-const mayFollow = (last: CommandBody, next: CommandBody): boolean =>
+const mayFollow = ({ key, command: last }: RawWrite, { key: nextKey, command: next }: RawWrite): boolean =>
   !isConditional(last) &&
-  (last.op === 'incr' ? next.op === 'incr' : (last.op === 'del') === (next.op === 'del'))
+  (last.op === 'incr'
+    ? next.op === 'incr' && Buffer.compare(key, nextKey) === 0
+    : (last.op === 'del') === (next.op === 'del'))
 
 const isConditional = (command: CommandBody): boolean =>
   command.op === 'set' && command.condition.type !== 'always'

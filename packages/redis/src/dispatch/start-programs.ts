@@ -1,13 +1,13 @@
 // Sends the commands and transactions of one key or slot as programs that run in their order (docs/internals/redis-port.md, "Calls").
 import assert from 'node:assert/strict'
-import { ErrorReply } from '@quorate/redis-commands'
+import { ErrorReply, isPinnedDatabase } from '@quorate/redis-commands'
 import type { Context } from '../context.ts'
 import { runAllAtLeader } from '../programs/leader.ts'
 import { type PortProgram, type PreparedCommand, programOf } from '../programs/prepare.ts'
 import { routeOf, writesTooMuch } from '../programs/route.ts'
 import { startAddition } from './additions.ts'
 import { endCall, type JobOwner } from './end-call.ts'
-import { type CallJobs, isNativeWrite, preparedOf } from './job.ts'
+import { type CallJobs, isNativeWrite, type Job, preparedOf } from './job.ts'
 import { type Part, replyOf, runPart } from './run-part.ts'
 
 /**
@@ -45,7 +45,7 @@ export function startPrograms(candidates: CallJobs, context: Context, owner: Job
 
 /**
  * A program shows only the last change of each key. Each transaction is therefore a program of its own, which also lets it succeed or fail
- * alone, and no program has two native writes.
+ * alone, and a native write shares its program with no other write.
  */
 function partsOf(jobs: CallJobs, context: Context, owner: JobOwner): Part[] {
   const parts: Part[] = []
@@ -56,7 +56,7 @@ function partsOf(jobs: CallJobs, context: Context, owner: JobOwner): Part[] {
     if (commands.length === 0) break
     const isTransaction = job.transaction !== null
     const mayShare = !isTransaction && !writesTooMuch(commands)
-    if (open !== null && mayShare && !(isNativeWrite(job) && open.jobs.some(({ writes }) => writes))) {
+    if (open !== null && mayShare && !hidesNativeWrite(job, open.jobs)) {
       if (sharedArguments >= SHARED_ARGUMENTS_MAX) break
       sharedArguments += argumentsOf(commands[0])
       open.jobs.push(job)
@@ -72,6 +72,11 @@ function partsOf(jobs: CallJobs, context: Context, owner: JobOwner): Part[] {
   const alone = parts.length > 1 ? parts.findIndex(leavesAlone) : -1
   return alone === -1 ? parts : parts.slice(0, Math.max(1, alone))
 }
+
+const hidesNativeWrite = (job: Job, earlier: CallJobs): boolean =>
+  job.writes &&
+  !isPinnedDatabase(job.database) &&
+  earlier.some(isNativeWrite(job) ? ({ writes }) => writes : isNativeWrite)
 
 /** A script may do little with its arguments, so they do not count. */
 const argumentsOf = (command: PreparedCommand | undefined): number =>

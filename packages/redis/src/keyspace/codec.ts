@@ -1,16 +1,11 @@
 // The codec through which Redis clients access the values of native clients.
 import { type Codec, resolveCodec } from '@quorate/client'
-import { redisStringOf, toRedisString } from '@quorate/redis-commands'
 import {
   createBoundedUnpacker,
   isCollectionHead,
-  isLargeValueHead,
-  isTaggedValue,
   KEEPS_LARGE_HEAD,
   KEEPS_TAG_HEADER,
   READS_SLICES,
-  redisTypeOf,
-  type Value,
 } from '@quorate/protocol'
 
 const msgpack = resolveCodec('msgpack')
@@ -41,19 +36,3 @@ export const redisCodec: Codec &
     }
   },
 }
-
-/** Returns the value that a client with `redisCodec` stores as exactly `value`. */
-export const clientValueOf = (value: Value): unknown =>
-  value.type === 'integer' ? value.integer : new OpaqueBytes(value.bytes)
-
-/** Returns the string that `GET` shows for a value that `redisCodec` has decoded. */
-export const stringOfDecoded = (value: unknown): Buffer =>
-  value instanceof OpaqueBytes ? redisStringOf({ type: 'bytes', bytes: value }) : toRedisString(value)
-
-/** Returns the Redis type of a value that `redisCodec` has decoded, or `tagged` for a value that no command shows. */
-export const typeOfDecoded = (value: unknown): string =>
-  value instanceof OpaqueBytes ? (isTaggedValue(value) ? 'tagged' : redisTypeOf(value)) : 'string'
-
-/** Returns true if `redisCodec` has decoded the head of a large string. */
-export const isDecodedLargeHead = (value: unknown): boolean =>
-  value instanceof OpaqueBytes && isLargeValueHead(value)

@@ -9,19 +9,16 @@
 // - A shard is still loading: DBSIZE and `INFO keyspace` list the keys, and a plain INFO estimates.
 // - The token may not read all keys: DBSIZE is refused, and INFO estimates.
 // - Expired keys await the sweep: DBSIZE lists a small database. Otherwise the counts include those keys.
-// - Inside MULTI, DBSIZE lists the slots of later commands, and INFO runs last.
 // - A shard does not answer: DBSIZE fails, and INFO estimates, so a plain INFO never fails.
 import { QuorateError } from '@quorate/client'
 import { EMPTY_BUFFER, prefixOf } from '@quorate/redis-commands'
-import { type DatabaseCount, databaseOfKey, isDataKind, slotOf } from '@quorate/protocol'
-import { ALL_SLOTS, rangesWithin, type SlotRange } from '../cluster/topology.ts'
+import { type DatabaseCount, databaseOfKey, isDataKind } from '@quorate/protocol'
+import { ALL_SLOTS, type SlotRange } from '../cluster/topology.ts'
 import type { Context } from '../context.ts'
 import { listNames } from './list-names.ts'
 
 /** A database of up to this many keys is listed if its count may include expired keys. */
 const EXACT_KEYS_MAX = 10_000
-/** If a MULTI has changed more slots than this after a DBSIZE, the whole database is listed. */
-const LISTED_SLOTS_MAX = 256
 
 /** A client can drop a key that two nodes list, but cannot correct a sum. A node therefore counts only its current slots. */
 const countedSlots = ({ clusterClient, topology }: Context): readonly SlotRange[] =>
@@ -29,12 +26,8 @@ const countedSlots = ({ clusterClient, topology }: Context): readonly SlotRange[
 
 /** Resolves with the number of keys in the client's database. */
 export async function countDatabase(context: Context): Promise<number> {
-  const { cache, overlay, client } = context
-  // Inside MULTI, the shards' counts already include the later commands on these slots.
-  const changed = new Set([...(overlay?.values() ?? [])].map(({ key }) => slotOf(key)))
-  if (changed.size > LISTED_SLOTS_MAX) return countListed(context, ALL_SLOTS)
-  const listed = [...changed].toSorted((left, right) => left - right)
-  const slots = countedSlots(context).flatMap((range) => without(range, listed))
+  const { cache, client } = context
+  const slots = countedSlots(context)
   const counts = await cache
     .countKeys({ prefix: prefixOf(client.database), slots })
     .catch((error: unknown) => {
@@ -43,29 +36,10 @@ export async function countDatabase(context: Context): Promise<number> {
       throw error
     })
   const { keys = 0, isExact = true } = counts?.find(({ database }) => database === client.database) ?? {}
-  if (counts === null || (!isExact && keys <= EXACT_KEYS_MAX)) return countListed(context, ALL_SLOTS)
-  return (
-    keys +
-    (await countListed(
-      context,
-      listed.map((slot) => ({ first: slot, last: slot })),
-    ))
-  )
-}
-
-async function countListed(context: Context, ranges: readonly SlotRange[]): Promise<number> {
-  const slots = ranges.flatMap((range) => rangesWithin(countedSlots(context), range))
+  if (counts !== null && (isExact || keys > EXACT_KEYS_MAX)) return keys
   let count = 0
   for await (const { names } of listNames(context, {}, slots)) count += names.length
   return count
-}
-
-/** Returns the parts of the range between the slots, which must be in ascending order. */
-function without({ first, last }: SlotRange, slots: readonly number[]): SlotRange[] {
-  const inside = slots.filter((slot) => first <= slot && slot <= last)
-  return [first - 1, ...inside]
-    .map((before, at) => ({ first: before + 1, last: (inside[at] ?? last + 1) - 1 }))
-    .filter((part) => part.first <= part.last)
 }
 
 export type KeyspaceCount = Omit<DatabaseCount, 'isExact'>

@@ -9,6 +9,7 @@ import {
   FLUSH_LEVEL,
   flushAtOnce,
   type KeyRange,
+  type PinnedDatabase,
   pinnedDatabases,
   type Program,
 } from '@quorate/protocol'
@@ -16,7 +17,6 @@ import { ALL_SLOTS } from '../cluster/topology.ts'
 import type { ClientState, Context } from '../context.ts'
 import { failureOf, partialFailure } from '../protocol/failure-of.ts'
 import { unless } from '../state/store.ts'
-import { nameOf } from './key-read.ts'
 
 const BATCH_KEYS = 1_000
 /** With two batches in flight, followers and disks work on one while the leader prepares the other. More would delay other clients. */
@@ -32,7 +32,7 @@ export const flushesAtOnce = ({ server }: Pick<Context, 'server'>, database: num
  */
 export async function flushKeys(context: Context, isAll: boolean): Promise<Reply> {
   const failures: unknown[] = []
-  let hasStarted = (context.overlay?.size ?? 0) > 0
+  let hasStarted = false
   const clear = async (batch: readonly Buffer[]): Promise<void> => {
     for (const end of (await context.cache.delMany(batch, unless(context.isAbandoned))).values()) {
       hasStarted ||= typeof end === 'boolean' || end.outcome === 'unknown'
@@ -66,31 +66,28 @@ async function flushWholeDatabases(
   isAll: boolean,
   failures: unknown[],
 ): Promise<Set<number>> {
-  const { cache, client, overlay, isAbandoned } = context
+  const { cache, client, isAbandoned, tracking } = context
   const flushed = new Set<number>()
-  // The keys of the overlay were written after this command.
-  if ((overlay?.size ?? 0) > 0) return flushed
   const sender = {
     runProgram: (program: Program) => cache.runProgram({ ...program, isAborted: isAbandoned }),
   }
   const chosen = pinnedDatabases.filter(
     ({ number }) => (isAll || number === client.database) && flushesAtOnce(context, number),
   )
-  await Promise.all(
-    chosen.map(async (database) => {
-      try {
-        if (await flushAtOnce(sender, database)) flushed.add(database.number)
-      } catch (error) {
-        // The reply must not say that nothing was done if any flush may have happened.
-        if (error instanceof QuorateError && error.outcome === 'unknown') failures.unshift(error)
-        else failures.push(error)
-      }
-    }),
-  )
+  const flush = async (database: PinnedDatabase): Promise<void> => {
+    try {
+      if (await flushAtOnce(sender, database)) flushed.add(database.number)
+    } catch (error) {
+      // The reply must not say that nothing was done if any flush may have happened.
+      if (error instanceof QuorateError && error.outcome === 'unknown') failures.unshift(error)
+      else failures.push(error)
+    }
+  }
+  if (chosen.length > 0) await tracking.node.aroundFlush(tracking.token, () => Promise.all(chosen.map(flush)))
   return flushed
 }
 
-/** In standalone mode, FLUSHALL spares the databases that the client cannot select, and so the keys of Quorate's client. */
+/** At the plain port, FLUSHALL spares the databases that the client cannot select, and so the keys of Quorate's client. */
 function rangesOf(
   { database, settings }: ClientState,
   isAll: boolean,
@@ -106,7 +103,7 @@ function rangesOf(
 
 /** Yields the stored keys that the flush deletes. */
 async function* batchesOf(
-  { cache, overlay, client }: Context,
+  { cache, client }: Context,
   ranges: readonly KeyRange[],
   isAll: boolean,
   flushed: ReadonlySet<number>,
@@ -120,8 +117,7 @@ async function* batchesOf(
         // entries had no time to live.
         const database = databaseOfKey(stored)
         if (kind === 'lock' || flushed.has(database) || !(isAll || database === client.database)) continue
-        const key = bufferOf(stored)
-        if (overlay?.has(nameOf(key)) !== true && batch.push(key) === BATCH_KEYS) yield batch.splice(0)
+        if (batch.push(bufferOf(stored)) === BATCH_KEYS) yield batch.splice(0)
       }
     }
   if (batch.length > 0) yield batch

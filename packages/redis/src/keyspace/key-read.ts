@@ -25,7 +25,7 @@ export interface KeyRead {
 /** Indexed by `nameOf`. */
 export type KeyReads = ReadonlyMap<string, KeyRead>
 
-export function readKey(store: Pick<Store, 'getEntry'>, key: Buffer, withValue = true): Promise<KeyRead> {
+export function readKey(store: Pick<Store, 'getEntry'>, key: Buffer): Promise<KeyRead> {
   let found: Extract<Result, { type: 'entry' }> | undefined
   let seenAt: Position | null = null
   const reading = store.getEntry(key, {
@@ -36,8 +36,8 @@ export function readKey(store: Pick<Store, 'getEntry'>, key: Buffer, withValue =
   })
   // Spreading objects here would cost more than the rest of the read.
   return reading.then((entry) => ({
-    entry: withValue || entry === undefined ? entry : withoutValue,
-    stored: withValue ? found?.value : undefined,
+    entry,
+    stored: found?.value,
     version: entry?.version ?? found?.version ?? 0,
     expiresAt: found?.expiresAt ?? 0,
     bytes: found?.value.type === 'bytes' ? found.value.bytes.length : 0,
@@ -58,17 +58,9 @@ function takeBack(store: object, { entry, version }: KeyRead): void {
   else if (version === 0) recountRead(store, 'miss', 'nothing')
 }
 
-const withoutValue = { value: null }
-
 export interface KeyReadOptions {
   /** The reads of a previous, failed attempt. They reveal which keys other clients keep changing. */
   readonly earlier?: KeyReads | undefined
-  /** If false, values are omitted from the entries and the size limit does not apply. Default true. */
-  readonly withValues?: boolean
-  /** If true, the first read of each key counts in the hit rate. Default: true unless an earlier attempt has counted. */
-  readonly isCounted?: boolean
-  /** Returns true if the reads need not be repeated. Default: `isConsistentSnapshot`. */
-  readonly isSufficient?: (reads: readonly KeyRead[]) => boolean
 }
 
 /** The maximum number of reads in flight. The Quorate client refuses more than 100,000, and is shared with other connections. */
@@ -80,7 +72,7 @@ const UNPACED_READS_MAX = 3_000
  * One request for each turn keeps the turns of port and leader short (rule 20), but lets writes come between the requests. After a failed
  * attempt, the requests leave together, because keys that others write steadily would otherwise never show one moment.
  */
-export const isPaced = (keys: readonly Buffer[], before: KeyReads | undefined): boolean =>
+const isPaced = (keys: readonly Buffer[], before: KeyReads | undefined): boolean =>
   before === undefined && keys.length > UNPACED_READS_MAX
 
 /**
@@ -91,20 +83,16 @@ export const isPaced = (keys: readonly Buffer[], before: KeyReads | undefined): 
 export async function readSnapshot(
   { cache, runtime }: Pick<Context, 'cache' | 'runtime'>,
   keys: readonly Buffer[],
-  {
-    earlier: before,
-    withValues = true,
-    isCounted = before === undefined,
-    isSufficient = isConsistentSnapshot,
-  }: KeyReadOptions = {},
+  { earlier: before }: KeyReadOptions = {},
 ): Promise<KeyReads> {
   const reads = new Map<string, KeyRead>()
   let bytes = 0
   const readOne = async (key: Buffer): Promise<void> => {
-    const seen = await readKey(cache, key, withValues)
+    const seen = await readKey(cache, key)
     const name = nameOf(key)
-    if (!isCounted || reads.has(name)) takeBack(cache, seen)
-    if (withValues) bytes += seen.bytes - (reads.get(name)?.bytes ?? 0)
+    // Only the first read of a key counts in the hit rate.
+    if (before !== undefined || reads.has(name)) takeBack(cache, seen)
+    bytes += seen.bytes - (reads.get(name)?.bytes ?? 0)
     if (bytes > REPLY_BYTES_MAX) throw new CommandError(valuesTooLarge)
     reads.set(name, seen)
   }
@@ -121,7 +109,7 @@ export async function readSnapshot(
         )
   }
   await readAll(keys)
-  if (isSufficient([...reads.values()])) return reads
+  if (isConsistentSnapshot([...reads.values()])) return reads
   // For a consistent snapshot, missing keys and frequently changing keys must be read together in one request. Stable keys can be read
   // afterwards, because their versions prove that they have not changed since that request.
   const [changing, missing, stable]: [Buffer[], Buffer[], Buffer[]] = [[], [], []]

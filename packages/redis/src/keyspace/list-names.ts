@@ -1,10 +1,9 @@
 // Lists the keys of a client's database (docs/internals/redis-port.md, "Whole databases").
-import { bufferOf, CommandError, EMPTY_BUFFER, prefixOf } from '@quorate/redis-commands'
-import { databaseOfKey, isDataKind, slotOf, startsWith } from '@quorate/protocol'
-import { ALL_SLOTS, hasSlot, type SlotRange } from '../cluster/topology.ts'
+import { CommandError, EMPTY_BUFFER, prefixOf } from '@quorate/redis-commands'
+import { databaseOfKey, isDataKind, startsWith } from '@quorate/protocol'
+import { ALL_SLOTS, type SlotRange } from '../cluster/topology.ts'
 import type { Context, NamePage } from '../context.ts'
 import { unwantedRead } from '../protocol/failure-of.ts'
-import { nameOf } from './key-read.ts'
 
 export interface NameFilter {
   readonly literalPrefix?: Buffer
@@ -26,7 +25,7 @@ export async function* listNames(
   slots: readonly SlotRange[] = listedSlots(context),
   last: Uint8Array = EMPTY_BUFFER,
 ): AsyncGenerator<NamePage> {
-  const { cache, overlay } = context
+  const { cache } = context
   const { database } = context.client
   const { length } = prefixOf(database)
   const prefix = new Uint8Array(Buffer.concat([prefixOf(database), literalPrefix]))
@@ -34,25 +33,13 @@ export async function* listNames(
     (type ?? kind) === kind && databaseOfKey(key) === database
   // The caller may have changed its database or pattern since it got the position.
   const after = startsWith(last, prefix) ? last : EMPTY_BUFFER
-  const overlaid = [...(overlay?.values() ?? [])]
-    .filter(
-      ({ key, type: kind }) =>
-        kind !== null && isWanted(key, kind) && startsWith(key, prefix) && hasSlot(slots, slotOf(key)),
-    )
-    .filter(({ key }) => Buffer.compare(key, after) > 0)
-    .map(({ key }) => key.subarray(length))
   const range = { prefix, slots, after, ...(pattern !== undefined && { pattern }) }
-  // These keys come first, because the caller may stop at any position.
-  if (overlaid.length > 0) yield { names: overlaid, examined: 0, listedUpTo: null }
-  for await (const { keys, examined, listedUpTo, workUs } of cache.scanKeys(range, limit)) {
+  for await (const { keys, examined, listedUpTo, version, workUs } of cache.scanKeys(range, limit)) {
     if (context.isUnwanted?.() === true) throw new CommandError(unwantedRead)
     context.client.work?.scanned(workUs, keys.length)
     const names = keys
-      .filter(
-        ({ key, kind }) =>
-          isDataKind(kind) && isWanted(key, kind) && overlay?.has(nameOf(bufferOf(key))) !== true,
-      )
+      .filter(({ key, kind }) => isDataKind(kind) && isWanted(key, kind))
       .map(({ key }) => Buffer.from(key.buffer, key.byteOffset + length, key.length - length))
-    yield { names, examined, listedUpTo }
+    yield { names, examined, listedUpTo, version }
   }
 }

@@ -1,9 +1,9 @@
 // Keeps a client's own DEL or EXPIRE of a missing key from aborting its transaction (decision 34). In Redis such a command changes
 // nothing. Here it would delete or touch the placeholder, so the port answers it from a read.
 import { ErrorReply } from '@quorate/redis-commands'
+import { storedKeysOf } from '../cluster/slots.ts'
 import type { ClientState, PortCommand, Context, PortRequest } from '../context.ts'
 import { nameOf, readUncounted } from '../keyspace/key-read.ts'
-import { storedKeysOf } from '../keyspace/split.ts'
 import { prepareCommand, programOf } from '../programs/prepare.ts'
 import { runOnMissingKeys } from '../programs/run-at-port.ts'
 import type { CommandReply } from '../protocol/reply.ts'
@@ -44,6 +44,5 @@ async function replyIfMissing(
   const command = prepareCommand(request, context.client.database)
   if (command instanceof ErrorReply) return command
   const result = runOnMissingKeys(context, programOf([command], context))
-  // A program fails for keys of several slots, which DEL accepts.
-  return result.type === 'ran' && !(result.replies[0] instanceof ErrorReply) ? result.replies[0] : undefined
+  return result.type === 'ran' ? result.replies[0] : undefined
 }

@@ -12,7 +12,7 @@ import { isPlaceholder, PLACEHOLDER_MARK, VACANT } from '@quorate/protocol'
 import { type KeyRead, nameOf, readUncounted } from '../keyspace/key-read.ts'
 import type { CommandReply } from '../protocol/reply.ts'
 import type { Store, Watched, WatchedKey } from '../state/store.ts'
-import type { CommandPart } from './plan.ts'
+import type { QueuedCommand } from './transaction.ts'
 import { unpooledBuffer } from '../protocol/unpooled.ts'
 
 /** How long a missing key can be watched. After this time its placeholder expires and the transaction aborts. */
@@ -40,11 +40,11 @@ export async function watchKey(store: Store, name: Buffer): Promise<WatchedKey> 
 /** Returns `watched` without the placeholders that a committed transaction is known to have overwritten, which saves EXEC a read. */
 export function withoutOverwritten(
   watched: Watched,
-  parts: readonly CommandPart[],
+  commands: readonly QueuedCommand[],
   replies: readonly CommandReply[],
 ): Watched {
   const remaining = new Map(watched)
-  for (const [at, { request, keys }] of parts.entries()) {
+  for (const [at, { request, keys }] of commands.entries()) {
     const reply = replies[at]
     if (!CREATIONS.has(request.name) || !(reply === OK || (typeof reply === 'number' && reply > 0))) continue
     for (const name of keys.map(nameOf)) {

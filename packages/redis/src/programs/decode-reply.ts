@@ -11,7 +11,7 @@ import {
   limitOf,
   type ProgramReply,
 } from '@quorate/redis-commands'
-import type { ProgramResult, VersionRange } from '@quorate/protocol'
+import { pinnedDatabases, type ProgramResult, type VersionRange } from '@quorate/protocol'
 import type { ClientState } from '../context.ts'
 import { ScriptError, withCause } from '../protocol/error-causes.ts'
 import { reportProgram } from '../state/command-work.ts'
@@ -31,11 +31,17 @@ export type PortProgramReply =
   | Exclude<ProgramReply, { type: 'ran' | 'tooLarge' }>
 
 const pinnedFull = new ErrorReply(
-  "OOM locks and other non-evictable entries have reached their limit (10% of their shard's share of --max-bytes): delete some, or raise --max-bytes; nothing was done",
+  "OOM locks and other non-evictable entries have reached their limit (10% of their shard's share of --max-bytes): delete some, raise --max-bytes, or name the locks with: quorate redis --lock-prefixes PREFIXES; nothing was done",
 )
-const databaseFull = new ErrorReply(
-  'OOM this database has reached its limit (half of --max-bytes), and its policy evicts nothing more; nothing was done',
-)
+
+/** The command line knows a database only under its number at the plain port. */
+function databaseFull(stored: number): ErrorReply {
+  const number = pinnedDatabases.findIndex((one) => one.number === stored)
+  return new ErrorReply(
+    'OOM this database has reached its limit (half of --max-bytes), and its policy evicts nothing more: delete keys, raise --max-bytes, ' +
+      `or for a cache run: quorate redis --eviction-policy ${number < 0 ? 'NUMBER' : number}=allkeys-lru (--lock-prefixes keeps its locks); nothing was done`,
+  )
+}
 
 /** Also credits the leader's work to the commands, even if the run was discarded. */
 export function decodeResult(
@@ -66,7 +72,7 @@ function replyIn(
     case 'pinnedFull':
       return { type: 'failed', error: pinnedFull }
     case 'databaseFull':
-      return { type: 'failed', error: databaseFull }
+      return { type: 'failed', error: databaseFull(commands[0]?.database ?? 0) }
     case 'replyInRows':
     case 'replyDropped':
       return assert.fail(`the client has passed on the status ${status}`)

@@ -15,9 +15,9 @@ import {
 } from '@quorate/redis-commands'
 import { exceedsKeyLimit } from '@quorate/protocol'
 import type { Random } from '@quorate/runtime'
+import { storedKeysOf } from '../cluster/slots.ts'
 import type { Context, PortRequest } from '../context.ts'
 import { errorReplyOf } from '../protocol/failure-of.ts'
-import { storedKeysOf } from '../keyspace/split.ts'
 import type { CommandWork } from '../state/command-work.ts'
 import { scriptCache } from '../state/script-cache.ts'
 
@@ -53,7 +53,7 @@ export interface PortProgram extends Omit<ProgramBody, 'scripts'> {
 
 export const newSeed = (random: Random): number => Math.floor(random.next() * 2 ** 30)
 
-const [EVALSHA, EVALSHA_RO] = [Buffer.from('evalsha'), Buffer.from('evalsha_ro')]
+const [EVALSHA, EVALSHA_RO, NO_KEYS] = [Buffer.from('evalsha'), Buffer.from('evalsha_ro'), Buffer.from('0')]
 
 /** The request must be valid. Returns the reply if the command fails without a program. */
 export function prepareCommand(
@@ -89,6 +89,20 @@ export function prepareCommand(
   bySha[1] = Buffer.from(script.sha, 'latin1')
   return { database, argv: bySha, keys, script, isReadOnly: isReadOnly || declaresNoWrites(script.source) }
 }
+
+/** Returns the call of a script that declares no keys. */
+export const scriptCall = (
+  script: Script,
+  args: readonly Buffer[],
+  database: number,
+  isReadOnly: boolean,
+): PreparedCommand => ({
+  database,
+  argv: [isReadOnly ? EVALSHA_RO : EVALSHA, Buffer.from(script.sha, 'latin1'), NO_KEYS, ...args],
+  keys: [],
+  script,
+  isReadOnly,
+})
 
 /** Makes a program of at least one command on one slot. Unless they are a transaction, the commands succeed or fail one by one. */
 export function programOf(

@@ -1,7 +1,6 @@
 // Runs a program that writes nothing at the port, on linearizable reads of its keys (docs/internals/redis-port.md, "Runs at the port").
 //
-// A huge read of strings runs at the port. Unlike a program at a leader, it can meet conflicts and give up, as can a huge MGET or
-// EXISTS of several slots (../keyspace/many-keys.ts).
+// A huge read of strings runs at the port. Unlike a program at a leader, it can meet conflicts and give up.
 //
 // A run guesses that unread keys are missing, reads them, and is repeated. A script without keys leaves for a leader at its first key.
 import { CommandError, type ProgramOutcome, type ProgramReply, ReplySize } from '@quorate/redis-commands'

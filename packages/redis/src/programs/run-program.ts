@@ -4,7 +4,7 @@
 // node asks its peers for a script, the connection starts no later command.
 import assert from 'node:assert/strict'
 import { QuorateError } from '@quorate/client'
-import { CommandError, ErrorReply, type PublishedMessage } from '@quorate/redis-commands'
+import { CommandError, ErrorReply, isPinnedDatabase, type PublishedMessage } from '@quorate/redis-commands'
 import { checkSlots } from '../cluster/slots.ts'
 import type { Context, PortRequest } from '../context.ts'
 import type { CommandReply } from '../protocol/reply.ts'
@@ -31,7 +31,7 @@ export type PortProgramOutcome =
 export async function runAsProgram(request: PortRequest, context: Context): Promise<CommandReply> {
   const command = prepareCommand(request, context.client.database)
   if (command instanceof ErrorReply) return command
-  if (command.script === null) checkSlots(command.keys)
+  if (!isPinnedDatabase(command.database)) checkSlots(command.keys)
   return runOne(context, programOf([command], context))
 }
 

@@ -49,7 +49,7 @@ export const isIndeterminate = (reply: PortReply): boolean =>
 export const isAbortedWithoutEffect = (error: unknown): boolean =>
   error instanceof QuorateError && error.code === 'ABORTED' && error.outcome === 'not-done'
 
-/** Rewords a failure for a command that was split into several operations, some of which may have taken effect. */
+/** Rewords a failure for a command that goes on in steps, some of which may have taken effect. */
 export const partialFailure = (failure: ErrorReply): ErrorReply =>
   new OperationFailure(
     failure instanceof OperationFailure
@@ -58,16 +58,6 @@ export const partialFailure = (failure: ErrorReply): ErrorReply =>
     'partial',
     causeOf(failure),
   )
-
-/** Combines the failures of a command that was split into `all` writes into one error. Returns null if no write failed. */
-export function failureOfSome(failed: readonly ErrorReply[], all: number): ErrorReply | null {
-  const [first] = failed
-  if (first === undefined) return null
-  const isNothingDone =
-    failed.length === all &&
-    failed.every((one) => !(one instanceof OperationFailure) || one.outcome === 'not-done')
-  return isNothingDone ? first : partialFailure(first)
-}
 
 /**
  * The code is never CLUSTERDOWN, TRYAGAIN or another that invites a retry: go-redis would send the whole pipeline again, including the

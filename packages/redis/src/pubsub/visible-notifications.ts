@@ -1,5 +1,5 @@
-// In standalone mode, a change in the databases 16 to 31 is announced under both of its database's numbers, so `__keyspace@0__` carries
-// the changes of two databases. This file decides which notifications a connection sees (docs/internals/redis-port.md, "Standalone mode").
+// A change in the databases 16 to 31 is announced under both of its database's numbers, so `__keyspace@0__` carries the changes of
+// both ports' database 0. This file decides which notifications a connection sees (docs/internals/redis-port.md, "Two ports").
 import { bufferOf, isPinnedDatabase } from '@quorate/redis-commands'
 import { databaseOfKey } from '@quorate/protocol'
 

@@ -131,7 +131,7 @@ export class AbandonedCommands implements Abandonment {
 
   refusalOf(job: Job): ErrorReply | null {
     const { request, order, transaction, database } = job
-    // A transaction of several slots must fail whole, so it cannot leave the check to its calls.
+    // A barrier may make several calls, and should fail before the first of them.
     if (order === 'barrier') this.#deps.stalls.check()
     const hasGivenUp = this.#givesUp()
     const isUnwanted = this.isUnread() && isReadJob(job)
@@ -171,9 +171,9 @@ export class AbandonedCommands implements Abandonment {
 }
 
 /** A barrier may use any slot. */
-function usesSlot({ key, crossSlotKeys, order }: Job, isWanted: (slot: number) => boolean): boolean {
+function usesSlot({ key, order }: Job, isWanted: (slot: number) => boolean): boolean {
   if (key !== null) return isWanted(typeof key === 'number' ? key : slotOf(Buffer.from(key, 'latin1')))
-  return crossSlotKeys === null ? order === 'barrier' : [...crossSlotKeys.values()].some(isWanted)
+  return order === 'barrier'
 }
 
 const usesKeysOrPublishes = ({ definition }: PortRequest): boolean =>

@@ -279,8 +279,7 @@ export class RespConnection
       const counter = this.#deps.commandStats.counterOf(request)
       this.#lastCommand = counter.name
       this.#dispatcher.added(job, counter)
-      this.#isSliceCheckDue =
-        job.order === 'barrier' || job.order === 'crossSlot' || job.number % COMMANDS_PER_CHECK === 0
+      this.#isSliceCheckDue = job.order === 'barrier' || job.number % COMMANDS_PER_CHECK === 0
       source.needsInput = source.reader.unreadBytes === 0
       hasAdded = true
     }
@@ -425,15 +424,6 @@ export class RespConnection
     this.#dispatcher.work.close()
     this.#dispatcher.release()
     this.#source.releaseRoom(true)
-  }
-
-  /** A client must not go on in other databases than it began in, so a change of standalone mode closes the connection. */
-  settingsChanged(settings: CommandSettings): void {
-    if (settings.isStandalone === this.client.settings.isStandalone) this.client.settings = settings
-    else if (!this.#dispatcher.isOutdated) {
-      this.#dispatcher.isOutdated = true
-      void this.stop()
-    }
   }
 
   /** Refuses the writes that the client has sent so far. It starts nothing, because the caller may be in the middle of a call. */

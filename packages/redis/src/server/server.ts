@@ -1,6 +1,6 @@
 // Listens for Redis clients.
 import type { AddressInfo, Server } from 'node:net'
-import type { Cache } from '@quorate/client'
+import { type Cache, QuorateError } from '@quorate/client'
 import type { CommandSettings } from '@quorate/redis-commands'
 import type { ClusterContact, PortAccess } from '@quorate/protocol'
 import { LISTEN_BACKLOG } from '@quorate/runtime'
@@ -58,7 +58,7 @@ export interface RedisServerOptions
   /** Returns the address of a node for clients that are not in cluster mode. Default: `endpointOf`. */
   readonly plainEndpointOf?: TopologyDeps['endpointOf']
   /**
-   * Serves cluster-mode clients, which send each node only the commands for that node's slots. Default false: every node serves all slots.
+   * If true, the port is a node of a Redis Cluster, whose clients send it only the commands for its slots. Default false: it is one Redis.
    */
   readonly isCluster?: boolean
   /** Returns the limit that `bound` has set, for INFO and CONFIG GET. Default: none. */
@@ -73,6 +73,8 @@ export interface RedisServerOptions
   readonly countReads?: ServerInfo['countReads']
   /** Called when the node has reached no leader for five seconds, and when it reaches one again. */
   readonly isolationChanged?: (isIsolated: boolean) => void
+  /** Called when the cluster's settings make the plain port refuse all commands, and when they let it serve again. */
+  readonly gateChanged?: (isClosed: boolean) => void
   /** Give the same state to all ports of a node. It also holds their clock, timers and randomness. */
   readonly shared?: SharedState
   /** The wall clock, which must agree with that of `shared`, the default. */
@@ -274,15 +276,22 @@ function statisticsFor(
 
 /** Follows the cluster's settings and tokens. Every command waits for its pooled client, so none runs before the settings are known. */
 function followPlan(
-  { access, connect, watchSettings: watch, isCluster = false }: RedisServerOptions,
+  {
+    access,
+    connect,
+    watchSettings: watch,
+    isCluster = false,
+    gateChanged = () => undefined,
+  }: RedisServerOptions,
   connections: ReadonlySet<RespConnection>,
   { clientDirectory, runtime: { timers } }: SharedState,
-): Pick<ConnectionDeps, 'access' | 'after' | 'clientPool' | 'settings'> & Pick<ServerInfo, 'policyOf'> {
+): Pick<ConnectionDeps, 'access' | 'after' | 'clientPool' | 'refusal' | 'settings'> &
+  Pick<ServerInfo, 'policyOf'> {
   const after = (ms: number, run: () => void): void => void backgroundTimer(timers, ms, run)
   const changed = (settings: CommandSettings): void => {
-    for (const connection of connections) connection.settingsChanged(settings)
+    for (const { client } of connections) client.settings = settings
   }
-  const settings = new PortSettings({ isCluster, watch, changed, after })
+  const settings = new PortSettings({ isCluster, watch, changed, gateChanged, after })
   const tokens: PortTokens = new PortTokens({
     access,
     after,
@@ -294,7 +303,10 @@ function followPlan(
   const clientPool = new ClientPool(timers, async (token) => {
     if (token !== null) await tokens.whenKnown(token)
     const cache = await connect(token)
-    await settings.whenKnown()
+    if (!(await settings.whenKnown())) {
+      await cache.close()
+      throw new QuorateError('TIMEOUT', 'not-done', "this node has not received the cluster's settings")
+    }
     clientDirectory.completeEarlyIds()
     return cache
   })
@@ -303,6 +315,7 @@ function followPlan(
     after,
     clientPool,
     settings: () => settings.current,
+    refusal: () => settings.refusal,
     policyOf: (database) => settings.policyOf(database),
   }
 }

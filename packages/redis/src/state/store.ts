@@ -4,9 +4,9 @@ import { type AbortCheck, type AbortOption, IS_ABORTED, type RawClient } from '@
 
 export interface Store
   extends
-    Pick<Cache, 'get' | 'getEntry' | 'set' | 'del' | 'delMany' | 'transact'>,
+    Pick<Cache, 'get' | 'getEntry' | 'set' | 'del' | 'delMany'>,
     Partial<Pick<Cache, 'shardMap' | 'status'>>,
-    Pick<RawClient, 'runProgram' | 'scanKeys' | 'countKeys'> {}
+    Pick<RawClient, 'runProgram' | 'scanKeys' | 'countKeys' | 'watchKinds'> {}
 
 /** Returns the options of a write that makes no further attempt once `isAborted` returns true. */
 export const unless = (isAborted: AbortCheck): OperationOptions & AbortOption => ({ [IS_ABORTED]: isAborted })

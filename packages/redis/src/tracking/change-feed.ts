@@ -27,8 +27,8 @@ export interface ChangeFeedDeps {
 }
 
 export interface FeedListener {
-  /** Changes may have been missed, or cannot arrive at present. */
-  missedChanges(): void
+  /** Changes may have been missed, or cannot arrive at present. `isFlushing` is true while a flush of the token runs at this node. */
+  missedChanges(isFlushing: boolean): void
   /** No further change will be reported. */
   feedEnded(): void
   /** Called every `TICK_MS`. */
@@ -62,6 +62,8 @@ export class ChangeFeed<Listener extends FeedListener> {
   #isReady = false
   /** The number of gaps since the last tick. */
   #gaps = 0
+  /** The number of unfinished calls of `aroundFlush`. */
+  #flushes = 0
   #outageTicks = 0
   #idleTicks = 0
   #hasEnded = false
@@ -84,6 +86,27 @@ export class ChangeFeed<Listener extends FeedListener> {
   /** Resolves when the watches have begun, or have not for so long that it is an outage. Rejects if the feed ends first. */
   async started(): Promise<void> {
     this.#idleTicks = 0
+    await this.#untilBegun()
+  }
+
+  /**
+   * Runs a flush that the watches would report as gaps. A gap that arrived after the flush's reply would invalidate the keys that clients
+   * have read since, so new watches begin before this resolves.
+   */
+  async aroundFlush(flush: () => Promise<unknown>): Promise<void> {
+    this.#flushes += 1
+    try {
+      await flush()
+      if (this.#client === null || this.#hasEnded) return
+      this.#watch(this.#client, this.#prefixes)
+      // The end of the feed is reported to its listeners, and is no failure of the flush.
+      await this.#untilBegun().catch(() => undefined)
+    } finally {
+      this.#flushes -= 1
+    }
+  }
+
+  async #untilBegun(): Promise<void> {
     if (this.#isReady || this.#outageTicks >= OUTAGE_TICKS) return
     await new Promise<void>((resolve, reject) => void this.#waiters.push({ resolve, reject }))
   }
@@ -130,6 +153,8 @@ export class ChangeFeed<Listener extends FeedListener> {
 
   #begun(): void {
     this.#isReady = true
+    // The following report also stands for the gaps of earlier watches.
+    this.#gaps = 0
     // A connection that did not wait for this moment may have read a key that has changed since.
     this.#missedChanges()
     for (const { resolve } of this.#waiters.splice(0)) resolve()
@@ -138,7 +163,7 @@ export class ChangeFeed<Listener extends FeedListener> {
   #missedChanges(): void {
     this.reported.clear()
     for (const changed of this.recordings) changed.addAll()
-    for (const listener of this.listeners) listener.missedChanges()
+    for (const listener of this.listeners) listener.missedChanges(this.#flushes > 0)
   }
 
   readonly #tick = (): void => {

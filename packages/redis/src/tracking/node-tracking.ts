@@ -59,6 +59,11 @@ export class NodeTracking {
     for (const tracker of this.#feeds.get(token)?.listeners ?? []) tracker.flushed()
   }
 
+  /** Runs a flush of one log entry for each database, so that the token's connections at this node hear of it only before its reply. */
+  async aroundFlush(token: string | null, flush: () => Promise<unknown>): Promise<void> {
+    await (this.#feeds.get(token)?.aroundFlush(flush) ?? flush())
+  }
+
   /** Called with the result of a native write through this node, before its reply is sent. */
   wrote(token: string | null, key: Buffer, version: number): void {
     const feed = this.#feeds.get(token)

@@ -295,9 +295,11 @@ export class Tracker implements FeedListener {
     this.#backlog.finish()
   }
 
-  missedChanges(): void {
+  missedChanges(isFlushing: boolean): void {
     this.#ownChanges.clear()
-    if (this.#options.mode === 'bcast' || this.#deps.table.hasReader(this)) this.invalidateAll()
+    if (this.#options.mode !== 'bcast' && !this.#deps.table.hasReader(this)) return
+    if (isFlushing) this.flushed()
+    else this.invalidateAll()
   }
 
   feedEnded(): void {

@@ -4,7 +4,7 @@ import sys
 from celery import Celery
 from celery.contrib.testing.worker import start_worker
 
-url = f"redis://127.0.0.1:{sys.argv[1]}/{sys.argv[3]}"
+url = f"redis://127.0.0.1:{sys.argv[1]}"
 app = Celery("sums", broker=url, backend=url)
 
 

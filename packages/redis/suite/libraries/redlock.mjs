@@ -1,14 +1,11 @@
-// redlock 5, with one resource in database 0 and two in the database for job queues.
+// redlock 5, with one resource and with two.
 import assert from 'node:assert/strict'
 import process from 'node:process'
 import { Redis } from 'ioredis'
 import Redlock from 'redlock'
 
-for (const [database, ...resources] of [
-  [0, 'lock:a'],
-  [process.argv[4], 'lock:a', 'lock:b'],
-]) {
-  const redlock = new Redlock([new Redis(`redis://127.0.0.1:${process.argv[2]}/${database}`)], {
+for (const resources of [['lock:a'], ['lock:a', 'lock:b']]) {
+  const redlock = new Redlock([new Redis(`redis://127.0.0.1:${process.argv[2]}`)], {
     retryCount: 0,
   })
   const lock = await redlock.acquire(resources, 30_000)
@@ -16,5 +13,5 @@ for (const [database, ...resources] of [
   await (await lock.extend(30_000)).release()
   assert.equal(await redlock.using(resources, 30_000, () => 'done'), 'done')
   await redlock.quit()
-  console.log(`${resources.length} locked in database ${database}`)
+  console.log(`${resources.length} locked`)
 }

@@ -1,5 +1,5 @@
 # Sidekiq runs a job. This file starts the worker process, which loads it again.
-ENV['REDIS_URL'] = "redis://127.0.0.1:#{ARGV[0]}/#{ARGV[2]}" if $PROGRAM_NAME == __FILE__
+ENV['REDIS_URL'] = "redis://127.0.0.1:#{ARGV[0]}" if $PROGRAM_NAME == __FILE__
 require 'sidekiq'
 
 class SumJob

@@ -10,11 +10,12 @@ async function listen(places) {
   return heard
 }
 
-const writer = new Redis(nodes[0])
-await writer.config('SET', 'notify-keyspace-events', 'Ex')
+// The two ports have different keys.
+const writers = [new Redis(nodes[0]), new Redis(clusterNodes[0])]
+await writers[0].config('SET', 'notify-keyspace-events', 'Ex')
 const listeners = { 'one node': await listen([nodes[1]]), 'cluster mode': await listen(clusterNodes) }
 const keys = Array.from({ length: 100 }, (_, at) => `session:${at}`)
-await Promise.all(keys.map((key) => writer.set(key, 1, 'PX', 50)))
+for (const writer of writers) await Promise.all(keys.map((key) => writer.set(key, 1, 'PX', 50)))
 for (const [name, heard] of Object.entries(listeners)) {
   await until(() => heard.length >= keys.length)
   assert.deepEqual(new Set(heard), new Set(keys))

@@ -44,7 +44,7 @@ function reported(part: string, layout: PortTopology): string {
   const context = {
     topology: () => layout,
     client: { library: '', name: '', settings: defaultCommandSettings },
-    server: { isIsolated: () => false },
+    server: { isCluster: true, isIsolated: () => false },
     mapReaders: { add: () => {} },
   } as unknown as Context
   const reply = clusterCommands['cluster']?.run([Buffer.from(part)], context)

@@ -47,7 +47,7 @@ it.each([
   ],
   ['COMMAND INFO', ['command', 'info', ...many(1_001, () => 'get')], 'at most 1000 names'],
   ['INFO', ['info', ...many(1_001, () => 'server')], 'at most 1000 names'],
-  ['WATCH', ['watch', ...many(10_001, String)], 'at most 10000 keys'],
+  ['WATCH', ['watch', ...many(10_001, (at) => `{a}${at}`)], 'at most 10000 keys'],
 ])('an oversized %s is refused with an error that states the limit', async (_, command, limit) => {
   const { send } = open()
   await send('setrange', '{a}1', '1000000', 'x')

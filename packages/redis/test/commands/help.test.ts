@@ -5,14 +5,16 @@ import { subcommands } from '../../src/protocol/subcommands.ts'
 import { modelClient } from '../support/model-client.ts'
 import { ModelStore } from '../support/model-store.ts'
 
-const server = { isCluster: false, masters: ['main'] } as unknown as Context['server']
-const { send, multi } = modelClient(new ModelStore(), { server })
+const clientOf = (isCluster: boolean) =>
+  modelClient(new ModelStore(), { server: { isCluster, masters: ['main'] } as unknown as Context['server'] })
 
 /** Leaves out the heading, the arguments and the indented descriptions. */
 const namesIn = (help: unknown): string[] =>
   (help as string[]).slice(1).flatMap((line) => /^[A-Z-]+/.exec(line)?.[0].toLowerCase() ?? [])
 
 describe.each(Object.entries(subcommands))('%s', (command, arities) => {
+  const { send, multi } = clientOf(command === 'cluster')
+
   it('HELP lists the subcommands that COMMAND reports, also in MULTI', async () => {
     const help = await send(command, 'Help')
     expect(namesIn(help).toSorted()).toEqual(Object.keys(arities).toSorted())
@@ -27,11 +29,12 @@ describe.each(Object.entries(subcommands))('%s', (command, arities) => {
 })
 
 it.each(['object', 'memory'])('a script can call %s HELP', async (command) => {
+  const { send } = clientOf(false)
   expect(await send('eval', `return redis.call('${command}', 'help')`, '0')).toEqual(
     await send(command, 'help'),
   )
 })
 
 it('SENTINEL HELP needs no name of a master', async () => {
-  expect(namesIn(await send('sentinel', 'help'))).toContain('get-master-addr-by-name')
+  expect(namesIn(await clientOf(false).send('sentinel', 'help'))).toContain('get-master-addr-by-name')
 })

@@ -36,16 +36,13 @@ it("a plain INFO has the port's own counters up to date", async () => {
 const clusterEnabledIn = (lines: readonly string[]): string[] =>
   lines.flatMap((line) => /^cluster_enabled:(.)/.exec(line)?.[1] ?? [])
 
-it('INFO says cluster_enabled:0 while another database than 0 is selected', async () => {
-  const { ask } = await (await startNodes(['n1'])).open()
-  const replies = await ask('SELECT 3', 'INFO', 'SELECT 16', 'INFO cluster', 'SELECT 0', 'INFO')
-  expect(clusterEnabledIn(replies)).toEqual(['0', '0', '1'])
-})
-
-it('a plain INFO that has said cluster_enabled:1 says so after a SELECT too, as quorate copy of 0.6.0 needs', async () => {
-  const { ask } = await (await startNodes(['n1'])).open()
-  const replies = await ask('INFO', 'SELECT 3', 'INFO', 'INFO cluster')
-  expect(clusterEnabledIn(replies)).toEqual(['1', '1', '0'])
+it.each([
+  ['plain', '0'],
+  ['cluster', '1'],
+] as const)('INFO at the %s port says cluster_enabled:%s in every database', async (port, enabled) => {
+  const { ask } = await (await startNodes(['n1'])).open({ port })
+  const replies = await ask('INFO cluster', 'SELECT 3', 'INFO', 'SELECT 16', 'INFO cluster')
+  expect(clusterEnabledIn(replies)).toEqual([enabled, enabled, enabled])
 })
 
 it('COMMAND is encoded once for each protocol, and equals COMMAND INFO', async () => {

@@ -1,6 +1,6 @@
 // The port's paths without programs, when they meet a string that is stored as a head with pages.
 import { expect, it } from 'vitest'
-import { isDecodedLargeHead } from '../../src/keyspace/codec.ts'
+import { isLargeValueHead } from '@quorate/protocol'
 import { startNodes } from '../support/node-ports.ts'
 
 const LENGTH = 1_100_000
@@ -24,15 +24,21 @@ it('pipelined GETs return a large string, and a later write does not overtake th
   ])
 })
 
-it('an MGET over several slots returns each large string at its position', async () => {
+it('an MGET returns each large string at its position', async () => {
   const { ask } = await withLargeString('{a}large')
-  await ask('SET {a}small one', 'SET b two')
-  expect(lengthsOf(await ask('MGET b {a}small c {a}large'))).toEqual(['*4', 'two', 'one', '$-1', LENGTH])
+  await ask('SET {a}small one', 'SET {a}b two')
+  expect(lengthsOf(await ask('MGET {a}b {a}small {a}c {a}large'))).toEqual([
+    '*4',
+    'two',
+    'one',
+    '$-1',
+    LENGTH,
+  ])
 })
 
 it('SETNX, INCR, EXISTS, SCAN and DEL see a large string as one existing string', async () => {
   const { ask } = await withLargeString('k')
-  expect(await ask('SETNX k 1', 'INCR k', 'EXISTS k other', 'SCAN 0 TYPE string COUNT 1000')).toEqual([
+  expect(await ask('SETNX k 1', 'INCR k', 'EXISTS k {k}other', 'SCAN 0 TYPE string COUNT 1000')).toEqual([
     ':0',
     '-ERR value is not an integer or out of range',
     ':1',
@@ -41,7 +47,7 @@ it('SETNX, INCR, EXISTS, SCAN and DEL see a large string as one existing string'
     '*1',
     'k',
   ])
-  expect(await ask('DEL k other', 'GET k')).toEqual([':1', '$-1'])
+  expect(await ask('DEL k {k}other', 'GET k')).toEqual([':1', '$-1'])
 })
 
 it('the collector frees the rows of a large string and of a large member that were overwritten', async () => {
@@ -65,5 +71,5 @@ it('the port reads only the head of a large string with the native client', asyn
   const { ask, cache } = await open()
   await ask(`SETRANGE k ${LENGTH} x`)
   const entry = await cluster.time.until(cache.getEntry('k'))
-  expect(isDecodedLargeHead(entry?.value)).toBe(true)
+  expect(isLargeValueHead(entry?.value as Uint8Array)).toBe(true)
 })

@@ -48,7 +48,7 @@ it('a script that builds a long key raises the level, and one that only reads it
 })
 
 it('DBSIZE inside MULTI counts a long key that a later command deletes', async () => {
-  const { ask } = await (await startNodes(['n1'])).open()
+  const { ask } = await (await startNodes(['n1'])).open({ port: 'plain' })
   const key = longKey(1, 2_000)
   const replies = await ask('MULTI', `SET ${key} v`, 'DBSIZE', `DEL ${key}`, 'EXEC')
   expect(replies.slice(-3)).toEqual(['+OK', ':1', ':1'])

@@ -77,7 +77,7 @@ async function sendRequest(context: Context, ...words: readonly string[]): Promi
 describe('INFO', () => {
   it('INFO has the fields that clients and exporters read', async () => {
     const text = await sendRequest(contextOf(), 'INFO')
-    for (const line of ['role:master', 'cluster_enabled:1', 'redis_mode:standalone', 'connected_clients:3'])
+    for (const line of ['role:master', 'cluster_enabled:0', 'redis_mode:standalone', 'connected_clients:3'])
       expect(text).toContain(`${line}\r\n`)
     expect(text).toContain('# Keyspace\r\ndb0:keys=100,expires=0,avg_ttl=0\r\n')
     expect(text).toContain('maxmemory_policy:noeviction\r\n')

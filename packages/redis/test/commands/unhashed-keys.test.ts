@@ -4,7 +4,7 @@ import { startNodes } from '../support/node-ports.ts'
 
 vi.setConfig({ testTimeout: 120_000 })
 
-const long = (name: string, tag = '{a}'): string => tag + name.padStart(16_384 - tag.length, 'k')
+const long = (name: string): string => `{a}${name.padStart(16_381, 'k')}`
 const [A, B] = [long('a'), long('b')]
 
 /** Returns a list that gets the source line of each call that adds such a key to a `Map` or a `Set`. */
@@ -40,7 +40,7 @@ it('no map gets a long key, member or consumer of a Redis command', async () => 
     `SET ${B} 1`,
     `GET ${A}`,
     `INCR ${B}`,
-    `MGET ${A} ${B} ${long('c', '{c}')}`,
+    `MGET ${A} ${B} ${long('c')}`,
     `DEL ${B}`,
     `HSET ${B} ${A} 1 ${A} 2`,
     `HINCRBY ${B} f 1`,
@@ -61,6 +61,8 @@ it('no map gets a long key, member or consumer of a Redis command', async () => 
   await cluster.run(700)
   replies.push(...(await ask(`RPUSH ${long('list')} x`)), ...(await other.answers()))
   replies.push(...(await ask('SELECT 16', `SET ${B} 1`, everyKey)))
+  const plain = await open({ port: 'plain' })
+  replies.push(...(await plain.ask('KEYS *', 'MULTI', 'DBSIZE', 'FLUSHDB', 'EXEC')))
   expect(errorsIn(replies)).toEqual([])
   expect(callers).toEqual([])
 })

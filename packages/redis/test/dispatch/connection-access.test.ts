@@ -68,9 +68,10 @@ it.each([0, 16])(
     const allowed = [
       'SET a 1 EX 9',
       'SET a 1 NX',
-      'MSET a 1 b 2',
+      'MSET a 1 {a}b 2',
       'EXPIRE a 9',
       'DEL b',
+      'DEL {a}b {a}c',
       'PUBLISH c 1',
       'INCR a',
       'DECRBY n 2',
@@ -85,10 +86,9 @@ it.each([0, 16])(
       'SET a 1 KEEPTTL',
       'INCRBY s 0',
     ]
-    const seen = []
-    for (const line of [`SELECT ${database}`, ...allowed, ...refused])
-      if (String(await ask(line)).startsWith('-NOPERM')) seen.push(line)
-    expect(seen).toEqual(refused)
+    for (const line of [`SELECT ${database}`, ...allowed])
+      expect(String(await ask(line)), line).not.toMatch(/^-/)
+    for (const line of refused) expect(String(await ask(line)), line).toMatch(/^-NOPERM/)
     expect((await ask('MULTI', 'INCR a', 'EXEC')).at(-1)).toMatch(/:3\b/)
   },
 )

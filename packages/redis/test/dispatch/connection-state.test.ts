@@ -132,7 +132,7 @@ describe('after a failed WATCH', () => {
 
   it.each([
     ['for lack of a leader', 'WATCH n', 1],
-    ['of a key that is too long', `WATCH n ${'k'.repeat(16_385)}`, 0],
+    ['of a key that is too long', `WATCH n {n}${'k'.repeat(16_382)}`, 0],
   ])('%s, the next transaction does not run, and the one after it does', async (_, watch, failing) => {
     const { ask } = await openFailing((attempt) => attempt === failing)
     const [error, ...replies] = await ask(watch, ...transaction, ...transaction)

@@ -11,8 +11,7 @@ const RUNS = Number(process.env['REDIS_STREAMS'] ?? 30)
 /** `x` and `y` become keys of the connection, `new` a key that no other command uses, and `n` a number that no other command uses. */
 interface Template {
   readonly text: string
-  /** The rank of the write that creates `new`. */
-  readonly rank?: number
+  readonly createsKey?: boolean
   readonly publishes?: boolean
 }
 
@@ -31,12 +30,12 @@ const inSlot = fc.constantFrom<Template>(
   ].map((text) => ({ text })),
   { text: `EVAL "${scripts.copy}" 2 x y` },
   { text: `EVAL "${scripts.fail}" 1 x` },
-  { text: `EVAL "${scripts.createAndPublish}" 1 new n`, rank: 0, publishes: true },
+  { text: `EVAL "${scripts.createAndPublish}" 1 new n`, createsKey: true, publishes: true },
   { text: 'PUBLISH news n', publishes: true },
-  { text: 'SET new 1', rank: 0 },
-  { text: 'HSET new f 1', rank: 0 },
-  { text: 'ZADD new 1 a', rank: 1 },
-  { text: 'RPUSH new a', rank: 2 },
+  { text: 'SET new 1', createsKey: true },
+  { text: 'HSET new f 1', createsKey: true },
+  { text: 'ZADD new 1 a', createsKey: true },
+  { text: 'RPUSH new a', createsKey: true },
 )
 const withoutKey = fc.constantFrom<Template>(
   ...['SELECT 0', 'SELECT 1', 'SELECT 16', 'PING'].map((text) => ({ text })),
@@ -67,20 +66,22 @@ interface Event {
   readonly name: string
   readonly step: number
   /** Null for a message. */
-  readonly write: { readonly rank: number; readonly slot: string } | null
+  readonly slot: string | null
 }
 
 let numbers = 0
 
 /** Returns the lines of each step, and the events in the order of their commands. */
-function expand(steps: readonly Step[]): { lines: string[][]; events: Event[] } {
+function expand(steps: readonly Step[], isPlain: boolean): { lines: string[][]; events: Event[] } {
   const owner = (numbers += 1)
   const events: Event[] = []
   let database = '0'
   const lines = steps.map(({ tag: common, isMulti, alone, queue, replies }, at) => {
     const commands = isMulti ? queue : [[alone, null] as const]
-    const isAborted = commands.some(([{ text }]) => text === 'UNKNOWN')
-    const texts = commands.map(([{ text, rank, publishes }, own]) => {
+    const tags = commands.flatMap(([{ text }, own]) => (/ (?:x|y|new)\b/.test(text) ? [own ?? common] : []))
+    const spansSlots = !isPlain && database !== '16' && new Set(tags).size > 1
+    const isAborted = spansSlots || commands.some(([{ text }]) => text === 'UNKNOWN')
+    const texts = commands.map(([{ text, createsKey, publishes }, own]) => {
       const [slot, n] = [own ?? common, String((numbers += 1))]
       const words: Record<string, string> = {
         x: `${slot}x${owner}`,
@@ -89,13 +90,13 @@ function expand(steps: readonly Step[]): { lines: string[][]; events: Event[] } 
         n,
       }
       if (text.startsWith('SELECT')) database = text.slice(7)
-      if (rank !== undefined && !isAborted)
+      if (createsKey === true && !isAborted)
         events.push({
           name: `${slot}new${n}`,
           step: at,
-          write: { rank, slot: database === '16' ? '16' : slot },
+          slot: isPlain || database === '16' ? 'one' : `${database} ${slot}`,
         })
-      if (publishes === true && !isAborted) events.push({ name: n, step: at, write: null })
+      if (publishes === true && !isAborted) events.push({ name: n, step: at, slot: null })
       return text.replaceAll(/(?<= )\w+(?= |$)/g, (word) => words[word] ?? word)
     })
     const all = isMulti ? ['MULTI', ...texts, 'EXEC'] : texts
@@ -105,58 +106,64 @@ function expand(steps: readonly Step[]): { lines: string[][]; events: Event[] } 
   return { lines, events }
 }
 
-/** A message follows all earlier events. A push follows the earlier writes of a lower rank, which within a slot may share its commit. */
+/** A message follows all earlier events. A write follows the earlier writes of its hash tag, and at the plain port all earlier writes. */
 const mustFollow = (later: Event, earlier: Event): boolean =>
-  later.write === null ||
-  (earlier.write !== null &&
-    earlier.step < later.step &&
-    earlier.write.rank < later.write.rank &&
-    earlier.write.slot !== later.write.slot)
+  later.slot === null || (earlier.step < later.step && earlier.slot === later.slot)
 
-it('pipelines answer as a sequential model does, and messages and pushes follow the earlier writes of their connection', async () => {
-  const { cluster, open } = await startNodes(['n1'], 2, { redisNotify: 'En' })
-  const subscriber = await open()
-  await subscriber.ask('SUBSCRIBE news lost', 'PSUBSCRIBE __keyevent@*__:new')
-  const { cache } = await open()
-  let random = createSeededRandom(0)
-  delayCalls(cache, cluster.time.timers, () => 20 * random.next() ** 3)
+it.each(['plain', 'cluster'])(
+  'at the %s port, pipelines answer as a sequential model does, and their writes and messages keep the promised order',
+  async (name) => {
+    const isPlain = name === 'plain'
+    const settings = () => ({ isStandalone: isPlain, lockPrefixes: null })
+    const { cluster, open } = await startNodes(['n1'], 2, { redisNotify: 'En' })
+    const subscriber = await open({ settings })
+    await subscriber.ask('SUBSCRIBE news lost', 'PSUBSCRIBE __keyevent@*__:new')
+    const { cache } = await open()
+    let random = createSeededRandom(0)
+    delayCalls(cache, cluster.time.timers, () => 20 * random.next() ** 3)
 
-  const play = async (port: NodePort, steps: readonly Step[], lines: readonly string[][]): Promise<void> => {
-    for (const [at, { pauseMs }] of steps.entries()) {
-      if (pauseMs > 0) await cluster.sleep(pauseMs)
-      port.send(lines[at] ?? [])
+    const play = async (
+      port: NodePort,
+      steps: readonly Step[],
+      lines: readonly string[][],
+    ): Promise<void> => {
+      for (const [at, { pauseMs }] of steps.entries()) {
+        if (pauseMs > 0) await cluster.sleep(pauseMs)
+        port.send(lines[at] ?? [])
+      }
     }
-  }
-  const pipelines = fc.array(fc.array(step, { minLength: 8, maxLength: 24, size: 'max' }), {
-    minLength: 1,
-    maxLength: 3,
-  })
-  const property = fc.asyncProperty(fc.integer(), pipelines, async (seed, plans) => {
-    random = createSeededRandom(seed)
-    const connections = []
-    for (const steps of plans) connections.push({ steps, port: await open({ cache }), ...expand(steps) })
-    await cluster.wait(Promise.all(connections.map(({ port, steps, lines }) => play(port, steps, lines))))
-    for (const { port, lines } of connections) {
-      const model = new PipelineModel()
-      const replies = (await port.answers()).map((line) => line.replace(/^(-\w+) .*/, '$1'))
-      expect(replies, `the replies to ${lines.flat().join('; ')}`).toEqual(
-        lines.flat().flatMap((line) => model.answer(line)),
-      )
-    }
-    const heard = await subscriber.ask('PING')
-    expect(heard).not.toContain('lost')
-    for (const { events, lines } of connections) {
-      const positionOf = ({ name }: Event): number => heard.indexOf(name)
-      const faults = events.flatMap((event, at) =>
-        heard.filter((name) => name === event.name).length === 1
-          ? events
-              .slice(0, at)
-              .filter((earlier) => mustFollow(event, earlier) && positionOf(event) < positionOf(earlier))
-              .map((earlier) => `${event.name} has overtaken ${earlier.name}`)
-          : `${event.name} was not heard exactly once`,
-      )
-      expect(faults, `the events of ${lines.flat().join('; ')}`).toEqual([])
-    }
-  })
-  await fc.assert(property, { numRuns: RUNS, endOnFailure: true })
-})
+    const pipelines = fc.array(fc.array(step, { minLength: 8, maxLength: 24, size: 'max' }), {
+      minLength: 1,
+      maxLength: 3,
+    })
+    const property = fc.asyncProperty(fc.integer(), pipelines, async (seed, plans) => {
+      random = createSeededRandom(seed)
+      const connections = []
+      for (const steps of plans)
+        connections.push({ steps, port: await open({ cache, settings }), ...expand(steps, isPlain) })
+      await cluster.wait(Promise.all(connections.map(({ port, steps, lines }) => play(port, steps, lines))))
+      for (const { port, lines } of connections) {
+        const model = new PipelineModel(isPlain)
+        const replies = (await port.answers()).map((line) => line.replace(/^(-\w+) .*/, '$1'))
+        expect(replies, `the replies to ${lines.flat().join('; ')}`).toEqual(
+          lines.flat().flatMap((line) => model.answer(line)),
+        )
+      }
+      const heard = await subscriber.ask('PING')
+      expect(heard).not.toContain('lost')
+      for (const { events, lines } of connections) {
+        const positionOf = (event: Event): number => heard.indexOf(event.name)
+        const faults = events.flatMap((event, at) =>
+          heard.filter((one) => one === event.name).length === 1
+            ? events
+                .slice(0, at)
+                .filter((earlier) => mustFollow(event, earlier) && positionOf(event) < positionOf(earlier))
+                .map((earlier) => `${event.name} has overtaken ${earlier.name}`)
+            : `${event.name} was not heard exactly once`,
+        )
+        expect(faults, `the events of ${lines.flat().join('; ')}`).toEqual([])
+      }
+    })
+    await fc.assert(property, { numRuns: RUNS, endOnFailure: true })
+  },
+)

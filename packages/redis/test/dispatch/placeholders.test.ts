@@ -9,11 +9,10 @@ it.each([
   ['UNLINK a', ':0'],
   ['EXPIRE a 9', ':0'],
   ['PEXPIREAT a 1', ':0'],
-  ['DEL a other', ':1'],
   ['DEL a {a}other', ':1'],
 ])('%s does not count a missing key that another client watches', async (command, count) => {
   const [watcher, port] = [await open(), await open()]
-  await port.ask('DEL a', 'SET other 1', 'SET {a}other 1')
+  await port.ask('DEL a', 'SET {a}other 1')
   await watcher.ask('WATCH a')
   expect(await port.ask(command)).toEqual([count])
 })

@@ -116,7 +116,7 @@ it('an EXPIRE takes effect after an INCR that has to be repeated as a program', 
   await subscriber.ask('SUBSCRIBE __keyspace@0__:a')
   expect(await ask('INCR a', 'EXPIRE a 60')).toEqual([':42', ':1'])
   const heard = await subscriber.ask('UNSUBSCRIBE')
-  expect(heard.filter((_, at) => heard[at - 2] === 'message')).toEqual(['set', 'expire'])
+  expect(heard.filter((_, at) => heard[at - 2] === 'message')).toEqual(['incrby', 'expire'])
 })
 
 it('INCR increments a number that another client stored as a string, before the later pipelined commands run', async () => {

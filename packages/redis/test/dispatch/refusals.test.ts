@@ -81,6 +81,18 @@ describe('with tokens', async () => {
     },
   )
 
+  it("in a pipeline on one hash tag, only the writes outside a token's prefix fail", async () => {
+    const { admin } = (await open({ token: 'first-admin-token' })).cache
+    const token = await cluster.wait(
+      admin.createToken('tagged', { rights: ['read', 'write'], prefixes: ['web:'] }),
+    )
+    const { cache } = await open({ token })
+    const sets = ['SET web:{t}a 1', 'SET other:{t} 1', 'SET web:{t}b 1']
+    expect(await together(open, cache, 0, [sets])).toEqual(['+OK -NOPERM +OK'])
+    const deletions = ['DEL web:{t}a', 'DEL other:{t}', 'DEL web:{t}b']
+    expect(await together(open, cache, 0, [deletions])).toEqual([':1 -NOPERM :1'])
+  })
+
   it('a write-only token sets a key with NX, but gets no old value', async () => {
     const { admin } = (await open({ token: 'first-admin-token' })).cache
     const token = await cluster.wait(admin.createToken('writer', { rights: ['write'] }))
@@ -227,12 +239,13 @@ it('additions of connections with different tokens share no program', async () =
 it('a native SET in a pinned database evicts nothing from a full shard', async () => {
   const { cluster, open } = await startNodes(['n1'], 1, { maxBytes: 100_000 })
   const { cache, ask } = await open()
-  for (let at = 0; at < 8; at += 1) await ask(`SET k${at} ${'x'.repeat(10_500)}`)
+  const keys = Array.from({ length: 8 }, (_, at) => `k${at}`)
+  for (const key of keys) await ask(`SET ${key} ${'x'.repeat(10_500)}`)
   const { definition, args } = requestOf(['SET', 'k', 'x'.repeat(47_000)].map((word) => Buffer.from(word)))
   const write = { key: storedKey(16, Buffer.from('k')), command: definition.native(args, Date.now, true) }
   expect(await cluster.wait(cache.writeInOrder([write], true))).toMatchObject([{ type: 'written' }])
   await cluster.run(1_000)
-  expect(await ask('EXISTS k0 k1 k2 k3 k4 k5 k6 k7')).toEqual([':8'])
+  expect(await ask(...keys.map((key) => `EXISTS ${key}`))).toEqual(keys.map(() => ':1'))
 })
 
 it('an MSETNX of one key needs a program only if the key exists, and later writes are applied once', async () => {

@@ -24,7 +24,11 @@ async function startPort(isCluster: boolean) {
   const state = { isIsolated: false, topology: layoutOf(true) }
   const server = { isCluster, isIsolated: () => state.isIsolated }
   const connect = async () => {
-    const port = await open({ serverInfoFor: () => server, topologyOf: () => state.topology })
+    const port = await open({
+      port: isCluster ? 'cluster' : 'plain',
+      serverInfoFor: () => server,
+      topologyOf: () => state.topology,
+    })
     await port.ask('ECHO ready')
     return port
   }
@@ -45,32 +49,35 @@ describe.each([
     const { ask } = await connect()
     await crash()
     const failed = expect.stringMatching(/^-ERR (?:NO_LEADER|CANNOT_CONNECT): /)
-    const commands = ['GET a', 'INCR a', 'HSET h f 1', 'MGET a b', 'MSET a 1 b 2', 'WATCH a', 'DBSIZE']
+    const commands = ['GET a', 'INCR a', 'HSET h f 1', 'MGET a {a}b', 'MSET a 1 {a}b 2', 'WATCH a', 'DBSIZE']
     expect(await ask(...commands)).toEqual(commands.map(() => failed))
   })
 
-  it.each(['PING', 'CLUSTER SLOTS'])('no write runs behind the CLUSTERDOWN of %s', async (check) => {
-    const { state, connect } = await startPort(isCluster)
-    const [client, other] = [await connect(), await connect()]
-    await other.ask('SET n 0')
-    // The port can reach the leader all the same, as when only the peers' network is cut, or the partition heals in time.
-    state.isIsolated = true
-    const writes = [
-      'INCR n',
-      `EVAL "return redis.call('INCR','n')" 0`,
-      'MSET n 5 m 5',
-      'FLUSHDB',
-      'BLPOP q 1',
-    ]
-    expect(await client.ask(check, ...writes, 'MULTI', 'INCR n', 'EXEC', 'GET n')).toEqual([
-      CLUSTERDOWN,
-      ...writes.map(() => NO_LEADER),
-      '+OK',
-      NO_LEADER,
-      expect.stringMatching(/^-EXECABORT /),
-      '0',
-    ])
-  })
+  it.each(isCluster ? ['PING', 'CLUSTER SLOTS'] : ['PING'])(
+    'no write runs behind the CLUSTERDOWN of %s',
+    async (check) => {
+      const { state, connect } = await startPort(isCluster)
+      const [client, other] = [await connect(), await connect()]
+      await other.ask('SET n 0')
+      // The port can reach the leader all the same, as when only the peers' network is cut, or the partition heals in time.
+      state.isIsolated = true
+      const writes = [
+        'INCR n',
+        `EVAL "return redis.call('INCR','n')" 0`,
+        'MSET n 5 {n}m 5',
+        'FLUSHDB',
+        'BLPOP q 1',
+      ]
+      expect(await client.ask(check, ...writes, 'MULTI', 'INCR n', 'EXEC', 'GET n')).toEqual([
+        CLUSTERDOWN,
+        ...writes.map(() => NO_LEADER),
+        '+OK',
+        NO_LEADER,
+        expect.stringMatching(/^-EXECABORT /),
+        '0',
+      ])
+    },
+  )
 
   it('a write that arrives behind a CLUSTERDOWN after the isolation has ended closes the connection', async () => {
     const { state, connect } = await startPort(isCluster)
@@ -92,8 +99,9 @@ describe.each([
   it('a PING says ERR if the node becomes isolated after the writes behind it have started', async () => {
     const { state, connect } = await startPort(isCluster)
     const { cache, ask } = await connect()
-    const writeInOrder = cache.writeInOrder.bind(cache)
-    cache.writeInOrder = (...args) => ((state.isIsolated = true), writeInOrder(...args))
+    const method = isCluster ? 'writeInOrder' : 'runProgram'
+    const write = cache[method].bind(cache)
+    cache[method] = (...args) => ((state.isIsolated = true), write(...args))
     expect(await ask('INCR a', 'PING', 'INCR b')).toEqual([':1', NO_LEADER, ':1'])
   })
 })

@@ -7,8 +7,8 @@ import { type NodePort, startNodes } from '../support/node-ports.ts'
 
 const RUNS = Number(process.env['REDIS_STREAMS'] ?? 25)
 const ADMIN = 'first-admin-token'
-/** Two keys share a slot, and the token may not use the last one. `@` becomes the name of the run. */
-const KEYS = ['ok:{a}x@', 'ok:{a}y@', 'ok:{b}x@', 'ok:{c}x@', 'no:{b}x@']
+/** Two keys share a hash tag, two have none, and the token may not use the last one. `@` becomes the name of the run. */
+const KEYS = ['ok:{a}x@', 'ok:{a}y@', 'ok:{b}x@', 'ok:x@', 'ok:y@', 'no:{b}x@']
 
 /** `#` becomes the number of the command, so that all values and times to live differ. */
 const onKey = fc.constantFrom(
@@ -27,15 +27,14 @@ const onKey = fc.constantFrom(
   'EXPIRE k 9#00',
 )
 const key = fc.constantFrom(...KEYS)
-const slotOf = (name: string): string | undefined => /\{.\}/.exec(name)?.[0]
-const acrossSlots = fc
+const onSeveralKeys = fc
   .tuple(fc.constantFrom('MGET', 'EXISTS', 'DEL', 'MSET'), fc.array(key, { minLength: 2, maxLength: 4 }))
-  .filter(([, keys]) => new Set(keys.map(slotOf)).size > 1)
+  // A program shows only the last change of a key.
+  .filter(([, keys]) => new Set(keys).size === keys.length)
   .map(([name, keys]) => [name, ...keys.map((one) => (name === 'MSET' ? `${one} #` : one))].join(' '))
 const other = fc.constantFrom(
-  'MSET ok:{a}written#@ 1 ok:{b}written#@ 1',
+  'MSET ok:{a}written#@ 1 ok:{a}also:written#@ 1',
   'RPUSH ok:{a}pushed#@ 1',
-  'RPUSH ok:{d}pushed#@ 1',
   'PUBLISH ok:published#@ 1',
   'SELECT 0',
   'SELECT 1',
@@ -45,7 +44,7 @@ const onOneKey = fc
   .map(([name, texts]) => texts.map((text) => text.replace(' k', ` ${name}`)))
 const group = fc.oneof(
   onOneKey,
-  ...[acrossSlots, other].map((one) => fc.array(one, { minLength: 1, maxLength: 3 })),
+  ...[onSeveralKeys, other].map((one) => fc.array(one, { minLength: 1, maxLength: 3 })),
 )
 const pipeline = fc
   .array(group, { minLength: 4, maxLength: 12, size: 'max' })
@@ -56,14 +55,18 @@ const readState = ['SELECT 0', 'SELECT 1'].flatMap((select) => [select, ...KEYS.
 /** An event's channel and payload. */
 type Event = readonly [string, string]
 
-/** Returns the pushes and messages that came before the keys of an earlier MSET. */
+/** Returns the messages, and the pushes with the same hash tag, that came before the keys of an earlier MSET in their database. */
 function overtaking(events: readonly Event[]): string[] {
   const numberOf = (channel: string): number => Number(/(\d+)@$/.exec(channel)?.[1])
+  const databaseOf = (channel: string): string => channel.slice(0, channel.indexOf(':'))
   return events.flatMap(([early], at) =>
     events
       .slice(at)
       .filter(([late]) => late.includes('written') && numberOf(late) < numberOf(early))
-      .filter(() => /pushed|published/.test(early))
+      .filter(
+        ([late]) =>
+          early.includes('published') || (early.includes('pushed') && databaseOf(early) === databaseOf(late)),
+      )
       .map(([late]) => `${early} has overtaken ${late}`),
   )
 }
@@ -81,7 +84,7 @@ it('a pipeline has the replies, state and events of single commands, despite del
   await subscriber.ask('PSUBSCRIBE __keyspace@*__:* ok:*')
   const [prompt, delayed] = [await logIn('prompt', ['ok:']), await logIn('delayed', ['ok:'])]
   let random = createSeededRandom(0)
-  delayCalls(delayed.cache, cluster.time.timers, () => 20 * random.next() ** 3, true)
+  delayCalls(delayed.cache, cluster.time.timers, () => 20 * random.next() ** 3)
 
   let runs = 0
   const run = async (port: NodePort, batches: readonly string[][]) => {

@@ -58,24 +58,30 @@ describe('watchers and subscribers', () => {
       0,
       'transactions',
       [[...transaction('SET k 1', 'INCR k'), ...transaction('INCR k'), ...transaction('DEL k')]],
-      'set set del',
+      'incrby incrby del',
       '2 3 gone',
     ],
     [
       16,
       'transactions between commands',
       [['SET k 1', ...transaction('INCR k'), ...transaction('INCR k'), 'DEL k']],
-      'set set set del',
+      'set incrby incrby del',
       '1 2 3 gone',
     ],
     [
       0,
       'scripts of three connections',
       [1, 2, 3].map(() => [`EVAL "redis.call('incr',KEYS[1])" 1 k`]),
-      'set set set',
+      'incrby incrby incrby',
       '1 2 3',
     ],
-    [16, 'commands of three connections', [['INCR k'], ['INCR k'], ['INCR k']], 'set set set', '1 2 3'],
+    [
+      16,
+      'commands of three connections',
+      [['INCR k'], ['INCR k'], ['INCR k']],
+      'incrby incrby incrby',
+      '1 2 3',
+    ],
   ])('in database %i see each change of %s', async (database, _, pipelines, notifications, changes) => {
     const key = `watched${(keys += 1)}`
     const subscriber = await open()

@@ -9,7 +9,7 @@ import { ModelStore } from '../support/model-store.ts'
 import { startNodes } from '../support/node-ports.ts'
 
 const names = Array.from({ length: 60 }, (_, at) => `key:${at}`)
-const MSET = `MSET ${names.map((name) => `${name} 1`).join(' ')}`
+const SETS = names.map((name) => `SET ${name} 1`)
 
 async function startPort(nodes: readonly string[]) {
   const { cluster, open } = await startNodes(nodes, 2)
@@ -30,7 +30,7 @@ it('DBSIZE and INFO count each database without listing it, a collection once, a
   await cluster.wait(cache.lock('job'))
   await cluster.wait(cache.set('tagged', 1, { tags: ['tag'] }))
   const fields = Array.from({ length: 300 }, (_, at) => `field${at} ${'x'.repeat(50)}`).join(' ')
-  await ask(MSET, `HSET hash ${fields}`, 'WATCH missing', 'SELECT 16', `HSET hash ${fields}`)
+  await ask(...SETS, `HSET hash ${fields}`, 'WATCH missing', 'SELECT 16', `HSET hash ${fields}`)
   await ask('SELECT 1', 'SET one 1', 'SET brief 1 EX 100')
   expect(await ask('DBSIZE', 'SELECT 2', 'DBSIZE', 'SELECT 0', 'DBSIZE')).toEqual([
     ':2',
@@ -48,17 +48,9 @@ it('DBSIZE and INFO count each database without listing it, a collection once, a
   expect(listedSlots()).toBe(0)
 })
 
-it('DBSIZE inside MULTI ignores later commands, and lists only their slots', async () => {
-  const { ask, listedSlots } = await startPort(['n1'])
-  await ask(MSET)
-  const replies = await ask('MULTI', 'SET {a}1 1', 'DBSIZE', 'SET {a}2 1', 'DEL key:0', 'DBSIZE', 'EXEC')
-  expect(replies.slice(-5)).toEqual(['+OK', ':61', '+OK', ':1', ':61'])
-  expect(listedSlots()).toBe(1)
-})
-
 it('DBSIZE stays right while slots move to a new shard, and right after a restart', async () => {
   const { cluster, cache, ask } = await startPort(['n1'])
-  await ask(MSET, 'SET brief 1 EX 1000')
+  await ask(...SETS, 'SET brief 1 EX 1000')
   const sizes = new Set<string>()
   await cluster.wait(cache.admin.apply({ shards: { do: 'add' } }))
   const hasMoved = (): boolean => cluster.machine('n1').shard(3)?.slots === 5_461
@@ -77,7 +69,7 @@ it('DBSIZE stays right while slots move to a new shard, and right after a restar
 
 it('DBSIZE and INFO keyspace list the keys while a shard is still counting its stored keys', async () => {
   const { ask, raw } = await startPort(['n1'])
-  await ask(MSET, 'WATCH missing', 'SELECT 1', 'SET brief 1 EX 100')
+  await ask(...SETS, 'WATCH missing', 'SELECT 1', 'SET brief 1 EX 100')
   vi.spyOn(raw, 'countKeys').mockResolvedValue(null)
   expect(await ask('DBSIZE', 'INFO keyspace')).toEqual([
     ':1',

@@ -289,6 +289,17 @@ describe('a program', () => {
     },
   )
 
+  it('of a MULTI flushes at once, and its later commands count and list from nothing', async () => {
+    const { open, shard } = await start()
+    holdCollector()
+    const { ask } = await open({ settings: () => ({ isStandalone: true, lockPrefixes: null }) })
+    await ask('MSET a 1 b 2 c 3')
+    const replies = await ask('MULTI', 'SET a 4', 'FLUSHDB', 'SET b 5', 'GET a', 'DBSIZE', 'KEYS *', 'EXEC')
+    expect(replies.slice(7)).toEqual(['*6', '+OK', '+OK', '+OK', '$-1', ':1', '*1', 'b'])
+    // A flush that deleted key by key would have freed `c` already.
+    expect(shard().keys).toBe(2)
+  })
+
   it('never runs ahead of a flush that is not applied', async () => {
     const { cluster, open } = await start(THREE)
     const port = await open()

@@ -32,7 +32,9 @@ it('the SETs of all connections to an empty database beside a full one share one
   const { calls, openIn } = await start()
   const [full, one, other] = [await openIn(16), await openIn(17), await openIn(17)]
   expect(await full.ask(`SET a ${value(60_000)}`, `SET z ${value(39_000)}`)).toEqual(['+OK', '+OK'])
-  expect(await full.ask(`SET b ${value(2_000)}`)).toEqual([expect.stringMatching(/^-OOM/)])
+  expect(await full.ask(`SET b ${value(2_000)}`)).toEqual([
+    expect.stringMatching(/^-OOM .*--eviction-policy 0=allkeys-lru/),
+  ])
   calls.length = 0
   one.send(['SET a 1', 'SET b 2 EX 100'])
   other.send(['SETEX c 100 3'])

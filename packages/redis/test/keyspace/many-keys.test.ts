@@ -1,5 +1,6 @@
 // Commands with many keys leave turns of the event loop to other work (docs/correctness.md, rule 20).
 import { defaultCommandSettings, OK } from '@quorate/redis-commands'
+import type { Program } from '@quorate/protocol'
 import { expect, it, vi } from 'vitest'
 import type { Context } from '../../src/context.ts'
 import { executeCommand, requestOf } from '../../src/dispatch/execute-command.ts'
@@ -23,12 +24,23 @@ async function run(store: ModelStore, words: readonly string[], betweenTurns = (
   let immediate = setImmediate(nextTurn)
   const slice = new TimeSlice(testRuntime)
   vi.spyOn(slice, 'isOver').mockImplementation(() => operations >= 100)
-  const client = { slice, database: 0, settings: defaultCommandSettings, queue: null, watched: new Map() }
+  const client = {
+    slice,
+    database: 0,
+    settings: defaultCommandSettings,
+    queue: null,
+    heldBytes: { total: 0 },
+    work: null,
+    watched: new Map(),
+  }
   let now = 0
   const context = {
     cache: store,
     client,
     subscriber: {},
+    server: {},
+    batcher: { run: ([program]: [Program]) => store.runProgram(program).then((result) => [result]) },
+    largeMemory: { commandBytesMax: 0 },
     runtime: testRuntime,
     now: () => (now += 2_000),
   } as unknown as Context
@@ -40,7 +52,7 @@ async function run(store: ModelStore, words: readonly string[], betweenTurns = (
 }
 
 function storeWith(names: readonly string[]): ModelStore {
-  const store = new ModelStore()
+  const store = new ModelStore('port')
   store.write(names.map((name) => [name, 0]))
   return store
 }
@@ -62,7 +74,7 @@ it('an MGET of several requests shows one moment, although its keys change in ev
 
 it('a read of several requests sees all or none of the keys that one write creates between them', async () => {
   const names = namesTo(3_100, '{a}')
-  const store = new ModelStore()
+  const store = new ModelStore('port')
   let turns = 0
   const { reply } = await run(store, ['EXISTS', ...names], () => {
     if ((turns += 1) === 2) store.write(names.map((name) => [name, 0]))
@@ -70,11 +82,10 @@ it('a read of several requests sees all or none of the keys that one write creat
   expect([0, 3_100]).toContain(reply)
 })
 
-it.each(['MSET', 'DEL', 'WATCH'])('%s starts the calls for many slots in several turns', async (command) => {
-  const names = namesTo(400, 'key:')
-  const args = command === 'MSET' ? names.flatMap((name) => [name, '1']) : names
-  const { reply, most } = await run(storeWith(names), [command, ...args])
-  expect(reply).toEqual(command === 'DEL' ? 400 : OK)
+it('WATCH starts the calls for many keys in several turns', async () => {
+  const names = namesTo(400, '{a}')
+  const { reply, most } = await run(storeWith(names), ['WATCH', ...names])
+  expect(reply).toEqual(OK)
   expect(most).toBeLessThanOrEqual(256)
 })
 

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { resolveCodec } from '@quorate/client'
 import { decodeStored, redisStringOf, storedValueOf, toRedisString } from '@quorate/redis-commands'
 import { expect, it } from 'vitest'
-import { redisCodec, stringOfDecoded } from '../../src/keyspace/codec.ts'
+import { redisCodec } from '../../src/keyspace/codec.ts'
 import { matcherOf } from '../../src/keyspace/glob.ts'
 import { replyOfStored } from '../../src/keyspace/values.ts'
 import { encodeReply } from '../../src/protocol/reply.ts'
@@ -83,15 +83,11 @@ it('binary strings stay bytes, and other Quorate values are shown to Redis clien
   ])
 })
 
-/** Returns what `GET` and `MGET` show for the stored bytes. */
-const shownFor = (bytes: Buffer): Buffer[] => [
-  redisStringOf({ type: 'bytes', bytes }),
-  stringOfDecoded(redisCodec.decode(bytes)),
-]
+const shownFor = (bytes: Buffer): Buffer => redisStringOf({ type: 'bytes', bytes })
 
 it("a value with msgpackr's references is shown as its bytes, and Quorate clients still decode it", () => {
   const bytes = Buffer.from('92d669000000019107d67000000001', 'hex')
-  expect(shownFor(bytes).map((shown) => shown.equals(bytes))).toEqual([true, true])
+  expect(shownFor(bytes).equals(bytes)).toBe(true)
   expect(resolveCodec('msgpack').decode(bytes)).toEqual([[7], [7]])
 })
 
@@ -106,9 +102,9 @@ it.each(['d47240', 'd5724000'])(
         Buffer.from(`${header}91d9ff${'6e'.repeat(255)}01${next.repeat(count - 1)}`, 'hex'),
       ])
     const json = JSON.stringify(Array.from({ length: 100 }, () => ({ [name]: 1 })))
-    expect(shownFor(recordsOf(100)).map(String)).toEqual([json, json])
+    expect(String(shownFor(recordsOf(100)))).toBe(json)
     const many = recordsOf(400)
-    expect(shownFor(many).map((shown) => shown.equals(many))).toEqual([true, true])
+    expect(shownFor(many).equals(many)).toBe(true)
   },
 )
 
@@ -159,6 +155,6 @@ it('dates, maps and sets are shown with their contents, and keep their bytes whe
 it('an instance of a registered class is shown with its name, and keeps its bytes when it is written again', () => {
   const stored = Buffer.from('d46e0092a54d6f6e657907', 'hex')
   const value = redisCodec.decode(stored)
-  expect(stringOfDecoded(value).toString()).toBe('{"quorateClass":"Money","value":7}')
+  expect(shownFor(stored).toString()).toBe('{"quorateClass":"Money","value":7}')
   expect([...redisCodec.encode(value)]).toEqual([...stored])
 })

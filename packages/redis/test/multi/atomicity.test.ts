@@ -20,18 +20,16 @@ type Words = readonly string[]
 class Model {
   readonly state: Map<string, unknown>
   readonly messages: string[] = []
-  #prefix = ''
 
   constructor(state: State) {
     this.state = new Map(state)
   }
 
   run([name, ...given]: Words): unknown {
-    const keys = keysOf([name ?? '', ...given]).map((key) => this.#prefix + key)
+    const keys = keysOf([name ?? '', ...given])
     const [one = '', other = ''] = keys
     const { state } = this
     const text = (key: string) => (state.has(key) ? String(state.get(key)) : null)
-    const listed = [...state.keys()].filter((key) => key.slice(0, key.indexOf('{')) === this.#prefix)
     switch (name) {
       case 'mget':
         return keys.map(text)
@@ -50,12 +48,6 @@ class Model {
         return 'OK'
       }
       case 'select':
-        this.#prefix = given[0] === '0' ? '' : '\0db1\0'
-        return 'OK'
-      case 'dbsize':
-        return listed.length
-      case 'flushdb':
-        for (const key of listed) state.delete(key)
         return 'OK'
       default:
         break
@@ -72,13 +64,16 @@ class Model {
 }
 
 const keysOf = (command: Words): string[] => command.filter((word) => /^\{.\}.$/.test(word))
+const spansSlots = (commands: readonly Words[]): boolean =>
+  new Set(commands.flatMap(keysOf).map(slotOfName)).size > 1
 const isError = (reply: unknown): reply is string => typeof reply === 'string' && /^-[a-z]/i.test(reply)
 const plain = (reply: unknown): unknown => (isError(reply) ? ERROR : reply)
 const inSlot = (state: State, slot: number): State =>
   new Map([...state].filter(([name]) => slotOfName(name) === slot))
 
 const name = fc.constantFrom(...NAMES)
-const tag = fc.constantFrom(...TAGS)
+const tag = fc.oneof({ arbitrary: fc.constant('{x}'), weight: 12 }, fc.constant('{y}'))
+/** Most commands stay in one slot. */
 const keys = fc.array(
   fc.tuple(tag, name).map((parts) => parts.join('')),
   { minLength: 1, maxLength: 4 },
@@ -126,7 +121,7 @@ function explains(
   const repliesFit = commands.every((command, at) => {
     const expected = model.run(command)
     if (keysOf(command).some((key) => store.failedSlots.has(slotOfName(key)))) return isError(replies[at])
-    // Commands about all keys are no snapshot, and a failed EXEC has no reply for SELECT.
+    // A failed EXEC has no reply for SELECT.
     return keysOf(command).length === 0 || isDeepStrictEqual(plain(replies[at]), expected)
   })
   const commitsFit = SLOTS.every((slot) => {
@@ -142,9 +137,9 @@ describe.each(places)('with reads at the %s', (place) => {
   it.each([
     ['a command', aboutKeys.map((command) => [command]), false],
     ['a script', pair.map((both) => [['eval_ro', TOTAL, '2', ...both]]), false],
-    ['MULTI', transactionOf(['dbsize'], ['select', '0']), true],
+    ['MULTI', transactionOf(['select', '0']), true],
   ])(
-    '%s sees one snapshot of each slot, commits each slot at most once, and never denies a commit',
+    '%s of one slot sees one snapshot, commits at most once and never denies a commit, and one of two slots is refused whole',
     async (_, sent, isMulti) => {
       await fc.assert(
         fc.asyncProperty(start, sent, events, async (first, commands, happenings) => {
@@ -162,7 +157,10 @@ describe.each(places)('with reads at the %s', (place) => {
           const replies = isMulti && Array.isArray(reply) ? reply : commands.map(() => reply)
 
           const committed = store.commits.map(({ slot }) => slot)
-          expect(committed).toEqual([...new Set(committed)])
+          const isRefused = typeof reply === 'string' && /^-(?:CROSSSLOT|EXECABORT) /.test(reply)
+          expect(isRefused).toBe(spansSlots(commands))
+          expect(committed.length).toBeLessThanOrEqual(isRefused ? 0 : 1)
+          if (isRefused) return
           const denied = commands.filter(
             ([word], at) =>
               word !== 'mget' && word !== 'exists' && /TIMEOUT.*nothing was done/.test(String(replies[at])),
@@ -179,7 +177,7 @@ describe.each(places)('with reads at the %s', (place) => {
   )
 
   it('MULTI answers, writes and publishes as if its commands ran one after the other', async () => {
-    const sent = transactionOf(['dbsize'], ['flushdb'], ['select', '0'], ['select', '1'])
+    const sent = transactionOf(['select', '0']).filter((commands) => !spansSlots(commands))
     await fc.assert(
       fc.asyncProperty(start, sent, async (first, commands) => {
         const store = new ModelStore(place)

@@ -137,7 +137,7 @@ it.each([
 })
 
 it("a client's own DEL of a watched key follows its SET, and deletes the other keys too", async () => {
-  const [port, key, other] = [await open(), newKey(), newKey()]
+  const [port, key, other] = [await open({ port: 'plain' }), newKey(), newKey()]
   await port.ask(`SET ${other} 1`, `WATCH ${key}`)
   expect(await port.ask(`DEL ${key} ${other}`, 'UNWATCH', `WATCH ${key}`)).toEqual([':1', '+OK', '+OK'])
   expect(await port.ask(`SET ${key} 1`, `DEL ${key}`)).toEqual(['+OK', ':1'])

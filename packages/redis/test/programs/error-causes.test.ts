@@ -1,5 +1,5 @@
 // The words in a script's error or in a value choose no route.
-import { crossSlot, defaultCommandSettings, ErrorReply, limitError } from '@quorate/redis-commands'
+import { crossSlot, ErrorReply, limitError } from '@quorate/redis-commands'
 import type { Program } from '@quorate/protocol'
 import { describe, expect, it, vi } from 'vitest'
 import { replied, scriptedPort, tooLarge } from '../support/scripted-port.ts'
@@ -30,19 +30,20 @@ describe('at one node', async () => {
     expect(runProgram.mock.calls.map(([{ isReadOnly }]) => isReadOnly)).toEqual([true])
   })
 
-  it("in standalone mode, a script's own CROSSSLOT stays, and a real one names the databases", async () => {
-    const { ask } = await open({ settings: () => ({ ...defaultCommandSettings, isStandalone: true }) })
+  it("at the plain port, a script's own CROSSSLOT stays, and a real one names the databases", async () => {
+    const { ask } = await open({ port: 'plain' })
     const crossing = `"redis.call('get', 'a') redis.call('select', 1) redis.call('get', 'b')"`
     expect(await ask(`EVAL ${failing(crossSlot.text)} 0`)).toEqual([`-${crossSlot.text}`])
     expect(await ask(`EVAL ${crossing} 0`)).toEqual([expect.stringMatching(/^-ERR .* only one database$/)])
   })
 
-  it('only a script that really uses two slots fails its whole EXEC', async () => {
+  it('only a script that declares keys of two slots fails its whole EXEC', async () => {
     const { ask } = await open()
-    const exec = async (script: string): Promise<string[]> =>
-      (await ask('MULTI', `EVAL ${script} 2 a b`, 'INCR c', 'EXEC')).slice(3)
-    expect(await exec(failing(crossSlot.text))).toEqual(['*2', `-${crossSlot.text}`, ':1'])
-    expect(await exec(`"redis.call('get', 'a') redis.call('get', 'b')"`)).toEqual([`-${crossSlot.text}`])
+    const exec = async (keys: string): Promise<string[]> =>
+      (await ask('MULTI', `EVAL ${failing(crossSlot.text)} 2 ${keys}`, 'INCR c', 'EXEC')).slice(1)
+    const refusal = `-${crossSlot.text}`
+    expect(await exec('{c}a {c}b')).toEqual(['+QUEUED', '+QUEUED', '*2', refusal, ':1'])
+    expect(await exec('{c}a b')).toEqual([refusal, '+QUEUED', expect.stringMatching(/^-EXECABORT /)])
     expect(await ask('GET c')).toEqual(['1'])
   })
 
@@ -84,9 +85,9 @@ it("only the limit that the leader has appended to a refusal chooses the program
   expect(await scriptedPort({ runProgram }).connect().send('append a x\r\n')).toBe(':5\r\n')
 })
 
-it("in standalone mode, a command's CROSSSLOT from a leader of 0.6.0 names the databases", async () => {
+it("at the plain port, a command's CROSSSLOT from a leader of 0.6.0 names the databases", async () => {
   const { open } = await startNodes(['n1'])
-  const { cache, ask } = await open({ settings: () => ({ ...defaultCommandSettings, isStandalone: true }) })
+  const { cache, ask } = await open({ port: 'plain' })
   vi.spyOn(cache, 'runProgram').mockResolvedValue(replied(new ErrorReply(crossSlot.text)))
   expect(await ask('APPEND a x')).toEqual([expect.stringMatching(/^-ERR .* only one database$/)])
 })

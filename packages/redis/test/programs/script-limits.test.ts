@@ -16,6 +16,8 @@ async function send(commands: readonly (readonly string[])[]): Promise<string> {
   const server = await openRedisServer({
     host: '127.0.0.1',
     port: 0,
+    // At the plain port, a script without keys runs at the leader of its database.
+    isCluster: true,
     connect: () => Promise.resolve({ close: () => Promise.resolve() } as Cache),
     openMessages: () => expect.unreachable(),
     openShare: unthrottledFlow,

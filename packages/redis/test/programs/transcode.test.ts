@@ -92,12 +92,11 @@ it('transcoding offers to yield every thousand members, and makes only a few Buf
   expect(encodeReply(set, 3).equals(encodeReply(new SetReply(members), 3))).toBe(true)
 })
 
-it('EXEC returns a long reply among short ones, and merges a long MGET of two slots', async () => {
+it('EXEC returns long replies among short ones', async () => {
   const long = 'x'.repeat(300_000)
-  const runProgram = async ({ key }: { key: Uint8Array }) =>
-    String(key) === '{a}s' ? replied(new SetReply(members), [long], 1) : replied(['b'])
+  const runProgram = async () => replied(new SetReply(members), [long, 'b'], 1)
   const { send } = scriptedPort({ runProgram }).connect()
-  const commands = ['multi', 'smembers {a}s', 'mget {a}1 b', 'scard {a}s', 'exec']
+  const commands = ['multi', 'smembers {a}s', 'mget {a}1 {a}2', 'scard {a}s', 'exec']
   let text = await send(...commands.map((one) => commandOf(...one.split(' '))))
   while (!text.endsWith(':1\r\n')) text += await send()
   expect(text.slice(text.indexOf('*')) === String(encodeReply([members, [long, 'b'], 1], 2))).toBe(true)

@@ -4,6 +4,7 @@ import { connect as dial } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { connect as dialSecure } from 'node:tls'
 import type { Cache } from '@quorate/client'
+import { storedKey } from '@quorate/redis-commands'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { openRedisServer, type RedisServer } from '../../src/server/server.ts'
 import { unthrottledFlow } from '../support/unthrottled-flow.ts'
@@ -103,5 +104,5 @@ it('inline commands work, even if an argument contains HTTP/1.1', async () => {
   expect(await answerTo('ping\r\n', '\r\necho "HTTP/1.1 is old"\n', 'GET a\n', 'QUIT\r\n')).toBe(
     '+PONG\r\n$15\r\nHTTP/1.1 is old\r\n$-1\r\n+OK\r\n',
   )
-  expect(requested).toEqual(['readRaw a'])
+  expect(requested).toEqual([`readRaw ${String(storedKey(16, Buffer.from('a')))}`])
 })

@@ -169,7 +169,8 @@ it('a connection ends if its client leaves while the refusals wait', async () =>
 it('the write of a client that has left fails once it has waited half a second for the plan', async () => {
   const confirms: (() => void)[] = []
   const { address, accepted, stall } = await openPort({
-    watchSettings: (listener) => void confirms.push(() => listener(defaultRedisSettings, true)),
+    watchSettings: (listener) =>
+      void confirms.push(() => listener({ ...defaultRedisSettings, standalone: true }, true)),
   })
   const lines = linesOf(net.connect(address).end(`${WRITE}\r\n`))
   await until(() => accepted[0]?.readableEnded).toBe(true)

@@ -4,17 +4,10 @@ import type { RawClient } from '@quorate/protocol'
 import type { Timers } from '@quorate/runtime'
 
 const BATCHED = ['readRaw', 'writeInOrder', 'runProgram'] as const
-const OF_HANDLERS = ['get', 'getEntry', 'set', 'delMany', 'transact'] as const
 
-/** With `delaysHandlers`, the calls of commands across slots are delayed too. */
-export function delayCalls(
-  cache: Cache,
-  timers: Timers,
-  delayMs: () => number,
-  delaysHandlers = false,
-): void {
+export function delayCalls(cache: Cache, timers: Timers, delayMs: () => number): void {
   const raw = cache as Cache & RawClient
-  for (const name of [...BATCHED, ...(delaysHandlers ? OF_HANDLERS : [])]) {
+  for (const name of BATCHED) {
     const call = raw[name].bind(raw) as (...args: unknown[]) => Promise<unknown>
     const delayed = async (...args: unknown[]): Promise<unknown> => {
       await new Promise<void>((resolve) => void timers.after(delayMs(), resolve))

@@ -19,6 +19,11 @@ import { unthrottledFlow } from './unthrottled-flow.ts'
 export const TIMEOUT_MS = 900
 
 export interface FakePortOptions extends Partial<ConnectionDeps> {
+  /**
+   * The port that the connection belongs to. Without it, the connection has the databases of the cluster port, whose database 0 is the
+   * native keyspace, and serves all slots as the plain port does.
+   */
+  readonly port?: 'plain' | 'cluster'
   readonly hotKeyCounts?: ServerInfo['hotKeyCounts']
   readonly countReads?: ServerInfo['countReads']
   readonly isIsolated?: () => boolean
@@ -31,7 +36,13 @@ export interface FakePortOptions extends Partial<ConnectionDeps> {
 
 export async function connectFake(
   cluster: Pick<FakeCluster, 'time' | 'runtime' | 'addresses'>,
-  { isIsolated = () => false, cache: shared, largestDatabaseBytes = null, ...deps }: FakePortOptions = {},
+  {
+    port,
+    isIsolated = () => false,
+    cache: shared,
+    largestDatabaseBytes = null,
+    ...deps
+  }: FakePortOptions = {},
 ) {
   const { time, runtime, addresses } = cluster
   const options = { runtime, codec: redisCodec, timeout: TIMEOUT_MS }
@@ -48,6 +59,7 @@ export async function connectFake(
     },
   })
   const { commandStats = new CommandStats() } = deps
+  const settings = { ...defaultCommandSettings, isStandalone: port === 'plain' }
   const portRuntime = {
     clock: time.clock,
     timers: time.timers,
@@ -65,7 +77,7 @@ export async function connectFake(
       clientPool: new ClientPool(time.timers, async () => cache),
       allowsAnonymous: () => true,
       serverInfoFor: () => ({
-        isCluster: false,
+        isCluster: port === 'cluster',
         isIsolated,
         numbers: () => ({ ...emptyStats, keys: 7, largestDatabaseBytes }),
         activity: () => ({ connected: 1 }),
@@ -85,7 +97,8 @@ export async function connectFake(
       missing: () => undefined,
       ...createSharedState(undefined, { runtime: portRuntime }),
       commandStats,
-      settings: () => defaultCommandSettings,
+      settings: () => settings,
+      refusal: () => null,
       after: (ms: number, run: () => void) => void time.timers.after(ms, run),
       pushWriter: new PushWriter(portRuntime),
       openShare: unthrottledFlow,

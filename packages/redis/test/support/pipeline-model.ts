@@ -12,9 +12,14 @@ const NIL = '$-1'
 
 export class PipelineModel {
   readonly #strings = new Map<string, number>()
+  readonly #isPlainPort: boolean
   #database = '0'
   #queue: (readonly string[])[] | null = null
   #replies = 'ON'
+
+  constructor(isPlainPort: boolean) {
+    this.#isPlainPort = isPlainPort
+  }
 
   /** Returns the lines of the reply. Each channel has one subscriber, and no collection is used twice. */
   answer(line: string): string[] {
@@ -38,6 +43,8 @@ export class PipelineModel {
     }
     this.#queue = null
     if (queue.some(([name]) => name === 'UNKNOWN')) return ['-EXECABORT']
+    const tags = new Set(queue.flatMap((one) => /\{.\}/.exec(one.join(' '))?.[0] ?? []))
+    if (!this.#isPlainPort && this.#database !== '16' && tags.size > 1) return ['-CROSSSLOT']
     return [`*${queue.length}`, ...queue.flatMap((one) => this.#run(one))]
   }
 
@@ -48,7 +55,7 @@ export class PipelineModel {
         this.#queue = []
         return ['+OK']
       case 'SELECT':
-        this.#database = first
+        this.#database = this.#isPlainPort && first === '16' ? '0' : first
         return ['+OK']
       case 'PING':
         return ['+PONG']

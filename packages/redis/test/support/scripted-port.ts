@@ -79,6 +79,7 @@ export function scriptedPort(
       ),
     }),
     settings: () => defaultCommandSettings,
+    refusal: () => null,
     now: () => 7_000,
     after: (_: number, run: () => void) => void timers.push(run),
     pushWriter: new PushWriter(runtime),

@@ -1,5 +1,4 @@
 // Which invalidations a tracking connection gets, and their order with its replies (docs/correctness.md, rule 45).
-import { defaultCommandSettings } from '@quorate/redis-commands'
 import { pinnedDatabases, type RawClient } from '@quorate/protocol'
 import { describe, expect, it, vi } from 'vitest'
 import { createSharedState } from '../../src/server/shared-state.ts'
@@ -21,19 +20,22 @@ describe('at one node', async () => {
         ['GET k', 'SET k 1'],
         ['TTL k', 'EXPIRE k 100'],
         ['TTL k', 'PERSIST k'],
-        ['MGET k other', `EVAL "redis.call('incr', KEYS[1])" 1 k`],
+        ['MGET k k', `EVAL "redis.call('incr', KEYS[1])" 1 k`],
         [`EVAL "return redis.call('get', KEYS[1])" 1 k`, 'SETRANGE k 2000000 x'],
         ['STRLEN k', 'SETBIT k 9000000 1'],
         ['EXISTS k', 'DEL k'],
         ['HGET k f', 'HSET k f 1'],
         ['HGETALL k', 'HSET k f 2'],
-        ['TYPE k', 'FLUSHDB'],
       ] as const
       for (const [read, write] of changes) {
         await reader.ask(read)
         await writer.ask(write)
         expect([write, await reader.heard()]).toEqual([write, '>k'])
       }
+      await reader.ask('TYPE k')
+      await writer.ask('FLUSHDB')
+      // The flush of a database in one slot is a gap in the port's watch, which invalidates all keys.
+      expect(await reader.heard()).toBe(database === 16 ? '>k >_' : '>k')
       await writer.ask('SET k 1 PX 1000')
       expect(await reader.heard()).toBe('')
       await reader.ask('GET k')
@@ -67,10 +69,10 @@ describe('at one node', async () => {
     expect(await reader.heard()).toBe(`>${key}`)
   })
 
-  it('a transaction tracks its reads in the databases that it selects', async () => {
+  it('a transaction tracks its reads in the database that it selects', async () => {
     const [reader, writer] = [await track(), await open()]
-    await reader.ask('MULTI', 'GET t1', 'SELECT 2', 'GET t2', 'EXEC')
-    await writer.ask('SET t2 x', 'SELECT 2', 'SET t1 x')
+    await reader.ask('MULTI', 'GET t1', 'SELECT 1', 'EXEC', 'MULTI', 'SELECT 2', 'GET t2', 'EXEC')
+    await writer.ask('SET t2 x', 'SELECT 1', 'SET t1 x', 'SET t2 x', 'SELECT 2', 'SET t1 x')
     expect(await reader.heard()).toBe('')
     await writer.ask('SET t2 x', 'SELECT 0', 'SET t1 x')
     expect((await reader.heard()).split(' ').toSorted()).toEqual(['>t1', '>t2'])
@@ -104,6 +106,22 @@ describe('at one node', async () => {
     await port.ask('GET own')
     expect(await port.ask('FLUSHDB')).toBe('+OK >_')
   })
+
+  it.each(['FLUSHDB', 'FLUSHALL'])(
+    '%s sends only nulls to the other connections of its node, and none after its reply',
+    async (flush) => {
+      const shared = createSharedState()
+      const [reader, writer] = [await track('', shared), await open(shared)]
+      await writer.ask('SELECT 16')
+      await reader.ask('SELECT 16', 'GET before')
+      await writer.ask(flush)
+      expect(await reader.ask()).toMatch(/^>_(?: >_)*$/)
+      await reader.ask('GET after')
+      expect(await reader.heard(1_000)).toBe('')
+      await writer.ask('INCR after', 'APPEND after 1')
+      expect(await reader.heard()).toBe('>after')
+    },
+  )
 
   it('a SET invalidates for the other connections of its node without the watch, and only once', async () => {
     const shared = createSharedState()
@@ -176,13 +194,12 @@ describe('at one node', async () => {
   })
 
   it('BCAST reports the keys of its prefixes, in the databases that the client can select', async () => {
-    const settings = () => ({ ...defaultCommandSettings, isStandalone: true })
-    const [all, standalone] = [await track('BCAST PREFIX p:'), await track('BCAST PREFIX p:', { settings })]
+    const [all, plain] = [await track('BCAST PREFIX p:'), await track('BCAST PREFIX p:', { port: 'plain' })]
     const writer = await open()
     await writer.ask('SET p:1 x', 'SET q:1 x')
-    expect([await all.heard(), await standalone.heard()]).toEqual(['>p:1', ''])
+    expect([await all.heard(), await plain.heard()]).toEqual(['>p:1', ''])
     await writer.ask('SELECT 16', 'MSET p:2 x p:3 x')
-    expect([await all.heard(), await standalone.heard()]).toEqual(['>p:2 p:3', '>p:2 p:3'])
+    expect([await all.heard(), await plain.heard()]).toEqual(['>p:2 p:3', '>p:2 p:3'])
   })
 
   it('a key that spells out the prefix of another database is invalidated at once', async () => {
@@ -272,7 +289,7 @@ describe('under faults', () => {
     const { cluster, open, track } = await startTrackingNodes(['n1'])
     const [reader, writer] = [await track(), await open()]
     const keys = Array.from({ length: 8 }, (_, at) => `key${at}`)
-    await reader.ask(`MGET ${keys.join(' ')}`)
+    await reader.ask(...keys.map((key) => `GET ${key}`))
     await cluster.wait(writer.cache.admin.apply({ shards: { do: 'add' } }))
     await writer.ask(...keys.slice(0, 4).map((key) => `SET ${key} 1`))
     await cluster.wait(writer.cache.admin.settled(), 120_000)

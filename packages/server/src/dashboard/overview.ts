@@ -1,13 +1,5 @@
 // Builds the dashboard's cluster overview from the nodes' status reports and histories.
-import {
-  cacheTotals,
-  checks,
-  type ClusterInfo,
-  drainStates,
-  fullDisks,
-  isStandaloneMode,
-  runChecks,
-} from '@quorate/inspection'
+import { cacheTotals, checks, type ClusterInfo, drainStates, fullDisks, runChecks } from '@quorate/inspection'
 import type { NodeStatus } from '@quorate/node'
 import type { FindingOverview, NodeOverview, NodeFigures, ClusterOverview } from '@quorate/dashboard'
 import { META_GROUP } from '@quorate/protocol'
@@ -56,7 +48,6 @@ export function buildOverview(
     placement,
     replicaMoves: replicaMovesOf(info),
     slotMoves: slotMovesOf(info),
-    ...(isStandaloneMode(info.nodes) && { isStandalone: true }),
     nodes: info.nodes.map((node) => {
       const drain = drains.get(node.id)
       const drainField = drain === undefined ? {} : { drain }

@@ -24,6 +24,12 @@ export const eventCodes: Readonly<Record<string, EventCode>> = {
   http_listening: { level: 'info', means: 'the operator port is open' },
   redis_listening: { level: 'info', means: 'the Redis port is open' },
   redis_door_fault: { level: 'error', means: 'a Redis command hit an internal error' },
+  redis_closed: {
+    level: 'error',
+    means:
+      'the cluster was created by an earlier release, so the Redis port at `address` refuses all commands and the node is not ready; `hint` says what to do',
+  },
+  redis_opened: { level: 'info', means: 'the Redis port at `address` serves commands again' },
   redis_isolated: {
     level: 'warn',
     means:

@@ -34,13 +34,10 @@ export class HotReports {
       const report = readable(await node.hotKeys(seconds * 1000, prefix))
       // The token may have been revoked during the count.
       if (!node.admits(token, 'read')) return unauthorizedReply
-      const isStandalone = node.status()?.redis?.standalone === true
       return json(
         escapeJson(
           JSON.stringify({
             node: name,
-            /** True if the Redis port is in standalone mode. Keys have their stored names in either mode. */
-            standalone: isStandalone,
             /** The prefix that was asked for, or empty. A node that omits this field has ignored the prefix. */
             prefix,
             ...report,

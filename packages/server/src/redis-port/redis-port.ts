@@ -1,7 +1,7 @@
 // The port for Redis clients. It uses TLS whenever the node's other ports do.
 import path from 'node:path'
 import type { NodeEvent, NodeMeasures, QuorateNode } from '@quorate/node'
-import { limits, META_GROUP } from '@quorate/protocol'
+import { limits, META_GROUP, STANDALONE_COMMAND } from '@quorate/protocol'
 import {
   createSharedState,
   guardScriptMemory,
@@ -82,8 +82,6 @@ function openServer(deps: RedisPortDeps, now: () => number): Promise<RedisServer
       return { host, port: port + distance }
     }
   }
-  // Other nodes may not have a --redis-cluster port yet, so clients are only directed to that port if --redis-advertise lists its
-  // addresses.
   const toPort = atSamePortOffset(address)
   const addressOfNode: AddressResolver = (other) => advertised.get(other.name) ?? toPort(other)
   const missing = onceForEach((command) => log({ code: 'redis_command_missing', command }))
@@ -111,6 +109,12 @@ function openServer(deps: RedisPortDeps, now: () => number): Promise<RedisServer
     access: node.portLink(),
     isolationChanged: (isIsolated) =>
       log({ code: isIsolated ? 'redis_isolated' : 'redis_isolation_ended', address }),
+    gateChanged: (isClosed) =>
+      log(
+        isClosed
+          ? { code: 'redis_closed', address, hint: `run: ${STANDALONE_COMMAND}` }
+          : { code: 'redis_opened', address },
+      ),
     ...(tls !== undefined && { tls }),
     bound: limitConnections(deps),
     watchSettings: (listener) => node.watchRedisSettings(listener),

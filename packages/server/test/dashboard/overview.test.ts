@@ -8,15 +8,6 @@ import { shardStatus } from '../../../inspection/test/support/reports.ts'
 
 const noHistory = mergeHistories([])
 
-test.each([
-  [true, true],
-  [false, undefined],
-])('if standalone mode is %s, the overview tells the page %s', (standalone, expected) => {
-  const nodes = withNode(0, { redis: { standalone, policies: {}, lockPrefixes: null } })
-  const info = infoWith({ nodes })
-  expect(buildOverview(info, noHistory, false).isStandalone).toBe(expected)
-})
-
 test('a replica that waits for its snapshot is a learner, although only its leader knows that', () => {
   const nodes = withNode(0, {
     shards: [shardStatus(1, 'leader', { voters: ['n1', 'n2'], learners: ['n3'] })],

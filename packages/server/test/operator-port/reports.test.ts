@@ -16,7 +16,6 @@ let http: HttpPort
 let clients: readonly ClientReport[] = []
 let redisClients: ReturnType<OperatorHttpDeps['redisClients']> = []
 let groups: readonly ClientGroup[] = []
-let standalone = false
 let hotKeys = quietNode.hotKeys
 let time = Date.parse('2026-12-22T12:00:00Z')
 let events: RecentEvents
@@ -27,7 +26,6 @@ async function open(): Promise<void> {
   events = new RecentEvents('n1', () => time)
   rights = null
   groups = []
-  standalone = false
   const node: OperatorHttpDeps['node'] = {
     ...quietNode,
     admits: (token = '', right) =>
@@ -35,7 +33,7 @@ async function open(): Promise<void> {
       (rights[token] !== undefined && (right === undefined || rights[token].includes(right))),
     clients: () => clients,
     meters: { ...quietNode.meters, groups: () => groups },
-    status: () => ({ ...nodeStatus('n1', []), redis: { standalone, policies: {}, lockPrefixes: null } }),
+    status: () => nodeStatus('n1', []),
     hotKeys: (durationMs, prefix) => hotKeys(durationMs, prefix),
     tokenName: (secret) => (secret === 'secret' ? 'web' : null),
   }
@@ -356,7 +354,6 @@ describe('/hot', () => {
 
   test('`hot` prints the names that applications use, and stored names in JSON', async () => {
     await open()
-    standalone = true
     const keys = ['\0db16\0{16}job', `${tagStatePrefix('')}tag/users`]
     hotKeys = async () => ({
       ...report,

@@ -30,7 +30,7 @@ interface Opened {
 
 async function open(
   options: Partial<NodeOptions>,
-  flags: RedisPortDeps['flags'],
+  { isCluster = false, ...flags }: RedisPortDeps['flags'] & Pick<RedisPortDeps, 'isCluster'>,
   addressOf: (node: QuorateNode) => string = ({ clientAddress }) => clientAddress,
 ): Promise<Opened> {
   const root = mkdtempSync(path.join(tmpdir(), 'quorate-redis-port-'))
@@ -41,6 +41,7 @@ async function open(
   const events: NodeEvent[] = []
   const redisServer = await openRedisPort({
     address: `127.0.0.1:${await freePort()}`,
+    isCluster,
     flags,
     node: {
       clientAddress: addressOf(node),
@@ -115,21 +116,23 @@ test('the Redis port reaches its own node in process, without a socket', async (
 })
 
 test('CLUSTER SLOTS returns the advertised Redis address, or else the address that the client connected to', async () => {
-  const advertised = { name: 'n1', address: 'cache.example.com:6379' }
-  const host = '127.0.0.1'
-  const sentinel = 'SENTINEL get-master-addr-by-name cache'
-  const plain = await open({}, { redisCluster: '127.0.0.1:1', redisSentinel: ['cache'] })
-  expect(await sendCommands(dial({ port: plain.port, host }), 'CLUSTER SLOTS')).toContain(
-    `127.0.0.1\r\n:${plain.port}\r\n`,
+  const redisAdvertise = [{ name: 'n1', address: 'cache.example.com:6379' }]
+  const own = await open({}, { isCluster: true })
+  expect(await sendCommands(dial(own.port, '127.0.0.1'), 'CLUSTER SLOTS')).toContain(
+    `127.0.0.1\r\n:${own.port}\r\n`,
   )
-  const mapped = await open(
-    {},
-    { redisCluster: '127.0.0.1:1', redisSentinel: ['cache'], redisAdvertise: [advertised] },
+  const mapped = await open({}, { isCluster: true, redisAdvertise })
+  expect(await sendCommands(dial(mapped.port, '127.0.0.1'), 'CLUSTER SLOTS')).toContain(
+    'cache.example.com\r\n:6379\r\n',
   )
-  const answers = await sendCommands(dial({ port: mapped.port, host }), 'CLUSTER SLOTS', sentinel)
-  expect(answers).toContain('cache.example.com\r\n:6379\r\n')
-  // A client that asks for a sentinel is not in cluster mode, so it is told the port without one.
-  expect(answers).toContain(`127.0.0.1\r\n$${String(mapped.port).length}\r\n${mapped.port}\r\n`)
+})
+
+test('SENTINEL returns the plain port, although the address of the cluster port is advertised', async () => {
+  const redisAdvertise = [{ name: 'n1', address: 'cache.example.com:6379' }]
+  const { port } = await open({}, { redisCluster: '127.0.0.1:1', redisSentinel: ['cache'], redisAdvertise })
+  expect(await sendCommands(dial(port, '127.0.0.1'), 'SENTINEL get-master-addr-by-name cache')).toContain(
+    `127.0.0.1\r\n$${String(port).length}\r\n${port}\r\n`,
+  )
 })
 
 test('the Redis port accepts a token without TLS, even if the node advertises a non-loopback address', async () => {
@@ -189,7 +192,7 @@ test('the placeholder of a WATCH does not make `quorate lock --once` skip its jo
 })
 
 test('FLUSHALL does not let `quorate lock --once` repeat a job within its period', async () => {
-  const { port, node } = await open({}, {})
+  const { port, node } = await open({}, { isCluster: true })
   const cache = await connect(node.clientAddress)
   ends.push(() => cache.close())
   const claim = () => claimPeriod(cache, {}, { name: 'report', periodMs: 3_600_000, wallMs: Date.now() })
@@ -200,7 +203,7 @@ test('FLUSHALL does not let `quorate lock --once` repeat a job within its period
 })
 
 test('a copy of a tagged entry keeps its tags, KEYS hides tag state, and FLUSHALL deletes both in any scope', async () => {
-  const { port, node } = await open({}, {})
+  const { port, node } = await open({}, { isCluster: true })
   const cache = await connect(node.clientAddress, { timeout: 30_000 })
   ends.push(() => cache.close())
   const send = (line: string): Promise<string> => sendCommands(dial({ port, host: '127.0.0.1' }), line)

@@ -94,7 +94,7 @@ test('SUBSCRIBE confirms many channels in order, before the reply to the next co
   ])
 })
 
-test('a message is published only after the preceding writes, in a pipeline and in a transaction over two slots', async () => {
+test('a message is published only after the preceding writes, in a pipeline and in a transaction', async () => {
   const [subscriber, publisher] = [new Client(everything), new Client(everything)]
   await subscriber.request('SUBSCRIBE done __keyevent@0__:set')
   await publisher.request(
@@ -106,10 +106,11 @@ test('a message is published only after the preceding writes, in a pipeline and 
     'SET bar 2',
     'EXEC',
   )
-  expect((await subscriber.request()).replaceAll(/message \S+ /g, '')).toBe('foo 1 bar 2')
+  // A write does not wait for an earlier PUBLISH.
+  expect((await subscriber.request()).replaceAll(/message \S+ /g, '')).toMatch(/^foo (?:1 bar|bar 1) 2$/)
 })
 
-test('the messages of a transaction keep the order of its commands, whichever slot commits first', async () => {
+test('the messages of a transaction keep the order of its commands', async () => {
   const [subscriber, publisher] = [new Client(everything), new Client(everything)]
   await subscriber.request('SUBSCRIBE turns')
   const script = `EVAL "redis.call('SET', KEYS[1], 1) redis.call('PUBLISH', 'turns', ARGV[1])" 1`

@@ -14,3 +14,9 @@ export const rowKind = {
 
 /** The format of an entry's row is this number plus the entry's flags. All these formats have the same fields. */
 export const ENTRY_FORMAT = 1
+
+/** The row of a flush has the kind of its slot's row, so that a restore and a backup read it before the entries. */
+export const FLUSH_KEY: Uint8Array = Uint8Array.of(1)
+
+export const isFlushRow = ({ kind, key }: { readonly kind: number; readonly key: Uint8Array }): boolean =>
+  kind === rowKind.slot && key.length === 1 && key[0] === FLUSH_KEY[0]

@@ -6,8 +6,7 @@ import {
   PLAIN_FLAGS_MAX,
   type SnapshotRow,
 } from '@quorate/protocol'
-import { isFlushRow } from '../slots/flushes.ts'
-import { ENTRY_FORMAT, rowKind } from './row-kind.ts'
+import { ENTRY_FORMAT, isFlushRow, rowKind } from './row-kind.ts'
 
 /** The key of a deadline row begins with the deadline. */
 const DEADLINE_BYTES = 8

@@ -6,7 +6,7 @@ import { assert } from '../assert.ts'
 import { addHash, emptySum, type Hash, hashOf } from '../hash.ts'
 import type { RowChange } from '../replicated-state.ts'
 import { BadStateError } from '../rows/bad-state-error.ts'
-import { rowKind } from '../rows/row-kind.ts'
+import { FLUSH_KEY, rowKind } from '../rows/row-kind.ts'
 import { rowReader } from '../rows/row-reader.ts'
 import { rowWriter } from '../rows/row-writer.ts'
 
@@ -20,13 +20,8 @@ export interface Flush {
   readonly bytes: number
 }
 
-/** The row of a flush has the kind of its slot's row, so that a restore and a backup read it before the entries. */
-const FLUSH_KEY = Uint8Array.of(1)
 const FLUSH_FORMAT = 1
 const FLUSH_ROW_BYTES = 17
-
-export const isFlushRow = ({ kind, key }: Pick<RowChange, 'kind' | 'key'>): boolean =>
-  kind === rowKind.slot && key.length === 1 && key[0] === FLUSH_KEY[0]
 
 const prefixIn = (slot: number): Uint8Array | undefined =>
   pinnedDatabases.find((one) => one.slot === slot)?.prefix

@@ -11,6 +11,7 @@ import {
   pinnedDatabases,
   type Section,
   type SessionId,
+  slotOf,
 } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
@@ -18,10 +19,11 @@ import {
   createScrub,
   ENTRY_OVERHEAD_BYTES,
   FrozenEntries,
+  HASHES,
   levelOfRow,
   type ShardState,
 } from '../../src/index.ts'
-import { commandsEntry, foundAll, GROUP, StateTestReplica } from '../support/replica.ts'
+import { commandsEntry, foundFor, GROUP, StateTestReplica } from '../support/replica.ts'
 
 const [{ prefix, slot, number }] = pinnedDatabases
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1')
@@ -74,7 +76,7 @@ class FlushRun {
 
   constructor() {
     for (const replica of this.replicas) replica.isReported = true
-    this.append(foundAll(1))
+    this.append(foundFor([prefix, bytesOf('b')], 1))
     this.#session = this.append({ kind: 'openSession', group: GROUP, notAfter: FOREVER }).result.session
   }
 
@@ -209,6 +211,8 @@ class FlushRun {
     expect(values).toEqual(names.map((name) => this.live(name)?.value))
     expect(scan(replica, undefined).entries.map(({ key }) => text(key))).toEqual(this.liveNames)
     expect(scan(replica, 'keys').keys.map(({ key }) => text(key))).toEqual(this.liveNames)
+    for (const { key } of state.cache.entrySizes(0, HASHES, this.clock))
+      expect(this.liveNames).toContain(text(key))
     const rows = state.programRows()
     const cold = names.map(bytesOf).filter((key) => rows.needsFetch(key))
     rows.complete(
@@ -347,10 +351,11 @@ test('the end of an earlier flush does not end a later one', () => {
 
 test('no slot of a batch is frozen until the flushed entries are freed', () => {
   const run = flushed()
-  const freeze = moveStep('freeze', 5, [0, slot])
+  const slots = [slotOf(bytesOf('b')), slot]
+  const freeze = moveStep('freeze', 5, slots)
   expect(run.append(freeze).result.holds).toEqual([])
   while (!run.state.flushes.isEmpty) run.collect()
-  expect(run.append(freeze).result).toMatchObject({ holds: [0, slot], digests: [{ count: 0 }, { count: 1 }] })
+  expect(run.append(freeze).result).toMatchObject({ holds: slots, digests: [{ count: 0 }, { count: 1 }] })
 })
 
 test('a flush outlasts a recovery of its slot, and ends with the purge of the slot', () => {

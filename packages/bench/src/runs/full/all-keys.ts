@@ -1,8 +1,8 @@
 // Measures the work that concerns all keys of a large cache: counting, listing, flushing and expiry.
 //
-// The commands go to the Redis port of the first of three nodes, while another client does 200 operations a second. The time of the expiry
-// runs from the keys' common deadline until no node holds them. Memory and disk are read again a minute after the flush and the expiry.
-// The run fails if a count is wrong.
+// The keys and commands go to the Redis port of the first of three nodes, while another client does 200 operations a second. The time of
+// the expiry runs from the keys' common deadline until no node holds them. Memory and disk are read again a minute after the flush and the
+// expiry. The run fails if a count is wrong.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { amount, checkRun, count, type NamedRun, percentile, waitFor } from '@quorate/harness'
 import { Redis } from 'ioredis'
@@ -65,6 +65,7 @@ export const allKeys: NamedRun = checkRun({
     for (const build of builds) {
       const nodes = await QuorateSystem.createCache({ build, directory, nodes: values.nodes, maxBytes: 0 })
       await nodes.startNodes()
+      await nodes.makeStandalone()
       violations.push(...(await measure(build.name, nodes, plan)))
     }
     if (includesValkey)
@@ -86,6 +87,11 @@ async function measure(name: string, servers: CacheSystem, plan: Plan): Promise<
     await servers.kill()
   }
 }
+
+/** Quorate's own client has other keys than the Redis port. */
+const redisPortOf = ({ redisAddress }: CacheSystem): Pick<CacheSystem, 'destination'> => ({
+  destination: { to: 'redis', address: redisAddress },
+})
 
 interface Connections {
   readonly servers: CacheSystem
@@ -110,7 +116,7 @@ class Steps {
     const { servers, redis } = this.#to
     const { keys, valueBytes, rest } = this.#plan
     await this.#measure('idle and empty', 0, async () => sleep(REPEAT_MS, NaN))
-    const fillMs = await fill(servers, keys, valueBytes)
+    const fillMs = await fill(redisPortOf(servers), keys, valueBytes)
     await settle(servers)
     await this.#measure('DBSIZE', 0, () => this.#countRepeatedly())
     await this.#measure(`SCAN, COUNT ${SCAN_COUNT}`, 0, () => timed(() => this.#scanAll()))
@@ -144,7 +150,9 @@ class Steps {
     const { servers } = this.#to
     const { keys, valueBytes, rest } = this.#plan
     const deadlineMs = performance.now() + delayMs
-    await fill(servers, keys, valueBytes, () => Math.max(1, Math.round(deadlineMs - performance.now())))
+    await fill(redisPortOf(servers), keys, valueBytes, () =>
+      Math.max(1, Math.round(deadlineMs - performance.now())),
+    )
     const leftMs = deadlineMs - performance.now()
     await sleep(Math.max(0, leftMs))
     await this.#measure('expiry', rest, async () => {

@@ -19,7 +19,7 @@ export const entryBytes = (valueBytes: number): number => KEY_BYTES + valueBytes
 
 /** Writes the first `keys` keys as fast as the servers accept them, and resolves with the time that this took. */
 export function fill(
-  servers: CacheSystem,
+  servers: Pick<CacheSystem, 'destination'>,
   keys: number,
   valueBytes: number,
   ttlMs?: () => number,

@@ -17,7 +17,7 @@ export interface CallBeyondLimit {
   readonly setting?: 'memory' | 'max-bytes'
   /** The size of the call's arguments, if a node with little memory may refuse it for that before it reaches `limit`. */
   readonly argumentBytes?: number
-  /** The call runs in database 0 of a cluster whose shards have the smallest size limit. */
+  /** The call runs at the cluster port of a cluster whose shards have the smallest size limit. */
   readonly isEvictable?: boolean
   /** Must neither delete nor overwrite a collection, because the collector would then change the shard during the call. */
   readonly prepare?: (context: CallContext) => Promise<unknown>
@@ -166,7 +166,7 @@ export const callsBeyondLimits: Readonly<Record<string, CallBeyondLimit>> = {
         chunksBeyond(2 * SCRIPT_MEMORY_BYTES),
       ),
   },
-  // Outside the databases 16 to 31, the port runs a script without keys itself.
+  // The cluster port runs a script without keys itself.
   'beyond-script-memory-at-port': {
     limit: 'script_memory',
     isEvictable: true,

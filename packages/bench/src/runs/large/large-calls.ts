@@ -19,7 +19,8 @@ import { checkRefusals } from './refusals.ts'
 import { type Step, type StepContext, steps } from './steps.ts'
 
 const HEADER = ['step', 'ms', 'Redis ms', 'other shard max ms', 'peak MiB', 'elections', 'remark']
-const DATABASE = 16
+/** The hash tag of the Redis port's database 0. */
+const DATABASE_TAG = '{16}'
 const PROBE_PAUSE_MS = 10
 const ALL_BEYOND = 'beyond'
 const NAMES = [...Object.keys(steps), ALL_BEYOND, ...Object.keys(callsBeyondLimits)]
@@ -75,11 +76,11 @@ async function measure(
   try {
     await nodes.startNodes(options)
     for (const [name, step] of chosen) {
-      const redisMs = await inEmptyDatabase(redis.redisAddress, 1, sizes, async (context) => {
+      const redisMs = await inEmptyDatabase(redis.redisAddress, sizes, async (context) => {
         await step.prepare?.(context)
         return (await timed(step, context)).ms
       })
-      await inEmptyDatabase(nodes.redisAddress, DATABASE, sizes, async (context) => {
+      await inEmptyDatabase(nodes.redisAddress, sizes, async (context) => {
         await step.prepare?.(context)
         if (restart) await nodes.stop().then(() => nodes.startNodes(options))
         const { ms, remark, otherMs, peakBytes, elections } = await observe(nodes, step, context)
@@ -98,11 +99,10 @@ async function measure(
 
 async function inEmptyDatabase<Result>(
   address: string,
-  db: number,
   sizes: JobSizes,
   work: (context: StepContext) => Promise<Result>,
 ): Promise<Result> {
-  const options = { host: '127.0.0.1', port: Number(address.slice(address.lastIndexOf(':') + 1)), db }
+  const options = { host: '127.0.0.1', port: Number(address.slice(address.lastIndexOf(':') + 1)), db: 0 }
   const connect = (): Redis => new Redis({ ...options, maxRetriesPerRequest: null }).on('error', () => {})
   const redis = connect()
   await redis.flushdb()
@@ -135,7 +135,7 @@ interface Observation extends Awaited<ReturnType<typeof timed>> {
 
 function observe(nodes: QuorateSystem, step: Step, context: StepContext): Promise<Observation> {
   return withClient(nodes, async (other) => {
-    const key = await nodes.keyOfOtherShard(`{${DATABASE}}`)
+    const key = await nodes.keyOfOtherShard(DATABASE_TAG)
     await other.write(key, Buffer.of(0))
     const before = await nodes.counters()
     const peak = new MemoryPeak(nodes.machines)

@@ -12,9 +12,9 @@ import { inContainer } from './container.ts'
 const HEADER = ['call', 'limit', 'ms', 'peak MiB', 'error']
 const FULL_MEMORY_MIB = 2_048
 const CLUSTERS = [
-  { evicts: false, maxBytes: 4_096 * MIB, db: 16 },
-  { evicts: true, maxBytes: 2 * SHARD_BYTES_MIN, db: 0 },
-]
+  { evicts: false, maxBytes: 4_096 * MIB, port: 'redis' },
+  { evicts: true, maxBytes: 2 * SHARD_BYTES_MIN, port: 'redis-cluster' },
+] as const
 const ADVICE = { memory: 'more memory', 'max-bytes': '--max-bytes' }
 
 interface Refusal {
@@ -32,12 +32,18 @@ export async function checkRefusals(
   const share = Math.min(1, (containerMib ?? Infinity) / FULL_MEMORY_MIB)
   const table = new ResultTable(HEADER)
   const failures: string[] = []
-  for (const { evicts, maxBytes, db } of CLUSTERS) {
+  for (const { evicts, maxBytes, port } of CLUSTERS) {
     const chosen = calls.filter(([, { isEvictable = false }]) => isEvictable === evicts)
     if (chosen.length === 0) continue
-    const nodes = await QuorateSystem.createCache({ build: thisBuild(), directory, nodes: 3, maxBytes })
+    const nodes = await QuorateSystem.createCache({
+      build: thisBuild(),
+      directory,
+      nodes: 3,
+      maxBytes,
+      ports: ['http', port],
+    })
     // Without reconnection, a call fails if the node ends its connection.
-    const redis = new Redis(`redis://${nodes.redisAddress}/${db}`, {
+    const redis = new Redis(`redis://${nodes.machine('n1').address(port).listen}`, {
       lazyConnect: true,
       retryStrategy: () => null,
     })

@@ -44,7 +44,7 @@ export async function fillShop(cache: Cache): Promise<void> {
     ...Array.from({ length: 500 }, (_, at) => [at * 2.5, `product:${(at * 7919) % PRODUCTS}`]).flat(),
   )
   await redis.hset('shop:cart:1', { 'TEA-250': 2, 'CUP-BLUE': 1 })
-  await redis.select(16)
+  await redis.select(1)
   for (let job = 0; job < 20; job += 1) await redis.rpush('mails', 'text '.repeat(30_000))
   redis.disconnect()
 }

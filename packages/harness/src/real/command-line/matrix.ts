@@ -8,6 +8,7 @@ import { nemeses } from '../../shared/nemesis/nemeses.ts'
 import { formatMatrix, type MatrixRow } from '../report/matrix-report.ts'
 import { HarnessUsageError } from '../../shared/os/errors.ts'
 import { printLine } from '../../shared/command-line/output.ts'
+import { quorateStore } from '../store/quorate.ts'
 import { percentile } from '../trial/percentile.ts'
 import { recoveriesOf, type TrialResult } from '../trial/result.ts'
 import { readResult } from '../trial/write-result.ts'
@@ -47,7 +48,8 @@ export const matrix: NamedRun = {
   },
 }
 
-const onRealProcesses = workloads.filter(({ needs = [] }) => !needs.includes('simulated-ports'))
+const { features } = quorateStore()
+const onRealProcesses = workloads.filter(({ needs = [] }) => needs.every((need) => features.includes(need)))
 
 const names = (items: readonly { readonly name: string }[]): string[] => items.map(({ name }) => name)
 

@@ -42,9 +42,19 @@ import { shardChanges } from './shards.ts'
 import { slowClock } from './slow-clock.ts'
 import { soak } from './soak/soak.ts'
 import { upgrade } from './upgrade.ts'
+import { wholeCommandsRun } from './whole-commands.ts'
 
 /** Trials whose steps are defined by a script. */
-const scripted = [elastic, growAndShrink, shardChanges, upgrade, eviction, backup, badNeighbour]
+const scripted = [
+  elastic,
+  growAndShrink,
+  shardChanges,
+  upgrade,
+  eviction,
+  backup,
+  badNeighbour,
+  wholeCommandsRun,
+]
 
 /** Standalone checks and benchmarks, which are not trials. */
 const checks = [

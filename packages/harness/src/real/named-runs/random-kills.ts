@@ -79,7 +79,8 @@ export class RandomKills {
   }
 }
 
-async function restart(machine: Machine): Promise<string> {
+/** Kills a node and starts it again. Resolves with the proof of the kill. */
+export async function restart(machine: Machine): Promise<string> {
   const { pid } = machine
   await machine.kill()
   machine.start()

@@ -1,6 +1,6 @@
 // Compares a node with redis-server on generated commands of the five types of collections, and of HyperLogLogs.
 //
-// Some commands are malformed. The rounds cover pipelines, MULTI, scripts, RESP2, RESP3, prefix tokens, all databases, and the stored bytes
+// Some commands are malformed. The rounds cover pipelines, MULTI, scripts, RESP2, RESP3, prefix tokens, both ports, all databases, and the stored bytes
 // of HyperLogLogs.
 import { DATABASES } from '@quorate/redis-commands'
 import { ROUND_COMMANDS } from '../redis-comparison/compare-collections.ts'
@@ -22,16 +22,19 @@ export const redisCompare: NamedRun = checkRun({
       text('on or off: use a token for the prefix of the keys (default: half of the rounds)'),
     ),
     database: optional(
-      count('the database at the node (default: each round draws one)', 0, 0, DATABASES - 1),
+      count(
+        'the stored database: 0 to 15 at the cluster port, 16 to 31 at the plain port (default: each round draws one)',
+        0,
+        0,
+        DATABASES - 1,
+      ),
     ),
-    standalone: optional(text('on or off: standalone mode (default: a quarter of the rounds)')),
   },
   packages: redisPackage,
-  check: async ({ seed, rounds, prefixToken, database, standalone }, directory) => {
+  check: async ({ seed, rounds, prefixToken, database }, directory) => {
     const overrides = {
       hasPrefixToken: parseSwitch('--prefix-token', prefixToken),
       database,
-      isStandalone: parseSwitch('--standalone', standalone),
     }
     const planned = Array.from({ length: rounds }, (_, round) => ({ seed: seed + round, ...overrides }))
     const differences = await compareRounds(directory, planned, printLine)

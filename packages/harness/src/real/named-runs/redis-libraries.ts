@@ -1,16 +1,14 @@
 // Runs rate limiters, locks and job queues against a cluster of the smallest size. The programs are in packages/redis/suite/libraries.
-// Their arguments are the Redis port, the number of visitors, and the database for job queues.
+// Their arguments are the plain Redis port, of which they use database 0, and the number of visitors.
 import { cpSync } from 'node:fs'
 import path from 'node:path'
 import { connect } from '@quorate/client'
 import { limits } from '@quorate/protocol'
 import { messageOf } from '@quorate/runtime'
-import { Redis } from 'ioredis'
 import { checkRun } from '../command-line/check-run.ts'
-import { count, text, toggle } from '../../shared/command-line/flags.ts'
+import { count, text } from '../../shared/command-line/flags.ts'
 import type { NamedRun } from '../../shared/command-line/named-run.ts'
 import { checkout, installInto } from '../install/package.ts'
-import { waitFor } from '../../shared/lab/wait-for.ts'
 import { printLine, progress } from '../../shared/command-line/output.ts'
 import { outputOf } from '../../shared/os/restartable-process.ts'
 import type { QuorateCluster } from '../store/quorate-cluster.ts'
@@ -47,8 +45,8 @@ const PROGRAMS = [
 const INTERPRETERS: Readonly<Record<string, string>> = { '.py': '/usr/bin/python3', '.rb': 'ruby' }
 const PROGRAM_TIMEOUT_MS = 600_000
 const SETTINGS_TIMEOUT_MS = 60_000
-/** The first database that lies in one slot. Standalone mode shows it as database 0. */
-const QUEUE_DATABASE = 16
+/** The plain port's database 0. */
+const STORED_DATABASE = 16
 
 export const redisLibraries: NamedRun = checkRun({
   name: 'redis-libraries',
@@ -57,10 +55,9 @@ export const redisLibraries: NamedRun = checkRun({
   flags: {
     visitors: count('visitors of each rate limiter', 100_000),
     only: text('comma-separated programs to run', PROGRAMS.join()),
-    standalone: toggle('turn on standalone mode, and run every program in database 0'),
   },
   packages: { celery: 'celery', 'python3-rq': 'rq', 'ruby-sidekiq': 'sidekiq' },
-  check: async ({ visitors, only, standalone }, directory) => {
+  check: async ({ visitors, only }, directory) => {
     const project = path.join(directory, 'project')
     progress(`installing ${PACKAGES.join(' ')}`)
     await installInto(project, '--ignore-scripts', ...PACKAGES)
@@ -69,9 +66,9 @@ export const redisLibraries: NamedRun = checkRun({
       { nodes: 3, shards: 1, directory },
       { 'max-bytes': limits.shardBytesMin },
     )
-    if (standalone) await turnOnStandaloneMode(cluster)
+    await setEvictionPolicy(cluster)
     const { port } = portOf(cluster.machine('n1'), 'redis')
-    const args = [port, visitors, standalone ? 0 : QUEUE_DATABASE].map(String)
+    const args = [port, visitors].map(String)
     const violations: string[] = []
     for (const name of only.split(',')) {
       const interpreter = INTERPRETERS[path.extname(name)] ?? process.execPath
@@ -86,27 +83,15 @@ export const redisLibraries: NamedRun = checkRun({
 })
 
 /** The counters of the rate limiters exceed database 0, so it evicts keys that have a time to live, except for locks. */
-async function turnOnStandaloneMode(cluster: QuorateCluster): Promise<void> {
-  const cache = await connect(cluster.endpoints, { timeout: SETTINGS_TIMEOUT_MS })
-  try {
-    await cache.admin.apply({
-      redis: { standalone: true, policies: { [QUEUE_DATABASE]: 'volatile-lru' }, lockPrefixes: ['lock:'] },
-    })
-  } finally {
-    await cache.close()
-  }
-  const isOn = await waitFor(
-    async () => ((await reportsStandalone(cluster)) ? true : null),
+async function setEvictionPolicy(cluster: QuorateCluster): Promise<void> {
+  await using cache = await connect(cluster.endpoints, { timeout: SETTINGS_TIMEOUT_MS })
+  await cache.admin.apply({
+    redis: { policies: { [STORED_DATABASE]: 'volatile-lru' }, lockPrefixes: ['lock:'] },
+  })
+  await cluster.waitFor(
+    'all nodes know the settings',
     SETTINGS_TIMEOUT_MS,
+    (all) =>
+      all.length === cluster.machines.length && all.every(({ redis }) => redis?.lockPrefixes?.length === 1),
   )
-  if (isOn === null) throw new Error(`n1 is not in standalone mode after ${SETTINGS_TIMEOUT_MS} ms`)
-}
-
-async function reportsStandalone(cluster: QuorateCluster): Promise<boolean> {
-  const redis = new Redis({ ...portOf(cluster.machine('n1'), 'redis'), retryStrategy: null })
-  // The node closes its connections when it hears of the change, which fails the command.
-  redis.on('error', () => undefined)
-  const info = await redis.info('cluster').catch(() => '')
-  redis.disconnect()
-  return info.includes('cluster_enabled:0')
 }

@@ -9,6 +9,7 @@ import type { Machine } from '../../shared/lab/machine.ts'
 import { printLine, progress } from '../../shared/command-line/output.ts'
 import { outputOf } from '../../shared/os/restartable-process.ts'
 import { QuorateCluster } from '../store/quorate-cluster.ts'
+import { REDIS_PORTS, redisPortFlags } from '../store/redis-port-cluster.ts'
 
 const PACKAGES = [
   '@nestjs/common@12.6.3',
@@ -28,7 +29,6 @@ const PACKAGES = [
   'socket.io-client@4.8.4',
 ]
 const PROGRAMS = ['socket-io', 'graphql', 'nestjs', 'bentocache', 'notifications']
-const PORTS = ['redis', 'redis-cluster']
 const SERVED_TIMEOUT_MS = 30_000
 const PROGRAM_TIMEOUT_MS = 40_000
 
@@ -42,7 +42,7 @@ export const redisPackages: NamedRun = checkRun({
     await installInto(project, '--ignore-scripts', ...PACKAGES)
     cpSync(path.join(checkout, 'packages/redis/suite/packages'), project, { recursive: true })
     const cluster = await startCluster(directory)
-    const ports = PORTS.map((name) =>
+    const ports = REDIS_PORTS.map((name) =>
       cluster.machines.map((machine) => machine.address(name).listen.split(':').at(-1)).join(),
     )
     const violations: string[] = []
@@ -64,13 +64,10 @@ export const redisPackages: NamedRun = checkRun({
 const forClusters = (machine: Machine): string => machine.address('redis-cluster').listen
 
 async function startCluster(directory: string): Promise<QuorateCluster> {
-  const cluster = await QuorateCluster.open({ nodes: 3, shards: 3, directory, extraPorts: PORTS })
+  const cluster = await QuorateCluster.open({ nodes: 3, shards: 3, directory, extraPorts: REDIS_PORTS })
   const advertised = cluster.machines.map((machine) => `${machine.name}=${forClusters(machine)}`).join()
-  for (const machine of cluster.machines) {
-    const redis = machine.address('redis').listen
-    const flags = { redis, 'redis-cluster': forClusters(machine), 'redis-advertise': advertised }
-    cluster.install(machine, { flags })
-  }
+  for (const machine of cluster.machines)
+    cluster.install(machine, { flags: { ...redisPortFlags(machine), 'redis-advertise': advertised } })
   await cluster.start(SERVED_TIMEOUT_MS)
   return cluster
 }

@@ -1,5 +1,5 @@
-// Runs Redis's own test suite against a node, except for the tests listed in packages/redis/suite/skip.txt. The tests of collections,
-// transactions and scripts run in database 16, without their settings for Redis's encodings.
+// Runs Redis's own test suite against a node's plain port, except for the tests listed in packages/redis/suite/skip.txt. The tests of collections,
+// transactions and scripts run without their settings for Redis's encodings.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
@@ -26,8 +26,8 @@ const FILES = [
   'pubsub',
   'tracking',
 ]
-/** These files run in database 16, where all keys share a slot. `type/list-2` is left out, because `TAGS` excludes all its tests. */
-const PINNED_FILES = [
+/** These files run from an adapted copy. `type/list-2` is left out, because `TAGS` excludes all its tests. */
+const ADAPTED_FILES = [
   'type/hash',
   'type/set',
   'type/zset',
@@ -86,16 +86,16 @@ export const redisSuite: NamedRun = checkRun({
     const source = path.resolve(given)
     if (!existsSync(path.join(source, 'runtest')))
       throw new HarnessUsageError(`${source} has no runtest script: pass the Redis 7.0.15 source directory`)
-    const files = [...FILES, ...PINNED_FILES].filter((file) => new RegExp(only).test(file))
+    const files = [...FILES, ...ADAPTED_FILES].filter((file) => new RegExp(only).test(file))
     if (files.length === 0) throw new HarnessUsageError(`no file of the suite matches ${only}`)
-    const pinnedSource = copyForPinnedDatabase(source, path.join(directory, 'suite'))
+    const adaptedSource = adaptSuite(source, path.join(directory, 'suite'))
     const ours: Counts[] = []
     const controls: Counts[] = []
     await sideBySide(directory, async ({ redis, quorate }) => {
       // Run the files sequentially, because their tests use the same database and would interfere.
       for (const file of files) {
         const control = await runFile(source, file, redis, [])
-        const counts = await runFile(PINNED_FILES.includes(file) ? pinnedSource : source, file, quorate, [
+        const counts = await runFile(ADAPTED_FILES.includes(file) ? adaptedSource : source, file, quorate, [
           '--skipfile',
           skipFile,
         ])
@@ -109,20 +109,15 @@ export const redisSuite: NamedRun = checkRun({
   },
 })
 
-/** The suite has no option for its database, so a copy selects 16 instead of 9. Returns the copy's directory. */
-function copyForPinnedDatabase(source: string, copy: string): string {
+/** Copies the suite without the steps that a node cannot take. Returns the copy's directory. */
+function adaptSuite(source: string, copy: string): string {
   for (const name of ['runtest', 'tests'])
     cpSync(path.join(source, name), path.join(copy, name), { recursive: true })
   const rewrite = (file: string, change: (code: string) => string): void => {
     const target = path.join(copy, 'tests', `${file}.tcl`)
-    writeFileSync(
-      target,
-      change(readFileSync(target, 'latin1')).replaceAll('select 9', 'select 16'),
-      'latin1',
-    )
+    writeFileSync(target, change(readFileSync(target, 'latin1')), 'latin1')
   }
-  for (const file of ['test_helper', 'support/server', 'support/util']) rewrite(file, (code) => code)
-  for (const file of PINNED_FILES) rewrite(`unit/${file}`, (code) => IGNORE_ENCODING_SETTINGS + code)
+  for (const file of ADAPTED_FILES) rewrite(`unit/${file}`, (code) => IGNORE_ENCODING_SETTINGS + code)
   // Most tests of scripts run a second time as functions, which Quorate does not have.
   rewrite('unit/scripting', (code) => code.replace('is_eval {0 1}', 'is_eval {1}'))
   // The data of the tests of SORT would take 66,000 commits in a row, so transactions load it.

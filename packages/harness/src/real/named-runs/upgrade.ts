@@ -29,6 +29,7 @@ import { printLine } from '../../shared/command-line/output.ts'
 import { outputOf } from '../../shared/os/restartable-process.ts'
 import { makeWorkDirectory, removeWorkDirectory } from '../processes/work-directory.ts'
 import type { QuorateCluster } from '../store/quorate-cluster.ts'
+import { makeStandalone } from '../store/redis-port-cluster.ts'
 import type { ScriptContext, ScriptedLoad, ScriptSteps } from '../trial/script.ts'
 import type { Operation } from '../../shared/history/history.ts'
 import { slotsOf } from '../../shared/history/key-slots.ts'
@@ -109,6 +110,7 @@ interface Clients {
 }
 
 async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan): Promise<ScriptedLoad> {
+  await makeStandalone(cluster)
   const filler = plan.isFull ? await CacheFiller.start(cluster) : null
   const history: Operation[] = []
   const record = (operation: Operation): void => {

@@ -1,23 +1,17 @@
-// The rounds of `redis-compare`. Each draws a tenant from its seed, and gives the node that tenant's mode.
-import { setTimeout as sleep } from 'node:timers/promises'
-import { type Cache, connect } from '@quorate/client'
+// The rounds of `redis-compare`. Each draws a tenant from its seed.
+import { connect } from '@quorate/client'
 import { tokenHash } from '@quorate/protocol'
 import { SeededRandom } from '../../shared/seeded-random.ts'
-import { RespClient } from '../../shared/store/resp-client.ts'
 import {
   describeTenant,
   drawTenant,
   PREFIX_TOKEN,
-  type Tenant,
   type TenantOverrides,
 } from '../../shared/workload/tenant.ts'
 import { compareCollections } from './compare-collections.ts'
 import { compareHyperLogLogs } from './compare-hyperloglogs.ts'
-import { pipeline, TOKEN_PREFIX, withConnections } from './compared-connections.ts'
-import { type ComparedPorts, sideBySide } from './side-by-side.ts'
-
-const MODE_ATTEMPTS = 600
-const MODE_POLL_MS = 50
+import { TOKEN_PREFIX, withConnections } from './compared-connections.ts'
+import { sideBySide } from './side-by-side.ts'
 
 export interface Round extends TenantOverrides {
   readonly seed: number
@@ -40,7 +34,6 @@ export function compareRounds(
       for (const { seed, ...overrides } of rounds) {
         const tenant = drawTenant(new SeededRandom(seed, 'tenant'), overrides)
         const title = `seed ${seed}, ${describeTenant(tenant)}`
-        await setMode(operator, ports, tenant)
         const difference =
           (await withConnections(ports, tenant, (both) => compareCollections(seed, both))) ??
           (await withConnections(ports, tenant, (both) => compareHyperLogLogs(seed, both)))
@@ -52,17 +45,4 @@ export function compareRounds(
     }
     return differences
   })
-}
-
-/** Resolves when the port has the mode, and so closes no further connection for the change. */
-async function setMode(operator: Cache, ports: ComparedPorts, { isStandalone }: Tenant): Promise<void> {
-  await operator.admin.apply({ redis: { standalone: isStandalone } })
-  for (let attempt = 0; attempt < MODE_ATTEMPTS; attempt += 1) {
-    const client = await RespClient.open(ports.quorate)
-    const [reply = ''] = await pipeline(client, [['CLUSTER', 'KEYSLOT', 'key']]).catch(() => [])
-    client.close()
-    if (reply.startsWith(isStandalone ? '-ERR' : ':')) return
-    await sleep(MODE_POLL_MS)
-  }
-  throw new Error(`the port did not turn standalone mode ${isStandalone ? 'on' : 'off'}`)
 }

@@ -1,7 +1,7 @@
-// The connections of one round of `redis-compare`. Only `quorate` has the round's token, database and mode.
-import { isPinnedDatabase } from '@quorate/redis-commands'
+// The connections of one round of `redis-compare`. Only `quorate` has the round's token and database.
+import { pinnedDatabases } from '@quorate/protocol'
 import { RespClient } from '../../shared/store/resp-client.ts'
-import { FOREIGN_KEY, PREFIX_TOKEN, storedDatabaseOf, type Tenant } from '../../shared/workload/tenant.ts'
+import { FOREIGN_KEY, portKindOf, PREFIX_TOKEN, type Tenant } from '../../shared/workload/tenant.ts'
 import type { ComparedPorts } from './side-by-side.ts'
 
 /** The only prefix of the prefix token. */
@@ -29,16 +29,18 @@ export async function pipeline(client: RespClient, commands: readonly Words[]): 
   return replies
 }
 
-/** Runs `compare` on empty databases. Rejects if the token or the mode is not in force, because the round would then prove too little. */
+/** Runs `compare` on empty databases. Rejects if the token is not in force, because the round would then prove too little. */
 export async function withConnections<Result>(
   ports: ComparedPorts,
   tenant: Tenant,
   compare: (connections: ComparedConnections) => Promise<Result>,
 ): Promise<Result> {
+  const isPlain = portKindOf(tenant.database) === 'plain'
+  const port = isPlain ? ports.quorate : ports.clusterPort
   const [redis, quorate, operator] = await Promise.all([
     RespClient.open(ports.redis),
-    RespClient.open(ports.quorate),
-    RespClient.open(ports.quorate),
+    RespClient.open(port),
+    RespClient.open(port),
   ])
   const expectReply = async (words: Words, start: string): Promise<void> => {
     const [reply = ''] = await pipeline(quorate, [words])
@@ -46,15 +48,15 @@ export async function withConnections<Result>(
   }
   try {
     await pipeline(redis, [['FLUSHDB']])
-    await expectReply(['SELECT', String(tenant.database)], '+OK')
+    await expectReply(['SELECT', String(tenant.database % pinnedDatabases.length)], '+OK')
     // A prefix token may not flush.
     await expectReply(['FLUSHDB'], '+OK')
-    await expectReply(['CLUSTER', 'KEYSLOT', 'key'], tenant.isStandalone ? '-ERR' : ':')
+    await expectReply(['CLUSTER', 'KEYSLOT', 'key'], isPlain ? '-ERR' : ':')
     if (tenant.hasPrefixToken) {
       await expectReply(['AUTH', PREFIX_TOKEN], '+OK')
       await expectReply(['GET', FOREIGN_KEY], '-NOPERM')
     }
-    const keyPrefix = isPinnedDatabase(storedDatabaseOf(tenant)) ? TOKEN_PREFIX : `${TOKEN_PREFIX}{slot}`
+    const keyPrefix = isPlain ? TOKEN_PREFIX : `${TOKEN_PREFIX}{slot}`
     return await compare({ redis, quorate, operator, keyPrefix })
   } finally {
     redis.close()

@@ -4,7 +4,9 @@ import { startWithRedisPorts } from '../store/redis-port-cluster.ts'
 import { startRedisServer } from './redis-server.ts'
 
 export interface ComparedPorts {
+  /** The node's plain port. */
   readonly quorate: number
+  readonly clusterPort: number
   readonly redis: number
   /** The node's address for Quorate's client. */
   readonly clientAddress: string
@@ -21,6 +23,7 @@ export async function sideBySide<Result>(
     const node = cluster.machine('n1')
     return await compare({
       quorate: portOf(node, 'redis').port,
+      clusterPort: portOf(node, 'redis-cluster').port,
       redis: redis.port,
       clientAddress: node.address('client').listen,
     })

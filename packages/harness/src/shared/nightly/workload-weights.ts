@@ -52,6 +52,7 @@ export const workloadWeights: Readonly<Record<string, WeightedWorkload>> = {
   tracking: { weight: 10, flagSets: dense },
   resends: { weight: 4, flagSets: brief },
   buffers: { weight: 10, flagSets: dense },
+  'whole-commands': { weight: 20, flagSets: [...dense, ...upgrades] },
   locks: { weight: 4, flagSets: whole },
   watch: { weight: 2, flagSets: whole },
   large: { weight: 1, flagSets: brief },

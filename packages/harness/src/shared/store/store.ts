@@ -14,6 +14,8 @@ export type Feature =
   | 'counters'
   /** The full Quorate client API (`QuorateWorkload`): deadlines, scans, fill leases and operator commands. */
   | 'quorate'
+  /** `context.plainPorts`: sockets to the plain Redis port of each node. */
+  | 'plain-port'
   /** `context.redisPorts`, which only the simulator has. */
   | 'simulated-ports'
 
@@ -37,6 +39,8 @@ export interface Store {
    * `options` is only passed to a store with the feature `quorate`.
    */
   connect(machines: readonly Machine[], options?: ConnectOptions): Promise<StoreClient | WorkloadClient>
+  /** Required for the feature `plain-port`. */
+  plainPorts?(machines: readonly Machine[]): PlainPorts
   /** Returns the status of each Quorate node that responds. */
   statuses?(machines: readonly Machine[]): Promise<readonly NodeStatus[]>
   /** Returns the leader of each group, for the report page. Without this method, the page shows no leaders. */
@@ -45,4 +49,26 @@ export interface Store {
   whole?(machines: readonly Machine[], timeoutMs: number): Promise<void>
   /** Called after all writes have stopped. Waits for the replicas to converge and returns any differences between them. */
   settle?(machines: readonly Machine[], timeoutMs: number): Promise<readonly Violation[]>
+}
+
+/** The plain Redis ports of a cluster's nodes. */
+export interface PlainPorts {
+  /** Returns the nodes that accept a connection now. */
+  nodes(): string[]
+  connect(node: string, handlers: PortHandlers): PortSocket
+  /** Returns true once every node knows that the cluster has this level. */
+  hasLevel(level: number): boolean
+}
+
+export interface PortHandlers {
+  data(chunk: Buffer): void
+  /** Called if the port closes the connection, or its node dies. */
+  closed(): void
+}
+
+export interface PortSocket {
+  write(chunk: Buffer): void
+  /** Closes the sending side. Replies still arrive. */
+  end(): void
+  close(): void
 }

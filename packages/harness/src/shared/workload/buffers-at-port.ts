@@ -1,11 +1,12 @@
-// The Redis clients of the workload `buffers`. They send pipelines on shared keys, and each value that they read must be intact and
+// The Redis clients of the workload `buffers`. They send pipelines on shared keys to the cluster port, whose database 0 evicts, and each value that they read must be intact and
 // written for its key. Other workloads judge the order of Redis commands.
 import { type Violation, violationsOf } from '../check/violation.ts'
 import type { SeededRandom } from '../seeded-random.ts'
+import type { PortSocket } from '../store/store.ts'
 import { CheckedValues } from './checked-values.ts'
 import { drawHandshake, isError, PortConnection } from './port-connection.ts'
 import type { Argv } from './program-calls.ts'
-import type { PortSocket, RedisPorts, WorkloadContext } from './workload.ts'
+import type { RedisPorts, WorkloadContext } from './workload.ts'
 
 const violation = violationsOf('buffers')
 

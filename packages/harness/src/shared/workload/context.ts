@@ -16,7 +16,7 @@ import type { WorkloadClient } from '../store/client.ts'
 import type { RunContext } from './workload.ts'
 
 export interface ContextDeps {
-  readonly store: Pick<Store, 'leaders'>
+  readonly store: Pick<Store, 'leaders' | 'plainPorts'>
   readonly machines: readonly Machine[]
   readonly clients: number
   readonly random: Random
@@ -83,6 +83,7 @@ export function openContext({
     repeat: (name, step, options) =>
       new ClientGroup(world, name, step, { count: clients, ...options }).start(),
     connect,
+    plainPorts: store.plainPorts?.(machines),
     leaders: store.leaders?.bind(store, machines),
   }
   const check = (): void => {

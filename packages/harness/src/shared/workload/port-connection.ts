@@ -1,9 +1,9 @@
-// A connection to a simulated Redis port. It hands out replies and pushes in the order of the socket, as text (`store/resp-client.ts`).
+// A connection to a Redis port. It hands out replies and pushes in the order of the socket, as text (`store/resp-client.ts`).
 import type { SeededRandom } from '../seeded-random.ts'
 import { encodeCommands, parseReply } from '../store/resp-client.ts'
+import type { PortHandlers, PortSocket } from '../store/store.ts'
 import type { Argv } from './program-calls.ts'
-import { PREFIX_TOKEN, type Tenant } from './tenant.ts'
-import type { PortSocket, RedisPorts } from './workload.ts'
+import { drawDatabaseNumber, portKindOf, PREFIX_TOKEN, type RedisPortKind, type Tenant } from './tenant.ts'
 
 export interface ConnectionListener {
   pushed(text: string): void
@@ -12,24 +12,31 @@ export interface ConnectionListener {
 
 /** What a connection tells the port before its first command. */
 export interface Handshake {
+  readonly port: RedisPortKind
   readonly token: string | null
+  /** The number to select. */
   readonly database: number
   /** If true, the first commands follow in the same write, and the port must not run them if it refuses the handshake. */
   readonly isPipelined: boolean
 }
 
-/** Returns the handshake of one of the tenant's connections. */
+/** Returns the handshake of one of the tenant's connections to a stored database. */
 export function drawHandshake(
   random: SeededRandom,
   { hasPrefixToken }: Tenant,
   database: number,
   token: string = PREFIX_TOKEN,
 ): Handshake {
-  return { token: hasPrefixToken ? token : null, database, isPipelined: random.chance(0.5) }
+  return {
+    port: portKindOf(database),
+    token: hasPrefixToken ? token : null,
+    database: drawDatabaseNumber(random, database),
+    isPipelined: random.chance(0.5),
+  }
 }
 
 /** Stands for each reply that was still missing when the connection closed. */
-const CLOSED = '-CLOSED'
+export const CLOSED = '-CLOSED'
 
 export const isError = (reply: string): boolean => reply.startsWith('-')
 
@@ -48,14 +55,18 @@ export class PortConnection {
   #isOpen = true
 
   constructor(
-    ports: Pick<RedisPorts, 'connect'>,
+    ports: { connect(node: string, handlers: PortHandlers, port: RedisPortKind): PortSocket },
     node: string,
     handshake: Handshake,
     listener?: ConnectionListener,
   ) {
     this.node = node
     this.#listener = listener
-    this.#socket = ports.connect(node, { data: (chunk) => this.#receive(chunk), closed: () => this.close() })
+    this.#socket = ports.connect(
+      node,
+      { data: (chunk) => this.#receive(chunk), closed: () => this.close() },
+      handshake.port,
+    )
     this.#greet(handshake)
   }
 

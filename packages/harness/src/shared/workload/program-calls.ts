@@ -19,7 +19,7 @@ import {
 import { batcherOf, cacheOf } from './cache-of.ts'
 import type { ClientsOptions } from './clients.ts'
 import type { Operation } from '../history/history.ts'
-import { nativeKeyOf, storedDatabaseOf, type Tenant } from './tenant.ts'
+import { nativeKeyOf, portKindOf, type Tenant } from './tenant.ts'
 import type { OperationSpec, Step, Worker } from './worker.ts'
 import { type Outcome, unanswered } from '../store/client.ts'
 import type { SimulatedLoad, WorkloadContext } from './workload.ts'
@@ -163,7 +163,7 @@ async function recorded(
   return { operation, reply }
 }
 
-const answered = (applied: boolean, value: number | null): Outcome => ({
+export const answered = (applied: boolean, value: number | null): Outcome => ({
   type: 'ok',
   applied,
   seen: { value, version: null },
@@ -201,13 +201,13 @@ export function stringsIn(reply: Reply): string[] {
 export function programOf(
   tenant: Tenant,
   name: string,
-  { commands, database = storedDatabaseOf(tenant), isReadOnly = false, watchedVersion }: ProgramCall,
+  { commands, database = tenant.database, isReadOnly = false, watchedVersion }: ProgramCall,
 ): Program {
   const key = storedKey(database, name)
   const body = encodeProgram({
     commands: commands.map((argv) => ({ database, argv: argv.map((one) => Buffer.from(String(one))) })),
     isTransaction: commands.length > 1,
-    settings: { ...defaultCommandSettings, isStandalone: tenant.isStandalone },
+    settings: { ...defaultCommandSettings, isStandalone: portKindOf(database) === 'plain' },
     watched: watchedVersion === undefined ? [] : [{ key, version: watchedVersion }],
   })
   return { key, body, isReadOnly }

@@ -3,6 +3,7 @@
 import { Redis } from 'ioredis'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Machine } from '../lab/machine.ts'
+import { PINNED_DATABASE, storedKey } from './program-calls.ts'
 import { sendLargeCalls } from './redis-large-calls.ts'
 
 const KEYS = ['{counters}left', '{counters}right'] as const
@@ -11,7 +12,8 @@ const SCRIPT = "return { redis.call('incr', KEYS[1]), redis.call('incr', KEYS[2]
 const PAUSE_MS = 60
 
 export class RedisCounters {
-  readonly keys: readonly string[] = KEYS
+  /** The names under which the cluster stores the counters. */
+  readonly keys: readonly string[] = KEYS.map((key) => storedKey(PINNED_DATABASE, key).toString())
   readonly #clients = new Map<string, { readonly stop: AbortController; readonly ended: Promise<void> }>()
   readonly #completed = new Map<string, number>()
   readonly #confirmed = new Set<number>()

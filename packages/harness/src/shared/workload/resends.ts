@@ -2,7 +2,7 @@
 //
 // Each client writes to a key of its own, and each resend has a newer value. After a resend it takes another key, so that an old write
 // which lands late is still there at the end. `../check/resends.ts` says which of these fail the run.
-import { defaultCommandSettings, isPinnedDatabase, storedDatabase, storedKey } from '@quorate/redis-commands'
+import { isPinnedDatabase, storedKey } from '@quorate/redis-commands'
 import { slotOf } from '@quorate/protocol'
 import {
   checkResends,
@@ -15,6 +15,7 @@ import {
 import type { Violation } from '../check/violation.ts'
 import { drawHandshake, isError, PortConnection } from './port-connection.ts'
 import { type Argv, untilAnswered } from './program-calls.ts'
+import { portKindOf } from './tenant.ts'
 import {
   type Load,
   type RedisPorts,
@@ -27,6 +28,7 @@ import {
 const PREFIX = 'resent:'
 const VALUES = /<resent \d+>/g
 const CLIENTS = 12
+/** One stored database for each port. */
 const DATABASES = [0, 16]
 /** Shorter than an election, longer than one, and longer than a command's deadline. */
 const TIMEOUTS_MS = [200, 200, 200, 300, 1_000, 6_000]
@@ -44,7 +46,7 @@ const forms: readonly ((key: string, value: string) => Argv[])[] = [
     ['SET', key, value],
   ],
   (key, value) => [['GETSET', key, value]],
-  (key, value) => [['MSET', key, value, `${PREFIX}other`, 1]],
+  (key, value) => [['MSET', key, value, `${PREFIX}{${key}}`, 1]],
   (key, value) => [['MULTI'], ['SET', key, value], ['EXEC']],
   (key, value) => [['EVAL', "return redis.call('set', KEYS[1], ARGV[1])", 1, key, value]],
 ]
@@ -155,20 +157,20 @@ class ResendLoad implements Load {
 
   /** Sends a new value and adds it to `writes`, unless no node accepts a connection. Resolves with true if it is acknowledged in time. */
   async #write(client: Client, key: string, writes: SentWrite[]): Promise<boolean> {
-    const { clock, random, tenant } = this.#context
+    const { clock, random } = this.#context
     if (client.connection?.isOpen !== true) client.connection = this.#connect(client.database)
-    const { connection } = client
+    const { connection, database } = client
     if (connection === null) return false
-    const database = storedDatabase(client.database, {
-      ...defaultCommandSettings,
-      isStandalone: tenant.isStandalone,
-    })
     const value = `<resent ${this.#writes.size}>`
     const commands = random.pick(forms)(key, value)
     const write: SentWrite = {
       value,
       node: connection.node,
-      shard: this.#ports.shardOf(connection.node, slotOf(storedKey(database, Buffer.from(key)))),
+      shard: this.#ports.shardOf(
+        connection.node,
+        slotOf(storedKey(database, Buffer.from(key))),
+        portKindOf(database),
+      ),
       sentMs: clock.nowMs(),
       mayShareCall: isPinnedDatabase(database) && commands.at(-1)?.[0] === 'SET',
       leftMs: Infinity,

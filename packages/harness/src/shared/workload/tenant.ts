@@ -1,24 +1,24 @@
-// How the Redis workloads of a run connect: with which token, to which database, and in which mode of the port. Each round of
+// How the Redis workloads of a run connect: with which token, and to which database. Each round of
 // `redis-compare` draws such a tenant too.
 //
 // The token covers only the workloads' `keyPrefixes`, and the run fails unless it is refused another key. Queues, streams and long strings
-// stay in their pinned databases. Only `tracking`, `resends` and `buffers` open the port's sockets; the other workloads send programs
-// through its batches.
-import { defaultCommandSettings, prefixOf, storedDatabase } from '@quorate/redis-commands'
+// stay in their pinned databases. Only `tracking`, `resends`, `buffers` and `whole-commands` open the ports' sockets; the other workloads
+// send programs through a port's batches.
+import { isPinnedDatabase, prefixOf } from '@quorate/redis-commands'
+import { pinnedDatabases } from '@quorate/protocol'
 import type { SeededRandom } from '../seeded-random.ts'
 
 export interface Tenant {
   /** If true, the nodes require tokens, and the token of the Redis workloads covers only the prefixes of their keys. */
   readonly hasPrefixToken: boolean
-  /** The number that clients select, unless a workload needs a database of its own. */
+  /** The stored database that clients use, unless a workload needs a database of its own. */
   readonly database: number
-  readonly isStandalone: boolean
 }
 
 /** The parts of a tenant that flags fix. */
 export type TenantOverrides = { readonly [Part in keyof Tenant]?: Tenant[Part] | undefined }
 
-export const defaultTenant: Tenant = { hasPrefixToken: false, database: 0, isStandalone: false }
+export const defaultTenant: Tenant = { hasPrefixToken: false, database: 0 }
 
 /** The secrets of the two tokens of a run. Every client that does not have the first has the second. */
 export const PREFIX_TOKEN = 'secret-for-prefixes'
@@ -33,28 +33,31 @@ const DATABASE_RANGES = [
   [16, 31],
 ] as const
 const PREFIX_TOKEN_PROBABILITY = 0.5
-const STANDALONE_PROBABILITY = 0.25
 
 /** Parts that `overrides` does not mention get the same values as without overrides. */
 export function drawTenant(random: SeededRandom, overrides: TenantOverrides = {}): Tenant {
   const [first, last] = random.pick(DATABASE_RANGES)
   const database = random.wholeBetween(first, last)
   const hasPrefixToken = random.chance(PREFIX_TOKEN_PROBABILITY)
-  const isStandalone = random.chance(STANDALONE_PROBABILITY)
   return {
     hasPrefixToken: overrides.hasPrefixToken ?? hasPrefixToken,
     database: overrides.database ?? database,
-    isStandalone: overrides.isStandalone ?? isStandalone,
   }
 }
 
-/** Returns the number under which the cluster stores the tenant's database. */
-export const storedDatabaseOf = ({ database, isStandalone }: Tenant): number =>
-  storedDatabase(database, { ...defaultCommandSettings, isStandalone })
+export type RedisPortKind = 'plain' | 'cluster'
+
+/** Returns the port through which the harness reaches a stored database. Only the cluster port has those that are spread over all slots. */
+export const portKindOf = (database: number): RedisPortKind =>
+  isPinnedDatabase(database) ? 'plain' : 'cluster'
+
+/** Returns a number that selects a stored database at its port. The plain port has two for each. */
+export const drawDatabaseNumber = (random: SeededRandom, database: number): number =>
+  isPinnedDatabase(database) && random.chance(0.75) ? database - pinnedDatabases.length : database
 
 /** Returns the name by which Quorate's client, and so the history, knows a key of the tenant's database. */
 export const nativeKeyOf = (tenant: Tenant, name: string): string =>
-  prefixOf(storedDatabaseOf(tenant)).toString() + name
+  prefixOf(tenant.database).toString() + name
 
-export const describeTenant = ({ hasPrefixToken, database, isStandalone }: Tenant): string =>
-  `${hasPrefixToken ? 'prefix token' : 'no token'}, database ${database}${isStandalone ? ' in standalone mode' : ''}`
+export const describeTenant = ({ hasPrefixToken, database }: Tenant): string =>
+  `${hasPrefixToken ? 'prefix token' : 'no token'}, database ${database} at the ${portKindOf(database)} port`

@@ -39,8 +39,8 @@ export function pickKey(random: SeededRandom, nowMs: number, database: number): 
 }
 
 /** Returns a key that `pickKey` never picks. `value` must be unique in the run. */
-export function freshKey(random: SeededRandom, prefix: string, value: string, database: number): TrackedKey {
-  return { name: `${prefix}{${random.pick(HOT_TAGS)}}tracked-${database}-${value}`, database, kind: 'string' }
+export function freshKey(tag: string, prefix: string, value: string, database: number): TrackedKey {
+  return { name: `${prefix}{${tag}}tracked-${database}-${value}`, database, kind: 'string' }
 }
 
 /** Returns a read of the whole value, whose reply `valueOf` makes equal in RESP2 and RESP3. */

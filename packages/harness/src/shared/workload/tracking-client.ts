@@ -2,7 +2,7 @@
 import type { Observation, TrackedConnection, TrackingEvent } from '../check/tracking.ts'
 import type { SeededRandom } from '../seeded-random.ts'
 import { drawHandshake, isError, PortConnection } from './port-connection.ts'
-import type { Argv } from './program-calls.ts'
+import { type Argv, HOT_TAGS } from './program-calls.ts'
 import type { Tenant } from './tenant.ts'
 import {
   flushedDatabaseOf,
@@ -217,7 +217,7 @@ export class TrackingClient implements TrackedConnection {
   async #writeAndKeep(earlier: TrackedKey, rival: PortConnection): Promise<void> {
     const { random, clock, observe, nextValue } = this.#deps
     const value = nextValue()
-    const key = freshKey(random, this.#mode.prefix ?? '', value, this.#database)
+    const key = freshKey(random.pick(HOT_TAGS), this.#mode.prefix ?? '', value, this.#database)
     const isScript = random.chance(0.5)
     const writeOf = (text: string): Argv =>
       isScript ? scriptOf(['SET', key.name, text], 'EVAL') : ['SET', key.name, text]

@@ -1,6 +1,6 @@
 // Redis clients cache what they read under `CLIENT TRACKING`, while others change it.
 //
-// The workload runs only in the simulator, where it opens the real Redis port of each node. Ten clients cache their reads, each in
+// The workload runs only in the simulator, where it opens the real Redis ports of each node. Ten clients cache their reads, each in
 // another mode, while Redis clients, scripts and Quorate's client change the keys. The run fails if:
 // - a client keeps an outdated value for good, for over 12 s under faults, or for over 1 s without. The time in which its node is paused
 //   does not count;
@@ -20,9 +20,16 @@ import {
 } from '../check/tracking.ts'
 import { type Finding, type Violation, violationsOf } from '../check/violation.ts'
 import { drawHandshake, isError, PortConnection } from './port-connection.ts'
-import { type Argv, callProgram, programsSimulated, runNatively, untilAnswered } from './program-calls.ts'
+import {
+  type Argv,
+  callProgram,
+  HOT_TAGS,
+  programsSimulated,
+  runNatively,
+  untilAnswered,
+} from './program-calls.ts'
 import { drawStringPipeline, outdatedReadsIn } from './string-pipelines.ts'
-import { ALL_KEYS_TOKEN, FOREIGN_KEY, PREFIX_TOKEN } from './tenant.ts'
+import { ALL_KEYS_TOKEN, FOREIGN_KEY, portKindOf, PREFIX_TOKEN } from './tenant.ts'
 import {
   flushedDatabaseOf,
   freshKey,
@@ -311,10 +318,13 @@ class TrackingLoad {
     await this.#observe(random.chance(0.5) ? key : pickKey(random, callMs - TTL_MS_MAX, key.database))
   }
 
-  /** Sends commands across slots, and writes and reads of one key in turns. No other client uses these keys. */
+  /** Sends commands on several keys, and writes and reads of one key in turns. No other client uses these keys. */
   async #changeStrings(): Promise<void> {
     const { random, tenant, nextValue } = this.#deps
-    const fresh = (): string => freshKey(random, PREFIXES[0], nextValue(), tenant.database).name
+    const common = random.pick(HOT_TAGS)
+    // The cluster port refuses a command over several slots.
+    const tag = (): string => (portKindOf(tenant.database) === 'plain' ? random.pick(HOT_TAGS) : common)
+    const fresh = (): string => freshKey(tag(), PREFIXES[0], nextValue(), tenant.database).name
     const commands = drawStringPipeline(random, [fresh(), fresh(), fresh()], nextValue)
     const replies = await this.#send(tenant.database, PREFIX_TOKEN, commands)
     this.#outdatedReads.push(...outdatedReadsIn(commands, replies, this.#mayEvict))

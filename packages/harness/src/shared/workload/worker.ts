@@ -29,7 +29,7 @@ export interface Worker {
   readonly isNear: boolean
   /** The fraction of its programs that the worker sends as large ones. */
   readonly largeProgramShare: number
-  /** Has the database and the mode of the worker's programs. */
+  /** Has the database of the worker's programs. */
   readonly tenant: Tenant
   /** The host through which client faults are injected. Null unless the client has a near cache or the workload set `hasHosts`. */
   readonly host: ClientHost | null

@@ -7,11 +7,11 @@ import type { ClusterSample } from '../check/resends.ts'
 import type { Pause } from '../check/tracking.ts'
 import type { Violation, Finding } from '../check/violation.ts'
 import type { SeededRandom } from '../seeded-random.ts'
-import type { Feature } from '../store/store.ts'
+import type { Feature, PlainPorts, PortHandlers, PortSocket } from '../store/store.ts'
 import type { GroupLeader, RunEvents } from '../history/run-events.ts'
 import type { Clients, ClientsOptions } from './clients.ts'
 import type { Operation } from '../history/history.ts'
-import type { Tenant } from './tenant.ts'
+import type { RedisPortKind, Tenant } from './tenant.ts'
 import type { Step, WorkerClock } from './worker.ts'
 import type { WorkloadClient } from '../store/client.ts'
 
@@ -97,34 +97,23 @@ export interface RunContext {
   connect(): Promise<WorkloadClient>
   /** Resolves with the leader of each group. Absent in the simulator and for stores that do not report leaders. */
   readonly leaders?: (() => Promise<readonly GroupLeader[]>) | undefined
+  /** Present in the simulator, and for a store with the feature `plain-port`. */
+  readonly plainPorts?: PlainPorts | undefined
   /** Present only in the simulator. */
   readonly redisPorts?: RedisPorts
 }
 
-export interface RedisPorts {
+/** Both Redis ports of each simulated node. */
+export interface RedisPorts extends PlainPorts {
+  /** The default port is the plain one. */
+  connect(node: string, handlers: PortHandlers, port?: RedisPortKind): PortSocket
   /** The pauses so far of nodes whose port is open. */
   readonly pauses: readonly Pause[]
-  /** Returns the nodes that accept a connection now. */
-  nodes(): string[]
-  connect(node: string, handlers: PortHandlers): PortSocket
   /** Calls `observe` with the bytes of each write that a port sends to a shard. Call it before the first connection. */
   observeWrites(observe: (bytes: Buffer) => void): void
   /** Returns the shard to which the node's port sends this slot, or null until the port has reached the cluster. */
-  shardOf(node: string, slot: number): number | null
+  shardOf(node: string, slot: number, port: RedisPortKind): number | null
   sample(): ClusterSample
-}
-
-export interface PortHandlers {
-  data(chunk: Buffer): void
-  /** Called if the port closes the connection, or its node dies. */
-  closed(): void
-}
-
-export interface PortSocket {
-  write(chunk: Buffer): void
-  /** Closes the sending side. Replies still arrive. */
-  end(): void
-  close(): void
 }
 
 /** A workload that has been started. */

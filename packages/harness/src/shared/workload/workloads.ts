@@ -27,6 +27,7 @@ import { tags } from './tags.ts'
 import { tracking } from './tracking.ts'
 import { transfers } from './transfers.ts'
 import { watch } from './watch.ts'
+import { wholeCommands } from './whole-commands.ts'
 import { windows } from './windows.ts'
 import type { Workload } from './workload.ts'
 
@@ -100,4 +101,5 @@ export const workloads: readonly Workload[] = [
   resends,
   buffers,
   keptEntries,
+  wholeCommands,
 ]

@@ -23,7 +23,7 @@ export interface SimArguments {
 
 export const usage = `usage: npm run sim -- --seed N [--schedule FILE] [--print-schedule] | --shrink N | --seeds A..B
                 [--time T] [--shards S] [--cache] [--moves] [--plans] [--slot-moves] [--near] [--large] [--upgrade]
-                [--prefix-token on|off] [--database D] [--standalone on|off] [--slow on|off] [--workload W]
+                [--prefix-token on|off] [--database D] [--slow on|off] [--workload W]
                 [--grow] [--old on|off] [--value-files on|off] [--faults F] [--checkout DIR] [--jobs J] [--twice] [--out DIR]
   --seed N          runs one seed and prints what happens, a column per node
   --schedule FILE   injects exactly these faults instead of random ones (docs/contributing/testing.md, "Schedules")
@@ -44,8 +44,8 @@ export const usage = `usage: npm run sim -- --seed N [--schedule FILE] [--print-
                     (default: a third of their runs)
   --upgrade         nodes restart as older releases, the level rises under a partition, and long keys follow (default: off)
   --prefix-token on|off  the Redis workloads have a token for the prefixes of their keys (default: half of their runs)
-  --database D      the database of the Redis workloads (default: a third of their runs each have 0, 1 to 15, and 16 to 31)
-  --standalone on|off  the Redis port is in standalone mode (default: a quarter of the runs of Redis workloads)
+  --database D      the stored database of the Redis workloads: 0 to 15 at the cluster port, 16 to 31 at the plain port
+                    (default: a third of their runs each have 0, 1 to 15, and 16 to 31)
   --slow on|off     nodes stand in zones or regions, and have slow disks (default: half of the runs)
   --old on|off      counters and clocks start just below 2^31 or 2^32, and logs below segment 2^21 (default: half of the runs)
   --value-files on|off  most values are in tiny value files (default: half of the runs; with --upgrade, once the level has risen)
@@ -79,7 +79,6 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
       upgrade: { type: 'boolean', default: false },
       'prefix-token': { type: 'string' },
       database: { type: 'string' },
-      standalone: { type: 'string' },
       slow: { type: 'string' },
       old: { type: 'string' },
       'value-files': { type: 'string' },
@@ -113,7 +112,6 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
     upgrade: values.upgrade,
     hasPrefixToken: parseSwitch('--prefix-token', values['prefix-token']),
     database: parseDatabase(values.database),
-    isStandalone: parseSwitch('--standalone', values.standalone),
     isSlow: parseSwitch('--slow', values.slow),
     isOld: parseSwitch('--old', values.old),
     hasValueFiles: parseSwitch('--value-files', values['value-files']),
@@ -143,7 +141,6 @@ export function replayCommand(job: SeedJob): string {
     job.upgrade && '--upgrade',
     job.hasPrefixToken !== undefined && `--prefix-token ${job.hasPrefixToken ? 'on' : 'off'}`,
     job.database !== undefined && `--database ${job.database}`,
-    job.isStandalone !== undefined && `--standalone ${job.isStandalone ? 'on' : 'off'}`,
     job.isSlow !== undefined && `--slow ${job.isSlow ? 'on' : 'off'}`,
     job.isOld !== undefined && `--old ${job.isOld ? 'on' : 'off'}`,
     job.hasValueFiles !== undefined && `--value-files ${job.hasValueFiles ? 'on' : 'off'}`,

@@ -115,11 +115,10 @@ function describeRequestedFaults(results: readonly SeedResult[]): string[] {
   return counts.length === 0 ? [] : [`runs in which a requested fault had an effect: ${sumByName(counts)}`]
 }
 
-/** Counts the runs by their token, database and mode. Returns no lines if none of the runs had Redis workloads. */
+/** Counts the runs by their token and database. Returns no lines if none of the runs had Redis workloads. */
 function describeTenants(tenants: readonly Tenant[]): string[] {
-  const counts = tenants.map(({ hasPrefixToken, database, isStandalone }) => ({
+  const counts = tenants.map(({ hasPrefixToken, database }) => ({
     'with a prefix token': Number(hasPrefixToken),
-    'in standalone mode': Number(isStandalone),
     'in database 0:': Number(database === 0),
     'in 1 to 15:': Number(database > 0 && !isPinnedDatabase(database)),
     'in 16 to 31:': Number(isPinnedDatabase(database)),

@@ -229,6 +229,7 @@ export class ClientFleet {
       random: new SeededRandom(world.seed, `workload/${workload.name}`),
       slowdown: SLOWDOWN,
       keepsTime: false,
+      plainPorts: this.#redisPorts,
       redisPorts: this.#redisPorts,
       tenant: this.#tenant,
       evictions: this.#evictions,

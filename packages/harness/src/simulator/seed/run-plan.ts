@@ -40,7 +40,7 @@ export interface RunPlan {
   readonly programSlots?: readonly number[]
   /** Set if a requested workload fills the cache with large values. */
   readonly hasLargeValues?: true
-  /** The token, database and mode of the Redis workloads. Absent if there are none. */
+  /** The token and database of the Redis workloads. Absent if there are none. */
   readonly tenant?: Tenant
   /** The fraction of programs that are sent as large ones. Absent if there are none. */
   readonly largeProgramShare?: number

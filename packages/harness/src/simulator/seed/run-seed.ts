@@ -195,8 +195,10 @@ class SeedRun {
 
     const evictions = plan.maxBytes > 0 ? this.#evictions.operations : undefined
     const mix = drawWorkloads(world.seed, plan, this.#options)
-    for (const { workload } of mix) {
-      const change = workload.simulated?.planChange
+    const changes = mix.map(({ workload }) => workload.simulated?.planChange)
+    // A cluster that 0.11.0 has founded keeps its plain port closed.
+    if (this.#options.otherBuild !== undefined) changes.push({ redis: { standalone: true } })
+    for (const change of changes) {
       if (change !== undefined)
         await this.#within(
           BOOT_BUDGET_MS,
@@ -206,11 +208,7 @@ class SeedRun {
     }
     if (plan.tenant !== undefined) {
       const keyPrefixes = mix.flatMap(({ workload }) => workload.simulated?.keyPrefixes ?? [])
-      await this.#within(
-        BOOT_BUDGET_MS,
-        'the tokens and the mode',
-        setUpTenant(cluster, plan.tenant, keyPrefixes),
-      )
+      await this.#within(BOOT_BUDGET_MS, 'the tokens', setUpTenant(cluster, plan.tenant, keyPrefixes))
     }
     if (this.#growth !== null)
       await this.#within(BOOT_BUDGET_MS, 'filling the shards', this.#growth.fillShards())

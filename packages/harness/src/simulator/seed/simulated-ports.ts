@@ -1,4 +1,4 @@
-// The real Redis port on simulated nodes, with sockets in memory. A node opens its port for the first connection after each start.
+// The real Redis ports on simulated nodes, with sockets in memory. A node opens a port for its first connection after each start.
 import type { Server, Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { type Cache, connect } from '@quorate/client'
@@ -8,7 +8,9 @@ import { createSharedState, openRedisServer, redisCodec } from '@quorate/redis'
 import { idleMsOf } from '@quorate/runtime'
 import type { ClusterSample } from '../../shared/check/resends.ts'
 import type { Pause } from '../../shared/check/tracking.ts'
-import type { PortHandlers, PortSocket, RedisPorts } from '../../shared/workload/workload.ts'
+import type { PortHandlers, PortSocket } from '../../shared/store/store.ts'
+import type { RedisPortKind } from '../../shared/workload/tenant.ts'
+import type { RedisPorts } from '../../shared/workload/workload.ts'
 import { portHostOf } from '../cluster/client-home.ts'
 import { withCopyCheck } from '../../shared/check/request-copies.ts'
 import { createProcessNetwork } from '../cluster/process-network.ts'
@@ -19,15 +21,20 @@ import type { SimulatedProcess } from '../cluster/simulated-process.ts'
 import type { World } from '../cluster/world.ts'
 import { withWriteObserver } from '../cluster/write-observer.ts'
 
-const REDIS_PORT = 6379
+const PORT_NUMBERS = { plain: 6379, cluster: 6380 }
 /** The delay in each direction. It is constant, so that chunks keep their order. No fault touches these connections. */
 const LATENCY_MS = 0.25
 /** How often a port's process is checked for a pause or its death. */
 const CHECK_MS = 100
 
+/** The ports of one process. */
 interface Port {
   readonly process: SimulatedProcess
-  readonly server: Promise<Server>
+  readonly node: QuorateNode
+  readonly servers: Partial<Record<RedisPortKind, Promise<Server>>>
+  /** The latest client of each port, once its commands no longer wait for the plan. */
+  readonly clients: Partial<Record<RedisPortKind, RawClient>>
+  shared?: ReturnType<typeof createSharedState>
   /** Each function tells one client that its connection has closed. */
   readonly closers: Set<() => void>
 }
@@ -38,10 +45,10 @@ export class SimulatedPorts implements RedisPorts {
   readonly #cluster: SimulatedCluster
   readonly #ports = new Map<string, Port>()
   readonly #latencyMs: () => number
-  /** The latest client of each process's port, once its commands no longer wait for the plan. */
-  readonly #clients = new WeakMap<SimulatedProcess, RawClient>()
   #observe: ((bytes: Buffer) => void) | null = null
   #opened = 0
+  /** The highest level that all nodes have reported at one time. A node that is down reports none, but keeps its level. */
+  #level = 0
 
   /** `latencyMs` may change only while no chunk is on its way. */
   constructor(world: World, cluster: SimulatedCluster, latencyMs: () => number = () => LATENCY_MS) {
@@ -56,8 +63,13 @@ export class SimulatedPorts implements RedisPorts {
       .map(({ name }) => name)
   }
 
-  connect(name: string, handlers: PortHandlers): PortSocket {
-    const { process, server, closers } = this.#portOf(this.#cluster.machine(name))
+  connect(name: string, handlers: PortHandlers, kind: RedisPortKind = 'plain'): PortSocket {
+    const machine = this.#cluster.machine(name)
+    const port = this.#portOf(machine)
+    const { process, closers } = port
+    const server = (port.servers[kind] ??= new Promise((resolve, reject) =>
+      process.receiveLater('port', 0, () => void this.#open(machine, port, kind).then(resolve, reject)),
+    ))
     const later = (run: () => void): void =>
       void this.#world.process.schedule(this.#latencyMs(), 'redis', run)
     const closed = (): void => later(() => void (closers.delete(closed) && handlers.closed()))
@@ -81,12 +93,20 @@ export class SimulatedPorts implements RedisPorts {
     }
   }
 
+  hasLevel(level: number): boolean {
+    if (this.#level >= level) return true
+    const levels = this.#cluster.machines.map((machine) => machine.status()?.level?.cluster ?? 0)
+    this.#level = Math.max(this.#level, Math.min(...levels))
+    return this.#level >= level
+  }
+
   observeWrites(observe: (bytes: Buffer) => void): void {
     this.#observe = observe
   }
 
-  shardOf(name: string, slot: number): number | null {
-    return this.#clients.get(this.#cluster.machine(name).process)?.shardOf(slot) ?? null
+  shardOf(name: string, slot: number, kind: RedisPortKind): number | null {
+    const port = this.#ports.get(name)
+    return port?.process.alive === true ? (port.clients[kind]?.shardOf(slot) ?? null) : null
   }
 
   sample(): ClusterSample {
@@ -109,10 +129,7 @@ export class SimulatedPorts implements RedisPorts {
     if (known?.process === process) return known
     if (node === null) throw new Error(`${name} accepts no connections`)
     if (known !== undefined) this.#died(name, known)
-    const server = new Promise<Server>((resolve, reject) =>
-      process.receiveLater('port', 0, () => void this.#open(machine, node).then(resolve, reject)),
-    )
-    const port = { process, server, closers: new Set<() => void>() }
+    const port: Port = { process, node, servers: {}, clients: {}, closers: new Set() }
     this.#ports.set(name, port)
     this.#watch(name, port)
     return port
@@ -136,10 +153,11 @@ export class SimulatedPorts implements RedisPorts {
   }
 
   /** Gives the server what `quorate serve` gives it. */
-  async #open({ name, host, process }: SimulatedMachine, node: QuorateNode): Promise<Server> {
+  async #open({ name, host }: SimulatedMachine, port: Port, kind: RedisPortKind): Promise<Server> {
+    const { process, node } = port
     const world = this.#world
     const ownAddress = clientAddressOf(host)
-    const random = new SeededRandom(world.seed, `${name}/port/${this.#opened}`)
+    const random = new SeededRandom(world.seed, `${name}/${kind}-port/${this.#opened}`)
     const { clock, timers } = process
     const runtime = { clock, timers, random, idleMs: (): number => idleMsOf(clock) }
     const connectWith = async (token: string | null): Promise<Cache> => {
@@ -161,21 +179,22 @@ export class SimulatedPorts implements RedisPorts {
         runtime: { clock, timers, random, network },
       })
       node.watchRedisSettings((_, isConfirmed) => {
-        if (isConfirmed) this.#clients.set(process, cache as Cache & RawClient)
+        if (isConfirmed) port.clients[kind] = cache as Cache & RawClient
       })
       return cache
     }
     const servers: Server[] = []
     await openRedisServer({
       host,
-      port: REDIS_PORT,
+      port: PORT_NUMBERS[kind],
+      isCluster: kind === 'cluster',
       ownAddress,
-      endpointOf: (other) => ({ host: other.name, port: REDIS_PORT }),
-      shared: createSharedState(node.largeProgramBytes, {
+      endpointOf: (other) => ({ host: other.name, port: PORT_NUMBERS[kind] }),
+      shared: (port.shared ??= createSharedState(node.largeProgramBytes, {
         link: node.portLink(),
         runtime,
         turnBudget: node.turnBudget,
-      }),
+      })),
       contact: node.portLink(),
       access: node.portLink(),
       watchSettings: (listener) => node.watchRedisSettings(listener),
@@ -190,7 +209,7 @@ export class SimulatedPorts implements RedisPorts {
         void servers.push(
           Object.assign(server, {
             listen: (_options: object, listening: () => void) => listening(),
-            address: () => ({ address: host, family: 'IPv4', port: REDIS_PORT }),
+            address: () => ({ address: host, family: 'IPv4', port: PORT_NUMBERS[kind] }),
           }),
         ),
     })

@@ -1,4 +1,4 @@
-// Gives a simulated cluster the tokens and the mode that the tenant of its run needs.
+// Gives a simulated cluster the tokens that the tenant of its run needs.
 import { type AccessToken, tokenHash } from '@quorate/protocol'
 import type { SimulatedCluster } from '../cluster/simulated-cluster.ts'
 import { VirtualOperator } from '../cluster/virtual-operator.ts'
@@ -6,29 +6,23 @@ import { ALL_KEYS_TOKEN, PREFIX_TOKEN, type Tenant } from '../../shared/workload
 
 const POLL_MS = 50
 
-/** Resolves when every node has the change, because a node that is cut off earlier keeps the old mode. Call it before the first fault. */
+/** Resolves when every node has the tokens, because a node that is cut off earlier would refuse them. Call it before the first fault. */
 export async function setUpTenant(
   cluster: SimulatedCluster,
-  { hasPrefixToken, isStandalone }: Tenant,
+  { hasPrefixToken }: Tenant,
   keyPrefixes: readonly string[],
 ): Promise<void> {
-  if (!hasPrefixToken && !isStandalone) return
+  if (!hasPrefixToken) return
   const add = [tokenOf('prefixes', PREFIX_TOKEN, keyPrefixes), tokenOf('all-keys', ALL_KEYS_TOKEN, [])]
   const operator = new VirtualOperator(cluster)
-  if (isStandalone) await operator.insist({ redis: { standalone: true } })
   const pause = (): Promise<void> =>
     new Promise((resolve) => void cluster.world.process.schedule(POLL_MS, 'tenant', resolve))
   for (const machine of cluster.machines.filter(({ running }) => running)) {
     while (machine.responsiveNode?.admits(PREFIX_TOKEN) !== true) {
       // The operator cannot insist, because the cluster refuses a token that an attempt without an answer has added.
-      if (hasPrefixToken) await operator.change({ tokens: { add } })
+      await operator.change({ tokens: { add } })
       await pause()
     }
-    await new Promise<void>((resolve) =>
-      machine.responsiveNode?.watchRedisSettings(
-        ({ standalone }) => standalone === isStandalone && resolve(),
-      ),
-    )
   }
 }
 

@@ -1,12 +1,12 @@
 // All that can happen to data.
 import type { Column } from '../column.ts'
 import { filteredCopies, imported, restore } from './copies.ts'
+import { copyKeys } from './copy-keys.ts'
 import { evictionPolicy } from './eviction-policy.ts'
-import { flushAll, flushDatabase } from './flushes.ts'
+import { flushDatabase, otherFlushes } from './flushes.ts'
 import { fullCluster } from './full-cluster.ts'
 import { redisCopy } from './redis-copy.ts'
 import { slotMove } from './slot-move.ts'
-import { standalone } from './standalone.ts'
 import { token } from './token.ts'
 import { upgrade } from './upgrade.ts'
 
@@ -14,7 +14,7 @@ export const mainColumns: readonly Column[] = [
   restore,
   imported,
   flushDatabase,
-  standalone,
+  copyKeys,
   token,
   fullCluster,
   slotMove,
@@ -22,4 +22,4 @@ export const mainColumns: readonly Column[] = [
 ]
 
 /** Each column takes several seconds. These run in the long tier, because a main column or another test of CI covers the same command. */
-export const moreColumns: readonly Column[] = [...filteredCopies, redisCopy, flushAll, evictionPolicy]
+export const moreColumns: readonly Column[] = [...filteredCopies, redisCopy, ...otherFlushes, evictionPolicy]

@@ -1,23 +1,37 @@
 // A node of the last release restarts as today's, while the app stays connected. `upgrade.system.test.ts` mixes both in one cluster.
 import { unpackLastRelease } from '../../../src/real/releases/released-build.ts'
+import type { QuorateCluster } from '../../../src/real/store/quorate-cluster.ts'
 import { launcher } from '../../../src/real/store/quorate-serve.ts'
+import { makeStandalone } from '../../../src/real/store/redis-port-cluster.ts'
 import { TIMEOUT_MS } from '../app.ts'
 import type { Column } from '../column.ts'
+import type { Scenario } from '../scenario.ts'
 
 export const upgrade: Column = {
   name: 'upgrade',
   outcome: 'kept',
   run: async (scenario) => {
-    const released = unpackLastRelease(scenario.file('release'))
-    const cluster = await scenario.install({ launcher: released.launcher })
-    await cluster.start(TIMEOUT_MS)
+    const cluster = await startLastRelease(scenario)
     const app = await scenario.connect(cluster)
     await scenario.write(() => app)
-    for (const node of cluster.machines) {
-      await node.stop()
-      cluster.install(node, { launcher })
-      await cluster.start(TIMEOUT_MS)
-    }
+    // The rows reach the spread databases through the cluster port, so no key needs a copy.
+    await makeStandalone(cluster)
+    await upgradeNodes(cluster)
     return () => app
   },
+}
+
+export async function startLastRelease(scenario: Scenario): Promise<QuorateCluster> {
+  const released = unpackLastRelease(scenario.file('release'))
+  const cluster = await scenario.install({ launcher: released.launcher })
+  await cluster.start(TIMEOUT_MS)
+  return cluster
+}
+
+export async function upgradeNodes(cluster: QuorateCluster): Promise<void> {
+  for (const node of cluster.machines) {
+    await node.stop()
+    cluster.install(node, { launcher })
+    await cluster.start(TIMEOUT_MS)
+  }
 }

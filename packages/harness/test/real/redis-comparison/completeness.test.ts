@@ -65,11 +65,12 @@ test('every answer that is marked as a difference of the port differs from the a
   const outdated = transcripts.flatMap(({ name, sections: own }) =>
     own
       .flatMap(({ steps }) => steps)
-      .filter((step) =>
-        ways.some(
-          (way) => way in step.answers.port && step.answers.port[way] === expectedAnswer(step, 'redis', way),
-        ),
-      )
+      .filter((step) => {
+        const { port } = step.answers
+        // Another way takes over the port's answer to the command alone, so it needs a line of its own to agree with Redis.
+        const marked = ways.filter((way) => way in port && (way === 'alone' || !('alone' in port)))
+        return marked.some((way) => port[way] === expectedAnswer(step, 'redis', way))
+      })
       .map(({ line, command }) => `${name}:${line}: ${command}`),
   )
   expect(outdated).toEqual([])

@@ -6,22 +6,22 @@ import { makeWorkDirectory, removeWorkDirectory } from '../../../src/real/proces
 import { INSTALL_MS_MAX, skipWithout } from '../../support/skip.ts'
 
 const rounds: readonly Round[] = [
-  { seed: 1, hasPrefixToken: false, database: 19, isStandalone: false },
-  { seed: 2, hasPrefixToken: true, database: 0, isStandalone: true },
-  { seed: 5, hasPrefixToken: true, database: 3, isStandalone: false },
+  { seed: 1, hasPrefixToken: false, database: 19 },
+  { seed: 2, hasPrefixToken: true, database: 16 },
+  { seed: 5, hasPrefixToken: true, database: 3 },
 ]
 
 it(
-  'pipelines get the replies of redis-server with a prefix token, in other databases and in standalone mode',
+  'pipelines get the replies of redis-server with a prefix token, in other databases and at both ports',
   async (context) => {
     skipWithout(context, redisPackage)
     const directory = makeWorkDirectory('redis-compare')
     const lines: string[] = []
     expect(await compareRounds(directory, rounds, (line) => lines.push(line))).toEqual([])
     expect(lines).toEqual([
-      'seed 1, no token, database 19: equal',
-      'seed 2, prefix token, database 0 in standalone mode: equal',
-      'seed 5, prefix token, database 3: equal',
+      'seed 1, no token, database 19 at the plain port: equal',
+      'seed 2, prefix token, database 16 at the plain port: equal',
+      'seed 5, prefix token, database 3 at the cluster port: equal',
     ])
     removeWorkDirectory(directory)
   },

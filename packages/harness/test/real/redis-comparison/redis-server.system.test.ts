@@ -182,15 +182,16 @@ describe('Redis clients', () => {
   })
 
   it('a Redis client and a Quorate client see the same values', async () => {
+    const database = cache.database(0)
     await Promise.all([
-      cache.set('shared', { a: 1 }),
-      cache.set('digits', '7'),
+      database.set('shared', { a: 1 }),
+      database.set('digits', '7'),
       ours?.set('text', 'é'),
       ours?.set('count', 5),
     ])
     expect(await ours?.mget('shared', 'digits', 'text')).toEqual(['{"a":1}', '7', 'é'])
-    expect([await cache.get('text'), await cache.get('count')]).toEqual(['é', 5])
-    expect([await ours?.incr('digits'), await cache.incr('count'), await ours?.get('count')]).toEqual([
+    expect([await database.get('text'), await database.get('count')]).toEqual(['é', 5])
+    expect([await ours?.incr('digits'), await database.incr('count'), await ours?.get('count')]).toEqual([
       8,
       6,
       '6',
@@ -232,7 +233,7 @@ describe('Redis clients', () => {
     await ours?.watch('{t}from')
     await other.incr('{t}from')
     expect(await ours?.multi().del('{t}from').exec()).toBe(null)
-    await expect(ours?.rename('{t}to', 'b')).rejects.toThrow('CROSSSLOT')
+    expect(await ours?.rename('{t}to', 'b')).toBe('OK')
     expect(await ours?.multi().set('x', 1).set('y', 2).get('x').exec()).toEqual([
       [null, 'OK'],
       [null, 'OK'],

@@ -7,6 +7,7 @@ import { quorate } from '../support/quorate.mjs'
 
 const cache = await connect({ timeout: '1m' })
 const redis = new Redis(`redis://${address('redis')}`)
+const sharing = new Redis(`redis://${address('redisCluster')}`)
 const [key, other] = ['a', 'b'].map((end) => 'long:'.padEnd(16_383, 'k') + end)
 
 const watch = cache.watch({ prefix: 'long:' })
@@ -20,7 +21,7 @@ assert.equal(await cache.getOrSet(other, () => 'loaded'), 'loaded')
 const scanned = []
 for await (const entry of cache.scan('long:')) scanned.push(entry.key)
 assert.deepEqual(scanned.toSorted(), [key, other])
-assert.deepEqual(await redis.mget(key, other), ['first', 'loaded'])
+assert.deepEqual([await sharing.get(key), await sharing.get(other)], ['first', 'loaded'])
 assert.match((await quorate(['get', key, '--timeout', '60s'])).out, /first/)
 assert.equal(await cache.keyspace('long:').clear(), 2)
 
@@ -32,5 +33,5 @@ for (const database of [1, 31]) {
   assert.deepEqual(await redis.blpop(key, 1), [key, 'job'])
 }
 
-redis.disconnect()
+for (const client of [redis, sharing]) client.disconnect()
 await cache.close()

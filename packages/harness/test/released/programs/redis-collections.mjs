@@ -156,9 +156,9 @@ await Promise.all(Array.from({ length: 1_500 }, (_, at) => redis.xadd('events', 
 const [[, entries]] = await redis.xread('COUNT', 1_400, 'STREAMS', 'events', 0)
 assert.equal(entries.length, 1_400)
 
-// A collection with pages, in a transaction and with RESP3, in a database of the cache.
+// A collection with pages, in a transaction and with RESP3, in the database that the cluster port shares with Quorate's client.
 const fields = Object.fromEntries(Array.from({ length: 1_000 }, (_, index) => [`field-${index}`, `${index}`]))
-const modern = await createClient({ url: `redis://${address('redis', 2)}`, RESP: 3 }).connect()
+const modern = await createClient({ url: `redis://${address('redisCluster', 2)}`, RESP: 3 }).connect()
 const transaction = modern.multi().hSet('{cart}items', fields).zAdd('{cart}rank', { score: 1.5, value: 'a' })
 assert.deepEqual(await transaction.exec(), [1_000, 1])
 assert.deepEqual({ ...(await modern.hGetAll('{cart}items')) }, fields)

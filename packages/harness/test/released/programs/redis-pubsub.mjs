@@ -1,6 +1,6 @@
 // Pub/sub and keyspace notifications.
 import assert from 'node:assert/strict'
-import { on } from 'node:events'
+import { on, once } from 'node:events'
 import { Redis } from 'ioredis'
 import { connect } from 'quorate'
 import { createClient } from 'redis'
@@ -40,13 +40,20 @@ await redis.publish('modern', 'four')
 assert.equal(await heard, 'four')
 await modern.close()
 
-// Notifications cover the writes of Quorate's client. One may be lost, so the write is repeated.
-await subscriber.subscribe(`__keyspace@0__:${key('a')}`)
+// Notifications cover the writes of other nodes. One may be lost, so the write is repeated.
+const channel = `__keyspace@0__:${key('a')}`
+await subscriber.subscribe(channel)
 assert.equal(await redis.config('SET', 'notify-keyspace-events', 'KEA'), 'OK')
-const writing = setInterval(() => void cache.set(key('a'), 'native'), 200)
-assert.deepEqual(await message(), [`__keyspace@0__:${key('a')}`, 'set'])
+let writing = setInterval(() => void redis.set(key('a'), 'plain'), 200)
+assert.deepEqual(await message(), [channel, 'set'])
+clearInterval(writing)
+
+// At the cluster port, one of the nodes announces a write of Quorate's client.
+const listeners = [0, 1, 2].map((node) => new Redis(`redis://${address('redisCluster', node)}`))
+await Promise.all(listeners.map((one) => one.subscribe(channel)))
+writing = setInterval(() => void cache.set(key('a'), 'native'), 200)
+assert.deepEqual(await Promise.race(listeners.map((one) => once(one, 'message'))), [channel, 'set'])
 clearInterval(writing)
 await redis.config('SET', 'notify-keyspace-events', '')
-subscriber.disconnect()
-redis.disconnect()
+for (const client of [subscriber, redis, ...listeners]) client.disconnect()
 await cache.close()

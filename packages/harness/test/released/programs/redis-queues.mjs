@@ -1,4 +1,4 @@
-// BullMQ in a database from 16 to 31, with its producer, worker and listener at different nodes.
+// BullMQ at the plain port, with its producer, worker and listener at different nodes.
 import assert from 'node:assert/strict'
 import { FlowProducer, Queue, QueueEvents, Worker } from 'bullmq'
 import { port } from '../support/ports.mjs'

@@ -4,7 +4,7 @@ import { Redis } from 'ioredis'
 import { largeText } from '../b404f5d9/data/features.mjs'
 import { address } from '../support/ports.mjs'
 
-const nodes = [0, 1, 2].map((node) => new Redis(`redis://${address('redis', node)}/28`))
+const nodes = [0, 1, 2].map((node) => new Redis(`redis://${address('redis', node)}/12`))
 const [first, second, third] = nodes
 
 const sha = await first.script('LOAD', "return #redis.call('KEYS', ARGV[1])")
@@ -20,7 +20,7 @@ for (let cursor = '0', call = 0; cursor !== '0' || call === 0; call += 1) {
 }
 assert.deepEqual(scanned, new Set(keys))
 assert.equal(await second.dbsize(), keys.length)
-assert.match(await second.info('keyspace'), /^db28:keys=2500,expires=0\b/m)
+assert.match(await second.info('keyspace'), /^db12:keys=2500,expires=0\b/m)
 
 await third.client('SETNAME', 'released-worker')
 const id = await third.client('ID')
@@ -69,7 +69,7 @@ for (const field of [
   'evicted_keys',
 ])
   assert.match(info, new RegExp(`^${field}:\\d+`, 'm'))
-assert.deepEqual(await first.config('GET', 'databases'), ['databases', '32'])
+assert.deepEqual(await first.config('GET', 'databases'), ['databases', '16'])
 assert.deepEqual(await first.latency('LATEST'), [])
 assert.equal(await first.slowlog('RESET'), 'OK')
 // On a busy machine, these commands can be slow themselves.

@@ -43,18 +43,9 @@ assert.match(
 redis.disconnect()
 
 await answerOf(['redis', '--guess-locks', '--dry-run'], 10)
-await answerOf([
-  'redis',
-  '--standalone',
-  'off',
-  '--force',
-  '--guess-locks',
-  '--eviction-policy',
-  'volatile-lru',
-  '--yes',
-])
+await answerOf(['redis', '--guess-locks', '--eviction-policy', 'volatile-lru', '--yes'])
 expectShape(await cache.admin.view(), {
-  redis: { standalone: false, lockPrefixes: 'null', policies: { 16: 'volatile-lru', 17: 'volatile-lru' } },
+  redis: { standalone: true, lockPrefixes: 'null', policies: { 16: 'volatile-lru', 17: 'volatile-lru' } },
 })
 
 await cache.close()

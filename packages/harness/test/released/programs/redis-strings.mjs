@@ -1,4 +1,4 @@
-// Strings, counters and bitmaps at the Redis port, and Quorate's own client, which sees the same keys.
+// Strings, counters and bitmaps at the Redis ports, and Quorate's own client, which sees the keys of the cluster port.
 import assert from 'node:assert/strict'
 import { Redis } from 'ioredis'
 import { connect } from 'quorate'
@@ -6,6 +6,8 @@ import { address } from '../support/ports.mjs'
 
 const cache = await connect({ timeout: '1m' })
 const redis = new Redis(`redis://${address('redis')}`)
+const other = redis.duplicate()
+const sharing = new Redis(`redis://${address('redisCluster')}`)
 
 // Texts, counters, times to live.
 const key = (name) => `{released:redis}${name}`
@@ -24,20 +26,24 @@ assert.deepEqual(await redis.multi().get(key('a')).incr(key('n')).exec(), [
   [null, 6],
 ])
 await redis.watch(key('n'))
-await cache.incr(key('n'))
+await other.incr(key('n'))
 assert.equal(await redis.multi().set(key('n'), 0).exec(), null)
 await assert.rejects(redis.geoadd(key('list'), 0, 0, 'a'), /unknown command/)
 
 // The same keys for both kinds of clients.
+await sharing.set(key('a'), 'one')
+await sharing.incrby(key('n'), 7)
 assert.equal(await cache.get(key('n')), 7)
-assert.equal(await cache.get(key('a')), 'one!')
-await redis.set(key('b'), Buffer.from([255, 0]))
+assert.equal(await cache.get(key('a')), 'one')
+await sharing.watch(key('n'))
+await cache.incr(key('n'))
+assert.equal(await sharing.multi().set(key('n'), 0).exec(), null)
+await sharing.set(key('b'), Buffer.from([255, 0]))
 assert.deepEqual(await cache.get(key('b')), new Uint8Array([255, 0]))
 await cache.set(key('b'), { a: 1 })
-assert.equal(await redis.get(key('b')), '{"a":1}')
+assert.equal(await sharing.get(key('b')), '{"a":1}')
 
 // Commands, each with its reply.
-await redis.del(key('b'))
 for (const [reply, ...command] of [
   [0, 'SETBIT', key('bits'), 7, 1],
   [1, 'GETBIT', key('bits'), 7],
@@ -56,8 +62,8 @@ for (const [reply, ...command] of [
   ['OK', 'SET', key('c'), 'ours', 'IFEQ', 'mine', 'PX', 600_000],
   [0, 'DELIFEQ', key('c'), 'mine'],
   [1, 'DELEX', key('c'), 'IFEQ', 'ours'],
-  ['OK', 'SELECT', 9],
-  ['OK', 'SET', key('b'), 'in database 9'],
+  ['OK', 'SELECT', 10],
+  ['OK', 'SET', key('b'), 'in database 10'],
   [key('b'), 'RANDOMKEY'],
   ['OK', 'FLUSHDB'],
   [0, 'DBSIZE'],
@@ -90,5 +96,5 @@ assert.equal(await exact.append('seen', 'a'), '2000002')
 assert.deepEqual([await exact.bitcount('seen'), await exact.getrange('seen', -1, -1)], ['15', 'a'])
 
 await exact.flushdb()
-for (const client of [redis, exact]) client.disconnect()
+for (const client of [redis, other, sharing, exact]) client.disconnect()
 await cache.close()

@@ -45,7 +45,8 @@ for (const check of [
 
 const cache = await connect(listen, { timeout: 60_000 })
 const sentinel = new Redis({ sentinels: [{ host: '127.0.0.1', port: ports[3] }], name: 'cache' })
-assert.equal(await sentinel.set('user:1', 'Ada'), 'OK')
+await cache.set('user:1', 'Ada')
+assert.equal(await sentinel.exists('user:2'), 0)
 assert.deepEqual((await cache.admin.view()).nodes[0].labels, { zone: 'a', host: 'h7' })
 
 // Reports, by HTTP and by command. Busy keys are counted only meanwhile.

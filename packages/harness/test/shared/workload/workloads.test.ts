@@ -180,6 +180,7 @@ const names = workloads
         'tracking',
         'resends',
         'buffers',
+        'whole-commands',
       ].includes(name),
   )
 

@@ -123,7 +123,7 @@ describe('a failing seed', () => {
 describe('the flags of the simulator', () => {
   it('the command that replays a seed includes all simulator flags', () => {
     const flags =
-      '--time 10 --shards 2 --cache --moves --plans --slot-moves --near --prefix-token on --database 0 --standalone off --old on --faults disk-full,members --workload a,b --seed 7'
+      '--time 10 --shards 2 --cache --moves --plans --slot-moves --near --prefix-token on --database 0 --old on --faults disk-full,members --workload a,b --seed 7'
     const { common } = parseSimArguments(flags.split(' '))
     expect(replayCommand({ ...common, seed: 7 })).toBe(`node packages/harness/dist/main-sim.js ${flags}`)
   })

@@ -13,7 +13,7 @@ interface Seed extends SeedJob {
 
 /** Between regions, a seed of a few seconds would do too little. Such a seed therefore has its nodes side by side. */
 const moving = { shards: 2, slotMoves: true, isSlow: false }
-const prefixToken = { hasPrefixToken: true, isStandalone: false }
+const prefixToken = { hasPrefixToken: true }
 
 const trackingCounts = [
   'tracked reads from a cache',
@@ -28,6 +28,9 @@ const trackingWithToken = {
   hasPrefixToken: true,
   counts: trackingCounts,
 }
+
+const wholeCommands = { workload: 'whole-commands', seconds: 2, ...moving }
+const wholeCounts = ['slotsMoved', 'audits of over 1,000 keys', 'ordered pipelines']
 
 /** Workloads share a seed where they can, because the start of a cluster costs as much as seconds of load. */
 const groups: Readonly<Record<string, readonly Seed[]>> = {
@@ -118,7 +121,6 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
       slotMoves: true,
       cache: true,
       database: 3,
-      isStandalone: false,
       counts: [
         'sections run ahead',
         'reads of unapplied changes',
@@ -150,7 +152,7 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
       seconds: 2,
       ...moving,
       ...prefixToken,
-      isStandalone: true,
+      database: 16,
       counts: ['stream entries acknowledged'],
     },
     // This seed has tiny rows, so its string has pages.
@@ -198,8 +200,11 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
       schedule: ['0.4 crash nodes=n1,n2 back=0,0 for=700', '2.6 pause node=n3 for=5200'].join('\n'),
       counts: ['resends after a long stall', 'resends after an election'],
     },
-    { seed: 3_001, ...trackingWithToken, database: 7, isStandalone: false },
-    { seed: 3_002, ...trackingWithToken, database: 0, isStandalone: true },
+    { seed: 3_001, ...trackingWithToken, database: 7 },
+    { seed: 3_002, ...trackingWithToken, database: 16 },
+  ],
+  'the plain port': [
+    { seed: 6, ...wholeCommands, hasValueFiles: false, counts: [...wholeCounts, 'flushes key by key'] },
   ],
 }
 

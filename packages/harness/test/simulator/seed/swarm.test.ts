@@ -104,24 +104,20 @@ it('a workload from a module replaces a randomly drawn workload of the same name
   expect(named[0]?.workload).toBe(copy)
 })
 
-it('seeds of a Redis workload draw every combination of token, kind of database and mode', () => {
+it('seeds of a Redis workload draw every combination of token and kind of database', () => {
   const kinds = Array.from({ length: 200 }, (_, seed) => {
-    const {
-      hasPrefixToken,
-      database = -1,
-      isStandalone,
-    } = planRun(seed, { workloads: [tracking] }).tenant ?? {}
-    return [hasPrefixToken, database === 0 ? 'shared' : isPinnedDatabase(database), isStandalone].join()
+    const { hasPrefixToken, database = -1 } = planRun(seed, { workloads: [tracking] }).tenant ?? {}
+    return [hasPrefixToken, database === 0 ? 'shared' : isPinnedDatabase(database)].join()
   })
-  expect(new Set(kinds).size).toBe(12)
+  expect(new Set(kinds).size).toBe(6)
   expect(planRun(1).tenant).toBeUndefined()
 })
 
 it('a flag fixes one part of the tenant, and the faults move the slot of a pinned database', () => {
   for (const seed of SEEDS) {
     const { tenant } = planRun(seed, { workloads: [tracking] })
-    const forced = planRun(seed, { workloads: [tracking], database: 3, isStandalone: true })
-    expect(forced.tenant).toEqual({ ...tenant, database: 3, isStandalone: true })
+    const forced = planRun(seed, { workloads: [tracking], database: 19 })
+    expect(forced.tenant).toEqual({ ...tenant, database: 19 })
     expect(forced.programSlots).toContain(slotOf(prefixOf(19)))
   }
 })

@@ -189,11 +189,15 @@ export class MetaController implements ReplicaBehaviour {
     this.#propose({ type: 'form', nodes, shards, replicas, bytesMax })
   }
 
-  /** Returns the serialized plan that sets a new cluster's feature level. Returns null if the cluster is open or has that level. */
+  /**
+   * Returns the first plan of a new cluster, or null if the cluster is open or has that plan. Only a cluster that has never been open is
+   * known to hold no keys of the plain port's earlier mapping, so only here may `standalone` be set without the operator.
+   */
   #initialPlan({ open, plan: { plan } }: MetaState): string | null {
     if (open) return null
     const level = this.#deps.joining.bootstrapRecord?.level ?? FIRST_LEVEL
-    return plan.level < level ? serializePlan({ ...plan, level }) : null
+    const redis = { ...plan.redis, standalone: true }
+    return plan.level < level ? serializePlan({ ...plan, level, redis }) : null
   }
 
   /** The initial nodes join the meta group through an ordinary membership change, so the cluster opens once that change is complete. */

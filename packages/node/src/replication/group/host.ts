@@ -82,10 +82,9 @@ export interface ReplicaHost {
   readonly map: ReplicaLocations
   /** Sends a frame to a node. The frame is lost if the node is null or cannot be reached. */
   readonly peers: { send(node: DirId | null, frame: PeerFrame): void }
-  /** `events` is the bitmask of enabled keyspace notifications. `isStandalone` is the Redis port's setting. */
+  /** `events` is the bitmask of enabled keyspace notifications. */
   readonly broker: {
     readonly events: number
-    readonly isStandalone?: boolean
     notify(message: ChannelMessage): void
   }
   readonly peerHealth: Pick<PeerHealth, 'clockOf' | 'eligibilityOf'>

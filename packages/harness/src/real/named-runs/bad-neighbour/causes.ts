@@ -43,8 +43,11 @@ export async function writeData({ endpoints, redis }: Target): Promise<void> {
   await using cache = await connect(endpoints)
   const client = await PipelineClient.open(redis, 'set-up')
   await cache.set('page', bytes(200_000))
-  for (let from = 0; from < KEYS; from += BATCH)
-    await cache.setMany(times(BATCH, (index) => [itemKey(from + index), bytes(200)] as const))
+  for (let from = 0; from < KEYS; from += BATCH) {
+    const items = times(BATCH, (index) => [itemKey(from + index), bytes(200)] as const)
+    // The plain port does not see the keys of Quorate's client.
+    await Promise.all([cache.setMany(items), client.send(pipelineOf(['mset', ...items.flat()]))])
+  }
   for (let from = 0; from < FIELDS; from += BATCH)
     await client.send(
       pipelineOf(['hset', 'catalog', ...times(BATCH, (index) => [from + index, bytes(200)]).flat()]),

@@ -6,8 +6,8 @@ import { Queue, Worker } from 'bullmq'
 import { Cluster, Redis } from 'ioredis'
 
 const HOST = '127.0.0.1'
-const REDIS_PORTS = [7450, 7451, 7452]
-/** Each Redis client writes this many keys, so that it reaches every shard. */
+const CLUSTER_PORTS = [7475, 7476, 7477]
+/** Each Redis client writes this many keys, so that a cluster client reaches every shard. */
 const KEYS = 100
 
 /** `redisPort` is that of a running node, and `round` makes the keys of each call differ. */
@@ -41,9 +41,9 @@ export const applications: Readonly<Record<string, Application>> = {
   },
   ioredis: (round, port) => writeAndRead(new Redis({ host: HOST, port }), `plain:${round}`),
   'ioredis in cluster mode': (round) =>
-    writeAndRead(new Cluster(REDIS_PORTS.map((port) => ({ host: HOST, port }))), `cluster:${round}`),
+    writeAndRead(new Cluster(CLUSTER_PORTS.map((port) => ({ host: HOST, port }))), `cluster:${round}`),
   'a BullMQ job': async (round, port) => {
-    const options = { connection: { host: HOST, port, db: 16 } }
+    const options = { connection: { host: HOST, port } }
     const queue = new Queue(round, options)
     const worker = new Worker(round, async ({ data }) => data, options)
     try {

@@ -2,7 +2,7 @@
 // to the wrong node.
 //
 // The engine is Podman 4.3 with Docker Compose, and the base image is Debian with Node, in place of `node:24-slim`. The run does not cover
-// clients in the Compose network, standalone mode, Docker's own engine, rootless containers or `compose-cores.yaml`.
+// clients in the Compose network, Docker's own engine, rootless containers or `compose-cores.yaml`.
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { buildVersion, messageOf } from '@quorate/runtime'
@@ -100,7 +100,7 @@ async function followManual(engine: Engine): Promise<void> {
       survivors,
       'the other nodes were recreated',
     )
-    assert.match(await inside('n1', 'get', 'plain:all:7'), /^plain:all:7$/m)
+    assert.match(await inside('n1', 'get', '--db', '0', 'plain:all:7'), /^plain:all:7$/m)
   })
   await runApplications('replaced', 7450)
   await step('the containers stop', () => engine.compose('stop'), STOP_MS_MAX)

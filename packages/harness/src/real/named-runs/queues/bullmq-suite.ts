@@ -1,4 +1,4 @@
-// Runs BullMQ's own tests on database 16 of a node, and of a real server as the control.
+// Runs BullMQ's own tests on the plain port of a node, and on a real server as the control.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
@@ -36,7 +36,7 @@ interface Report {
 
 export const bullmqSuite: NamedRun = checkRun({
   name: 'bullmq-suite',
-  about: "run BullMQ's test suite on database 16, with redis-server as the control",
+  about: "run BullMQ's test suite on the plain port, with redis-server as the control",
   flags: {
     suite: location('a checkout of BullMQ whose tests are ready to run'),
     files: text('comma-separated parts of the names of the test files to run'),
@@ -53,7 +53,7 @@ export const bullmqSuite: NamedRun = checkRun({
     const cluster = await startWithRedisPorts({ nodes: 1, shards: 1, directory })
     const ours = await run('quorate', portOf(cluster.machine('n1'), 'redis').port)
     await cluster.kill()
-    const redis = await startServers(singleRedis({ databases: 32 }), 1, path.join(directory, 'redis'))
+    const redis = await startServers(singleRedis(), 1, path.join(directory, 'redis'))
     const control = await run('redis', portOf(machineNamed(redis.machines, 'n1'), 'client').port)
     await redis.kill()
     return compare(ours, control)
@@ -84,7 +84,7 @@ async function runSuite(
   port: number,
   reportFile: string,
 ): Promise<Map<string, TestResult>> {
-  const relay = createServer({ noDelay: true, allowHalfOpen: true }, (client) => selectDatabase(client, port))
+  const relay = createServer({ noDelay: true, allowHalfOpen: true }, (client) => forward(client, port))
   await once(relay.listen(SUITE_PORT, '127.0.0.1'), 'listening')
   const command = [VITEST, 'run', '--reporter=json', `--outputFile=${reportFile}`, ...args]
   const env = { ...process.env, REDIS_HOST: 'localhost', REDIS_PORT: String(SUITE_PORT) }
@@ -100,14 +100,10 @@ async function runSuite(
   return results
 }
 
-/** Connects the client to the server after selecting database 16, because the suite has no setting for its database. */
-function selectDatabase(client: Socket, port: number): void {
+/** Connects the client to the server as if the server had the suite's port. */
+function forward(client: Socket, port: number): void {
   const server = connect({ host: '127.0.0.1', port, noDelay: true })
   client.on('error', () => server.destroy())
   server.on('error', () => client.destroy())
-  server.write('SELECT 16\r\n')
-  server.once('data', (reply) => {
-    if (reply.toString() === '+OK\r\n') client.pipe(server).pipe(client)
-    else server.destroy(new Error(reply.toString()))
-  })
+  client.pipe(server).pipe(client)
 }

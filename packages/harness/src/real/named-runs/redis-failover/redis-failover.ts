@@ -14,7 +14,7 @@ import { waitFor } from '../../../shared/lab/wait-for.ts'
 import { HarnessUsageError } from '../../../shared/os/errors.ts'
 import { printLine } from '../../../shared/command-line/output.ts'
 import { QuorateCluster } from '../../store/quorate-cluster.ts'
-import { mainLeaderOf } from '../../store/redis-port-cluster.ts'
+import { mainLeaderOf, REDIS_PORTS, redisPortFlags } from '../../store/redis-port-cluster.ts'
 import { QueueLoads } from './queue-loads.ts'
 import { haproxyLog, MASTER_NAME, type Route, routes } from './routes.ts'
 
@@ -52,17 +52,15 @@ export const redisFailover: NamedRun = checkRun({
   packages: { haproxy: 'haproxy' },
   network: 'machines',
   check: async ({ only, elections }, directory) => {
-    const ports = ['client', 'peer', 'redis']
+    const ports = ['client', 'peer', ...REDIS_PORTS]
     const lab = await openLab({ nodes: 3, ports, directory: path.join(directory, 'lab'), needsImages: false })
     const cluster = new QuorateCluster(lab.machines, { shards: SHARDS })
     const site = { lab, cluster, directory }
     try {
-      for (const machine of lab.machines) {
-        const redis = machine.address('redis').listen
+      for (const machine of lab.machines)
         cluster.install(machine, {
-          flags: { redis, 'redis-sentinel': MASTER_NAME, 'insecure-network': true },
+          flags: { ...redisPortFlags(machine), 'redis-sentinel': MASTER_NAME, 'insecure-network': true },
         })
-      }
       await cluster.start(TIMEOUT_MS)
       const violations: string[] = []
       for (const route of only.split(','))

@@ -19,9 +19,6 @@ export interface Route {
 /** A client gives up on a connection that has been silent for this long. It must exceed the longest wait of a blocking command. */
 const timeouts = { socketTimeout: 8_000, connectTimeout: 2_000, maxRetriesPerRequest: null }
 
-/** The port holds back the reply of a queue's script only in the databases 16 to 31. Cluster clients have only database 0. */
-const db = 16
-
 export const routes: Readonly<
   Record<string, (machines: readonly Machine[], directory: string) => Promise<Route>>
 > = {
@@ -33,19 +30,23 @@ export const routes: Readonly<
     const haproxy = spawn('haproxy', ['-db', '-f', file], { stdio: ['ignore', log, log] })
     killAtExit(haproxy)
     return {
-      open: () => new Redis({ host: '127.0.0.1', port, db, ...timeouts }),
+      open: () => new Redis({ host: '127.0.0.1', port, ...timeouts }),
       close: () => void haproxy.kill(),
     }
   },
   sentinel: (machines) => {
     const options = { name: MASTER_NAME, failoverDetector: true, sentinelCommandTimeout: 2_000, ...timeouts }
     // ioredis reorders the list that it is given.
-    const open = (): Redis => new Redis({ sentinels: machines.map(redisAddressOf), db, ...options })
+    const open = (): Redis => new Redis({ sentinels: machines.map(redisAddressOf), ...options })
     return Promise.resolve({ open, close: () => undefined })
   },
   cluster: (machines) => {
     const { maxRetriesPerRequest: _, ...redisOptions } = timeouts
-    const open = (): Cluster => new Cluster(machines.map(redisAddressOf), { redisOptions })
+    const open = (): Cluster =>
+      new Cluster(
+        machines.map((machine) => portOf(machine, 'redis-cluster')),
+        { redisOptions },
+      )
     return Promise.resolve({ open, close: () => undefined })
   },
 }

@@ -13,7 +13,7 @@ import { address } from '../../support/ports.mjs'
 const open = (codec) => connect(process.env.QUORATE_ENDPOINTS, { timeout: 60_000, codec })
 const clients = { msgpack: await open('msgpack'), json: await open('json'), raw: await open('raw') }
 const cache = clients.msgpack
-const database = new Redis(`redis://${address('redis')}/${redis.database}`)
+const database = new Redis(`redis://${address('redisCluster')}/${redis.database}`)
 const storage = createStorage({ driver: quorateDriver(cache) })
 const file = (name) => path.join(import.meta.dirname, name)
 const lines = readFileSync(file('entries.jsonl'), 'utf8').trim().split('\n').map(JSON.parse)

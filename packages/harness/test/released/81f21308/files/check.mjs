@@ -12,7 +12,7 @@ import { checkBitmaps, checkCounters, checkLongKeys, checks } from '../../c4ab18
 import { checkFilter } from '../data/features.mjs'
 
 const cache = await connect({ timeout: '1m' })
-const redis = new Redis(`redis://${address('redis')}`)
+const redis = new Redis(`redis://${address('redisCluster')}`)
 const file = (name) => path.join(import.meta.dirname, name)
 
 expectShape(await answerOf(['restore', file('quorate.bak.gz'), '--rate', '0']), {

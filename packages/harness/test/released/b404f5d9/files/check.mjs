@@ -12,10 +12,10 @@ import { address } from '../../support/ports.mjs'
 import { checkLargeString, checkLargeValue, checks, checkValues } from '../data/features.mjs'
 
 const cache = await connect({ timeout: '1m' })
-const redis = new Redis(`redis://${address('redis')}`)
+const redis = new Redis(`redis://${address('redisCluster')}`)
 const file = (name) => path.join(import.meta.dirname, name)
 
-// The backup is of a standalone cluster, and this cluster has the default settings.
+// The backup is of a cluster with eviction policies, and this cluster has the default settings.
 const restored = await quorate([
   'restore',
   file('quorate.bak.gz'),
@@ -28,7 +28,7 @@ const restored = await quorate([
 ])
 assert.equal(restored.code, 0, restored.err)
 expectShape(restored.json, { unrestorable: { incomplete: 0, occupied: 0, tooLarge: 0 } })
-assert.match(restored.out + restored.err, /--standalone on/)
+assert.match(restored.out + restored.err, /--eviction-policy 4=volatile-lru/)
 for (const check of [checkLargeValue, ...checks]) await check('kept', { cache, redis })
 
 const directory = mkdtempSync(path.join(tmpdir(), 'quorate-released-'))

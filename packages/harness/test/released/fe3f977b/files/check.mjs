@@ -12,7 +12,7 @@ import { address } from '../../support/ports.mjs'
 import { checkCollections, checkDeadlines, checkQueue, checkValues } from '../data/features.mjs'
 
 const cache = await connect({ timeout: '1m' })
-const redis = new Redis(`redis://${address('redis')}`)
+const redis = new Redis(`redis://${address('redisCluster')}`)
 const file = (name) => path.join(import.meta.dirname, name)
 const lines = readFileSync(file('entries.jsonl'), 'utf8').trim().split('\n').map(JSON.parse)
 const lineOf = (key) => lines.find((line) => line.key === key)

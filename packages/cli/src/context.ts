@@ -7,7 +7,6 @@ import type {
   Lock,
   LockOptions,
   OperationOptions,
-  QuorateError,
   ShardMap,
   Tagging,
   Transacted,
@@ -90,7 +89,7 @@ export interface CliCache extends InspectedClient, Pick<Tagging, 'invalidate' | 
   delMany<K extends string | Uint8Array>(
     keys: Iterable<K>,
     options: CallOptions,
-  ): Promise<ReadonlyMap<K, boolean | QuorateError>>
+  ): Promise<ReadonlyMap<K, boolean>>
   transact(changes: readonly Change[], options: Partial<CallOptions>): Promise<Transacted>
   touch(key: string, ttl: number, options: CallOptions): Promise<boolean>
   persist(key: string, options: CallOptions): Promise<boolean>

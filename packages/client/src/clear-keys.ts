@@ -2,14 +2,21 @@
 //
 // It also deletes and counts rate limits, invalidated entries and the entries of longer prefixes. Only a keyspace has `clear`, and its
 // prefix is never empty.
-import { deletePrefix, QuorateError, type RawClient, withoutDatabase } from '@quorate/protocol'
-import type { Cache } from './api/cache.ts'
+import {
+  deletePrefix,
+  type KeyDeletion,
+  QuorateError,
+  type RawClient,
+  withoutDatabase,
+} from '@quorate/protocol'
 import type { Duration } from './api/duration.ts'
 import type { OperationOptions } from './api/options.ts'
 
 /** Resolves with the number of deleted entries. */
 export async function clearKeys(
-  cache: Pick<RawClient, 'scanKeys'> & Pick<Cache, 'delMany'>,
+  cache: Pick<RawClient, 'scanKeys'> & {
+    delMany(keys: Uint8Array[], options: OperationOptions<Duration>): ReturnType<KeyDeletion['delMany']>
+  },
   prefix: Uint8Array,
   options: OperationOptions<Duration>,
   timeout: number,

@@ -1,9 +1,9 @@
 // Implements the public `Client` interface: traces each call of the application, and hands it to the part that runs it.
 import assert from 'node:assert/strict'
-import { classOption, ENTRY_CLASS, QuorateError, type ShardMap } from '@quorate/protocol'
+import { classOption, ENTRY_CLASS, QuorateError, requireAllKeys, type ShardMap } from '@quorate/protocol'
 import { AnswerDecoder } from './answer-decoder.ts'
 import type { Admin } from './api/admin.ts'
-import type { Cache, Client, RedisDatabase } from './api/cache.ts'
+import type { Client, RedisDatabase } from './api/cache.ts'
 import type { ClientEvents, Health, Listener, NodeReport, TopologyView } from './api/cluster.ts'
 import type { Duration } from './api/duration.ts'
 import {
@@ -216,7 +216,7 @@ export class QuorateCache extends RawCache implements Client {
   setMany<K extends Key = string>(
     entries: Iterable<readonly [K, unknown]>,
     options: SetManyOptions<Duration> = {},
-  ): Promise<Map<K, Written | QuorateError>> {
+  ): Promise<Map<K, Written>> {
     return this.#compoundCall('setMany', undefined, () => {
       // An invalid ttl is not specific to one key, so it rejects the whole call.
       ttlOf(options)
@@ -225,25 +225,27 @@ export class QuorateCache extends RawCache implements Client {
         this.#tagged.applyTo(rest)
           ? this.#tagged.setMany([...wanted], rest)
           : writeMany(this.#operations, [...wanted], (key, value) => this.#keys.set(key, value, rest))
-      return this.#gate?.passMany('setMany', wanted.keys(), options, write) ?? write(options)
+      const results = this.#gate?.passMany('setMany', wanted.keys(), options, write) ?? write(options)
+      return results.then(requireAllKeys)
     })
   }
 
   delMany<K extends Key = string>(
     keys: Iterable<K>,
     options: OperationOptions<Duration> = {},
-  ): Promise<Map<K, boolean | QuorateError>> {
+  ): Promise<Map<K, boolean>> {
     warnOfMisspelledOptions(options)
     const remove = (rest: typeof options): Promise<Map<K, boolean | QuorateError>> =>
       this.#delMany(keys, rest)
-    return this.#compoundCall(
-      'delMany',
-      undefined,
-      () => this.#gate?.passMany('delMany', keys, options, remove) ?? remove(options),
+    return this.#compoundCall('delMany', undefined, () =>
+      (this.#gate?.passMany('delMany', keys, options, remove) ?? remove(options)).then(requireAllKeys),
     )
   }
 
-  readonly #delMany: Cache['delMany'] = (keys, options = none) =>
+  readonly #delMany = <K extends Key>(
+    keys: Iterable<K>,
+    options: OperationOptions<Duration>,
+  ): Promise<Map<K, boolean | QuorateError>> =>
     delMany(this.#options, keys, options, (key, each) => this.#keys.del(key, each))
 
   shardMap(): ShardMap {

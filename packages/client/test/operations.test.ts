@@ -1,4 +1,5 @@
 import { getEventListeners } from 'node:events'
+import { resultsByKey } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { type OperationEvent, QuorateError, connect } from '../src/index.ts'
 import { createFakeCluster } from './support/fake-cluster.ts'
@@ -149,12 +150,14 @@ test('getMany returns only the hits, and setMany returns a result for each key',
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
   const results = await time.until(
-    cache.setMany(
-      new Map<string, unknown>([
-        ['a', 1],
-        ['b', () => 1],
-        ['c', [2]],
-      ]),
+    resultsByKey(
+      cache.setMany(
+        new Map<string, unknown>([
+          ['a', 1],
+          ['b', () => 1],
+          ['c', [2]],
+        ]),
+      ),
     ),
   )
   expect(results.get('a')).toEqual({ applied: true, version: expect.any(Number) })

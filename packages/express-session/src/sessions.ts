@@ -170,13 +170,15 @@ export class Sessions {
 
   /** Writes the tombstones before deleting, because a writer that finds a session missing checks for its tombstone. */
   async #destroyAll(ids: readonly string[]): Promise<void> {
-    const marked = await this.#tombstones.setMany(
-      ids.map((id) => [this.#tombstoneOf(id), 1]),
-      { ...AS_KEPT, ttl: TOMBSTONE_TTL_MS },
-    )
-    const deleted = await this.#entries.delMany(ids)
-    for (const result of [...deleted.values(), ...marked.values()])
-      if (result instanceof QuorateError) throw result
+    try {
+      await this.#tombstones.setMany(
+        ids.map((id) => [this.#tombstoneOf(id), 1]),
+        { ...AS_KEPT, ttl: TOMBSTONE_TTL_MS },
+      )
+    } finally {
+      // A full cluster may refuse the tombstone, and the user must be signed out all the same.
+      await this.#entries.delMany(ids)
+    }
   }
 
   /**

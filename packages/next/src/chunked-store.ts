@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { promisify } from 'node:util'
 import { brotliCompress, brotliDecompress, constants } from 'node:zlib'
+import { resultsByKey } from '@quorate/protocol'
 import {
   type Cache,
   type Entry,
@@ -126,9 +127,9 @@ export class ChunkedStore {
         chunks.push(chunk)
         await this.#chunks.set(chunk, bytes.subarray(at, at + CHUNK_BYTES), { ttl })
       }
-      if (!(await this.#setEntry(key, { chunks }, options))) return void (await this.#chunks.delMany(chunks))
+      if (!(await this.#setEntry(key, { chunks }, options))) return await this.#discard(chunks)
     } catch (error) {
-      await this.#chunks.delMany(chunks)
+      await this.#discard(chunks)
       throw error
     }
     let replaced: string[] = []
@@ -137,7 +138,12 @@ export class ChunkedStore {
       return chunks
     }
     await this.#chunkLists.update(key, swap, { ttl })
-    await this.#chunks.delMany(replaced)
+    await this.#discard(replaced)
+  }
+
+  /** A chunk that cannot be deleted expires, so that failure must not fail the write or hide its error. */
+  async #discard(chunks: readonly string[]): Promise<void> {
+    await resultsByKey(this.#chunks.delMany(chunks))
   }
 
   /** Resolves with false if the condition has kept another entry. */

@@ -1,6 +1,6 @@
 // Ends the time in which a softly invalidated entry may be served. The client's soft invalidations have no deadline, but those of
 // `revalidateTag(tag, 'hours')` have one.
-import { type Cache, type Keyspace, type Moment, QuorateError, uncounted } from '@quorate/client'
+import { type Cache, type Keyspace, type Moment, uncounted } from '@quorate/client'
 import { AS_KEPT } from '@quorate/protocol'
 import { hashOf } from './tags.ts'
 
@@ -27,8 +27,7 @@ export class StaleDeadlines {
     const deadline = { moment: await this.#deadlines.moment(), atMs: Date.now() + afterMs }
     const entries = tags.map((tag) => [hashOf(tag), deadline] as const)
     // An entry can be stored again for up to `ttl` from now, from the build or after a failed render, and then lives for another `ttl`.
-    const results = await this.#deadlines.setMany(entries, { ...AS_KEPT, ttl: 2 * this.#ttlMs })
-    for (const result of results.values()) if (result instanceof QuorateError) throw result
+    await this.#deadlines.setMany(entries, { ...AS_KEPT, ttl: 2 * this.#ttlMs })
   }
 
   /** Whether a stale entry with these tags and this moment may still be served. */

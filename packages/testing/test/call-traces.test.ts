@@ -83,11 +83,13 @@ describe.each([
       ],
       [
         () =>
-          view.setMany([
-            ['a', 1],
-            ['', 2],
-          ]),
-        'setMany: keys-failed',
+          view
+            .setMany([
+              ['a', 1],
+              ['', 2],
+            ])
+            .catch(() => undefined),
+        'setMany: unknown',
       ],
       [() => view.getMany(['a', 'b']), 'getMany: ok'],
       [() => view.set('t', 1, { tags: ['x'], allowStale: true }), `set ${p}t: ok`],

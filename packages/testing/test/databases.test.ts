@@ -2,6 +2,7 @@
 // tokens and size limits are in packages/redis/test/keyspace/native-databases.test.ts.
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { inspect } from 'node:util'
+import { resultsByKey } from '@quorate/protocol'
 import type { CallTrace, CommandTrace, OperationEvent, QuorateError } from '@quorate/client'
 import { expect, onTestFinished, test } from 'vitest'
 import { createTestCache, type TestCacheOptions } from '../src/index.ts'
@@ -129,7 +130,9 @@ test('a database that is first used in an outage behaves as its client does, and
   expect(await database.limit('key', { max: 1, window: '1m', whenAway: 'allow' })).toMatchObject({
     away: true,
   })
-  expect((await database.setMany([['key', 1]])).get('key')).toMatchObject({ code: 'CANNOT_CONNECT' })
+  expect((await resultsByKey(database.setMany([['key', 1]]))).get('key')).toMatchObject({
+    code: 'CANNOT_CONNECT',
+  })
   const watch = database.watch({ key: 'key' })
   await cache.comeBack()
   await watch.ready

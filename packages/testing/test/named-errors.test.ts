@@ -1,6 +1,7 @@
 // An error names the call that failed (docs/guide/errors.md). These tests need a test cache for its locks, watches and near cache.
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { inspect } from 'node:util'
+import { resultsByKey } from '@quorate/protocol'
 import { type Cache, type Keyspace, QuorateError } from '@quorate/client'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { createTestCache } from '../src/index.ts'
@@ -70,9 +71,9 @@ test('an error that depends on the stored value names the call, also from the ne
 test('each failed key of a batch has an error of its own, even if one failure ended them all', async () => {
   const entries = Object.entries({ a: 1, b: 2 })
   const batches = [
-    ['setMany', await cache.setMany(entries, aborted)],
-    ['setMany', await cache.setMany(entries, { ...aborted, tags: ['a'] })],
-    ['delMany', await cache.delMany(['a', 'b'], aborted)],
+    ['setMany', await resultsByKey(cache.setMany(entries, aborted))],
+    ['setMany', await resultsByKey(cache.setMany(entries, { ...aborted, tags: ['a'] }))],
+    ['delMany', await resultsByKey(cache.delMany(['a', 'b'], aborted))],
   ] as const
   for (const [operation, results] of batches)
     expect([...results.values()].map(nameOf)).toEqual(entries.map(([key]) => [operation, key]))

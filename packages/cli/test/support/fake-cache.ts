@@ -1,6 +1,6 @@
 // The command line without a cluster: a terminal that remembers what was written, and a cache that is a map.
 import type { ConditionalResult, NodeReport, ReadOptions, ScanOptions, ShardMap } from '@quorate/client'
-import { isDecodedLock, type KeyPage, type KeyRange, QuorateError } from '@quorate/protocol'
+import { isDecodedLock, type KeyPage, type KeyRange, QuorateError, requireAllKeys } from '@quorate/protocol'
 import type { CliCache, CliContext, Screen, WriteCondition } from '../../src/context.ts'
 import type { CacheEntry, CallOptions, InspectedEntry } from '../../../inspection/src/inspected-client.ts'
 import { run } from '../../src/run.ts'
@@ -53,11 +53,13 @@ export class FakeCache implements CliCache {
     this.entries.delete(key)
     return { applied: true, version }
   }
-  async delMany<K extends string | Uint8Array>(keys: Iterable<K>): Promise<Map<K, boolean | QuorateError>> {
+  async delMany<K extends string | Uint8Array>(keys: Iterable<K>): Promise<Map<K, boolean>> {
     this.failIfConfigured()
     const nameOf = (key: K): string => Buffer.from(key as string).toString()
-    return new Map(
-      [...keys].map((key) => [key, this.failures.get(nameOf(key)) ?? this.entries.delete(nameOf(key))]),
+    return requireAllKeys(
+      new Map(
+        [...keys].map((key) => [key, this.failures.get(nameOf(key)) ?? this.entries.delete(nameOf(key))]),
+      ),
     )
   }
   /** Stores the ttl as the deadline, which is all that the tests need. */

@@ -1,5 +1,5 @@
 // The public interface of the cache.
-import type { QuorateError, ShardMap } from '@quorate/protocol'
+import type { ShardMap } from '@quorate/protocol'
 import type { Admin } from './admin.ts'
 import type { ClientEvents, Health, Listener, NodeReport, TopologyView } from './cluster.ts'
 import type { Counting } from './counting.ts'
@@ -111,13 +111,14 @@ export interface Cache extends AsyncDisposable, Counting, Locking, Tagging {
     options?: GetManyOptions<Duration>,
   ): Promise<Map<K, Value>>
   /**
-   * Writes each entry separately, and resolves with a result or an error per key. A failed key does not reject the promise. One `timeout`
-   * covers all writes; those that were not sent by then fail with `TIMEOUT`, `not-done`.
+   * Writes each entry separately, and resolves with the result of each key. One `timeout` covers all writes; those that were not sent by
+   * then fail with `TIMEOUT`, `not-done`.
+   * @throws QuorateError if a key has failed, once all keys have ended. `error.results` has the result or the error of each key.
    */
   setMany<K extends Key = string>(
     entries: Iterable<readonly [K, unknown]>,
     options?: SetManyOptions<Duration>,
-  ): Promise<Map<K, Written | QuorateError>>
+  ): Promise<Map<K, Written>>
   /** Returns the newest shard map that this client knows: which shard has each slot, and which nodes host each shard. */
   shardMap(): ShardMap
   /**
@@ -148,13 +149,14 @@ export interface Cache extends AsyncDisposable, Counting, Locking, Tagging {
   /** Watches a binary key or prefix. Keys are emitted as bytes. */
   watch<Value = unknown>(target: WatchTarget<Uint8Array>, options?: WatchOptions): Watch<Value, Uint8Array>
   /**
-   * Deletes each key separately. Resolves, per key, with whether it existed or with an error. A failed key does not reject the promise. One
-   * string is one key, so `delMany('12')` deletes the key `12`.
+   * Deletes each key separately, and resolves, per key, with whether it existed. One string is one key, so `delMany('12')` deletes the key
+   * `12`.
+   * @throws QuorateError if a key has failed, once all keys have ended. `error.results` has the result or the error of each key.
    */
   delMany<K extends Key = string>(
     keys: Iterable<K>,
     options?: OperationOptions<Duration>,
-  ): Promise<Map<K, boolean | QuorateError>>
+  ): Promise<Map<K, boolean>>
   /**
    * Reads the value (undefined on a miss), calls `change`, and writes the result unless another client wrote meanwhile. In that case it
    * starts over, so `change` may run several times and should have no side effects. If `change` returns undefined, nothing is written. An

@@ -1,5 +1,4 @@
 // A keyspace: a typed view of the keys that share a prefix.
-import type { QuorateError } from '@quorate/protocol'
 import type { StoredClasses } from '../values/classes.ts'
 import type { Codec } from '../values/codec.ts'
 import type { BytesAs } from '../values/buffers.ts'
@@ -105,16 +104,16 @@ export interface Keyspace<Value> extends Counting, Locking, Tagging {
     keys: Iterable<K>,
     options?: GetManyOptions<Duration>,
   ): Promise<Map<K, Value>>
-  /** Writes each entry separately, with the `ttl` of the call or else of the keyspace. Resolves with a result or an error per key. */
+  /** Writes each entry separately, with the `ttl` of the call or else of the keyspace. Rejects if a key fails, with `error.results`. */
   setMany<K extends Key = string>(
     entries: Iterable<readonly [K, Value]>,
     options?: SetManyOptions<Duration>,
-  ): Promise<Map<K, Written | QuorateError>>
-  /** Deletes each key separately. Resolves, per key, with whether it existed or with an error. */
+  ): Promise<Map<K, Written>>
+  /** Deletes each key separately. Resolves, per key, with whether it existed. Rejects if a key fails, with `error.results`. */
   delMany<K extends Key = string>(
     keys: Iterable<K>,
     options?: OperationOptions<Duration>,
-  ): Promise<Map<K, boolean | QuorateError>>
+  ): Promise<Map<K, boolean>>
   /**
    * Deletes all entries of the keyspace without fetching their values, and resolves with their number. It is not atomic: an entry that is
    * written meanwhile may stay. Running loads are not stored, rate limits start over, and held locks stay. `timeout` applies to each step.

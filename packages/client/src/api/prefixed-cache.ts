@@ -1,5 +1,5 @@
 // Implements a keyspace on top of a cache: adds the prefix to the keys in requests, and strips it from the keys in results.
-import { KeyMap, type QuorateError, encodeKey } from '@quorate/protocol'
+import { KeyMap, QuorateError, encodeKey, withResults } from '@quorate/protocol'
 import { isBytes } from '../values/realm.ts'
 import type { Cache } from './cache.ts'
 import { type CallRunner, type CommandRunner, CountingCache } from './counting.ts'
@@ -139,19 +139,19 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
   async setMany<K extends Key = string>(
     entries: Iterable<readonly [K, Value]>,
     options: SetManyOptions<Duration> = {},
-  ): Promise<Map<K, Written | QuorateError>> {
+  ): Promise<Map<K, Written>> {
     const wanted = distinctEntries(entries)
     const named = this.#named(wanted.keys())
     const prefixed = [...named].map(([full, key]) => [full, wanted.get(key)] as const)
-    return this.#byCallerKey(named, await this.#cache.setMany<Key>(prefixed, this.#withTtl(options)))
+    return this.#endByCallerKey(named, this.#cache.setMany<Key>(prefixed, this.#withTtl(options)))
   }
 
   async delMany<K extends Key = string>(
     keys: Iterable<K>,
     options?: OperationOptions<Duration>,
-  ): Promise<Map<K, boolean | QuorateError>> {
+  ): Promise<Map<K, boolean>> {
     const named = this.#named(distinctKeys(keys, options, 'delMany'))
-    return this.#byCallerKey(named, await this.#cache.delMany<Key>(named.keys(), options))
+    return this.#endByCallerKey(named, this.#cache.delMany<Key>(named.keys(), options))
   }
 
   clear(options?: OperationOptions<Duration>): Promise<number> {
@@ -272,6 +272,19 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
   /** Maps each prefixed key to the caller's original key. */
   #named<K extends Key>(keys: Iterable<K>): Map<Key, K> {
     return new KeyMap(Array.from(keys, (key) => [this.#key(key), key]))
+  }
+
+  /** Re-keys the results of a write, which its error has if a key has failed. */
+  async #endByCallerKey<K extends Key, T>(
+    named: ReadonlyMap<Key, K>,
+    write: Promise<Map<Key, T>>,
+  ): Promise<Map<K, T>> {
+    try {
+      return this.#byCallerKey(named, await write)
+    } catch (error) {
+      if (!(error instanceof QuorateError) || error.results === undefined) throw error
+      throw withResults(error, this.#byCallerKey(named, error.results))
+    }
   }
 
   /** Re-keys the results by the caller's original keys. */

@@ -32,7 +32,7 @@ export function traceCall<T>(
     ...attributesOf(key, database),
   }
   const resolved = (result: T): void => {
-    if (trace['quorate.outcome'] === undefined) Object.assign(trace, endingOf(method, result))
+    trace['quorate.outcome'] ??= outcomeOf(method, result)
   }
   const rejected = (error: unknown): never => {
     Object.assign(trace, failureOf(error))
@@ -99,14 +99,6 @@ function attributesOf(
 }
 
 const encoder = new TextEncoder()
-
-function endingOf(method: TracedMethod, result: unknown): Ending {
-  if (method !== 'setMany' && method !== 'delMany') return { 'quorate.outcome': outcomeOf(method, result) }
-  // These calls resolve although keys have failed, and a trace that says `ok` would hide that.
-  for (const ofKey of (result as Map<Key, unknown>).values())
-    if (ofKey instanceof QuorateError) return { 'quorate.outcome': 'keys-failed', 'error.type': ofKey.code }
-  return { 'quorate.outcome': 'ok' }
-}
 
 const conditionalWrites: ReadonlySet<TracedMethod> = new Set([
   'set',

@@ -49,7 +49,6 @@ export interface CallTrace {
     | 'not-applied'
     | 'refused'
     | 'away'
-    | 'keys-failed'
     | 'not-done'
     | 'unknown'
     | 'threw'

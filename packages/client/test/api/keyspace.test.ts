@@ -1,3 +1,4 @@
+import { resultsByKey } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { type Entry, QuorateError, connect } from '../../src/index.ts'
 import { type FakeCluster, createFakeCluster } from '../support/fake-cluster.ts'
@@ -37,11 +38,13 @@ test('the batch operations of a keyspace return results under the keys that the 
   const { cache, run } = await open()
   const users = cache.keyspace<User>('user:')
   const results = await run(
-    users.setMany([
-      ['a', { name: 'A' }],
-      ['b', { name: 'B' }],
-      ['c', (() => 1) as unknown as User],
-    ]),
+    resultsByKey(
+      users.setMany([
+        ['a', { name: 'A' }],
+        ['b', { name: 'B' }],
+        ['c', (() => 1) as unknown as User],
+      ]),
+    ),
   )
   expect([...results.keys()]).toEqual(['a', 'b', 'c'])
   expect(results.get('c')).toMatchObject({ code: 'VALUE_INVALID', outcome: 'not-done' })
@@ -65,7 +68,7 @@ test('the batch operations of a keyspace return results under the keys that the 
 test('delMany returns a result for each key, including an error for an invalid key', async () => {
   const { cache, run } = await open()
   await run(cache.set('a', 1))
-  const results = await run(cache.delMany(['a', '', 'b'.repeat(16_385), '\ud800']))
+  const results = await run(resultsByKey(cache.delMany(['a', '', 'b'.repeat(16_385), '\ud800'])))
   expect(results.get('a')).toBe(true)
   for (const key of ['', 'b'.repeat(16_385), '\ud800'])
     expect(results.get(key)).toMatchObject({ code: 'KEY_INVALID', outcome: 'not-done' })

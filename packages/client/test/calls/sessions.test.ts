@@ -1,5 +1,5 @@
 // Sequence numbers that survive retries, the window of a session, `notAfter`, and lost sessions.
-import { limits } from '@quorate/protocol'
+import { limits, resultsByKey } from '@quorate/protocol'
 import { describe, expect, test } from 'vitest'
 import { OpenSessionCall, SessionPool } from '../../src/calls/session-pools.ts'
 import { Session } from '../../src/calls/session.ts'
@@ -78,7 +78,7 @@ describe('sequence numbers', () => {
     }
     const count = 20_000
     const entries = Array.from({ length: count }, (_, index) => [`key${index}`, index] as const)
-    const ends = [...(await cluster.time.until(cache.setMany(entries))).values()]
+    const ends = [...(await cluster.time.until(resultsByKey(cache.setMany(entries)))).values()]
     expect(ends).toHaveLength(count)
     for (const end of ends) expect(end).toMatchObject({ outcome: 'not-done' })
     await cluster.time.until(cache.set('key', 1))

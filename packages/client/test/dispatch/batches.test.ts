@@ -1,6 +1,6 @@
 // `setMany` of more than the cluster takes at once.
 import { getEventListeners } from 'node:events'
-import { QuorateError, slotOf } from '@quorate/protocol'
+import { QuorateError, slotOf, resultsByKey } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import type { OperationEvent, Written } from '../../src/index.ts'
 import { createScripted, type Scripted } from '../support/scripted.ts'
@@ -60,7 +60,7 @@ test('if setMany times out, sent keys end as unknown and unsent keys as not-done
   const observed: OperationEvent[] = []
   const startedAt = cluster.time.nowMs
   const results = await cluster.time.until(
-    cache.setMany(entries, { timeout: 3_000, observer: (event) => observed.push(event) }),
+    resultsByKey(cache.setMany(entries, { timeout: 3_000, observer: (event) => observed.push(event) })),
   )
   expect(cluster.time.nowMs - startedAt).toBeLessThan(3_010)
   const left = new Set(sent(scripted).flatMap(({ keys }) => keys))
@@ -77,7 +77,7 @@ test('a shard that does not answer delays only its own keys of a batch', async (
   const scripted = await createScripted({ codec: 'raw', shards: 2 })
   const { cluster, cache } = scripted
   cluster.script = ({ group }) => (group === 1 ? 'silent' : 'serve')
-  const results = await cluster.time.until(cache.setMany(entries, { timeout: 1_000 }))
+  const results = await cluster.time.until(resultsByKey(cache.setMany(entries, { timeout: 1_000 })))
   for (const [key] of entries) {
     const group = cluster.map.slots[slotOf(Buffer.from(key))]
     expect(endOf(results.get(key)) === 'ok').toBe(group === 2)
@@ -91,7 +91,7 @@ test.each(['aborted', 'closed'])(
     const { cluster, cache } = scripted
     cluster.script = () => 'silent'
     const controller = new AbortController()
-    const writing = cache.setMany(entries, { signal: controller.signal })
+    const writing = resultsByKey(cache.setMany(entries, { signal: controller.signal }))
     await cluster.time.run(20)
     // Node warns of a leak if a signal has more than ten listeners.
     expect(getEventListeners(controller.signal, 'abort')).toHaveLength(1)
@@ -108,3 +108,14 @@ test.each(['aborted', 'closed'])(
     await cluster.time.until(Promise.resolve(closing))
   },
 )
+
+test('a batch whose keys have all failed is unknown if one of them is, and has the code of that key', async () => {
+  const { cluster, cache } = await createScripted()
+  cluster.script = () => 'silent'
+  const writing = cache.setMany(Object.entries({ refused: () => 1, sent: 1 }), { timeout: 1_000 })
+  await expect(cluster.time.until(writing)).rejects.toMatchObject({
+    code: 'TIMEOUT',
+    outcome: 'unknown',
+    key: 'sent',
+  })
+})

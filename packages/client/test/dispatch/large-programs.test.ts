@@ -18,6 +18,7 @@ import {
   type ProgramStatus,
   type RawClient,
   serverFrameTypes,
+  resultsByKey,
 } from '@quorate/protocol'
 import type { Connection } from '@quorate/runtime'
 import { expect, it } from 'vitest'
@@ -227,7 +228,7 @@ it.each(['a timeout', 'an abort', 'a close'])(
     const { cache, time, seen } = await start([])
     const controller = new AbortController()
     const entries = ['a', 'b', 'c'].map((key) => [key, largeValue] as const)
-    const writing = cache.setMany(entries, { timeout: 1_000, signal: controller.signal })
+    const writing = resultsByKey(cache.setMany(entries, { timeout: 1_000, signal: controller.signal }))
     await time.run(500)
     if (end === 'an abort') controller.abort()
     if (end === 'a close') await time.until(cache.close())

@@ -1,6 +1,6 @@
 // A value comes back equal, or is refused before it is sent.
 import { parse } from 'node:querystring'
-import { STORED_VALUE_BYTES_MAX } from '@quorate/protocol'
+import { STORED_VALUE_BYTES_MAX, resultsByKey } from '@quorate/protocol'
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { QuorateError, connect } from '../../src/index.ts'
@@ -157,7 +157,7 @@ test('a custom codec that throws or returns no bytes fails only that key, with V
   }
   const { cache, cluster } = await createScripted({ codec })
   const entries = new Map(['right', 'wrong', 'text'].map((value) => [value, value]))
-  const results = await cluster.time.until(cache.setMany(entries))
+  const results = await cluster.time.until(resultsByKey(cache.setMany(entries)))
   expect(results.get('right')).toMatchObject({ applied: true })
   expect(results.get('wrong')).toMatchObject({ code: 'VALUE_INVALID', cause: new TypeError('mine') })
   expect(results.get('text')).toMatchObject({ code: 'VALUE_INVALID', outcome: 'not-done' })

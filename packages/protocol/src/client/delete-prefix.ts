@@ -3,6 +3,7 @@ import { QuorateError } from '../errors/errors.ts'
 import { limits } from '../limits.ts'
 import { isDataKind } from '../scan/key-kind.ts'
 import type { ScannedKey } from '../scan/key-scan.ts'
+import { resultsByKey } from './key-results.ts'
 import type { RawClient } from './raw-client.ts'
 
 export interface KeyDeletion {
@@ -47,7 +48,7 @@ export async function deleteKeys(
   keys: readonly (Pick<ScannedKey, 'key'> & Partial<ScannedKey>)[],
   { delMany, onDeleted }: KeyDeletion,
 ): Promise<void> {
-  const results = await delMany(keys.map(({ key }) => key))
+  const results = await resultsByKey(delMany(keys.map(({ key }) => key)))
   const failures: QuorateError[] = []
   for (const { key, kind } of keys) {
     const result = results.get(key)

@@ -258,6 +258,14 @@ export class QuorateError extends Error {
    * failed. It is not enumerable, so that a logged error does not show it.
    */
   declare readonly key?: string | Uint8Array
+  /**
+   * For `setMany` and `delMany`: the result or the error of each key, by the keys that you passed. Missing if the call was refused as a
+   * whole, for example for an invalid option. It is not enumerable either.
+   */
+  declare readonly results?: ReadonlyMap<
+    string | Uint8Array,
+    { readonly applied: true; readonly version: number } | boolean | QuorateError
+  >
   constructor(
     code: ErrorCode,
     outcome: Outcome,

@@ -12,6 +12,7 @@ import {
   type PinnedDatabase,
   pinnedDatabases,
   type Program,
+  resultsByKey,
 } from '@quorate/protocol'
 import { ALL_SLOTS } from '../cluster/topology.ts'
 import type { ClientState, Context } from '../context.ts'
@@ -34,7 +35,8 @@ export async function flushKeys(context: Context, isAll: boolean): Promise<Reply
   const failures: unknown[] = []
   let hasStarted = false
   const clear = async (batch: readonly Buffer[]): Promise<void> => {
-    for (const end of (await context.cache.delMany(batch, unless(context.isAbandoned))).values()) {
+    const ends = await resultsByKey(context.cache.delMany(batch, unless(context.isAbandoned)))
+    for (const end of ends.values()) {
       hasStarted ||= typeof end === 'boolean' || end.outcome === 'unknown'
       if (typeof end !== 'boolean') failures.push(end)
     }

@@ -1,4 +1,5 @@
 // FLUSHDB with several batches of deletes in flight.
+import { requireAllKeys } from '@quorate/protocol'
 import { QuorateError } from '@quorate/client'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, it } from 'vitest'
@@ -11,9 +12,9 @@ async function startFlush() {
   store.write(Array.from({ length: 2_500 }, (_, at) => [`key:${at}`, 1]))
   const batches: { readonly size: number; readonly end: (result: boolean | QuorateError) => void }[] = []
   store.delMany = (keys) =>
-    new Promise((resolve) => {
+    new Promise<Map<Buffer, boolean | QuorateError>>((resolve) => {
       batches.push({ size: keys.length, end: (result) => resolve(new Map(keys.map((key) => [key, result]))) })
-    })
+    }).then(requireAllKeys)
   const replies: unknown[] = []
   void modelClient(store)
     .send('flushdb')

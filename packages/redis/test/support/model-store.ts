@@ -18,6 +18,7 @@ import {
   type ProgramResult,
   slotOf,
   type Value,
+  requireAllKeys,
 } from '@quorate/protocol'
 import { hasSlot } from '../../src/cluster/topology.ts'
 import { redisCodec } from '../../src/keyspace/codec.ts'
@@ -99,7 +100,7 @@ export class ModelStore {
 
   async delMany(keys: readonly Buffer[]) {
     const ends = keys.map(async (key) => [key, await this.del(key).catch((error: unknown) => error)] as const)
-    return new Map(await Promise.all(ends))
+    return requireAllKeys(new Map(await Promise.all(ends)))
   }
 
   transact(changes: readonly Change[]) {

@@ -1,7 +1,7 @@
 // Fills a cluster to its size limit, and keeps it evicting with a steady stream of new entries that nobody reads.
 import { type Cache, connect } from '@quorate/client'
 import type { NodeStatus, ShardStatus } from '@quorate/node'
-import { assessGroups, META_GROUP } from '@quorate/protocol'
+import { assessGroups, META_GROUP, resultsByKey } from '@quorate/protocol'
 import { randomBytes } from 'node:crypto'
 import { SERVED_TIMEOUT_MS } from '../command-line/scripted-run.ts'
 import { printLine } from '../../shared/command-line/output.ts'
@@ -41,7 +41,8 @@ export class CacheFiller {
     const writtenBefore = this.#written
     const evicted = new Set<number>()
     for (let before = await this.#statuses(); ;) {
-      await this.#cache.setMany(Array.from({ length: BATCH_KEYS }, () => this.#nextEntry()))
+      // A shard that is nearly full may refuse some entries until it has evicted.
+      await resultsByKey(this.#cache.setMany(Array.from({ length: BATCH_KEYS }, () => this.#nextEntry())))
       const after = await this.#statuses()
       for (const group of evictingGroups(before, after)) evicted.add(group)
       before = after

@@ -54,7 +54,9 @@ assert.equal(
   ),
   'CONFLICT not-done',
 )
-const [refused] = (await cache.setMany([[`${key}:function`, () => 1]])).values()
+const [refused] = (
+  await cache.setMany([[`${key}:function`, () => 1]]).catch((error) => error.results)
+).values()
 assert.ok(refused instanceof QuorateError && refused.code === 'VALUE_INVALID')
 assert.equal(await cache.get(key), Number.MAX_SAFE_INTEGER)
 

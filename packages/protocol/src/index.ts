@@ -30,7 +30,7 @@ export * from './values/read-outcome.ts'
 export * from './values/tags.ts'
 export { valueHeaderOf } from './values/header.ts'
 export { compressValue, decompressValue, isCompressedValue } from './values/compressed.ts'
-export { isPlaceholder, PLACEHOLDER_BYTES, PLACEHOLDER_MARK } from './values/placeholder.ts'
+export { isFillLease, isPlaceholder, PLACEHOLDER_BYTES, PLACEHOLDER_MARK } from './values/placeholder.ts'
 export {
   withoutPlaceholderFlag,
   answerBytesMax,

@@ -40,7 +40,12 @@ export type KeyCommandBody =
       /** Below `ENTRY_CLASSES_LEVEL`, the leader drops the class. */
       readonly entryClass?: EntryClass | undefined
     }
-  | { readonly op: 'del'; readonly condition: Condition }
+  | {
+      readonly op: 'del'
+      readonly condition: Condition
+      /** Removes only a fill lease or an entry of the class `loaded`, and treats any other as missing. Needs `ENTRY_CLASSES_LEVEL`. */
+      readonly ifLoaded?: true | undefined
+    }
   /** Gives an existing entry a new deadline. Without `entryClass`, the entry keeps its class. */
   | {
       readonly op: 'touch'
@@ -74,6 +79,8 @@ export type NumericCommandBody = Exclude<CommandBody, KeyCommandBody | { op: 'tr
 /** The options of `set`, of which the other commands have some. */
 export type WriteOption = Exclude<keyof Extract<KeyCommandBody, { op: 'set' }>, 'op' | 'value'>
 
+export type CommandOption = WriteOption | 'ifLoaded'
+
 /** Describes a command type for the codec, the leader's admission control and the client. */
 export interface CommandForm {
   /** The opcode on the wire. 7 is reserved for `check` inside transactions. */
@@ -83,7 +90,7 @@ export interface CommandForm {
   /** The result types that the command can return. A conditional command can also return `lost`. */
   readonly results: readonly Result['type'][]
   /** The optional fields that the command's flag bits may enable. */
-  readonly options?: Readonly<Partial<Record<WriteOption, true>>>
+  readonly options?: Readonly<Partial<Record<CommandOption, true>>>
   /** The fields of a numeric command, in their order on the wire. */
   readonly operands?: Readonly<Record<string, 'int'>>
   /** The maximum number of value bytes, with the tag, that a numeric command adds to a shard. The leader reserves capacity for them. */
@@ -117,7 +124,7 @@ export const commandForms: {
     results: ['written'],
     options: { condition: true, ttl: true, evict: true, entryClass: true },
   },
-  del: { code: 2, level: 0, results: ['deleted'], options: { condition: true } },
+  del: { code: 2, level: 0, results: ['deleted'], options: { condition: true, ifLoaded: true } },
   incr: {
     code: 3,
     level: 0,
@@ -157,6 +164,7 @@ export function isKeyCommand(body: CommandBody): body is KeyCommandBody {
 export function needsClassesLevel(command: CommandBody | TransactionChange): boolean {
   if (command.op === 'transact') return command.changes.some(needsClassesLevel)
   if (command.op === 'incr' || command.op === 'limit') return command.evict === false
+  if (command.op === 'del') return command.ifLoaded === true
   return command.op === 'set' && 'keeps' in command && command.keeps === true
     ? command.ttl !== 0 || command.evict === false
     : false

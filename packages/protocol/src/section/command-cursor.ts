@@ -90,6 +90,7 @@ export class CommandCursor {
   layout: CommandLayout = commandLayouts.set
   /** True if the command has `evict: false`. */
   pins = false
+  /** The class that the command writes, or the only one that a `del` removes. */
   entryClass: EntryClass | undefined = undefined
   /** True if the command has the `Command.settles` flag. */
   settles = false
@@ -193,6 +194,7 @@ export class CommandCursor {
 
   /** The same as `needsClassesLevel` of the current command. */
   get needsClassesLevel(): boolean {
+    if (this.op === 'del') return this.entryClass !== undefined
     return (this.pins && this.op !== 'set') || this.changes?.some(needsClassesLevel) === true
   }
 
@@ -225,7 +227,10 @@ export class CommandCursor {
         }
         return this.pins ? { ...set, evict: false } : set
       }
-      case 'del':
+      case 'del': {
+        const del = { op, sequence, notAfter, key, condition: this.#condition() }
+        return entryClass === undefined ? del : { ...del, ifLoaded: true }
+      }
       case 'persist':
         return { op, sequence, notAfter, key, condition: this.#condition() }
       case 'touch':

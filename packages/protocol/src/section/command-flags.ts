@@ -34,6 +34,8 @@ export const KEEPS = 0b10_0000
 /** These bits hold the code of the entry's class. */
 export const CLASS_MASK = 0b1100_0000
 const CLASS_SHIFT = 6
+/** Encodes `ifLoaded` of a `del`, as the code of that class. */
+export const IF_LOADED = 0b0100_0000
 
 /** Returns false if the flags have a class that this release, or the version of their section, lacks. */
 export const hasValidClass = (flags: number, hasClasses: boolean): boolean =>
@@ -55,7 +57,8 @@ export function hasTtl(command: KeyBody): command is Extract<KeyCommandBody, { o
 export function flagsOf(command: KeyBody): number {
   const pins = command.op === 'set' && command.evict === false ? PINS : 0
   const entryClass = command.op === 'set' || command.op === 'touch' ? command.entryClass : undefined
-  const options = pins | classFlags(entryClass) | (hasTtl(command) ? HAS_TTL : 0)
+  const ifLoaded = command.op === 'del' && command.ifLoaded === true ? IF_LOADED : 0
+  const options = pins | ifLoaded | classFlags(entryClass) | (hasTtl(command) ? HAS_TTL : 0)
   switch (command.condition.type) {
     case 'always':
       return options

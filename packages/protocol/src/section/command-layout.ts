@@ -6,9 +6,9 @@ import {
   type CommandBody,
   type CommandForm,
   commandForms,
+  type CommandOption,
   isKeyCommand,
   type NumericCommandBody,
-  type WriteOption,
 } from '../command/command.ts'
 import { limits } from '../limits.ts'
 import { valueLength, writeValue } from '../values/value.ts'
@@ -18,6 +18,7 @@ import {
   FLOAT_BYTES,
   flagsOf,
   HAS_TTL,
+  IF_LOADED,
   optionBytes,
   PINS,
   SETTLES,
@@ -33,16 +34,17 @@ export interface CommandLayout extends Pick<CommandForm, 'code' | 'level'> {
   readonly operands: readonly string[]
 }
 
-const optionFlags: Readonly<Record<WriteOption, number>> = {
+const optionFlags: Readonly<Record<CommandOption, number>> = {
   condition: CONDITION_MASK,
   ttl: HAS_TTL,
   evict: PINS,
   entryClass: CLASS_MASK,
+  ifLoaded: IF_LOADED,
 }
 
 export const commandLayouts = Object.fromEntries(
   Object.entries<CommandForm>(commandForms).map(([op, { code, level, options = {}, operands = {} }]) => {
-    const flags = (Object.keys(options) as WriteOption[]).reduce(
+    const flags = (Object.keys(options) as CommandOption[]).reduce(
       (all, option) => all | optionFlags[option],
       SETTLES,
     )

@@ -15,6 +15,7 @@ import {
   flagsOf,
   HAS_TTL,
   hasValidClass,
+  IF_LOADED,
   IF_VERSION,
   KEEPS,
   OP_CHECK,
@@ -107,7 +108,7 @@ function readChange(reader: ByteReader, hasClasses: boolean): TransactionChange 
   const common = { key: reader.view(keyBytes), condition }
   switch (op) {
     case OP_DEL:
-      return { op: 'del', ...common }
+      return { op: 'del', ...common, ifLoaded: (flags & IF_LOADED) !== 0 || undefined }
     case OP_TOUCH:
       return { op: 'touch', ...common, ttl, entryClass }
     case OP_PERSIST:
@@ -142,6 +143,7 @@ function readFlags(reader: ByteReader, op: number, hasClasses: boolean): number 
       return (flags & HAS_TTL) === 0 ? reader.fail('touch requires a ttl') : flags
     }
     case OP_DEL:
+      return reader.flags(CONDITION_MASK | IF_LOADED)
     case OP_PERSIST:
     case OP_CHECK:
       return reader.flags(CONDITION_MASK)

@@ -38,6 +38,7 @@ const withoutClass = (command: object): object =>
 const needLevel: Record<string, Command> = {
   'an incr that pins': { op: 'incr', ...name, by: 1, evict: false },
   'a limit that pins': { op: 'limit', ...name, max: 1, windowMs: 1, cost: 1, evict: false },
+  'a del of a loaded entry': { op: 'del', ...name, condition: set.condition, ifLoaded: true },
   'a replace that pins': replace({ evict: false }),
   'a replace with a ttl': replace({ ttl: 5 }),
 }

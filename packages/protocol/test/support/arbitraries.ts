@@ -64,6 +64,7 @@ export const value: fc.Arbitrary<Value> = fc.oneof(
   integer.map((content) => ({ type: 'integer' as const, integer: content })),
 )
 
+const ifLoaded = fc.constantFrom(undefined, true as const)
 export const entryClass = fc.constantFrom(undefined, 'loaded' as const, 'kept' as const)
 const evict = fc.constantFrom(undefined, false as const)
 
@@ -111,7 +112,8 @@ function changeOf(own: Uint8Array): fc.Arbitrary<TransactionChange> {
       keeps: fc.constant(true as const),
     }),
     fc.record({ op: fc.constant('touch' as const), ...common, ttl, entryClass }),
-    fc.record({ op: fc.constantFrom('del' as const, 'persist' as const, 'check' as const), ...common }),
+    fc.record({ op: fc.constant('del' as const), ...common, ifLoaded }),
+    fc.record({ op: fc.constantFrom('persist' as const, 'check' as const), ...common }),
   )
 }
 
@@ -131,7 +133,7 @@ const plainCommandAt = (base: number): fc.Arbitrary<Command> => {
       },
       { requiredKeys: ['op', 'sequence', 'notAfter', 'key', 'value', 'condition', 'ttl'] },
     ),
-    fc.record({ op: fc.constant('del' as const), ...common, condition }),
+    fc.record({ op: fc.constant('del' as const), ...common, condition, ifLoaded }),
     fc.record({ op: fc.constant('touch' as const), ...common, condition, ttl, entryClass }),
     fc.record({ op: fc.constant('persist' as const), ...common, condition }),
     fc.record({ op: fc.constant('incr' as const), ...common, by: integer, evict }),

@@ -177,8 +177,9 @@ function executeAt(command: SingleCommand, hash: number, slot: number, context: 
   }
   const { result } = execution
   if (result.type !== 'deleted' && result.type !== 'touched') return result
+  const isSpared = result.type === 'deleted' && !result.existed
   const isUnconditional = 'condition' in command && command.condition.type === 'always'
-  return isUnconditional && seen !== null && contentOf(seen.value) === 'placeholder'
+  return isUnconditional && !isSpared && seen !== null && contentOf(seen.value) === 'placeholder'
     ? { ...result, isPlaceholder: true }
     : result
 }

@@ -14,6 +14,7 @@ import {
   decodeLimitValue,
   encodeLimitValue,
   encodeValue,
+  isFillLease,
   limits,
 } from '@quorate/protocol'
 import { unreachable } from '../assert.ts'
@@ -99,7 +100,8 @@ export function execute(command: SingleCommand, before: MaybeEntry, writeContext
       return { changed: true, entry, result: { type: 'written', version } }
     }
     case 'del':
-      if (before === null) return { changed: false, result: { type: 'deleted', existed: false } }
+      if (before === null || (command.ifLoaded === true && !isLoaded(before)))
+        return { changed: false, result: { type: 'deleted', existed: false } }
       return { changed: true, entry: null, result: { type: 'deleted', existed: true } }
     case 'incr':
       return increment(command, before, writeContext.version)
@@ -118,6 +120,10 @@ export function execute(command: SingleCommand, before: MaybeEntry, writeContext
       return unreachable(command)
   }
 }
+
+/** The fill lease of an older client has no class, but its load would store a value that is as old. */
+const isLoaded = ({ entryClass, value }: ShardEntry): boolean =>
+  entryClass === 'loaded' || isFillLease(value.subarray(1))
 
 /** Sets a new deadline on the entry. Like any other change, this gives the entry a new version. */
 function updateDeadline(

@@ -26,3 +26,6 @@ export const isMet = (condition: Condition, before: ModelEntry | undefined): boo
     ifPresent: before !== undefined,
     ifVersion: condition.type === 'ifVersion' && before?.version === condition.version,
   })[condition.type]
+
+export const isSpared = (command: object, { entryClass }: ModelEntry): boolean =>
+  'ifLoaded' in command && command.ifLoaded === true && entryClass !== 'loaded'

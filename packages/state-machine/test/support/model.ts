@@ -17,7 +17,7 @@ import type { AppliedEntry } from '../../src/index.ts'
 import { modelLimit } from './limit-model.ts'
 import { keyOf, nameOf, slotOfName } from './key-names.ts'
 import { plain } from './plain.ts'
-import { isMet, type ModelEntry, onlyKept } from './model-entry.ts'
+import { isMet, isSpared, type ModelEntry, onlyKept } from './model-entry.ts'
 
 /** The owner of a slot: `move` is 0 unless a move has it in its hands, `last` the newest move or founding that touched it. */
 export interface ModelOwner {
@@ -433,7 +433,7 @@ export class ShardModel {
             ),
       }
     }
-    if (before === undefined) return { type: 'deleted', existed: false }
+    if (before === undefined || isSpared(command, before)) return { type: 'deleted', existed: false }
     this.lastVersion += 1
     delete this.entries[name]
     return { type: 'deleted', existed: true }

@@ -156,7 +156,17 @@ const command: fc.Arbitrary<Command> = fc.oneof(
   },
   fc.record({ op: fc.constant('touch' as const), sequence, notAfter, key, condition, ttl, entryClass }),
   fc.record({ op: fc.constant('persist' as const), sequence, notAfter, key, condition }),
-  fc.record({ op: fc.constant('del' as const), sequence, notAfter, key, condition }),
+  fc.record(
+    {
+      op: fc.constant('del' as const),
+      sequence,
+      notAfter,
+      key,
+      condition,
+      ifLoaded: fc.constant(true as const),
+    },
+    { requiredKeys: ['op', 'sequence', 'notAfter', 'key', 'condition'] },
+  ),
   fc.record({
     op: fc.constant('limit' as const),
     sequence,

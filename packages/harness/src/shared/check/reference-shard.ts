@@ -5,6 +5,7 @@ import type { Answer, ProgramEntry } from '@quorate/protocol'
 import {
   type AppliedEntry,
   createShardState,
+  type EntryChange,
   restoreShardState,
   type ShardState,
 } from '@quorate/state-machine'
@@ -27,8 +28,11 @@ export class ReferenceShard {
     this.#unapplied.push({ index, term, type, stamp, payload: Buffer.from(payload) })
   }
 
-  /** Applies all appended entries, and returns the answers to the first section of the last one. */
-  catchUp(): readonly Answer[] {
+  /**
+   * Applies all appended entries, and returns the answers to the first section of the last one. `changed` gets the changes of each entry,
+   * which are valid only during the call.
+   */
+  catchUp(changed?: (changes: readonly EntryChange[]) => void): readonly Answer[] {
     let answers: readonly Answer[] = []
     for (const entry of this.#unapplied.splice(0)) {
       if (entry.index > this.#state.appliedIndex + 1) this.#skipTo(entry.index - 1)
@@ -38,8 +42,9 @@ export class ReferenceShard {
           this.#state.scan.complete([])
           this.#state.prefetch(entry)
         }
-        answers = this.#state.apply(entry, [])[0] ?? []
+        answers = this.#state.apply(entry, [], true, changed !== undefined)[0] ?? []
       } while (this.#state.isPartlyApplied)
+      changed?.(this.#state.changes)
       this.#versions.set(entry.index, this.#state.lastVersion)
     }
     return answers

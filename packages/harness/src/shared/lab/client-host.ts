@@ -25,7 +25,8 @@ export class ClientHost {
   readonly #out: Valve
   readonly #wayIn: DelayLine
   readonly #wayOut: DelayLine
-  readonly #connections = new Set<Connection>()
+  /** Each open connection, with the valve for the frames that the client sends on it. */
+  readonly #connections = new Map<Connection, Valve>()
   #skew = NO_SKEW
   #isAsleep = false
   #isKilled = false
@@ -135,6 +136,14 @@ export class ClientHost {
     return shut(...(direction === 'out' ? [] : [this.#in]), ...(direction === 'in' ? [] : [this.#out]))
   }
 
+  /**
+   * Buffers the frames that the client sends on its present connections, as a lost packet does. New connections work, so their frames
+   * overtake those that wait, which still arrive after the client has closed their connection.
+   */
+  stall(): FaultHandle {
+    return shut(...this.#connections.values())
+  }
+
   /** Lengthens every round trip, by half of the time in each direction. Two such faults must not overlap. */
   delay(roundTripMs: number): FaultHandle {
     const lines = [this.#wayIn, this.#wayOut]
@@ -156,7 +165,7 @@ export class ClientHost {
     const { size } = this.#connections
     if (size === 0) return null
     const { end } = shut(this.#in)
-    for (const connection of this.#connections) connection.close()
+    for (const connection of this.#connections.keys()) connection.close()
     return { evidence: () => `${size} connections broke`, end }
   }
 
@@ -205,7 +214,8 @@ export class ClientHost {
     let isClosed = false
     const arrive = (event: () => void): void =>
       this.#wayIn.pass(() => this.#in.pass(() => this.#program.pass(event)))
-    const leave = (event: () => void): void => this.#out.pass(() => this.#wayOut.pass(event))
+    const own = new Valve(this.#base.timers)
+    const leave = (event: () => void): void => own.pass(() => this.#out.pass(() => this.#wayOut.pass(event)))
     const connection = this.#base.network.dial(address, {
       opened: () => arrive(() => void (isClosed || handlers.opened?.())),
       frame: (bytes) => {
@@ -219,7 +229,7 @@ export class ClientHost {
         arrive(() => handlers.closed(reason))
       },
     })
-    this.#connections.add(connection)
+    this.#connections.set(connection, own)
     return {
       remote: connection.remote,
       get bufferedBytes() {

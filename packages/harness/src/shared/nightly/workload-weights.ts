@@ -18,6 +18,8 @@ const dense = [[], ['--slot-moves']].map((flags) => ['--time', '4', '--shards', 
 const rounds = [[], ['--near', '--slot-moves']].map((flags) => ['--time', '8', '--shards', '2', ...flags])
 /** For workloads that write what only a newer level allows. */
 const upgrades = dense.map((flags) => [...flags, '--upgrade'])
+/** For a workload whose writes the nodes should also refuse. */
+const refusals = dense.map((flags) => [...flags, '--faults', 'disk-full,transfer'])
 const largePrograms = ['--time', '4', '--shards', '2', '--slot-moves', '--large']
 /** A third of the seeds of `dense` have large programs. The last set gives them to every seed. */
 const programs = [...dense, largePrograms]
@@ -53,6 +55,7 @@ export const workloadWeights: Readonly<Record<string, WeightedWorkload>> = {
   resends: { weight: 4, flagSets: brief },
   buffers: { weight: 10, flagSets: dense },
   'whole-commands': { weight: 20, flagSets: [...dense, ...upgrades] },
+  'write-order': { weight: 20, flagSets: [...dense, ...refusals] },
   locks: { weight: 4, flagSets: whole },
   watch: { weight: 2, flagSets: whole },
   large: { weight: 1, flagSets: brief },

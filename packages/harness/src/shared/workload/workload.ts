@@ -2,6 +2,7 @@
 // processes and in the simulator, so it must take time and randomness from its context (packages/harness/README.md, "A workload for both
 // worlds").
 import type { PlanChange } from '@quorate/protocol'
+import type { AppliedChanges } from '../check/applied-changes.ts'
 import type { LinearizableOptions } from '../check/linearizable.ts'
 import type { ClusterSample } from '../check/resends.ts'
 import type { Pause } from '../check/tracking.ts'
@@ -45,6 +46,8 @@ export interface SimulatedLoad {
   readonly isExclusive?: boolean
   /** If true, all nodes of a run that requests this workload stand in regions of their own. Default false. */
   readonly needsDistance?: boolean
+  /** If true, a run that requests this workload has `context.applied`, and the newest level unless it upgrades. Default false. */
+  readonly readsChanges?: boolean
   /** If set, a run that requests this workload has a size limit that a few values of this size fill, and omits `combined`. */
   readonly valueBytesMax?: number
   /** If set, a run that requests this workload has large programs, and each shard has at least this limit, whatever slots it owns. */
@@ -87,6 +90,8 @@ export interface RunContext {
   readonly keepsTime: boolean
   /** The store's evictions so far, across all workloads. Absent if the store has no size limit. */
   readonly evictions?: readonly Operation[] | undefined
+  /** The changes that the shards have applied so far. Present only in the simulator, and only with `readsChanges`. */
+  readonly applied?: Pick<AppliedChanges, 'of'> | undefined
   /** True in a simulated run in which most programs are large. Default false. */
   readonly hasLargePrograms?: boolean
   /** How Redis workloads connect. Only the simulator varies it. */

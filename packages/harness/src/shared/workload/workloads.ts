@@ -29,6 +29,7 @@ import { transfers } from './transfers.ts'
 import { watch } from './watch.ts'
 import { wholeCommands } from './whole-commands.ts'
 import { windows } from './windows.ts'
+import { writeOrder } from './write-order.ts'
 import type { Workload } from './workload.ts'
 
 const THINK_MS = 10
@@ -102,4 +103,5 @@ export const workloads: readonly Workload[] = [
   buffers,
   keptEntries,
   wholeCommands,
+  writeOrder,
 ]

@@ -233,6 +233,7 @@ export class ClientFleet {
       redisPorts: this.#redisPorts,
       tenant: this.#tenant,
       evictions: this.#evictions,
+      applied: this.#invariants.applied,
       hasLargePrograms: this.#largeProgramShare > 0,
       repeat: (name, step, options) => {
         const group = new ClientGroup(clientWorld, name, step, { count: clients, ...options })

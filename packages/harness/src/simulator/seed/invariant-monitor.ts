@@ -19,6 +19,7 @@
 // - Placement. Only one cluster forms, and each epoch of a slot has one owner. A move completes or gives the slot back. The replicas of a
 //   healed cluster are where the plan wants them.
 import { LEVEL } from '@quorate/protocol'
+import { AppliedChanges } from '../../shared/check/applied-changes.ts'
 import { DurableQuorumChecker } from '../../shared/check/durable-quorum.ts'
 import type { Evictions } from '../../shared/check/evictions.ts'
 import { BarrierWaitCounter } from '../../shared/check/barrier-waits.ts'
@@ -53,6 +54,8 @@ export class InvariantMonitor {
   readonly barrierWaits: BarrierWaitCounter = new BarrierWaitCounter()
   readonly levels: LevelChecker = new LevelChecker()
   readonly programs: ProgramReadChecker = new ProgramReadChecker()
+  /** Absent unless a workload asks for it, because it applies every log entry once more. */
+  readonly applied: AppliedChanges | undefined
   readonly #world: World
   readonly #cluster: SimulatedCluster
   readonly #hashes = new StateHashChecker()
@@ -89,7 +92,14 @@ export class InvariantMonitor {
         : [...new Set([...slotsOf(keysOf(registerShape)), ...cluster.programSlots])]
     this.#changing = plan.faults.includes('members') || plan.operatorPauseMsMean !== undefined
     this.#storesReplies = plan.largeProgramShare !== undefined
-    world.programObserver = this.programs
+    this.applied = plan.recordsChanges === true ? new AppliedChanges(() => world.time.nowMs) : undefined
+    world.programObserver = {
+      proposed: (batch) => this.programs.proposed(batch),
+      applying: (group, entry, state) => {
+        this.programs.applying(group, entry, state)
+        this.applied?.applying(group, entry)
+      },
+    }
     // Check a restarted node's recovered state before any peer message can update it.
     world.nodeStarted = (name) => {
       this.#progress.started(name)

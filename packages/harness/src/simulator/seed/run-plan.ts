@@ -40,6 +40,8 @@ export interface RunPlan {
   readonly programSlots?: readonly number[]
   /** Set if a requested workload fills the cache with large values. */
   readonly hasLargeValues?: true
+  /** Set if a requested workload is judged by the changes that the shards have applied. */
+  readonly recordsChanges?: true
   /** The token and database of the Redis workloads. Absent if there are none. */
   readonly tenant?: Tenant
   /** The fraction of programs that are sent as large ones. Absent if there are none. */

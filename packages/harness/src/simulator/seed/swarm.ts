@@ -134,9 +134,10 @@ export function planRun(seed: number, overrides: RunOverrides = {}): RunPlan {
     seed,
     overrides,
   )
-  if (overrides.upgrade !== true) return aged
+  const recorded = withRecordedChanges(aged, overrides)
+  if (overrides.upgrade !== true) return recorded
   const share = new SeededRandom(seed, 'upgrade').between(...RAISE_AT_SHARE)
-  return { ...aged, raiseAtMs: Math.round(share * aged.durationMs) }
+  return { ...recorded, raiseAtMs: Math.round(share * aged.durationMs) }
 }
 
 /** Picks a run's workloads. Each has its own random stream, so that adding a workload only changes the seeds that pick it. */
@@ -261,6 +262,19 @@ function withValueFiles(
   return { ...plan, valueFiles, settings: { ...plan.settings, initialLevel } }
 }
 
+/** Returns the plan with a record of changes, if a requested workload needs one. Only an upgrade then starts below the newest level. */
+function withRecordedChanges(
+  plan: RunPlan,
+  { workloads: requested = [], upgrade, otherBuild }: RunOverrides,
+): RunPlan {
+  if (!requested.some(({ simulated }) => simulated?.readsChanges === true)) return plan
+  const level = upgrade === true || otherBuild !== undefined ? {} : { initialLevel: LEVEL }
+  // A shard that has given slots away would otherwise refuse the large values for their size.
+  const size =
+    plan.hasLargeValues === true && plan.maxBytes > 0 ? { shardBytesMin: plan.maxBytes / plan.shards } : {}
+  return { ...plan, recordsChanges: true, settings: { ...plan.settings, ...level, ...size } }
+}
+
 /** Returns the plan with an age, if the seed draws one or `isOld` is set. */
 function withAge(plan: RunPlan, seed: number, { isOld, upgrade, grow }: RunOverrides): RunPlan {
   const random = new SeededRandom(seed, 'age')
@@ -302,7 +316,7 @@ function withLargeValues(plan: RunPlan, seed: number, { workloads: requested = [
     spares: plan.nodes === 3 ? plan.spares : Math.max(1, plan.spares),
     shards,
     maxBytes: requested.every(judgesEvictions) ? shards * shardBytes : 0,
-    memory: valueBytes * random.pick(MEMORY_IN_VALUES),
+    memory: Math.round(valueBytes * random.pick(MEMORY_IN_VALUES)),
     settings: {
       ...plan.settings,
       // A follower that returns catches up from memory, from the log's files or from a snapshot.

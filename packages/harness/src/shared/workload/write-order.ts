@@ -1,0 +1,231 @@
+// Each client calls series of writes on a few keys of its own, and awaits none before it calls the next. `../check/write-order.ts` judges
+// their order by the logs. A tagged value must also be gone after the same client's later `invalidate`.
+//
+// Some writes are aborted or have short timeouts. In the middle of a series, the client's connections may stall, break or slow down. The
+// cache is small enough that the nodes refuse some pinned writes.
+//
+// After the faults, each surviving client calls one more series with every form of write, and all must succeed. A series of plain writes
+// of one key must then take about as long as one write.
+import { type Violation, violationsOf } from '../check/violation.ts'
+import { checkWriteOrder } from '../check/write-order.ts'
+import { keysOf, registerShape } from '../history/plan.ts'
+import type { ClientHost } from '../lab/client-host.ts'
+import type { FaultHandle } from '../lab/network.ts'
+import type { Clients } from './clients.ts'
+import { HostFaults } from './host-faults.ts'
+import { untilAnswered } from './program-calls.ts'
+import type { Worker } from './worker.ts'
+import { type Load, requireCoverage, type Tally, type Workload, type WorkloadContext } from './workload.ts'
+import {
+  LARGE_LENGTH,
+  ORDERED_PREFIX,
+  plainWrite,
+  type SeriesRun,
+  SeriesWriter,
+  taggedWrite,
+  weightedForms,
+  writeForms,
+} from './write-series.ts'
+
+const violation = violationsOf('write-order')
+
+const SERIES_LENGTH = [2, 24] as const
+/** The other writes of a series go to any of the client's keys. */
+const SAME_KEY_PROBABILITY = 0.7
+/** The other writes are called in the same turn as the write before. */
+const GAP_PROBABILITY = 0.3
+const GAP_MS = [1, 300] as const
+/** The probability for each write that a fault of the client's connections begins just before it. */
+const LINK_FAULT_PROBABILITY = 0.02
+/** The longer stalls outlast the client's patience with a silent connection. */
+const STALL_MS = [20, 2_500] as const
+const SLOW_ROUND_TRIP_MS = [5, 400] as const
+
+const PLAIN_WRITES = 64
+/** A series may take this many times as long as one write, because syncs vary, and its writes may fall into two log entries. */
+const SERIES_FACTOR_MAX = 6
+/** The quickest of these attempts counts, because a healed cluster still moves its leaders. */
+const TIMED_ATTEMPTS = 3
+const ACKNOWLEDGED_MIN = 30
+const VIOLATIONS_SHOWN = 5
+
+export const writeOrder: Workload = {
+  name: 'write-order',
+  about:
+    "series of writes that nobody awaits, which must apply in the order of one client's calls; only in the simulator",
+  needs: ['simulated-ports'],
+  hasShortTimeouts: true,
+  simulated: {
+    share: 0,
+    clients: 4,
+    isExclusive: true,
+    readsChanges: true,
+    judgesEvictions: true,
+    // The header of tags makes a value a little longer.
+    valueBytesMax: LARGE_LENGTH + 4_096,
+    toleratesEviction: (key) => key.includes(ORDERED_PREFIX) || key.includes('\0'),
+  },
+  start: (context) => new OrderLoad(context).start(),
+}
+
+class OrderLoad implements Load {
+  readonly #context: WorkloadContext
+  readonly #run: SeriesRun = { writes: new Map(), lastId: 0 }
+  readonly #writers = new Map<Worker, SeriesWriter>()
+  /** The latest series of each client. That of a crashed client never ends. */
+  readonly #series = new Map<Worker, Promise<void>>()
+  readonly #violations: Violation[] = []
+  readonly #faults: HostFaults
+  #healed: Promise<void> = Promise.resolve()
+  #clients: Clients | null = null
+  /** The calls that have succeeded before `stop`. */
+  #acknowledged = 0
+  #linkFaults = 0
+  #isStopped = false
+
+  constructor(context: WorkloadContext) {
+    this.#context = context
+    this.#faults = new HostFaults(context, () => [])
+  }
+
+  async start(): Promise<this> {
+    const step = async (worker: Worker): Promise<void> => {
+      if (this.#isStopped) return
+      const series = this.#callSeries(this.#writerOf(worker))
+      this.#series.set(worker, series)
+      await series
+    }
+    this.#clients = await this.#context.repeat('write-order', step, { hasHosts: true, thinkMs: 1 })
+    this.#healed = this.#faults.run()
+    return this
+  }
+
+  /** Keeps the clients open for `recover`, which would otherwise miss a key that the faults have left waiting for ever. */
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    this.#faults.stop()
+    await this.#healed
+    await Promise.all(this.#survivors.map(async ({ worker }) => this.#series.get(worker)))
+  }
+
+  async recover(): Promise<void> {
+    for (const writer of this.#survivors) await this.#checkLiveness(writer)
+    await this.#clients?.stop()
+  }
+
+  async judge(): Promise<Violation[]> {
+    const { applied } = this.#context
+    if (applied === undefined) throw new Error('the workload write-order needs the simulator')
+    const inversions = [...this.#run.writes].flatMap(([key, writes]) =>
+      checkWriteOrder(key, writes, applied.of(key)),
+    )
+    return [...inversions.slice(0, VIOLATIONS_SHOWN), ...this.#violations.slice(0, VIOLATIONS_SHOWN)]
+  }
+
+  lacks(): ReturnType<typeof requireCoverage> {
+    const acknowledged = this.#acknowledged
+    return requireCoverage(
+      acknowledged >= ACKNOWLEDGED_MIN,
+      'write-order',
+      `only ${acknowledged} writes were acknowledged`,
+    )
+  }
+
+  tally(): Tally {
+    const counts: Record<string, number> = { 'link faults within a series': this.#linkFaults }
+    for (const { outcome, code, form } of [...this.#run.writes.values()].flat()) {
+      const names = [`ordered writes ${outcome}`]
+      if (outcome === 'ok' && form.startsWith('large')) names.push('ordered large writes')
+      if (code !== null) names.push(`ordered ${code}`)
+      for (const name of names) counts[name] = (counts[name] ?? 0) + 1
+    }
+    return counts
+  }
+
+  get #survivors(): SeriesWriter[] {
+    return [...this.#writers.values()].filter(({ worker }) => worker.host?.isKilled !== true)
+  }
+
+  #writerOf(worker: Worker): SeriesWriter {
+    let writer = this.#writers.get(worker)
+    if (writer === undefined) {
+      // The simulator often moves the slots of these keys.
+      writer = new SeriesWriter(this.#run, worker, worker.random.shuffle(keysOf(registerShape)))
+      this.#writers.set(worker, writer)
+      if (worker.host !== null) this.#faults.hosts.add(worker.host)
+    }
+    return writer
+  }
+
+  async #callSeries(writer: SeriesWriter): Promise<void> {
+    const { random, clock, host } = writer.worker
+    const usual = random.pick(writer.targets)
+    const calls: Promise<Error | null>[] = []
+    let fault: Promise<void> | undefined
+    for (let left = random.wholeOfAnyScale(...SERIES_LENGTH); left > 0; left -= 1) {
+      if (host !== null && random.chance(LINK_FAULT_PROBABILITY)) fault ??= this.#impairLinks(host)
+      const target = random.chance(SAME_KEY_PROBABILITY) ? usual : random.pick(writer.targets)
+      calls.push(writer.write(random.pick(weightedForms), target, true))
+      if (random.chance(GAP_PROBABILITY)) await clock.sleep(random.wholeOfAnyScale(...GAP_MS))
+    }
+    const errors = await Promise.all(calls)
+    this.#acknowledged += errors.filter((error) => error === null).length
+    await this.#checkInvalidated(writer)
+    await fault
+  }
+
+  async #impairLinks(host: ClientHost): Promise<void> {
+    const { random, clock } = this.#context
+    const fault = random.pick<() => FaultHandle | null>([
+      () => host.stall(),
+      () => host.stall(),
+      () => host.disconnect(),
+      () => host.delay(random.wholeOfAnyScale(...SLOW_ROUND_TRIP_MS)),
+    ])()
+    await clock.sleep(random.wholeOfAnyScale(...STALL_MS))
+    if (fault !== null) this.#linkFaults += 1
+    await fault?.end()
+  }
+
+  async #checkInvalidated(writer: SeriesWriter): Promise<void> {
+    const problems = await Promise.all(writer.targets.map(({ key }) => writer.findInvalidated(key)))
+    for (const problem of problems) if (problem !== null) this.#violations.push(violation(problem))
+  }
+
+  async #checkLiveness(writer: SeriesWriter): Promise<void> {
+    const { worker, targets } = writer
+    const { random, clock } = this.#context
+    // The client may still take a node for away.
+    for (const target of targets)
+      await untilAnswered(
+        worker,
+        async () => (await writer.write(taggedWrite, target, false)) === null || undefined,
+      )
+    const target = random.pick(targets)
+    const forms = random.shuffle(writeForms.filter(({ trait }) => trait !== 'pinned'))
+    const errors = await Promise.all(forms.map((form) => writer.write(form, target, false)))
+    for (const [at, error] of errors.entries())
+      if (error !== null)
+        this.#violations.push(
+          violation(`${worker.name}: a ${forms[at]?.name} failed in a healed cluster: ${error.message}`),
+        )
+    await this.#checkInvalidated(writer)
+
+    const msOf = async (length: number): Promise<number> => {
+      const startedMs = clock.nowMs()
+      await Promise.all(Array.from({ length }, () => writer.write(plainWrite, target, false)))
+      return clock.nowMs() - startedMs
+    }
+    const attempts: string[] = []
+    while (attempts.length < TIMED_ATTEMPTS) {
+      const [oneMs, seriesMs] = [await msOf(1), await msOf(PLAIN_WRITES)]
+      if (seriesMs <= SERIES_FACTOR_MAX * oneMs) return
+      attempts.push(`${seriesMs.toFixed(1)} ms against ${oneMs.toFixed(1)} ms`)
+    }
+    this.#violations.push(
+      violation(
+        `${worker.name}: ${PLAIN_WRITES} writes of one key took far longer than one: ${attempts.join(', ')}`,
+      ),
+    )
+  }
+}

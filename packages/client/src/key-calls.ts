@@ -2,11 +2,10 @@
 // that `getOrSet`, `update` and the calls on many keys can be built from them.
 import { classOption, type TransactionChange, type KeyCommandBody, KEEPS_LARGE_HEAD } from '@quorate/protocol'
 import { existed, touched, transacted, written } from './answer-decoder.ts'
-import { argumentInvalid } from './api/argument-invalid.ts'
 import { conditionOf } from './api/condition.ts'
 import type { Duration } from './api/duration.ts'
-import { warnOfIgnoredTags, warnOfSingleKeyOptions } from './api/foreign-options.ts'
 import { namedError, tryCall, withNamedRejection } from './api/named-error.ts'
+import { checkOptions } from './api/option-rules.ts'
 import type {
   DelOptions,
   GetEntryOptions,
@@ -33,13 +32,6 @@ import type { Codec } from './values/codec.ts'
 /** Shared default, so that a call without options allocates nothing. */
 export const none = {} as const
 
-/**
- * Checking the names of options would slow every hit, so only the first reads and a sample of later ones are checked. The interval is
- * prime, so that a repeating sequence of reads has each of its reads checked in turn.
- */
-const FIRST_READS_CHECKED = 100
-const READ_CHECK_INTERVAL = 1_009
-
 export class KeyCalls {
   readonly #options: QuorateCacheOptions
   readonly #operations: KeyOperations
@@ -50,7 +42,6 @@ export class KeyCalls {
   readonly #defaultRead: ReadBody
   readonly #defaultEntryRead: ReadBody
   readonly #keepsHead: boolean
-  #readsWithOptions = 0
 
   constructor(options: QuorateCacheOptions, reads: TaggedReads, tagged: TaggedWrites) {
     this.#options = options
@@ -66,6 +57,7 @@ export class KeyCalls {
   get<V = unknown>(key: Key, options: ReadOptions<Duration> = none): Promise<V | undefined> {
     // `get` and `set` avoid `tryCall`, because its closure would cost as much as all the argument checks.
     try {
+      if (options !== none) checkOptions(options, 'get')
       return this.#read(key, options, 'value') as Promise<V | undefined>
     } catch (error) {
       return Promise.reject(namedError(error, 'get', key))
@@ -95,12 +87,6 @@ export class KeyCalls {
     kind: ReadKind,
     body: ReadBody = options === none ? this.#defaultRead : this.#readBody(options),
   ): Promise<unknown> {
-    if (options !== none) {
-      this.#readsWithOptions += 1
-      const count = this.#readsWithOptions
-      if (count <= FIRST_READS_CHECKED || count % READ_CHECK_INTERVAL === 0)
-        warnOfSingleKeyOptions(options, body.method ?? 'get')
-    }
     if (options.tags !== undefined || options.allowStale !== undefined || this.#options.tags !== undefined)
       return this.#reads.read(kind, key, body, options)
     const map = this.#reads[kind]
@@ -118,6 +104,7 @@ export class KeyCalls {
   set<V = unknown>(key: Key, value: V, options: SetOptions<Duration>): Promise<ConditionalResult<V>>
   set(key: Key, value: unknown, options: SetOptions<Duration> = none): Promise<ConditionalResult> {
     try {
+      if (options !== none) checkOptions(options, 'set')
       const body = setBody(value, this.#codec, options)
       return this.#tagged.applyTo(options)
         ? withNamedRejection(this.#tagged.set(key, body, options), 'set', key)
@@ -130,11 +117,9 @@ export class KeyCalls {
   del(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
   del<V = unknown>(key: Key, options: DelOptions<Duration>): Promise<ConditionalResult<V>>
   del(key: Key, options: DelOptions<Duration> = none): Promise<boolean | ConditionalResult> {
-    return tryCall('del', key, () => {
-      if (typeof options === 'string')
-        throw argumentInvalid('del takes one key', "to delete several keys, call delMany(['a', 'b'])")
-      return this.#write(key, { op: 'del', condition: conditionOf(options) }, options, existed)
-    })
+    return tryCall('del', key, () =>
+      this.#write(key, { op: 'del', condition: conditionOf(options) }, options, existed),
+    )
   }
 
   touch(key: Key, ttl: Duration, options?: UnconditionalOptions<Duration>): Promise<boolean>
@@ -177,7 +162,6 @@ export class KeyCalls {
     options: OperationOptions<Duration> = none,
   ): Promise<Transacted> {
     return tryCall('transact', undefined, () => {
-      warnOfIgnoredTags(options, 'transact')
       const wanted = wireChanges(changes, this.#codec)
       if (wanted.some(({ op }) => op === 'set')) this.#tagged.refuseUntagged('transact')
       const [{ key }] = wanted as [TransactionChange]

@@ -16,7 +16,7 @@ export async function getMany<V, K extends Key>(
   options: GetManyOptions<Duration>,
   get: (key: K) => Promise<V | undefined>,
 ): Promise<Map<K, V>> {
-  const wanted = distinctKeys(keys, options, 'getMany')
+  const wanted = distinctKeys(keys)
   const onUnreadable = checkedOnUnreadable(options)
   // Validate all keys before starting any read.
   for (const key of wanted) keyBytes(key)
@@ -50,13 +50,9 @@ export async function delMany<K extends Key>(
     ...(observer === undefined ? {} : { observer }),
     ...(isAborted === undefined ? {} : { [IS_ABORTED]: isAborted }),
   }
-  const results = await runMany<K, [K, boolean | QuorateError]>(
-    clientOperations,
-    distinctKeys(keys, options, 'delMany'),
-    {
-      start: async (key) => [key, await del(key, each)],
-      recover: (error, key) => [key, namedError(failureOfKey(error), 'delMany', key)],
-    },
-  )
+  const results = await runMany<K, [K, boolean | QuorateError]>(clientOperations, distinctKeys(keys), {
+    start: async (key) => [key, await del(key, each)],
+    recover: (error, key) => [key, namedError(failureOfKey(error), 'delMany', key)],
+  })
   return new Map(results)
 }

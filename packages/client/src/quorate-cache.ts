@@ -6,18 +6,14 @@ import type { Admin } from './api/admin.ts'
 import type { Client, RedisDatabase } from './api/cache.ts'
 import type { ClientEvents, Health, Listener, NodeReport, TopologyView } from './api/cluster.ts'
 import type { Duration } from './api/duration.ts'
-import {
-  warnOfIgnoredTags,
-  warnOfMisspelledOptions,
-  warnOfSingleKeyOptions,
-  warnOfUnknownOptions,
-} from './api/foreign-options.ts'
 import type { GetOrSetOptions, LoadContext, Loader } from './api/get-or-set-options.ts'
+import { warnOfUnknownOptions } from './api/ignored-options.ts'
 import { keyBytes, keyName } from './api/key.ts'
 import type { Keyspace, KeyspaceOptions } from './api/keyspace.ts'
 import { distinctEntries } from './api/lists.ts'
 import type { LeadOptions, Lock, LockedWork, LockOptions } from './api/lock.ts'
-import { namedError, nameInPlace, withNamedRejection } from './api/named-error.ts'
+import { namedError, nameInPlace, tryCall, withNamedRejection } from './api/named-error.ts'
+import { checkOptions } from './api/option-rules.ts'
 import {
   type CloseOptions,
   type DelOptions,
@@ -101,12 +97,36 @@ export class QuorateCache extends RawCache implements Client {
     this.admin = options.admin
   }
 
-  #call<T>(method: TracedMethod, key: Key | undefined, start: (trace?: CallTrace) => Promise<T>): Promise<T> {
+  /** Runs a call that checks its options itself. */
+  #traced<T>(
+    method: TracedMethod,
+    key: Key | undefined,
+    start: (trace?: CallTrace) => Promise<T>,
+  ): Promise<T> {
     return traceCall(method, key, start, this.#options.database)
   }
 
-  #compoundCall<T>(method: TracedMethod, key: Key | undefined, start: () => Promise<T>): Promise<T> {
-    return traceCompoundCall(method, key, start, this.#options.database)
+  #call<T>(
+    method: TracedMethod,
+    key: Key | undefined,
+    options: unknown,
+    start: (trace?: CallTrace) => Promise<T>,
+  ): Promise<T> {
+    return this.#traced(method, key, (trace) => (checkOptions(options, method), start(trace)))
+  }
+
+  #compoundCall<T>(
+    method: TracedMethod,
+    key: Key | undefined,
+    options: unknown,
+    start: () => Promise<T>,
+  ): Promise<T> {
+    return traceCompoundCall(
+      method,
+      key,
+      () => (checkOptions(options, method), start()),
+      this.#options.database,
+    )
   }
 
   /** Undefined unless calls must wait for a database. A batch starts its operations synchronously, so it waits as a whole. */
@@ -123,7 +143,7 @@ export class QuorateCache extends RawCache implements Client {
   }
 
   #tracedGet<V>(key: Key, options: ReadOptions<Duration>): Promise<V | undefined> {
-    return this.#call('get', key, () => this.#keys.get(key, options))
+    return this.#traced('get', key, () => this.#keys.get(key, options))
   }
 
   set(key: Key, value: unknown, options?: UnconditionalSetOptions<Duration>): Promise<Written>
@@ -135,7 +155,7 @@ export class QuorateCache extends RawCache implements Client {
   }
 
   #tracedSet(key: Key, value: unknown, options: SetOptions<Duration>): Promise<ConditionalResult> {
-    return this.#call('set', key, () => this.#keys.set(key, value, options))
+    return this.#traced('set', key, () => this.#keys.set(key, value, options))
   }
 
   getOrSet<V = unknown>(
@@ -152,7 +172,7 @@ export class QuorateCache extends RawCache implements Client {
     loader: Loader<V, LoadContext>,
     options: GetOrSetOptions<Duration>,
   ): Promise<V> {
-    return this.#call('getOrSet', key, (trace) =>
+    return this.#traced('getOrSet', key, (trace) =>
       this.#readThrough.getOrSet(
         key,
         loader,
@@ -163,48 +183,43 @@ export class QuorateCache extends RawCache implements Client {
   }
 
   getEntry<V = unknown>(key: Key, options: GetEntryOptions<Duration> = none): Promise<Entry<V> | undefined> {
-    return this.#call('getEntry', key, () => this.#keys.getEntry(key, options))
+    return this.#call('getEntry', key, options, () => this.#keys.getEntry(key, options))
   }
 
   has(key: Key, options: ReadOptions<Duration> = none): Promise<boolean> {
-    return this.#call('has', key, () => this.#keys.has(key, options))
+    return this.#call('has', key, options, () => this.#keys.has(key, options))
   }
 
   del(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
   del<V = unknown>(key: Key, options: DelOptions<Duration>): Promise<ConditionalResult<V>>
   del(key: Key, options: DelOptions<Duration> = none): Promise<boolean | ConditionalResult> {
-    // Options that are not an object are refused, and need no warning.
-    if (options !== none && typeof options === 'object') warnOfSingleKeyOptions(options, 'del')
-    return this.#call('del', key, () => this.#keys.del(key, options))
+    return this.#call('del', key, options, () => this.#keys.del(key, options))
   }
 
   touch(key: Key, ttl: Duration, options?: UnconditionalOptions<Duration>): Promise<boolean>
   touch<V = unknown>(key: Key, ttl: Duration, options: DelOptions<Duration>): Promise<ConditionalResult<V>>
   touch(key: Key, ttl: Duration, options: DelOptions<Duration> = none): Promise<boolean | ConditionalResult> {
-    warnOfMisspelledOptions(options)
-    return this.#call('touch', key, () => this.#keys.touch(key, ttl, options))
+    return this.#call('touch', key, options, () => this.#keys.touch(key, ttl, options))
   }
 
   persist(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
   persist<V = unknown>(key: Key, options: DelOptions<Duration>): Promise<ConditionalResult<V>>
   persist(key: Key, options: DelOptions<Duration> = none): Promise<boolean | ConditionalResult> {
-    warnOfMisspelledOptions(options)
-    return this.#call('persist', key, () => this.#keys.persist(key, options))
+    return this.#call('persist', key, options, () => this.#keys.persist(key, options))
   }
 
   transact(
     changes: Iterable<Change<unknown, Duration>>,
     options: OperationOptions<Duration> = none,
   ): Promise<Transacted> {
-    warnOfMisspelledOptions(options)
-    return this.#call('transact', undefined, () => this.#keys.transact(changes, options))
+    return this.#call('transact', undefined, options, () => this.#keys.transact(changes, options))
   }
 
   getMany<V = unknown, K extends Key = string>(
     keys: Iterable<K>,
     options: GetManyOptions<Duration> = {},
   ): Promise<Map<K, V>> {
-    return this.#compoundCall('getMany', undefined, () => {
+    return this.#compoundCall('getMany', undefined, options, () => {
       // Validate the options before starting any read.
       this.#keys.checkReadOptions(options)
       const read = (rest: typeof options): Promise<Map<K, V>> =>
@@ -217,7 +232,7 @@ export class QuorateCache extends RawCache implements Client {
     entries: Iterable<readonly [K, unknown]>,
     options: SetManyOptions<Duration> = {},
   ): Promise<Map<K, Written>> {
-    return this.#compoundCall('setMany', undefined, () => {
+    return this.#compoundCall('setMany', undefined, options, () => {
       // An invalid ttl is not specific to one key, so it rejects the whole call.
       ttlOf(options)
       const wanted = distinctEntries(entries)
@@ -234,10 +249,9 @@ export class QuorateCache extends RawCache implements Client {
     keys: Iterable<K>,
     options: OperationOptions<Duration> = {},
   ): Promise<Map<K, boolean>> {
-    warnOfMisspelledOptions(options)
     const remove = (rest: typeof options): Promise<Map<K, boolean | QuorateError>> =>
       this.#delMany(keys, rest)
-    return this.#compoundCall('delMany', undefined, () =>
+    return this.#compoundCall('delMany', undefined, options, () =>
       (this.#gate?.passMany('delMany', keys, options, remove) ?? remove(options)).then(requireAllKeys),
     )
   }
@@ -267,8 +281,8 @@ export class QuorateCache extends RawCache implements Client {
     prefix: Key = '',
     options: ScanOptions<Duration> = {},
   ): AsyncGenerator<Scanned<unknown, Key>, void, undefined> {
-    warnOfMisspelledOptions(options)
     try {
+      checkOptions(options, 'scan')
       const entries = scanValues(this.#options, this.#reads, prefix, options)
       return callChannel.hasSubscribers ? traceScan(prefix, entries, this.#options.database) : entries
     } catch (error) {
@@ -279,10 +293,10 @@ export class QuorateCache extends RawCache implements Client {
   watch<V = unknown>(target: WatchTarget, options?: WatchOptions): Watch<V>
   watch<V = unknown>(target: WatchTarget<Uint8Array>, options?: WatchOptions): Watch<V, Uint8Array>
   watch(target: WatchTarget<Key>, options: WatchOptions = none): Watch<unknown, Key> {
-    warnOfMisspelledOptions(options)
     let name: Key | undefined
     try {
       name = checkedTarget(target).name
+      checkOptions(options, 'watch')
       return this.#options.watches.open(target, options, this.#reads, { database: this.#options.database })
     } catch (error) {
       throw namedError(error, 'watch', name)
@@ -294,7 +308,7 @@ export class QuorateCache extends RawCache implements Client {
     change: (value: V | undefined) => V | undefined | PromiseLike<V | undefined>,
     options: UpdateOptions<Duration> = {},
   ): Promise<Updated<V>> {
-    return this.#compoundCall('update', key, () => this.#update(key, change, options))
+    return this.#compoundCall('update', key, options, () => this.#update(key, change, options))
   }
 
   #update<V>(
@@ -304,7 +318,6 @@ export class QuorateCache extends RawCache implements Client {
   ): Promise<Updated<V>> {
     const { attempts, evict } = options
     this.#tagged.refuseUntagged('update')
-    warnOfIgnoredTags(options, 'update')
     // Validate all options before `change` runs.
     const checked = { ttl: ttlOf(options) || undefined, attempts, evict, [ENTRY_CLASS]: classOption(options) }
     const timeoutMs = checkedTimeout(options.timeout, this.#options.timeoutMs)
@@ -334,8 +347,8 @@ export class QuorateCache extends RawCache implements Client {
     second?: LockOptions<Duration> | LockedWork<unknown>,
     third?: LockedWork<unknown>,
   ): Promise<unknown> {
-    warnOfMisspelledOptions(second)
-    return this.#call('lock', name, (trace) =>
+    const options = typeof second === 'function' ? undefined : second
+    return this.#call('lock', name, options, (trace) =>
       this.#options.locks.lock(name, second, third, trace, this.#options.database).catch((error: unknown) => {
         // A copy would not be the `reason` of a lost lock's signal.
         throw nameInPlace(error, 'lock', name)
@@ -344,16 +357,19 @@ export class QuorateCache extends RawCache implements Client {
   }
 
   lead(name: Key, work: LockedWork<unknown>, options?: LeadOptions<Duration>): Promise<void> {
-    warnOfMisspelledOptions(options)
-    return withNamedRejection(
-      this.#options.locks.lead(name, work, options, this.#options.database),
-      'lead',
-      name,
-    )
+    return tryCall('lead', name, () => {
+      checkOptions(options, 'lead')
+      return withNamedRejection(
+        this.#options.locks.lead(name, work, options, this.#options.database),
+        'lead',
+        name,
+      )
+    })
   }
 
   keyspace<V>(prefix: string, options: KeyspaceOptions<Duration> = {}): Keyspace<V> {
     checkedPrefix(prefix)
+    checkOptions(options, 'keyspace')
     warnOfUnknownOptions(options, 'keyspace')
     const ttl = ttlOf({ ttl: options.ttl }) || undefined
     const own = keyspaceOptionsOf(this.#options, options)
@@ -376,7 +392,7 @@ export class QuorateCache extends RawCache implements Client {
 
   #prefixed<V>(prefix: string, ttl: number | undefined): Keyspace<V> {
     const databasePrefix = this.#options.database?.prefix ?? ''
-    return new PrefixedCache<V>(this, this.#tagged.commands, this.#call.bind(this), {
+    return new PrefixedCache<V>(this, this.#tagged.commands, this.#traced.bind(this), {
       prefix,
       databasePrefix,
       ttl,
@@ -386,8 +402,9 @@ export class QuorateCache extends RawCache implements Client {
   /** Only a keyspace or a database offers this, so that no call can empty the whole cluster by mistake. */
   clearPrefix(prefix: string, options: OperationOptions<Duration> = none): Promise<number> {
     assert(prefix.length > 0, 'a keyspace has an empty prefix')
-    warnOfMisspelledOptions(options)
-    return this.#compoundCall('clear', prefix, () => this.#options.work.track(this.#clear(prefix, options)))
+    return this.#compoundCall('clear', prefix, options, () =>
+      this.#options.work.track(this.#clear(prefix, options)),
+    )
   }
 
   async #clear(prefix: string, options: OperationOptions<Duration>): Promise<number> {
@@ -400,8 +417,7 @@ export class QuorateCache extends RawCache implements Client {
   }
 
   health(options: OperationOptions<Duration> = {}): Promise<Health> {
-    warnOfMisspelledOptions(options)
-    return this.#compoundCall('health', undefined, async () =>
+    return this.#compoundCall('health', undefined, options, async () =>
       healthOf(await this.#status(options), this.#options.topology),
     )
   }
@@ -415,23 +431,19 @@ export class QuorateCache extends RawCache implements Client {
   }
 
   invalidate(tags: string | readonly string[], options: InvalidateOptions<Duration> = none): Promise<void> {
-    warnOfMisspelledOptions(options)
-    return this.#compoundCall('invalidate', undefined, () => this.#tagged.invalidate(tags, options))
+    return this.#compoundCall('invalidate', undefined, options, () => this.#tagged.invalidate(tags, options))
   }
 
   invalidateAll(options: OperationOptions<Duration> = none): Promise<void> {
-    warnOfMisspelledOptions(options)
-    return this.#compoundCall('invalidateAll', undefined, () => this.#tagged.invalidateAll(options))
+    return this.#compoundCall('invalidateAll', undefined, options, () => this.#tagged.invalidateAll(options))
   }
 
   moment(options: OperationOptions<Duration> = none): Promise<Moment> {
-    warnOfMisspelledOptions(options)
-    return this.#compoundCall('moment', undefined, () => this.#tagged.moment(options))
+    return this.#compoundCall('moment', undefined, options, () => this.#tagged.moment(options))
   }
 
   status(options: OperationOptions<Duration> = {}): Promise<readonly NodeReport[]> {
-    warnOfMisspelledOptions(options)
-    return this.#compoundCall('status', undefined, () => this.#status(options))
+    return this.#compoundCall('status', undefined, options, () => this.#status(options))
   }
 
   #status(options: OperationOptions<Duration>): Promise<readonly NodeReport[]> {
@@ -448,7 +460,7 @@ export class QuorateCache extends RawCache implements Client {
   }
 
   async close(options: CloseOptions<Duration> = none): Promise<void> {
-    warnOfMisspelledOptions(options)
+    checkOptions(options, 'close')
     const { timeout } = options
     if (timeout !== undefined && this.#closing === null) {
       const { work, retries, runtime, timeoutMs } = this.#options

@@ -11,6 +11,7 @@ import {
 } from './api/get-or-set-options.ts'
 import { keyBytes } from './api/key.ts'
 import { namedError } from './api/named-error.ts'
+import { checkOptions } from './api/option-rules.ts'
 import { checkedTimeout, type Key } from './api/options.ts'
 import { checkedConsistency, relaxedReadOf } from './api/read-options.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
@@ -48,6 +49,7 @@ export class ReadThrough {
   ): Promise<V> {
     const generation = this.#options.work.begin(outerWork(this.#options.waiters))
     try {
+      checkOptions(options, 'getOrSet')
       const { timeoutMs, operations } = this.#options
       const times = fillTimes(options, checkedTimeout(options.timeout, timeoutMs))
       const body = this.#readBody(options)

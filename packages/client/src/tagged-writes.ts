@@ -1,6 +1,5 @@
 // Writes tagged entries, and runs the public operations on tags under their deadlines (docs/guide/tags.md).
 import { encodeTaggedValue, type QuorateError, type Value } from '@quorate/protocol'
-import { written } from './answer-decoder.ts'
 import { argumentInvalid } from './api/argument-invalid.ts'
 import type { CommandRunner } from './api/counting.ts'
 import type { Duration } from './api/duration.ts'
@@ -71,7 +70,12 @@ export class TaggedWrites {
     return this.#prepared(options, (tagger, rest) =>
       writeMany(clientOperations, entries, (key, value) => {
         const body = setBody(value, codec, rest)
-        return operations.run(key, { ...body, value: tagger(body.value) }, rest, written)
+        return operations.run(
+          key,
+          { ...body, value: tagger(body.value) },
+          rest,
+          this.#reads.conditional,
+        ) as Promise<Written>
       }),
     ).catch((error: unknown) => {
       const failure = failureOfKey(error)
@@ -119,12 +123,6 @@ export class TaggedWrites {
 
   async invalidate(tags: string | readonly string[], options: InvalidateOptions<Duration>): Promise<void> {
     const list = checkedTags(tags)
-    // Otherwise `invalidate('a', 'b')` would resolve and leave the entries of `b` alive.
-    if (typeof options !== 'object' || options === null || Array.isArray(options))
-      throw argumentInvalid(
-        'the second argument of invalidate must be an object of options',
-        "pass several tags as one array: invalidate(['user:1', 'news'])",
-      )
     const { stale = false, ...rest } = options
     checkedFlag(stale, 'stale')
     const { tagScope, retries, retryInvalidations } = this.#options

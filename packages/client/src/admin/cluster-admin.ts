@@ -11,7 +11,7 @@ import {
 import type { Admin, AdminOptions, ApplyOptions, Grant, SettledOptions } from '../api/admin.ts'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import { type Duration, durationMs } from '../api/duration.ts'
-import { warnOfMisspelledOptions } from '../api/foreign-options.ts'
+import { checkOptions } from '../api/option-rules.ts'
 import { checkedTimeout } from '../api/options.ts'
 import type { DeadlineScope } from '../compound/deadline-scope.ts'
 import type { UserOperations } from '../dispatch/user-operations.ts'
@@ -117,7 +117,7 @@ export class ClusterAdmin implements Admin {
     if (!Number.isSafeInteger(shard) || shard < 0)
       throw argumentInvalid(`shard must be a non-negative integer, got ${String(shard)}`)
     const to = node === undefined ? {} : { to: checkedNode(node) }
-    warnOfMisspelledOptions(options)
+    checkOptions(options, 'admin')
     await this.#rpc.operate({ do: 'transfer', group: shard, ...to }, options)
   }
 
@@ -137,7 +137,7 @@ export class ClusterAdmin implements Admin {
   }
 
   async settled(options: SettledOptions<Duration> = {}): Promise<ClusterView> {
-    warnOfMisspelledOptions(options)
+    checkOptions(options, 'admin')
     const { signal, timeout, onProgress } = options
     const timeoutMs = timeout === undefined ? Number.POSITIVE_INFINITY : durationMs(timeout, 'timeout')
     if (!(timeoutMs > 0)) throw argumentInvalid(`timeout must be greater than 0 ms, got ${String(timeout)}`)
@@ -157,7 +157,7 @@ export class ClusterAdmin implements Admin {
   }
 
   async #requestView(operation: Operation, options: AdminOptions<Duration>): Promise<ClusterView> {
-    warnOfMisspelledOptions(options)
+    checkOptions(options, 'admin')
     const view = await this.#rpc.operate(operation, options)
     if (view !== null) return view
     const outcome = operation.do === 'view' ? 'not-done' : 'unknown'

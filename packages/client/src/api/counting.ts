@@ -2,7 +2,7 @@
 import { type CommandBody, QuorateError, type Result } from '@quorate/protocol'
 import { argumentInvalid } from './argument-invalid.ts'
 import type { Duration } from './duration.ts'
-import { warnOfIgnoredTags, warnOfMisspelledOptions } from './foreign-options.ts'
+import { checkOptions } from './option-rules.ts'
 import type { IncrOptions, Key, OperationOptions } from './options.ts'
 import type { CommandSequence } from './command-sequence.ts'
 import {
@@ -67,7 +67,7 @@ export abstract class CountingCache implements Counting {
 }
 
 function limitRate(runner: CommandRunner, key: Key, options: LimitOptions): Promise<LimitResult> {
-  warnOfMisspelledOptions(options)
+  checkOptions(options, 'limit')
   const command = limitCommand(options)
   const whenAway = checkedWhenAway(options.whenAway)
   const result = runner.run(key, command, options, limitResultOf)
@@ -91,8 +91,8 @@ function increment(
     throw argumentInvalid(`the increment must be a safe integer, got ${String(by)}`)
   // `+ 0` turns -0 into 0, because the wire format cannot represent -0.
   const count = { op: 'incr', by: by + 0 } as const
+  checkOptions(options, 'incr')
   const ttl = ttlOf(options)
-  warnOfIgnoredTags(options, 'incr')
   const body = ttl === 0 ? count : { ...count, before: { commands: [{ ...zero, ttl }], answers: [] } }
   return runner.run(key, body, options, ({ result }) => {
     if (result.type === 'counted') return result.integer

@@ -41,9 +41,8 @@ export interface LimitResult {
 type LimitCommand = Extract<CommandBody, { op: 'limit' }>
 
 /** Checks the options, and returns their command. @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
-export function limitCommand(options: LimitOptions | null): LimitCommand {
-  if (typeof options !== 'object' || options === null)
-    throw argumentInvalid('limit needs options, such as { max: 100, window: "1m" }')
+export function limitCommand(options: LimitOptions | undefined): LimitCommand {
+  if (options === undefined) throw argumentInvalid('limit needs options, such as { max: 100, window: "1m" }')
   const { max, window, cost = 1 } = options
   return {
     op: 'limit',

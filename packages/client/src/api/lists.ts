@@ -2,27 +2,12 @@
 import { KeyMap, KeySet, type QuorateError } from '@quorate/protocol'
 import { isBytes } from '../values/realm.ts'
 import { argumentInvalid } from './argument-invalid.ts'
-import { warnOfEntryOptions } from './foreign-options.ts'
 import { nameInPlace } from './named-error.ts'
 import type { Key } from './options.ts'
 
-/**
- * Returns each key once. A single key is iterable too, but its characters or bytes are not keys.
- * @throws QuorateError `ARGUMENT_INVALID`, `not-done`.
- */
-export function distinctKeys<K extends Key>(
-  keys: Iterable<K>,
-  options: unknown,
-  method: 'getMany' | 'delMany',
-): K[] {
-  if (!isKey(keys)) return [...new KeySet(keys)]
-  // Otherwise `delMany('a', 'b')` would resolve and keep `b`.
-  if (isKey(options)) {
-    const error = argumentInvalid(`${method} takes several keys as one array, as in ${method}(['a', 'b'])`)
-    throw nameInPlace(error, method, undefined)
-  }
-  return [keys as Key as K]
-}
+/** Returns each key once. A single key is iterable too, but its characters or bytes are not keys. */
+export const distinctKeys = <K extends Key>(keys: Iterable<K>): K[] =>
+  isKey(keys) ? [keys as Key as K] : [...new KeySet(keys)]
 
 /**
  * Returns the entries by key. The last value of a key wins, and takes the position of the first.
@@ -35,7 +20,7 @@ export function distinctEntries<K, V>(entries: Iterable<readonly [K, V]> | undef
   const distinct = new KeyMap<K, V>()
   for (const entry of list) {
     if (!isPair(entry)) throw notPairs()
-    if ((entry as readonly unknown[])[2] !== undefined) warnOfEntryOptions()
+    if ((entry as readonly unknown[])[2] !== undefined) throw optionsOfEntry()
     distinct.set(entry[0], entry[1])
   }
   return distinct
@@ -50,6 +35,14 @@ function notPairs(): QuorateError {
   const error = argumentInvalid(
     "setMany takes pairs of a key and a value, as in setMany([['a', 1], ['b', 2]])",
     'pass a Map, Object.entries(object), or items.map(({ key, value }) => [key, value])',
+  )
+  return nameInPlace(error, 'setMany', undefined)
+}
+
+function optionsOfEntry(): QuorateError {
+  const error = argumentInvalid(
+    'an entry of setMany cannot have a third element',
+    "pass options for all entries, as in setMany(entries, { ttl: '10m' }), or call set for each",
   )
   return nameInPlace(error, 'setMany', undefined)
 }

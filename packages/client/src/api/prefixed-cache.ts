@@ -4,11 +4,11 @@ import { isBytes } from '../values/realm.ts'
 import type { Cache } from './cache.ts'
 import { type CallRunner, type CommandRunner, CountingCache } from './counting.ts'
 import type { Duration } from './duration.ts'
-import { warnOfForeignOptions } from './foreign-options.ts'
 import type { GetOrSetOptions, LoadContext, Loader } from './get-or-set-options.ts'
 import type { Keyspace } from './keyspace.ts'
 import { distinctEntries, distinctKeys } from './lists.ts'
 import type { LeadOptions, Lock, LockedWork, LockOptions } from './lock.ts'
+import { type CheckedCall, refusalOf } from './option-rules.ts'
 import {
   type DelOptions,
   type GetEntryOptions,
@@ -28,7 +28,7 @@ import {
 } from './options.ts'
 import type { ConditionalResult, Entry, Scanned, Updated, Written } from './results.ts'
 import type { InvalidateOptions } from './tags.ts'
-import type { Change, Transacted } from './transaction.ts'
+import { type Change, type Transacted, TTL_IF_CREATED } from './transaction.ts'
 import { checkedTarget, unprefixedWatch, type Watch, type WatchOptions, type WatchTarget } from './watch.ts'
 
 /** @throws QuorateError `KEY_INVALID`, `not-done`, for a prefix that no key can begin with. */
@@ -89,7 +89,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
   set(key: Key, value: Value, options?: UnconditionalSetOptions<Duration>): Promise<Written>
   set(key: Key, value: Value, options: SetOptions<Duration>): Promise<ConditionalResult<Value>>
   async set(key: Key, value: Value, options: SetOptions<Duration> = {}): Promise<ConditionalResult<Value>> {
-    return this.#cache.set<Value>(this.#key(key), value, this.#withTtl(options))
+    return this.#cache.set<Value>(this.#key(key), value, this.#withTtl(options, 'set'))
   }
 
   del(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
@@ -120,7 +120,8 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
   ): Promise<Transacted> {
     const own = (change: Change<Value, Duration>): Change<Value, Duration> => {
       const named = { ...change, key: this.#key(change.key) }
-      return named.op === 'set' ? this.#withTtl(named) : named
+      if (named.op === 'replace') return Object.assign(named, { [TTL_IF_CREATED]: this.#ttl })
+      return named.op === 'set' ? this.#withTtl(named, 'the change set') : named
     }
     return this.#cache.transact([...changes].map(own), options)
   }
@@ -129,7 +130,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     keys: Iterable<K>,
     options: GetManyOptions<Duration> = {},
   ): Promise<Map<K, Value>> {
-    const named = this.#named(distinctKeys(keys, options, 'getMany'))
+    const named = this.#named(distinctKeys(keys))
     return this.#byCallerKey(
       named,
       await this.#cache.getMany<Value, Key>(named.keys(), this.#withUnprefixedKeys(options)),
@@ -143,14 +144,14 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     const wanted = distinctEntries(entries)
     const named = this.#named(wanted.keys())
     const prefixed = [...named].map(([full, key]) => [full, wanted.get(key)] as const)
-    return this.#endByCallerKey(named, this.#cache.setMany<Key>(prefixed, this.#withTtl(options)))
+    return this.#endByCallerKey(named, this.#cache.setMany<Key>(prefixed, this.#withTtl(options, 'setMany')))
   }
 
   async delMany<K extends Key = string>(
     keys: Iterable<K>,
     options?: OperationOptions<Duration>,
   ): Promise<Map<K, boolean>> {
-    const named = this.#named(distinctKeys(keys, options, 'delMany'))
+    const named = this.#named(distinctKeys(keys))
     return this.#endByCallerKey(named, this.#cache.delMany<Key>(named.keys(), options))
   }
 
@@ -163,7 +164,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     change: (value: Value | undefined) => Value | undefined | PromiseLike<Value | undefined>,
     options: UpdateOptions<Duration> = {},
   ): Promise<Updated<Value>> {
-    return this.#cache.update<Value>(this.#key(key), change, this.#withTtl(options))
+    return this.#cache.update<Value>(this.#key(key), change, this.#withTtl(options, 'update'))
   }
 
   async getOrSet<Loaded extends Value | undefined>(
@@ -171,7 +172,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     loader: Loader<Loaded, LoadContext>,
     options: GetOrSetOptions<Duration> = {},
   ): Promise<Loaded> {
-    return this.#cache.getOrSet(this.#key(key), loader, this.#withTtl(options))
+    return this.#cache.getOrSet(this.#key(key), loader, this.#withTtl(options, 'getOrSet'))
   }
 
   invalidate(tags: string | readonly string[], options?: InvalidateOptions<Duration>): Promise<void> {
@@ -195,7 +196,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     prefix: Key = '',
     options: ScanOptions<Duration> = {},
   ): AsyncGenerator<Scanned<Value, Key>, void, undefined> {
-    const limit = checkedLimit(options.limit)
+    const limit = checkedLimit(options?.limit)
     // Request one extra entry, because the scan may return a key equal to the keyspace's prefix. That key is outside the keyspace and is
     // skipped.
     const more = this.#withUnprefixedKeys(
@@ -238,16 +239,19 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     )
   }
 
-  #withTtl<Options extends { readonly ttl?: Duration | undefined }>(options: Options): Options {
-    if (this.#ttl === undefined || options.ttl !== undefined) return options
-    // The default would hide a mistake from the cache's own check.
-    warnOfForeignOptions(options)
+  #withTtl<Options extends { readonly ttl?: Duration | undefined }>(
+    options: Options,
+    call: CheckedCall,
+  ): Options {
+    // Wrong options go on unchanged, because the default would hide the mistake from the cache, which refuses them.
+    if (this.#ttl === undefined || options?.ttl !== undefined || refusalOf(options, call) !== null)
+      return options
     return { ...options, ttl: this.#ttl }
   }
 
   /** Wraps `onUnreadable` so that it receives keys without the prefix. */
   #withUnprefixedKeys<Options extends UnreadableOption>(options: Options): Options {
-    const { onUnreadable } = options
+    const onUnreadable = options?.onUnreadable
     if (typeof onUnreadable !== 'function') return options
     const report = (error: QuorateError, key: Key): void => {
       const own = key.slice(isBytes(key) ? this.#prefixBytes.byteLength : this.#stored.length)

@@ -4,7 +4,7 @@ import type { Codec } from '../values/codec.ts'
 import { encodeUserValue } from '../values/value.ts'
 import { conditionOf } from './condition.ts'
 import type { Duration } from './duration.ts'
-import type { SetOptions } from './options.ts'
+import { checkedFlag, type SetOptions } from './options.ts'
 import { ttlOf } from './ttl.ts'
 
 export type SetBody = Extract<KeyCommandBody, { op: 'set' }>
@@ -19,7 +19,7 @@ export const withOwnValue = <Write extends Pick<SetBody, 'value'>>(write: Write)
 export function setBody(value: unknown, codec: Codec, options: SetOptions<Duration>): SetBody {
   const condition = conditionOf(options)
   const encoded = encodeUserValue(value, codec)
-  const evict = options.evict === false ? false : undefined
+  const evict = checkedFlag(options.evict ?? true, 'evict') ? undefined : false
   return {
     op: 'set',
     value: encoded,

@@ -12,9 +12,9 @@ import { encodeUserValue } from '../values/value.ts'
 import { argumentInvalid } from './argument-invalid.ts'
 import { conditionOf } from './condition.ts'
 import type { Duration } from './duration.ts'
-import { warnOfIgnoredTags } from './foreign-options.ts'
 import { keyBytes } from './key.ts'
-import type { EvictOption, Key, SetOptions, TtlOption } from './options.ts'
+import { checkOptions } from './option-rules.ts'
+import { checkedFlag, type EvictOption, type Key, type SetOptions, type TtlOption } from './options.ts'
 import { withOwnValue } from './set-body.ts'
 import { checkedTtl, ttlOf } from './ttl.ts'
 
@@ -25,8 +25,8 @@ export type ChangeCondition = Pick<SetOptions, 'ifVersion' | 'ifAbsent' | 'ifPre
  * What a transaction does to one key.
  *
  * - `set`, `del`, `touch` and `persist` work like the methods of the same name.
- * - `replace` writes only the value: an existing entry keeps its time to live and its `evict`. A key that `getOrSet` is loading counts as
- * existing here, although reads do not find it yet.
+ * - `replace` writes only the value: an existing entry keeps its time to live and its `evict`, and a new entry gets the keyspace's
+ * `ttl`. A key that `getOrSet` is loading counts as existing here, although reads do not find it yet.
  * - `check` changes nothing, and only adds its condition.
  */
 export type Change<Value = unknown, Time extends Duration = number> = {
@@ -38,6 +38,9 @@ export type Change<Value = unknown, Time extends Duration = number> = {
     | { readonly op: 'touch'; readonly ttl: Time }
     | { readonly op: 'del' | 'persist' | 'check' }
   )
+
+/** The key under which a keyspace adds its `ttl` to a `replace`. @internal */
+export const TTL_IF_CREATED: unique symbol = Symbol('ttlIfCreated')
 
 /** The result of a transaction. */
 export interface Transacted {
@@ -93,7 +96,7 @@ function wireChange(change: Change<unknown, Duration>, codec: Codec): Transactio
   const common = { key: keyBytes(change.key), condition: conditionOf(change) }
   switch (change.op) {
     case 'set': {
-      warnOfIgnoredTags(change, 'transact')
+      checkOptions(change, 'the change set')
       const set = {
         op: 'set',
         ...common,
@@ -101,21 +104,23 @@ function wireChange(change: Change<unknown, Duration>, codec: Codec): Transactio
         ttl: ttlOf(change),
         entryClass: classOption(change),
       } as const
-      return change.evict === false ? { ...set, evict: false } : set
+      return checkedFlag(change.evict ?? true, 'evict') ? set : { ...set, evict: false }
     }
-    case 'replace':
-      return {
-        op: 'set',
-        ...common,
-        value: encodeUserValue(change.value, codec, limits.valueBytes),
-        ttl: 0,
-        keeps: true,
-      }
+    case 'replace': {
+      checkOptions(change, 'the change replace')
+      const value = encodeUserValue(change.value, codec, limits.valueBytes)
+      const { [TTL_IF_CREATED]: ttl = 0 } = change as { readonly [TTL_IF_CREATED]?: number | undefined }
+      // Only `keeps` together with a ttl needs a finalized upgrade, and a condition makes one of the two needless.
+      if (common.condition.type === 'ifAbsent') return { op: 'set', ...common, value, ttl }
+      return { op: 'set', ...common, value, ttl: common.condition.type === 'always' ? ttl : 0, keeps: true }
+    }
     case 'touch':
+      checkOptions(change, 'the change touch')
       return { op: 'touch', ...common, ttl: checkedTtl(change.ttl) }
     case 'del':
     case 'persist':
     case 'check':
+      checkOptions(change, `the change ${change.op}`)
       return { op: change.op, ...common }
     default:
       throw argumentInvalid(`unknown transaction op ${JSON.stringify((change as { op: unknown }).op)}`)

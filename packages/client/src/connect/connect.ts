@@ -4,7 +4,8 @@ import { ClusterAdmin } from '../admin/cluster-admin.ts'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import type { Cache, Client } from '../api/cache.ts'
 import type { Duration } from '../api/duration.ts'
-import { warnOfUnknownOptions } from '../api/foreign-options.ts'
+import { warnOfUnknownOptions } from '../api/ignored-options.ts'
+import { checkOptions } from '../api/option-rules.ts'
 import { type ConnectOptions, checkedTimeout } from '../api/options.ts'
 import { checkedConsistency } from '../api/read-options.ts'
 import { checkedRetryInvalidations, checkedTagScope } from '../api/tags.ts'
@@ -83,6 +84,7 @@ async function connectTo(
   { addresses, ...wanted }: ConnectTarget,
   options: ConnectOptions<Duration>,
 ): Promise<Client> {
+  checkOptions(options, 'connect')
   warnOfUnknownOptions(options, 'connect')
   const topology = new Topology(addresses)
   const timeoutMs = checkedTimeout(options.timeout, limits.operationTimeoutMsDefault)

@@ -2,7 +2,7 @@
 import process from 'node:process'
 import type { QuorateError } from '@quorate/protocol'
 import type { ClientEvents, Listener } from '../api/cluster.ts'
-import { warnOfUnknownEvent } from '../api/foreign-options.ts'
+import { warnOfUnknownEvent } from '../api/ignored-options.ts'
 import { withoutContext } from './async-context.ts'
 import { connectChannel, leaderChannel, topologyChannel } from './channels.ts'
 

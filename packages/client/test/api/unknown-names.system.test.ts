@@ -1,6 +1,6 @@
 // This test uses up the names that a process examines, so it cannot share a worker.
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { warnOfUnknownOptions } from '../../src/api/foreign-options.ts'
+import { warnOfUnknownOptions } from '../../src/api/ignored-options.ts'
 
 test('a process remembers at most 1,000 unknown names, and no long name', () => {
   const warn = vi.spyOn(process, 'emitWarning').mockReturnValue()

@@ -63,8 +63,8 @@ export type KeyCommandBody =
 export type TransactionChange = { readonly key: Uint8Array } & (
   | (KeyCommandBody & {
       /**
-       * Only valid on a `set`. An existing entry keeps its deadline, its pin and the class `kept`, except where the change has `ttl`,
-       * `evict` or `entryClass`. With `ttl` or `evict`, a placeholder passes on nothing.
+       * Only valid on a `set`. An existing entry keeps its deadline, so `ttl` is only for a new entry. It also keeps its pin and the class
+       * `kept`, unless the change has `evict` or `entryClass`. With `ttl` or `evict`, a placeholder passes on nothing.
        */
       readonly keeps?: true | undefined
     })

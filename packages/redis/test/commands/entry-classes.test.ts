@@ -167,20 +167,32 @@ it.each(Object.entries(pinningWrites))(
   },
 )
 
-it('one change sets a ttl and keeps the pin and the class kept, and makes a loaded entry plain', async () => {
+it('a replace gives its ttl only to a new entry, keeps the pin and the class kept, and makes a loaded entry plain', async () => {
   const { cache, wait, stored, write } = await start()
   await wait(cache.set('kept', 1, { ...AS_KEPT, evict: false }))
   await wait(cache.set('loaded', 1, { ...AS_LOADED, ttl: '1h' }))
   const found = []
-  for (const key of ['kept', 'loaded']) {
+  for (const key of ['kept', 'loaded', 'new']) {
     await write(key, replace(key, { ttl: 60_000 }))
     const { value, ttl } = await wait(cache.getEntry(key))
-    found.push([await stored(key), value, Math.round(ttl / 10_000)])
+    found.push([await stored(key), value, ttl && Math.round(ttl / 10_000)])
   }
   expect(found).toEqual([
-    ['kept, pinned', 7, 6],
+    ['kept, pinned', 7, undefined],
+    ['plain', 7, 360],
     ['plain', 7, 6],
   ])
+})
+
+it('before the upgrade is finalized, a replace in a keyspace with a ttl needs a condition', async () => {
+  const { cache, wait } = await start(unfinalized)
+  const holds = cache.keyspace('hold:', { ttl: '1m' })
+  const hold = (condition: object) =>
+    wait(holds.transact([{ op: 'replace', key: '1', value: 1, ...condition }]))
+  await expect(hold({})).rejects.toMatchObject({ code: 'MIXED_VERSIONS', outcome: 'not-done' })
+  expect(await hold({ ifAbsent: true })).toMatchObject({ applied: true })
+  expect(await hold({ ifPresent: true })).toMatchObject({ applied: true })
+  expect((await wait(holds.getEntry('1'))).ttl).toBeLessThanOrEqual(60_000)
 })
 
 it('no class is stored before the upgrade is finalized, and a touch then gives an older session its class', async () => {

@@ -61,17 +61,17 @@ const keepsSettings = (change: TransactionChange, old: ShardEntry): boolean =>
   change.keeps === true &&
   !(needsClassesLevel(change) && contentOf(old.value) === 'placeholder')
 
-/** Returns the new entry, with the old entry's deadline, pin and class `kept` where it has none of its own. */
+/** Returns the new entry with the old entry's deadline, and with its pin and class `kept` where it has none of its own. */
 const withSettingsOf = (
   old: ShardEntry,
   key: Uint8Array,
-  { value, version, deadline, pinned, entryClass }: ShardEntry,
+  { value, version, pinned, entryClass }: ShardEntry,
 ): ShardEntry =>
   makeEntry(
     key,
     value,
     version,
-    deadline || old.deadline,
+    old.deadline,
     pinned || old.pinned,
     entryClass ?? classAfterEdit(old.entryClass),
   )

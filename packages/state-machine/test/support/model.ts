@@ -370,7 +370,7 @@ export class ShardModel {
         this.#put(
           nameOf(change.key),
           change.value,
-          change.ttl === 0 ? before.deadline : this.clock + change.ttl,
+          before.deadline,
           before.pinned || change.evict === false,
           change.entryClass ?? onlyKept(before),
         )

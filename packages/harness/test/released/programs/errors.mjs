@@ -65,7 +65,7 @@ await cache.set('name', 'Ada')
 await assert.rejects(cache.incr('name'), (error) => error.operation === 'incr' && error.key === 'name')
 
 const warned = once(process, 'warning')
-await cache.set('released:misspelled', 'Ada', { tag: ['users'] })
+await cache.set('released:misspelled', 'Ada', { tagz: ['users'] })
 const [warning] = await warned
 assert.equal(warning.code, 'QUORATE_OPTION_IGNORED')
 assert.match(warning.message, /tags/)

@@ -1,3 +1,4 @@
+// The options that only cause a warning. testing/test/refused-options.test.ts has those that are refused.
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { type Cache, connect } from '../../src/index.ts'
 import { createScripted } from '../support/scripted.ts'
@@ -11,27 +12,12 @@ async function warningsOf(call: (cache: Cache) => Promise<unknown>): Promise<unk
 }
 
 test.each<[string, (cache: Cache) => Promise<unknown>]>([
-  ['"nx": use "ifAbsent"', (cache) => cache.set('key', 1, { nx: true } as never)],
-  ['"ex": use "ttl"', (cache) => cache.keyspace('k', { ttl: '1h' }).set('ey', 1, { ex: 1 } as never)],
-  ['"PX": use "ttl"', (cache) => cache.incr('key', 1, { PX: 1 } as never)],
-  ['"stdTTL": use "ttl"', (cache) => cache.keyspace('k', { stdTTL: 1 } as never).get('ey')],
   [
     '"grace": use "staleWhileRevalidate"',
     (cache) => cache.getOrSet('key', () => 1, { grace: '1h' } as never),
   ],
   ['"hardTimeout": use "timeout"', (cache) => cache.getOrSet('key', () => 1, { hardTimeout: '1s' } as never)],
   ['"forceFresh", and has none', (cache) => cache.getOrSet('key', () => 1, { forceFresh: true } as never)],
-  ['the third element', (cache) => cache.keyspace('k').setMany([['ey', 1, { ttl: 1 }] as never])],
-  ['second argument of del', (cache) => cache.del(Buffer.from('a'), Buffer.from('b') as never)],
-  ['second argument of get', (cache) => cache.keyspace('k').get('a', ['b'] as never)],
-  ['second argument of has', (cache) => cache.has('a', 'b' as never)],
-  ['"tags" in incr', (cache) => cache.incr('key', 1, { tags: ['a'] } as never)],
-  ['"tags" in update', (cache) => cache.keyspace('k').update('ey', () => 1, { tags: ['a'] } as never)],
-  [
-    '"tags" in transact',
-    (cache) => cache.transact([{ op: 'set', key: 'key', value: 1, tags: ['a'] } as never]),
-  ],
-  ['"tag": did you mean "tags"', (cache) => cache.getOrSet('key', () => 1, { tag: ['a'] } as never)],
   ['"tll": did you mean "ttl"', (cache) => cache.set('key', 1, { tll: 1 } as never)],
   ['"maxage": did you mean "maxAge"', (cache) => cache.get('key', { maxage: 1 } as never)],
   ['"ifversion": did you mean "ifVersion"', (cache) => cache.del('key', { ifversion: 1 } as never)],
@@ -47,7 +33,6 @@ test.each<[string, (cache: Cache) => Promise<unknown>]>([
     '"whenAway": the options of keyspace',
     (cache) => cache.keyspace('k', { whenAway: 'load' } as never).get('ey'),
   ],
-  ['a number in place of the options', (cache) => cache.getOrSet('key', () => 1, 50 as never)],
 ])('a call with a misplaced option succeeds, and warns once: %s', async (message, call) => {
   expect(await warningsOf(call)).toEqual([expect.stringContaining(message)])
 })
@@ -81,14 +66,6 @@ test.each([
     expect.stringContaining(`"${name}": ${advice}`),
   ])
   expect(JSON.stringify(warn.mock.calls)).not.toContain('secret')
-})
-
-test('a client checks only a sample of its later reads', async () => {
-  const warnings = await warningsOf((cache) => {
-    const read = (length: number, options: object) => Array.from({ length }, () => cache.get('key', options))
-    return Promise.all([...read(100, {}), ...read(1, { maxAg: 1 }), ...read(500, { consistncy: 1 })])
-  })
-  expect(warnings).toEqual([expect.stringContaining('"consistncy"')])
 })
 
 test('options that include the right name, or the application’s own fields, cause no warning', async () => {

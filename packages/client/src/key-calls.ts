@@ -89,7 +89,7 @@ export class KeyCalls {
   ): Promise<unknown> {
     if (options.tags !== undefined || options.allowStale !== undefined || this.#options.tags !== undefined)
       return this.#reads.read(kind, key, body, options)
-    const map = this.#reads[kind]
+    const map = this.#reads.mapperOf(kind)
     return (
       this.#operations.fromNearCache(key, body, options, map) ?? this.#operations.run(key, body, options, map)
     )

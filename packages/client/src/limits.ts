@@ -221,6 +221,8 @@ export const LIMIT_AWAY_RESET_MS = 1_000
 export const TAG_LENGTH_MAX = 4_096
 /** The maximum number of tags on one entry or read. A hit reads one key for each. */
 export const ENTRY_TAGS_MAX = 1_000
+/** With this many tags of one family, a hit reads the family's key first. For fewer, the reads saved are not worth a further round trip. */
+export const FAMILY_TAGS_MIN = 32
 /** The longest scope, and the longest tag that is not hashed. Together they fit in a key. */
 export const TAG_SCOPE_BYTES_MAX = 512
 export const TAG_PLAIN_BYTES_MAX = 256

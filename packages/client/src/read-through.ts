@@ -22,9 +22,10 @@ import { countNever, countOnce } from './fill/count-once.ts'
 import { type FillResult, isStale } from './fill/fill.ts'
 import { getOrSet } from './fill/get-or-set.ts'
 import { leaseKeyOf } from './fill/lease.ts'
-import { outerWork } from './fill/recursion-guard.ts'
+import { outerDependencies, outerWork } from './fill/recursion-guard.ts'
 import type { KeyAccess } from './key-access.ts'
-import { mayServeStale, type TaggedReads, type TagQuery } from './tagged-reads.ts'
+import type { TaggedReads, TagQuery } from './tagged-reads.ts'
+import type { Dependencies } from './tags/dependencies.ts'
 import type { Codec } from './values/codec.ts'
 import { withStoredForm } from './values/stringify.ts'
 
@@ -51,10 +52,13 @@ export class ReadThrough {
     try {
       checkOptions(options, 'getOrSet')
       const { timeoutMs, operations } = this.#options
-      const times = fillTimes(options, checkedTimeout(options.timeout, timeoutMs))
+      const dependent = outerDependencies()
+      const given = fillTimes(options, checkedTimeout(options.timeout, timeoutMs))
+      // A loader gets no expired value, because its own entry would keep that value for a whole `ttl`.
+      const times = dependent === undefined ? given : { ...given, revalidateMs: 0 }
       const body = this.#readBody(options)
       const known = this.#reads.tagsOf(options)
-      const cached = operations.fromNearCache(key, body, options, this.#reads.seenInMemory(known))
+      const cached = operations.fromNearCache(key, body, options, this.#reads.seenInMemory(known, dependent))
       // Copy the key before the first `await`, because the caller may modify its array.
       const copied = typeof key === 'string' ? key : keyBytes(key)
       const hit = cached === null ? null : await cached
@@ -65,7 +69,15 @@ export class ReadThrough {
       // The near cache has counted a hit, but the read from the node decides.
       if (cached !== null) this.#options.calls.links.corrections.recount('hit', 'nothing')
       const load = withStoredForm(loader, this.#options.codec, this.#codec)
-      const result = await this.#fill(keyBytes(copied), load, options, times, body, known, generation)
+      const result = await this.#fill(
+        keyBytes(copied),
+        load,
+        options,
+        times,
+        body,
+        { known, dependent },
+        generation,
+      )
       if (result.outcome === 'failed') throw result.error
       report?.(result.outcome)
       return result.value
@@ -82,14 +94,19 @@ export class ReadThrough {
     options: GetOrSetOptions<Duration>,
     times: FillTimes,
     body: ReadBody,
-    known: readonly string[],
+    { known, dependent }: { readonly known: readonly string[]; readonly dependent: Dependencies | undefined },
     cause: Generation,
   ): Promise<FillResult<V>> {
     const { scopes, waiters, events, tagScope } = this.#options
     // Without a lease key there is no background reload, so a softly invalidated value would never be replaced.
     const leaseKey = times.staleMs > 0 ? leaseKeyOf(key) : null
     const read = this.#reads.stateRead({ consistency: body.how?.consistency ?? 'linearizable' })
-    const query: TagQuery = { tags: known, allowStale: leaseKey !== null && mayServeStale(), read }
+    const query: TagQuery = {
+      tags: known,
+      allowStale: leaseKey !== null && dependent === undefined,
+      read,
+      dependent,
+    }
     const handle = this.#access.of<V>(key, options, body, this.#reads.seen(query))
     const { corrections } = this.#options.calls.links
     const access = countOnce(handle, corrections, times)
@@ -118,6 +135,7 @@ export class ReadThrough {
       codec,
       loader,
       tags,
+      dependent,
       prefetched,
       times,
       signal,

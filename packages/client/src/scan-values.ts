@@ -8,6 +8,7 @@ import type { Scanned } from './api/results.ts'
 import { checkedOnUnreadable, decodedKey, reportUnreadable, withKey } from './api/unreadable.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
 import { isUncacheable } from './calls/failures.ts'
+import { outerDependencies } from './fill/recursion-guard.ts'
 import { scanEntries } from './scan/scan.ts'
 import type { TaggedReads } from './tagged-reads.ts'
 import { isBytes } from './values/realm.ts'
@@ -22,6 +23,7 @@ export function scanValues(
   checkedTimeout(options.timeout, timeoutMs)
   const onUnreadable = checkedOnUnreadable(options)
   const nameOf = isBytes(prefix) ? (key: Uint8Array): Key => key : keyText
+  const dependent = outerDependencies()
   return scanEntries({
     prefix: prefixBytes(prefix),
     limit: checkedLimit(options.limit),
@@ -47,7 +49,7 @@ export function scanValues(
       }),
     toItem: ({ key, version, value: stored, expiresAt, pinned }, t) => {
       try {
-        const value = reads.valueOf(key, stored)
+        const value = reads.valueOf(key, stored, dependent)
         if (value === undefined) return undefined
         return {
           key: nameOf(key),

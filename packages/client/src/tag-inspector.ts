@@ -32,7 +32,7 @@ export class TagInspector {
     const text = Buffer.from(key.subarray(0, TAG_SCOPE_BYTES_MAX))
     for (let length = 0; length <= text.length; length += 1) {
       const scope = new TagScope(text.toString('utf8', 0, length), this.#deps)
-      if (scope.origin !== origin) continue
+      if (!scope.owns(origin)) continue
       if (this.#scopes.size >= SCOPES_MAX) this.#scopes.clear()
       this.#scopes.set(origin, scope)
       return scope

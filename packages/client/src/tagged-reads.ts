@@ -26,9 +26,10 @@ import type { ReadBody } from './calls/operation-body.ts'
 import { type Age, type AppliedAnswer, rawValue } from './calls/outcome.ts'
 import type { KeyState } from './compound/key-handle.ts'
 import type { AnswerMapper } from './dispatch/user-call.ts'
-import { isInsideLoader } from './fill/recursion-guard.ts'
+import { outerDependencies } from './fill/recursion-guard.ts'
 import { traceMiss } from './observe/tracing.ts'
 import type { FetchedPage } from './scan/scan.ts'
+import { type Dependencies, DEPENDENT, type DependentOption } from './tags/dependencies.ts'
 import { remainingMs, stateReads } from './tags/tag-state-store.ts'
 import { formatMoment, type Freshness, type Prefetched } from './tags/tag-scope.ts'
 import type { CachedValue, DecodePolicy } from './values/cached-value.ts'
@@ -45,6 +46,8 @@ export interface TagQuery {
   readonly allowStale: boolean
   /** Default: derived from the operation's consistency. */
   readonly read?: ReadBody
+  /** The loader that reads. It inherits the tags of the entry. */
+  readonly dependent?: Dependencies | undefined
   prefetched?: Prefetched | undefined
 }
 
@@ -110,12 +113,19 @@ export class TaggedReads {
     return withTags(this.#defaultQuery.tags, tags)
   }
 
+  /** Returns the mapper of a read that names no tags, and that starts now. */
+  mapperOf(kind: ReadKind): AnswerMapper<unknown> {
+    const dependent = outerDependencies()
+    if (dependent === undefined || this.#isVerbatim) return this[kind]
+    return this.#mapper(shapes[kind] as ResultShape<unknown>, { ...this.#defaultQuery, dependent })
+  }
+
   /** Runs a read that names tags or accepts a stale entry. The named tags are looked up in the same round trip as the entry. */
   read(kind: ReadKind, key: Key, body: ReadBody, options: GetEntryOptions<Duration>): Promise<unknown> {
     const { operations, tagScope, timeoutMs } = this.#options
     const allowStale =
       kind === 'entry' && checkedFlag(options.allowStale ?? false, 'allowStale') && mayServeStale()
-    const query: TagQuery = { tags: this.tagsOf(options), allowStale }
+    const query: TagQuery = { tags: this.tagsOf(options), allowStale, dependent: outerDependencies() }
     const map = this.#mapper(shapes[kind] as ResultShape<unknown>, query)
     const hit = operations.fromNearCache(key, body, options, map)
     if (hit !== null) return hit
@@ -132,9 +142,9 @@ export class TaggedReads {
   }
 
   /** Returns the mapper for a near cache hit of `getOrSet`. It yields null unless memory alone proves that the entry is fresh. */
-  seenInMemory(tags: readonly string[]): AnswerMapper<KeyState | null> {
-    if (tags === this.#defaultQuery.tags) return this.#defaultSeenInMemory
-    return (answer, age, cached, options) => this.#seenInMemory(tags, answer, age, cached, options)
+  seenInMemory(tags: readonly string[], dependent?: Dependencies): AnswerMapper<KeyState | null> {
+    if (tags === this.#defaultQuery.tags && dependent === undefined) return this.#defaultSeenInMemory
+    return (answer, age, cached, options) => this.#seenInMemory(tags, answer, age, cached, options, dependent)
   }
 
   readonly #defaultSeenInMemory: AnswerMapper<KeyState | null> = (answer, age, cached, options) =>
@@ -146,13 +156,16 @@ export class TaggedReads {
     age: Age,
     cached?: CachedValue,
     options?: OperationOptions<Duration>,
+    dependent?: Dependencies,
   ): KeyState | null {
     const { result, position } = answer
     if (result.type !== 'entry') return null
     const tagged = taggedIn(result.value, cached)
     if (tagged === null && tags.length === 0) return this.#decoder.seen(answer, age, cached)
-    if (tagged !== null && this.#isFreshInMemory(tagged, tags, remainingMs(result.expiresAt, position.t)))
+    if (tagged !== null && this.#isFreshInMemory(tagged, tags, remainingMs(result.expiresAt, position.t))) {
+      this.#passOn(dependent, tagged, tags)
       return this.#innerDecoder.seen(unwrapped(answer, tagged), age, cached)
+    }
     traceMiss(options ?? {})
     return null
   }
@@ -175,7 +188,11 @@ export class TaggedReads {
     const hidden = { applied: false, version: result.version, value: undefined } as const
     if (tagged === null) return tags.length === 0 ? this.#decoder.conditional(answer) : hidden
     return this.#check(tagged, { tags, allowStale: false }, 0, options, deadlineAt).then(
-      (freshness) => (freshness === 'fresh' ? this.#decoder.conditional(unwrapped(answer, tagged)) : hidden),
+      (freshness) => {
+        if (freshness !== 'fresh') return hidden
+        this.#passOn((options as DependentOption)[DEPENDENT], tagged, tags)
+        return this.#decoder.conditional(unwrapped(answer, tagged))
+      },
       // The write's outcome is known, so a failed check must not reject it.
       () => ({ ...hidden, valueOmitted: true }),
     )
@@ -223,9 +240,11 @@ export class TaggedReads {
     return (await this.isVisible(entry, position.t, options)) ? { entry, t: position.t } : null
   }
 
-  /** Decodes the value of a visible entry. */
-  valueOf(key: Uint8Array, stored: Value): unknown {
-    return this.#decoder.valueOf(key, this.#isVerbatim ? stored : (taggedIn(stored)?.value ?? stored))
+  /** Decodes the value of a visible entry, for the loader with the dependencies `dependent`, if any. */
+  valueOf(key: Uint8Array, stored: Value, dependent?: Dependencies): unknown {
+    const tagged = this.#isVerbatim ? null : taggedIn(stored)
+    if (tagged !== null) this.#passOn(dependent, tagged, this.#defaultQuery.tags)
+    return this.#decoder.valueOf(key, tagged?.value ?? stored)
   }
 
   /** Returns how an operation with these options reads tag state. */
@@ -259,6 +278,7 @@ export class TaggedReads {
     const { answer, age, cached, tagged, ttlMs } = found
     const present = (freshness: Freshness): T => {
       if (tagged !== null && freshness !== 'dead') {
+        this.#passOn(query.dependent, tagged, query.tags)
         const decoded = this.#innerDecoder[shape.decoder](unwrapped(answer, tagged), age, cached)
         return shape.hit(decoded as T, tagged, freshness)
       }
@@ -282,6 +302,11 @@ export class TaggedReads {
   #countMiss(answer: AppliedAnswer): void {
     const { corrections } = this.#options.calls.links
     corrections.recount(rawValue(answer) === null ? 'nothing' : 'hit', 'miss')
+  }
+
+  /** Lets the loader that has read an entry inherit the tags that were checked. */
+  #passOn(dependent: Dependencies | undefined, tagged: TaggedValue, named: readonly string[]): void {
+    dependent?.add(this.#options.tagScope, union(tagged.tags, named), tagged)
   }
 
   #isFreshInMemory(tagged: TaggedValue, named: readonly string[], ttlMs: number): boolean {
@@ -317,7 +342,7 @@ interface Found {
 }
 
 /** A loader never gets a softly invalidated value, because its own result would carry that old data under a new moment. */
-export const mayServeStale = (): boolean => !isInsideLoader()
+const mayServeStale = (): boolean => outerDependencies() === undefined
 
 function taggedIn(stored: Value, cached?: CachedValue): TaggedValue | null {
   if (cached !== undefined) return cached.tagged

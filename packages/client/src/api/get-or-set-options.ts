@@ -58,7 +58,7 @@ export interface GetOrSetOptions<Time extends Duration = number>
   readonly awayAfter?: Time | undefined
   /** The read consistency. With `lease`, the near cache can serve a hit. Default: `lease` if the keyspace or client uses it. */
   readonly consistency?: 'linearizable' | 'lease' | undefined
-  /** Invalidating any of these tags ends the entry. An untagged value at the key is a miss. The loader can add more with `tag`. */
+  /** Invalidating any of these tags ends the entry. An untagged value at the key is a miss. The loader adds more with `tag`, and by its reads. */
   readonly tags?: readonly string[] | undefined
   /**
    * How long after its start the loader may go on although its callers have timed out or aborted, in ms up to an hour. Its value is then

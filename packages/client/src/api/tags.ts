@@ -18,7 +18,7 @@ export interface Tagging {
    * `retryInvalidations` do so; a duplicate only causes misses.
    */
   invalidate(tags: string | readonly string[], options?: InvalidateOptions<Duration>): Promise<void>
-  /** Invalidates every tag of the scope, for example after `quorate recover`. It is not atomic, and `timeout` applies to each step. */
+  /** Invalidates every tag of the scope, for example after `quorate recover`. It takes several steps, and `timeout` applies to each. */
   invalidateAll(options?: OperationOptions<Duration>): Promise<void>
   /** Resolves with the current moment. Take it before you read your database, and pass it to `set` as `since`. */
   moment(options?: OperationOptions<Duration>): Promise<Moment>

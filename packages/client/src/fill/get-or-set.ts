@@ -17,10 +17,10 @@ export async function getOrSet<V>(fill: Fill<V>, scope: DeadlineScope): Promise<
   const budget = new Budget(scope, times, waiters.runtime.timers, outerBudget())
   const entry = await budget.read(access, (seen) => seen !== null && isServable(seen, times))
   if (entry !== null && isServable(entry, times)) return serveAndRevalidate(fill, entry, 'hit')
-  checkNotRecursive(waiters, key)
+  checkNotRecursive(waiters, key, fill.leaseKey)
   const miss = (own: DeadlineScope): Promise<FillResult<V>> =>
     new Miss(fill, own, knownLoads).run(entry, readAt)
-  if (entry?.value === undefined) return miss(scope)
+  if (entry?.value === undefined || fill.dependent !== undefined) return miss(scope)
   // The miss has a scope of its own, so that a slow loader can still replace the stale value after the call has returned it.
   const reload = scopes.run({ timeoutMs: scope.remainingMs, signal, cause }, miss)
   return orStaleValue(fill, scope, reload)

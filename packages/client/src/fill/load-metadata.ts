@@ -14,6 +14,7 @@ import { checkedTtl } from '../api/ttl.ts'
 import { isUnavailable } from '../api/unavailable.ts'
 import type { KeyState } from '../compound/key-handle.ts'
 import type { Events } from '../observe/events.ts'
+import { Dependencies, DEPENDENT, type DependentOption } from '../tags/dependencies.ts'
 import { stateReads } from '../tags/tag-state-store.ts'
 import { IS_REFILLED, type RefilledOption } from '../tags/refilled-option.ts'
 import {
@@ -43,15 +44,19 @@ export interface LoadMetadataDeps {
   readonly loader: (context: LoadContext) => unknown
 }
 
+const REFUSES_LARGE: IfLargeOption = { [IF_LARGE]: 'refuse' }
+
 export class LoadMetadata {
+  readonly dependencies: Dependencies = new Dependencies()
   readonly #deps: LoadMetadataDeps
   #tags: readonly string[]
   /** Includes `staleMs`. Undefined if the entry never expires, and 0 if the value has already expired. */
   #ttl: number | undefined
-  /** Invariant: taken before the loader started. */
+  /** Invariant: taken before the loader started. Only `inheritTags` sets it later. */
   #stamp: TagStamp | null = null
   #hasAskedForMoment = false
   #hasLoaderStarted = false
+  #inherits = false
   /** The reason why `takeMoment` failed. */
   #failure: unknown = null
   /** Why no entry can have the tags or the time to live that the loader gave, or null. */
@@ -65,6 +70,11 @@ export class LoadMetadata {
 
   get hasLoaderStarted(): boolean {
     return this.#hasLoaderStarted
+  }
+
+  /** Whether the loader has read tagged entries. */
+  get inherits(): boolean {
+    return this.#inherits
   }
 
   get hasMoment(): boolean {
@@ -119,6 +129,32 @@ export class LoadMetadata {
     }
   }
 
+  /** Completes `dependencies` with the value's own tags. */
+  endLoader(): void {
+    const { dependencies } = this
+    const { scope } = this.#deps.tags
+    this.#inherits = !dependencies.isEmpty
+    dependencies.add(scope, this.#tags, this.#stamp)
+    if (this.#stamp !== null) dependencies.date(scope, this.#stamp)
+    if (this.#refusal !== null) dependencies.refuse(this.#refusal)
+  }
+
+  /**
+   * Adds the tags of the entries that the loader read, and finds a moment for all tags. Resolves with false if an inner load had no moment,
+   * so that the value must not be stored.
+   * @throws QuorateError `VALUE_INVALID`, `not-done`, if no entry can have these tags.
+   */
+  async inheritTags(): Promise<boolean> {
+    // `writeOptions` refuses these values anyway, and knows what to report.
+    if (this.#ttl === 0 || (this.#tags.length > 0 && this.#stamp === null)) return true
+    const header = await this.dependencies.header(this.#deps.tags.scope, this.#tags, this.#checkOptions())
+    if (header === null) return false
+    this.#tags = header.tags
+    // A read may name further tags, whose invalidations count from the start of the load if that moment is known.
+    this.#stamp = { ...header.stamp, moment: Math.min(header.stamp.moment, this.#stamp?.moment ?? Infinity) }
+    return true
+  }
+
   /** Remembers a refusal instead of failing the loader. Tags and times come from the loaded data, and the value is usable without them. */
   #unlessRefused(change: () => void): void {
     try {
@@ -133,11 +169,15 @@ export class LoadMetadata {
    * Returns the options for writing the loaded value, or null if it must not be stored.
    * @throws QuorateError `VALUE_INVALID`, `not-done`, if the loader's tags or time to live break a limit.
    */
-  writeOptions(): (TtlOption & TagOptions & IfLargeOption & RefilledOption) | null {
+  writeOptions(): (TtlOption & TagOptions & IfLargeOption & RefilledOption & DependentOption) | null {
     const [tags, ttl, stamp, failure] = [this.#tags, this.#ttl, this.#stamp, this.#failure]
     if (ttl === 0) return null
     if (this.#refusal !== null) throw this.#refusal
-    const common = this.#deps.times.allowsLarge ? { ttl } : ({ ttl, [IF_LARGE]: 'refuse' } as const)
+    const common = {
+      ttl,
+      [DEPENDENT]: this.dependencies,
+      ...(!this.#deps.times.allowsLarge && REFUSES_LARGE),
+    }
     if (tags.length === 0) return common
     if (stamp !== null) return { ...common, tags, since: formatMoment(stamp), [IS_REFILLED]: true }
     if (!this.#hasAskedForMoment) this.#deps.waiters.hasUnexpectedTags = true
@@ -155,7 +195,7 @@ export class LoadMetadata {
     const { scope } = this.#deps.tags
     // The check of a fresh value ignores the `hard/` keys, but these too must exist and outlive the entry.
     const [checked] = await Promise.allSettled([
-      scope.check(stamp, tags, { ...options, allowStale: acceptsStale }),
+      scope.check(stamp, tags, { ...options, allowStale: acceptsStale, looksUpEachTag: true }),
       options.allowStale && scope.prepare(tags, options, stamp).then(({ written }) => written),
     ])
     return checked.status === 'fulfilled' && checked.value === 'dead'

@@ -240,13 +240,16 @@ export class Load<V> implements RunningLoad {
       else this.abort(loaderTimeout(maxMs))
     }
     checkDeadline()
+    const { dependencies } = this.#metadata
     try {
       return await whileLoading(
-        { client: waiters, name: waiter.name, budget: budget.forLoader(), cause },
+        { client: waiters, name: waiter.name, budget: budget.forLoader(), cause, dependencies },
         () => callLoader(loader, this.#metadata.startLoader(this.#controller.signal)),
       )
     } finally {
       this.#limit?.cancel()
+      this.#metadata.endLoader()
+      waiter.dependencies = dependencies
       waiter.loaderTook(clock.monotonicMs() - startedAt)
     }
   }

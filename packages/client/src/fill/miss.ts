@@ -54,8 +54,15 @@ export class Miss<V> {
       failure = error
       throw error
     } finally {
+      this.#passOn(this.#waiter)
       this.#waiter.leave(failure)
     }
+  }
+
+  /** Lets the enclosing loader inherit the tags of a load. An error counts too, because that loader may build its value from it. */
+  #passOn({ dependencies }: Waiter): void {
+    const { dependent, tags } = this.#fill
+    if (dependencies !== null) dependent?.addLoad(dependencies, tags.scope, tags.known)
   }
 
   /** Carries out the steps that `nextStep` decides. `seen` is null once the call does without the cluster. */
@@ -186,6 +193,7 @@ export class Miss<V> {
   #sharedResult(isLastResort: boolean): FillResult<V> | null {
     const shared = this.#waiter.sharedResult(isLastResort)
     if (shared === null) return null
+    this.#passOn(shared.owner)
     try {
       const value = shared.replay(this.#fill.codec) as V
       return { outcome: shared.owner === this.#waiter ? 'not-stored' : 'waited', value }

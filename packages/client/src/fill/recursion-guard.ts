@@ -4,6 +4,7 @@ import { quotedKey } from '@quorate/protocol'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import { keyName } from '../api/key.ts'
 import type { Generation } from '../calls/pending-work.ts'
+import type { Dependencies } from '../tags/dependencies.ts'
 import type { NestedBudget } from './nested-budget.ts'
 
 /** A running loader. */
@@ -13,6 +14,8 @@ interface Loading {
   readonly budget: NestedBudget
   /** The client's pending work to which the loader belongs. */
   readonly cause: Generation
+  /** Collects the tags of the entries that the loader reads. */
+  readonly dependencies: Dependencies
   /** The enclosing loader that requested this key, if any. */
   outer: Loading | undefined
   isOver: boolean
@@ -23,10 +26,10 @@ let running = 0
 
 /** Runs a key's loader in an async context, so that `checkNotRecursive` can recognize calls made from inside it. */
 export async function whileLoading<T>(
-  { client, name, budget, cause }: Pick<Loading, 'client' | 'name' | 'budget' | 'cause'>,
+  { client, name, budget, cause, dependencies }: Omit<Loading, 'outer' | 'isOver'>,
   load: () => Promise<T>,
 ): Promise<T> {
-  const loading = { client, name, budget, cause, outer: storage.getStore(), isOver: false }
+  const loading = { client, name, budget, cause, dependencies, outer: storage.getStore(), isOver: false }
   running += 1
   try {
     return await storage.run(loading, load)
@@ -43,11 +46,12 @@ export async function whileLoading<T>(
 }
 
 /** @throws QuorateError `ARGUMENT_INVALID`, `not-done`, if called from the loader of the same key, directly or through nested loaders. */
-export function checkNotRecursive(client: object, key: Uint8Array): void {
+export function checkNotRecursive(client: object, key: Uint8Array, leaseKey: Uint8Array | null): void {
   if (running === 0) return
-  const name = keyName(key)
+  // A reload in the background runs under the name of the lease key.
+  const names = [keyName(key), leaseKey && keyName(leaseKey)]
   for (let loading = storage.getStore(); loading !== undefined; loading = loading.outer)
-    if (!loading.isOver && loading.client === client && loading.name === name)
+    if (!loading.isOver && loading.client === client && names.includes(loading.name))
       throw argumentInvalid(
         `the loader of ${quotedKey(key)} calls getOrSet for the same key, and would wait for itself`,
         'query the data source directly in the loader, or use a different key',
@@ -68,10 +72,13 @@ export function outerWork(client: object): Generation | undefined {
   return undefined
 }
 
-/** Whether the caller runs inside a loader of any client. */
-export function isInsideLoader(): boolean {
-  if (running === 0) return false
+/**
+ * Returns the dependencies of the nearest loader, of any client, in which the caller runs. Ask at the start of a call: an answer arrives in
+ * the async context of its socket, which may be that of an unrelated loader.
+ */
+export function outerDependencies(): Dependencies | undefined {
+  if (running === 0) return undefined
   for (let loading = storage.getStore(); loading !== undefined; loading = loading.outer)
-    if (!loading.isOver) return true
-  return false
+    if (!loading.isOver) return loading.dependencies
+  return undefined
 }

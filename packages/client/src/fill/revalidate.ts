@@ -28,7 +28,7 @@ export function serveAndRevalidate<V>(
 function revalidate<V>(fill: Fill<V>, seen: KeyState<V>, leaseKey: Uint8Array): void {
   const { waiters, scopes, times, cause } = fill
   const timeoutMs = Math.max(times.timeoutMs, times.keepMs)
-  // The load runs under the name of the lease key. No call shares or aborts it there, and its loader may request the key itself.
+  // The load runs under the name of the lease key. No call shares or aborts it there.
   const waiter = waiters.join(leaseKey, timeoutMs, waiters.loads)
   const leave = (): void => waiter.leave(undefined)
   void scopes.run({ timeoutMs, signal: undefined, cause }, async (scope) => {

@@ -38,7 +38,8 @@ export async function storeValue(
   timeoutMs: number,
 ): Promise<ConditionalResult | null> {
   try {
-    const options = metadata.writeOptions()
+    const isDated = !metadata.inherits || (await metadata.inheritTags())
+    const options = isDated ? metadata.writeOptions() : null
     if (options === null) return await markUncacheable(access, await fence.end())
     const isSlow = times.allowsLarge && isLarge(encodeUserValue(value, codec))
     // If the lease expired while a large value is on its way, the write would fail at every load.

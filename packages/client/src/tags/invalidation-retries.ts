@@ -17,6 +17,7 @@ import { INVALIDATION_RETRY_MS, LOST_TAGS_SHOWN, PENDING_TAGS_MAX } from '../lim
 import { withoutContext } from '../observe/async-context.ts'
 import type { Events } from '../observe/events.ts'
 import type { ClientRuntime } from '../runtime.ts'
+import { familyOf } from './families.ts'
 import {
   EVERY_TAG,
   type TagInvalidation,
@@ -83,6 +84,12 @@ export class InvalidationRetries {
     if (queues === undefined) return null
     if (queues.some(({ pending }) => pending.has(tag, 'hard'))) return 'hard'
     return queues.some(({ pending }) => pending.has(tag, 'soft')) ? 'soft' : null
+  }
+
+  /** Whether an invalidation of any kind is pending for a tag of the family. */
+  isFamilyPending(scope: string, family: string): boolean {
+    const isMember = (tag: string): boolean => tag === EVERY_TAG || familyOf(tag) === family
+    return this.#queues.get(scope)?.some(({ pending }) => pending.tags.some(isMember)) === true
   }
 
   /** Whether a retry may invalidate the tag on behalf of an earlier call: it is pending, or could replace the tags that have failed. */

@@ -2,9 +2,12 @@
 import { createHash } from 'node:crypto'
 import { tagStatePrefix } from '@quorate/protocol'
 import { TAG_KEYS_MEMOIZED, TAG_PLAIN_BYTES_MAX } from '../limits.ts'
+import { familyOf } from './families.ts'
 
 export class StateKeys {
   readonly head: string
+  /** The key whose version is the start of the latest `invalidateAll`. */
+  readonly all: string
   /** The prefixes of all other keys. Families come first, because tags are refilled from them. */
   readonly prefixes: readonly string[]
   readonly #prefix: string
@@ -13,6 +16,7 @@ export class StateKeys {
   constructor(scope: string) {
     this.#prefix = tagStatePrefix(scope)
     this.head = `${this.#prefix}head`
+    this.all = `${this.#prefix}all`
     this.prefixes = ['family', 'hard', 'tag'].map((kind) => this.#prefix + kind)
   }
 
@@ -29,9 +33,15 @@ export class StateKeys {
     return this.#key('hard', tag)
   }
 
-  /** Returns the key of the tag's family: the text before its first `:` or `/`. Tags with neither character share one unnamed family. */
+  /** Returns the key of the tag's family. */
   family(tag: string): string {
-    return this.#key('family', tag.slice(0, Math.max(0, tag.search(/[:/]/))))
+    return this.#key('family', familyOf(tag))
+  }
+
+  /** Returns the key from which a `tag/` or `hard/` key is refilled. Returns null for any other key, and for a hashed tag. */
+  parentOf(key: Uint8Array): string | null {
+    const [, tag] = /^(?:tag|hard)\/(.*)$/s.exec(Buffer.from(key).toString().slice(this.#prefix.length)) ?? []
+    return tag === undefined ? null : this.family(tag)
   }
 
   /** Returns the keys that an invalidation of the tags deletes. */

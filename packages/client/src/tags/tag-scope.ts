@@ -9,13 +9,14 @@ import type { Duration } from '../api/duration.ts'
 import type { Moment, OperationOptions } from '../api/options.ts'
 import type { ReadBody } from '../calls/operation-body.ts'
 import type { DeadlineScope } from '../compound/deadline-scope.ts'
-import { TAGS_PER_TRANSACTION } from '../limits.ts'
+import { TAG_KEYS_MEMOIZED, TAGS_PER_TRANSACTION } from '../limits.ts'
 import type { Topology } from '../route/topology.ts'
+import { familyOf, groupedTags, isWildcard, type TagFamily } from './families.ts'
 import type { InvalidationRetries } from './invalidation-retries.ts'
 import type { InvalidationKind } from './pending-invalidations.ts'
 import { StateKeys } from './state-keys.ts'
 import { type LookupOptions, NEW_HEAD, StateLookups, type Validity } from './state-lookups.ts'
-import { TagStateStore, type TagStateStoreDeps } from './tag-state-store.ts'
+import { type StateEntry, stateReads, TagStateStore, type TagStateStoreDeps } from './tag-state-store.ts'
 
 /** `stale` means that all invalidations since the entry's moment were soft. */
 export type Freshness = 'fresh' | 'stale' | 'dead'
@@ -36,6 +37,8 @@ export interface CheckOptions extends LookupOptions {
   /** Whether the entry may be served stale. Otherwise a stale entry counts as dead, and the `hard/` keys are not needed. */
   readonly allowStale: boolean
   readonly prefetched?: Prefetched | undefined
+  /** Whether no family may answer for its tags. A load needs that, because its entry depends on their state once the family has changed. */
+  readonly looksUpEachTag?: boolean
 }
 
 export interface TagScopeDeps extends TagStateStoreDeps {
@@ -49,7 +52,10 @@ export class TagScope {
   readonly #keys: StateKeys
   readonly #store: TagStateStore
   readonly #lookups: StateLookups
+  /** By the key of a family, the latest moment that it failed to prove. Asking again would add a round trip to each hit of an older entry. */
+  readonly #unproved = new Map<string, number>()
   #knownOrigin: string | null = null
+  #knownWildcardOrigin: string | null = null
 
   constructor(name: string, deps: TagScopeDeps) {
     this.name = name
@@ -65,8 +71,20 @@ export class TagScope {
     if (this.#knownOrigin !== null) return this.#knownOrigin
     const { clusterId } = this.#topology
     if (clusterId === null) return ''
-    this.#knownOrigin = createHash('sha256').update(`${clusterId}\0${this.name}`).digest('hex').slice(0, 16)
+    this.#knownOrigin = originOf(`${clusterId}\0${this.name}`)
     return this.#knownOrigin
+  }
+
+  /** The origin of entries with wildcards. A client of 0.11.0 would take a wildcard for a tag, but misses an entry of an unknown origin. */
+  get wildcardOrigin(): string {
+    if (this.origin === '') return ''
+    this.#knownWildcardOrigin ??= originOf(`wildcards\0${this.origin}`)
+    return this.#knownWildcardOrigin
+  }
+
+  /** Whether the moments of this origin belong to the scope. */
+  owns(origin: string): boolean {
+    return origin === this.origin || origin === this.wildcardOrigin
   }
 
   async moment(read: ReadBody, timeout: number): Promise<TagStamp> {
@@ -91,7 +109,7 @@ export class TagScope {
       if (!options.allowStale) return [await state]
       return Promise.all([state, this.#lookupHard(early && (await early), tag, options)])
     }
-    const isGiven = since?.origin === this.origin
+    const isGiven = since !== undefined && this.owns(since.origin)
     const [stamp, refilled] = await Promise.all([
       isGiven ? since : this.moment(options.read, options.timeout),
       Promise.all(tags.map(refill)),
@@ -102,6 +120,49 @@ export class TagScope {
     // A refill may have found a later version of `head` than the read beside it. That version is a moment too.
     const numbers = states.map(({ validSince }) => validSince).filter(Number.isFinite)
     return { stamp: { ...stamp, moment: Math.max(stamp.moment, ...numbers) }, written }
+  }
+
+  /**
+   * Returns one moment for an entry whose data has a moment for each tag. The oldest is always safe, but a tag that was refilled since
+   * would end the entry at once. If no tag was invalidated since its own moment, the current moment is safe too. Never rejects.
+   */
+  async commonMoment(
+    moments: ReadonlyMap<string, number>,
+    { origin, tags }: Omit<TagHeader, 'moment'>,
+    options: LookupOptions,
+  ): Promise<number> {
+    const oldest = [...moments.values()].reduce((one, other) => Math.min(one, other))
+    const validUntil = async ([tag, moment]: readonly [string, number]): Promise<number> => {
+      const { validSince, asOf } = await (this.#isWildcard(origin, tag)
+        ? this.#lookupFamily(tag, options)
+        : this.#lookup('tag', tag, { ...options, ttlMs: 0, allowStale: false }))
+      return validSince <= moment ? asOf : oldest
+    }
+    // Hits read these families, so their state must exist, and be no newer than the entry.
+    const families = [
+      ...tags.filter((tag) => this.#isWildcard(origin, tag)),
+      ...(groupedTags(tags)?.large.map(({ first }) => first) ?? []),
+    ]
+    const { read, timeout } = options
+    try {
+      const [{ moment }, refilled, all, bounds] = await Promise.all([
+        this.moment(read, timeout),
+        Promise.all(families.map((tag) => this.#lookupFamily(tag, options))),
+        this.#store.read(this.#keys.all, read, { timeout }),
+        Promise.all([...moments].map(validUntil)),
+      ])
+      // A running `invalidateAll` may not have reached the tags yet, and is only sure to end the entries from before its start.
+      if (all.version > oldest) return oldest
+      const current = Math.max(
+        moment,
+        ...refilled.map(({ validSince }) => validSince).filter(Number.isFinite),
+      )
+      await Promise.all(refilled.map(async ({ written }) => written))
+      return bounds.reduce((one, other) => Math.min(one, other), Math.min(current, all.asOf))
+    } catch {
+      // The check after the write meets the same error.
+      return oldest
+    }
   }
 
   prefetch(tags: readonly string[], options: CheckOptions): Prefetched {
@@ -117,13 +178,31 @@ export class TagScope {
 
   /** Whether the near cache alone proves that the tags are valid since the stamp, and that their state needs no extension. */
   isFreshInMemory({ origin, moment }: TagStamp, tags: readonly string[], ttlMs: number): boolean {
-    for (const tag of tags) {
-      if (this.#pendingKind(tag) !== null) return false
-      const state = this.#store.peek(this.#keys.tag(tag))
-      if (state === null || state.validSince === null || state.validSince > moment) return false
-      if (state.ttlMs < ttlMs && !this.#store.isReadOnly) return false
+    if (!this.owns(origin)) return false
+    const groups = this.#retries.isIdle ? groupedTags(tags) : null
+    if (groups === null) return this.#areFreshInMemory(origin, moment, tags, ttlMs)
+    for (const { first, tags: members } of groups.large) {
+      const family = this.#store.peek(this.#keys.family(first))
+      if (!this.#proves(family, moment, ttlMs) && !this.#areFreshInMemory(origin, moment, members, ttlMs))
+        return false
     }
-    return origin === this.origin
+    return this.#areFreshInMemory(origin, moment, groups.others, ttlMs)
+  }
+
+  #areFreshInMemory(origin: string, moment: number, tags: readonly string[], ttlMs: number): boolean {
+    for (const tag of tags) {
+      const isFamily = this.#isWildcard(origin, tag)
+      if (isFamily ? this.#isFamilyPending(tag) : this.#pendingKind(tag) !== null) return false
+      const state = this.#store.peek(isFamily ? this.#keys.family(tag) : this.#keys.tag(tag))
+      if (!this.#proves(state, moment, ttlMs)) return false
+    }
+    return true
+  }
+
+  /** Whether the state is valid since the moment, and needs no extension. */
+  #proves(state: StateEntry | null, moment: number, ttlMs: number): boolean {
+    if (state === null || state.validSince === null || state.validSince > moment) return false
+    return state.ttlMs >= ttlMs || this.#store.isReadOnly
   }
 
   async check(
@@ -131,8 +210,9 @@ export class TagScope {
     tags: readonly string[],
     options: CheckOptions,
   ): Promise<Freshness> {
-    if (origin !== this.origin) return 'dead'
+    if (!this.owns(origin)) return 'dead'
     const checkTag = async (tag: string): Promise<Freshness> => {
+      if (this.#isWildcard(origin, tag)) return this.#checkWildcard(tag, moment, options)
       // Ask before the lookups, because a retry that arrives during them would be in neither the queue nor their answers.
       const pending = this.#pendingKind(tag)
       let state: Validity | undefined
@@ -146,8 +226,37 @@ export class TagScope {
       const hard = await this.#lookupHard(state, tag, options)
       return hard.validSince <= moment ? whenWritten(hard, 'stale') : 'dead'
     }
-    const all = await Promise.all(tags.map(checkTag))
-    return all.includes('dead') ? 'dead' : all.includes('stale') ? 'stale' : 'fresh'
+    const groups = options.looksUpEachTag === true ? null : groupedTags(tags)
+    if (groups === null) return worstOf(await Promise.all(tags.map(checkTag)))
+    const checkFamily = async (family: TagFamily): Promise<Freshness> =>
+      this.#mayAskFamily(family, moment, options) && (await this.#isProvedByFamily(family, moment, options))
+        ? 'fresh'
+        : worstOf(await Promise.all(family.tags.map(checkTag)))
+    const checks = [...groups.large.map(checkFamily), ...groups.others.map(checkTag)]
+    return worstOf(await Promise.all(checks))
+  }
+
+  /** A family has no `hard/` key, so a soft invalidation ends the entry too. */
+  async #checkWildcard(wildcard: string, moment: number, options: LookupOptions): Promise<Freshness> {
+    if (this.#isFamilyPending(wildcard)) return 'dead'
+    const state = await this.#lookupFamily(wildcard, options)
+    return state.validSince <= moment ? whenWritten(state, 'fresh') : 'dead'
+  }
+
+  /** The lookups of named tags are on their way, so their family would only add a round trip. */
+  #mayAskFamily({ first, tags }: TagFamily, moment: number, { prefetched }: CheckOptions): boolean {
+    if (moment <= (this.#unproved.get(this.#keys.family(first)) ?? -1)) return false
+    return !this.#isFamilyPending(first) && !tags.every((tag) => prefetched?.has(tag))
+  }
+
+  /** Whether one read shows that no tag of the family was invalidated since the moment. It refills nothing. */
+  async #isProvedByFamily({ first }: TagFamily, moment: number, options: LookupOptions): Promise<boolean> {
+    const key = this.#keys.family(first)
+    const state = await this.#store.read(key, options.read, { timeout: options.timeout })
+    if (this.#proves(state, moment, options.ttlMs)) return true
+    if (this.#unproved.size >= TAG_KEYS_MEMOIZED) this.#unproved.clear()
+    this.#unproved.set(key, Math.max(moment, (state.validSince ?? 0) - 1, this.#unproved.get(key) ?? 0))
+    return false
   }
 
   async invalidate(
@@ -159,32 +268,60 @@ export class TagScope {
     for (let at = 0; at < tags.length; at += TAGS_PER_TRANSACTION) {
       const keys = this.#keys.invalidatedBy(tags.slice(at, at + TAGS_PER_TRANSACTION), isSoft)
       try {
-        await this.#store.advance(this.#keys.head, keys, { ...options, ...deadline.callOptions() })
+        await this.#store.advance([this.#keys.head], keys, { ...options, ...deadline.callOptions() })
       } catch (error) {
         throw at === 0 ? error : partlyDone(error)
       }
     }
   }
 
-  /** Works from parents to children, because a child that is deleted earlier could be refilled with its parent's old number. */
   async invalidateAll(options: OperationOptions<Duration>): Promise<void> {
-    const { head, prefixes } = this.#keys
-    await this.#store.advance(head, [], options)
+    const { all, head, prefixes } = this.#keys
+    const begin = (): Promise<void> => this.#store.advance([all, head], [], options)
+    await begin()
     try {
-      for (const prefix of prefixes) {
-        const keys: Uint8Array[] = []
-        for await (const key of this.#store.keys(prefix, options))
-          if (keys.push(key) === 3 * TAGS_PER_TRANSACTION)
-            await this.#store.advance(head, keys.splice(0), options)
-        if (keys.length > 0) await this.#store.advance(head, keys, options)
+      for (;;) {
+        // Work from parents to children, because a child that is deleted earlier could be refilled with its parent's old number.
+        for (const prefix of prefixes) await this.#deleteState(prefix, options)
+        // If `all` was evicted meanwhile, a load may have given old data a new moment.
+        if ((await this.#store.read(all, stateReads.linearizable, options)).version > 0) return
+        await begin()
       }
     } catch (error) {
       throw partlyDone(error)
     }
   }
 
+  /** Deletes each batch's families too. Otherwise an entry that was built since the call, from an entry of the batch, would outlive it. */
+  async #deleteState(prefix: string, options: OperationOptions<Duration>): Promise<void> {
+    const keys: Uint8Array[] = []
+    const families = new Set<string>()
+    const deleteBatch = async (): Promise<void> => {
+      await this.#store.advance([this.#keys.head], [...keys.splice(0), ...families], options)
+      families.clear()
+    }
+    for await (const key of this.#store.keys(prefix, options)) {
+      const family = this.#keys.parentOf(key)
+      if (family !== null) families.add(family)
+      if (keys.push(key) + families.size >= 3 * TAGS_PER_TRANSACTION) await deleteBatch()
+    }
+    if (keys.length > 0) await deleteBatch()
+  }
+
   #pendingKind(tag: string): InvalidationKind | null {
     return this.#retries.pendingKind(this.name, tag)
+  }
+
+  #isFamilyPending(tag: string): boolean {
+    return !this.#retries.isIdle && this.#retries.isFamilyPending(this.name, familyOf(tag))
+  }
+
+  #isWildcard(origin: string, tag: string): boolean {
+    return origin !== this.origin && isWildcard(tag)
+  }
+
+  #lookupFamily(tag: string, options: LookupOptions): Promise<Validity> {
+    return this.#lookups.lookup({ chain: [this.#keys.family(tag), this.#keys.head], options })
   }
 
   #lookup(kind: 'tag' | 'hard', tag: string, options: CheckOptions): Promise<Validity> {
@@ -203,6 +340,11 @@ export class TagScope {
     return state?.sibling ?? this.#lookup('hard', tag, options)
   }
 }
+
+const originOf = (name: string): string => createHash('sha256').update(name).digest('hex').slice(0, 16)
+
+const worstOf = (all: readonly Freshness[]): Freshness =>
+  all.includes('dead') ? 'dead' : all.includes('stale') ? 'stale' : 'fresh'
 
 /** An entry that stays depends on its state, so its check waits for the refill. The reload of a dead entry need not. */
 const whenWritten = ({ written }: Validity, freshness: Freshness): Freshness | Promise<Freshness> =>

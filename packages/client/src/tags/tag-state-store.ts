@@ -1,5 +1,5 @@
 // Reads and writes the keys that hold tag state. They bypass the user's codec.
-import { type CommandBody, QuorateError, VACANT, type Value } from '@quorate/protocol'
+import { type CommandBody, QuorateError, type TransactionChange, VACANT, type Value } from '@quorate/protocol'
 import { conditionOf } from '../api/condition.ts'
 import type { Duration } from '../api/duration.ts'
 import { keyBytes } from '../api/key.ts'
@@ -99,11 +99,17 @@ export class TagStateStore {
     }
   }
 
-  /** Gives `head` a new version and deletes the keys, atomically. */
-  advance(head: string, deleted: readonly Key[], options: OperationOptions<Duration>): Promise<void> {
+  /** Gives the `rewritten` keys new versions, in order, and deletes the others, atomically. */
+  advance(
+    rewritten: readonly string[],
+    deleted: readonly Key[],
+    options: OperationOptions<Duration>,
+  ): Promise<void> {
+    const writes = rewritten.map((key): Change => ({ op: 'set', key, value: 0 }))
     const deletions = deleted.map((key): Change => ({ op: 'del', key }))
-    const changes = wireChanges([{ op: 'set', key: head, value: 0 }, ...deletions], codec)
-    return this.#run(changes[0]?.key ?? head, { op: 'transact', changes }, options, () => undefined)
+    const changes = wireChanges([...writes, ...deletions], codec)
+    const [{ key }] = changes as [TransactionChange]
+    return this.#run(key, { op: 'transact', changes }, options, () => undefined)
   }
 
   /** Iterates over the keys with the prefix, including those of placeholders. */

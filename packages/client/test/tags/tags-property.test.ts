@@ -26,12 +26,20 @@ async function simulate(seed: number): Promise<{ old: string[]; hits: number }> 
       ttl: '1h',
       staleWhileRevalidate: '1h',
     })
+  const inheriting = (cache: Cache, row: Row) =>
+    cache.getOrSet(`list ${row.tag}`, async () => {
+      const count = (await cache.get<number>(`row ${row.tag}`)) ?? (await lenient(cache, row))
+      await lenient(cache, pick(rows))
+      return count
+    })
   const reads: Record<string, (cache: Cache, row: Row) => Promise<number | undefined>> = {
     lenient,
     known: (cache, row) => cache.getOrSet(`row ${row.tag}`, () => query(row), { tags: [row.tag] }),
     nested: (cache, row) =>
       cache.getOrSet(`page ${row.tag}`, async ({ tag }) => lenient(cache, row).finally(() => tag(row.tag))),
-    get: (cache, row) => cache.get(`${pick(['row', 'page'])} ${row.tag}`),
+    inheriting,
+    site: (cache, row) => cache.getOrSet(`site ${row.tag}`, () => inheriting(cache, row)),
+    get: (cache, row) => cache.get(`${pick(['row', 'page', 'list', 'site'])} ${row.tag}`),
     set: async (cache, row) => {
       const since = await cache.moment()
       await cache.set(`row ${row.tag}`, await query(row), { tags: [row.tag], since })

@@ -7,6 +7,9 @@ const violation = violationsOf('tags')
 /** A revision for each row, in the order of the tags. */
 type Revisions = readonly number[]
 
+/** The revision of a row that a value does not show, and that is therefore never too old. */
+const NOT_SHOWN = 2 ** 31
+
 /** A cached value. */
 export interface LoadedRows {
   /** The sequence number of its load. */
@@ -14,12 +17,9 @@ export interface LoadedRows {
   readonly tags: readonly string[]
   /** Covers all rows, because a read may name tags that the entry lacks. */
   readonly revisions: Revisions
-  /** Set if it was built from another cached value. */
-  readonly isNested?: true
 }
 
-/** `all` stands for `invalidateAll`, which is not atomic and so promises nothing about nested values. */
-export type InvalidationKind = 'hard' | 'soft' | 'all'
+export type InvalidationKind = 'hard' | 'soft'
 
 type Floors = Readonly<Record<InvalidationKind, Revisions>>
 
@@ -52,7 +52,7 @@ export class TagChecker {
     const zeros = tags.map(() => 0)
     this.#tags = tags
     this.#revisions = zeros
-    this.#acknowledged = { hard: zeros, soft: zeros, all: zeros }
+    this.#acknowledged = { hard: zeros, soft: zeros }
   }
 
   /** Reads the database. */
@@ -66,7 +66,18 @@ export class TagChecker {
     const revisions = this.#tags.map(
       (tag, at) => (inner.tags.includes(tag) ? inner.revisions : this.#revisions)[at] ?? 0,
     )
-    return { ...this.load(inner.tags), revisions, isNested: true }
+    return { ...this.load(inner.tags), revisions }
+  }
+
+  /** Builds a value from cached values alone. It has their tags, and shows no other row. */
+  combine(parts: readonly LoadedRows[]): LoadedRows {
+    const revisions = this.#tags.map((tag, at) =>
+      Math.min(
+        NOT_SHOWN,
+        ...parts.filter(({ tags }) => tags.includes(tag)).map((part) => part.revisions[at] ?? 0),
+      ),
+    )
+    return { ...this.load([...new Set(parts.flatMap(({ tags }) => tags))]), revisions }
   }
 
   /** Changes the rows of the tags. Call the returned function when their invalidation has resolved, or with the client that has kept it. */
@@ -89,11 +100,11 @@ export class TagChecker {
     allowStale = false,
     isRecheck = false,
   }: TaggedRead): (value: LoadedRows | undefined) => void {
-    const [{ hard, soft, all }, loads] = [this.#floorsOf(reader), this.#loads]
+    const [{ hard, soft }, loads] = [this.#floorsOf(reader), this.#loads]
     return (value) => {
       if (value === undefined) return
       if (value.load <= loads && !isRecheck) this.hits += 1
-      const required = highest(highest(hard, allowStale ? [] : soft), value.isNested ? [] : all)
+      const required = highest(hard, allowStale ? [] : soft)
       for (const tag of new Set([...value.tags, ...tags])) {
         const at = this.#tags.indexOf(tag)
         if ((value.revisions[at] ?? 0) >= (required[at] ?? 0)) continue
@@ -109,8 +120,8 @@ export class TagChecker {
   #floorsOf(reader: object | undefined): Floors {
     const kept = this.#kept.get(reader)
     if (kept === undefined) return this.#acknowledged
-    const { hard, soft, all } = this.#acknowledged
-    return { hard: highest(hard, kept.hard), soft: highest(soft, kept.soft), all: highest(all, kept.all) }
+    const { hard, soft } = this.#acknowledged
+    return { hard: highest(hard, kept.hard), soft: highest(soft, kept.soft) }
   }
 }
 

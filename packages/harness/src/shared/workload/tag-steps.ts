@@ -3,6 +3,7 @@ import type { Keyspace, LoadContext, OperationEvent } from '@quorate/client'
 import { slotOf, tagStatePrefix } from '@quorate/protocol'
 import type { LoadedRows, TagChecker, TaggedRead } from '../check/tags.ts'
 import { cacheOf } from './cache-of.ts'
+import { INHERITING_PAGES, loadInheritingPage } from './inheriting-pages.ts'
 import { keysOf, registerShape } from '../history/plan.ts'
 import type { Worker } from './worker.ts'
 
@@ -23,7 +24,7 @@ const STATE_KEYS = [
 
 const PAGES = ['page-1', 'page-2']
 /** Each tag has an entry of the same name, from which pages are built. */
-const KEYS = [...TAGS, ...PAGES]
+const KEYS = [...TAGS, ...PAGES, ...INHERITING_PAGES]
 const call = { timeout: 2_000 }
 const fill = { ...call, lease: 1_000 }
 const TTLS_MS = [1_000, 60_000, 600_000]
@@ -102,6 +103,18 @@ export class TagSteps {
     })
   }
 
+  loadInheritingPage(): Promise<LoadedRows> {
+    return loadInheritingPage({
+      worker: this.#worker,
+      checker: this.#run.checker,
+      entries: this.#entries,
+      rows: TAGS,
+      options: fill,
+      loadRow: () => this.loadRow(),
+      beginRead: (read) => this.#beginRead(read),
+    })
+  }
+
   async setSince(): Promise<void> {
     const { random, clock } = this.#worker
     const key = random.pick(TAGS)
@@ -131,7 +144,7 @@ export class TagSteps {
   }
 
   async invalidateAll(): Promise<void> {
-    const acknowledge = this.#run.checker.commit(TAGS, 'all')
+    const acknowledge = this.#run.checker.commit(TAGS, 'hard')
     await this.#settle(this.#entries.invalidateAll(call), acknowledge)
   }
 

@@ -3,7 +3,7 @@
 // check/tags.ts judges the reads. A read may show an older revision only if the invalidation was soft and the read accepts stale values.
 // Every second worker uses `retryInvalidations`, so its client's reads must also obey its failed invalidations.
 //
-// The clients use known and late tags, nested loaders, `set` with `since`, scans, all three consistencies and `invalidateAll`. They also
+// The clients use known and late tags, inherited tags, `set` with `since`, scans, all three consistencies and `invalidateAll`. They also
 // delete state keys, and write back the bytes of old entries, as a restore does. Seeds with a size limit evict state, and the state lies
 // in a slot that the faults often move. The summary counts these events. A run fails with fewer than 10 hits or 3 invalidations.
 import { isTagStateKey, QuorateError } from '@quorate/protocol'
@@ -17,7 +17,8 @@ const weights: Readonly<Record<keyof TagSteps, number>> = {
   getMany: 5,
   scan: 2,
   loadRow: 18,
-  loadPage: 14,
+  loadPage: 8,
+  loadInheritingPage: 12,
   setSince: 7,
   invalidate: 14,
   invalidateAll: 1,

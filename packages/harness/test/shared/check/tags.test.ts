@@ -10,8 +10,6 @@ test.each([
   { kind: 'soft', tag: 'a', violations: 1 },
   { kind: 'soft', tag: 'a', read: { allowStale: true }, violations: 0 },
   { kind: 'soft', tag: 'a', isNested: true, violations: 1 },
-  { kind: 'all', tag: 'a', violations: 1 },
-  { kind: 'all', tag: 'a', isNested: true, violations: 0 },
 ] as const)(
   'the tag checker judges a read of an old value with the tag a after an invalidation: %j',
   ({ kind, tag, read, isNested, violations }) => {
@@ -22,6 +20,18 @@ test.each([
     expect(checker.violations).toHaveLength(violations)
   },
 )
+
+test('a value that combines others is as old as its oldest part of each row, and says nothing about other rows', () => {
+  const checker = new TagChecker(['a', 'b'])
+  const old = checker.load(['a'])
+  checker.commit(['a', 'b'], 'hard')()
+  const fresh = checker.load(['a'])
+  const check = checker.beginRead({ description: 'get', tags: ['b'] })
+  check(checker.combine([fresh]))
+  expect(checker.violations).toEqual([])
+  check(checker.combine([fresh, old]))
+  expect(checker.violations).toHaveLength(1)
+})
 
 test('a read that overlaps an invalidation may return the old value, and its own load does not count as a hit', () => {
   const checker = new TagChecker(['a'])

@@ -2,6 +2,7 @@
 import type { Coded, Machine, Model } from './model.ts'
 import { HistoryFieldError, HistoryError } from './history-error.ts'
 import type { HistoryRecord } from './record.ts'
+import { RepeatedRemovals } from './repeated-removals.ts'
 import { Values } from './values.ts'
 
 /** The return time of an operation with an unknown outcome. */
@@ -11,6 +12,8 @@ const FIRST_ROWS = 1_024
 /** The number of columns in `#times` and in `#numbers`. */
 const TIMES = 5
 const NUMBERS = 8
+
+type StoredRecord = Pick<HistoryRecord, 'key' | 'process' | 'call' | 'return'> & Partial<HistoryRecord>
 
 /** An operation in the form that reports use. */
 export interface Row {
@@ -51,6 +54,7 @@ export class History {
   readonly #machines = new Map<Model, Machine>()
   /** The machine of each key, by its index in `keys`. */
   readonly #keyMachines: Machine[] = []
+  readonly #removals = new RepeatedRemovals()
   readonly #keyIds = new Map<string, number>()
   readonly #processes: string[] = []
   readonly #processIds = new Map<string, number>()
@@ -65,8 +69,17 @@ export class History {
   append(record: HistoryRecord, line: number, model: Model = this.model): void {
     const machine = this.#machineFor(model)
     const coded = this.#encode(machine, record, line)
+    const repeats = this.#removals.add(record, line, machine, coded)
     this.counts[record.type] += 1
-    if (record.type === 'fail' || (record.type === 'info' && !coded.changes)) return
+    if (record.type === 'ok' || (record.type === 'info' && coded.changes))
+      this.#store(record, line, coded, model)
+    for (const { process, call, ...repeat } of repeats)
+      this.#store({ key: record.key, process, call, return: null }, repeat.line, repeat.coded, model)
+  }
+
+  #store(record: StoredRecord, line: number, coded: Coded, model: Model): void {
+    const machine = this.#machineFor(model)
+
     if (this.size === this.#capacity) this.#grow()
     const times = this.size * TIMES
     this.#times[times] = record.call

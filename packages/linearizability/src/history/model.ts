@@ -38,6 +38,8 @@ export interface Machine {
   step(state: number, operation: Coded): number
   showOperation(operation: Coded): string
   showState(state: number): string
+  /** Returns an operation that removes the value of this write, and no other. Returns undefined for an operation that stores no value. */
+  readonly removalOf?: (write: Coded) => Coded | undefined
   /** Returns how an operation compares and replaces the value. Present only if the state is a single value. */
   readonly effectOf?: (operation: Coded) => ValueEffect
 }

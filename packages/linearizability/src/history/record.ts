@@ -36,6 +36,10 @@ export interface HistoryRecord {
   readonly clock: number | undefined
   /** Time to live, in whole ms. */
   readonly ttl: number | undefined
+  /** True for a `set` or `cas` whose value a loader has returned, so that a `repeated` removal can remove it. */
+  readonly loaded?: boolean | undefined
+  /** True for a `del` that its client repeats. From its call on, any `loaded` value of the key may be removed, and no other. */
+  readonly repeated?: boolean | undefined
 }
 
 export type Fields = Readonly<Record<string, JsonValue | undefined>>
@@ -64,6 +68,9 @@ export function parseRecord(text: string, line: number): HistoryRecord {
     version: optionalInteger(fields, 'version', line),
     clock: optionalInteger(fields, 'clock', line),
     ttl: optionalInteger(fields, 'ttl', line),
+    // Other values are ignored, because a history may use these names for purposes of its own.
+    ...(fields['loaded'] === true && { loaded: true }),
+    ...(fields['repeated'] === true && { repeated: true }),
   }
   if ((record.epoch === undefined) !== (record.version === undefined))
     throw new HistoryError(line, 'version', 'epoch and version must be given together')

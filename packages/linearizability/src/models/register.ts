@@ -41,6 +41,7 @@ function startRegister(values: Values, known: readonly string[]): Machine {
     encode: (record) => encode(record, values, known),
     step,
     effectOf,
+    removalOf,
     showState: (state) => values.show(state),
     showOperation: (operation) => show(operation, values),
   }
@@ -81,6 +82,18 @@ function encode(record: HistoryRecord, values: Values, known: readonly string[])
     }
     default:
       throw unknownFunction(record, known)
+  }
+}
+
+/** The removal is a compare-and-set to null, which no line of a history can be. */
+function removalOf(write: Coded): Coded | undefined {
+  if (write.kind !== SET && write.kind !== CAS) return undefined
+  return {
+    ...write,
+    kind: CAS,
+    argument: effectOf({ ...write, result: TRUE }).leadsTo,
+    extra: ABSENT,
+    result: UNKNOWN,
   }
 }
 
@@ -131,6 +144,7 @@ function show({ kind, argument, extra, result }: Coded, values: Values): string 
     case EVICT:
       return 'evict'
     default:
+      if (extra === ABSENT) return `repeated del of ${values.show(argument)}`
       return `cas ${values.show(argument)} to ${values.show(extra)}${answered}`
   }
 }

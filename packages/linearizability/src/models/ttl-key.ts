@@ -17,6 +17,8 @@ const TOUCH = 3
 const PERSIST = 4
 const EXPIRE = 5
 const EVICT = 6
+/** Removes one loaded value. No line of a history has this kind. */
+const REPEAT = 7
 const functions = ['get', 'set', 'del', 'touch', 'persist', 'expire', 'evict']
 
 interface Entry {
@@ -55,6 +57,8 @@ export const ttlKey: Model = {
         const { value, earliest, latest, openTtl } = entry
         return states.id({ value, earliest, latest, openTtl, clock: Math.max(clock, state.clock) })
       },
+      removalOf: (write) =>
+        write.kind === SET ? { ...write, kind: REPEAT, extra: UNKNOWN, clock: UNKNOWN } : undefined,
       showState: (id) => showState(states.get(id), values),
       showOperation: (operation) => showOperation(operation, values),
     }
@@ -100,6 +104,8 @@ function apply(entry: Entry, operation: Coded, now: number): Entry | undefined {
     case DEL:
       if (result === TRUE) return alive(entry, now) && none
       return result === UNKNOWN || mayBeGone(entry, operation, now) ? none : undefined
+    case REPEAT:
+      return entry.value === argument ? none : undefined
     case EXPIRE:
       return mayBeGone(entry, operation, now) ? none : undefined
     default:
@@ -170,6 +176,7 @@ function showOperation({ kind, argument, extra, result, clock }: Coded, values: 
   const at = clock === UNKNOWN ? '' : ` at ${clock}`
   const ttl = extra === UNKNOWN ? '' : ` for ${extra}`
   if (kind === GET) return `get -> ${values.show(result)}${at}`
+  if (kind === REPEAT) return `repeated del of ${values.show(argument)}`
   if (kind === SET) return `set ${values.show(argument)}${ttl}${at}`
   return `${functions[kind] ?? ''}${ttl}${result === UNKNOWN ? '' : ` -> ${result === TRUE}`}${at}`
 }

@@ -7,7 +7,7 @@ import { ReferenceShard } from './reference-shard.ts'
 /** A workload names a value by a mark near its beginning, behind the headers of the codec and of tags. */
 const TEXT_BYTES_MAX = 256
 
-export interface AppliedChange extends Pick<EntryChange, 'kind' | 'before' | 'after'> {
+export interface AppliedChange extends Pick<EntryChange, 'kind'> {
   /** For a change of a transaction, the version of the transaction's last change, which its answer reports. */
   readonly version: number
   /** An integer, or the first bytes of any other value as Latin-1. Null if the entry is gone. */
@@ -43,7 +43,7 @@ export class AppliedChanges {
   }
 
   #record(changes: readonly EntryChange[], clock: number): void {
-    for (const [at, { kind, key, value, deadline, before, after }] of changes.entries()) {
+    for (const [at, { kind, key, value, deadline }] of changes.entries()) {
       let last = at
       while (changes[last + 1]?.joinsPrevious === true) last += 1
       const name = Buffer.from(key).toString()
@@ -51,8 +51,6 @@ export class AppliedChanges {
       this.#changes.set(name, known)
       known.push({
         kind,
-        before,
-        after,
         version: changes[last]?.version ?? 0,
         value: value === null ? null : shortened(value),
         ttl: deadline === 0 ? 0 : deadline - clock,

@@ -6,7 +6,8 @@
  * - A fill lease is only stored if the key has no entry or the previous lease has expired.
  * - A loaded value is only stored if its lease still exists (H9, H10).
  *
- * An operation with an unknown outcome may be assumed to have taken effect, but only once.
+ * An operation with an unknown outcome may be assumed to have taken effect, but only once. After a failed `del`, the client's
+ * repeats may also remove any lease or loaded value, but no value of a `set`, until that client has read the key again.
  */
 import type { Operation } from '../history/history.ts'
 import { placedByKey } from './judge.ts'
@@ -19,6 +20,8 @@ export const LEASE = 'lease'
 export interface FillOperation extends Operation {
   /** For a fill lease: the log time until which no other caller may load, in ms. */
   readonly leaseUntil?: number
+  /** For an unconditional `del` that failed: when it did, in ms. The client repeats it from then on. */
+  readonly keptMs?: number
 }
 
 const violation = violationsOf('fills')
@@ -31,6 +34,8 @@ interface State {
   readonly value: FillOperation['argument'] | undefined
   readonly deadline: number | null | undefined
   readonly leaseUntil?: number | undefined
+  /** For a lease or a loaded value: the earliest time at which it can have been written, in ms. */
+  readonly loadedMs?: number | undefined
 }
 
 /** The entry that an operation observed. Version 0 means that the key had no entry. */
@@ -40,9 +45,11 @@ interface ObservedEntry {
   readonly deadline?: number | null
 }
 
-/** The number of missing values so far that can only be explained by a write or deletion with an unknown outcome. */
 interface Losses {
+  /** The number of missing values so far that can only be explained by a write or deletion with an unknown outcome. */
   explained: number
+  /** The repeats that have begun so far can remove the loaded entries that were written up to this time, in ms. */
+  repeatedUntilMs: number
 }
 
 /** The number of preceding operations that a violation lists along with the offending operation. */
@@ -59,10 +66,14 @@ function checkKey(operations: readonly FillOperation[]): Violation[] {
   if (misplaced.length > 0) return misplaced
   const duplicate = checkVersions(ordered)
   if (duplicate !== null) return [duplicate]
-  const losses: Losses = { explained: 0 }
+  const losses: Losses = { explained: 0, repeatedUntilMs: -Infinity }
+  const repeats = repeatsOf(operations)
   let state: State | null = null
   for (const [at, operation] of ordered.entries()) {
     const indeterminate = unknown.filter(({ callMs }) => callMs <= (operation.returnMs ?? Infinity))
+    for (const { fromMs, toMs } of repeats)
+      if (fromMs <= (operation.returnMs ?? Infinity))
+        losses.repeatedUntilMs = Math.max(losses.repeatedUntilMs, toMs)
     const next = nextState(operation, state, indeterminate, losses)
     if (typeof next === 'string')
       return [violation(next, ...ordered.slice(Math.max(0, at - SHOWN_BEFORE), at + 1))]
@@ -70,6 +81,24 @@ function checkKey(operations: readonly FillOperation[]): Violation[] {
   }
   return []
 }
+
+/** Returns when each failed `del` may be repeated. A later read of its client succeeds only after the last repeat. */
+function repeatsOf(operations: readonly FillOperation[]): { fromMs: number; toMs: number }[] {
+  return operations.flatMap(({ process, keptMs }) => {
+    if (keptMs === undefined) return []
+    const read = operations.find(
+      (one) =>
+        one.f === 'get' &&
+        one.type === 'ok' &&
+        one.callMs > keptMs &&
+        clientOf(one.process) === clientOf(process),
+    )
+    return [{ fromMs: keptMs, toMs: read?.returnMs ?? Infinity }]
+  })
+}
+
+/** The workers of the client `c3` are named `c3.1`, `c3.2` and so on. */
+const clientOf = (worker: string): string | undefined => worker.split('.')[0]
 
 /** Checks that no two writes have the same version, and that no value has two versions (clients never write the same value twice). */
 function checkVersions(ordered: readonly Answer[]): Violation | null {
@@ -120,7 +149,7 @@ function nextState(
       return 'two callers hold the lease at the same time'
   }
   const deadline = ttl === undefined ? null : position.t + ttl
-  return { version: position.version, value: argument, deadline, leaseUntil }
+  return { version: position.version, value: argument, deadline, leaseUntil, loadedMs: loadedMsOf(operation) }
 }
 
 /** Returns the entry that the operation observed, or null if its answer reveals nothing about the entry. */
@@ -157,13 +186,23 @@ function reconcile(
       return { ...liveEntry, deadline: observed.deadline ?? liveEntry.deadline }
     return `a read returned the deadline ${String(observed.deadline)}, expected ${String(liveEntry.deadline)}`
   }
-  const isWritten = indeterminate.some(
+  const writes = indeterminate.filter(
     ({ f, argument }) => f !== 'del' && (observed.value === undefined || argument === observed.value),
   )
-  if (isWritten && observed.version > (state?.version ?? 0))
-    return { version: observed.version, value: observed.value, deadline: observed.deadline }
+  if (writes.length > 0 && observed.version > (state?.version ?? 0)) {
+    const loadedMs = Math.min(...writes.map((write) => loadedMsOf(write) ?? Infinity))
+    return {
+      version: observed.version,
+      value: observed.value,
+      deadline: observed.deadline,
+      loadedMs: Number.isFinite(loadedMs) ? loadedMs : undefined,
+    }
+  }
   return `found version ${observed.version}, expected ${liveEntry === null ? 'no entry' : `version ${liveEntry.version}`}`
 }
+
+/** Only `getOrSet` writes conditionally. */
+const loadedMsOf = ({ f, callMs }: FillOperation): number | undefined => (f === 'cas' ? callMs : undefined)
 
 const isLive = ({ deadline }: State, t: number): boolean =>
   deadline === null || deadline === undefined || deadline > t
@@ -176,8 +215,14 @@ const mayBeLive = (state: State | null, t: number, indeterminate: readonly FillO
  * since expired.
  * - A conditional operation can only explain the loss of the version that it expected.
  * - An unconditional operation takes effect at most once, so each can explain only one loss.
+ * - The repeats of a `del` explain the loss of any number of loaded entries.
  */
-function explainsLoss({ version }: State, indeterminate: readonly FillOperation[], losses: Losses): boolean {
+function explainsLoss(
+  { version, loadedMs }: State,
+  indeterminate: readonly FillOperation[],
+  losses: Losses,
+): boolean {
+  if (loadedMs !== undefined && loadedMs <= losses.repeatedUntilMs) return true
   if (indeterminate.some(({ expectedVersion }) => expectedVersion === version)) return true
   losses.explained += 1
   return indeterminate.filter(({ expectedVersion }) => expectedVersion === null).length >= losses.explained

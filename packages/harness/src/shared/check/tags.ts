@@ -45,7 +45,7 @@ export class TagChecker {
   #revisions: Revisions
   /** The highest revisions whose invalidation was acknowledged. Replaced and never modified, so that a read can keep a snapshot. */
   #acknowledged: Floors
-  /** The same for each client's failed invalidations, if it uses `retryInvalidations`. */
+  /** The same for each client's failed invalidations, unless it turns `retryInvalidations` off. */
   readonly #kept = new Map<object | undefined, Floors>()
 
   constructor(tags: readonly string[]) {

@@ -19,6 +19,8 @@ export class ClientHost {
   readonly runtime: HostRuntime
   /** Called as soon as the program resumes from a pause, before any frame is delivered or timer fires. */
   resumed: () => void = () => {}
+  /** Called with each frame that the client sends, before any fault delays it. */
+  sending: ((address: string, frame: Uint8Array) => void) | null = null
   readonly #base: HostRuntime
   readonly #program: Valve
   readonly #in: Valve
@@ -241,7 +243,10 @@ export class ClientHost {
       get isReached() {
         return connection.isReached === true
       },
-      send: (frame) => leave(() => connection.send(frame)),
+      send: (frame) => {
+        this.sending?.(address, frame)
+        leave(() => connection.send(frame))
+      },
       close: () => {
         isClosed = true
         leave(() => connection.close())

@@ -51,7 +51,10 @@ export async function executeOn(
   } catch (error) {
     // Any other error is a bug in the client, and must not be recorded as an operation that did not happen.
     if (!(error instanceof QuorateError)) throw error
-    return unanswered(error.outcome === 'not-done' ? 'fail' : 'info', error.code)
+    // A `del` that the client will repeat rejects as `unknown`. A repeat spares every entry that these operations write, so only the first
+    // attempt counts. Otherwise a repeat that removed such an entry would pass for that attempt.
+    const { outcome } = (operation.f === 'del' ? events[0] : undefined) ?? error
+    return unanswered(outcome === 'not-done' ? 'fail' : 'info', error.code)
   }
 }
 

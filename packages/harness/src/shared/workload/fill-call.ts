@@ -172,7 +172,8 @@ export class FillCall {
       const intent = this.#intents.find((one) => one.key === key && (one.f === 'del') === (op === 'del'))
       if (intent === undefined) return this.#violate(`sent an unexpected ${op} for ${key}`)
       const applied = result?.type === 'written' || (result?.type === 'deleted' && result.existed)
-      this.#record(intent, { ...common, applied })
+      const isKept = this.#plan.f === 'del' && type !== 'ok'
+      this.#record(intent, { ...common, applied, ...(isKept && { keptMs: this.#options.clock.nowMs() }) })
       this.#onWrite(intent, result)
     }
     this.#sinceMs = this.#options.clock.nowMs()

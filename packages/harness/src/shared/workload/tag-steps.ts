@@ -38,7 +38,7 @@ export interface TagRun {
   readonly saved: (readonly [key: string, bytes: Uint8Array])[]
   /** The slot epochs in which an invalidation was acknowledged. Each move of the slot with the tag state starts a new epoch. */
   readonly epochs: Set<number>
-  /** How many workers have started. Every second one uses `retryInvalidations`. */
+  /** How many workers have started. Every second one turns `retryInvalidations` off. */
   workers: number
   /** The failed invalidations that a client has kept. */
   kept: number
@@ -58,7 +58,10 @@ export class TagSteps {
     this.#worker = worker
     run.workers += 1
     this.#retries = run.workers % 2 === 0
-    this.#entries = cacheOf(worker.client).keyspace(PREFIX, { tagScope, retryInvalidations: this.#retries })
+    this.#entries = cacheOf(worker.client).keyspace(PREFIX, {
+      tagScope,
+      ...(!this.#retries && { retryInvalidations: false }),
+    })
     this.#raw = cacheOf(worker.client).keyspace(PREFIX, { codec: 'raw' })
   }
 

@@ -1,7 +1,7 @@
 // Clients read and invalidate tagged entries, while tag state is lost and old entries are restored.
 //
 // check/tags.ts judges the reads. A read may show an older revision only if the invalidation was soft and the read accepts stale values.
-// Every second worker uses `retryInvalidations`, so its client's reads must also obey its failed invalidations.
+// A client's reads must also obey its failed invalidations, except those of every second worker, which turns `retryInvalidations` off.
 //
 // The clients use known and late tags, inherited tags, `set` with `since`, scans, all three consistencies and `invalidateAll`. They also
 // delete state keys, and write back the bytes of old entries, as a restore does. Seeds with a size limit evict state, and the state lies

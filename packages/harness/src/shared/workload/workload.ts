@@ -46,7 +46,7 @@ export interface SimulatedLoad {
   readonly isExclusive?: boolean
   /** If true, all nodes of a run that requests this workload stand in regions of their own. Default false. */
   readonly needsDistance?: boolean
-  /** If true, a run that requests this workload has `context.applied`, and the newest level unless it upgrades. Default false. */
+  /** If true, a run that requests this workload has `context.applied`, the newest level unless it upgrades, and no `combined`. */
   readonly readsChanges?: boolean
   /** If set, a run that requests this workload has a size limit that a few values of this size fill, and omits `combined`. */
   readonly valueBytesMax?: number
@@ -92,6 +92,8 @@ export interface RunContext {
   readonly evictions?: readonly Operation[] | undefined
   /** The changes that the shards have applied so far. Present only in the simulator, and only with `readsChanges`. */
   readonly applied?: Pick<AppliedChanges, 'of'> | undefined
+  /** True in a simulated run whose level rises amid the faults. Default false. */
+  readonly isUpgrading?: boolean
   /** True in a simulated run in which most programs are large. Default false. */
   readonly hasLargePrograms?: boolean
   /** How Redis workloads connect. Only the simulator varies it. */

@@ -18,6 +18,7 @@ import { overload } from './overload.ts'
 import { evictingDatabase } from './evicting-database.ts'
 import { queues } from './queues.ts'
 import { readers } from './readers.ts'
+import { removals } from './removals.ts'
 import { resends } from './resends.ts'
 import { scan } from './scan.ts'
 import { scripts } from './scripts.ts'
@@ -104,4 +105,5 @@ export const workloads: readonly Workload[] = [
   keptEntries,
   wholeCommands,
   writeOrder,
+  removals,
 ]

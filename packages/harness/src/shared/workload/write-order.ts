@@ -1,8 +1,8 @@
 // Each client calls series of writes on a few keys of its own, and awaits none before it calls the next. `../check/write-order.ts` judges
 // their order by the logs. A tagged value must also be gone after the same client's later `invalidate`.
 //
-// Some writes are aborted or have short timeouts. In the middle of a series, the client's connections may stall, break or slow down. The
-// cache is small enough that the nodes refuse some pinned writes.
+// Some writes are aborted or have short timeouts. In the middle of a series, the client's connections may stall, break or slow down, and a
+// shard may lose its session. The cache is small enough that the nodes refuse some pinned writes.
 //
 // After the faults, each surviving client calls one more series with every form of write, and all must succeed. A series of plain writes
 // of one key must then take about as long as one write.
@@ -11,8 +11,10 @@ import { checkWriteOrder } from '../check/write-order.ts'
 import { keysOf, registerShape } from '../history/plan.ts'
 import type { ClientHost } from '../lab/client-host.ts'
 import type { FaultHandle } from '../lab/network.ts'
-import type { Clients } from './clients.ts'
+
+import { loseNextSession } from '../lab/session-loss.ts'
 import { HostFaults } from './host-faults.ts'
+import { type LastingClients, repeatAndLast } from './lasting-clients.ts'
 import { untilAnswered } from './program-calls.ts'
 import type { Worker } from './worker.ts'
 import { type Load, requireCoverage, type Tally, type Workload, type WorkloadContext } from './workload.ts'
@@ -37,6 +39,7 @@ const GAP_PROBABILITY = 0.3
 const GAP_MS = [1, 300] as const
 /** The probability for each write that a fault of the client's connections begins just before it. */
 const LINK_FAULT_PROBABILITY = 0.02
+const SESSION_LOSS_PROBABILITY = 0.015
 /** The longer stalls outlast the client's patience with a silent connection. */
 const STALL_MS = [20, 2_500] as const
 const SLOW_ROUND_TRIP_MS = [5, 400] as const
@@ -72,16 +75,14 @@ class OrderLoad implements Load {
   readonly #context: WorkloadContext
   readonly #run: SeriesRun = { writes: new Map(), lastId: 0 }
   readonly #writers = new Map<Worker, SeriesWriter>()
-  /** The latest series of each client. That of a crashed client never ends. */
-  readonly #series = new Map<Worker, Promise<void>>()
+
   readonly #violations: Violation[] = []
   readonly #faults: HostFaults
   #healed: Promise<void> = Promise.resolve()
-  #clients: Clients | null = null
+  #clients: LastingClients | null = null
   /** The calls that have succeeded before `stop`. */
   #acknowledged = 0
   #linkFaults = 0
-  #isStopped = false
 
   constructor(context: WorkloadContext) {
     this.#context = context
@@ -89,28 +90,20 @@ class OrderLoad implements Load {
   }
 
   async start(): Promise<this> {
-    const step = async (worker: Worker): Promise<void> => {
-      if (this.#isStopped) return
-      const series = this.#callSeries(this.#writerOf(worker))
-      this.#series.set(worker, series)
-      await series
-    }
-    this.#clients = await this.#context.repeat('write-order', step, { hasHosts: true, thinkMs: 1 })
+    const step = (worker: Worker): Promise<void> => this.#callSeries(this.#writerOf(worker))
+    this.#clients = await repeatAndLast(this.#context, 'write-order', step, { thinkMs: 1 })
     this.#healed = this.#faults.run()
     return this
   }
 
-  /** Keeps the clients open for `recover`, which would otherwise miss a key that the faults have left waiting for ever. */
   async stop(): Promise<void> {
-    this.#isStopped = true
     this.#faults.stop()
-    await this.#healed
-    await Promise.all(this.#survivors.map(async ({ worker }) => this.#series.get(worker)))
+    await Promise.all([this.#healed, this.#clients?.stop()])
   }
 
   async recover(): Promise<void> {
-    for (const writer of this.#survivors) await this.#checkLiveness(writer)
-    await this.#clients?.stop()
+    for (const worker of this.#clients?.survivors() ?? []) await this.#checkLiveness(this.#writerOf(worker))
+    await this.#clients?.close()
   }
 
   async judge(): Promise<Violation[]> {
@@ -142,10 +135,6 @@ class OrderLoad implements Load {
     return counts
   }
 
-  get #survivors(): SeriesWriter[] {
-    return [...this.#writers.values()].filter(({ worker }) => worker.host?.isKilled !== true)
-  }
-
   #writerOf(worker: Worker): SeriesWriter {
     let writer = this.#writers.get(worker)
     if (writer === undefined) {
@@ -164,6 +153,7 @@ class OrderLoad implements Load {
     let fault: Promise<void> | undefined
     for (let left = random.wholeOfAnyScale(...SERIES_LENGTH); left > 0; left -= 1) {
       if (host !== null && random.chance(LINK_FAULT_PROBABILITY)) fault ??= this.#impairLinks(host)
+      if (host !== null && random.chance(SESSION_LOSS_PROBABILITY)) loseNextSession(host)
       const target = random.chance(SAME_KEY_PROBABILITY) ? usual : random.pick(writer.targets)
       calls.push(writer.write(random.pick(weightedForms), target, true))
       if (random.chance(GAP_PROBABILITY)) await clock.sleep(random.wholeOfAnyScale(...GAP_MS))
@@ -172,6 +162,7 @@ class OrderLoad implements Load {
     this.#acknowledged += errors.filter((error) => error === null).length
     await this.#checkInvalidated(writer)
     await fault
+    if (host !== null) host.sending = null
   }
 
   async #impairLinks(host: ClientHost): Promise<void> {

@@ -64,6 +64,7 @@ export class ClientFleet {
   readonly #batches: BatchTally = {}
   #evictions: WorkloadContext['evictions']
   #largeProgramShare = 0
+  #isUpgrading = false
   #tenant = defaultTenant
   #workloads: readonly Workload[] = []
   /** The number of reads outside the prefixes of the token that the nodes have refused. */
@@ -88,8 +89,13 @@ export class ClientFleet {
   start(
     mix: readonly DrawnWorkload[],
     evictions: WorkloadContext['evictions'],
-    { largeProgramShare = 0, tenant = defaultTenant }: Pick<RunPlan, 'largeProgramShare' | 'tenant'> = {},
+    {
+      largeProgramShare = 0,
+      tenant = defaultTenant,
+      raiseAtMs,
+    }: Pick<RunPlan, 'largeProgramShare' | 'tenant' | 'raiseAtMs'> = {},
   ): void {
+    this.#isUpgrading = raiseAtMs !== undefined
     this.#tenant = tenant
     this.#workloads = mix.map(({ workload }) => workload)
     this.#largeProgramShare = largeProgramShare
@@ -234,6 +240,7 @@ export class ClientFleet {
       tenant: this.#tenant,
       evictions: this.#evictions,
       applied: this.#invariants.applied,
+      isUpgrading: this.#isUpgrading,
       hasLargePrograms: this.#largeProgramShare > 0,
       repeat: (name, step, options) => {
         const group = new ClientGroup(clientWorld, name, step, { count: clients, ...options })

@@ -316,8 +316,8 @@ class SeedRun {
     // Workloads with programs skip this extra load, because their final writes already show that the cluster has healed.
     // With `grow`, the load has already continued until the end of the drains.
     if (this.#plan.programSlots !== undefined || this.#growth !== null) return false
-    // Large values are expensive, so their load continues only if faults have kept it from its minimum.
-    return this.#plan.hasLargeValues !== true || !this.#hasDoneEnough()
+    // The other loads without `combined` are expensive, so they continue only if faults have kept them from their minimum.
+    return !hasOwnLoad(this.#plan) || !this.#hasDoneEnough()
   }
 
   /** A fault counts once it is healed. In a short run, all faults may miss, or one may keep the cluster down throughout. */

@@ -162,7 +162,7 @@ export function drawWorkloads(seed: number, plan: RunPlan, overrides: RunOverrid
 
 /** Returns true if the requested workloads make their own native calls, so that the run needs no `combined`. Such runs are short. */
 export const hasOwnLoad = (plan: RunPlan): boolean =>
-  plan.programSlots !== undefined || plan.hasLargeValues === true
+  plan.programSlots !== undefined || plan.hasLargeValues === true || plan.recordsChanges === true
 
 const judgesEvictions = ({ simulated }: Workload): boolean => simulated?.judgesEvictions === true
 

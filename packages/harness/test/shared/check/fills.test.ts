@@ -65,6 +65,19 @@ describe('fill histories', () => {
     expect(messages(...filled, evict(3, 2), miss(60, 3))).toEqual([])
   })
 
+  it('the fill checker lets a failed del remove loaded entries until its client reads again, and no other', () => {
+    const failed: FillOperation = { ...unknown(del(0, 0)), process: 'f2.1', type: 'fail', keptMs: 1 }
+    const twice = [hold(2, 1), miss(3, 2), hold(4, 3), keep(5, 4, 3), miss(6, 5)]
+    expect(messages(failed, ...twice)).toEqual([])
+    expect(messages({ ...failed, keptMs: 4 }, ...twice)).toEqual([
+      expect.stringContaining('version 1 is gone'),
+    ])
+    expect(messages(failed, put(2, 1), miss(3, 2))).toEqual([expect.stringContaining('version 1 is gone')])
+    expect(messages(failed, ...twice, { ...miss(3.2, 2), process: 'f2.2' })).toEqual([
+      expect.stringContaining('version 4 is gone'),
+    ])
+  })
+
   it('the fill checker reports a value that disappears before its deadline without a reason', () => {
     const kept = [hold(2, 1), keep(30, 2, 1, 50)]
     expect(messages(...kept, miss(79, 2))).toEqual(['version 2 is gone at 79, before its deadline 80'])

@@ -31,7 +31,7 @@ function judge(calls: readonly Call[], changes: readonly Change[]): string {
       ? { outcome: 'ok', answer: { version: Math.floor(end), mayHaveChanged: Number.isInteger(end) } }
       : { outcome: end, answer: null }),
   }))
-  const usual = { before: 'value', after: 'value', value: null, ttl: 0, atMs: 0 } as const
+  const usual = { value: null, ttl: 0, atMs: 0 } as const
   const applied = changes.map((change, at) => ({ ...usual, version: at + 1, ...change }))
   return checkWriteOrder('k', writes, applied)
     .map(({ message }) => message)

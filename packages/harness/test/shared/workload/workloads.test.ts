@@ -182,6 +182,7 @@ const names = workloads
         'buffers',
         'whole-commands',
         'write-order',
+        'removals',
       ].includes(name),
   )
 

@@ -213,8 +213,11 @@ it('every workload that the simulator can run has a seed', () => {
   const seeded = new Set(
     Object.values(groups).flatMap((seeds) => seeds.flatMap(({ workload }) => workload.split(','))),
   )
-  // The client does not keep the order of its writes yet.
-  expect(simulated.map(({ name }) => name).filter((name) => !seeded.has(name))).toEqual(['write-order'])
+  // The client does not pass these workloads yet.
+  expect(simulated.map(({ name }) => name).filter((name) => !seeded.has(name))).toEqual([
+    'write-order',
+    'removals',
+  ])
 })
 
 const resultOf = simulateBeforeAll(Object.values(groups).flat())

@@ -24,6 +24,7 @@ import { type DecodePolicy, withFrozen } from './values/cached-value.ts'
 import { type ValueSettings, valueSettings } from './values/settings.ts'
 import { isBuiltIn, withOwnBytes } from './values/value.ts'
 import type { WatchRegistry } from './watch/watch-registry.ts'
+import type { PendingMoments } from './tags/pending-moments.ts'
 
 export interface QuorateCacheOptions extends ValueSettings {
   readonly runtime: ClientRuntime
@@ -50,6 +51,7 @@ export interface QuorateCacheOptions extends ValueSettings {
   readonly isFrozen: boolean
   readonly memory: NearCacheReader | null
   readonly tagScope: TagScope
+  readonly moments: PendingMoments
   readonly retries: InvalidationRetries
   readonly retryInvalidations: RetryInvalidations
   /** The tags of a keyspace; undefined without that option. */

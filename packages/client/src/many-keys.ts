@@ -53,6 +53,7 @@ export async function delMany<K extends Key>(
   const results = await runMany<K, [K, boolean | QuorateError]>(clientOperations, distinctKeys(keys), {
     start: async (key) => [key, await del(key, each)],
     recover: (error, key) => [key, namedError(failureOfKey(error), 'delMany', key)],
+    keyOf: (key) => key,
   })
   return new Map(results)
 }

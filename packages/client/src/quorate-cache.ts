@@ -10,7 +10,7 @@ import type { GetOrSetOptions, LoadContext, Loader } from './api/get-or-set-opti
 import { warnOfUnknownOptions } from './api/ignored-options.ts'
 import { keyBytes, keyName } from './api/key.ts'
 import type { Keyspace, KeyspaceOptions } from './api/keyspace.ts'
-import { distinctEntries } from './api/lists.ts'
+import { distinctEntries, distinctKeys } from './api/lists.ts'
 import type { LeadOptions, Lock, LockedWork, LockOptions } from './api/lock.ts'
 import { namedError, nameInPlace, tryCall, withNamedRejection } from './api/named-error.ts'
 import { checkOptions } from './api/option-rules.ts'
@@ -240,7 +240,7 @@ export class QuorateCache extends RawCache implements Client {
         this.#tagged.applyTo(rest)
           ? this.#tagged.setMany([...wanted], rest)
           : writeMany(this.#operations, [...wanted], (key, value) => this.#keys.set(key, value, rest))
-      const results = this.#gate?.passMany('setMany', wanted.keys(), options, write) ?? write(options)
+      const results = this.#gate?.passMany('setMany', [...wanted.keys()], options, write) ?? write(options)
       return results.then(requireAllKeys)
     })
   }
@@ -249,11 +249,14 @@ export class QuorateCache extends RawCache implements Client {
     keys: Iterable<K>,
     options: OperationOptions<Duration> = {},
   ): Promise<Map<K, boolean>> {
-    const remove = (rest: typeof options): Promise<Map<K, boolean | QuorateError>> =>
-      this.#delMany(keys, rest)
-    return this.#compoundCall('delMany', undefined, options, () =>
-      (this.#gate?.passMany('delMany', keys, options, remove) ?? remove(options)).then(requireAllKeys),
-    )
+    return this.#compoundCall('delMany', undefined, options, () => {
+      const gate = this.#gate
+      if (gate === undefined) return this.#delMany(keys, options).then(requireAllKeys)
+      const wanted = distinctKeys(keys)
+      return gate
+        .passMany('delMany', wanted, options, (rest) => this.#delMany(wanted, rest))
+        .then(requireAllKeys)
+    })
   }
 
   readonly #delMany = <K extends Key>(

@@ -26,6 +26,7 @@ import { EVERY_TAG } from './tags/pending-invalidations.ts'
 import { isRefilled } from './tags/refilled-option.ts'
 import { formatMoment, parseMoment, type Prepared } from './tags/tag-scope.ts'
 import { encodeUserValue, resolveCodec } from './values/value.ts'
+import type { InPlace } from './calls/write-order.ts'
 
 /** Adds the tag header to an encoded value. */
 type Tagger = (value: Value) => Value
@@ -56,7 +57,7 @@ export class TaggedWrites {
     // Copy the key and the value, because the caller or the codec may reuse their arrays before the write starts.
     const bytes = keyBytes(key)
     const { value } = withOwnValue(body)
-    return this.#prepared(options, async (tagger, rest) =>
+    return this.#prepared([bytes], options, async (tagger, rest) =>
       this.#options.operations.run(bytes, { ...body, value: tagger(value) }, rest, this.#reads.conditional),
     )
   }
@@ -67,7 +68,8 @@ export class TaggedWrites {
     options: SetOptions<Duration>,
   ): Promise<Map<K, Written | QuorateError>> {
     const { operations, clientOperations, codec } = this.#options
-    return this.#prepared(options, (tagger, rest) =>
+    const keys = entries.map(([key]) => key)
+    return this.#prepared(keys, options, (tagger, rest) =>
       writeMany(clientOperations, entries, (key, value) => {
         const body = setBody(value, codec, rest)
         return operations.run(
@@ -85,14 +87,16 @@ export class TaggedWrites {
   }
 
   /**
-   * Refills the tags and settles the moment, and then calls `write` with options that hold the remaining time.
+   * Refills the tags and settles the moment, and then calls `write` with options that hold the remaining time. Later writes of the
+   * keys, and later invalidations of the tags, wait meanwhile.
    * @throws QuorateError `ARGUMENT_INVALID`, `not-done`.
    */
   #prepared<T>(
+    keys: readonly Key[],
     options: SetOptions<Duration>,
     write: (tagger: Tagger, rest: SetOptions<Duration>) => Promise<T>,
   ): Promise<T> {
-    const { tagScope } = this.#options
+    const { tagScope, moments, calls } = this.#options
     const tags = this.#reads.tagsOf(options)
     const since = options.since === undefined ? undefined : parseMoment(options.since)
     const allowStale = checkedFlag(options.allowStale ?? false, 'allowStale')
@@ -109,16 +113,21 @@ export class TaggedWrites {
         'take the moment from the cache or keyspace that writes the entry',
       )
     }
-    return this.#withDeadline(options, async (deadline) => {
-      const { stamp, written: refills } = await deadline.race(prepare(deadline.callOptions().timeout))
+    const run = async (deadline: DeadlineScope, inPlace: InPlace): Promise<T> => {
+      const preparing = deadline.race(prepare(deadline.callOptions().timeout))
+      if (since === undefined) moments.add(tagScope.name, tags, preparing)
+      const { stamp, written: refills } = await preparing
       // The raw codec applies the size limit to the value together with its header.
       const tagger: Tagger = (value) =>
         encodeUserValue(encodeTaggedValue({ ...stamp, tags, value }), resolveCodec('raw'))
-      const result = await write(tagger, { ...options, tags, ...deadline.callOptions() })
+      const result = await inPlace(() => write(tagger, { ...options, tags, ...deadline.callOptions() }))
       // The write's outcome is known, so a refill that is late must not reject it.
       await deadline.race(refills).catch(() => undefined)
       return result
-    })
+    }
+    return calls.order.reserving(keys, (inPlace) =>
+      this.#withDeadline(options, (deadline) => run(deadline, inPlace)),
+    )
   }
 
   async invalidate(tags: string | readonly string[], options: InvalidateOptions<Duration>): Promise<void> {
@@ -127,15 +136,21 @@ export class TaggedWrites {
     checkedFlag(stale, 'stale')
     const { tagScope, retries, retryInvalidations } = this.#options
     return retries.run(tagScope, retryInvalidations, { tags: list, kind: stale ? 'soft' : 'hard' }, () =>
-      this.#withDeadline(options, (deadline) => tagScope.invalidate(list, stale, rest, deadline)),
+      this.#withDeadline(options, async (deadline) => {
+        const earlier = this.#options.moments.before(tagScope.name, list)
+        if (earlier !== null) await deadline.race(earlier)
+        return tagScope.invalidate(list, stale, rest, deadline)
+      }),
     )
   }
 
   invalidateAll(options: OperationOptions<Duration>): Promise<void> {
     const { tagScope, retries, retryInvalidations } = this.#options
-    return retries.run(tagScope, retryInvalidations, { tags: [EVERY_TAG], kind: 'hard' }, () =>
-      tagScope.invalidateAll(options),
-    )
+    return retries.run(tagScope, retryInvalidations, { tags: [EVERY_TAG], kind: 'hard' }, async () => {
+      const earlier = this.#options.moments.before(tagScope.name, [EVERY_TAG])
+      if (earlier !== null) await this.#withDeadline(options, (deadline) => deadline.race(earlier))
+      return tagScope.invalidateAll(options)
+    })
   }
 
   async moment(options: OperationOptions<Duration>): Promise<Moment> {

@@ -23,10 +23,11 @@ import type { Topology } from '../route/topology.ts'
 import type { Alarm, AlarmStep } from '../time/timer-wheel.ts'
 import { type DraftOwner, NO_DRAFT } from './drafts.ts'
 import type { Age, AppliedAnswer, Failure } from './outcome.ts'
-import type { Session } from './session.ts'
+import type { Abandoned, Session } from './session.ts'
 import type { QueueEntry, WindowedWrite, WriteWindow } from './write-window.ts'
 import type { PrecedingCommands } from '../api/command-sequence.ts'
 import type { OperationBody } from './operation-body.ts'
+import type { Place } from './key-queues.ts'
 
 /** The maximum number of a transaction's keys that an error message lists. */
 const KEYS_NAMED_MAX = 10
@@ -42,6 +43,8 @@ export interface NearReadOptions {
   readonly known: Extract<Result, { type: 'entry' }> | null
   readonly remembers: boolean
 }
+
+export type WritePlace = Place<Call, Abandoned>
 
 /** A call's search for the leader of `group`, which began at the monotonic time `since`. */
 interface LeaderWait {
@@ -90,6 +93,16 @@ export abstract class Call implements DraftOwner {
   /** Only `WriteWindow` changes these two. A call that waits there is in the phase `backoff`. */
   window: WriteWindow<Call> | null = null
   queueEntry: QueueEntry<Call> | null = null
+  /** Only `WriteOrder` changes these five. Null for a call that needs no order; otherwise its place in the queue of its first key. */
+  place: WritePlace | null = null
+  /** The place of the earlier write for which the call is held. It is then in the phase `backoff`. */
+  blocker: WritePlace | null = null
+  /** The session of the earlier write of the key, in which this one must be sent. */
+  wantedSession: Session | null = null
+  /** The `Command.predecessor` of the latest attempt; 0 = none. */
+  predecessor = 0
+  /** True if the latest attempt follows one that was refused. */
+  willBeRefused = false
   /** The request that carries the latest attempt. Only this attempt can trigger a retry, but older attempts may still deliver an answer. */
   request: Request | null = null
   /** When the latest attempt times out or the deadline passes, whichever is first. Monotonic time in whole ms. */

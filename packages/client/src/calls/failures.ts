@@ -17,7 +17,11 @@ export const windowFull: Failure = {
   code: 'TIMEOUT',
   message: `${timedOut.message} while the write waited for this client's earlier writes to its shard`,
 }
-/** The same while the shard was answering. The cause lets `isWriteRefused` tell that from an outage. */
+export const behindEarlierWrite: Failure = {
+  code: 'TIMEOUT',
+  message: `${timedOut.message} while the write waited for this client's earlier write of its key`,
+}
+/** Like `windowFull`, while the shard was answering. The cause lets `isWriteRefused` tell that from an outage. */
 export const windowBusy = (): Failure => ({
   ...windowFull,
   cause: new QuorateError(

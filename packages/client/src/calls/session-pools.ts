@@ -55,16 +55,12 @@ export class SessionPool {
     return this.#sessions
   }
 
-  /** Assigns the call a sequence number from the first session that has one left. Returns false if a new session has to be opened. */
+  /** Assigns the call a sequence number from its wanted session, or the first that has one left. Returns false if a new session has to be opened. */
   assignSequence(call: Call): boolean {
     if (call.session !== null) assert.fail('a call would be executed under two sequence numbers')
-    for (const session of this.#sessions) {
-      const sequence = session.mayHaveExpired ? null : session.take(call.commands)
-      if (sequence === null) continue
-      call.session = session
-      call.sequence = sequence
-      return true
-    }
+    if (call.wantedSession?.id.group === this.group && assignFrom(call.wantedSession, call)) return true
+    for (const session of this.#sessions)
+      if (!session.mayHaveExpired && assignFrom(session, call)) return true
     return false
   }
 
@@ -83,6 +79,14 @@ export class SessionPool {
     const at = this.#sessions.indexOf(session)
     if (at !== -1) this.#sessions.splice(at, 1)
   }
+}
+
+function assignFrom(session: Session, call: Call): boolean {
+  const sequence = session.take(call.commands)
+  if (sequence === null) return false
+  call.session = session
+  call.sequence = sequence
+  return true
 }
 
 export interface OpenSessionCallOwner {

@@ -4,6 +4,13 @@ import type { Clock } from '@quorate/runtime'
 import { SESSION_UNUSED_MS_MAX } from '../limits.ts'
 import type { LogTime } from '../time/not-after.ts'
 
+/** A write that has ended as `unknown`. It may take effect until the monotonic time `until`, unless the shard learns that it is acknowledged. */
+export interface Abandoned {
+  readonly session: Session
+  readonly sequence: number
+  readonly until: number
+}
+
 export class Session {
   readonly id: SessionId
   /**
@@ -15,6 +22,8 @@ export class Session {
   ackedUpTo: number
   /** Whether the session has expired on the shard, or soon may. An expired session assigns no more sequence numbers. */
   expired = false
+  /** Whether the shard's log has refused the session, so that none of its writes can take effect any more. */
+  hasEnded = false
   /**
    * The latest log time received in this session. Used as a fallback for the first request to a group that has not reported its own log
    * time.
@@ -63,9 +72,13 @@ export class Session {
     return Math.max(monotonicMs, wallMs) >= SESSION_UNUSED_MS_MAX
   }
 
+  hasRoomFor(count: number): boolean {
+    return !this.expired && this.#lastSequence - this.ackedUpTo + count <= limits.sessionWindow
+  }
+
   /** Reserves the next `count` sequence numbers and returns the first, or null if they do not fit in the window above `ackedUpTo`. */
   take(count: number = 1): number | null {
-    if (this.expired || this.#lastSequence - this.ackedUpTo + count > limits.sessionWindow) return null
+    if (!this.hasRoomFor(count)) return null
     const first = this.#lastSequence + 1
     this.#lastSequence += count
     return first

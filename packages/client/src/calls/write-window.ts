@@ -85,6 +85,10 @@ export class QueueEntry<Write> {
   }
 }
 
+/** A dropped write is never sent, and waits for its deadline. */
+export const isDropped = <Write extends WindowedWrite<Write>>({ queueEntry }: Write): boolean =>
+  queueEntry?.isQueued === false
+
 /** The writes of one `setMany`. Only `BATCH_WINDOW_BYTES` of them are queued or in flight at a time, so that other writes can pass the rest. */
 class BatchWindow<Write> {
   readonly waiting: QueueEntry<Write> = new QueueEntry<Write>(null)
@@ -196,6 +200,14 @@ export class WriteWindow<Write extends WindowedWrite<Write>> {
     this.startWaiting(now)
   }
 
+  /** Drops a write that would have to be sent again, if it is late by now. The owner must then release its sequence number. */
+  dropsIfLate(write: Write, now: number): boolean {
+    if (!write.needsRoom || !this.#isLate(write, now)) return false
+    this.#bytes -= write.length
+    write.queueEntry = new QueueEntry(write)
+    return true
+  }
+
   /** Queues the writes of the batch that fit into its window after one of them has ended. */
   #advanceBatchWindow({ id, bytes }: NonNullable<Write['batch']>): void {
     const window =
@@ -220,12 +232,12 @@ export class WriteWindow<Write extends WindowedWrite<Write>> {
       for (let next = this.#waiting.next; next.write !== null; next = this.#waiting.next) {
         const { write } = next
         if (write.needsRoom && this.#bytes >= this.#bytesMax) return
-        const isDropped =
+        const drops =
           write.needsRoom && (hasLackedSession ? now >= write.deadlineAt : this.#isLate(write, now))
-        if (!isDropped && !this.#take(write)) return
+        if (!drops && !this.#take(write)) return
         next.remove()
         if (next === this.#lastAhead) this.#lastAhead = null
-        if (isDropped) continue
+        if (drops) continue
         write.queueEntry = null
         this.#owner.admitted(write, now)
       }

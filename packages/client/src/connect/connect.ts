@@ -32,6 +32,7 @@ import { findCluster } from './bootstrap.ts'
 import { createDefaultRuntime, processName } from './default-runtime.ts'
 import { fromEnvironment } from './environment.ts'
 import { parseTarget, type ConnectTarget } from './target.ts'
+import { PendingMoments } from '../tags/pending-moments.ts'
 
 /**
  * Connects to the cluster at `QUORATE_ENDPOINTS`, by default to `quorate dev`. Token, TLS and timeout come from the same variables as for
@@ -121,7 +122,6 @@ async function connectTo(
   // A custom runtime may represent another machine, as in a simulation, so do not use this process's name for it.
   const holder = options.runtime === undefined ? processName : (): string => ''
   const scopes = new DeadlineScopes(runtime, work)
-  const waiters = new Waiters(runtime, work)
   const retries = new InvalidationRetries({ runtime, scopes, work, events, timeoutMs })
   return new QuorateCache({
     runtime,
@@ -133,7 +133,7 @@ async function connectTo(
     events,
     work,
     scopes,
-    waiters,
+    waiters: new Waiters(runtime, work),
     locks: new Locks({ runtime, topology, links: calls.links, events, work, timeoutMs, holder }),
     queue: new UpdateQueue(),
     watches: new WatchRegistry({ runtime, topology, links: calls.links, operations, events }),
@@ -144,6 +144,7 @@ async function connectTo(
     isFrozen: false,
     memory,
     tagScope: new TagScope(tagScope, { runtime, operations, topology, memory, retries }),
+    moments: new PendingMoments(),
     retries,
     retryInvalidations,
     tags: undefined,

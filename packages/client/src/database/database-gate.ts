@@ -72,18 +72,29 @@ export class DatabaseGate implements DatabaseAccess {
     })
   }
 
-  /** Like `pass`, for a call that resolves with a result or an error for each key. Only a closed database rejects the whole call. */
+  /** Like `pass`, for writes. Later writes of the keys do not overtake them. */
+  passWrites<T, Options extends Limits>(
+    keys: readonly Key[],
+    options: Options,
+    start: (rest: Options) => Promise<T>,
+  ): Promise<T> {
+    return this.#deps.clientOperations.order.reserving(keys, (inPlace) =>
+      this.pass(options, (rest) => inPlace(() => start(rest))),
+    )
+  }
+
+  /** Like `passWrites`, for a call that resolves with a result or an error for each key. Only a closed database rejects the whole call. */
   async passMany<K extends Key, T, Options extends Limits>(
     method: string,
-    keys: Iterable<K>,
+    keys: readonly K[],
     options: Options,
     start: (rest: Options) => Promise<Map<K, T | QuorateError>>,
   ): Promise<Map<K, T | QuorateError>> {
     try {
-      return await this.pass(options, start)
+      return await this.passWrites(keys, options, start)
     } catch (error) {
       if (this.isOpen || !(error instanceof QuorateError) || WHOLE_CALL_CODES.has(error.code)) throw error
-      return new Map(Array.from(keys, (key) => [key, namedError(error, method, key)]))
+      return new Map(keys.map((key) => [key, namedError(error, method, key)]))
     }
   }
 

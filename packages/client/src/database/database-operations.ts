@@ -60,7 +60,9 @@ export class DatabaseOperations implements KeyOperations {
     const bytes = keyBytes(given)
     const key = typeof given === 'string' ? given : bytes
     const copy = body.op === 'set' ? withOwnValue(body) : body
-    const result = this.#gate.pass(options, (rest) => this.run(key, copy, rest, map))
+    const written =
+      body.op === 'get' ? [] : body.op === 'transact' ? body.changes.map((one) => one.key) : [bytes]
+    const result = this.#gate.passWrites(written, options, (rest) => this.run(key, copy, rest, map))
     return withNamedRejection(result, methodOf(body), singleKeyOf(body, key))
   }
 }

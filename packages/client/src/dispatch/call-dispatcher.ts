@@ -6,6 +6,7 @@ import { Drafts } from '../calls/drafts.ts'
 import {
   afterSent,
   afterUnsent,
+  behindEarlierWrite,
   callAborted,
   clientClosed,
   explain,
@@ -40,6 +41,7 @@ import type { WindowOwner } from '../calls/write-window.ts'
 import { isStaleRead } from '../calls/operation-body.ts'
 import {
   ARRIVING_BACKOFF,
+  BACKOFF_MS_MIN,
   OUTAGE_PAUSE_MS,
   IMMEDIATE_RETRIES_MAX,
   WELCOME_TIMEOUT_MS,
@@ -56,19 +58,27 @@ import type { ClientRuntime } from '../runtime.ts'
 import { type LogTime, tighterTime } from '../time/not-after.ts'
 import { CircuitBreaker, type CircuitBreakerOwner } from './circuit-breaker.ts'
 import { ElectionDetector } from './election-detector.ts'
+import { WriteOrder, type WriteOrderOwner } from '../calls/write-order.ts'
 
 /**
- * A pending call waits for one of three things: its turn in a write window, the end of a backoff, or the result of its latest attempt. Each
+ * A pending call waits for an earlier write of its key, its turn in a write window, the end of a backoff, or the result of its latest attempt. Each
  * wait leads back to `#attempt`, and every call finishes through `#end`.
  */
 export class CallDispatcher
-  implements LinksOwner, DeadlinesOwner, WindowOwner<Call>, OpenSessionCallOwner, CircuitBreakerOwner
+  implements
+    LinksOwner,
+    DeadlinesOwner,
+    WindowOwner<Call>,
+    WriteOrderOwner,
+    OpenSessionCallOwner,
+    CircuitBreakerOwner
 {
   readonly links: Links
   readonly deadlines: Deadlines
   readonly breaker: CircuitBreaker
   readonly elections: ElectionDetector
   readonly drafts: Drafts = new Drafts()
+  readonly order: WriteOrder = new WriteOrder(this)
   readonly #runtime: ClientRuntime
   readonly #topology: Topology
   readonly #events: Events
@@ -116,6 +126,7 @@ export class CallDispatcher
   /** Starts a call. Its timeout is measured from `now`. */
   start(call: Call, now: number): void {
     this.deadlines.enter(call, now)
+    this.order.sweep(now)
     this.#attempt(call, now)
   }
 
@@ -143,10 +154,13 @@ export class CallDispatcher
     const group = this.#targetGroup(call, wanted)
     const address = group === 0 ? null : this.#addressFor(call, group, now)
     if (address === null) return this.#waitForMap(call)
+    if (this.order.holds(call, group, address, now)) return this.#hold(call, now)
     if (call.kind === 'write' && call.session === null) {
       const { window } = this.#sessions.of(group)
-      if (!window.admits(call, call.lastFailure?.code === 'SESSION_EXPIRED'))
-        return this.#waitInWindow(call, now)
+      if (!window.admits(call, call.lastFailure?.code === 'SESSION_EXPIRED')) {
+        this.#wait(call, now + WINDOW_POLL_MS)
+        return this.order.advanced(call)
+      }
     }
     call.phase = 'attempt'
     const settles = call.openAttempts > 0 && (group !== wanted || call.lastFailure?.code === 'MOVED')
@@ -155,6 +169,7 @@ export class CallDispatcher
     const request = link.enqueue(call, group, settles, now)
     const attemptMs = link.state === 'overdue' ? Math.min(call.attemptMs, WELCOME_TIMEOUT_MS) : call.attemptMs
     this.deadlines.awaitAttempt(call, request, Math.min(now + attemptMs, call.deadlineAt))
+    this.order.advanced(call)
   }
 
   /**
@@ -166,7 +181,7 @@ export class CallDispatcher
     const { session } = call
     if (session === null || session.id.group === wanted) return wanted
     if (call.openAttempts > 0) return session.id.group
-    this.#leaveWindow(call)
+    this.leaveWindow(call)
     return wanted
   }
 
@@ -175,9 +190,14 @@ export class CallDispatcher
     return this.#replicas.addressFor(group, (call.triedAddresses ??= new Set()), now)
   }
 
-  #waitInWindow(call: Call, now: number): void {
+  /** No event tells when a session can acknowledge an abandoned write, so a write behind one polls more often. */
+  #hold(call: Call, now: number): void {
+    this.#wait(call, now + (call.blocker?.abandoned === null ? WINDOW_POLL_MS : BACKOFF_MS_MIN))
+  }
+
+  #wait(call: Call, until: number): void {
     call.phase = 'backoff'
-    this.deadlines.pause(call, Math.min(now + WINDOW_POLL_MS, call.deadlineAt))
+    this.deadlines.pause(call, Math.min(until, call.deadlineAt))
   }
 
   #waitForMap(call: Call): void {
@@ -201,12 +221,12 @@ export class CallDispatcher
     return false
   }
 
-  admitted(call: Call, now: number): void {
-    this.#attempt(call, now)
+  admitted(call: Call, now: number = this.now): void {
+    if (!this.#closed) this.#attempt(call, now)
   }
 
   /** Releases an answered or abandoned call's sequence number and its place in the window. The shard may then discard the answer. */
-  #leaveWindow(call: Call): void {
+  leaveWindow(call: Call): void {
     call.session?.finish(call.sequence, call.commands)
     call.session = null
     call.window?.release(call)
@@ -255,8 +275,11 @@ export class CallDispatcher
 
   answered(call: Call, request: Request, answer: Answer, time: LogTime, age: Age): void {
     if (answer.type === 'refused') {
-      if (answer.code === 'MOVED' && request.isMarked) this.#settle(call, request)
-      return this.refused(call, request, answer, null, null)
+      const { code } = answer
+      if (code === 'OUT_OF_ORDER') return this.#repeatInOrder(call, request)
+      if (code === 'SESSION_EXPIRED' && request.session !== null) request.session.hasEnded = true
+      if (code === 'MOVED' && request.isMarked) this.#settle(call, request)
+      return this.refused(call, request, { code }, null, null)
     }
     if (answer.result.type === 'sessionOpened' && call instanceof OpenSessionCall) {
       const { session } = answer.result
@@ -266,7 +289,23 @@ export class CallDispatcher
     }
     // If the answer to a stale read has no age, the node does not support stale reads and performed a linearizable read, so the age is 0.
     const shownAge = age === undefined && isStaleRead(call.how) ? 0 : age
-    if (this.#end(call)) call.applied(answer, request.group, shownAge)
+    // A leader answers at position zero if it has refused a program without logging it.
+    const isExecuted = call.op !== 'program' || answer.position.t !== 0
+    if (this.#end(call, isExecuted)) call.applied(answer, request.group, shownAge)
+  }
+
+  #repeatInOrder(call: Call, request: Request): void {
+    call.openAttempts -= 1
+    if (call.request !== request) return
+    this.order.refused(call)
+    const { window, session } = call
+    // Under overload, the predecessor was refused for its deadline. A second copy of the writes behind it would only be late as well.
+    if (call.openAttempts === 0 && window?.dropsIfLate(call, this.now) === true) {
+      session?.finish(call.sequence, call.commands)
+      call.session = null
+      window.startWaiting()
+    }
+    this.#retry(call, request, true)
   }
 
   /**
@@ -279,7 +318,7 @@ export class CallDispatcher
     call.older = null
     // Keep the attempt in `request` open, because `refused` is called next and decrements the count.
     call.openAttempts = 1
-    this.#leaveWindow(call)
+    this.leaveWindow(call)
   }
 
   refused(
@@ -330,17 +369,19 @@ export class CallDispatcher
     if (this.now >= call.deadlineAt && !call.extendDeadline(this.now)) {
       if (call.queueEntry !== null && call.window !== null)
         call.lastFailure = this.#waitFailure(call, call.window.group)
+      if (call.blocker !== null) call.lastFailure ??= call.blocker.write?.lastFailure ?? behindEarlierWrite
       return this.#timeOut(call, this.now)
     }
     // A wait for room is no sign of an outage, so the circuit breaker must not see it.
     if (call.queueEntry !== null && call.window?.lacksSession === false)
-      return this.#waitInWindow(call, this.now)
+      return this.#wait(call, this.now + WINDOW_POLL_MS)
     if (call.phase === 'attempt' && call.request !== null) this.#timeOutAttempt(call, call.request)
     this.#attempt(call)
   }
 
   /** Returns the reason why the write still waits in the window of this group. */
   #waitFailure(call: Call, group: GroupId): Failure | null {
+    if (call.lastFailure?.reason === 'protected_entries') return call.lastFailure
     const { opening } = this.#sessions.of(group)
     if (opening !== null) return opening.lastFailure ?? call.lastFailure
     const isAnswering = this.#topology.answeredAt(group) > call.deadlineAt - call.timeoutMs
@@ -412,7 +453,7 @@ export class CallDispatcher
       call.openAttempts === 0 &&
       call.request === request
     )
-      this.#leaveWindow(call)
+      this.leaveWindow(call)
     const isArriving = (code === 'OVERLOADED' || code === 'MOVED') && this.#isArriving(call, group)
     call.overloadCount = code === 'OVERLOADED' && !isArriving ? call.overloadCount + 1 : 0
     // The slot is still arriving at the hinted shard and will be served shortly, so shorten the backoff for a call that was just
@@ -438,7 +479,7 @@ export class CallDispatcher
       this.#sessions.of(group).expire(session)
     // Ignore the refusal of an older attempt while the latest attempt is in flight.
     if (call.request !== request) return true
-    if (call.openAttempts === 0) this.#leaveWindow(call)
+    if (call.openAttempts === 0) this.leaveWindow(call)
     else if (failure.code === 'SESSION_EXPIRED') {
       // An earlier attempt may have been executed, and the expired session can no longer confirm it. Fail, because a retry with a new
       // sequence number could execute the write twice.
@@ -477,11 +518,10 @@ export class CallDispatcher
 
   /** Pauses the call before its next attempt, for `fraction` times the normal backoff. */
   #backOff(call: Call, fraction: number = 1): void {
-    call.phase = 'backoff'
     this.drafts.isolate(call)
     call.immediateRetries = 0
     const pauseMs = fraction * backoffMs(call, this.links.failedRounds, this.#runtime.random.next())
-    this.deadlines.pause(call, Math.min(this.now + pauseMs, call.deadlineAt))
+    this.#wait(call, this.now + pauseMs)
   }
 
   // Ending a call.
@@ -496,24 +536,25 @@ export class CallDispatcher
   #failForOutage(call: Call, group: GroupId, outage: Failure, now: number): void {
     if (call.phase !== 'new') return this.fail(call, outage)
     this.breaker.expediteProbe(group, now)
-    call.phase = 'backoff'
-    this.deadlines.pause(call, Math.min(now + OUTAGE_PAUSE_MS, call.deadlineAt))
+    this.#wait(call, now + OUTAGE_PAUSE_MS)
   }
 
   /** Fails the call unless it has already ended. The outcome is `unknown` if an attempt may still take effect. */
   fail(call: Call, failure: Failure): void {
     const outcome = call.openAttempts > 0 && call.kind !== 'read' ? 'unknown' : 'not-done'
-    if (this.#end(call)) call.failed(explain(failure, call.lastFailure, outcome), outcome)
+    if (this.#end(call, false)) call.failed(explain(failure, call.lastFailure, outcome), outcome)
   }
 
   /** Marks the call as done, and releases its alarm, requests and sequence number. Returns false if it was already done. */
-  #end(call: Call): boolean {
+  #end(call: Call, isExecuted: boolean): boolean {
     if (call.done) return false
     call.done = true
     this.elections.callEnded(call)
     this.deadlines.resume(call)
     call.forgetAttempts()
-    this.#leaveWindow(call)
+    if (call.place !== null) this.order.ended(call, isExecuted)
+    this.leaveWindow(call)
+    this.order.startReleased()
     return true
   }
 }

@@ -12,6 +12,8 @@ export interface ManyOperations<Item, Result> {
   readonly recover: (error: unknown, item: Item) => Result
   /** True if the operations carry values and need backpressure: they are then sent only as fast as their shards answer. */
   readonly isQueued?: boolean
+  /** Returns the key that an item writes, so that no later write overtakes an item that has to wait. Reads have none. */
+  readonly keyOf?: (item: Item) => Key
 }
 
 /**
@@ -19,9 +21,9 @@ export interface ManyOperations<Item, Result> {
  * operation waits for an earlier one to finish.
  */
 export function runMany<Item, Result>(
-  operations: Pick<UserOperations, 'isHalfFull' | 'openBatch' | 'inBatch' | 'closeBatch'>,
+  operations: Pick<UserOperations, 'isHalfFull' | 'openBatch' | 'inBatch' | 'closeBatch' | 'order'>,
   items: readonly Item[],
-  { start, recover, isQueued = false }: ManyOperations<Item, Result>,
+  { start, recover, isQueued = false, keyOf }: ManyOperations<Item, Result>,
 ): Promise<Result[]> {
   const batch = operations.openBatch(isQueued)
   return new Promise<Result[]>((resolve, reject) => {
@@ -59,6 +61,8 @@ export function runMany<Item, Result>(
 
     if (items.length === 0) resolve(results)
     else operations.inBatch(batch, startMore)
+    if (keyOf !== undefined && results.length < items.length)
+      batch.reservation = operations.order.reserve(items.slice(results.length).map((item) => keyOf(item)))
   }).finally(() => operations.closeBatch(batch))
 }
 
@@ -73,6 +77,7 @@ export async function writeMany<K extends Key, Result>(
     start: ([key, value]) => promiseTry(() => write(key, value)),
     recover: (error, [key]) => namedError(failureOfKey(error), 'setMany', key),
     isQueued: true,
+    keyOf: ([key]) => key,
   })
   const byKey = new Map<K, Result | QuorateError>()
   entries.forEach(([key], index) => byKey.set(key, results[index] as Result | QuorateError))

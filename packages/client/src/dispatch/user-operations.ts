@@ -46,6 +46,8 @@ import type { CallDispatcher } from './call-dispatcher.ts'
 import type { LargeValues } from './large-values.ts'
 import type { NearCacheReader, NearCacheHit } from './near-cache-reader.ts'
 import { type AnswerMapper, type CallOwner, UserCall } from './user-call.ts'
+import { UNORDERED, type UnorderedOption } from '../api/unordered.ts'
+import type { Reservation, WriteOrder } from '../calls/write-order.ts'
 
 export interface UserOperationsDeps {
   readonly calls: CallDispatcher
@@ -69,12 +71,15 @@ export interface Batch {
   isNew: boolean
   /** A batch is pending work even between two of its operations. */
   readonly generation: Generation
+  /** The places of the writes that could not start at once. */
+  reservation: Reservation | null
 }
 
 /** The operations on a user's keys, which a database changes. */
 export type KeyOperations = Pick<UserOperations, 'run' | 'runCleanup' | 'fromNearCache' | 'page' | 'keyPage'>
 
 export class UserOperations implements CallOwner {
+  readonly order: WriteOrder
   readonly #calls: CallDispatcher
   readonly #work: PendingWork
   readonly #large: LargeValues
@@ -94,6 +99,7 @@ export class UserOperations implements CallOwner {
   #newBatches: Batch[] = []
 
   constructor(options: UserOperationsDeps) {
+    this.order = options.calls.order
     this.#calls = options.calls
     this.#work = options.work
     this.#large = options.large
@@ -132,10 +138,11 @@ export class UserOperations implements CallOwner {
    */
   openBatch(isQueued: boolean): Batch {
     const generation = this.#work.begin()
-    return { startedAt: this.#calls.now, isQueued, isNew: true, generation }
+    return { startedAt: this.#calls.now, isQueued, isNew: true, generation, reservation: null }
   }
 
-  closeBatch({ generation }: Batch): void {
+  closeBatch({ generation, reservation }: Batch): void {
+    if (reservation !== null) this.order.release(reservation)
     this.#work.end(generation)
   }
 
@@ -144,7 +151,8 @@ export class UserOperations implements CallOwner {
     const outer = this.#batch
     this.#batch = batch
     try {
-      start()
+      if (batch.reservation === null) start()
+      else this.order.within(batch.reservation, start)
     } finally {
       this.#batch = outer
     }
@@ -292,6 +300,8 @@ export class UserOperations implements CallOwner {
       call.program = this.#large.prepareWrite(call, new Uint8Array(key), body)
       if (call.program === null) return call.promise as Promise<T>
     }
+    if (body.op !== 'get' && (options as UnorderedOption)[UNORDERED] !== true)
+      this.order.enter(sentFor(call), key, body)
     if (batch === null) this.#send(call, now)
     else this.#enter(call, batch)
     if (signal !== undefined && !sentFor(call).done)

@@ -29,7 +29,12 @@ export class RequestBatcher {
     const isAlone = call.kind === 'open' || call.isUnbatched
     const kind = kindOf(call, group, settles)
     const newest = isAlone ? undefined : this.#newest.get(kind)
-    if (newest !== undefined && newest.group === group && newest.canFit(call)) {
+    if (
+      newest !== undefined &&
+      newest.group === group &&
+      newest.canFit(call) &&
+      this.#keepsOrder(call, newest)
+    ) {
       newest.join(call)
       return newest
     }
@@ -40,6 +45,11 @@ export class RequestBatcher {
     if (isAlone) this.#newest.delete(kind)
     else this.#newest.set(kind, request)
     return request
+  }
+
+  /** The predecessor may be in a later request of another kind, which the call must not overtake. */
+  #keepsOrder({ predecessor, session }: Call, request: Request): boolean {
+    return predecessor === 0 || this.#requests.findLast((one) => one.session === session) === request
   }
 
   /** Empties the batcher, and returns the requests that still contain calls. */

@@ -2,6 +2,7 @@
 import {
   type Answer,
   type ClientReply,
+  PROTOCOL_VERSION,
   type TransactionChange,
   type Command,
   type Condition,
@@ -251,7 +252,7 @@ function receive(cluster: FakeCluster, node: FakeNode, connection: Connection, b
     const { map } = cluster
     const welcome = {
       type: 'welcome',
-      protocol: 2,
+      protocol: PROTOCOL_VERSION,
       clusterId: map.clusterId,
       node: node.name,
       boot: 1,
@@ -431,6 +432,8 @@ function applySection(cluster: FakeCluster, group: FakeGroup, section: Section):
     }
     if (cluster.logTime() > command.notAfter) return refused('LATE')
     if (!isWithin) return refused('SESSION_WINDOW')
+    if (command.predecessor !== undefined && session.answers.get(command.predecessor)?.type !== 'applied')
+      return refused('OUT_OF_ORDER')
     group.executed.push(`${id}/${command.sequence}`)
     const answer = applied(execute(group, command, cluster.logTime()))
     const final = { ...answer, position: positionOf(cluster, group) } as Answer

@@ -62,6 +62,7 @@ const refusalCodes: readonly RefusalCode[] = [
   'LATE',
   'UNKNOWN_COMMAND',
   'SESSIONS_FULL',
+  'OUT_OF_ORDER',
 ]
 
 const TYPE_MASK = 0b0011_1111

@@ -22,6 +22,7 @@ import {
   COMMANDS_HEADER_BYTES,
   SECTION_HEADER_BYTES,
   SECTION_VERSION,
+  SECTION_VERSION_CLASSES,
   sectionKinds,
 } from '../section/section-kind.ts'
 import {
@@ -42,6 +43,7 @@ import {
 } from './client-frame-codec.ts'
 import { writeProgramSection } from './program-codec.ts'
 import { removeClasses } from '../section/section-version.ts'
+import { sequenceField } from '../section/command-layout.ts'
 
 /**
  * The maximum size of a request, excluding its drafts (pre-encoded commands and keys). A request that opens a session has no drafts, and
@@ -62,6 +64,8 @@ export interface SequencedDraft extends DraftLocation {
   readonly extraOffsets?: readonly number[]
   /** The highest `sectionVersionOf` the draft's commands. Default: 1. */
   readonly sectionVersion?: number
+  /** The `Command.predecessor` of all the draft's commands. Default: 0, for none. */
+  readonly predecessor?: number
 }
 
 const NEAR_READS_BYTES = 8
@@ -105,8 +109,13 @@ export class RequestsWriter {
     let count = drafts.length
     let firstSequence = Number.MAX_SAFE_INTEGER
     let version = SECTION_VERSION
-    for (const { sequence, extraOffsets = NONE, sectionVersion = SECTION_VERSION } of drafts) {
-      if (sectionVersion > version) version = sectionVersion
+    for (const {
+      sequence,
+      extraOffsets = NONE,
+      sectionVersion = SECTION_VERSION,
+      predecessor = 0,
+    } of drafts) {
+      if (sectionVersion !== SECTION_VERSION || predecessor !== 0) version = SECTION_VERSION_CLASSES
       if (sequence < firstSequence) firstSequence = sequence
       count += extraOffsets.length
     }
@@ -125,15 +134,15 @@ export class RequestsWriter {
     const end = at + header.draftBytes
     this.#writeDrafts(drafts)
     for (const draft of drafts) {
-      const distance = draft.sequence - firstSequence
-      const { extraOffsets = NONE } = draft
+      const { sequence, extraOffsets = NONE, predecessor = 0 } = draft
       const latest = notAfter(draft)
       if (header.settles === true) markDraft(writer, at, extraOffsets)
-      writer.replaceU32(at + SEQUENCE_OFFSET, distance, 'sequence')
+      writer.replaceU32(at + SEQUENCE_OFFSET, sequenceField(sequence, firstSequence, predecessor), 'sequence')
       writer.replaceNatural(at + NOT_AFTER_OFFSET, latest, 'notAfter')
       for (let index = 0; index < extraOffsets.length; index += 1) {
         const start = at + (extraOffsets[index] ?? 0)
-        writer.replaceU32(start + SEQUENCE_OFFSET, distance + index + 1, 'sequence')
+        const field = sequenceField(sequence + index + 1, firstSequence, predecessor)
+        writer.replaceU32(start + SEQUENCE_OFFSET, field, 'sequence')
         writer.replaceNatural(start + NOT_AFTER_OFFSET, latest, 'notAfter')
       }
       at += draft.length

@@ -181,6 +181,11 @@ export type Command = CommandBody & {
    * afterwards, so the client may safely retry at another shard.
    */
   readonly settles?: true | undefined
+  /**
+   * A lower sequence number of the same session. The shard refuses the command as `OUT_OF_ORDER` unless it stores the answer of an executed
+   * command under that number.
+   */
+  readonly predecessor?: number | undefined
 }
 
 export type Condition =
@@ -430,6 +435,7 @@ export type RefusalCode =
   | 'LATE'
   | 'UNKNOWN_COMMAND'
   | 'SESSIONS_FULL'
+  | 'OUT_OF_ORDER'
 
 export type Result =
   /** The result of a successful set, conditional or not. `version` is the entry's new version. */

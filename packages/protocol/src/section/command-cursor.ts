@@ -4,7 +4,7 @@
  */
 import { BadFrameError } from '../bytes/bad-frame-error.ts'
 import { ByteReader } from '../bytes/byte-reader.ts'
-import { isInteger, isNatural, U8_MAX } from '../bytes/numbers.ts'
+import { isInteger, isNatural, U16_MAX, U8_MAX } from '../bytes/numbers.ts'
 import {
   type Command,
   type Condition,
@@ -79,6 +79,8 @@ export class CommandCursor {
   // Fields of the current command.
   op: Command['op'] = 'set'
   sequence = 0
+  /** `Command.predecessor`; 0 = none. */
+  predecessor = 0
   notAfter = 0
   keyAt = 0
   keyLength = 0
@@ -170,11 +172,10 @@ export class CommandCursor {
     if (op === 'touch' && (flags & HAS_TTL) === 0) this.#fail('touch requires a ttl')
     this.keyLength = view.getUint16(at + 2, true)
     this.valueLength = view.getUint32(at + 4, true)
-    this.sequence = this.#firstSequence + view.getUint32(at + 8, true)
+    this.#readSequence(at + 8)
     if (this.keyLength === 0 || this.keyLength > limits.storedKeyBytes) this.#fail('key length out of range')
     if (this.valueLength !== 0 && op !== 'set' && op !== 'transact')
       this.#fail('this op does not take a value')
-    if (!Number.isSafeInteger(this.sequence)) this.#fail('sequence is not a safe integer')
     this.notAfter = this.#natural(at + 12)
     this.op = op
     this.layout = form
@@ -205,8 +206,9 @@ export class CommandCursor {
 
   /** Returns the current command as an object. Its key and value are views of the payload. */
   command(): Command {
-    const command = this.#unmarked()
-    return this.settles ? { ...command, settles: true } : command
+    const { settles, predecessor } = this
+    const command = predecessor === 0 ? this.#unmarked() : { ...this.#unmarked(), predecessor }
+    return settles ? { ...command, settles } : command
   }
 
   #unmarked(): Command {
@@ -272,6 +274,15 @@ export class CommandCursor {
   /** Returns a plain `Uint8Array` even if the payload is a `Buffer`, because calling `slice` on a `Buffer` view would not copy it. */
   #viewOf(at: number, length: number): Uint8Array {
     return new Uint8Array(this.bytes.buffer, this.bytes.byteOffset + at, length)
+  }
+
+  #readSequence(at: number): void {
+    const field = this.view.getUint32(at, true)
+    const back = this.hasClasses ? field >>> 16 : 0
+    this.sequence = this.#firstSequence + (back === 0 ? field : field & U16_MAX)
+    if (!Number.isSafeInteger(this.sequence)) this.#fail('sequence is not a safe integer')
+    this.predecessor = back === 0 ? 0 : this.sequence - back
+    if (back !== 0 && this.predecessor < 1) this.#fail('predecessor out of range')
   }
 
   /** Reads the optional fields; returns where the key begins. */

@@ -1,5 +1,6 @@
 // The layout of a command within a section: `op u8 | flags u8 | keyLen u16 | valueLen u32 | sequence u32 | notAfter f64 | [ifVersion f64] |
-// [ttl f64] | [operands f64] | key | value`. This file writes commands, and `CommandCursor` reads them.
+// [ttl f64] | [operands f64] | key | value`. In a section of version 2, `sequence u32` is `sequence u16 | predecessor u16`. This file writes
+// commands, and `CommandCursor` reads them.
 import assert from 'node:assert/strict'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
 import {
@@ -25,6 +26,7 @@ import {
   writeOptions,
 } from './command-flags.ts'
 import { changesBytes, writeChanges } from './transaction.ts'
+import { U16_MAX } from '../bytes/numbers.ts'
 
 /** A row of `commandForms`, prepared for the codec. */
 export interface CommandLayout extends Pick<CommandForm, 'code' | 'level'> {
@@ -83,14 +85,23 @@ function valueBytesOf(command: CommandBody): number {
 }
 
 /**
- * Writes a command. `sequenceDelta` is its sequence number minus the section's `firstSequence`. Only the delta is encoded, so that a
- * long-lived session never overflows the 32-bit field.
+ * Returns the 32 bits that hold a command's distances from the section's `firstSequence` and from its predecessor, which is 0 if there is
+ * none. Only distances are encoded, so that a long-lived session never overflows the field.
  */
+export function sequenceField(sequence: number, firstSequence: number, predecessor: number): number {
+  const distance = sequence - firstSequence
+  if (predecessor === 0) return distance
+  if (distance > U16_MAX || predecessor >= sequence || sequence - predecessor > U16_MAX)
+    assert.fail(`the sequence ${sequence} cannot have the predecessor ${predecessor}`)
+  return distance + (sequence - predecessor) * (U16_MAX + 1)
+}
+
+/** Writes a command. `sequence` is the result of `sequenceField`. */
 export function writeCommand(
   writer: ByteWriter,
   key: Uint8Array,
   command: CommandBody,
-  sequenceDelta: number,
+  sequence: number,
   notAfter: number,
   settles = false,
 ): void {
@@ -107,7 +118,7 @@ export function writeCommand(
   writer.u8(flags | (settles ? SETTLES : 0), 'flags')
   writer.u16(key.length, 'key length')
   writer.u32(valueBytesOf(command), 'value length')
-  writer.u32(sequenceDelta, 'sequence')
+  writer.u32(sequence, 'sequence')
   writer.natural(notAfter, 'notAfter')
   if (hasOptions) writeOptions(writer, command)
   else if (command.op !== 'transact') writeOperands(writer, command, operands)

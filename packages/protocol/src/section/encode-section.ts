@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import type { CommandSection, EvictSection, Section } from '../command/command.ts'
 import { limits } from '../limits.ts'
-import { commandBytes, writeCommand } from './command-layout.ts'
+import { commandBytes, sequenceField, writeCommand } from './command-layout.ts'
 import { EFFECTS_HEADER_BYTES, hasSpliceRanges, loggedProgramBytes, writeEffects } from './effects-section.ts'
 import { lockBodyBytes, writeLock } from './lock-section.ts'
 import {
@@ -11,6 +11,7 @@ import {
   EFFECTS_WITH_RANGES,
   EVICT_IN_DATABASES,
   SECTION_HEADER_BYTES,
+  SECTION_VERSION,
   SESSION_BYTES,
   sectionKinds,
   SLOT_BITS_BYTES,
@@ -26,6 +27,7 @@ import {
 } from './slot-sections.ts'
 import { unreachable } from '../unreachable.ts'
 import { versionOfSection } from './section-version.ts'
+import { U16_MAX } from '../bytes/numbers.ts'
 
 /** Returns the length of `encodeSection(section)`, so that callers can split batches to fit `limits.sectionBytes`. */
 export function sectionBytes(section: Section): number {
@@ -168,8 +170,11 @@ function writeCommands(writer: ByteWriter, section: CommandSection): void {
   writer.natural(section.session.version, 'session version')
   writer.natural(section.ackedUpTo, 'ackedUpTo')
   writer.natural(firstSequence, 'sequence')
+  const hasPredecessors = versionOfSection(section) !== SECTION_VERSION
   for (const command of commands) {
-    const { key, sequence, notAfter, settles } = command
-    writeCommand(writer, key, command, sequence - firstSequence, notAfter, settles)
+    const { key, sequence, notAfter, settles, predecessor = 0 } = command
+    if (hasPredecessors && sequence - firstSequence > U16_MAX)
+      assert.fail(`the sequence ${sequence} is too far from the section's first`)
+    writeCommand(writer, key, command, sequenceField(sequence, firstSequence, predecessor), notAfter, settles)
   }
 }

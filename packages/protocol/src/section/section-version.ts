@@ -1,7 +1,8 @@
 // Decides which sections have version 2, and turns such a section into one that older nodes and levels can read.
 //
 // A class only changes the order of eviction, so a write that loses its class is still right. A pin or a kept deadline is a promise, so a
-// command that needs version 2 for one of these is refused instead.
+// command that needs version 2 for one of these is refused instead. A command that loses its predecessor still follows it on its
+// connection, and can overtake it only if the predecessor is refused or lost.
 import assert from 'node:assert/strict'
 import {
   type CommandBody,
@@ -12,7 +13,7 @@ import {
 import type { LoggedEffect } from '../command/program.ts'
 import { CommandCursor } from './command-cursor.ts'
 import { CLASS_MASK } from './command-flags.ts'
-import { FLAGS_OFFSET } from './draft-chunk.ts'
+import { FLAGS_OFFSET, NOT_AFTER_OFFSET, PREDECESSOR_OFFSET } from './draft-chunk.ts'
 import { SECTION_VERSION, SECTION_VERSION_CLASSES, VERSION_AT } from './section-kind.ts'
 import { changeBytes, FIRST_CHANGE_AT } from './transaction.ts'
 
@@ -34,7 +35,9 @@ const isNewerEffect = (effect: LoggedEffect): boolean =>
 export function versionOfSection(section: Section): number {
   const isNewer =
     section.kind === 'commands'
-      ? section.commands.some((command) => sectionVersionOf(command) !== SECTION_VERSION)
+      ? section.commands.some(
+          (one) => one.predecessor !== undefined || sectionVersionOf(one) !== SECTION_VERSION,
+        )
       : section.kind === 'stage'
         ? section.entries.some(({ entryClass }) => entryClass !== undefined)
         : section.kind === 'effects' && section.programs.some(({ effects }) => effects.some(isNewerEffect))
@@ -53,6 +56,7 @@ export function removeClasses(section: Uint8Array): Uint8Array {
   while (cursor.next()) {
     assert(!cursor.needsClassesLevel, 'a command would lose more than its class')
     removeAt(cursor.at)
+    section.fill(0, cursor.at + PREDECESSOR_OFFSET, cursor.at + NOT_AFTER_OFFSET)
     let start = cursor.valueAt + FIRST_CHANGE_AT
     for (const change of cursor.changes ?? []) {
       removeAt(start)

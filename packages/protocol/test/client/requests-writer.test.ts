@@ -175,8 +175,8 @@ function commandDraft(chunk: DraftChunk, command: Command): CommandDraft {
   const offset = chunk.length
   chunk.command(command.key, command)
   const length = commandDraftBytes(command.key, command)
-  const { sequence, notAfter } = command
-  return { chunk, offset, length, sequence, notAfter, sectionVersion: sectionVersionOf(command) }
+  const { sequence, notAfter, predecessor } = command
+  return { chunk, offset, length, sequence, notAfter, predecessor, sectionVersion: sectionVersionOf(command) }
 }
 
 function keyDraft(chunk: DraftChunk, bytes: Uint8Array): DraftLocation {

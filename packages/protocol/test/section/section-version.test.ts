@@ -57,22 +57,25 @@ it.each(Object.entries({ ...needLevel, ...haveClass }))('%s is valid only in ver
   expect(() => validateSection(bytes, { origin: 'client' })).toThrow(/unknown flag|with keeps/)
 })
 
-it('a section has version 2 exactly if it has a class or needs the level, and then a follower sees the level', () => {
+it('a section has version 2 exactly if it has a class or a predecessor or needs the level, and then a follower sees the level', () => {
   fc.assert(
     fc.property(anySection, (section) => {
       const needsLevel = section.kind === 'commands' && section.commands.some(needsClassesLevel)
-      const isNewer = needsLevel || JSON.stringify(section).includes('"entryClass"')
+      const isNewer = needsLevel || /"entryClass"|"predecessor"/.test(JSON.stringify(section))
       const bytes = encodeSection(section)
       expect([bytes[1], levelOfPayload(bytes) === ENTRY_CLASSES_LEVEL]).toEqual([isNewer ? 2 : 1, isNewer])
     }),
   )
 })
 
-it('removing the classes gives the bytes of the same commands without them', () => {
+it('removing the classes and predecessors gives the bytes of the same commands without them', () => {
   fc.assert(
     fc.property(anySection, (section) => {
       fc.pre(section.kind === 'commands' && !section.commands.some(needsClassesLevel))
-      const plain = { ...section, commands: section.commands.map(withoutClass) }
+      const plain = {
+        ...section,
+        commands: section.commands.map((one) => ({ ...withoutClass(one), predecessor: undefined })),
+      }
       expect(removeClasses(encodeSection(section))).toEqual(encodeSection(plain))
       expect(decodeSection(encodeSection(section)).section).toEqual(section)
     }),

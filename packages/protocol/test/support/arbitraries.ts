@@ -117,7 +117,6 @@ function changeOf(own: Uint8Array): fc.Arbitrary<TransactionChange> {
   )
 }
 
-/** The sequences of one section lie within 2^32 of each other. */
 const plainCommandAt = (base: number): fc.Arbitrary<Command> => {
   const common = { sequence: fc.nat(5000).map((step) => base + step), notAfter: natural, key }
   return fc.oneof(
@@ -153,8 +152,12 @@ const plainCommandAt = (base: number): fc.Arbitrary<Command> => {
 
 const commandAt = (base: number): fc.Arbitrary<Command> =>
   fc
-    .tuple(plainCommandAt(base), fc.nat(3))
-    .map(([command, mark]) => (mark === 0 ? { ...command, settles: true } : command))
+    .tuple(plainCommandAt(base), fc.nat(3), fc.option(fc.integer({ min: 1, max: 1_023 }), { freq: 2 }))
+    .map(([plain, mark, back]) => {
+      const command =
+        back === null || back >= plain.sequence ? plain : { ...plain, predecessor: plain.sequence - back }
+      return mark === 0 ? { ...command, settles: true } : command
+    })
 
 const session: fc.Arbitrary<SessionId> = fc.record({ group, version: natural })
 
@@ -399,6 +402,7 @@ const refusals = [
   'LATE',
   'UNKNOWN_COMMAND',
   'SESSIONS_FULL',
+  'OUT_OF_ORDER',
 ] as const
 export const answer: fc.Arbitrary<Answer> = fc.oneof(
   { weight: 3, arbitrary: fc.record({ type: fc.constant('applied' as const), position, result }) },

@@ -120,6 +120,9 @@ function applyCommand(
   const instead = checkAttempt(cursor, owner, session, context)
   if (instead !== null) return instead
   const { epoch } = owner
+  // An acknowledged predecessor does not count, because the client may have given up its number to repeat the write under another.
+  if (cursor.predecessor !== 0 && session.answers.get(cursor.predecessor)?.type !== 'applied')
+    return refused(context, 'OUT_OF_ORDER', epoch)
   // The fast path knows nothing of flushed entries.
   if (
     cursor.op === 'set' &&

@@ -50,6 +50,18 @@ function counted(replica: StateTestReplica): number {
 }
 
 describe('operations', () => {
+  test('a command is executed only while the answer of its predecessor is stored', () => {
+    const replica = started()
+    const after = (sequence: number, predecessor: number): Command => ({ ...incr(sequence), predecessor })
+    const apply = (ackedUpTo: number, ...commands: Command[]): string[] =>
+      codes(replica.append(commandsEntry(1_000, section(1, ackedUpTo, ...commands))))
+    expect(apply(0, after(2, 1), after(3, 2))).toEqual(['OUT_OF_ORDER', 'OUT_OF_ORDER'])
+    expect(apply(0, incr(1), after(2, 1), after(3, 2))).toEqual(['counted', 'counted', 'counted'])
+    // The client has given up the number 4, and may repeat that write under another.
+    expect(apply(4, after(5, 4))).toEqual(['OUT_OF_ORDER'])
+    expect(counted(replica)).toBe(3)
+  })
+
   test('E1 E4 C11 H12: an operation is applied at most once and keeps its answer across retries, reordering and restarts', () => {
     const attempt = fc.record({
       sequence: fc.integer({ min: 1, max: 12 }),

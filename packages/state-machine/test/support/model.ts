@@ -334,15 +334,13 @@ export class ShardModel {
     }
     if (stamp > command.notAfter) return this.#refuse('LATE', epoch)
     if (sequence > session.ackedUpTo + 1024) return this.#refuse('SESSION_WINDOW', epoch)
+    if (command.predecessor !== undefined && session.answers[command.predecessor]?.type !== 'applied')
+      return this.#refuse('OUT_OF_ORDER', epoch)
     const parts: readonly (Command | TransactionChange)[] =
       command.op === 'transact' ? command.changes : [command]
-    if (
-      parts.some(
-        (one) => 'condition' in one && one.condition.type === 'ifVersion' && one.condition.version === 0,
-      )
-    ) {
+    const conditions = parts.flatMap((one) => ('condition' in one ? one.condition : []))
+    if (conditions.some((one) => one.type === 'ifVersion' && one.version === 0))
       return this.#refuse('UNKNOWN_COMMAND', epoch)
-    }
     const result = this.#execute(command)
     const answer = this.#apply(epoch, result)
     session.answers[sequence] = answer

@@ -188,8 +188,11 @@ const command: fc.Arbitrary<Command> = fc.oneof(
 )
 
 const markedCommand: fc.Arbitrary<Command> = fc
-  .tuple(command, fc.nat(2))
-  .map(([one, mark]) => (mark === 0 ? { ...one, settles: true } : one))
+  .tuple(command, fc.nat(2), fc.integer({ min: -9, max: 3 }))
+  .map(([plain, mark, back]) => {
+    const one = back > 0 && back < plain.sequence ? { ...plain, predecessor: plain.sequence - back } : plain
+    return mark === 0 ? { ...one, settles: true } : one
+  })
 
 const group = fc.oneof({ weight: 20, arbitrary: fc.constant(GROUP) }, fc.constant(GROUP + 1))
 /** Runs begin with two sessions, of versions 1 and 2. */

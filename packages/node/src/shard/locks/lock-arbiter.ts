@@ -1,4 +1,5 @@
 // Manages one lock on its shard's leader: the holder, the expiry time and the wait queue (docs/internals/locks.md).
+import assert from 'node:assert/strict'
 import {
   type Answer,
   type LockAcquisitionInfo,
@@ -6,6 +7,7 @@ import {
   type LockSection,
   type LockRequestBody,
   type OverloadReason,
+  type RefusalCode,
   type Result,
 } from '@quorate/protocol'
 import type { Timer, Timers } from '@quorate/runtime'
@@ -230,7 +232,7 @@ export class LockArbiter {
       if (this.#endCode !== null) return refuse(this.#endCode)
       this.#table.advanceSoon(this)
       if (typeof answer === 'string') return refuse(answer)
-      if (answer.type === 'refused') return refuse(answer.code)
+      if (answer.type === 'refused') return refuse(rejectionOf(answer.code))
       const entry = answer.result.type === 'entry' ? answer.result : null
       // If a client has given the lock's key a time to live, the entry is gone before a sweep reports that.
       const isOutdated = this.#held === undefined || (this.#held !== null && entry === null)
@@ -336,7 +338,7 @@ export class LockArbiter {
       if (this.#endCode !== null) return
       this.#table.advanceSoon(this)
       if (typeof answer === 'string') return this.#notProposed(next, answer)
-      if (answer.type === 'refused') return this.#notProposed(next, answer.code)
+      if (answer.type === 'refused') return this.#notProposed(next, rejectionOf(answer.code))
       if (answer.result.type === 'written' && next !== null)
         this.#granted = { token: answer.result.version, waiter: next }
       if (answer.result.type !== 'lost') return
@@ -413,3 +415,6 @@ export class LockArbiter {
     for (const { refused } of this.#readers.splice(0)) refused(code)
   }
 }
+
+const rejectionOf = (code: RefusalCode): Rejection =>
+  code === 'OUT_OF_ORDER' ? assert.fail('a lock has no predecessor') : code

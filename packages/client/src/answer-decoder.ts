@@ -5,6 +5,7 @@ import {
   isPlaceholder,
   isTaggedValue,
   type Value,
+  windowOf,
 } from '@quorate/protocol'
 import { argumentInvalid } from './api/argument-invalid.ts'
 import type { Entry, ConditionalResult, Written } from './api/results.ts'
@@ -14,6 +15,7 @@ import type { KeyState } from './compound/key-handle.ts'
 import type { CachedValue, DecodePolicy } from './values/cached-value.ts'
 import { withKey } from './api/unreadable.ts'
 import { isLargeHead } from './values/large-value.ts'
+import { withinWindow } from './values/stale-window.ts'
 import { decodeUserValue } from './values/value.ts'
 
 export class AnswerDecoder {
@@ -51,13 +53,17 @@ export class AnswerDecoder {
 
   /** Like `seen`, for `update`. Its result would have no moment, and so would escape later invalidations. */
   readonly seenUntagged = (answer: AppliedAnswer, age: Age): KeyState => {
-    const { result } = answer
-    if (result.type === 'entry' && result.value.type === 'bytes' && isTaggedValue(result.value.bytes))
+    const { result, position } = answer
+    if (result.type !== 'entry' || result.value.type !== 'bytes' || !isTaggedValue(result.value.bytes))
+      return this.seen(answer, age)
+    const window = windowOf(result.value)
+    if (window?.tagged !== null)
       throw argumentInvalid(
         'update cannot change an entry with tags',
         'use getEntry, and then set with ifVersion, tags and since',
       )
-    return this.seen(answer, age)
+    const within = withinWindow(answer, window, 0, position.t)
+    return { ...(within === null ? seenWithoutValue(answer) : this.seen(within, age)), hasWindow: true }
   }
 
   readonly conditional = (answer: AppliedAnswer): ConditionalResult => {
@@ -109,6 +115,12 @@ export class AnswerDecoder {
 /** Returns the user-facing expiry fields of an entry. `expiresAt` is 0 if it never expires, and `t` is the log clock time of the read. */
 export function expiryOf(expiresAt: number, t: number): Pick<Entry, 'expiresAt' | 'ttl'> {
   return expiresAt === 0 ? { expiresAt: undefined } : { expiresAt, ttl: expiresAt - t }
+}
+
+/** Returns the state of a key whose entry the reader must not use. */
+export function seenWithoutValue({ result, position: { t } }: AppliedAnswer): KeyState {
+  const { version, value: stored, expiresAt } = result as Extract<typeof result, { type: 'entry' }>
+  return { version, value: undefined, stored, expiresAt, t }
 }
 
 export const written = (answer: AppliedAnswer): Written => ({ applied: true, version: versionOf(answer) })

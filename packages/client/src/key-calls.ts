@@ -18,7 +18,7 @@ import type {
 } from './api/options.ts'
 import { relaxedReadOf } from './api/read-options.ts'
 import type { ConditionalResult, Entry, Written } from './api/results.ts'
-import { setBody } from './api/set-body.ts'
+import { type SetBody, setBody } from './api/set-body.ts'
 import { type Change, type Transacted, wireChanges } from './api/transaction.ts'
 import { checkedTtl } from './api/ttl.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
@@ -28,9 +28,15 @@ import type { KeyOperations } from './dispatch/user-operations.ts'
 import { type ReadKind, TaggedReads } from './tagged-reads.ts'
 import { TaggedWrites } from './tagged-writes.ts'
 import type { Codec } from './values/codec.ts'
+import { STALE_WINDOW, withHeader } from './values/stale-window.ts'
 
 /** Shared default, so that a call without options allocates nothing. */
 export const none = {} as const
+
+const withWindow = (body: SetBody, options: object): SetBody => ({
+  ...body,
+  value: withHeader(body.value, null, options),
+})
 
 export class KeyCalls {
   readonly #options: QuorateCacheOptions
@@ -108,7 +114,7 @@ export class KeyCalls {
       const body = setBody(value, this.#codec, options)
       return this.#tagged.applyTo(options)
         ? withNamedRejection(this.#tagged.set(key, body, options), 'set', key)
-        : this.#write(key, body, options, written)
+        : this.#write(key, STALE_WINDOW in options ? withWindow(body, options) : body, options, written)
     } catch (error) {
       return Promise.reject(namedError(error, 'set', key))
     }

@@ -23,6 +23,7 @@ import { type FillResult, isStale } from './fill/fill.ts'
 import { getOrSet } from './fill/get-or-set.ts'
 import { leaseKeyOf } from './fill/lease.ts'
 import { outerDependencies, outerWork } from './fill/recursion-guard.ts'
+import { withStaleWindow } from './fill/with-stale-window.ts'
 import type { KeyAccess } from './key-access.ts'
 import type { TaggedReads, TagQuery } from './tagged-reads.ts'
 import type { Dependencies } from './tags/dependencies.ts'
@@ -62,7 +63,7 @@ export class ReadThrough {
       // Copy the key before the first `await`, because the caller may modify its array.
       const copied = typeof key === 'string' ? key : keyBytes(key)
       const hit = cached === null ? null : await cached
-      if (hit?.value !== undefined && !isStale(hit, times)) {
+      if (hit?.value !== undefined && (hit.hasWindow || !isStale(hit, times))) {
         report?.('hit')
         return hit.value as V
       }
@@ -106,13 +107,18 @@ export class ReadThrough {
       allowStale: leaseKey !== null && dependent === undefined,
       read,
       dependent,
+      staleMs: times.staleMs,
     }
     const handle = this.#access.of<V>(key, options, body, this.#reads.seen(query))
     const { corrections } = this.#options.calls.links
-    const access = countOnce(handle, corrections, times)
+    const counted = countOnce(handle, corrections, times)
+    const access =
+      times.staleMs > 0 ? withStaleWindow(counted, times.staleMs, waiters.runtime.clock) : counted
     const tags = { scope: tagScope, known, isDeclared: (options.tags ?? this.#options.tags) !== undefined }
-    const leaseAccess =
-      leaseKey && ((): KeyHandle => countNever(this.#access.of(leaseKey, options), corrections))
+    const leaseAccess = (): KeyHandle | null => {
+      const apart = leaseKeyOf(key)
+      return apart && countNever(this.#access.of(apart, options), corrections)
+    }
     if (known.length > 0)
       query.prefetched = tagScope.prefetch(known, {
         read,

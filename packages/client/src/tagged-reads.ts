@@ -1,5 +1,5 @@
-// Checks the tags of the entries that a cache or keyspace reads, and hides the dead ones (docs/internals/tags.md, "Reads"). An untagged
-// entry goes straight to the decoder.
+// Checks the tags of the entries that a cache or keyspace reads, and hides the dead ones (docs/internals/tags.md, "Reads"), and those
+// in their stale windows. An entry without a header goes straight to the decoder.
 import {
   decodeTaggedValue,
   isTagStateKey,
@@ -7,9 +7,14 @@ import {
   KEEPS_TAG_HEADER,
   type ScannedEntry,
   type TaggedValue,
+  unwindowedValue,
   type Value,
+  type WindowedValue,
+  windowIn,
+  windowOf,
+  withoutWindow,
 } from '@quorate/protocol'
-import { AnswerDecoder } from './answer-decoder.ts'
+import { AnswerDecoder, seenWithoutValue } from './answer-decoder.ts'
 import type { Duration } from './api/duration.ts'
 import {
   checkedFlag,
@@ -34,6 +39,7 @@ import { remainingMs, stateReads } from './tags/tag-state-store.ts'
 import { formatMoment, type Freshness, type Prefetched } from './tags/tag-scope.ts'
 import type { CachedValue, DecodePolicy } from './values/cached-value.ts'
 import { isLargeHead } from './values/large-value.ts'
+import { withinWindow } from './values/stale-window.ts'
 import { resolveCodec } from './values/value.ts'
 
 /** The result of a read: that of `get`, `has` or `getEntry`. */
@@ -44,6 +50,8 @@ export interface TagQuery {
   /** Tags to check besides the entry's own. If there are any, an untagged entry is a miss, because it has no moment. */
   readonly tags: readonly string[]
   readonly allowStale: boolean
+  /** For how long after its time to live an entry with a stale window is found. Default: 0. */
+  readonly staleMs?: number
   /** Default: derived from the operation's consistency. */
   readonly read?: ReadBody
   /** The loader that reads. It inherits the tags of the entry. */
@@ -75,10 +83,7 @@ const shapes = {
   seen: {
     decoder: 'seen',
     hit: (seen, _tagged, freshness) => ({ ...seen, freshness }),
-    miss: ({ result, position: { t } }) => {
-      const { version, value: stored, expiresAt } = result as Extract<typeof result, { type: 'entry' }>
-      return { version, value: undefined, stored, expiresAt, t, freshness: 'dead' }
-    },
+    miss: (answer) => ({ ...seenWithoutValue(answer), freshness: 'dead' }),
   } satisfies ResultShape<KeyState>,
 }
 
@@ -92,7 +97,7 @@ export class TaggedReads {
   /** Decodes the value inside a tagged one. It has its own policy object, because the near cache keeps one decoded value per policy. */
   readonly #innerDecoder: AnswerDecoder
   readonly #defaultQuery: TagQuery
-  /** The raw codec returns the stored bytes unless tags are named, so that tools can copy entries. */
+  /** The raw codec returns the stored bytes with their tags unless tags are named, so that tools can copy entries. */
   readonly #isVerbatim: boolean
 
   constructor(options: QuorateCacheOptions, decoder: AnswerDecoder, policy: DecodePolicy) {
@@ -103,9 +108,15 @@ export class TaggedReads {
     this.#isVerbatim =
       options.tags === undefined &&
       (options.codec === resolveCodec('raw') || KEEPS_TAG_HEADER in options.codec)
-    this.value = this.#isVerbatim ? decoder.value : this.#mapper(shapes.value, this.#defaultQuery)
-    this.exists = this.#isVerbatim ? decoder.exists : this.#mapper(shapes.exists, this.#defaultQuery)
-    this.entry = this.#isVerbatim ? decoder.entry : this.#mapper(shapes.entry, this.#defaultQuery)
+    this.value = this.#isVerbatim
+      ? this.#verbatim(shapes.value)
+      : this.#mapper(shapes.value, this.#defaultQuery)
+    this.exists = this.#isVerbatim
+      ? this.#verbatim(shapes.exists)
+      : this.#mapper(shapes.exists, this.#defaultQuery)
+    this.entry = this.#isVerbatim
+      ? this.#verbatim(shapes.entry)
+      : this.#mapper(shapes.entry, this.#defaultQuery)
   }
 
   /** Returns the tags of the keyspace and of the call. @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
@@ -152,19 +163,24 @@ export class TaggedReads {
 
   #seenInMemory(
     tags: readonly string[],
-    answer: AppliedAnswer,
+    stored: AppliedAnswer,
     age: Age,
     cached?: CachedValue,
     options?: OperationOptions<Duration>,
     dependent?: Dependencies,
   ): KeyState | null {
-    const { result, position } = answer
-    if (result.type !== 'entry') return null
-    const tagged = taggedIn(result.value, cached)
-    if (tagged === null && tags.length === 0) return this.#decoder.seen(answer, age, cached)
-    if (tagged !== null && this.#isFreshInMemory(tagged, tags, remainingMs(result.expiresAt, position.t))) {
-      this.#passOn(dependent, tagged, tags)
-      return this.#innerDecoder.seen(unwrapped(answer, tagged), age, cached)
+    const window = windowAt(stored, cached)
+    const answer = window === null ? stored : withinWindow(stored, window, 0, stored.position.t)
+    if (answer?.result.type === 'entry') {
+      const { result, position } = answer
+      const tagged = window === null ? taggedIn(result.value, cached) : window.tagged
+      let seen: KeyState | null = null
+      if (tagged === null) seen = tags.length === 0 ? this.#decoder.seen(answer, age, cached) : null
+      else if (this.#isFreshInMemory(tagged, tags, remainingMs(result.expiresAt, position.t))) {
+        this.#passOn(dependent, tagged, tags)
+        seen = this.#innerDecoder.seen(unwrapped(answer, tagged), age, cached)
+      }
+      if (seen !== null) return window === null ? seen : { ...seen, hasWindow: true }
     }
     traceMiss(options ?? {})
     return null
@@ -172,12 +188,13 @@ export class TaggedReads {
 
   /** Maps the answer to a conditional write. If the condition failed, the current value is shown only if a read would return it. */
   readonly conditional: AnswerMapper<ConditionalResult | Promise<ConditionalResult>> = (
-    answer,
+    stored,
     _age,
     _cached,
     options = {},
     deadlineAt,
   ) => {
+    const answer = lostWithoutWindow(stored)
     const { result } = answer
     if (result.type !== 'lost' || result.value === null || isLargeHead(result.value))
       return this.#decoder.conditional(answer)
@@ -216,10 +233,11 @@ export class TaggedReads {
   async visiblePage(fetched: FetchedPage, options: OperationOptions<Duration>): Promise<FetchedPage> {
     const { page, section, t } = fetched
     if (isTagStateKey(section.prefix)) return fetched
-    const checks = page.entries.map((entry) => !isTagStateKey(entry.key) && this.isVisible(entry, t, options))
-    if (checks.every((check) => check === true)) return fetched
+    const entries = page.entries.map((entry) => withoutWindow(entry, t)).filter((entry) => entry !== null)
+    const checks = entries.map((entry) => !isTagStateKey(entry.key) && this.isVisible(entry, t, options))
+    if (checks.every((check) => check === true)) return { ...fetched, page: { ...page, entries } }
     const isVisible = await Promise.all(checks.map(async (check) => check))
-    return { ...fetched, page: { ...page, entries: page.entries.filter((_, at) => isVisible[at]) } }
+    return { ...fetched, page: { ...page, entries: entries.filter((_, at) => isVisible[at]) } }
   }
 
   /** Reads a key whose head a scan has found. Resolves with null unless it still has a visible entry. */
@@ -236,8 +254,11 @@ export class TaggedReads {
     const stored = result.type === 'entry' ? result.value : null
     this.#options.calls.links.corrections.recount(outcomeOfValue(stored), 'nothing')
     if (result.type !== 'entry') return null
-    const entry = { ...head, version: result.version, value: result.value, expiresAt: result.expiresAt }
-    return (await this.isVisible(entry, position.t, options)) ? { entry, t: position.t } : null
+    const { version, value, expiresAt } = result
+    const entry = withoutWindow({ ...head, version, value, expiresAt }, position.t)
+    return entry !== null && (await this.isVisible(entry, position.t, options))
+      ? { entry, t: position.t }
+      : null
   }
 
   /** Decodes the value of a visible entry, for the loader with the dependencies `dependent`, if any. */
@@ -255,10 +276,15 @@ export class TaggedReads {
 
   #mapper<T>(shape: ResultShape<T>, query: TagQuery): AnswerMapper<T | Promise<T>> {
     const decode = this.#decoder[shape.decoder] as AnswerMapper<T>
-    return (answer, age, cached, options, deadlineAt) => {
-      const { result } = answer
-      if (result.type !== 'entry') return decode(answer, age, cached)
-      const tagged = taggedIn(result.value, cached)
+    return (stored, age, cached, options, deadlineAt) => {
+      const { result } = stored
+      if (result.type !== 'entry') return decode(stored, age, cached)
+      const header = taggedIn(result.value, cached)
+      const window = header && (cached === undefined ? windowIn(header) : cached.window)
+      const within = window && this.#within(stored, window, age, query.staleMs)
+      if (window !== null && within === null) return this.#expired(shape, stored, window, options)
+      const answer = within ?? stored
+      const tagged = window === null ? header : window.tagged
       if (tagged === null && query.tags.length === 0) {
         if (shape.decoder !== 'seen' && rawValue(answer) === null) this.#countMiss(answer)
         return decode(answer, age, cached)
@@ -266,6 +292,41 @@ export class TaggedReads {
       const ttlMs = remainingMs(result.expiresAt, answer.position.t)
       return this.#checked(shape, query, { answer, age, cached, tagged, ttlMs }, options ?? {}, deadlineAt)
     }
+  }
+
+  /** Returns a mapper that leaves tags in the value, unchecked. */
+  #verbatim<T>(shape: ResultShape<T>): AnswerMapper<T> {
+    const decode = this.#decoder[shape.decoder] as AnswerMapper<T>
+    return (stored, age, cached, options) => {
+      const window = windowAt(stored, cached)
+      if (window === null) return decode(stored, age, cached)
+      const answer = this.#within(stored, { ...window, value: unwindowedValue(window) }, age)
+      return answer === null ? this.#expired(shape, stored, window, options) : decode(answer, age, cached)
+    }
+  }
+
+  /** The log clock of a stale read stands still while its shard is idle, so such a read also asks the wall clock. */
+  #within(stored: AppliedAnswer, window: WindowedValue, age: Age, staleMs = 0): AppliedAnswer | null {
+    const wallMs = age === undefined ? 0 : this.#options.runtime.clock.wallMs()
+    return withinWindow(stored, window, staleMs, Math.max(stored.position.t, wallMs))
+  }
+
+  /** Presents an entry in its stale window to a read that must not use it. */
+  #expired<T>(
+    shape: ResultShape<T>,
+    stored: AppliedAnswer,
+    window: WindowedValue,
+    options: OperationOptions<Duration> = {},
+  ): T {
+    traceMiss(options)
+    if (shape.decoder !== 'seen') {
+      this.#countMiss(stored)
+      return shape.miss(stored)
+    }
+    // A `freshness` would make the reload take a moment, and so use the state of tags.
+    const seen = window.tagged === null ? seenWithoutValue(stored) : shape.miss(stored)
+    const isOfUse = withinWindow(stored, window, window.windowMs, stored.position.t) !== null
+    return (isOfUse ? { ...seen, hasWindow: true } : seen) as T
   }
 
   #checked<T>(
@@ -347,6 +408,19 @@ const mayServeStale = (): boolean => outerDependencies() === undefined
 function taggedIn(stored: Value, cached?: CachedValue): TaggedValue | null {
   if (cached !== undefined) return cached.tagged
   return stored.type === 'bytes' ? decodeTaggedValue(stored.bytes) : null
+}
+
+function windowAt({ result }: AppliedAnswer, cached?: CachedValue): WindowedValue | null {
+  if (cached !== undefined) return cached.window
+  return result.type === 'entry' ? windowOf(result.value) : null
+}
+
+/** Removes the stale window from the value that a conditional write has found, and the whole value after its time to live. */
+function lostWithoutWindow(answer: AppliedAnswer): AppliedAnswer {
+  const { result, position } = answer
+  if (result.type !== 'lost' || result.value === null) return answer
+  const value = withoutWindow({ value: result.value, expiresAt: 0 }, position.t)?.value ?? null
+  return value === result.value ? answer : { ...answer, result: { ...result, value } }
 }
 
 /** Returns the answer as it would be for the same entry without tags. */

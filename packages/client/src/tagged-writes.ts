@@ -1,5 +1,5 @@
 // Writes tagged entries, and runs the public operations on tags under their deadlines (docs/guide/tags.md).
-import { encodeTaggedValue, type QuorateError, type Value } from '@quorate/protocol'
+import type { QuorateError, Value } from '@quorate/protocol'
 import { argumentInvalid } from './api/argument-invalid.ts'
 import type { CommandRunner } from './api/counting.ts'
 import type { Duration } from './api/duration.ts'
@@ -25,7 +25,7 @@ import type { TaggedReads } from './tagged-reads.ts'
 import { EVERY_TAG } from './tags/pending-invalidations.ts'
 import { isRefilled } from './tags/refilled-option.ts'
 import { formatMoment, parseMoment, type Prepared } from './tags/tag-scope.ts'
-import { encodeUserValue, resolveCodec } from './values/value.ts'
+import { withHeader } from './values/stale-window.ts'
 import type { InPlace } from './calls/write-order.ts'
 
 /** Adds the tag header to an encoded value. */
@@ -117,9 +117,7 @@ export class TaggedWrites {
       const preparing = deadline.race(prepare(deadline.callOptions().timeout))
       if (since === undefined) moments.add(tagScope.name, tags, preparing)
       const { stamp, written: refills } = await preparing
-      // The raw codec applies the size limit to the value together with its header.
-      const tagger: Tagger = (value) =>
-        encodeUserValue(encodeTaggedValue({ ...stamp, tags, value }), resolveCodec('raw'))
+      const tagger: Tagger = (value) => withHeader(value, { ...stamp, tags }, options)
       const result = await inPlace(() => write(tagger, { ...options, tags, ...deadline.callOptions() }))
       // The write's outcome is known, so a refill that is late must not reject it.
       await deadline.race(refills).catch(() => undefined)

@@ -25,12 +25,12 @@ export interface EntryRow {
   readonly bytes: number
   /** Null if the entry never expires. */
   readonly leftMs: number | null
-  /** Absent for an entry without tags. */
+  /** Absent for an entry without tags, unless it is `expired`: in its stale window. */
   readonly tagStatus?: TagStatus
 }
 
 /** `stale` follows a soft invalidation. `unchecked` means that the entry's tag scope is unknown, or that its state could not be read. */
-export type TagStatus = 'valid' | 'stale' | 'invalidated' | 'unchecked'
+export type TagStatus = 'valid' | 'stale' | 'invalidated' | 'unchecked' | 'expired'
 
 export interface EntryDetails extends EntryRow {
   readonly version: number

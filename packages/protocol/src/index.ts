@@ -27,6 +27,7 @@ export { mapKeyOf, UNHASHED_LENGTH } from './keys/map-key.ts'
 export { crc16, slotAt, slotOf, slotOfPrefix } from './keys/slot.ts'
 export * from './keys/companion-keys.ts'
 export * from './values/read-outcome.ts'
+export * from './values/stale-window.ts'
 export * from './values/tags.ts'
 export { valueHeaderOf } from './values/header.ts'
 export { compressValue, decompressValue, isCompressedValue } from './values/compressed.ts'
@@ -80,7 +81,14 @@ export { stagedEntryBytes } from './section/slot-sections.ts'
 export type * from './scan/scan.ts'
 export { nextSlotIn } from './keys/slot-bitmap.ts'
 export type { CountPage, DatabaseCount, KeyPage, ScannedKey } from './scan/key-scan.ts'
-export { isDataKind, isFlushedWith, keyKindOf, mayBeLockOrPlaceholder, redisTypeOf } from './scan/key-kind.ts'
+export {
+  isDataKind,
+  isFlushedWith,
+  keyKindAt,
+  keyKindOf,
+  mayBeLockOrPlaceholder,
+  redisTypeOf,
+} from './scan/key-kind.ts'
 export { databaseOfKey, databasePrefixBytes, withoutDatabase } from './keys/database-of-key.ts'
 export { scannedEntryBytes } from './scan/scan-codec.ts'
 export { startsWith } from './bytes/starts-with.ts'

@@ -1,5 +1,5 @@
 // An entry as a draft holds it. Its value may be an object that produces its bytes only on demand.
-import { isPlaceholder, type Value, valueLength } from '@quorate/protocol'
+import { type Value, valueLength } from '@quorate/protocol'
 import { HeadValue } from './formats/head.ts'
 import { EditedValue } from './formats/edited-value.ts'
 
@@ -29,7 +29,7 @@ export const draftEntry = (
 /** `valueLength` counts one byte for the type of a value. */
 const TAG_LENGTH = 1
 
-const isLazy = (value: Value): value is HeadValue | EditedValue =>
+export const isLazy = (value: Value): value is HeadValue | EditedValue =>
   value instanceof HeadValue || value instanceof EditedValue
 
 /** Returns a plain value, so that no object leaves its draft. */
@@ -44,12 +44,6 @@ export function sizeOf(entry: DraftEntry | null | undefined): number {
 /** Returns 0 unless the program has changed the value in places. */
 export const editedSizeOf = (entry: DraftEntry | null | undefined): number =>
   entry?.value instanceof EditedValue ? TAG_LENGTH + entry.value.length : 0
-
-/** Hides a placeholder. */
-export function visible(entry: DraftEntry | null): DraftEntry | null {
-  if (entry === null || isLazy(entry.value)) return entry
-  return entry.value.type === 'bytes' && isPlaceholder(entry.value.bytes) ? null : entry
-}
 
 /** Returns a value that has the same type, and whose bytes cost nothing to read. */
 export const sampleOf = (value: Value): Value => (value instanceof EditedValue ? EMPTY_STRING : value)

@@ -19,7 +19,7 @@ import {
 } from '@quorate/protocol'
 import { HeadValue } from './formats/head.ts'
 import { effectsOf } from './draft-effects.ts'
-import { type DraftEntry, draftEntry, editedSizeOf, sampleOf, sizeOf, visible } from './draft-entry.ts'
+import { type DraftEntry, draftEntry, editedSizeOf, sampleOf, sizeOf } from './draft-entry.ts'
 import { checkLargeWrites, checkUsedKeys, PUBLISHED_BYTES_MAX, publishedBytesOf } from './draft-limits.ts'
 import {
   CommandError,
@@ -34,6 +34,7 @@ import { type ListedAccess, withAccess } from './listed-access.ts'
 import type { KeyListing } from './key-listing.ts'
 import { limitError } from './limit-errors.ts'
 import type { Attempt, Row, Savepoint } from './draft-rows.ts'
+import { visible } from './visible-entry.ts'
 import { exceedsMainThreadBudget } from './work-limit.ts'
 
 export { type DraftEntry, draftEntry } from './draft-entry.ts'
@@ -157,7 +158,7 @@ export class Draft {
   /** Returns null for a missing key and for a placeholder. A command that reveals no value may ask for the right to write instead. */
   get(key: Buffer, access: Access = 'read'): DraftEntry | null {
     const row = this.#userRow(key, access)
-    const entry = visible(this.#current(row))
+    const entry = visible(this.#current(row), row, this.#host)
     if (row.lookedUpBy !== this.#command) {
       row.lookedUpBy = this.#command
       row.wasFound = entry !== null
@@ -217,7 +218,7 @@ export class Draft {
   expire(key: Buffer, ttl: number | null): boolean {
     if (ttl !== null && ttl <= 0) return this.delete(key)
     const row = this.#userRow(key, 'write')
-    const entry = visible(this.#current(row))
+    const entry = visible(this.#current(row), row, this.#host)
     if (entry === null) return false
     this.#write(
       row,
@@ -231,7 +232,7 @@ export class Draft {
     const row = this.#userRow(key, 'write')
     const entry = this.#current(row)
     if (entry !== null) this.#write(row, null)
-    return visible(entry) !== null
+    return visible(entry, row, this.#host) !== null
   }
 
   /** Removes all keys of the pinned database with this prefix, except native locks. The collector frees their pages. */

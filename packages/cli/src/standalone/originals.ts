@@ -17,6 +17,7 @@ import {
   pinnedDatabases,
   slotOf,
   startsWith,
+  windowOf,
 } from '@quorate/protocol'
 import assert from 'node:assert/strict'
 import type { ClusterRpc } from '../backup/cluster-rpc.ts'
@@ -146,15 +147,19 @@ function kindOf(
   if (value.type === 'integer') return 'data'
   const large = decodeLargeValueHead(value.bytes)
   const isTagged =
-    large === null ? isTaggedValue(value.bytes) : taggedPages.has(mapKeyOf(pageKey(slotOf(key), large.id, 0)))
+    large === null ? hasTags(value.bytes) : taggedPages.has(mapKeyOf(pageKey(slotOf(key), large.id, 0)))
   return isTagged ? 'tagged' : 'data'
 }
+
+/** A stale window has the header of a tagged value too. */
+const hasTags = (bytes: Uint8Array): boolean =>
+  isTaggedValue(bytes) && windowOf({ type: 'bytes', bytes })?.tagged !== null
 
 /** The tags of a large value are in its first page, behind the type of the value and the mark of the row. */
 async function findTaggedPages(source: Source): Promise<Set<string>> {
   const pages = new Set<string>()
   for await (const item of source.items())
     for (const { key, value } of item.type === 'entries' ? item.entries : [])
-      if (isCollectionKey(key) && isTaggedValue(value.subarray(2))) pages.add(mapKeyOf(key))
+      if (isCollectionKey(key) && hasTags(value.subarray(2))) pages.add(mapKeyOf(key))
   return pages
 }

@@ -363,6 +363,31 @@ describe('tags', () => {
   })
 })
 
+test('get and export skip a value in its stale window, and a backup keeps the window', async () => {
+  const options = { staleIfError: '1d' } as const
+  const stale = (key: string) =>
+    cache.getOrSet(key, () => Promise.reject(new Error('no source')), { ...options, ttl: '1h' })
+  await cache.getOrSet('window:fresh', () => 'fresh', { ...options, ttl: '1h' })
+  await cache.getOrSet('window:expired', () => 'expired', { ...options, ttl: 1 })
+  await expect.poll(() => cache.has('window:expired')).toBe(false)
+  expect(await typedAs('all', 'get', 'window:expired')).toMatchObject({ code: 3, out: '' })
+  await typed('export', file('windows.jsonl'), '--prefix', 'window:')
+  await typed('backup', file('windows.bak'))
+  for (const command of [
+    ['import', file('windows.jsonl')],
+    ['restore', file('windows.bak')],
+  ]) {
+    await typed('del', '--prefix', 'window:')
+    await expect(stale('window:expired')).rejects.toThrow('no source')
+    await typed(...command)
+    expect(await cache.get('window:expired')).toBeUndefined()
+    const { value, ttl } = (await cache.getEntry('window:fresh')) ?? {}
+    expect(value).toBe('fresh')
+    expect(ttl).toBeLessThan(2 * 3_600_000)
+  }
+  expect(await stale('window:expired')).toBe('expired')
+})
+
 test('a load that began before del --prefix is not stored, and its placeholder is not counted', async () => {
   await cache.set('row:kept', 'old')
   const loaded = await cache.getOrSet(

@@ -21,19 +21,15 @@ export interface GetOrSetOptions<Time extends Duration = number>
    * undefined, the old value is deleted. If the loader fails, the client emits `error` and the old value stays until this time is over.
    * Your `signal` does not abort the reload. If you also write the key with `set`, give it a `ttl` that is the sum of both times. Default:
    * an expired value is not served.
-   *
-   * All callers of a key must pass the same time, because a caller with a shorter one takes an expired value for fresh. Change the key when
-   * you shorten or remove this option.
    */
   readonly staleWhileRevalidate?: Time | undefined
   /**
    * How long a value is still served after its `ttl` if its reload fails, in ms. A call waits for the reload. If the loader throws, or has
    * not ended after nine tenths of the `timeout`, the call reads the key again, returns the old value, and the client emits `error`. This
-   * includes a softly invalidated value, but never one that was deleted or invalidated otherwise. As with `staleWhileRevalidate`, the entry
-   * stays that much longer for other readers. With both options, both times count from the `ttl`. Default: the call fails.
+   * includes a softly invalidated value, but never one that was deleted or invalidated otherwise. With both options, both times count from
+   * the `ttl`. Default: the call fails.
    *
-   * All callers of a key must pass the same time, because a caller with a shorter one takes an expired value for fresh. Change the key when
-   * you shorten or remove this option. Add `keepLoading` if the loader can outlast the `timeout`, or the old value may never be replaced.
+   * Add `keepLoading` if the loader can outlast the `timeout`, or the old value may never be replaced.
    */
   readonly staleIfError?: Time | undefined
   /**

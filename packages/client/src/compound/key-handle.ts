@@ -17,6 +17,8 @@ export interface KeyState<V = unknown> {
   readonly t: number
   /** The result of checking tags; missing if there were none to check. A dead entry has no `value`. */
   readonly freshness?: 'fresh' | 'stale' | 'dead'
+  /** Marks an entry whose stale window this reader does not use. With a `value` it is fresh; without one, other callers may still use it. */
+  readonly hasWindow?: true
 }
 
 /** The duration and expiry time of a fill lease. */

@@ -65,7 +65,8 @@ async function write(
 ): Promise<Pick<ConditionalResult, 'applied' | 'version'>> {
   // Treat a key that is being loaded as new. Otherwise the value would inherit the short ttl of the fill lease.
   const isNew = seen.value === undefined
-  if (isNew || evict !== undefined)
+  // Not every node leaves the stale window out of the time to live that it preserves.
+  if (isNew || evict !== undefined || seen.hasWindow)
     return access.replace(seen, value, {
       ...scope.callOptions(),
       ttl: ttl ?? (isNew ? undefined : ttlLeft(seen)),

@@ -18,9 +18,10 @@ export interface Fill<V> {
   readonly cause: Generation
   readonly events: Events
   readonly access: KeyHandle<V>
-  /** The key that has the lease while a stale value stays, and its handle; null if there is no such key. */
+  /** The key that has the lease while a stale value stays; null if there is no such key, or if the call accepts no stale value. */
   readonly leaseKey: Uint8Array | null
-  readonly leaseAccess: (() => KeyHandle) | null
+  /** Returns the handle of that key, if there is one. Any call may need it, because the stale value may be that of other callers. */
+  readonly leaseAccess: () => KeyHandle | null
   /** The codec as reads use it, for copies of a value that was not stored. */
   readonly codec: Codec
   readonly loader: Loader<V, LoadContext>
@@ -68,8 +69,8 @@ export function observationOf<V>(
   lease: KeyState | null,
   readAt: number,
 ): Observation<V> {
-  if (entry.value === undefined || leaseAccess === null)
-    return { entry, lease: entry, leaseAccess: access, readAt }
+  const apart = entry.value !== undefined || entry.hasWindow ? leaseAccess() : null
+  if (apart === null) return { entry, lease: entry, leaseAccess: access, readAt }
   const absent = { version: 0, value: undefined, stored: null, expiresAt: 0, t: entry.t }
-  return { entry, lease: lease ?? absent, leaseAccess: leaseAccess(), readAt }
+  return { entry, lease: lease ?? absent, leaseAccess: apart, readAt }
 }

@@ -4,6 +4,7 @@ import type { DeadlineScope } from '../compound/deadline-scope.ts'
 import { FILL_FAILED_FRACTION } from '../limits.ts'
 import { Budget } from './budget.ts'
 import { type Fill, type FillResult, isServable, isStale } from './fill.ts'
+import { leaseKeyOf } from './lease.ts'
 import { Miss } from './miss.ts'
 import { checkNotRecursive, outerBudget } from './recursion-guard.ts'
 import { serveAndRevalidate } from './revalidate.ts'
@@ -17,7 +18,7 @@ export async function getOrSet<V>(fill: Fill<V>, scope: DeadlineScope): Promise<
   const budget = new Budget(scope, times, waiters.runtime.timers, outerBudget())
   const entry = await budget.read(access, (seen) => seen !== null && isServable(seen, times))
   if (entry !== null && isServable(entry, times)) return serveAndRevalidate(fill, entry, 'hit')
-  checkNotRecursive(waiters, key, fill.leaseKey)
+  checkNotRecursive(waiters, key, entry?.hasWindow ? leaseKeyOf(key) : fill.leaseKey)
   const miss = (own: DeadlineScope): Promise<FillResult<V>> =>
     new Miss(fill, own, knownLoads).run(entry, readAt)
   if (entry?.value === undefined || fill.dependent !== undefined) return miss(scope)

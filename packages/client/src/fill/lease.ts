@@ -51,8 +51,8 @@ export class ExistingEntry implements Fence {
   readonly #version: number
   readonly #lease: FillLease | undefined
 
-  constructor(access: KeyHandle, { version, value }: KeyState, lease?: FillLease) {
-    this.isValue = value !== undefined
+  constructor(access: KeyHandle, { version, value, hasWindow }: KeyState, lease?: FillLease) {
+    this.isValue = value !== undefined || hasWindow === true
     this.#access = access
     this.#version = version
     this.#lease = lease

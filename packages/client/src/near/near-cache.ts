@@ -21,6 +21,8 @@ import {
   ownedCopy,
   type TaggedValue,
   UNHASHED_LENGTH,
+  type WindowedValue,
+  windowIn,
 } from '@quorate/protocol'
 import type { Key } from '../api/options.ts'
 import type { NearReadOptions } from '../calls/call.ts'
@@ -73,6 +75,7 @@ export class NearCacheEntry extends CachedValue {
   /** The value's bytes are never exposed to the user, who might modify them. */
   readonly answer: AppliedAnswer
   readonly tagged: TaggedValue | null
+  readonly window: WindowedValue | null
   readonly group: GroupId
   /** Whether the key holds the state of a tag, whose reads are left out of the hit rate. */
   readonly isTagState: boolean
@@ -104,6 +107,7 @@ export class NearCacheEntry extends CachedValue {
     // Allocate outside Node's Buffer pool, because a pooled slice would keep its whole slab alive.
     this.answer = copyOf(answer, (value) => new Uint8Array(value))
     this.tagged = taggedIn(this.answer)
+    this.window = windowIn(this.tagged)
     this.group = group
     this.isTagState = name.includes('\0') && isTagStateKey(Buffer.from(name))
     this.encodedBytes = bytes

@@ -1,6 +1,6 @@
 // A value in the near cache. It is decoded once, and then handed to each reader in the cheapest way that keeps readers from seeing each
 // other's modifications.
-import { ownedCopy, type TaggedValue, type Value } from '@quorate/protocol'
+import { ownedCopy, type TaggedValue, type Value, type WindowedValue } from '@quorate/protocol'
 import type { Codec } from './codec.ts'
 import { isMapOrSet, mapMembers, membersOf } from './collections.ts'
 import { DEPTH_MAX } from './plain-data.ts'
@@ -22,6 +22,8 @@ type Strategy = 'share' | 'clone' | 'decode'
 export abstract class CachedValue {
   /** The parsed form of a tagged value; null for any other value. */
   abstract readonly tagged: TaggedValue | null
+  /** The parsed form of a value with a stale window; null for any other value. */
+  abstract readonly window: WindowedValue | null
   /** The policy for which `#decoded` and `#strategy` were computed. */
   #policy: DecodePolicy | null = null
   #decoded: unknown

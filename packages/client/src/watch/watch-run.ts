@@ -7,6 +7,7 @@ import {
   type Value,
   type WatchedChange,
   type WatchFilter,
+  withoutWindow,
 } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { namedError } from '../api/named-error.ts'
@@ -363,6 +364,12 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   ): AnyWatchEvent | null {
     if (isTagStateKey(change.key)) return null
     if ('why' in change) return this.#decode(change, t, onUnreadable)
+    const shown = withoutWindow(change, t)
+    if (shown === null)
+      return 'type' in change
+        ? this.#decode({ ...change, type: 'gone', why: 'expired' }, t, onUnreadable)
+        : null
+    if (shown !== change) return this.#eventOf(shown, t, onUnreadable)
     const isVisible = this.#spec.entries.isVisible(change, t)
     if (typeof isVisible === 'boolean') return isVisible ? this.#decode(change, t, onUnreadable) : null
     this.#held = { entry: change, t, onUnreadable, state: 'checking' }

@@ -43,5 +43,5 @@ test('a revalidation that cannot reach the shard of its tags is reported, and ke
     cluster.serves = serves
     expect(await cache.getOrSet('key', source.loader, tagged)).toBe('old')
     await sleep(cluster, 500)
-    expect(await cache.get('key')).toBe('new')
+    expect(await cache.getOrSet('key', source.loader, tagged)).toBe('new')
   }))

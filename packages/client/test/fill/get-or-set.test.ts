@@ -334,7 +334,7 @@ test('getOrSet serves a stale value at once while one client reloads it in the b
   await cluster.time.run(1_100)
   for (const client of [cache, other, cache, other])
     expect(await run(client.getOrSet('key', source.loader, times))).toBe('first')
-  expect(await run(other.get('key'))).toBe('first')
+  expect(await run(other.get('key'))).toBeUndefined()
   await cluster.time.run(500)
   expect(source.calls).toBe(1)
   expect(await run(other.getOrSet('key', source.loader, times))).toBe('second')

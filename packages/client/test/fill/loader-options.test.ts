@@ -14,7 +14,7 @@ const expiring =
 test('a loader can set the ttl of its value, and a value that has already expired is not stored', () =>
   inVirtualTime(async ({ cache }) => {
     await cache.getOrSet('a', expiring('30s'), { ttl: '1h', staleWhileRevalidate: '5s' })
-    expect((await cache.getEntry('a'))?.ttl).toBeCloseTo(35_000, -2)
+    expect((await cache.getEntry('a'))?.ttl).toBeCloseTo(30_000, -2)
     expect(await cache.getOrSet('b', expiring(-1))).toBe('token')
     expect(await cache.get('b')).toBeUndefined()
     expect(await ending(cache.getOrSet('c', expiring(NaN)))).toMatchObject({ code: 'ARGUMENT_INVALID' })

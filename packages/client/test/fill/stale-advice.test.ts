@@ -5,22 +5,19 @@ import { inVirtualTime, sleep, slow } from '../support/loaders.ts'
 describe.each(['staleIfError', 'staleWhileRevalidate'])('%s', (option) => {
   const optionsWith = (ms: number | undefined) => ({ ttl: 100, [option]: ms })
 
-  test.each([
-    { writerMs: 1_000, readerMs: 1_000, freshMs: 100 },
-    { writerMs: 1_000, readerMs: 100, freshMs: 1_000 },
-    { writerMs: 1_000, readerMs: undefined, freshMs: 1_100 },
-    { writerMs: 1_000, readerMs: 1_050, freshMs: 50 },
-  ])('written with $writerMs and read with $readerMs, a value is fresh for $freshMs ms', (row) =>
-    inVirtualTime(async ({ cluster, cache, other }) => {
-      await cache.getOrSet('key', () => 'old', optionsWith(row.writerMs))
-      const source = slow(cluster, 'new', 1)
-      await sleep(cluster, row.freshMs - 20)
-      for (const loads of [0, 1]) {
-        await other.getOrSet('key', source.loader, optionsWith(row.readerMs))
-        await sleep(cluster, 30)
-        expect(source.calls).toBe(loads)
-      }
-    }),
+  test.each([1_000, 100, undefined, 1_050])(
+    'written with 1000 and read with %s, a value is fresh for its ttl',
+    (readerMs) =>
+      inVirtualTime(async ({ cluster, cache, other }) => {
+        await cache.getOrSet('key', () => 'old', optionsWith(1_000))
+        const source = slow(cluster, 'new', 1)
+        await sleep(cluster, 80)
+        for (const loads of [0, 1]) {
+          await other.getOrSet('key', source.loader, optionsWith(readerMs))
+          await sleep(cluster, 30)
+          expect(source.calls).toBe(loads)
+        }
+      }),
   )
 })
 

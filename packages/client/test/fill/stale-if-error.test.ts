@@ -20,12 +20,12 @@ const withExpired: typeof inVirtualTime = (body) =>
     await body(clients)
   })
 
-test('all callers wait for one reload and get its value, while other readers see the old entry', () =>
+test('all callers wait for one reload and get its value, while other readers miss', () =>
   withExpired(async ({ cluster, cache, other }) => {
     const source = slow(cluster, 'new', 3_000)
     const calls = [cache, cache, other, other].map((client) => client.getOrSet('key', source.loader, options))
     await sleep(cluster, 100)
-    expect(await other.get('key')).toBe('old')
+    expect(await other.get('key')).toBeUndefined()
     expect(await Promise.all(calls)).toEqual(['new', 'new', 'new', 'new'])
     expect(source.calls).toBe(1)
     await sleep(cluster, 10)
@@ -36,10 +36,12 @@ test('if the loader fails, the call returns the old value and emits the error, u
   withExpired(async ({ cluster, cache }) => {
     const errors: unknown[] = []
     cache.on('error', ({ error }) => errors.push(error))
-    const before = await cache.getEntry('key')
+    const stored = () => cluster.group(1).entries.get('key')?.version
+    const before = stored()
+    expect(before).toBeGreaterThan(0)
     expect(await cache.getOrSet('key', fail, options)).toBe('old')
     expect(errors).toMatchObject([{ message: DOWN }])
-    expect(await cache.getEntry('key')).toMatchObject({ version: before?.version })
+    expect(stored()).toBe(before)
     await sleep(cluster, 60_000)
     await expect(cache.getOrSet('key', fail, options)).rejects.toThrow(DOWN)
   }))

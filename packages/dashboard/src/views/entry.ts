@@ -39,6 +39,11 @@ const tagMarks: Readonly<
     tone: 'warn',
     note: 'A tag was softly invalidated, so only reads that accept a stale value find this entry.',
   },
+  expired: {
+    label: 'expired',
+    tone: 'warn',
+    note: 'Its time to live has ended, so only getOrSet with staleIfError or staleWhileRevalidate finds this entry. The time shown is that until its removal.',
+  },
   unchecked: {
     label: 'tags unchecked',
     note: 'This entry may be invalidated: its tag scope is unknown here, or the state of its tags could not be read.',

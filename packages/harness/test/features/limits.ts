@@ -70,6 +70,13 @@ export const limits: readonly Limit[] = [
   },
   {
     columns: ['import', 'import --prefix'],
+    rows: /staleWhileRevalidate/,
+    outcome: 'lost',
+    page: 'operations/files.md',
+    sentence: 'An export has no stale values',
+  },
+  {
+    columns: ['import', 'import --prefix'],
     rows: /, collections$/,
     outcome: 'lost',
     page: 'operations/files.md',

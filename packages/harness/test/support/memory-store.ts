@@ -308,6 +308,9 @@ function resultFieldsOf(entry: Entry | undefined): object {
   return {
     version,
     expiresAt,
-    value: typeof value === 'number' ? { type: 'integer', integer: value } : { type: 'bytes' },
+    value:
+      typeof value === 'number'
+        ? { type: 'integer', integer: value }
+        : { type: 'bytes', bytes: Buffer.from(value) },
   }
 }

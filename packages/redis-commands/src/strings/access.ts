@@ -7,6 +7,7 @@ import {
   limits,
   type Value,
   valueLength,
+  withoutWindow,
 } from '@quorate/protocol'
 import { EMPTY_BUFFER } from '../arguments.ts'
 import type { CommandContext } from '../command.ts'
@@ -46,7 +47,12 @@ export const isString = (value: Value): boolean =>
 export function stringOrNull(context: CommandContext, key: Buffer, stored: Value): Buffer | null {
   if (!isString(stored)) return null
   if (stored instanceof EditedValue) context.budget.charge(stored.length / JOINED_BYTES_PER_WORK)
-  const value = wholeValueOf(context, key, stored)
+  const whole = wholeValueOf(context, key, stored)
+  // Only a large value can still have its stale window here.
+  const value =
+    whole === stored
+      ? whole
+      : (withoutWindow({ value: whole, expiresAt: 0 }, context.host.now)?.value ?? whole)
   const plain = plainStringOf(value)
   if (plain === null && value.type === 'bytes' && isTaggedValue(value.bytes)) return null
   context.budget.charge(valueLength(value) / (plain === null ? DECODED_BYTES_PER_WORK : PLAIN_BYTES_PER_WORK))

@@ -28,7 +28,7 @@ import {
 import type { ReadValues } from '../batch/shared-reads.ts'
 import type { Context } from '../context.ts'
 import { allowsNativeSets } from '../keyspace/memory-use.ts'
-import { exceedsRow, isLargeString, replyOfStored } from '../keyspace/values.ts'
+import { exceedsRow, needsProgram, replyOfStored } from '../keyspace/values.ts'
 import type { PortReply } from '../protocol/reply.ts'
 import { COMPLETE, endCall, type JobOwner, type CallProgress } from './end-call.ts'
 import type { CallJobs, Job } from './job.ts'
@@ -96,7 +96,7 @@ function answerReads(jobs: CallJobs, values: ReadValues, context: Context, owner
     // The GETs of one key share one value.
     const value = values[at]
     if (value !== undefined) {
-      if (value === REFUSED || (value !== null && isLargeString(value))) {
+      if (value === REFUSED || (value !== null && needsProgram(value))) {
         // The program reads these keys again, and is counted itself.
         for (const one of values.slice(at))
           if (one !== REFUSED) recountRead(context.cache, outcomeOfValue(one), 'nothing')

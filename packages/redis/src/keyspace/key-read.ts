@@ -2,7 +2,7 @@
 // still has a version.
 import { type Entry, recountRead } from '@quorate/client'
 import { CommandError, REPLY_BYTES_MAX, valuesTooLarge } from '@quorate/redis-commands'
-import { limits, type Position, type Result, type Value, mapKeyOf } from '@quorate/protocol'
+import { limits, type Position, type Result, type Value, mapKeyOf, withoutWindow } from '@quorate/protocol'
 import type { Context } from '../context.ts'
 import { nextTurn } from '../state/port-runtime.ts'
 import type { Store } from '../state/store.ts'
@@ -10,7 +10,7 @@ import { startInSteps } from './batches.ts'
 
 export interface KeyRead {
   readonly entry: Pick<Entry, 'value' | 'ttl'> | undefined
-  /** The undecoded value, also of a placeholder. */
+  /** The undecoded value, also of a placeholder. It has its stale window only after its time to live. */
   readonly stored?: Value | undefined
   /** 0 if the key has no entry, not even a placeholder. */
   readonly version: number
@@ -37,7 +37,7 @@ export function readKey(store: Pick<Store, 'getEntry'>, key: Buffer): Promise<Ke
   // Spreading objects here would cost more than the rest of the read.
   return reading.then((entry) => ({
     entry,
-    stored: found?.value,
+    stored: found && (withoutWindow(found, seenAt?.t ?? 0) ?? found).value,
     version: entry?.version ?? found?.version ?? 0,
     expiresAt: found?.expiresAt ?? 0,
     bytes: found?.value.type === 'bytes' ? found.value.bytes.length : 0,

@@ -9,16 +9,16 @@ import {
   taggedEntry,
   wrongType,
 } from '@quorate/redis-commands'
-import { isLargeValueHead, isTaggedValue, type Value } from '@quorate/protocol'
+import { isLargeValueHead, isTaggedValue, type Value, windowOf } from '@quorate/protocol'
 import type { PortRequest } from '../context.ts'
 import { encodeBulk, EncodedReply, LONG_BULK_BYTES, type PortReply } from '../protocol/reply.ts'
 
 /** `encodeBulk` can skip a header of up to this length. */
 const SKIPPED_BYTES_MAX = 4
 
-/** Returns true for the head of a string whose pages only a program can read. */
-export const isLargeString = (value: Value): boolean =>
-  value.type === 'bytes' && isLargeValueHead(value.bytes)
+/** Returns true for a value that only a program can read: the head of a large string, or a value with a stale window. */
+export const needsProgram = (value: Value): boolean =>
+  value.type === 'bytes' && (isLargeValueHead(value.bytes) || windowOf(value) !== null)
 
 /** Short strings and binary values are copied directly, because even a view of them would take as long as the read itself. */
 export function replyOfStored(value: Value): PortReply {

@@ -71,8 +71,9 @@ export class PortHost implements ProgramHost {
     return this.#random.next()
   }
 
-  /** Moves a deadline from the log clock to the port's clock. */
+  /** Moves a deadline from the log clock to the port's clock. A value that the read has hidden has expired, whatever that clock says. */
   #deadlineOf({ entry }: KeyRead): number {
-    return entry?.ttl === undefined ? 0 : this.now + Math.max(1, Math.floor(entry.ttl))
+    if (entry === undefined) return this.now
+    return entry.ttl === undefined ? 0 : this.now + Math.max(1, Math.floor(entry.ttl))
   }
 }

@@ -89,7 +89,7 @@ export async function listEntries(
   }
   const described = await Promise.all(
     rows.map(async ({ entry, t }): Promise<EntryRow> => {
-      const { tags: _, ...status } = await readTags(client, call, entry)
+      const { tags: _, ...status } = await readTags(client, call, entry, t)
       return { ...entryRow(entry, t), ...status }
     }),
   )
@@ -142,7 +142,7 @@ export async function openEntry(
     slot,
     shard: client.shardMap().slots[slot] ?? 0,
     isPinned: entry.pinned === true,
-    ...(await readTags(client, call, entry)),
+    ...(await readTags(client, call, entry, t)),
     value: shownValue(entry.value),
     members: header && (await readMembers(client, key, header, from)),
   }

@@ -1,4 +1,4 @@
-// Finds the tags of an entry for the key browser, and whether they have been invalidated.
+// Finds the tags of an entry for the key browser, and whether they have been invalidated or the entry is in its stale window.
 //
 // An entry whose tag was invalidated is marked `invalidated`, or `stale` after a soft invalidation. `tags unchecked` means that the
 // entry's `tagScope` is not a prefix of its key, that the entry comes from another cluster, or that the check failed. The dashboard cannot
@@ -9,12 +9,14 @@ import {
   decodeLargeValueReply,
   decodeTaggedValue,
   encodeLargeHeaderRead,
+  endOfTtl,
   isLargeValueHead,
   QuorateError,
   type RawClient,
   type ScannedEntry,
   type TagChecker,
   type Value,
+  windowIn,
 } from '@quorate/protocol'
 
 type TagClient = TagChecker & Pick<RawClient, 'runProgram'>
@@ -22,6 +24,8 @@ type TagClient = TagChecker & Pick<RawClient, 'runProgram'>
 export interface EntryTags {
   readonly tags: readonly string[]
   readonly tagStatus?: TagStatus
+  /** Only for an entry with a stale window that has not begun: the rest of its time to live. */
+  readonly leftMs?: number
 }
 
 const statuses = { fresh: 'valid', stale: 'stale', dead: 'invalidated' } as const
@@ -31,18 +35,26 @@ export async function readTags(
   client: TagClient,
   call: CallOptions,
   entry: ScannedEntry,
+  t: number,
 ): Promise<EntryTags> {
-  let tags: readonly string[] = []
+  let known: EntryTags = { tags: [] }
   try {
     const value = await withHeader(client, entry)
-    if (value === null) return { tags, tagStatus: 'unchecked' }
-    const header = value.type === 'bytes' ? decodeTaggedValue(value.bytes) : null
-    if (header === null) return { tags }
-    tags = header.tags
+    if (value === null) return { ...known, tagStatus: 'unchecked' }
+    const stored = value.type === 'bytes' ? decodeTaggedValue(value.bytes) : null
+    const window = windowIn(stored)
+    const header = window === null ? stored : window.tagged
+    known = { tags: header?.tags ?? [] }
+    if (window !== null) {
+      const leftMs = endOfTtl(window, entry.expiresAt) - t
+      if (leftMs <= 0) return { ...known, tagStatus: 'expired' }
+      known = { ...known, leftMs }
+    }
+    if (header === null) return known
     const freshness = await client.freshnessOf(entry.key, header, call.timeout)
-    return { tags, tagStatus: freshness === null ? 'unchecked' : statuses[freshness] }
+    return { ...known, tagStatus: freshness === null ? 'unchecked' : statuses[freshness] }
   } catch (error) {
-    if (error instanceof QuorateError) return { tags, tagStatus: 'unchecked' }
+    if (error instanceof QuorateError) return { ...known, tagStatus: 'unchecked' }
     throw error
   }
 }

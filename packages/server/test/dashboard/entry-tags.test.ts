@@ -42,3 +42,18 @@ test('the key browser tells invalidated entries from valid ones, and writes no t
   expect(before).not.toEqual([])
   expect((await stateOf()).rows.map(({ name }) => name)).toEqual(before)
 })
+
+test('the key browser shows the time to live without the stale window, and marks an entry in that window', async () => {
+  const cache = await createTestCache({ timeout: call.timeout })
+  onTestFinished(() => cache.close())
+  const open = (key: string) => openEntry(cache as unknown as EntryClient, call, Buffer.from(key), '0')
+  const options = { ttl: '1h', staleIfError: '1d' } as const
+  await cache.getOrSet('plain', () => 1, options)
+  await cache.getOrSet('tagged', () => 1, { ...options, tags: ['tag'] })
+  const leftMs: unknown = expect.toSatisfy((ms: number) => ms <= 3_600_000)
+  expect(await open('plain')).toMatchObject({ type: 'number', tags: [], leftMs })
+  expect(await open('plain')).not.toHaveProperty('tagStatus')
+  expect(await open('tagged')).toMatchObject({ tags: ['tag'], tagStatus: 'valid', leftMs })
+  await cache.advanceTime('1h')
+  for (const key of ['plain', 'tagged']) expect(await open(key)).toMatchObject({ tagStatus: 'expired' })
+})

@@ -17,6 +17,7 @@ import { moveSlots, purgeRows, stageRows } from './move-slots.ts'
 import type { PreparedCommands, PreparedEntry, PreparedSection } from './prepared-entry.ts'
 import type { StoredSession } from '../sessions/session.ts'
 import type { ExecutedAnswer, StoredResult } from '../sessions/stored-answer.ts'
+import { entryFor, isInWindow } from './stale-windows.ts'
 import { sweep } from './sweep.ts'
 import { transact } from './transact.ts'
 
@@ -171,7 +172,7 @@ function executeAt(command: SingleCommand, hash: number, slot: number, context: 
   const hashedKey = { key: command.key, hash, slot }
   const before = getEntry(hashedKey, context)
   const { clock } = context
-  const seen = seenEntry(command.key, before, context)
+  const seen = entryFor(command, command.key, seenEntry(command.key, before, context), clock)
   const execution = execute(command, seen, { version: context.lastVersion + 1, clock })
   if (execution.changed) {
     context.lastVersion += 1
@@ -182,7 +183,8 @@ function executeAt(command: SingleCommand, hash: number, slot: number, context: 
   if (result.type !== 'deleted' && result.type !== 'touched') return result
   const isSpared = result.type === 'deleted' && !result.existed
   const isUnconditional = 'condition' in command && command.condition.type === 'always'
-  return isUnconditional && !isSpared && seen !== null && contentOf(seen.value) === 'placeholder'
+  if (!isUnconditional || isSpared || seen === null) return result
+  return contentOf(seen.value) === 'placeholder' || isInWindow(seen, clock)
     ? { ...result, isPlaceholder: true }
     : result
 }

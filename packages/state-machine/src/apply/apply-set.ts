@@ -59,11 +59,7 @@ export function applySet(
     else loadFromRecord(table, ref)
     if (table === active) activeRef = ref
   }
-  if (cursor.condition.type !== 'always') {
-    // Commands treat an expired entry as absent, but the entry stays in the totals and the deadline index until a sweep removes it.
-    const isVisible = before.exists && (before.deadline === 0 || before.deadline > clock)
-    if (!conditionHolds(cursor.condition, isVisible ? before.version : 0)) return false
-  }
+  if (cursor.condition.type !== 'always' && !surelyHolds(cursor.condition, clock)) return false
   if (before.isHead || isCollectionKey(bytes, keyAt, keyLength)) return false
   const version = context.lastVersion + 1
   const deadline = ttl === 0 ? 0 : deadlineAfter(clock, ttl)
@@ -109,6 +105,14 @@ export function applySet(
   if (pins || wasPinned) reportLockChange(cursor, wasPinned, version, context)
   context.lastVersion = version
   return true
+}
+
+function surelyHolds(condition: CommandCursor['condition'], clock: number): boolean {
+  // A loaded entry may be in its stale window, and so absent.
+  if (condition.type === 'ifPresent' && classIn(before.flags) === 'loaded') return false
+  // Commands treat an expired entry as absent, but the entry stays in the totals and the deadline index until a sweep removes it.
+  const isVisible = before.exists && (before.deadline === 0 || before.deadline > clock)
+  return conditionHolds(condition, isVisible ? before.version : 0)
 }
 
 function reportLockChange(

@@ -12,6 +12,7 @@ import type { StoredResult } from '../sessions/stored-answer.ts'
 import { type ApplyContext, type HashedKey, getEntry, putEntry, seenEntry } from './apply-context.ts'
 import { reportChange } from './entry-change.ts'
 import { changeKinds, execute } from './execute.ts'
+import { entryFor } from './stale-windows.ts'
 
 interface LookedUpChange {
   readonly change: TransactionChange
@@ -35,7 +36,7 @@ export function transact(
       change,
       hashedKey,
       before,
-      seen: seenEntry(change.key, before, context),
+      seen: entryFor(change, change.key, seenEntry(change.key, before, context), clock),
     }
   })
   const failed = found.find(({ change, seen }) => !conditionHolds(change.condition, seen?.version ?? 0))

@@ -14,7 +14,7 @@ import {
   decodeValue,
   Glob,
   isCollectionKey,
-  keyKindOf,
+  keyKindAt,
   type KeyPage,
   limits,
   type ScannedKey,
@@ -129,7 +129,7 @@ export class KeySearch {
       const { value, deadline } = entry
       if (isExpired(deadline, clock) || this.#slots.flushes.hides(key, entry)) continue
       if (isExpired(deadline, t)) return null
-      keys.push({ key, kind: keyKindOf(key, decodeValue(value)), isExpiring: deadline !== 0 })
+      keys.push({ key, kind: keyKindAt(key, decodeValue(value), deadline, t), isExpiring: deadline !== 0 })
     }
     const cursor = next !== null && next.slot < end ? next : cursorAt(end)
     const slots = this.#slots.nonEmptyIn(this.#section.slots, cursor?.slot ?? end, limits.slots).length

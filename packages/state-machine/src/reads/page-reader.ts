@@ -3,7 +3,7 @@ import {
   decodeValue,
   isCollectionKey,
   type KeyPage,
-  keyKindOf,
+  keyKindAt,
   lastPageKey,
   limits,
   nextSlotIn,
@@ -118,7 +118,8 @@ export class PageReader {
       if (isCollectionKey(key) || isExpired(entry.deadline, clock)) continue
       if (this.#slots.flushes.hides(key, entry)) continue
       if (isExpired(entry.deadline, t)) return null
-      keys.push({ key, kind: keyKindOf(key, decodeValue(entry.value)), isExpiring: entry.deadline !== 0 })
+      const kind = keyKindAt(key, decodeValue(entry.value), entry.deadline, t)
+      keys.push({ key, kind, isExpiring: entry.deadline !== 0 })
       bytes += key.length
       if (keys.length === section.limit || bytes >= PAGE_BYTES) return pageUpTo({ slot, after: key })
     }

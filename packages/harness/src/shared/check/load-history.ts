@@ -18,6 +18,8 @@ export interface LoadCall extends Interval {
   readonly client: string
   readonly loader: LoaderPlan
   readonly awayAfterMs?: number | undefined
+  /** Whether the call leaves out the `staleIfError` of its key's other calls. */
+  readonly refusesStale?: boolean
   /** The call whose loader made this call. */
   readonly outer?: LoadCall | undefined
   outcome?: CallOutcome

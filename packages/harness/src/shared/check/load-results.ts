@@ -29,7 +29,7 @@ function problemOf(history: LoadHistory, key: KeyHistory, call: LoadCall): strin
       ? null
       : 'returned undefined, which no load of its client that began after the call had returned'
   if (!isShareable(outcome.load, call)) return `got the error of ${describeLoad(outcome.load)}`
-  const stored = key.hasStaleIfError
+  const stored = acceptsStale(key, call)
     ? key.loads.find((load) => isStoredFor(history, key, load, call))
     : undefined
   return stored === undefined ? null : `got an error instead of the value of ${describeLoad(stored)}`
@@ -52,10 +52,12 @@ function problemOfValue(
   const hasSeenFailure = key.loads.some(
     (other) => hasFailed(other) && overlaps(other, call.fromMs - SETTLE_MS, call.toMs),
   )
-  return key.hasStaleIfError && (hasTimedOut || hasSeenFailure)
+  return acceptsStale(key, call) && (hasTimedOut || hasSeenFailure)
     ? null
-    : `returned the expired value of ${describeLoad(load)}, although no load failed or timed out`
+    : `returned the expired value of ${describeLoad(load)}, although ${call.refusesStale ? 'it accepts none' : 'no load failed or timed out'}`
 }
+
+const acceptsStale = (key: KeyHistory, call: LoadCall): boolean => key.hasStaleIfError && !call.refusesStale
 
 /** An outcome that is not stored may be older than a change of the row, unless its load began after the call. */
 const isShareable = (load: LoaderRun, call: LoadCall): boolean =>

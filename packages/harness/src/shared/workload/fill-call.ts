@@ -7,7 +7,7 @@
  * - The loaded value replaces exactly that lease or that stale value.
  */
 import type { Cache, OperationEvent } from '@quorate/client'
-import { QuorateError, type Result } from '@quorate/protocol'
+import { endOfTtl, QuorateError, type Result, windowOf } from '@quorate/protocol'
 import type { FillPlan, LoaderPlan } from './fill-plan.ts'
 import { noEntry, type Operation, type Seen } from '../history/history.ts'
 import { sourceOf } from '../store/quorate-client.ts'
@@ -47,7 +47,7 @@ const leaseKeyOf = (key: string): string => `\0fill:${key}`
 export class FillCall {
   readonly #plan: FillPlan
   readonly #options: FillCallOptions
-  /** All values returned by a read or by the loader. The call's result must be one of them. */
+  /** All values returned by the loader, or by a read while the call may use them. The call's result must be one of them. */
   readonly #shown = new Set<unknown>([undefined])
   #intents: readonly Intent[]
   /**
@@ -161,13 +161,14 @@ export class FillCall {
     const type = outcome === 'ok' ? 'ok' : outcome === 'unknown' ? 'info' : 'fail'
     const seen = result === null ? null : foundIn(result)
     const common = { type, error: code, position, shard, seen } as const
-    if (typeof seen?.value === 'number') this.#shown.add(seen.value)
+    const usedUntil = result === null ? 0 : this.#usedUntil(result)
+    if (typeof seen?.value === 'number' && (position?.t ?? 0) < usedUntil) this.#shown.add(seen.value)
     if (op === 'get') {
       const expiresAt = result?.type === 'entry' ? result.expiresAt : 0
       const how = this.#options.isNear === true ? ({ how: 'lease' } as const) : {}
       const fields = { ...common, ...how, ...(type === 'ok' ? sourceOf(attempts) : {}) }
       this.#record({ ...read, key }, expiresAt === 0 ? fields : { ...fields, expiresAt })
-      if (seen !== null && position !== null) this.#onRead(seen, expiresAt, position.t)
+      if (seen !== null && position !== null) this.#onRead(seen, usedUntil, position.t)
     } else {
       const intent = this.#intents.find((one) => one.key === key && (one.f === 'del') === (op === 'del'))
       if (intent === undefined) return this.#violate(`sent an unexpected ${op} for ${key}`)
@@ -180,7 +181,16 @@ export class FillCall {
     this.#sinceOwnMs = ownMs(this.#options.clock)
   }
 
-  #onRead({ value, version }: Seen, expiresAt: number, t: number): void {
+  /** Returns the log time until which the call may return the value in a result. Only a `fill` may do so after the value's time to live. */
+  #usedUntil(result: Result): number {
+    const expiresAt = result.type === 'entry' ? result.expiresAt : 0
+    const window =
+      (result.type === 'entry' || result.type === 'lost') && result.value && windowOf(result.value)
+    if (!window) return expiresAt === 0 ? Infinity : expiresAt
+    return endOfTtl(window, expiresAt) + (this.#plan.f === 'fill' ? this.#plan.staleWhileRevalidate : 0)
+  }
+
+  #onRead({ value, version }: Seen, usedUntil: number, t: number): void {
     const plan = this.#plan
     if (plan.f !== 'fill' || this.#isOver) return
     const { key, lease, staleWhileRevalidate: staleMs } = plan
@@ -194,8 +204,9 @@ export class FillCall {
     }
     this.#readStartedMs = this.#sinceOwnMs
     const hold = { f: 'cas', argument: LEASE, ttl: lease, leaseUntil: t + lease } as const
-    if (typeof value !== 'number') this.#intents = [{ ...hold, key, expectedVersion: version ?? 0 }]
-    else if (staleMs === 0 || expiresAt === 0 || t < expiresAt - staleMs) this.#intents = []
+    if (typeof value !== 'number' || t >= usedUntil)
+      this.#intents = [{ ...hold, key, expectedVersion: version ?? 0 }]
+    else if (t < usedUntil - staleMs) this.#intents = []
     else {
       this.#intents = [{ ...hold, key: leaseKeyOf(key), expectedVersion: 0 }]
       this.#stale = version ?? 0
@@ -272,7 +283,7 @@ function foundIn(result: Result): Seen | null {
   if (result.type === 'absent') return noEntry
   if (result.type === 'deleted') return result.existed ? null : noEntry
   if (result.type !== 'entry' && result.type !== 'lost') return null
-  const { value, version } = result
-  if (value === null) return noEntry
-  return { value: value.type === 'integer' ? value.integer : LEASE, version }
+  if (result.value === null) return noEntry
+  const value = windowOf(result.value)?.value ?? result.value
+  return { value: value.type === 'integer' ? value.integer : LEASE, version: result.version }
 }

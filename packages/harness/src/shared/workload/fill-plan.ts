@@ -2,7 +2,7 @@
 import type { SeededRandom } from '../seeded-random.ts'
 
 const TTL_MS_MAX = 3_000
-const STALE_MS_MAX = 1_500
+const STALE_MS = 1_000
 const TIMEOUT_MS = [1_000, 3_000] as const
 /** The shortest lease expires before its loader starts, and the longest outlasts an election. */
 const LEASE_MS = [30, 1_500] as const
@@ -27,14 +27,19 @@ export type FillPlan = { readonly key: string } & (
     }
 )
 
+/**
+ * Returns the stale window of all callers of a key. A caller with a shorter window would release and read leases side by side, which a
+ * `FillCall` cannot record. The `loads` workload has such callers.
+ */
+export const staleMsOf = (key: string): number => (/[13579]$/.test(key) ? STALE_MS : 0)
+
 export function drawFill(key: string, value: number, random: SeededRandom): FillPlan {
   const kind = random.next()
   if (kind < 0.1) return { f: 'get', key }
   if (kind < 0.2) return { f: 'del', key }
-  const ttl = random.chance(0.7) ? random.wholeBetween(1, TTL_MS_MAX) : undefined
+  const staleWhileRevalidate = staleMsOf(key)
+  const ttl = random.chance(0.7) || staleWhileRevalidate > 0 ? random.wholeBetween(1, TTL_MS_MAX) : undefined
   if (kind < 0.25) return { f: 'set', key, value, ttl }
-  const staleWhileRevalidate =
-    ttl !== undefined && random.chance(0.5) ? random.wholeBetween(1, STALE_MS_MAX) : 0
   const lease = random.wholeBetween(...LEASE_MS)
   const timeout = random.between(...TIMEOUT_MS)
   const loader = loaderWithin(lease, random)

@@ -4,7 +4,7 @@ import { checkFills, type FillOperation } from '../check/fills.ts'
 import type { Violation } from '../check/violation.ts'
 import { cacheOf } from './cache-of.ts'
 import { FillCall } from './fill-call.ts'
-import { drawFill, type FillPlan } from './fill-plan.ts'
+import { drawFill, type FillPlan, staleMsOf } from './fill-plan.ts'
 import { ownMs, type Worker } from './worker.ts'
 import type { WorkloadClient } from '../store/client.ts'
 import { requireCoverage, withEvictions, type Workload } from './workload.ts'
@@ -124,8 +124,8 @@ const lastFill = (key: string, value: number): FillPlan => ({
   f: 'fill',
   key,
   value,
-  ttl: undefined,
-  staleWhileRevalidate: 0,
+  ttl: staleMsOf(key) > 0 ? LAST_TIMEOUT_MS : undefined,
+  staleWhileRevalidate: staleMsOf(key),
   lease: LAST_TIMEOUT_MS,
   timeout: LAST_TIMEOUT_MS,
   loader: { ends: 'value', afterMs: 0 },

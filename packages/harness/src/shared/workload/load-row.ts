@@ -85,6 +85,8 @@ export class LoadRow {
       outer,
       loader: { ends, afterMs: Math.max(afterMs, nestedMs(nesting)) },
       awayAfterMs: random.chance(AWAY_AFTER_PROBABILITY) ? AWAY_AFTER_MS : undefined,
+      // A value that such a call stores has no window, so its loader must fail.
+      refusesStale: this.plan.hasStaleIfError && ends === 'error' && random.chance(0.25),
       fromMs: clock.nowMs(),
       toMs: Infinity,
     }
@@ -126,7 +128,7 @@ export class LoadRow {
       timeout: TIMEOUT_MS,
       ttl: ttlMs,
       tags: tagging === 'declared' ? [TAG] : undefined,
-      staleIfError: hasStaleIfError ? STALE_IF_ERROR_MS : undefined,
+      staleIfError: hasStaleIfError && !call.refusesStale ? STALE_IF_ERROR_MS : undefined,
       awayAfter: call.awayAfterMs,
       observer,
     }

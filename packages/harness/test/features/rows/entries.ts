@@ -34,9 +34,9 @@ const revalidated: Row = {
   prefix: 'report:',
   write: async (writer) => {
     const options = { ttl: 1, staleWhileRevalidate: HOUR }
-    // On a busy machine the loader can lose its lease, and then its value is not stored.
+    // On a busy machine the loader can lose its lease, and then its value is not stored. A read would miss the stale value.
     do await writer.cache.getOrSet('report:1', () => 'old', options)
-    while ((await writer.cache.get('report:1')) === undefined)
+    while ((await writer.cache.del('report:1', { ifVersion: Number.MAX_SAFE_INTEGER })).version === 0)
     return async ({ cache }) => {
       const load = (): Promise<unknown> => cache.getOrSet('report:1', () => 'new', options)
       const first = await load()

@@ -17,7 +17,7 @@ const options = { ttl: 60_000, staleWhileRevalidate: 600_000, lease: 5_000 }
 const loaded = await Promise.all([1, 2, 3].map(() => cache.getOrSet(key('report'), load, options)))
 assert.deepEqual([loads, ...loaded], [1, { rows: 3 }, { rows: 3 }, { rows: 3 }])
 const { expiresAt: reportEnds } = await cache.getEntry(key('report'))
-assert.ok(reportEnds > Date.now() + 400_000, 'it is kept for the stale part, too')
+assert.ok(reportEnds < Date.now() + 400_000, 'the stale part is no part of its time to live')
 assert.equal(await cache.getOrSet(key('none'), () => undefined), undefined)
 await assert.rejects(
   cache.getOrSet(key('none'), () => Promise.reject(new Error('no database'))),

@@ -1,0 +1,32 @@
+// Shows a command an entry with a stale window as if it had none (docs/internals/loads.md, "Stale windows").
+import { encodeValue, isPastTtl, type TransactionChange, withoutWindow } from '@quorate/protocol'
+import { entryValue, type MaybeEntry, makeEntry, type ShardEntry } from '../entries/entry.ts'
+import type { SingleCommand } from './execute.ts'
+
+/**
+ * Returns the entry that the command works on. Only an entry of the class `loaded` is changed, because no log has that class while a replica
+ * may run a release that knows no windows.
+ */
+export function entryFor(
+  command: SingleCommand | TransactionChange,
+  key: Uint8Array,
+  seen: MaybeEntry,
+  clock: number,
+): MaybeEntry {
+  if (seen?.entryClass !== 'loaded') return seen
+  const stored = { value: entryValue(seen), expiresAt: seen.deadline }
+  const shown = withoutWindow(stored, clock)
+  if (shown === stored) return seen
+  if (shown === null) return findsExpired(command) ? seen : null
+  return makeEntry(key, encodeValue(shown.value), seen.version, shown.expiresAt, seen.pinned, seen.entryClass)
+}
+
+/** A deletion must also end the stale value, and a reload replaces that value by its version. */
+function findsExpired(command: SingleCommand | TransactionChange): boolean {
+  if (command.op === 'del') return true
+  if (command.op !== 'set' && command.op !== 'check') return false
+  return command.condition.type === 'ifVersion' && !('keeps' in command && command.keeps === true)
+}
+
+export const isInWindow = (entry: ShardEntry, clock: number): boolean =>
+  isPastTtl(entryValue(entry), entry.deadline, clock)

@@ -44,6 +44,7 @@ export const slowUnitTests: readonly string[] = [
   'harness/test/compatibility/released-loads.test.ts',
   'harness/test/end-to-end/abandoned-commands.test.ts',
   'harness/test/end-to-end/batches.test.ts',
+  'harness/test/end-to-end/failed-removals.test.ts',
   'harness/test/end-to-end/fairness.test.ts',
   'harness/test/end-to-end/fill-leases.test.ts',
   'harness/test/end-to-end/inherited-tags.test.ts',

@@ -2,7 +2,7 @@
 import { connect } from 'quorate'
 
 const endpoints = process.env.QUORATE_ENDPOINTS ?? '127.0.0.1:7400'
-const cache = await connect(endpoints, { retryInvalidations: true })
+const cache = await connect(endpoints)
 // A client in another process would also wait for the running loader, as long as the cluster answers.
 const another = await connect(endpoints)
 

@@ -15,6 +15,7 @@ import type { KeyOperations, UserOperations } from './dispatch/user-operations.t
 import type { Waiters } from './fill/waiters.ts'
 import type { Locks } from './locks/locks.ts'
 import type { Events } from './observe/events.ts'
+import type { RemovalRetries } from './removals/removal-retries.ts'
 import type { Topology } from './route/topology.ts'
 import type { ClientRuntime } from './runtime.ts'
 import type { InvalidationRetries } from './tags/invalidation-retries.ts'
@@ -53,6 +54,7 @@ export interface QuorateCacheOptions extends ValueSettings {
   readonly tagScope: TagScope
   readonly moments: PendingMoments
   readonly retries: InvalidationRetries
+  readonly removals: RemovalRetries
   readonly retryInvalidations: RetryInvalidations
   /** The tags of a keyspace; undefined without that option. */
   readonly tags: readonly string[] | undefined

@@ -230,7 +230,11 @@ export const TAG_PLAIN_BYTES_MAX = 256
 export const TAGS_PER_TRANSACTION = 300
 /** The most tags that wait in one queue of `retryInvalidations`. The limit bounds memory during a long outage. */
 export const PENDING_TAGS_MAX = 10_000
-/** The longest pause before a failed invalidation is repeated, in ms. Other clients read old values until it arrives. */
+/** The most keys whose failed removal a client keeps. */
+export const PENDING_KEYS_MAX = 10_000
+/** How many removals of one shard are repeated at a time. In an outage, so many fail after each pause. */
+export const REPEATED_KEYS_MAX = 100
+/** The longest pause before a failed invalidation or removal is repeated, in ms. Other clients read old values until it arrives. */
 export const INVALIDATION_RETRY_MS = 250
 /** How many tags the message about lost invalidations names. Its `cause` has all of them. */
 export const LOST_TAGS_SHOWN = 10

@@ -46,7 +46,6 @@ import { DatabaseOperations } from './database/database-operations.ts'
 import { Databases } from './database/databases.ts'
 import { writeMany } from './dispatch/run-many.ts'
 import type { UserOperations } from './dispatch/user-operations.ts'
-import { waitUntilIdle } from './dispatch/wait-until-idle.ts'
 import { KeyAccess } from './key-access.ts'
 import { KeyCalls, none } from './key-calls.ts'
 import { CLOSE_STEP_MS } from './limits.ts'
@@ -60,7 +59,9 @@ import { topologyView } from './observe/topology-view.ts'
 import type { CallTrace } from './observe/traces.ts'
 import { RawCache } from './raw-cache.ts'
 import { ReadThrough } from './read-through.ts'
+import { RemovalCalls } from './removal-calls.ts'
 import { scanValues } from './scan-values.ts'
+import { beforeClose, settled } from './settling.ts'
 import { TaggedReads } from './tagged-reads.ts'
 import { TaggedWrites } from './tagged-writes.ts'
 import type { Codec } from './values/codec.ts'
@@ -78,6 +79,7 @@ export class QuorateCache extends RawCache implements Client {
   readonly #tagged: TaggedWrites
   readonly #readThrough: ReadThrough
   readonly #access: KeyAccess
+  readonly #removals: RemovalCalls
   #databases: Databases | null = null
   #closing: Promise<void> | null = null
 
@@ -92,6 +94,7 @@ export class QuorateCache extends RawCache implements Client {
     this.#reads = new TaggedReads(options, decoder, policy)
     this.#tagged = new TaggedWrites(options, this.#reads)
     this.#keys = new KeyCalls(options, this.#reads, this.#tagged)
+    this.#removals = new RemovalCalls(options, this.#keys)
     this.#access = new KeyAccess(this.#keys, options.operations, decoder)
     this.#readThrough = new ReadThrough(options, this.#access, this.#reads, policy.codec)
     this.admin = options.admin
@@ -193,7 +196,7 @@ export class QuorateCache extends RawCache implements Client {
   del(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
   del<V = unknown>(key: Key, options: DelOptions<Duration>): Promise<ConditionalResult<V>>
   del(key: Key, options: DelOptions<Duration> = none): Promise<boolean | ConditionalResult> {
-    return this.#call('del', key, options, () => this.#keys.del(key, options))
+    return this.#call('del', key, options, () => this.#removals.del(key, options))
   }
 
   touch(key: Key, ttl: Duration, options?: UnconditionalOptions<Duration>): Promise<boolean>
@@ -251,11 +254,11 @@ export class QuorateCache extends RawCache implements Client {
   ): Promise<Map<K, boolean>> {
     return this.#compoundCall('delMany', undefined, options, () => {
       const gate = this.#gate
-      if (gate === undefined) return this.#delMany(keys, options).then(requireAllKeys)
-      const wanted = distinctKeys(keys)
-      return gate
-        .passMany('delMany', wanted, options, (rest) => this.#delMany(wanted, rest))
-        .then(requireAllKeys)
+      const wanted = gate === undefined ? [] : distinctKeys(keys)
+      const results =
+        gate?.passMany('delMany', wanted, options, (rest) => this.#delMany(wanted, rest)) ??
+        this.#delMany(keys, options)
+      return results.then(this.#removals.keepFailed).then(requireAllKeys)
     })
   }
 
@@ -264,6 +267,10 @@ export class QuorateCache extends RawCache implements Client {
     options: OperationOptions<Duration>,
   ): Promise<Map<K, boolean | QuorateError>> =>
     delMany(this.#options, keys, options, (key, each) => this.#keys.del(key, each))
+
+  keepRemoval(key: Key, error: unknown): unknown {
+    return this.#removals.keep(key, error)
+  }
 
   shardMap(): ShardMap {
     const { map } = this.#options.topology
@@ -383,7 +390,7 @@ export class QuorateCache extends RawCache implements Client {
   database(number: number): RedisDatabase {
     const options = this.#options
     this.#databases ??= new Databases({ ...options, links: options.calls.links }, (database) => {
-      const operations = new DatabaseOperations(options.operations, database)
+      const operations = new DatabaseOperations(options.operations, database, options.removals)
       const cache = new QuorateCache({ ...options, operations, database })
       const keyspace: RedisDatabase['keyspace'] = (prefix, own) => cache.keyspace(prefix, own)
       // A keyspace has the methods of a database, but fixes the type of their values.
@@ -458,19 +465,14 @@ export class QuorateCache extends RawCache implements Client {
   }
 
   settled(): Promise<void> {
-    const { work, retries } = this.#options
-    return retries.settled(work.settled())
+    return settled(this.#options)
   }
 
   async close(options: CloseOptions<Duration> = none): Promise<void> {
     checkOptions(options, 'close')
     const { timeout } = options
-    if (timeout !== undefined && this.#closing === null) {
-      const { work, retries, runtime, timeoutMs } = this.#options
-      const maxMs = checkedTimeout(timeout, timeoutMs)
-      retries.retryNow()
-      await waitUntilIdle([work, retries], runtime.timers, maxMs)
-    }
+    const waiting = this.#closing === null ? beforeClose(this.#options, timeout) : null
+    if (waiting !== null) await waiting
     this.#closing ??= this.#close()
     return this.#closing
   }
@@ -483,6 +485,7 @@ export class QuorateCache extends RawCache implements Client {
     await Promise.all([this.#options.locks.close(), this.#options.waiters.idle(CLOSE_STEP_MS)])
     await this.#options.calls.close()
     this.#options.retries.close()
+    this.#options.removals.close()
     this.#options.events.emit('close', { type: 'close' })
   }
 

@@ -57,6 +57,7 @@ export class TaggedWrites {
     // Copy the key and the value, because the caller or the codec may reuse their arrays before the write starts.
     const bytes = keyBytes(key)
     const { value } = withOwnValue(body)
+    if (body.condition.type !== 'always') this.#options.removals.sendAhead(bytes)
     return this.#prepared([bytes], options, async (tagger, rest) =>
       this.#options.operations.run(bytes, { ...body, value: tagger(value) }, rest, this.#reads.conditional),
     )

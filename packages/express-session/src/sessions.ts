@@ -66,7 +66,8 @@ export class Sessions {
   constructor(cache: Cache, prefix: string, ttl: number) {
     this.#cache = cache
     // Passing `ttl` to the keyspace also validates it.
-    this.#entries = cache.keyspace(prefix, { codec: sessionCodec, ttl })
+    // A repeated `del` would spare a session, which is kept.
+    this.#entries = cache.keyspace(prefix, { codec: sessionCodec, ttl, retryInvalidations: false })
     this.#bytes = cache.keyspace(prefix, { codec: 'raw' })
     this.#tombstones = cache.keyspace(`ended/${prefix}`)
     this.#idBytesMax = SHORT_KEY_BYTES - Buffer.byteLength(`ended/${prefix}`)

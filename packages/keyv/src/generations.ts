@@ -13,7 +13,8 @@ export class Generations {
 
   constructor(cache: Cache, prefix: string) {
     this.#cache = cache
-    this.#entries = cache.keyspace<number>(`${prefix}/generation`)
+    // A repeated `del` would spare the marker, which is kept.
+    this.#entries = cache.keyspace<number>(`${prefix}/generation`, { retryInvalidations: false })
   }
 
   /** Resolves with the current generation, or 0 if there is none, in which case all entries of the namespace are cleared. */

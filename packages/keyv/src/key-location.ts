@@ -1,6 +1,6 @@
 // Reads and writes one Keyv entry at its storage key, checking that the stored value belongs to the right namespace and generation.
 import { type Cache, type Entry, type Keyspace, QuorateError, recountRead } from '@quorate/client'
-import { AS_LOADED } from '@quorate/protocol'
+import { AS_LOADED, keepRemoval } from '@quorate/protocol'
 
 /**
  * The stored value: the generation, the value as Keyv serialized it, and the length of the key's namespace. If one namespace is a prefix of
@@ -44,8 +44,15 @@ export class KeyLocation {
     await this.#keyspace.set(this.#key, stored, { ...AS_LOADED, ttl })
   }
 
+  /** Like `tryRemove`, but the client keeps and repeats a removal that fails. */
+  remove(current: Promise<number>): Promise<boolean> {
+    return this.tryRemove(current).catch((error: unknown) => {
+      throw keepRemoval(this.#keyspace, this.#key, error)
+    })
+  }
+
   /** Deletes the entry. Resolves with true if there was one. */
-  async remove(current: Promise<number>): Promise<boolean> {
+  async tryRemove(current: Promise<number>): Promise<boolean> {
     for (let attempt = 0; attempt < DELETE_ATTEMPTS_MAX; attempt += 1) {
       const { entry, counted } = await this.read(current)
       recountRead(this.#cache, counted, 'nothing')

@@ -179,7 +179,7 @@ export class QuorateKeyv extends EventEmitter {
   async #write(generation: Promise<number>, { key, value, ttl }: KeyvEntryToSet): Promise<void> {
     const [location, ...former] = this.#locationsOf(key)
     const ttlMs = normalizeTtl(ttl)
-    await Promise.all(former.map((one) => one.remove(generation)))
+    await Promise.all(former.map((one) => one.tryRemove(generation)))
     if (ttlMs === 0) await location.remove(generation)
     else await replace(location, generation, { value, ttlMs })
   }

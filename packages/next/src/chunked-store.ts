@@ -68,7 +68,8 @@ export class ChunkedStore {
   constructor(cache: Cache, prefix: string) {
     this.#cache = cache
     // Unlike the codec's name, the codec itself does not warn about the `Buffer`s that this store writes.
-    const options = { codec, tagScope: prefix } as const
+    // A repeated `del` would spare these entries, which are plain.
+    const options = { codec, tagScope: prefix, retryInvalidations: false } as const
     this.#entries = cache.keyspace(prefix, options)
     this.#chunks = cache.keyspace(`${prefix}chunk:`, options)
     this.#chunkLists = cache.keyspace(`${prefix}chunks-of:`, options)

@@ -2,7 +2,7 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { inspect } from 'node:util'
 import { resultsByKey } from '@quorate/protocol'
-import { type Cache, type Keyspace, QuorateError } from '@quorate/client'
+import { type Client, type Keyspace, QuorateError } from '@quorate/client'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { createTestCache } from '../src/index.ts'
 
@@ -35,7 +35,7 @@ const calls: [operation: string, key: string | undefined, call: Call][] = [
   ['moment', undefined, (users, options) => users.moment(options)],
 ]
 
-let cache: Cache
+let cache: Client
 beforeAll(async () => void (cache = await createTestCache({ timeout: '60s', nearCacheBytes: 1_000_000 })))
 afterAll(() => cache.close())
 
@@ -59,6 +59,8 @@ describe.each([false, true])('with tracing %s', (isTraced) => {
 })
 
 test('an error that depends on the stored value names the call, also from the near cache', async () => {
+  // The client repeats the aborted invalidations of the tests above.
+  await cache.settled()
   await cache.set('json:plain', { not: 'JSON' })
   await cache.set('json:tagged', { not: 'JSON' }, { tags: ['a'] })
   expect(await cache.incr('json:plain').catch(nameOf)).toEqual(['incr', 'json:plain'])

@@ -67,7 +67,7 @@ test('getOrSet does not wait for awayAfter, and staleIfError serves a value only
 })
 
 test('a failed invalidation has arrived when comeBack resolves', async () => {
-  const cache = await open({ retryInvalidations: true })
+  const cache = await open()
   const other = await cache.connect()
   await cache.set('key', 1, { tags: ['tag'] })
   await cache.goAway()
@@ -75,6 +75,17 @@ test('a failed invalidation has arrived when comeBack resolves', async () => {
   await cache.advanceTime('3s')
   await cache.comeBack()
   expect(await other.get('key')).toBeUndefined()
+})
+
+test('a failed del has removed a loaded value when comeBack resolves, but no other entry', async () => {
+  const cache = await open()
+  const other = await cache.connect()
+  await Promise.all([cache.getOrSet('row', () => 'old'), cache.incr('counter')])
+  await cache.goAway()
+  for (const key of ['row', 'counter'])
+    await expect(cache.del(key)).rejects.toMatchObject({ ...away, outcome: 'unknown' })
+  await cache.comeBack()
+  expect([await other.get('row'), await other.get('counter')]).toEqual([undefined, 1])
 })
 
 test('each client emits away and back once, also a lazy client that connects during the outage', async () => {

@@ -32,7 +32,8 @@ export function quorateDriver(
   cache: Cache,
   { base = 'unstorage', ttl }: QuorateDriverOptions<Duration> = {},
 ): Driver<QuorateDriverOptions, Cache> {
-  const items: Keyspace<StorageValue> = cache.keyspace<StorageValue>(`${base}:`, { bytes: 'buffer' })
+  // An item may be the only copy of its data, so it is plain, and a repeated `del` would spare it.
+  const items = cache.keyspace<StorageValue>(`${base}:`, { bytes: 'buffer', retryInvalidations: false })
   const set = async (key: string, value: unknown, options: TransactionOptions = {}): Promise<void> => {
     const ttlMs = toTtlMs(options['ttl'] ?? ttl)
     if (ttlMs === 0) {

@@ -28,12 +28,10 @@ export async function connectFromHere(
   environment: Environment,
   endpoints: readonly string[],
   // Commands pass the options of their calls, but `connect` takes no signal and would warn of it.
-  {
-    members = [],
-    signal: _signal,
-    ...options
-  }: ConnectOptions & KnownMembers & { readonly signal?: unknown },
+  { members = [], signal: _signal, ...given }: ConnectOptions & KnownMembers & { readonly signal?: unknown },
 ): Promise<Cache> {
+  // A command that has reported a failure must not remove anything afterwards.
+  const options = { ...given, retryInvalidations: false }
   const { tls, token = null, ...others } = options
   const flags = ownNodeIn(environment)
   if (flags === null || (members.length === 0 && !leadOnlyTo(flags, endpoints)))

@@ -249,7 +249,7 @@ test.each(['nestjs', 'hono'] as const)(
   },
 )
 
-test('in NestJS, wrap loads in an outage, and a change during it leaves the old row in the cache module', async () => {
+test('in NestJS, wrap loads in an outage, and the del of a change during it arrives afterwards', async () => {
   const url = await start('nestjs')
   database.row = '{ "price": 1 }'
   await read(`${url}/offers`)
@@ -259,8 +259,9 @@ test('in NestJS, wrap loads in an outage, and a change during it leaves the old 
     await send('PUT', `${url}/products/1`, { price: 2 })
     expect(await read(`${url}/offers`)).toEqual({ price: 2 })
   })
-  // The first process may not have noticed the end of the outage, and would then load the row.
-  expect(await read(`${await start('nestjs')}/offers`)).toEqual({ price: 1 })
+  // Another process has no failed removal to obey, so only the repeat can end its old row.
+  const other = await start('nestjs')
+  await eventually(async () => expect(await read(`${other}/offers`)).toEqual({ price: 2 }))
 })
 
 test('two processes of Better Auth share a session, its end, a one-time token and a rate limit', async () => {

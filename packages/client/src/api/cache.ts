@@ -72,7 +72,10 @@ export interface Cache extends AsyncDisposable, Counting, Locking, Tagging {
   ): Promise<ConditionalResult<Value>>
   /** Accepts times only in ms. This overload comes last, so that types derived with `Parameters` still use numbers. @hidden */
   set<Value = unknown>(key: Key, value: Value, options: SetOptions): Promise<ConditionalResult<Value>>
-  /** Deletes the entry. Resolves with true if there was one. */
+  /**
+   * Deletes the entry. Resolves with true if there was one. If the cluster is away, the call rejects, and the client repeats it for a value
+   * of `getOrSet` or Keyv (docs/guide/tags.md, "When an invalidation fails").
+   */
   del(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
   /** Deletes the entry if the condition holds. Otherwise `applied` is false, and the result has the current entry. */
   del<Value = unknown>(key: Key, options: DelOptions<Duration>): Promise<ConditionalResult<Value>>

@@ -58,7 +58,7 @@ export interface KeyspaceOptions<Time extends Duration = number> {
   /** A key prefix that holds a separate set of tags. The keyspace's prefix is not added to it. Default: the client's setting. */
   readonly tagScope?: string | undefined
   /**
-   * Keeps and repeats the keyspace's failed invalidations. All of this client's reads in the same `tagScope` obey them. Default: the
+   * Whether the keyspace's failed invalidations and removals are kept and repeated. All of this client's reads obey them. Default: the
    * client's setting, but without its `overflowTag` in another scope.
    */
   readonly retryInvalidations?: RetryInvalidations | undefined

@@ -24,7 +24,7 @@ export type Key = string | Uint8Array
 /** The consistency level of a read: see {@link ReadOptions.consistency}. */
 export type Consistency = 'linearizable' | 'lease' | 'stale'
 
-/** Whether the client keeps a failed invalidation, obeys it and repeats it: see {@link ConnectOptions.retryInvalidations}. */
+/** Whether the client keeps a failed invalidation or removal, obeys it and repeats it: see {@link ConnectOptions.retryInvalidations}. */
 export type RetryInvalidations =
   | boolean
   | {
@@ -69,8 +69,8 @@ export interface ConnectOptions<Time extends Duration = number> {
   /** A key prefix that holds a separate set of tags. If your token has a prefix, pass that prefix. Default: empty. */
   readonly tagScope?: string | undefined
   /**
-   * Keeps a failed `invalidate` or `invalidateAll`, and repeats it until it arrives. Meanwhile this client's reads treat the tags as
-   * invalidated. The call still rejects. Default `false`.
+   * Whether a failed `invalidate`, `invalidateAll`, `del` or `delMany` is kept and repeated until it arrives. Meanwhile this client does
+   * not read the old value. A repeated `del` removes only a value of `getOrSet` or Keyv. The call still rejects. Default `true`.
    */
   readonly retryInvalidations?: RetryInvalidations | undefined
   /** The consistency of reads, `linearizable` by default. `update` always reads linearizably, and `getOrSet` never uses stale reads. */
@@ -83,7 +83,7 @@ export interface ConnectOptions<Time extends Duration = number> {
 export interface CloseOptions<Time extends Duration = number> {
   /**
    * How long to wait for running operations and background reloads, in ms, up to 60,000. Operations that start meanwhile also run, and so
-   * do the retries of `retryInvalidations`. Default: all operations end at once, each with its outcome.
+   * do the retries of `retryInvalidations`. Default: those retries get half a second, and then all operations end, each with its outcome.
    */
   readonly timeout?: Time | undefined
 }
@@ -168,6 +168,8 @@ export interface OperationEvent {
   readonly position: Position | null
   /** The result as the node sent it; null unless the outcome is `ok`. `has` appears as a `get` whose value may lack the user's bytes. */
   readonly result: Result | null
+  /** For the repeat of a failed `del`, which removes only a value of `getOrSet` or Keyv. Only the observer of `connect` sees it. */
+  readonly isRepeat?: true
   /** How many attempts the client sent. */
   readonly attempts: number
   /** For a successful stale read: the data was current at most this many ms before the call; null if the age is unknown. */

@@ -39,7 +39,10 @@ export function checkedPrefix(prefix: string): void {
 type DataCache = Omit<
   Cache,
   'admin' | 'close' | 'status' | 'health' | 'topology' | 'on' | 'keyspace' | 'database' | symbol
-> & { clearPrefix(prefix: string, options?: OperationOptions<Duration>): Promise<number> }
+> & {
+  clearPrefix(prefix: string, options?: OperationOptions<Duration>): Promise<number>
+  keepRemoval(key: Key, error: unknown): unknown
+}
 
 interface KeyspaceSettings {
   readonly prefix: string
@@ -177,6 +180,11 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
 
   invalidate(tags: string | readonly string[], options?: InvalidateOptions<Duration>): Promise<void> {
     return this.#cache.invalidate(tags, options)
+  }
+
+  /** Serves the protocol's `keepRemoval`. */
+  keepRemoval(key: Key, error: unknown): unknown {
+    return this.#cache.keepRemoval(this.#key(key), error)
   }
 
   invalidateAll(options?: OperationOptions<Duration>): Promise<void> {

@@ -14,8 +14,8 @@ export interface InvalidateOptions<Time extends Duration = number> extends Opera
 export interface Tagging {
   /**
    * Invalidates every entry that has one of the tags. A read that begins after the promise has resolved returns no such value whose load
-   * began before the call. Call it after your database has committed. If it rejects, call it again, or let
-   * `retryInvalidations` do so; a duplicate only causes misses.
+   * began before the call. Call it after your database has committed. If it rejects, the client repeats it, unless
+   * `retryInvalidations` is false; a duplicate only causes misses.
    */
   invalidate(tags: string | readonly string[], options?: InvalidateOptions<Duration>): Promise<void>
   /** Invalidates every tag of the scope, for example after `quorate recover`. It takes several steps, and `timeout` applies to each. */

@@ -21,6 +21,8 @@ import { Locks } from '../locks/locks.ts'
 import { NearCache } from '../near/near-cache.ts'
 import { Events } from '../observe/events.ts'
 import { QuorateCache } from '../quorate-cache.ts'
+import { AfterRemovals, type AfterRemovalsDeps } from '../removals/after-removals.ts'
+import { RemovalRetries, type RemovalRetriesDeps } from '../removals/removal-retries.ts'
 import { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import { InvalidationRetries } from '../tags/invalidation-retries.ts'
@@ -93,7 +95,7 @@ async function connectTo(
   const values = valueSettings(options, events.warnOfBuffer)
   const consistency = checkedConsistency(options.consistency, 'linearizable')
   const tagScope = checkedTagScope(options.tagScope)
-  const retryInvalidations = checkedRetryInvalidations(options.retryInvalidations, false)
+  const retryInvalidations = checkedRetryInvalidations(options.retryInvalidations, true)
   const nearBytes = checkedNearBytes(options)
   const given = runtimeFor(options, wanted, addresses)
   const { clock, random, network, counterStart } = given
@@ -127,7 +129,7 @@ async function connectTo(
     runtime,
     calls,
     topology,
-    operations,
+    ...withRemovals({ runtime, topology, order: calls.order, events, operations, scopes, timeoutMs }),
     clientOperations: operations,
     database: undefined,
     events,
@@ -150,6 +152,14 @@ async function connectTo(
     tags: undefined,
     timeoutMs,
   })
+}
+
+function withRemovals(deps: RemovalRetriesDeps & Omit<AfterRemovalsDeps, 'removals'>): {
+  removals: RemovalRetries
+  operations: AfterRemovals
+} {
+  const removals = new RemovalRetries(deps)
+  return { removals, operations: new AfterRemovals({ ...deps, removals }) }
 }
 
 function runtimeFor(

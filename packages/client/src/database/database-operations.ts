@@ -8,6 +8,7 @@ import { withOwnValue } from '../api/set-body.ts'
 import { methodOf, type OperationBody, type ReadBody, singleKeyOf } from '../calls/operation-body.ts'
 import type { AnswerMapper } from '../dispatch/user-call.ts'
 import type { KeyOperations } from '../dispatch/user-operations.ts'
+import type { RemovalRetries } from '../removals/removal-retries.ts'
 import type { DatabaseGate } from './database-gate.ts'
 import { pinnedBody } from './pin.ts'
 
@@ -16,8 +17,10 @@ type Options = OperationOptions<Duration>
 export class DatabaseOperations implements KeyOperations {
   readonly #operations: KeyOperations
   readonly #gate: DatabaseGate
+  readonly #removals: RemovalRetries
 
-  constructor(operations: KeyOperations, gate: DatabaseGate) {
+  constructor(operations: KeyOperations, gate: DatabaseGate, removals: RemovalRetries) {
+    this.#removals = removals
     this.#operations = operations
     this.#gate = gate
   }
@@ -62,6 +65,7 @@ export class DatabaseOperations implements KeyOperations {
     const copy = body.op === 'set' ? withOwnValue(body) : body
     const written =
       body.op === 'get' ? [] : body.op === 'transact' ? body.changes.map((one) => one.key) : [bytes]
+    for (const one of written) this.#removals.sendAhead(one)
     const result = this.#gate.passWrites(written, options, (rest) => this.run(key, copy, rest, map))
     return withNamedRejection(result, methodOf(body), singleKeyOf(body, key))
   }

@@ -11,6 +11,7 @@ import {
 } from '@quorate/protocol'
 import type { Duration } from '../api/duration.ts'
 import { databaseIn } from '../api/in-database.ts'
+import { isRepeat } from '../api/is-repeat.ts'
 import { keyBytes, borrowKeyBytes } from '../api/key.ts'
 import { nameInPlace, withNamedRejection } from '../api/named-error.ts'
 import { type Key, type OperationEvent, type OperationOptions, checkedTimeout } from '../api/options.ts'
@@ -481,7 +482,8 @@ export class UserOperations implements CallOwner {
   /** Calls the observers. Their exceptions are caught, so that this operation and the others in the same frame still settle. */
   #notifyObservers(options: OperationOptions<Duration>, stored: OperationEvent): void {
     const database = databaseIn(options)?.number
-    const event = database === undefined ? stored : { ...stored, key: withoutDatabase(stored.key), database }
+    const own = database === undefined ? stored : { ...stored, key: withoutDatabase(stored.key), database }
+    const event: OperationEvent = isRepeat(options) ? { ...own, isRepeat: true } : own
     for (const observer of [this.#observer, options.observer]) {
       try {
         observer?.(event)

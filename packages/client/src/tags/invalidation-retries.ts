@@ -2,19 +2,18 @@
 // (docs/internals/tags.md, "Failed invalidations").
 //
 // Retries pause for up to 250 ms. The client keeps hard and soft invalidations and `invalidateAll`, also if the application aborted the
-// call. It does not keep a call that fails with `ARGUMENT_INVALID` or `NOT_ALLOWED`, or that begins after `close`. A `close` without a
-// `timeout` gives up at once.
+// call. It does not keep a call that fails with `ARGUMENT_INVALID` or `NOT_ALLOWED`, or that begins after `close`.
 //
 // The queues belong to the client and are found by the scope's name, so keyspaces without the option also treat the queued tags as
 // invalidated. A retry sends 300 tags at a time, so a long queue shrinks even if requests often fail.
 import { QuorateError } from '@quorate/protocol'
-import { messageOf, type Timer } from '@quorate/runtime'
+import { messageOf } from '@quorate/runtime'
 import type { Duration } from '../api/duration.ts'
 import type { OperationOptions, RetryInvalidations } from '../api/options.ts'
 import type { PendingWork } from '../calls/pending-work.ts'
 import type { DeadlineScope, DeadlineScopes } from '../compound/deadline-scope.ts'
-import { INVALIDATION_RETRY_MS, LOST_TAGS_SHOWN, PENDING_TAGS_MAX } from '../limits.ts'
-import { withoutContext } from '../observe/async-context.ts'
+import { RetryLoop } from '../compound/retry-loop.ts'
+import { LOST_TAGS_SHOWN, PENDING_TAGS_MAX } from '../limits.ts'
 import type { Events } from '../observe/events.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import { familyOf } from './families.ts'
@@ -46,17 +45,13 @@ export interface InvalidationSender {
   invalidateAll(options: OperationOptions<Duration>): Promise<void>
 }
 
-/** Invariant: while the client is open and tags are waiting, either `timer` is set or `isRetrying` is true. */
+/** Invariant: while the client is open and tags are waiting, `loop` is active. */
 interface Queue {
   readonly scope: InvalidationSender
   readonly overflowTag: string
   readonly pending: PendingInvalidations
-  /** Keeps the process alive until `close`, as the client's connections do. Otherwise an outage would let it exit with tags waiting. */
-  timer: Timer | null
-  isRetrying: boolean
+  readonly loop: RetryLoop
   hasReportedRefusal: boolean
-  /** Each is called, and removes itself, when no failed invalidation is left. */
-  readonly onRetried: Set<() => void>
 }
 
 export class InvalidationRetries {
@@ -78,6 +73,10 @@ export class InvalidationRetries {
     return this.#queues.size === 0
   }
 
+  get loops(): RetryLoop[] {
+    return [...this.#queues.values()].flat().map(({ loop }) => loop)
+  }
+
   /** Returns the strongest kind of invalidation that is pending for the tag, or null. */
   pendingKind(scope: string, tag: string): InvalidationKind | null {
     const queues = this.#queues.get(scope)
@@ -94,8 +93,7 @@ export class InvalidationRetries {
 
   /** Whether a retry may invalidate the tag on behalf of an earlier call: it is pending, or could replace the tags that have failed. */
   mayInvalidate(scope: string, tag: string): boolean {
-    const couldReplace = ({ overflowTag, timer, isRetrying }: Queue): boolean =>
-      overflowTag === tag && (timer !== null || isRetrying)
+    const couldReplace = ({ overflowTag, loop }: Queue): boolean => overflowTag === tag && loop.isActive
     return this.pendingKind(scope, tag) !== null || this.#queues.get(scope)?.some(couldReplace) === true
   }
 
@@ -114,42 +112,13 @@ export class InvalidationRetries {
     })
   }
 
-  /**
-   * Resolves when the invalidations so far have arrived. `attempted` resolves when their first attempts have ended. Retries never give up,
-   * so the wait for them ends after one `timeoutMs`.
-   */
-  async settled(attempted: Promise<void>): Promise<void> {
-    const queues = [...this.#queues.values()].flat()
-    await attempted
-    await Promise.all(queues.map((queue) => this.#retried(queue)))
-  }
-
-  #retried({ timer, isRetrying, onRetried }: Queue): Promise<void> {
-    if (this.#isClosed || (timer === null && !isRetrying)) return Promise.resolve()
-    return new Promise((resolve) => {
-      const end = (): void => {
-        limit.cancel()
-        onRetried.delete(end)
-        resolve()
-      }
-      const limit = this.#deps.runtime.timers.after(this.#deps.timeoutMs, end)
-      onRetried.add(end)
-    })
-  }
-
-  /** Starts the retries that are waiting for their timers. */
-  retryNow(): void {
-    for (const queue of [...this.#queues.values()].flat()) if (queue.timer !== null) void this.#retry(queue)
-  }
-
   /** Stops all retries, and reports the invalidations that are still pending. Call it after the client's last operation has ended. */
   close(): void {
     this.#isClosed = true
     const queues = [...this.#queues.values()].flat()
     this.#queues.clear()
-    for (const { scope, pending, timer, onRetried } of queues) {
-      timer?.cancel()
-      for (const end of onRetried) end()
+    for (const { scope, pending, loop } of queues) {
+      loop.close()
       this.#deps.events.emitOrWarn(lostError(scope.name, pending.tags), 'QUORATE_INVALIDATION_LOST')
     }
     // An earlier `close` with a timeout may still be waiting for these queues.
@@ -161,15 +130,9 @@ export class InvalidationRetries {
     const known = queues.find((queue) => queue.overflowTag === overflowTag)
     if (known !== undefined) return known
     const pending = new PendingInvalidations(overflowTag)
-    const queue: Queue = {
-      scope,
-      overflowTag,
-      pending,
-      timer: null,
-      isRetrying: false,
-      hasReportedRefusal: false,
-      onRetried: new Set(),
-    }
+    const work = { send: () => this.#retry(queue), isWaiting: () => pending.isWaiting }
+    const loop = new RetryLoop(this.#deps.runtime, work)
+    const queue: Queue = { scope, overflowTag, pending, loop, hasReportedRefusal: false }
     this.#queues.set(scope.name, [...queues, queue])
     return queue
   }
@@ -196,7 +159,7 @@ export class InvalidationRetries {
     const { scope, pending } = queue
     const wasEveryTagPending = pending.has(EVERY_TAG, 'hard')
     pending.keep(invalidation)
-    this.#schedule(queue)
+    queue.loop.schedule()
     if (!wasEveryTagPending && pending.has(EVERY_TAG, 'hard'))
       this.#deps.events.emitOrWarn(overflowError(scope.name), 'QUORATE_INVALIDATION_OVERFLOW')
   }
@@ -209,20 +172,8 @@ export class InvalidationRetries {
     if (this.isIdle) this.onIdle?.()
   }
 
-  #schedule(queue: Queue): void {
-    if (queue.timer !== null || queue.isRetrying || this.#isClosed) return
-    const { timers, random } = this.#deps.runtime
-    // The pause is random, so that the clients of a recovering cluster do not all retry at once.
-    const pauseMs = (INVALIDATION_RETRY_MS * (1 + random.next())) / 2
-    // A retry sends the tags of many calls, so a trace must not show it under the call that failed first.
-    queue.timer = timers.after(pauseMs, () => void withoutContext(() => this.#retry(queue)))
-  }
-
   /** Sends the waiting tags until none is left or a request fails. Never rejects. */
   async #retry(queue: Queue): Promise<void> {
-    queue.timer?.cancel()
-    queue.timer = null
-    queue.isRetrying = true
     try {
       for (;;) {
         const next = queue.pending.takeNext()
@@ -235,11 +186,7 @@ export class InvalidationRetries {
           () => true,
         )
       }
-      queue.isRetrying = false
-      for (const end of queue.onRetried) end()
     } catch (error) {
-      queue.isRetrying = false
-      this.#schedule(queue)
       if (isRetriable(error) || queue.hasReportedRefusal) return
       queue.hasReportedRefusal = true
       this.#deps.events.emitOrWarn(refusedError(queue.scope.name, error), 'QUORATE_INVALIDATION_REFUSED')

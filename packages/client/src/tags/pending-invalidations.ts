@@ -33,6 +33,10 @@ export class PendingInvalidations {
     return this.#waiting.size + this.#running.hard.size + this.#running.soft.size === 0
   }
 
+  get isWaiting(): boolean {
+    return this.#waiting.size > 0
+  }
+
   get tags(): string[] {
     return [...new Set([...this.#waiting.keys(), ...this.#running.hard.keys(), ...this.#running.soft.keys()])]
   }

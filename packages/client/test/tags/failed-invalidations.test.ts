@@ -123,7 +123,7 @@ test('an earlier invalidation that succeeds does not confirm the running retry o
   }))
 
 test.each<[string, KeyspaceOptions, 'DISK_FULL' | 'NOT_ALLOWED']>([
-  ['without the option', {}, 'DISK_FULL'],
+  ['with retryInvalidations: false', { retryInvalidations: false }, 'DISK_FULL'],
   ['if the token forbids it', retrying, 'NOT_ALLOWED'],
 ])('a failed invalidation is neither obeyed nor repeated %s', (_, options, code) =>
   inVirtualTime(async ({ cluster, cache }) => {
@@ -280,8 +280,9 @@ test.each([['yes'], [null], [{}], [{ overflowTag: '' }]])(
 test('the error of a kept invalidation says that it is repeated, and does not promise that it has no effect', () =>
   inVirtualTime(async ({ cluster, cache }) => {
     answerInvalidations(cluster, refused('DISK_FULL'))
-    await expect(cache.invalidate(tags, quick)).rejects.toMatchObject({ outcome: 'not-done' })
-    await expect(cache.keyspace('k:', retrying).invalidate(tags, quick)).rejects.toMatchObject({
+    const once = cache.keyspace('k:', { retryInvalidations: false })
+    await expect(once.invalidate(tags, quick)).rejects.toMatchObject({ outcome: 'not-done' })
+    await expect(cache.invalidate(tags, quick)).rejects.toMatchObject({
       code: 'DISK_FULL',
       outcome: 'unknown',
       message: expect.stringContaining('repeats it until it arrives'),

@@ -1,6 +1,7 @@
 // Real nodes and real clients in a simulated world, for tests of near caches. Each client is a process that can stand still or die.
 import { type Cache, connect, type ConnectOptions, type OperationEvent } from '@quorate/client'
 import type { NodeStatus } from '@quorate/node'
+import { LEVEL_MIN } from '@quorate/protocol'
 import { expect } from 'vitest'
 import { createProcessNetwork } from '../../src/simulator/cluster/process-network.ts'
 import { SeededRandom } from '../../src/shared/seeded-random.ts'
@@ -23,9 +24,9 @@ export class NearWorld {
   readonly cluster: SimulatedCluster
   #programs = 0
 
-  private constructor({ seed = 1, nodes = 3, shards = 1, maxBytes = 0 }) {
+  private constructor({ seed = 1, nodes = 3, shards = 1, maxBytes = 0, initialLevel = LEVEL_MIN }) {
     this.world = new World(seed, new Trace(), (host) => host.startsWith('n'))
-    const settings = { ...smallSegments, balanceLeadersMs: 0 }
+    const settings = { ...smallSegments, balanceLeadersMs: 0, initialLevel }
     this.cluster = new SimulatedCluster(this.world, {
       nodes,
       spares: 0,
@@ -37,7 +38,13 @@ export class NearWorld {
   }
 
   static async start(
-    options: { seed?: number; nodes?: number; shards?: number; maxBytes?: number } = {},
+    options: {
+      seed?: number
+      nodes?: number
+      shards?: number
+      maxBytes?: number
+      initialLevel?: number
+    } = {},
   ): Promise<NearWorld> {
     const near = new NearWorld(options)
     for (const { name } of near.cluster.machines) near.cluster.startNode(name)

@@ -131,7 +131,7 @@ export const errorCodes = [
    */
   'WRONG_CLUSTER',
   /**
-   * No node responds. The outcome can be `unknown` only for `admin` changes.
+   * No node responds. The outcome can be `unknown` only for `admin` changes, and for a removal that the client repeats.
    * @outcome either
    * @do Check the addresses, and that the nodes are running.
    */

@@ -45,7 +45,7 @@ export async function connectFake(
   }: FakePortOptions = {},
 ) {
   const { time, runtime, addresses } = cluster
-  const options = { runtime, codec: redisCodec, timeout: TIMEOUT_MS }
+  const options = { runtime, codec: redisCodec, timeout: TIMEOUT_MS, retryInvalidations: false }
   const cache = shared ?? (await time.until(connect(addresses, options)))
   /** The first line of each reply, or its text if it has one. */
   const replies: string[] = []

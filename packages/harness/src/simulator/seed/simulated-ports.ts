@@ -176,6 +176,7 @@ export class SimulatedPorts implements RedisPorts {
       const cache: Cache = await connect([ownAddress], {
         codec: redisCodec,
         nearCacheBytes: 0,
+        retryInvalidations: false,
         runtime: { clock, timers, random, network },
       })
       node.watchRedisSettings((_, isConfirmed) => {

@@ -1,0 +1,40 @@
+// Deletions that fail because the cluster is away (docs/guide/tags.md, "When an invalidation fails").
+import { createCache } from 'cache-manager'
+import { Keyv } from 'keyv'
+import { expect, onTestFinished, test } from 'vitest'
+import { createTestCache } from '../../testing/src/index.ts'
+import { QuorateKeyv } from '../src/index.ts'
+
+async function open() {
+  const cache = await createTestCache()
+  onTestFinished(() => cache.close())
+  const keyv = new Keyv({ store: new QuorateKeyv(cache) })
+  const other = new Keyv({ store: new QuorateKeyv(await cache.connect()) })
+  const errors: unknown[] = []
+  keyv.on('error', (error) => errors.push(error))
+  await keyv.set('key', 'old')
+  return { cache, keyv, other, errors }
+}
+
+const removals: Record<string, (keyv: Keyv) => Promise<unknown>> = {
+  delete: (keyv) => keyv.delete('key'),
+  deleteMany: (keyv) => keyv.deleteMany(['key']),
+  "cache-manager's del": (keyv) => createCache({ stores: [keyv] }).del('key'),
+}
+
+test.each(Object.entries(removals))('a failed %s arrives after the outage', async (_, remove) => {
+  const { cache, keyv, other, errors } = await open()
+  await cache.goAway()
+  await remove(keyv)
+  expect(errors).toMatchObject([{ code: 'CANNOT_CONNECT', outcome: 'unknown' }])
+  await cache.comeBack()
+  expect([await other.get('key'), await keyv.get('key')]).toEqual([undefined, undefined])
+})
+
+test('a failed clear is not repeated, and says so', async () => {
+  const { cache, keyv, other, errors } = await open()
+  await cache.goAway()
+  await keyv.clear()
+  await cache.comeBack()
+  expect([errors, await other.get('key')]).toMatchObject([[{ outcome: 'not-done' }], 'old'])
+})

@@ -12,6 +12,7 @@ import { eachInBatches, inBatches, BATCH_KEYS } from './in-batches.ts'
 import { Namespaces } from './namespaces.ts'
 import type { KeyLocation } from './key-location.ts'
 import { KeyLayout } from './key-layout.ts'
+import { CallOrder, type Turn } from './call-order.ts'
 
 /** Options of {@link QuorateKeyv}. */
 export interface QuorateKeyvOptions {
@@ -23,6 +24,10 @@ export interface KeyvEntryToSet {
   readonly key: string
   readonly value: unknown
   readonly ttl?: number
+}
+
+interface Write extends Omit<KeyvEntryToSet, 'ttl'> {
+  readonly ttlMs: number | undefined
 }
 
 /**
@@ -37,6 +42,7 @@ export class QuorateKeyv extends EventEmitter {
   readonly #layout: KeyLayout
   readonly #generations: Generations
   readonly #namespaces = new Namespaces()
+  readonly #order = new CallOrder()
 
   /**
    * Creates a store on a connected client.
@@ -103,16 +109,21 @@ export class QuorateKeyv extends EventEmitter {
   async setMany(entries: readonly KeyvEntryToSet[]): Promise<unknown> {
     const [first] = entries
     if (first === undefined) return []
+    const writes = entries.map(({ key, value, ttl }): Write => ({ key, value, ttlMs: normalizeTtl(ttl) }))
     const generation = this.#generations.getOrCreate(this.#namespaces.of(first.key))
-    await eachInBatches(entries, (entry) => this.#write(generation, entry))
+    // An entry that has already expired is deleted, and does not wait for this.
+    generation.catch(() => undefined)
+    const calls = writes.map((write) => ({
+      write,
+      turn: this.#order.take(write.key, write.ttlMs === 0 ? 'delete' : 'set'),
+    }))
+    await eachInBatches(calls, ({ write, turn }) => this.#write(generation, write, turn))
     return entries.map(() => true)
   }
 
   /** Deletes the entry. Resolves with true if there was one. */
   async delete(key: string): Promise<boolean> {
-    const current = this.#currentOf(key)
-    const removed = await Promise.all(this.#locationsOf(key).map((location) => location.remove(current)))
-    return removed.includes(true)
+    return this.#delete(key, this.#order.take(key, 'delete'))
   }
 
   /** Deletes the entries. Resolves with true if any existed (Keyv 5), or with one boolean per key (Keyv 6). */
@@ -123,7 +134,8 @@ export class QuorateKeyv extends EventEmitter {
     // A string is iterable, so the keys named by its characters would be deleted.
     if (typeof keys === 'string') return this.deleteMany([keys])
     const distinct = [...new Set(keys)]
-    const existed = await eachInBatches(distinct, (key) => this.delete(key))
+    const calls = distinct.map((key) => ({ key, turn: this.#order.take(key, 'delete') }))
+    const existed = await eachInBatches(calls, ({ key, turn }) => this.#delete(key, turn))
     const deleted = new Set(distinct.filter((_, at) => existed[at]))
     const answers = keys.map((key) => deleted.has(key))
     return this.#namespaces.areAdapterManaged ? answers : answers.includes(true)
@@ -176,12 +188,32 @@ export class QuorateKeyv extends EventEmitter {
     return value
   }
 
-  async #write(generation: Promise<number>, { key, value, ttl }: KeyvEntryToSet): Promise<void> {
-    const [location, ...former] = this.#locationsOf(key)
-    const ttlMs = normalizeTtl(ttl)
-    await Promise.all(former.map((one) => one.tryRemove(generation)))
-    if (ttlMs === 0) await location.remove(generation)
-    else await replace(location, generation, { value, ttlMs })
+  async #write(generation: Promise<number>, { key, value, ttlMs }: Write, turn: Turn): Promise<void> {
+    if (ttlMs === 0) return void (await this.#delete(key, turn))
+    try {
+      const [location, ...former] = this.#locationsOf(key)
+      const removals = former.map((one) => one.tryRemove(generation))
+      const [current] = await Promise.all([generation, turn.ready, ...removals])
+      const written = location.write(current, value, ttlMs)
+      turn.written()
+      await written
+      turn.end()
+    } catch (error) {
+      // A page that has grown too large to cache must not be served in its old form. The caller gets the original error in any case.
+      if (turn.end() && isWriteRefused(error)) await this.delete(key).catch(() => false)
+      throw error
+    }
+  }
+
+  async #delete(key: string, turn: Turn): Promise<boolean> {
+    try {
+      await turn.ready
+      const current = this.#currentOf(key)
+      const removed = await Promise.all(this.#locationsOf(key).map((location) => location.remove(current)))
+      return removed.includes(true)
+    } finally {
+      turn.end()
+    }
   }
 
   #locationsOf(key: string): readonly [KeyLocation, ...KeyLocation[]] {
@@ -207,23 +239,5 @@ export class QuorateKeyv extends EventEmitter {
       if (!this.#namespaces.areAdapterManaged && this.listenerCount('error') > 0) this.emit('error', error)
       throw error
     }
-  }
-}
-
-/**
- * Writes the value, and deletes the old entry if the write is refused. Otherwise a page that has grown too large to cache would still be
- * served in its old form.
- */
-async function replace(
-  location: KeyLocation,
-  generation: Promise<number>,
-  { value, ttlMs }: { readonly value: unknown; readonly ttlMs: number | undefined },
-): Promise<void> {
-  try {
-    await location.write(await generation, value, ttlMs)
-  } catch (error) {
-    // Ignore a failed delete, so that the caller always gets the original error.
-    if (isWriteRefused(error)) await location.remove(generation).catch(() => false)
-    throw error
   }
 }

@@ -59,6 +59,8 @@ interface OptionRule {
   readonly refused: ReadonlySet<string>
   /** The names that need no closer look, so that correct options cost one lookup each. */
   readonly accepted: ReadonlySet<string>
+  /** By position, the last accepted name. A hit of the near cache notices a lookup in a set, but not a comparison. Invariant: all are in `accepted`. */
+  readonly recent: string[]
   /** The hint for a refused option. */
   readonly advice: string | undefined
   /** The hint for a key or a number in place of the options. */
@@ -80,7 +82,7 @@ function rule(
   for (const name of refused) accepted.delete(name)
   if (takesTtl) accepted.delete('maxAge')
   const example = takesTtl ? "{ ttl: '10m' }" : "{ timeout: '1s' }"
-  return { refused: new Set(refused), accepted, advice, usage: usage ?? `pass an object, such as ${example}` }
+  return { refused: new Set(refused), accepted, recent: [], advice, usage: usage ?? `pass an object, such as ${example}` }
 }
 
 const READ = rule([])
@@ -151,7 +153,7 @@ export function checkOptions(options: unknown, call: CheckedCall): void {
 /** Returns null if the call may run. Correct options cause no allocation. */
 export function refusalOf(options: unknown, call: CheckedCall): QuorateError | null {
   if (options === undefined) return null
-  const { accepted, usage } = optionRules[call]
+  const { accepted, recent, usage } = optionRules[call]
   if (
     typeof options !== 'object' ||
     options === null ||
@@ -159,9 +161,14 @@ export function refusalOf(options: unknown, call: CheckedCall): QuorateError | n
     ArrayBuffer.isView(options)
   )
     return argumentInvalid(`the options of ${call} must be an object, got ${kindOf(options)}`, usage)
+  let at = 0
   for (const name in options) {
-    const refusal = accepted.has(name) ? null : refusalOfField(options as Fields, name, call)
-    if (refusal !== null) return refusal
+    if (at < recent.length && recent[at] === name) at += 1
+    else if (accepted.has(name)) recent[at++] = name
+    else {
+      const refusal = refusalOfField(options as Fields, name, call)
+      if (refusal !== null) return refusal
+    }
   }
   return null
 }

@@ -133,8 +133,11 @@ export const transacted = ({ result, position }: AppliedAnswer): Transacted =>
   result.type === 'lost'
     ? { applied: false, version: result.version }
     : { applied: true, version: position.version }
-export const existed = ({ result }: AppliedAnswer): boolean => result.type === 'deleted' && result.existed
-export const touched = ({ result }: AppliedAnswer): boolean => result.type === 'touched' && result.version > 0
+/** A placeholder is a miss for reads, so `del`, `touch` and `persist` must not report an entry either. */
+export const existed = ({ result }: AppliedAnswer): boolean =>
+  result.type === 'deleted' && result.existed && result.isPlaceholder !== true
+export const touched = ({ result }: AppliedAnswer): boolean =>
+  result.type === 'touched' && result.version > 0 && result.isPlaceholder !== true
 
 /**
  * Returns the version that a write created. A delete result has no version, so it is taken from the response's `position`, which holds it

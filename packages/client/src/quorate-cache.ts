@@ -7,13 +7,12 @@ import type { Client, RedisDatabase } from './api/cache.ts'
 import type { ClientEvents, Health, Listener, NodeReport, TopologyView } from './api/cluster.ts'
 import type { Duration } from './api/duration.ts'
 import type { GetOrSetOptions, LoadContext, Loader } from './api/get-or-set-options.ts'
-import { warnOfUnknownOptions } from './api/ignored-options.ts'
 import { keyBytes, keyName } from './api/key.ts'
 import type { Keyspace, KeyspaceOptions } from './api/keyspace.ts'
 import { distinctEntries, distinctKeys } from './api/lists.ts'
 import type { LeadOptions, Lock, LockedWork, LockOptions } from './api/lock.ts'
 import { namedError, nameInPlace, tryCall, withNamedRejection } from './api/named-error.ts'
-import { checkOptions } from './api/option-rules.ts'
+import { checkOptions, checkSettings } from './api/option-rules.ts'
 import {
   type CloseOptions,
   type DelOptions,
@@ -379,8 +378,7 @@ export class QuorateCache extends RawCache implements Client {
 
   keyspace<V>(prefix: string, options: KeyspaceOptions<Duration> = {}): Keyspace<V> {
     checkedPrefix(prefix)
-    checkOptions(options, 'keyspace')
-    warnOfUnknownOptions(options, 'keyspace')
+    checkSettings(options, 'keyspace')
     const ttl = ttlOf({ ttl: options.ttl }) || undefined
     const own = keyspaceOptionsOf(this.#options, options)
     const cache = own === this.#options ? this : new QuorateCache(own)

@@ -1,4 +1,5 @@
 // The namespaces that an adapter serves, usually just that of its one Keyv instance. A Keyv without a namespace is represented by ''.
+import { quotedPrefix } from '@quorate/protocol'
 
 /** Keyv 5 puts this between a namespace and a key. */
 export const SEPARATOR = ':'
@@ -47,7 +48,7 @@ export class Namespaces {
     const name = this.#names.find((one) => isPrefixed(key, one))
     if (name === undefined)
       throw new TypeError(
-        `key ${key} is not in any of the namespaces ${this.#names.join(', ')}: create one store per namespace`,
+        `the key ${quotedPrefix(key)} is not in any of the namespaces ${this.#names.join(', ')}: create one store per namespace`,
       )
     return name
   }

@@ -21,7 +21,16 @@ export {
 export { BadFrameError } from './bytes/bad-frame-error.ts'
 
 // Keys, the slots that they belong to, and values.
-export { assertKey, borrowKey, encodeKey, exceedsKeyLimit, isLongKey, quotedKey } from './keys/key.ts'
+export {
+  assertKey,
+  borrowKey,
+  encodeKey,
+  exceedsKeyLimit,
+  isLongKey,
+  quotedKey,
+  quotedPrefix,
+  QUOTES_WHOLE_KEYS,
+} from './keys/key.ts'
 export { asKeyMap, KeyMap, KeySet } from './keys/key-map.ts'
 export { mapKeyOf, UNHASHED_LENGTH } from './keys/map-key.ts'
 export { crc16, slotAt, slotOf, slotOfPrefix } from './keys/slot.ts'

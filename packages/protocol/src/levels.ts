@@ -6,7 +6,7 @@
 export const LEVEL: number = 16
 /**
  * Sections of version 2 need this level: entries have a class, a `del` can depend on it, every command can pin its entry, and a
- * transaction can replace a value and its deadline but keep the rest. No write asks for it, so that the cluster can roll back until the
+ * transaction can give a ttl or a pin to a value that it replaces. No write asks for it, so that the cluster can roll back until the
  * upgrade is finalized.
  */
 export const ENTRY_CLASSES_LEVEL: number = 16

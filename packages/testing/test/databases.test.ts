@@ -96,7 +96,7 @@ test('errors, observers and traces show the key within the database, and its num
   await database.set('key', 1, { ttl: '1m' })
   await database.getOrSet('key', () => 2, { ttl: '1h', staleWhileRevalidate: '1h' })
   await cache.settled()
-  expect(errors.map(String)).toEqual([0, 1, 2].map(() => expect.stringContaining('"key"')))
+  expect(errors).toMatchObject([0, 1, 2].map(() => ({ key: 'key' })))
   expect(inspect([failures, errors], { depth: 5, showHidden: true })).not.toContain('db17')
   const keys = ['key', '\0fill:key']
   const expected = ['call 1 ', 'call 1 key', ...keys.flatMap((key) => [`command 1 ${key}`, `event 1 ${key}`])]

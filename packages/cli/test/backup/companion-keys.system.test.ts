@@ -296,7 +296,7 @@ describe('tokens with a prefix', () => {
     const found = []
     for await (const entry of store.iterator()) found.push(entry)
     expect(Object.fromEntries(found)).toEqual({ 'users:1': ada, 'users:2': ada })
-    await expect(keyvOf('users2', limited).clear()).rejects.toThrow('"keyv/generation/users2"')
+    await expect(keyvOf('users2', limited).clear()).rejects.toHaveProperty('key', 'keyv/generation/users2')
   })
 
   test('Keyv can use keys that lack their namespace if its token covers all namespaces', async () => {
@@ -312,16 +312,17 @@ describe('tokens with a prefix', () => {
     expect(JSON.parse(readFileSync(file('redis.jsonl'), 'utf8'))).toMatchObject({ key: '\0db3\0a:1' })
   })
 
-  test('the error for a token without access names the forbidden key or prefix', async () => {
-    const limited = await limitedTo('named', '{t}a')
-    await expect(limited.get('b')).rejects.toThrow('right to read the key "b"')
-    await expect(limited.set('\0db3\0b', 1)).rejects.toThrow('right to write the key "b"')
-    await expect(limited.incr('b', 1, { ttl: 1_000 })).rejects.toThrow('right to write the key "b"')
-    await expect(limited.lock('b'.repeat(1_024))).rejects.toThrow(/not allowed to write the key "b{128}…"/)
-    const changes = ['{t}a', '{t}b'].map((key) => ({ op: 'del' as const, key }))
-    await expect(limited.transact(changes)).rejects.toThrow('all of the keys "{t}a", "{t}b"')
-    await expect(limited.scan('b')[Symbol.asyncIterator]().next()).rejects.toThrow('the prefix "b"')
-    await expect(limited.watch({ key: 'b' }).ready).rejects.toThrow('the key "b"')
+  test('the error for a token without access names the prefix of the forbidden key', async () => {
+    const limited = await limitedTo('named', 'a:')
+    await expect(limited.get('b:1')).rejects.toThrow('right to read the key "b:…"')
+    await expect(limited.set('\0db3\0b:1', 1)).rejects.toThrow('right to write the key "b:…"')
+    await expect(limited.incr('b:1', 1, { ttl: 1_000 })).rejects.toThrow('right to write the key "b:…"')
+    await expect(limited.lock('b:1')).rejects.toThrow('not allowed to write the key "b:…"')
+    const changes = ['a:{t}', 'b:{t}1', 'b:{t}2'].map((key) => ({ op: 'del' as const, key }))
+    await expect(limited.transact(changes)).rejects.toThrow(/all of the keys "a:…", "b:…"$/)
+    await expect(limited.scan('b:')[Symbol.asyncIterator]().next()).rejects.toThrow('the prefix "b:"')
+    await expect(limited.invalidate('user:1')).rejects.toThrow('the state of tags; set tagScope')
+    await expect(limited.watch({ key: 'b:1' }).ready).rejects.toThrow('the key "b:…"')
   })
 })
 

@@ -178,7 +178,7 @@ export interface Cache extends AsyncDisposable, Counting, Locking, Tagging {
    * value. Several loaders can run if the cluster is slow or away, or if a load fails, finds nothing or hangs; see `whenAway`. One `timeout`
    * covers everything, including the loader. The load continues while any caller of this client waits.
    *
-   * While a key is loading, reads see a miss, but conditions, `del`, `touch` and `incr` see an entry. If the key is deleted or written
+   * While a key is loading, it counts as missing, except that conditions and `incr` see an entry. If the key is deleted or written
    * meanwhile, the loaded value is not stored.
    *
    * Rejects with the error that `loader` throws, or if the key cannot be read. If the loader throws or finds nothing, this client's calls

@@ -7,6 +7,7 @@ import {
   limits,
   exceedsKeyLimit,
   isLongKey,
+  quotedPrefix,
   withoutDatabase,
 } from '@quorate/protocol'
 import { isBytes } from '../values/realm.ts'
@@ -66,7 +67,7 @@ export function keyText(key: Uint8Array): string {
   try {
     return strict.decode(key)
   } catch (cause) {
-    const message = `the key 0x${Buffer.from(withoutDatabase(key)).toString('hex')} is not valid UTF-8`
+    const message = `the key ${quotedPrefix(key)} is not valid UTF-8`
     throw new QuorateError('KEY_INVALID', 'not-done', message, {
       hint: 'pass the prefix as a Uint8Array to receive keys as bytes',
       cause,

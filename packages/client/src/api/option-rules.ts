@@ -4,7 +4,7 @@
 // warnings of ignored-options.ts.
 import type { QuorateError } from '@quorate/protocol'
 import { argumentInvalid } from './argument-invalid.ts'
-import { adviceToUse, warnOfIgnoredOption } from './ignored-options.ts'
+import { adviceToUse, warnOfIgnoredOption, warnOfUnknownOptions } from './ignored-options.ts'
 import { CALL_OPTION_NAMES } from './known-names.ts'
 
 const CONDITIONS = ['ifVersion', 'ifAbsent', 'ifPresent'] as const
@@ -82,7 +82,13 @@ function rule(
   for (const name of refused) accepted.delete(name)
   if (takesTtl) accepted.delete('maxAge')
   const example = takesTtl ? "{ ttl: '10m' }" : "{ timeout: '1s' }"
-  return { refused: new Set(refused), accepted, recent: [], advice, usage: usage ?? `pass an object, such as ${example}` }
+  return {
+    refused: new Set(refused),
+    accepted,
+    recent: [],
+    advice,
+    usage: usage ?? `pass an object, such as ${example}`,
+  }
 }
 
 const READ = rule([])
@@ -150,6 +156,12 @@ export function checkOptions(options: unknown, call: CheckedCall): void {
   if (refusal !== null) throw refusal
 }
 
+/** Like `checkOptions`, and warns of every unknown field. */
+export function checkSettings(options: object, call: 'connect' | 'keyspace'): void {
+  checkOptions(options, call)
+  warnOfUnknownOptions(options, call)
+}
+
 /** Returns null if the call may run. Correct options cause no allocation. */
 export function refusalOf(options: unknown, call: CheckedCall): QuorateError | null {
   if (options === undefined) return null
@@ -181,7 +193,7 @@ function refusalOfField(given: Fields, name: string, call: CheckedCall): Quorate
   if (refused.has(name)) return argumentInvalid(`${call} cannot obey the option "${name}"`, advice)
   const own = foreignNames.get(name)
   if (own === undefined) {
-    // These two warn of all unknown names themselves.
+    // `checkSettings` has a warning of its own for these two.
     if (call !== 'connect' && call !== 'keyspace') warnOfIgnoredOption(given, name)
     return null
   }

@@ -4,7 +4,7 @@ import {
   type TransactionChange,
   limits,
   QuorateError,
-  quotedKey,
+  quotedPrefix,
   slotOf,
 } from '@quorate/protocol'
 import type { Codec } from '../values/codec.ts'
@@ -13,6 +13,7 @@ import { argumentInvalid } from './argument-invalid.ts'
 import { conditionOf } from './condition.ts'
 import type { Duration } from './duration.ts'
 import { keyBytes } from './key.ts'
+import { nameByStoredKey } from './named-error.ts'
 import { checkOptions } from './option-rules.ts'
 import { checkedFlag, type EvictOption, type Key, type SetOptions, type TtlOption } from './options.ts'
 import { withOwnValue } from './set-body.ts'
@@ -78,7 +79,11 @@ export function wireChanges(changes: Iterable<Change<unknown, Duration>>, codec:
   for (const [at, { key }] of wanted.entries()) {
     const before = wanted[at - 1]
     if (before !== undefined && Buffer.compare(before.key, key) === 0)
-      throw argumentInvalid(`a transaction cannot change the key ${quotedKey(key)} twice`)
+      throw nameByStoredKey(
+        argumentInvalid(`a transaction cannot change the key ${quotedPrefix(key)} twice`),
+        'transact',
+        key,
+      )
     if (first !== undefined && slotOf(key) !== slotOf(first.key))
       throw argumentInvalid('the keys of a transaction must all be in one slot', HINT)
   }

@@ -1,7 +1,6 @@
 // Lets a multi-key read continue past an entry that it cannot decode (docs/guide/client.md, "Entries that cannot be decoded").
-import { QuorateError } from '@quorate/protocol'
+import { QuorateError, quotedPrefix } from '@quorate/protocol'
 import { argumentInvalid } from './argument-invalid.ts'
-import { ownKey } from './key.ts'
 import { callbackError, namedError } from './named-error.ts'
 import type { Key, UnreadableOption } from './options.ts'
 
@@ -38,11 +37,11 @@ export function decodedKey(key: Uint8Array, keyOf: (key: Uint8Array) => Key): Ke
   }
 }
 
-/** Adds the key to the message of a decoding error, so that a multi-key read shows which value failed. */
+/** Adds the key's prefix to the message of a decoding error, so that a multi-key read shows which kind of value failed. */
 export function withKey(error: unknown, key: Key): unknown {
   if (!(error instanceof QuorateError)) return error
   const { code, outcome, hint, message } = error
-  return new QuorateError(code, outcome, `${Buffer.from(ownKey(key)).toString()}: ${message}`, {
+  return new QuorateError(code, outcome, `the key ${quotedPrefix(key)}: ${message}`, {
     cause: error,
     hint: `${hint}, or pass onUnreadable to skip it`,
   })

@@ -16,7 +16,7 @@ import {
   keyOfDraft,
   keysOfTransactionDraft,
   limits,
-  quotedKey,
+  isTagStateKey,
 } from '@quorate/protocol'
 import { ATTEMPTS_PER_DEADLINE } from '../limits.ts'
 import type { Topology } from '../route/topology.ts'
@@ -245,13 +245,18 @@ export abstract class Call implements DraftOwner {
   }
 
   /** Describes the call's keys for an error message, with a leading space. Returns an empty string if the call has no key. */
-  target(): string {
+  target(quote: (key: Uint8Array) => string): string {
     if (this.length === 0) return ''
-    if (this.op !== 'transact')
-      return ` the key ${quotedKey(keyOfDraft(this, this.op === 'get' ? 'read' : 'write'))}`
-    const keys = keysOfTransactionDraft(this)
-    const more = keys.length > KEYS_NAMED_MAX ? ` and ${keys.length - KEYS_NAMED_MAX} more` : ''
-    return ` all of the keys ${keys.slice(0, KEYS_NAMED_MAX).map(quotedKey).join(', ')}${more}`
+    const isTransaction = this.op === 'transact'
+    const stored = isTransaction
+      ? keysOfTransactionDraft(this)
+      : [keyOfDraft(this, this.op === 'get' ? 'read' : 'write')]
+    // The user never wrote such a key, so neither its prefix nor `error.key` would show the cause.
+    if (stored.every(isTagStateKey)) return ' the state of tags; set tagScope to a prefix of the token'
+    const keys = [...new Set(stored.map(quote))]
+    if (!isTransaction) return ` the key ${keys.join('')}`
+    const more = keys.length > KEYS_NAMED_MAX ? ' and more' : ''
+    return ` all of the keys ${keys.slice(0, KEYS_NAMED_MAX).join(', ')}${more}`
   }
 
   /** Returns the call's target group, or 0 while the shard map does not assign one. */

@@ -103,11 +103,11 @@ export function explain(failure: Failure, last: Failure | null, outcome: Outcome
 export const codeForUser = (code: ErrorCode): ErrorCode => (code === 'NOT_LEADER' ? 'NO_LEADER' : code)
 
 /** Returns a message suffix that names the missing permission, or the feature that an older node lacks. */
-export function refusalCause(call: Call, code: ErrorCode): string {
+export function refusalCause(call: Call, code: ErrorCode, quote: (key: Uint8Array) => string): string {
   if (code === 'MIXED_VERSIONS' && call.hasLongKey)
     return ': keys of over 1,024 bytes need all nodes to be upgraded'
   if (code !== 'NOT_ALLOWED') return ''
-  return `: the token does not give the right to ${call.kind === 'read' ? 'read' : 'write'}${call.target()}`
+  return `: the token does not give the right to ${call.kind === 'read' ? 'read' : 'write'}${call.target(quote)}`
 }
 
 /** Returns a message suffix that explains an overload, if the node gave a reason. */

@@ -1,12 +1,5 @@
 // The call that reads or writes several keys in one section, without an object or a promise for each key.
-import {
-  type AbortCheck,
-  type Answer,
-  type GroupId,
-  type Outcome,
-  quotedKey,
-  slotOf,
-} from '@quorate/protocol'
+import { type AbortCheck, type Answer, type GroupId, type Outcome, slotOf } from '@quorate/protocol'
 import type { Topology } from '../route/topology.ts'
 import { Call } from './call.ts'
 import type { Drafts } from './drafts.ts'
@@ -47,8 +40,8 @@ export class KeysCall extends Call {
     return this.givenAbortCheck
   }
 
-  override target(): string {
-    return ` the key ${quotedKey(this.key)}`
+  override target(quote: (key: Uint8Array) => string): string {
+    return ` the key ${quote(this.key)}`
   }
 
   groupIn(topology: Topology): GroupId {

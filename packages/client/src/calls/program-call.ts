@@ -6,7 +6,6 @@ import {
   limits,
   type Outcome,
   type Program,
-  quotedKey,
   slotOf,
 } from '@quorate/protocol'
 import { SILENCE_MS_MAX } from '../limits.ts'
@@ -98,8 +97,8 @@ export class ProgramCall extends Call {
     return true
   }
 
-  override target(): string {
-    return ` the key ${quotedKey(this.program.key)}`
+  override target(quote: (key: Uint8Array) => string): string {
+    return ` the key ${quote(this.program.key)}`
   }
 
   groupIn(topology: Topology): GroupId {

@@ -1,11 +1,10 @@
 // Connects to a cluster and builds the client.
-import { limits } from '@quorate/protocol'
+import { limits, quotedKey, quotedPrefix, QUOTES_WHOLE_KEYS } from '@quorate/protocol'
 import { ClusterAdmin } from '../admin/cluster-admin.ts'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import type { Cache, Client } from '../api/cache.ts'
 import type { Duration } from '../api/duration.ts'
-import { warnOfUnknownOptions } from '../api/ignored-options.ts'
-import { checkOptions } from '../api/option-rules.ts'
+import { checkSettings } from '../api/option-rules.ts'
 import { type ConnectOptions, checkedTimeout } from '../api/options.ts'
 import { checkedConsistency } from '../api/read-options.ts'
 import { checkedRetryInvalidations, checkedTagScope } from '../api/tags.ts'
@@ -87,8 +86,7 @@ async function connectTo(
   { addresses, ...wanted }: ConnectTarget,
   options: ConnectOptions<Duration>,
 ): Promise<Client> {
-  checkOptions(options, 'connect')
-  warnOfUnknownOptions(options, 'connect')
+  checkSettings(options, 'connect')
   const topology = new Topology(addresses)
   const timeoutMs = checkedTimeout(options.timeout, limits.operationTimeoutMsDefault)
   const events = new Events()
@@ -101,7 +99,8 @@ async function connectTo(
   const { clock, random, network, counterStart } = given
   const runtime = { clock, random, network, counterStart, timers: stallTolerantTimers(given) }
   const near = nearBytes === 0 ? null : new NearCache(nearBytes, clock)
-  const calls = new CallDispatcher(runtime, topology, events, timeoutMs, near)
+  const quoteKey = QUOTES_WHOLE_KEYS in values.codec ? quotedKey : quotedPrefix
+  const calls = new CallDispatcher(runtime, topology, events, timeoutMs, near, quoteKey)
   const found = findCluster({ runtime, calls, topology, events, timeoutMs })
   if (options.lazy === true) found.catch(() => undefined)
   else

@@ -86,6 +86,7 @@ export class CallDispatcher
   readonly #timeoutMs: number
   readonly #sessions: SessionPools = new SessionPools(this)
   readonly #replicas: NearestReplicas
+  readonly #quoteKey: (key: Uint8Array) => string
   #closed = false
 
   constructor(
@@ -94,7 +95,9 @@ export class CallDispatcher
     events: Events,
     timeoutMs: number,
     near: NearCache | null,
+    quoteKey: (key: Uint8Array) => string,
   ) {
+    this.#quoteKey = quoteKey
     this.#runtime = runtime
     this.#topology = topology
     this.#events = events
@@ -334,7 +337,7 @@ export class CallDispatcher
     const isShared = mayConcernAnotherCall({ code, reason }, call, request)
     if (isShared) call.isUnbatched = true
     const reaction = time !== null || isShared ? 'again' : retryActionFor(code)
-    const message = `${request.destination.address} answered ${code}${refusalCause(call, code)}${overloadCause(reason)}`
+    const message = `${request.destination.address} answered ${code}${refusalCause(call, code, this.#quoteKey)}${overloadCause(reason)}`
     this.#handleFailure(call, request, { code, reason, message }, leader, reaction)
   }
 

@@ -188,7 +188,9 @@ function repliedIn(ended: CallResult): Replied | Failed {
 /** Converts a Redis error. Apart from missing rights and damaged rows, the two commands fail only for a value's size. */
 function refusalOf(text: string): Failed {
   const message = text.replace(/^[A-Z]+ /, '').replace('the command, script or transaction', 'the operation')
-  if (text.startsWith('NOPERM')) return notDone({ code: 'NOT_ALLOWED', message })
+  // The reply quotes the whole key, which a message must not show.
+  if (text.startsWith('NOPERM'))
+    return notDone({ code: 'NOT_ALLOWED', message: message.replace(/ ".*"/s, '') })
   const isTooLarge = text.startsWith('OOM') || text.includes('(limit: ')
   return notDone({ code: isTooLarge ? 'VALUE_TOO_LARGE' : 'VALUE_INVALID', message })
 }

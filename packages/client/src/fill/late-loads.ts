@@ -1,5 +1,6 @@
 // Reports the values that are not stored because the client was late. Their calls succeed, so nothing else would tell the application.
-import { QuorateError, quotedKey } from '@quorate/protocol'
+import { QuorateError, quotedPrefix } from '@quorate/protocol'
+import { nameByStoredKey } from '../api/named-error.ts'
 import { FILL_REPORT_PAUSE_MS } from '../limits.ts'
 import type { Events } from '../observe/events.ts'
 import type { ClientRuntime } from '../runtime.ts'
@@ -34,7 +35,8 @@ export class LateLoads {
     if (this.#reportedAt !== null && now - this.#reportedAt < pauseMs) return
     this.#reportedAt = now
     const { message, hint } = CAUSES[cause]
-    const text = `the value for ${quotedKey(key)}, and perhaps others, was not cached: ${message}`
-    events.emitOrWarn(new QuorateError('TIMEOUT', 'not-done', text, { hint }), 'QUORATE_NOT_CACHED')
+    const text = `the value for ${quotedPrefix(key)}, and perhaps others, was not cached: ${message}`
+    const error = new QuorateError('TIMEOUT', 'not-done', text, { hint })
+    events.emitOrWarn(nameByStoredKey(error, 'getOrSet', key), 'QUORATE_NOT_CACHED')
   }
 }

@@ -1,6 +1,6 @@
 // Finds the loaders that enclose a call. A loader that called `getOrSet` for its own key would deadlock until the timeout.
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { quotedKey } from '@quorate/protocol'
+import { quotedPrefix } from '@quorate/protocol'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import { keyName } from '../api/key.ts'
 import type { Generation } from '../calls/pending-work.ts'
@@ -53,7 +53,7 @@ export function checkNotRecursive(client: object, key: Uint8Array, leaseKey: Uin
   for (let loading = storage.getStore(); loading !== undefined; loading = loading.outer)
     if (!loading.isOver && loading.client === client && names.includes(loading.name))
       throw argumentInvalid(
-        `the loader of ${quotedKey(key)} calls getOrSet for the same key, and would wait for itself`,
+        `the loader of ${quotedPrefix(key)} calls getOrSet for the same key, and would wait for itself`,
         'query the data source directly in the loader, or use a different key',
       )
 }

@@ -1,6 +1,7 @@
 // Writes a loaded value, or marks its key as uncacheable. Whether a value can be stored depends on the data, such as a 20 MB string, a
 // class instance or a tag that was just invalidated, so a refusal is no error of the call.
-import { ENTRY_CLASS, QuorateError, quotedKey } from '@quorate/protocol'
+import { ENTRY_CLASS, QuorateError, quotedPrefix } from '@quorate/protocol'
+import { nameByStoredKey } from '../api/named-error.ts'
 import type { FillTimes } from '../api/get-or-set-options.ts'
 import type { ConditionalResult } from '../api/results.ts'
 import { isUncacheable } from '../calls/failures.ts'
@@ -63,8 +64,9 @@ export async function storeValue(
 
 /** Returns the error to emit as an `error` event. The `getOrSet` call itself still resolves with the value. */
 function notCachedError(key: Uint8Array, cause: QuorateError): QuorateError {
-  const message = `the value loaded for ${quotedKey(key)} was not cached: ${cause.message}`
-  return new QuorateError(cause.code, 'not-done', message, { cause, hint: cause.hint })
+  const message = `the value loaded for ${quotedPrefix(key)} was not cached: ${cause.message}`
+  const error = new QuorateError(cause.code, 'not-done', message, { cause, hint: cause.hint })
+  return nameByStoredKey(error, 'getOrSet', key)
 }
 
 /** Replaces the `seen` entry with an "uncacheable" marker, so that callers that miss do not wait for each other. Never rejects. */

@@ -1,5 +1,5 @@
 // The call that fetches one page of a scan: an unbatched read, sent to the shard that owns the slot at which the scan resumes.
-import { type GroupId, type Outcome, quotedKey, type Result, type ScanSection } from '@quorate/protocol'
+import type { GroupId, Outcome, Result, ScanSection } from '@quorate/protocol'
 import { Call } from '../calls/call.ts'
 import type { AppliedAnswer, CallResult, Failure } from '../calls/outcome.ts'
 import type { Topology } from '../route/topology.ts'
@@ -52,8 +52,8 @@ export class PageCall extends Call {
     return section
   }
 
-  override target(): string {
-    return ` all keys with the prefix ${quotedKey(this.#request.prefix)}`
+  override target(quote: (key: Uint8Array) => string): string {
+    return ` all keys with the prefix ${quote(this.#request.prefix)}`
   }
 
   groupIn(topology: Topology): GroupId {

@@ -6,7 +6,7 @@ import {
   overloadError,
   QuorateError,
   type StreamEnd,
-  quotedKey,
+  quotedPrefix,
   type WatchFilter,
   type WatchNotice,
   type WatchOrigin,
@@ -254,7 +254,7 @@ const full = (address: string): QuorateError =>
 
 function refused(code: QuorateError['code'], address: string, { key, isPrefix }: WatchFilter): QuorateError {
   const reasons: Partial<Record<typeof code, string>> = {
-    NOT_ALLOWED: `the token is not valid, or lacks the read right for the ${isPrefix ? 'prefix' : 'key'} ${quotedKey(key)}`,
+    NOT_ALLOWED: `the token is not valid, or lacks the read right for the ${isPrefix ? 'prefix' : 'key'} ${quotedPrefix(key)}`,
     MIXED_VERSIONS: 'a node of the cluster is too old for this watch',
   }
   return new QuorateError(

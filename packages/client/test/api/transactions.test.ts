@@ -64,7 +64,7 @@ test('an invalid transaction is refused before anything is sent', async () => {
   const cases: readonly (readonly [readonly Change[], string, RegExp])[] = [
     [[], 'ARGUMENT_INVALID', /must have 1 to 1000 changes, got 0/],
     [[set('a'), set('b')], 'ARGUMENT_INVALID', /must all be in one slot/],
-    [[set('{t}a'), { op: 'del', key: '{t}a' }], 'ARGUMENT_INVALID', /cannot change the key "\{t\}a" twice/],
+    [[set('{t}a'), { op: 'del', key: '{t}a' }], 'ARGUMENT_INVALID', /cannot change the key "…" twice/],
     [[{ op: 'touch', key: '{t}a', ttl: 0 }], 'ARGUMENT_INVALID', /ttl/],
     [[{ op: 'check', key: '{t}a', ifVersion: 0 }], 'ARGUMENT_INVALID', /ifVersion/],
     [[{ op: 'incr', key: '{t}a' } as unknown as Change], 'ARGUMENT_INVALID', /unknown transaction op "incr"/],

@@ -9,7 +9,7 @@ test('a loader that calls getOrSet for its own key fails at once, directly or th
   const { cluster, cache, run } = await open()
   const begun = cluster.time.nowMs
   const direct = cache.getOrSet('a', () => cache.getOrSet('a', () => 1))
-  await expect(run(direct)).rejects.toThrow('the loader of "a" calls getOrSet for the same key')
+  await expect(run(direct)).rejects.toThrow('the loader of "…" calls getOrSet for the same key')
   const round = cache.getOrSet('a', async () => cache.getOrSet('b', () => cache.getOrSet('a', () => 1)))
   expect(await run(ending(round))).toEqual(refusal)
   const spaced = cache.keyspace<number>('page:')

@@ -114,10 +114,10 @@ test('a client warns once about a value that is not cached, and only if it has n
   const stopListening = cache.on('error', () => {})
   await run(cache.getOrSet('first', () => row))
   stopListening()
-  await run(cache.getOrSet('second', () => row))
+  await run(cache.getOrSet('second:1', () => row))
   await run(cache.keyspace('other:').getOrSet('third', () => large))
   expect(warn).toHaveBeenCalledExactlyOnceWith(
-    expect.stringContaining('"second" was not cached: cannot store an instance of URL at value.homepage'),
+    expect.stringContaining('"second:…" was not cached: cannot store an instance of URL at value.homepage'),
     expect.objectContaining({
       code: 'QUORATE_NOT_CACHED',
       detail: expect.stringMatching(/classes.*stringify/),

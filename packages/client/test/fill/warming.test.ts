@@ -211,10 +211,10 @@ test('a lease that has expired before its write emits an error, at most once a s
     const errors = errorsOf(cache)
     const load = (key: string, ms: number) =>
       cache.getOrSet(key, slow(cluster, 'row', ms).loader, { lease: 100 })
-    await Promise.all([load('a', 200), load('b', 300), load('c', 1_300)])
+    await Promise.all([load('a:1', 200), load('b:1', 300), load('c:1', 1_300)])
     expect(errors).toEqual([
-      'the value for "a", and perhaps others, was not cached: its lease expired before the write',
-      'the value for "c", and perhaps others, was not cached: its lease expired before the write',
+      'the value for "a:…", and perhaps others, was not cached: its lease expired before the write',
+      'the value for "c:…", and perhaps others, was not cached: its lease expired before the write',
     ])
   }))
 

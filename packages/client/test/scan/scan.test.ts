@@ -44,7 +44,7 @@ describe('scan', () => {
     const { cache, run } = await open(0)
     await run(cache.keyspace('user:', { codec: 'json' }).set('1', { name: 'Ada' }))
     const failure = await run(all(cache.scan('user:')).catch((error: unknown) => error))
-    expect(failure).toMatchObject({ code: 'VALUE_INVALID', message: expect.stringContaining('user:1: ') })
+    expect(failure).toMatchObject({ code: 'VALUE_INVALID', key: 'user:1' })
     const raw = cache.keyspace<Uint8Array>('user:', { codec: 'raw' })
     expect(keysOf(await run(all(raw.scan())))).toEqual(['1'])
   })

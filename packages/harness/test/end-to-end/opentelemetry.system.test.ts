@@ -10,6 +10,7 @@ import {
   type ReadableSpan,
   SimpleSpanProcessor,
 } from '@opentelemetry/sdk-trace-node'
+import { slotOf } from '@quorate/protocol'
 import { createTestCache } from '@quorate/testing'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 
@@ -80,16 +81,17 @@ test('each request gets the span of its own call, whose children are the command
     expect(rest.map(({ name }) => name)).toEqual(['beside', 'render'])
     expect(call).toMatchObject({
       name: 'call getOrSet',
-      attributes: { 'db.system.name': 'quorate', 'quorate.key': `key ${own}`, 'quorate.outcome': 'loaded' },
+      attributes: { 'db.system.name': 'quorate', 'quorate.outcome': 'loaded' },
       status: { code: SpanStatusCode.UNSET },
     })
     const children = childrenOf(call)
     expect(children.map(({ name }) => name)).toEqual(
       expect.arrayContaining(['command get', 'command set', 'query']),
     )
-    const keys = children.map(({ attributes }) => String(attributes['quorate.key'])).join()
-    expect(keys).toContain(`tag/${own}`)
-    expect(keys).not.toContain(other)
+    const slots = children.map(({ attributes }) => attributes['quorate.slot'])
+    expect(slots).toContain(slotOf(Buffer.from(`key ${own}`)))
+    expect(slots).not.toContain(slotOf(Buffer.from(`key ${other}`)))
+    for (const span of [call, ...children]) expect(span?.attributes['quorate.key']).toBeUndefined()
   }
 })
 

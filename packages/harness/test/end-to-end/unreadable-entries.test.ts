@@ -37,15 +37,12 @@ test('a watch skips an unreadable current entry with an error event, but fails a
   await near.wait(space.set('c', 2))
   expect(await near.wait(failure)).toMatchObject({
     code: 'VALUE_INVALID',
-    message: expect.stringContaining('{current}a: '),
+    key: '{current}a',
   })
   const { cursor } = listener.watch
   await expectLines(near, new Listener(space.watch({ prefix: '' }, { current: true, cursor })), ['c=2'])
   stop()
-  expect(errors).toMatchObject([
-    { code: 'VALUE_INVALID', message: expect.stringContaining('{current}b: ') },
-    { code: 'KEY_INVALID' },
-  ])
+  expect(errors).toMatchObject([{ code: 'VALUE_INVALID', key: '{current}b' }, { code: 'KEY_INVALID' }])
 })
 
 test('a watch of one key fails on an unreadable value instead of reporting the key as missing', async () => {
@@ -106,7 +103,7 @@ test('getMany fails with the name of an unreadable key, or with onUnreadable ret
   const { space, skipped, onUnreadable } = await mixed('many:')
   await expect(near.wait(space.getMany(['a', 'b', 'c']))).rejects.toMatchObject({
     code: 'VALUE_INVALID',
-    message: expect.stringContaining('many:b: '),
+    key: 'many:b',
     hint: expect.stringContaining('onUnreadable'),
   })
   expect([...(await near.wait(space.getMany(['a', 'b', 'c'], { onUnreadable }))).keys()]).toEqual(['a', 'c'])

@@ -54,11 +54,27 @@ export const isLongKey = (key: Uint8Array): boolean => key.length > limits.short
 /** Error messages quote at most this many bytes of a key, so that the escaped key still fits in a frame's message field. */
 const QUOTED_BYTES_MAX = 128
 
-/** Quotes a key for an error message as its user wrote it, without the prefix of its Redis database. Truncates a long key. */
+/** Quotes a key for a Redis reply as its user wrote it, without the prefix of its Redis database. Truncates a long key. */
 export function quotedKey(stored: Uint8Array): string {
   const key = withoutDatabase(stored)
   const text = Buffer.from(key.subarray(0, QUOTED_BYTES_MAX)).toString()
   return JSON.stringify(key.length > QUOTED_BYTES_MAX ? `${text}…` : text)
+}
+
+/** Marks the codec of the Redis ports. Their refusals quote a key whole, as Redis's do, because a reply has no field for it. */
+export const QUOTES_WHOLE_KEYS: unique symbol = Symbol.for('quorate.quotesWholeKeys')
+
+/** A key's first word with its separator. A longer word, or one with other characters, may be an id or an address. */
+const SHOWN_PREFIX = /^[\w.-]{0,20}[:/]/
+
+/**
+ * Quotes only the prefix of a key, as in `"session:…"`. A message ends up in logs, and the rest may be a secret, such as the id of a
+ * session.
+ */
+export function quotedPrefix(stored: Uint8Array | string): string {
+  const key = Buffer.from(withoutDatabase(Buffer.from(stored))).toString('latin1')
+  const prefix = SHOWN_PREFIX.exec(key)?.[0] ?? ''
+  return prefix === key ? `"${prefix}"` : `"${prefix}…"`
 }
 
 const scratch = new Uint8Array(limits.storedKeyBytes)

@@ -4,6 +4,7 @@ import {
   createBoundedUnpacker,
   isCollectionHead,
   KEEPS_LARGE_HEAD,
+  QUOTES_WHOLE_KEYS,
   KEEPS_TAG_HEADER,
   READS_SLICES,
 } from '@quorate/protocol'
@@ -21,10 +22,16 @@ class OpaqueBytes extends Uint8Array {}
  * mistaken for MessagePack, because it would parse as a small integer with trailing bytes.
  */
 export const redisCodec: Codec &
-  Readonly<Record<typeof KEEPS_TAG_HEADER | typeof KEEPS_LARGE_HEAD | typeof READS_SLICES, true>> = {
+  Readonly<
+    Record<
+      typeof KEEPS_TAG_HEADER | typeof KEEPS_LARGE_HEAD | typeof QUOTES_WHOLE_KEYS | typeof READS_SLICES,
+      true
+    >
+  > = {
   [READS_SLICES]: true,
   [KEEPS_LARGE_HEAD]: true,
   [KEEPS_TAG_HEADER]: true,
+  [QUOTES_WHOLE_KEYS]: true,
   encode: (value) => (value instanceof OpaqueBytes ? value : msgpack.encode(value)),
   decode: (bytes) => {
     // The decoder would throw, which takes longer than the whole read.

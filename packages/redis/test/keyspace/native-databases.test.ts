@@ -243,7 +243,7 @@ it('a token’s prefix applies to the keys within a database, also to the lease 
   expect(refused).toMatchObject({
     code: 'NOT_ALLOWED',
     key: 'other',
-    message: expect.stringMatching(/the key "other"$/),
+    message: expect.stringMatching(/the key "…"$/),
   })
   expect(await ask('SET other 1', 'SET app:key 1')).toEqual([expect.stringMatching(/^-NOPERM/), '+OK'])
   expect(await wait(failureOf(database.clear()))).toMatchObject({ code: 'NOT_ALLOWED', outcome: 'not-done' })

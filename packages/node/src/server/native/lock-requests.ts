@@ -7,7 +7,7 @@ import {
   limits,
   type LockAnswer,
   type LockRequest,
-  quotedKey,
+  quotedPrefix,
   slotOf,
   isLongKey,
 } from '@quorate/protocol'
@@ -27,7 +27,8 @@ const CONNECTION_WAITERS = { requests: 65_536, bytes: 67_108_864 }
 /** Approximate memory used by a renewal, excluding its key. */
 const RENEWAL_BYTES = 256
 
-const notAllowed = (key: Uint8Array): string => `the token is not allowed to write the key ${quotedKey(key)}`
+const notAllowed = (key: Uint8Array): string =>
+  `the token is not allowed to write the key ${quotedPrefix(key)}`
 
 export interface LockRequestsDeps {
   readonly service: Service

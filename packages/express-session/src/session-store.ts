@@ -52,13 +52,16 @@ export class QuorateSessionStore extends session.Store {
     callbackify(() => this.#sessions.read(id))(callback)
   }
 
-  /** Saves the session. Does nothing if it has ended since it was read. */
+  /**
+   * Saves the session. If another request has saved it since it was read, writes only the top-level fields that have changed, and no field
+   * that the other request has deleted. Does nothing if the session has ended.
+   */
   override set(id: string, data: session.SessionData, callback: Callback = ignore): void {
     callbackify(() => this.#sessions.write(id, data))(callback)
   }
 
   /**
-   * Called by `@fastify/session` to save or regenerate a session that it has read. Replaces the session atomically. If the session has
+   * Called by `@fastify/session` to save or regenerate a session that it has read. Saves atomically, as `set` does. If the session has
    * ended or has another generation, the callback gets an error with the code `ENOENT`.
    */
   compareAndSet(

@@ -4,19 +4,30 @@ import { type Cache, type Codec, type Entry, type Keyspace, QuorateError, uncoun
 import session from 'express-session'
 import { AS_KEPT } from '@quorate/protocol'
 import { type SessionCookie, maxAgeOf, asStored, expiresAtOf, isSameCookie, remainingMsOf } from './cookie.ts'
+import { mergeSession, type SessionText, sessionTextOf } from './merge.ts'
 
 /** The stored state of a session object when this process last read or wrote it. */
 interface LoadedSession {
   readonly id: string
+  /** Invariant: if the entry has this version, it holds exactly `text`. A merged save therefore leaves this version outdated. */
   readonly version: number
+  /** The session object at that time. A save compares it with the object, to find the fields that the request has changed. */
+  readonly text: SessionText
   readonly cookie: SessionCookie
   /** The cookie's expiry time at the last read or write, on this machine's clock. */
   readonly end: number | undefined
 }
 
+/**
+ * `@fastify/session` copies the fields of a session into an object of its own, and does not tell the store. This field leads from that copy
+ * to the session that was read. It is a function, so that JSON omits it.
+ */
+const READ_FIELD = '__quorateRead'
+
 /** A session as `@fastify/session` stores it. Before version 11.2, it has no metadata. */
 interface FastifySessionData extends session.SessionData {
   readonly __fastifySessionMetadata?: { readonly generation?: string }
+  [READ_FIELD]?: () => LoadedSession | undefined
 }
 
 const DAY_MS = 86_400_000
@@ -62,6 +73,8 @@ export class Sessions {
   readonly #idBytesMax: number
   readonly #ttl: number
   readonly #seen = new WeakMap<object, LoadedSession>()
+  /** The end of the last merge that has begun for each id. The merges of one process take turns instead of conflicting. */
+  readonly #merges = new Map<string, Promise<unknown>>()
 
   constructor(cache: Cache, prefix: string, ttl: number) {
     this.#cache = cache
@@ -76,7 +89,10 @@ export class Sessions {
 
   async read(id: string): Promise<session.SessionData | null> {
     const entry = await this.#entries.getEntry(id)
-    return entry === undefined ? null : this.#toSessionData(id, entry)
+    if (entry === undefined) return null
+    const data: FastifySessionData = this.#toSessionData(id, entry)
+    if (data['__fastifySessionMetadata'] !== undefined) data[READ_FIELD] = () => this.#seen.get(data)
+    return data
   }
 
   async all(): Promise<Record<string, session.SessionData>> {
@@ -100,18 +116,17 @@ export class Sessions {
 
   async write(id: string, data: session.SessionData): Promise<void> {
     const seen = this.#trackedAs(id, data)
-    if (seen !== undefined && hasUnchangedExpiry(data.cookie, seen)) return this.#writeBack(id, data, seen)
+    if (seen !== undefined && hasUnchangedExpiry(data.cookie, seen)) return this.#save(id, data, seen)
     const remainingMs = remainingMsOf(data.cookie) ?? this.#ttl
     if (remainingMs <= 0) return this.end(id)
     const ttl = clampTtl(remainingMs)
-    if (seen !== undefined) {
-      const { applied, version } = await this.#entries.set(id, data, { ...AS_KEPT, ttl, ifPresent: true })
-      if (applied) this.#track(id, data, version)
-    } else if (data instanceof session.Session) {
+    if (seen !== undefined) await this.#save(id, data, seen)
+    else if (data instanceof session.Session) {
       // express-session creates `Session` objects only for loaded data and for new sessions. This object was not loaded, so the session is
       // new.
+      const state = stateOf(id, data)
       const { version } = await this.#entries.set(id, data, { ...AS_KEPT, ttl })
-      this.#track(id, data, version)
+      this.#seen.set(data, { ...state, version })
     } else await this.#writeUntracked(id, data, ttl)
   }
 
@@ -121,13 +136,20 @@ export class Sessions {
    */
   async replace(id: string, generation: string, data: session.SessionData): Promise<boolean> {
     const remainingMs = remainingMsOf(data.cookie) ?? this.#ttl
+    const state = stateOf(id, data)
+    // A regenerated session takes nothing from its predecessor.
+    const seen = generationOf(id, data) === generation ? this.#trackedAs(id, data) : undefined
+    const replacementOf = (stored: session.SessionData): session.SessionData =>
+      seen === undefined ? data : { ...mergeSession(seen.text, state.text, stored), cookie: data.cookie }
     // By default the plugin saves after every request. With `update`, the saves of one process take turns instead of conflicting.
     const { applied, version } = await this.#entries.update(
       id,
-      (stored) => (stored !== undefined && generationOf(id, stored) === generation ? data : undefined),
+      (stored) =>
+        stored !== undefined && generationOf(id, stored) === generation ? replacementOf(stored) : undefined,
       // With `evict`, the value and the ttl are one conditional write. Otherwise `update` could undo a `destroy` between its two writes.
       { ...AS_KEPT, ttl: clampTtl(remainingMs), evict: true, attempts: ATTEMPTS_MAX },
     )
+    if (applied) this.#seen.set(data, { ...state, version: seen?.version ?? version })
     if (applied && remainingMs <= 0) await this.#entries.del(id, { ifVersion: version })
     return applied
   }
@@ -182,28 +204,52 @@ export class Sessions {
     }
   }
 
-  /**
-   * Saves a session whose cookie expiry has not changed since it was read. Keeps the stored expiry, because another request may have
-   * extended it.
-   */
-  async #writeBack(id: string, data: session.SessionData, seen: LoadedSession): Promise<void> {
+  /** Saves a session that this process has read. If another request has written it since, only this request's changes are written. */
+  async #save(id: string, data: session.SessionData, seen: LoadedSession): Promise<void> {
+    const state = stateOf(id, data)
     const remainingMs = remainingMsOf(data.cookie) ?? this.#ttl
-    const write = async (ms: number, ifVersion: number): Promise<boolean> => {
-      if (ms <= 0) return (await this.#entries.del(id, { ifVersion })).applied
-      const { applied, version } = await this.#entries.set(id, data, {
-        ...AS_KEPT,
-        ttl: clampTtl(ms),
-        ifVersion,
-      })
-      if (applied) this.#track(id, data, version)
-      return applied
+    const { applied, version } = await this.#writeVersion(id, data, remainingMs, seen.version)
+    if (applied) return void this.#seen.set(data, { ...state, version })
+    const isExtended = !hasUnchangedExpiry(data.cookie, seen)
+    const merge = async ({
+      value,
+      version: found,
+      ttl = 0,
+    }: Entry<session.SessionData>): Promise<boolean> => {
+      const keepsCookie = isSameCookie(data.cookie, seen.cookie) && !isSameCookie(data.cookie, value.cookie)
+      const { cookie } = keepsCookie ? value : data
+      const maxAgeMs = maxAgeOf(cookie) ?? this.#ttl
+      // Another request may have extended the session, perhaps by a cookie that this write replaces.
+      const storedMs = Math.min(ttl, maxAgeMs)
+      const extendedMs = keepsCookie ? maxAgeMs : remainingMs
+      const ms = isExtended ? extendedMs : Math.max(keepsCookie ? 0 : remainingMs, storedMs)
+      const merged = { ...mergeSession(seen.text, state.text, value), cookie }
+      return (await this.#writeVersion(id, merged, ms, found)).applied
     }
-    if (await write(remainingMs, seen.version)) return
-    // Cap the stored ttl at this cookie's max age, because the ttl may come from another request's cookie, which this write replaces.
-    const maxAgeMs = maxAgeOf(data.cookie) ?? this.#ttl
-    await this.#overwrite(id, ({ version, ttl = 0 }) =>
-      write(Math.max(remainingMs, Math.min(ttl, maxAgeMs)), version),
-    )
+    await this.#inTurn(id, () => this.#overwrite(id, merge))
+    this.#seen.set(data, { ...state, version: seen.version })
+  }
+
+  /** Replaces this version of the session, or deletes it if no time remains. */
+  #writeVersion(
+    id: string,
+    data: session.SessionData,
+    remainingMs: number,
+    ifVersion: number,
+  ): Promise<{ readonly applied: boolean; readonly version: number }> {
+    return remainingMs <= 0
+      ? this.#entries.del(id, { ifVersion })
+      : this.#entries.set(id, data, { ...AS_KEPT, ttl: clampTtl(remainingMs), ifVersion })
+  }
+
+  async #inTurn(id: string, merge: () => Promise<void>): Promise<void> {
+    const ended = (this.#merges.get(id) ?? Promise.resolve()).then(merge, merge)
+    this.#merges.set(id, ended)
+    try {
+      await ended
+    } finally {
+      if (this.#merges.get(id) === ended) this.#merges.delete(id)
+    }
   }
 
   /** Reads the session and calls `write` with it. Retries on conflicts until the write succeeds or the session no longer exists. */
@@ -260,18 +306,13 @@ export class Sessions {
     const { cookie } = value
     if (ttl !== undefined && (expiresAtOf(cookie) !== undefined || typeof cookie.originalMaxAge === 'number'))
       cookie.expires = new Date(Date.now() + ttl)
-    this.#track(id, value, version)
+    this.#seen.set(value, { ...stateOf(id, value), version })
     return value
   }
 
-  /** Records the stored version and cookie of the session object `data`. */
-  #track(id: string, data: session.SessionData, version: number): void {
-    this.#seen.set(data, { id, version, cookie: asStored(data.cookie), end: expiresAtOf(data.cookie) })
-  }
-
   /** Returns the state recorded for `data`, provided that it was recorded under this session id. */
-  #trackedAs(id: string, data: session.SessionData): LoadedSession | undefined {
-    const seen = this.#seen.get(data)
+  #trackedAs(id: string, data: FastifySessionData): LoadedSession | undefined {
+    const seen = this.#seen.get(data) ?? data[READ_FIELD]?.()
     return seen?.id === id ? seen : undefined
   }
 }
@@ -282,6 +323,13 @@ export class Sessions {
  */
 const hasUnchangedExpiry = (cookie: SessionCookie, { end }: LoadedSession): boolean =>
   end !== undefined && expiresAtOf(cookie) === end
+
+const stateOf = (id: string, data: session.SessionData): Omit<LoadedSession, 'version'> => ({
+  id,
+  text: sessionTextOf(data),
+  cookie: asStored(data.cookie),
+  end: expiresAtOf(data.cookie),
+})
 
 const generationOf = (id: string, data: FastifySessionData): string =>
   data['__fastifySessionMetadata']?.generation ?? id

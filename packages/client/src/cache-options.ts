@@ -74,7 +74,7 @@ export function keyspaceOptionsOf(
   // The entries of another scope may lack the client's overflow tag.
   const isSameScope = tagScope === undefined || tagScope === outer.tagScope.name
   const own = {
-    ...valueSettings(options, outer.events.warnOfBuffer, outer),
+    ...valueSettings(options, outer),
     consistency: checkedConsistency(consistency, outer.consistency),
     isNear: checkedFlag(near, 'near'),
     isFrozen: checkedFlag(frozen, 'frozen'),

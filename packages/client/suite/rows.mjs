@@ -74,7 +74,7 @@ function contentsOf(value) {
   return Array.isArray(value) ? [value.constructor.name, Array.from(value, contentsOf)] : value
 }
 
-const cache = await connect({ bytes: 'buffer', timeout: '30s' })
+const cache = await connect({ timeout: '30s' })
 // The number of loader runs shows which values were not cached.
 cache.on('error', () => {})
 for (const [option, options] of Object.entries({

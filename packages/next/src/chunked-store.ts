@@ -67,7 +67,6 @@ export class ChunkedStore {
 
   constructor(cache: Cache, prefix: string) {
     this.#cache = cache
-    // Unlike the codec's name, the codec itself does not warn about the `Buffer`s that this store writes.
     // A repeated `del` would spare these entries, which are plain.
     const options = { codec, tagScope: prefix, retryInvalidations: false } as const
     this.#entries = cache.keyspace(prefix, options)

@@ -377,7 +377,13 @@ export {
   largeWriteOutcomes,
 } from './program-bodies/large-value-program.ts'
 export { EFFECTS_HEADER_BYTES, loggedProgramBytes } from './section/effects-section.ts'
-export { MAP_16_FIELDS_MAX, packableInstance, toPackable } from './bytes/msgpack-extension.ts'
+export { markBuffers } from './bytes/msgpack-buffers.ts'
+export {
+  MAP_16_FIELDS_MAX,
+  packableInstance,
+  packableUint8Array,
+  toPackable,
+} from './bytes/msgpack-extension.ts'
 export { describeInstance } from './bytes/msgpack-instance.ts'
 export { createBoundedUnpacker, createValuePacker } from './bytes/msgpack-value.ts'
 export { ByteReader } from './bytes/byte-reader.ts'

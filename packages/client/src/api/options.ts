@@ -58,7 +58,7 @@ export interface ConnectOptions<Time extends Duration = number> {
    * `{ Decimal: { type: Decimal, encode: String, decode: (text) => new Decimal(text) }, Float32Array }`. Default: none.
    */
   readonly classes?: StoredClasses | undefined
-  /** The type in which binary data in values is returned: `uint8array` (default), or `buffer`, for example for Express. */
+  /** Returns all binary data in values as this type: `uint8array` or `buffer`. Default: the type in which it was written. */
   readonly bytes?: BytesAs | undefined
   /**
    * The size of the near cache, which keeps read results in this process. A `lease` read of a cached key needs no network, and still sees

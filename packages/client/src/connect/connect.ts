@@ -90,7 +90,7 @@ async function connectTo(
   const topology = new Topology(addresses)
   const timeoutMs = checkedTimeout(options.timeout, limits.operationTimeoutMsDefault)
   const events = new Events()
-  const values = valueSettings(options, events.warnOfBuffer)
+  const values = valueSettings(options)
   const consistency = checkedConsistency(options.consistency, 'linearizable')
   const tagScope = checkedTagScope(options.tagScope)
   const retryInvalidations = checkedRetryInvalidations(options.retryInvalidations, true)

@@ -13,7 +13,6 @@ import { connectChannel, leaderChannel, topologyChannel } from './channels.ts'
 export class Events {
   readonly #listeners = new Map<keyof ClientEvents, Set<(event: never) => void>>()
   #hasWarnedNotCached = false
-  #hasWarnedOfBuffer = false
 
   /** Adds a listener. Returns a function that removes it. */
   on<Type extends keyof ClientEvents>(type: Type, listener: Listener<Type>): () => void {
@@ -49,19 +48,6 @@ export class Events {
   emitOrWarn(error: QuorateError, code: string): void {
     if (this.hasListener('error')) this.emit('error', { error })
     else process.emitWarning(error.message, { code, detail: error.hint })
-  }
-
-  /** Warns once that a written `Buffer` will be read as a `Uint8Array`, whose `toString` gives another text without any error. */
-  readonly warnOfBuffer = (path: string): void => {
-    if (this.#hasWarnedOfBuffer) return
-    this.#hasWarnedOfBuffer = true
-    process.emitWarning(
-      `the Buffer at value${path} will be read back as a Uint8Array: pass bytes: 'buffer' to connect or keyspace`,
-      {
-        code: 'QUORATE_BUFFER_AS_UINT8ARRAY',
-        detail: "This client warns once. If a Uint8Array is what you want, pass bytes: 'uint8array'.",
-      },
-    )
   }
 
   emit<Type extends keyof ClientEvents>(type: Type, event: ClientEvents[Type]): void {

@@ -52,7 +52,7 @@ export interface RegisteredClass extends StoredClass<unknown, unknown> {
 }
 
 /** The global classes that the codec stores by itself. It would ignore their entries. */
-const BUILT_IN_CLASSES = ['Object', 'Array', 'Date', 'Map', 'Set', 'Uint8Array'] as const
+const BUILT_IN_CLASSES = ['Object', 'Array', 'Date', 'Map', 'Set', 'Uint8Array', 'Buffer'] as const
 /** A stored name may come from anywhere, so a message quotes only its start. */
 const QUOTED_NAME_LENGTH_MAX = 100
 
@@ -119,8 +119,6 @@ function checkedClass(name: string, given: StoredClass | TypedArrayClass): Regis
     throw invalid(`classes.${name} must be { type, encode, decode }, or the constructor of a typed array`)
   if (!name.isWellFormed()) throw invalid('a name in classes has a lone surrogate')
   const { type } = entry
-  if (type === Buffer)
-    throw invalid(`classes.${name} needs no registration; to read bytes as a Buffer, pass bytes: 'buffer'`)
   if (BUILT_IN_CLASSES.some((builtIn) => globalThis[builtIn] === type))
     throw invalid(`classes.${name} needs no registration, because the codec stores that class by itself`)
   if (type.prototype instanceof Uint8Array)

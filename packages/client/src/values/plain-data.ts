@@ -13,38 +13,41 @@ export interface SupportedTypes {
   /** `Date`, `Map`, `Set`, `-0`, and `undefined` within a value. */
   readonly extended: boolean
   readonly classes?: ClassRegistry
-  /** Is called with the path of the first `Buffer` in a value that passes the check. */
-  readonly onBuffer?: ((path: string) => void) | undefined
 }
 
 /** The registered instances in a value, each with the checked result of its class's `encode`. */
-export type EncodedInstances = ReadonlyMap<object, unknown>
+type EncodedInstances = ReadonlyMap<object, unknown>
 
 /** Deeper nesting could overflow the stack of an encoder or decoder, in this client or another. */
 export const DEPTH_MAX = 100
 const INT64_MIN = -(2n ** 63n)
 const UINT64_MAX = 2n ** 64n - 1n
 
-/**
- * Returns the value if it survives a round trip through the codec. Encoders recognise only this realm's ordinary objects, arrays and
- * bytes, so a value with any other part goes through `copy`. A value with registered instances first goes through `replaceInstances`.
- * @throws QuorateError `VALUE_INVALID`, or `VALUE_TOO_LARGE` if the number of elements alone exceeds the byte limit; `not-done`.
- */
-export function plainData(
-  value: unknown,
-  supported: SupportedTypes,
-  copy: (value: unknown) => unknown,
-  replaceInstances?: (value: unknown, instances: EncodedInstances) => unknown,
-): unknown {
-  const check = new PlainDataCheck(supported)
-  check.check(value)
-  if (check.bufferPath !== null) supported.onBuffer?.(check.bufferPath)
-  if (check.instances !== null && replaceInstances !== undefined)
-    return copy(replaceInstances(value, check.instances))
-  return check.needsCopy ? copy(value) : value
+/** What the check has learnt about a value. */
+export interface CheckedData {
+  /**
+   * Whether a part of the value belongs to another realm, has no prototype, has too many fields for msgpackr, or is a `Date`, `Map`, `Set` or
+   * `-0`. Encoders recognise only this realm's ordinary objects, arrays and bytes.
+   */
+  readonly needsCopy: boolean
+  /** Null if the value has no registered instance. */
+  readonly instances: EncodedInstances | null
+  readonly hasBuffer: boolean
+  /** Whether the value has bytes that are not a `Buffer`. */
+  readonly hasUint8Array: boolean
 }
 
-class PlainDataCheck {
+/**
+ * Checks that the value survives a round trip through the codec.
+ * @throws QuorateError `VALUE_INVALID`, or `VALUE_TOO_LARGE` if the number of elements alone exceeds the byte limit; `not-done`.
+ */
+export function checkData(value: unknown, supported: SupportedTypes): CheckedData {
+  const check = new PlainDataCheck(supported)
+  check.check(value)
+  return check
+}
+
+class PlainDataCheck implements CheckedData {
   readonly #supported: SupportedTypes
   readonly #ancestors: object[] = []
   /** The path to the element being checked. It is formatted only if the check fails. */
@@ -54,12 +57,10 @@ class PlainDataCheck {
    * is encoded every time.
    */
   #elementCount = 0
-  /** Whether a part of the value belongs to another realm, has no prototype, has too many fields for msgpackr, or is a `Date`, `Map`, `Set` or `-0`. */
   needsCopy = false
-  /** Null until the check meets a registered instance. */
   instances: Map<object, unknown> | null = null
-  /** The path of the first `Buffer`; null if there is none, or if nobody asks. */
-  bufferPath: string | null = null
+  hasBuffer = false
+  hasUint8Array = false
 
   constructor(supported: SupportedTypes) {
     this.#supported = supported
@@ -108,8 +109,8 @@ class PlainDataCheck {
     if (isBytes(value)) {
       if (!this.#supported.bytes) this.#refuse('a Uint8Array')
       this.needsCopy ||= !(value instanceof Uint8Array)
-      if (this.#supported.onBuffer !== undefined && value instanceof Buffer)
-        this.bufferPath ??= this.#pathText()
+      if (Buffer.isBuffer(value)) this.hasBuffer = true
+      else this.hasUint8Array = true
       return
     }
     if (this.#ancestors.includes(value)) this.#refuse('a cycle')

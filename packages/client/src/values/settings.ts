@@ -15,7 +15,7 @@ interface ValueOptions {
 
 export interface ValueSettings {
   readonly codec: Codec
-  /** Undefined if the program has not chosen a type. Reads then return a `Uint8Array`, and writing a `Buffer` causes a warning. */
+  /** Undefined if the program has not chosen a type. Binary data then keeps the type in which it was written. */
   readonly bytes: BytesAs | undefined
   readonly classes: ClassRegistry
   /** The option from which `codec` was made. */
@@ -26,11 +26,7 @@ export interface ValueSettings {
  * Returns the settings for the options. A keyspace passes its client's settings as `inherited`.
  * @throws QuorateError `ARGUMENT_INVALID`, `not-done`.
  */
-export function valueSettings(
-  options: ValueOptions,
-  warnOfBuffer: (path: string) => void,
-  inherited?: ValueSettings,
-): ValueSettings {
+export function valueSettings(options: ValueOptions, inherited?: ValueSettings): ValueSettings {
   const { codec: codecOption = inherited?.codecOption ?? 'msgpack' } = options
   const bytes = checkedBytes(options.bytes, inherited?.bytes)
   const known = inherited?.classes ?? new ClassRegistry()
@@ -46,6 +42,5 @@ export function valueSettings(
   }
   if (inherited?.codecOption === codecOption && bytes === inherited.bytes && classes === known)
     return { ...settings, codec: inherited.codec }
-  const onBuffer = bytes === undefined ? warnOfBuffer : undefined
-  return { ...settings, codec: wrap(asBuiltIn(createMsgpackCodec({ classes, bytes, onBuffer }))) }
+  return { ...settings, codec: wrap(asBuiltIn(createMsgpackCodec({ classes, bytes }))) }
 }

@@ -16,7 +16,7 @@ import { UnreadableInstanceError } from './classes.ts'
 import { type Codec, valueInvalid } from './codec.ts'
 import { createMsgpackCodec } from './msgpack.ts'
 import { placeholder } from './placeholder.ts'
-import { plainData } from './plain-data.ts'
+import { checkData } from './plain-data.ts'
 import { copyIntoRealm, isBytes } from './realm.ts'
 import { stringifyCodec } from './stringify.ts'
 
@@ -32,7 +32,8 @@ const decoder = new TextDecoder('utf-8', { fatal: true })
 
 /** JSON in UTF-8, for values that other languages read too. */
 const jsonCodec: Codec = {
-  encode: (value) => encoder.encode(JSON.stringify(plainData(value, jsonTypes, copyIntoRealm))),
+  encode: (value) =>
+    encoder.encode(JSON.stringify(checkData(value, jsonTypes).needsCopy ? copyIntoRealm(value) : value)),
   decode: (bytes) => JSON.parse(decoder.decode(bytes)) as unknown,
 }
 
@@ -62,7 +63,8 @@ export const withOwnBytes = (codec: Codec): Codec =>
     : { encode: (value) => codec.encode(value), decode: (bytes) => codec.decode(ownBytes(bytes)) }
 
 /**
- * Returns a codec by its name, so that a codec of your own can build on it. Default `msgpack`.
+ * Returns a codec by its name, so that a codec of your own can build on it. Default `msgpack`, which then returns all binary data as
+ * `Uint8Array`.
  * @throws QuorateError `ARGUMENT_INVALID`, `not-done`.
  */
 export function resolveCodec(codec: CodecName | Codec | undefined): Codec {
@@ -88,7 +90,7 @@ function codecOf(codec: CodecName | Codec | undefined): Codec {
   switch (codec) {
     case undefined:
     case 'msgpack':
-      return createMsgpackCodec()
+      return createMsgpackCodec({ bytes: 'uint8array' })
     case 'json':
       return jsonCodec
     case 'stringify':

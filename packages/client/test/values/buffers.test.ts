@@ -1,6 +1,6 @@
-// Bytes come back as `Buffer` where a program asks for it, and as `Uint8Array` otherwise.
-import { expect, onTestFinished, test, vi } from 'vitest'
-import { type BytesAs, connect, resolveCodec } from '../../src/index.ts'
+// Bytes come back in the type that a program asks for, whichever type was written.
+import { expect, test } from 'vitest'
+import { type BytesAs, connect } from '../../src/index.ts'
 import { createScripted, ending } from '../support/scripted.ts'
 
 const picture = Buffer.from('GIF')
@@ -13,7 +13,7 @@ test('the bytes option of connect and keyspace chooses Buffer or Uint8Array, at 
   const buffers = await run(connect(cluster.addresses, { runtime: cluster.runtime, bytes: 'buffer' }))
   await run(cache.set('key', value))
   const plain = Uint8Array.from(picture)
-  expect(await run(cache.get('key'))).toStrictEqual({
+  expect(await run(cache.keyspace('k', { bytes: 'uint8array' }).get('ey'))).toStrictEqual({
     ...value,
     picture: plain,
     parts: [plain, { deep: plain }],
@@ -43,25 +43,4 @@ test('the bytes option refuses any value other than "uint8array" and "buffer"', 
     outcome: 'not-done',
   })
   expect(() => cache.keyspace('space:', { bytes })).toThrow('bytes must be "uint8array" or "buffer"')
-})
-
-test('a client warns once about a Buffer that will come back as a Uint8Array, unless the program has chosen a type', async () => {
-  const { cluster, cache } = await createScripted()
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
-  onTestFinished(() => warn.mockRestore())
-  const chosen = [
-    { bytes: 'buffer' },
-    { bytes: 'uint8array' },
-    { codec: 'raw' },
-    { codec: resolveCodec('msgpack') },
-  ] as const
-  for (const options of chosen) await cluster.time.until(cache.keyspace('a:', options).set('key', picture))
-  await cluster.time.until(cache.set('key', Uint8Array.of(1)))
-  expect(warn).not.toHaveBeenCalled()
-  await cluster.time.until(cache.getOrSet('loaded', () => value))
-  await cluster.time.until(cache.keyspace('a:', { codec: 'msgpack' }).set('key', picture))
-  expect(warn).toHaveBeenCalledExactlyOnceWith(
-    expect.stringMatching(/Buffer at value\.picture .* bytes: 'buffer'/),
-    expect.objectContaining({ code: 'QUORATE_BUFFER_AS_UINT8ARRAY' }),
-  )
 })

@@ -30,7 +30,7 @@ const classes: StoredClasses = {
   Float32Array,
   BigInt64Array,
 }
-const codecWith = (given: StoredClasses) => valueSettings({ classes: given }, () => {}).codec
+const codecWith = (given: StoredClasses) => valueSettings({ classes: given }).codec
 const codec = codecWith(classes)
 
 const plainLeaf = fc.oneof(fc.double(), fc.string(), fc.date(), fc.uint8Array(), fc.constant(null))
@@ -119,7 +119,7 @@ test.each<[string, unknown]>([
   ],
   ['classes needs the codec "msgpack"', { classes, codec: 'json' }],
 ])('the options are refused with "%s"', (message, options) => {
-  expect(() => valueSettings(options as ConnectOptions, () => {})).toThrow(message)
+  expect(() => valueSettings(options as ConnectOptions)).toThrow(message)
 })
 
 async function open(options: ConnectOptions = {}) {
@@ -172,8 +172,8 @@ test("with bytes: 'buffer', the bytes within an instance are Buffers too", async
 
 test('a keyspace writes with its own entry, even if the client lists another name for that class later', () => {
   const entry = { type: Money, encode: (money: Money) => money.cents, decode: Number }
-  const client = valueSettings({ classes: { Old: entry, New: entry } }, () => {})
-  const keyspace = valueSettings({ classes: { Old: entry } }, () => {}, client)
+  const client = valueSettings({ classes: { Old: entry, New: entry } })
+  const keyspace = valueSettings({ classes: { Old: entry } }, client)
   expect(Buffer.from(keyspace.codec.encode(new Money(1))).toString()).toContain('Old')
 })
 

@@ -15,6 +15,8 @@ const COLLECTION = 0x6d
 const COLLECTION_HEADER = Uint8Array.of(0xd4, COLLECTION, 0)
 const [MAP, SET] = [0, 1]
 
+/** `ext 32`, room for the length, the extension type, and msgpackr's number for `Uint8Array`. */
+const UINT8_ARRAY_HEADER = Uint8Array.of(0xc9, 0, 0, 0, 0, 0x74, 1)
 const NEGATIVE_ZERO = Uint8Array.of(0xcb, 0x80, 0, 0, 0, 0, 0, 0, 0)
 const TIMESTAMP_64_HEADER = Uint8Array.of(0xd7, 0xff)
 const TIMESTAMP_96_HEADER = Uint8Array.of(0xc7, 12, 0xff)
@@ -48,6 +50,13 @@ export function registerExtension(): void {
 /** Returns the form in which an instance of a registered class is packed. `data` is a checked value. */
 export function packableInstance(name: string, data: unknown): unknown {
   return new Prepacked(INSTANCE_HEADER, [name, toPackable(data)])
+}
+
+/** Returns the form of a plain `Uint8Array` within a value whose binary data are `Buffer`s. It is msgpackr's extension for typed arrays. */
+export function packableUint8Array(array: Uint8Array): unknown {
+  const header = Buffer.from(UINT8_ARRAY_HEADER)
+  header.writeUInt32BE(1 + array.length, 1)
+  return new Prepacked(Buffer.concat([header, array]))
 }
 
 /** Copies a checked value of any realm into a form that msgpackr encodes without loss. */

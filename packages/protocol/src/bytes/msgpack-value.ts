@@ -1,5 +1,6 @@
 // The MessagePack form of users' values. Clients write it, and a leader reads it when a Redis command meets such a value.
 import { type Options, Packr, isNativeAccelerationEnabled } from 'msgpackr'
+import { hasBufferMark } from './msgpack-buffers.ts'
 import { registerExtension } from './msgpack-extension.ts'
 import { type Reviver, unpacking } from './msgpack-instance.ts'
 
@@ -17,9 +18,12 @@ export interface ValuePacker {
   readonly unpack: (bytes: Uint8Array) => unknown
 }
 
-/** Returns a client's packer. `revive` decides what `unpack` returns for an instance of a registered class. */
-export function createValuePacker(revive: Reviver): ValuePacker {
-  return packerWith(revive, {})
+/**
+ * Returns a client's packer. `revive` decides what `unpack` returns for an instance of a registered class. With `keepsBuffers`, it
+ * returns the binary data of a marked value as `Buffer`s.
+ */
+export function createValuePacker(revive: Reviver, keepsBuffers = false): ValuePacker {
+  return packerWith(revive, {}, keepsBuffers)
 }
 
 /**
@@ -57,7 +61,11 @@ function lengthOfNames(value: unknown): number {
   return length
 }
 
-function packerWith(revive: Reviver, options: Pick<Options, 'structuredClone'>): ValuePacker {
+function packerWith(
+  revive: Reviver,
+  options: Pick<Options, 'structuredClone'>,
+  keepsBuffers = false,
+): ValuePacker {
   registerExtension()
   // `copyBuffers` gives each decoded byte array its own memory. A view would keep the whole encoded value alive.
   // Without `useToJSON: false`, msgpackr would call the field `toJSON` of an object that also has a field `constructor`.
@@ -70,6 +78,7 @@ function packerWith(revive: Reviver, options: Pick<Options, 'structuredClone'>):
       const outer = unpacking.revive
       unpacking.revive = revive
       try {
+        if (keepsBuffers && hasBufferMark(bytes)) return packr.unpack(bufferSource(bytes)) as unknown
         return packr.unpack(isNativeAccelerationEnabled ? bytes : preserveBom(bytes)) as unknown
       } finally {
         unpacking.revive = outer
@@ -89,6 +98,14 @@ function preserveBom(bytes: Uint8Array): Uint8Array {
     : bytes
 }
 
+/** Returns an input from which msgpackr copies binary data as `Buffer`s. Its copies have the species of the input. */
+function bufferSource(bytes: Uint8Array): Uint8Array {
+  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+  return isNativeAccelerationEnabled || !buffer.includes(BYTE_ORDER_MARK)
+    ? buffer
+    : new BomPreservingBuffer(bytes)
+}
+
 /** A byte array whose `subarray` doubles a leading byte order mark. */
 class BomPreservingBytes extends Uint8Array {
   /** Copies must be plain `Uint8Array`s, because they end up in the decoded value. */
@@ -102,4 +119,15 @@ class BomPreservingBytes extends Uint8Array {
       ? Buffer.concat([BYTE_ORDER_MARK, part])
       : part
   }
+}
+
+class BomPreservingBuffer extends BomPreservingBytes {
+  static override get [Symbol.species](): typeof Uint8Array {
+    return newBuffer as unknown as typeof Uint8Array
+  }
+}
+
+/** Is called with `new`. `Buffer` itself would print a deprecation warning. */
+function newBuffer(length: number): Buffer {
+  return Buffer.alloc(length)
 }

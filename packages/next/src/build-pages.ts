@@ -3,15 +3,13 @@
 // A page from the build is rendered again at its first request in these cases:
 // - One of its tags was invalidated since the build, or shortly before it. For a tag that no cached entry has yet, other invalidations
 //   can count too.
-// - The build is older than `ttl`, or the cluster is away.
-// - The `prefix` was in use before the build, but by no process of Quorate 0.5.0 or later.
-// If the cluster evicts a page that was regenerated because of its age, the build's page is served as stale until the next render ends.
+// - The build is older than `ttl` or than the page's `revalidate`, or the cluster is away.
+// - The cluster has no record that a process used the `prefix` before the build.
 //
 // During `next build`, the handler writes `quorate-build.json` into the build, with a random ID and the time. After a miss, it stores the
-// build's page with `ifAbsent` and reads it back, which checks the tags. The process that creates the scope's `head` records that moment
-// with the time 0, because no invalidation precedes it. A page from the build also has the tag `quorate-built:PATH`, which
-// `res.revalidate()` invalidates. The empty shell of a dynamic route is always read from the build, with its data removed, because Next.js
-// cannot render it at run time.
+// build's page with `ifAbsent` and reads it back, which checks the tags. A page from the build also has the tag
+// `quorate-built:PATH`, which `res.revalidate()` invalidates. The empty shell of a dynamic route is always read from the build, with its
+// data removed, because Next.js cannot render it at run time.
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Build } from './build.ts'
@@ -39,6 +37,12 @@ export async function readBuildPage(
   if (!build.hasRendered(route) && !build.hasPattern(route)) return null
   const value = await readValue(build, key, context).catch(() => null)
   return value && { value, ...age }
+}
+
+/** Returns the application's 404 as a page of the App Router. The build has no file for it if it is rendered for each request. */
+export async function readNotFoundPage({ serverDistDir }: Build): Promise<IncrementalValue> {
+  const html = await readFile(path.join(serverDistDir, 'app', '_not-found.html'), 'utf8').catch(() => '404')
+  return { kind: 'APP_PAGE', status: 404, html }
 }
 
 async function readValue(

@@ -79,6 +79,10 @@ export class Build {
     return `${this.#hash}:${process.env['NEXT_DEPLOYMENT_ID'] ?? ''}`
   }
 
+  get hasFixedPages(): boolean {
+    return Object.values(this.#manifest.dynamicRoutes ?? {}).some((route) => route?.fallback === false)
+  }
+
   hasRendered(route: string): boolean {
     return this.#manifest.routes?.[route] !== undefined || this.wasNotFound(route)
   }

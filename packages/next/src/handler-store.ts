@@ -17,6 +17,9 @@ import { ALL_TAG, clientTag, hashOf, oldestMoment, withoutMoments } from './tags
 /** Keeps a key within 1,024 bytes, which nodes of every release take. A character has up to three bytes. */
 const ROUTE_LENGTH_MAX = 128
 
+/** A witness must outlive the pages that replace the build's page, and each of their renders restarts the `ttl`. */
+const WITNESS_TTL_MS = 365 * 86_400_000
+
 export interface StoreOptions {
   readonly prefix: string
   readonly ttlMs: number
@@ -74,7 +77,7 @@ export class HandlerStore {
     this.#scope = cache.keyspace(prefix, { tagScope: prefix, retryInvalidations: { overflowTag: ALL_TAG } })
     this.#entries = new ChunkedStore(cache, prefix)
     this.#deadlines = new StaleDeadlines(cache, prefix, ttlMs)
-    this.#history = new MomentHistory(cache, prefix, this.#scope)
+    this.#history = new MomentHistory(cache, prefix)
     this.#breaker = new CacheCircuitBreaker(timeoutMs, () =>
       this.report('rendering without the cache', `a read has taken more than ${timeoutMs} ms`),
     )
@@ -91,6 +94,22 @@ export class HandlerStore {
     const current = this.moments.latest
     if (current === undefined || Date.now() - timeMs > this.#ttlMs) return undefined
     return this.#breaker.read(this.#run('cannot read', id, () => this.#history.before(timeMs, current)))
+  }
+
+  /**
+   * Whether one of the tags was invalidated since the first call for this entry. That call stores a *witness*, an empty entry with the tags.
+   * An earlier moment would not do: for a tag that no entry has yet, the invalidations of other tags count too. False without the cluster.
+   */
+  async isInvalidatedSinceFirstCall(id: EntryId, tags: readonly string[]): Promise<boolean> {
+    const [key, since] = [`witness:${keyOf(id)}`, this.moments.latest]
+    if (since === undefined) return false
+    const options = { ttl: WITNESS_TTL_MS, since, tags: clientTags(tags), condition: 'ifAbsent' } as const
+    const check = async (): Promise<boolean> => {
+      await this.#entries.set(key, null, options)
+      const witness = await uncounted(this.#cache, this.#entries.getEntry(key, []))
+      return witness === undefined || witness.stale === true
+    }
+    return (await this.#breaker.read(this.#run('cannot read', id, check))) === true
   }
 
   /**
@@ -169,7 +188,6 @@ export class HandlerStore {
 
   /** Reads the entry and then takes a moment. The read may refill tags, and their state could be newer than a moment taken before it. */
   async #readThenTakeMoment(key: string, tags: readonly string[]): Promise<Entry<StoredContent> | undefined> {
-    if (this.#keepsHistory) await this.#history.open()
     try {
       return await this.#entries.getEntry(key, tags)
     } finally {

@@ -6,7 +6,7 @@
 import type { Moment } from '@quorate/client'
 import { KeyMap } from '@quorate/protocol'
 import type { Application } from './application.ts'
-import { readBuildPage } from './build-pages.ts'
+import { readBuildPage, readNotFoundPage } from './build-pages.ts'
 import type { Build } from './build.ts'
 import type { ReplaceCondition } from './chunked-store.ts'
 import { readEmptyShell } from './empty-shell.ts'
@@ -102,6 +102,7 @@ export class QuorateIncrementalHandler implements IncrementalCacheHandler {
   }
 
   revalidateTag(tags: string | readonly string[], durations?: Lifetime): Promise<void> {
+    this.#application.fixedPages?.noteInvalidation([tags].flat())
     return this.#store.invalidate([tags].flat(), durations)
   }
 
@@ -126,22 +127,32 @@ export class QuorateIncrementalHandler implements IncrementalCacheHandler {
     if (shell !== null) return { value: shell, lastModified: nowMs() }
     const built = await readBuildPage(build, key, context)
     if (built === null) return null
-    const hit = await this.#storeBuildPage(build, id, key, built)
-    return hit === undefined
-      ? this.#forceRender(build, key, built, context)
-      : this.#serve(id, key, hit, context)
+    const tags = [...withoutMoments(tagsOf(built.value)), builtTag(routeOf(key))]
+    const isFixed = context.kind === 'APP_PAGE' && build.hasFixedParams(routeOf(key))
+    // The result is undefined for a page that Next.js renders after a miss.
+    const isOutdated = isFixed ? await this.#application.fixedPages?.isOutdated(id, tags) : undefined
+    const hit = await this.#storeBuildPage(build, id, built, tags)
+    if (hit !== undefined) return this.#serve(id, key, hit, context)
+    if (isOutdated === undefined) return this.#forceRender(key, built, context)
+    return this.#whileRendering(
+      key,
+      isOutdated ? { ...built, value: await readNotFoundPage(build) } : built,
+      context,
+    )
   }
 
   /** Stores the page under a moment from before the build, and reads it back, which checks its tags like those of any entry. */
   async #storeBuildPage(
     { startedAtMs }: Build,
     id: EntryId,
-    key: string,
     built: IncrementalEntry,
+    tags: readonly string[],
   ): Promise<Hit<StoredEntry> | undefined> {
+    // A page that is due for regeneration may have had a successor, which was lost.
+    if (Date.now() - built.lastModified > (built.cacheControl?.revalidate || Infinity) * 1_000)
+      return undefined
     const since = startedAtMs === undefined ? undefined : await this.#store.momentBefore(id, startedAtMs)
     if (since === undefined) return undefined
-    const tags = [...withoutMoments(tagsOf(built.value)), builtTag(routeOf(key))]
     const entry: StoredEntry = { ...built, value: built.value && toStored(built.value) }
     const expireSeconds =
       (built.cacheControl?.expire ?? Infinity) - Math.ceil((Date.now() - built.lastModified) / 1_000)
@@ -149,23 +160,24 @@ export class QuorateIncrementalHandler implements IncrementalCacheHandler {
     return this.#store.readBack<StoredEntry>(id)
   }
 
-  /** Returns what makes Next.js render a page whose version in the build may be outdated. That is a miss, except in two cases. */
-  #forceRender(
-    build: Build,
-    key: string,
-    built: IncrementalEntry,
-    context: IncrementalContext,
-  ): IncrementalEntry | null {
-    if (this.#application.release.rendersExpiredEntries) {
-      // After a miss, Next.js would store the build's 404 again without a render. It never serves an entry whose time is -1.
-      return built.value === null
-        ? neverStored({ value: { kind: 'PAGES', html: '', pageData: {} }, lastModified: -1 })
-        : null
-    }
-    // Next.js 15 would also answer 404 for a page with `dynamicParams = false`. It renders these pages only behind a stale entry.
-    const isMissFinal =
-      built.value === null || (context.kind === 'APP_PAGE' && build.hasFixedParams(routeOf(key)))
-    return isMissFinal ? neverStored(asStale(built, context, nowMs())) : null
+  /** Returns what makes Next.js render a page whose version in the build may be outdated. That is a miss, unless the build has a 404. */
+  #forceRender(key: string, built: IncrementalEntry, context: IncrementalContext): IncrementalEntry | null {
+    if (built.value !== null) return null
+    // After a miss, Next.js would store the build's 404 again without a render. Next.js 16 never serves an entry whose time is -1.
+    return this.#application.release.rendersExpiredEntries
+      ? neverStored({ value: { kind: 'PAGES', html: '', pageData: {} }, lastModified: -1 })
+      : this.#whileRendering(key, built, context)
+  }
+
+  /** Returns the answer as a stale entry, for a page that Next.js 15 renders only behind such an entry. After a miss it would stay a 404. */
+  #whileRendering(key: string, answer: IncrementalEntry, context: IncrementalContext): IncrementalEntry {
+    const isNotFound = answer.value === null || answer.value['status'] === 404
+    this.#store.report(
+      `answering with ${isNotFound ? '404' : "the build's page"} for`,
+      'Next.js 15 lets no request wait for the render of this page, but Next.js 16 does',
+      routeOf(key),
+    )
+    return neverStored(asStale(answer, context, nowMs()))
   }
 
   #conditionOf(key: string, isRetained: boolean): ReplaceCondition {

@@ -2,10 +2,9 @@
 // from before that time (docs/internals/adapters.md, "Next.js").
 //
 // Serving the build's page until a process sees an invalidation would let a later process bring the old page back. Invalidations cannot
-// store a time themselves, because older clients would not. The rule trusts clocks to within a minute, and takes an empty prefix for a new
-// one.
-import { type Cache, type Keyspace, type Moment, type Tagging, uncounted } from '@quorate/client'
-import { tagStatePrefix } from '@quorate/protocol'
+// store a time themselves, because older clients would not. The rule trusts clocks to within a minute. An empty prefix has no moment for
+// any build, because it may have lost its invalidations with its keys.
+import { type Cache, type Keyspace, type Moment, uncounted } from '@quorate/client'
 
 const KEY = 'moments'
 const RECORD_INTERVAL_MS = 60_000
@@ -15,7 +14,7 @@ const CLOCK_SKEW_MS = 60_000
 
 interface KnownMoment {
   readonly moment: Moment
-  /** Every invalidation that began after this time is later than the moment. It is 0 for the scope's first moment. */
+  /** Every invalidation that began after this time is later than the moment. */
   readonly atMs: number
 }
 
@@ -23,22 +22,11 @@ export class MomentHistory {
   readonly #cache: Cache
   /** Invariant: both fields of the records ascend, and all moments belong to one cluster. */
   readonly #records: Keyspace<KnownMoment[]>
-  readonly #tagState: Keyspace<number>
-  readonly #scope: Tagging
-  #opening: Promise<void> | null = null
   #lastRecord: KnownMoment | null = null
 
-  constructor(cache: Cache, prefix: string, scope: Tagging) {
+  constructor(cache: Cache, prefix: string) {
     this.#cache = cache
     this.#records = cache.keyspace(prefix, { codec: 'json', tagScope: prefix })
-    this.#tagState = cache.keyspace(tagStatePrefix(prefix), { codec: 'raw' })
-    this.#scope = scope
-  }
-
-  /** Records the first moment of a new scope. Call it before any use of tags, which would create the scope. It never rejects. */
-  open(): Promise<void> {
-    if (this.#lastRecord !== null) return this.#opening ?? Promise.resolve()
-    return (this.#opening ??= this.#recordFirstMoment().catch(() => void (this.#opening = null)))
   }
 
   /** Records in the background that the moment is known now. A lost record only makes `before` return an older moment. */
@@ -52,20 +40,10 @@ export class MomentHistory {
   /** Resolves with the latest recorded moment that precedes the time. `current` identifies the cluster. */
   async before(timeMs: number, current: Moment): Promise<Moment | undefined> {
     const records = (await uncounted(this.#cache, this.#records.get(KEY))) ?? []
+    // A process of 0.11.0 records the first moment of an empty prefix with the time 0.
     return records.findLast(
-      ({ moment, atMs }) => atMs <= timeMs - CLOCK_SKEW_MS && isSameOrigin(moment, current),
+      ({ moment, atMs }) => atMs > 0 && atMs <= timeMs - CLOCK_SKEW_MS && isSameOrigin(moment, current),
     )?.moment
-  }
-
-  /** Every invalidation writes the scope's `head`, so a successful write with `ifAbsent` proves that there has been none. */
-  async #recordFirstMoment(): Promise<void> {
-    // With a history, a missing `head` was evicted, and says nothing.
-    if ((await uncounted(this.#cache, this.#records.get(KEY))) !== undefined) return
-    const { applied, version } = await this.#tagState.set('head', 0, { ifAbsent: true })
-    if (!applied) return
-    const moment = await this.#scope.moment()
-    if (versionOf(moment) !== version) return
-    await this.#records.update(KEY, (records = []) => [{ moment, atMs: 0 }, ...records])
   }
 }
 
@@ -82,5 +60,4 @@ const isWorthRecording = (record: KnownMoment, last: KnownMoment): boolean =>
   record.moment > last.moment && record.atMs >= last.atMs + RECORD_INTERVAL_MS
 
 /** A moment has the form `ORIGIN-VERSION`. */
-const versionOf = (moment: Moment): number => Number(moment.split('-')[1])
 const isSameOrigin = (one: Moment, other: Moment): boolean => one.split('-')[0] === other.split('-')[0]

@@ -1,5 +1,6 @@
 import type { Cache } from '@quorate/client'
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { tagStatePrefix } from '@quorate/protocol'
+import { cpSync, existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { incompressible, openProcess, openSite, PAGE, page, unreachable } from './site.ts'
@@ -13,6 +14,16 @@ beforeEach(() => void vi.useFakeTimers({ toFake: ['Date'] }))
 afterEach(() => void vi.useRealTimers().unstubAllEnvs())
 
 const passMinutes = (minutes: number): void => void vi.setSystemTime(Date.now() + minutes * 60_000)
+
+/** Opens a site whose prefix an earlier build has used. */
+async function openUsedSite() {
+  const site = await openSite()
+  await deploy(site.cache).read('/other')
+  // The record of the moment is written in the background.
+  await site.cache.advanceTime('1s')
+  passMinutes(2)
+  return site
+}
 
 /** Builds `/news` and a missing `/draft` without the cluster, and returns a process that serves the build. */
 function deploy(cache: Cache, version = '16.5.3') {
@@ -34,6 +45,7 @@ function deploy(cache: Cache, version = '16.5.3') {
       notFoundRoutes: ['/draft'],
       preview: { previewModeId: 'secret' },
     }),
+    'server/app/_not-found.html': 'not found',
     'server/app/news.html': 'built',
     'server/app/news.rsc': 'rsc',
     'server/app/news.meta': JSON.stringify({ ...page(''), routeCache: { key: NEWS, isFallback: false } }),
@@ -42,11 +54,17 @@ function deploy(cache: Cache, version = '16.5.3') {
     mkdirSync(path.dirname(path.join(server.build, name)), { recursive: true })
     writeFileSync(path.join(server.build, name), text)
   }
-  return server
+  /** Returns another process of this build. */
+  const restart = () => {
+    const next = openProcess(cache)
+    cpSync(server.build, next.build, { recursive: true })
+    return next
+  }
+  return { ...server, restart }
 }
 
-test('the pages of the first build are served with their lifetime until they are invalidated', async () => {
-  const { cache, b } = await openSite()
+test('the pages of a build are served with their lifetime until they are invalidated', async () => {
+  const { cache, b } = await openUsedSite()
   const server = deploy(cache)
   expect(await server.read(NEWS)).toMatchObject({
     value: { ...page('built'), rscData: Buffer.from('rsc') },
@@ -61,7 +79,7 @@ test('the pages of the first build are served with their lifetime until they are
 })
 
 test('a page from the build is not served after an invalidation that precedes the first request', async () => {
-  const { cache, b } = await openSite()
+  const { cache, b } = await openUsedSite()
   const server = deploy(cache)
   await b.handler.updateTags(['news'])
   expect(await server.read(NEWS)).toBeNull()
@@ -70,8 +88,33 @@ test('a page from the build is not served after an invalidation that precedes th
   expect(await server.read(NEWS)).toBeNull()
 })
 
+test.each([false, true])(
+  'after the loss of all keys, a new process does not serve the page of the build (beside a process of 0.11.0: %s)',
+  async (hasOldProcess) => {
+    const { cache, b, keys } = await openUsedSite()
+    const server = deploy(cache)
+    await b.handler.updateTags(['news'])
+    await server.render(NEWS, page('new'))
+    await cache.advanceTime('1s')
+    await cache.delMany([...(await keys('next:')), ...(await keys(tagStatePrefix('next:')))])
+    const scope = cache.keyspace('next:', { codec: 'json', tagScope: 'next:' })
+    if (hasOldProcess) await scope.set('moments', [{ moment: await scope.moment(), atMs: 0 }])
+    expect(await server.restart().read(NEWS)).toBeNull()
+  },
+)
+
+test('after the loss of a page that was regenerated because of its age, the page of the build is not served', async () => {
+  const { cache, keys } = await openUsedSite()
+  const server = deploy(cache)
+  expect((await server.read(NEWS))?.value?.['html']).toBe('built')
+  passMinutes(2)
+  await server.render(NEWS, page('new'))
+  await cache.delMany(await keys('next:page:'))
+  expect(await server.read(NEWS)).toBeNull()
+})
+
 test('a later build is checked only against the invalidations since its start', async () => {
-  const { cache, b } = await openSite()
+  const { cache, b } = await openUsedSite()
   const first = deploy(cache)
   await first.read(NEWS)
   await b.handler.updateTags(['news'])
@@ -88,7 +131,7 @@ test('a later build is checked only against the invalidations since its start', 
 })
 
 test('a page from the build is not served without the cluster, or when it is older than its expire time or ttl', async () => {
-  const { cache } = await openSite()
+  const { cache } = await openUsedSite()
   const server = deploy(cache)
   server.link.intercept = unreachable
   expect(await server.read(NEWS)).toBeNull()
@@ -100,7 +143,7 @@ test('a page from the build is not served without the cluster, or when it is old
 })
 
 test('after res.revalidate() and the loss of the new page, Next.js must render instead of using the build', async () => {
-  const { cache, keys } = await openSite()
+  const { cache, keys } = await openUsedSite()
   const server = deploy(cache)
   const request = server.request(ON_DEMAND)
   await request.get(DRAFT, PAGES)
@@ -166,12 +209,44 @@ test('two builds with the same BUILD_ID share no pages', async () => {
   expect(await second.read('/other')).toBeNull()
 })
 
-test('Next.js 15 gets a stale entry instead of a miss that it would answer with 404', async () => {
+const STALE = { cacheControl: { revalidate: 1 } }
+const NOT_FOUND = { value: { ...PAGE, status: 404, html: 'not found' }, ...STALE }
+
+test('Next.js 15 gets a stale entry instead of a miss that it would answer with 404, also without the cluster', async () => {
   const { cache, b } = await openSite()
   const server = deploy(cache, '15.5.31')
-  await b.handler.updateTags(['quorate:all'])
-  expect(await server.read(NEWS)).toMatchObject({ value: page('built'), cacheControl: { revalidate: 1 } })
-  expect(await server.read(DRAFT, PAGES)).toMatchObject({ value: null, cacheControl: { revalidate: 1 } })
+  await b.handler.updateTags(['sport'])
+  expect(await server.read(NEWS)).toMatchObject({ value: page('built'), ...STALE })
+  expect(await server.read(DRAFT, PAGES)).toMatchObject({ value: null, ...STALE })
+  expect(server.errors).toEqual([
+    expect.stringContaining("answering with the build's page for /news"),
+    expect.stringContaining('answering with 404 for /draft'),
+  ])
+  server.link.intercept = unreachable
+  expect(await server.read(NEWS)).toMatchObject({ value: page('built'), ...STALE })
+})
+
+test.each([openSite, openUsedSite])(
+  'in Next.js 15, an invalidated page with dynamicParams = false is a 404 in every process until it is rendered (%#)',
+  async (open) => {
+    const { cache, b } = await open()
+    const server = deploy(cache, '15.5.31')
+    await server.render(NEWS, page('first'))
+    await b.handler.updateTags(['news'])
+    const other = server.restart()
+    expect(await other.read(NEWS)).toMatchObject(NOT_FOUND)
+    expect(other.errors).toEqual([expect.stringContaining('answering with 404 for /news')])
+    await other.render(NEWS, page('new'))
+    expect((await server.read(NEWS))?.value).toEqual(page('new'))
+    other.link.intercept = unreachable
+    expect(await other.read(NEWS)).toMatchObject(NOT_FOUND)
+  },
+)
+
+test('in Next.js 15, a process does not serve the page of the build after its own invalidation, even at the first request', async () => {
+  const server = deploy((await openSite()).cache, '15.5.31')
+  await server.request().revalidateTag('news')
+  expect(await server.read(NEWS)).toMatchObject(NOT_FOUND)
 })
 
 test.each([

@@ -33,7 +33,7 @@ export const intendedDifferences: readonly IntendedDifference[] = [
   {
     major: 15,
     step: 'after revalidateTag: /fixed/about',
-    expected: { status: '200', body: '<h1>built', ...STALE },
+    expected: { body: '404', ...STALE },
   },
   {
     major: 15,

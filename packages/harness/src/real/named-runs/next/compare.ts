@@ -17,6 +17,8 @@ import { type Answer, intendedDifferences, play, resetContent } from './compare-
 import { buildSite, type Deployments } from './compare-site.ts'
 import { TIMEOUT_MS, until } from './visitor.ts'
 
+const DAY_MS = 86_400_000
+
 type Answers = ReadonlyMap<string, Answer>
 
 export const nextCompare: NamedRun = checkRun({
@@ -82,7 +84,12 @@ async function playAgainst(name: keyof Deployments, run: Run): Promise<Answers> 
   )
   const scope = await connect(cluster.endpoints, { lazy: true, tagScope: 'next:', timeout: TIMEOUT_MS })
   try {
-    if (!isOwn) await cluster.start(TIMEOUT_MS)
+    if (!isOwn) {
+      await cluster.start(TIMEOUT_MS)
+      // The build's pages are served only on a prefix that was in use before the build.
+      const record = { moment: await scope.moment(), atMs: Date.now() - DAY_MS }
+      await scope.keyspace('next:', { codec: 'json' }).set('moments', [record])
+    }
     for (const server of servers) server.start()
     for (const { url } of servers)
       await until(`${url} answers`, () =>

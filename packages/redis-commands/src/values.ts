@@ -100,5 +100,7 @@ export function toRedisString(value: unknown): Buffer {
 /** Converts the values that `JSON.stringify` cannot handle: it throws on a BigInt, and prints every `Map` and `Set` as `{}`. */
 function jsonReplacer(_key: string, part: unknown): unknown {
   if (typeof part === 'bigint') return String(part)
+  // `Buffer` has a `toJSON`, but a value with a `Buffer` has its other bytes decoded as plain arrays.
+  if (part instanceof Uint8Array) return bufferOf(part).toJSON()
   return part instanceof Map || part instanceof Set ? [...part] : part
 }

@@ -36,7 +36,7 @@ import { traceMiss } from './observe/tracing.ts'
 import type { FetchedPage } from './scan/scan.ts'
 import { type Dependencies, DEPENDENT, type DependentOption } from './tags/dependencies.ts'
 import { remainingMs, stateReads } from './tags/tag-state-store.ts'
-import { formatMoment, type Freshness, type Prefetched } from './tags/tag-scope.ts'
+import { formatMoment, type Freshness, type Prefetched, type TagDependency } from './tags/tag-scope.ts'
 import type { CachedValue, DecodePolicy } from './values/cached-value.ts'
 import { isLargeHead } from './values/large-value.ts'
 import { withinWindow } from './values/stale-window.ts'
@@ -227,6 +227,15 @@ export class TaggedReads {
     return this.#check(tagged, query, remainingMs(expiresAt, t), options).then(
       (freshness) => freshness === 'fresh',
     )
+  }
+
+  /** Returns the state on which a watch's entry depends. Returns null unless the entry has tags of this scope. */
+  dependencyOf({ value, expiresAt }: ScannedEntry, t: number): TagDependency | null {
+    const { tagScope, timeoutMs: timeout } = this.#options
+    const tagged = this.#isVerbatim ? null : taggedIn(value)
+    if (tagged === null || !tagScope.owns(tagged.origin)) return null
+    const options = { read: this.stateRead({}), timeout, ttlMs: remainingMs(expiresAt, t) }
+    return tagScope.dependencyOf(tagged, union(tagged.tags, this.#defaultQuery.tags), options)
   }
 
   /** Removes the entries that a scan does not show. State keys appear only in a scan of their own prefix. */

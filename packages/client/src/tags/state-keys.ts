@@ -10,14 +10,15 @@ export class StateKeys {
   readonly all: string
   /** The prefixes of all other keys. Families come first, because tags are refilled from them. */
   readonly prefixes: readonly string[]
-  readonly #prefix: string
+  /** The prefix of all keys. */
+  readonly prefix: string
   readonly #tagKeys = new Map<string, string>()
 
   constructor(scope: string) {
-    this.#prefix = tagStatePrefix(scope)
-    this.head = `${this.#prefix}head`
-    this.all = `${this.#prefix}all`
-    this.prefixes = ['family', 'hard', 'tag'].map((kind) => this.#prefix + kind)
+    this.prefix = tagStatePrefix(scope)
+    this.head = `${this.prefix}head`
+    this.all = `${this.prefix}all`
+    this.prefixes = ['family', 'hard', 'tag'].map((kind) => this.prefix + kind)
   }
 
   tag(tag: string): string {
@@ -40,7 +41,7 @@ export class StateKeys {
 
   /** Returns the key from which a `tag/` or `hard/` key is refilled. Returns null for any other key, and for a hashed tag. */
   parentOf(key: Uint8Array): string | null {
-    const [, tag] = /^(?:tag|hard)\/(.*)$/s.exec(Buffer.from(key).toString().slice(this.#prefix.length)) ?? []
+    const [, tag] = /^(?:tag|hard)\/(.*)$/s.exec(Buffer.from(key).toString().slice(this.prefix.length)) ?? []
     return tag === undefined ? null : this.family(tag)
   }
 
@@ -52,7 +53,7 @@ export class StateKeys {
 
   /** Builds a state key. Long names are hashed and use `#` instead of `/`, so that they cannot collide with a short name. */
   #key(kind: string, name: string): string {
-    if (Buffer.byteLength(name) <= TAG_PLAIN_BYTES_MAX) return `${this.#prefix}${kind}/${name}`
-    return `${this.#prefix}${kind}#${createHash('sha256').update(name).digest('base64url')}`
+    if (Buffer.byteLength(name) <= TAG_PLAIN_BYTES_MAX) return `${this.prefix}${kind}/${name}`
+    return `${this.prefix}${kind}#${createHash('sha256').update(name).digest('base64url')}`
   }
 }

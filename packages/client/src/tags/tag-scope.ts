@@ -41,6 +41,17 @@ export interface CheckOptions extends LookupOptions {
   readonly looksUpEachTag?: boolean
 }
 
+/** How a watch learns that an entry was invalidated. */
+export interface TagDependency {
+  /** The prefix of the scope's state. */
+  readonly prefix: string
+  readonly head: string
+  /** The state keys. An invalidation of the entry deletes one of them, if it exists. */
+  readonly keys: readonly string[]
+  /** Checks the entry, and refills its state keys. `withoutState` means that the entry is fresh, but a key could not be written. */
+  check(): Promise<'fresh' | 'withoutState' | 'invalidated'>
+}
+
 export interface TagScopeDeps extends TagStateStoreDeps {
   readonly retries: InvalidationRetries
 }
@@ -234,6 +245,25 @@ export class TagScope {
         : worstOf(await Promise.all(family.tags.map(checkTag)))
     const checks = [...groups.large.map(checkFamily), ...groups.others.map(checkTag)]
     return worstOf(await Promise.all(checks))
+  }
+
+  dependencyOf({ origin, moment }: TagStamp, tags: readonly string[], options: LookupOptions): TagDependency {
+    const keyOf = (tag: string): string =>
+      this.#isWildcard(origin, tag) ? this.#keys.family(tag) : this.#keys.tag(tag)
+    const lookup = (tag: string): Promise<Validity> =>
+      this.#isWildcard(origin, tag)
+        ? this.#lookupFamily(tag, options)
+        : this.#lookup('tag', tag, { ...options, allowStale: false })
+    return {
+      prefix: this.#keys.prefix,
+      head: this.#keys.head,
+      keys: tags.map(keyOf),
+      check: async () => {
+        const states = await Promise.all(tags.map(lookup))
+        if (states.some(({ validSince }) => validSince > moment)) return 'invalidated'
+        return states.every(({ ttlMs }) => ttlMs > 0) ? 'fresh' : 'withoutState'
+      },
+    }
   }
 
   /** A family has no `hard/` key, so a soft invalidation ends the entry too. */

@@ -15,9 +15,13 @@ export interface Cursor {
   readonly cluster: number
   /** Empty if resuming from this cursor has to emit a `gap`. */
   readonly shards: readonly ShardCursor[]
+  /** Whether the watch had delivered tagged entries that were still valid. A watch that resumes cannot report their invalidation. */
+  readonly hasTaggedEntries: boolean
 }
 
 const FORMAT = 'w1'
+/** Follows the cluster's number, where a client of 0.11.0 ignores it. */
+const TAGGED = '-t'
 const RADIX = 36
 
 export const clusterHash = (clusterId: ClusterId | null): number => crc32(clusterId ?? '')
@@ -27,13 +31,18 @@ const filterHash = ({ key, isPrefix }: WatchFilter): string => crc32(key, Number
  * Returns `w1_CLUSTER_FILTER_SHARD…_CHECKSUM`. Each SHARD has the group, `knownAt`, and then a position, a move number, or nothing if the
  * stream starts at the shard's creation.
  */
-export function cursorText({ cluster, shards }: Cursor, filter: WatchFilter): string {
+export function cursorText({ cluster, shards, hasTaggedEntries }: Cursor, filter: WatchFilter): string {
   const fields = shards.map(({ group, knownAt, origin }) => {
     const place = origin.type === 'after' ? [origin.version, origin.index] : []
     const numbers = [group, knownAt, ...(origin.type === 'arrival' ? [origin.move] : place)]
     return numbers.map((number) => number.toString(RADIX)).join('-')
   })
-  const text = [FORMAT, cluster.toString(RADIX), filterHash(filter), ...fields].join('_')
+  const text = [
+    FORMAT,
+    cluster.toString(RADIX) + (hasTaggedEntries ? TAGGED : ''),
+    filterHash(filter),
+    ...fields,
+  ].join('_')
   return `${text}_${crc32(text).toString(RADIX)}`
 }
 
@@ -45,7 +54,11 @@ export function parseCursor(text: unknown, filter: WatchFilter): Cursor {
   if (format !== FORMAT || checksum !== crc32(fields.join('_')).toString(RADIX)) throw invalidCursor()
   if (ofFilter !== filterHash(filter))
     throw argumentInvalid('the cursor belongs to a watch of another key or prefix', HINT)
-  return { cluster: numberIn(cluster), shards: shards.map(parseShard) }
+  return {
+    cluster: numberIn(cluster),
+    shards: shards.map(parseShard),
+    hasTaggedEntries: cluster.endsWith(TAGGED),
+  }
 }
 
 function parseShard(field: string): ShardCursor {

@@ -4,7 +4,7 @@ import { argumentInvalid } from '../api/argument-invalid.ts'
 import { type DatabaseAccess, IN_DATABASE, type InDatabaseOption } from '../api/in-database.ts'
 import { keyBytes, keyText, prefixBytes } from '../api/key.ts'
 import type { Key } from '../api/options.ts'
-import { checkedTarget, type WatchOptions, type WatchTarget } from '../api/watch.ts'
+import { checkedTarget, type Watch, type WatchOptions, type WatchTarget } from '../api/watch.ts'
 import { clientClosed } from '../calls/failures.ts'
 import type { UserOperations } from '../dispatch/user-operations.ts'
 import { withoutContext } from '../observe/async-context.ts'
@@ -23,6 +23,7 @@ export interface WatchRegistryDeps extends StreamDeps {
 
 interface WatchKind {
   readonly keysOnly?: boolean
+  readonly showsTagState?: boolean
   readonly database?: DatabaseAccess | undefined
 }
 
@@ -41,7 +42,7 @@ export class WatchRegistry {
     target: WatchTarget<Key>,
     options: WatchOptions,
     reads: WatchSpec['entries'],
-    { keysOnly = false, database }: WatchKind = {},
+    { keysOnly = false, showsTagState = false, database }: WatchKind = {},
   ): WatchRun {
     const { name, isPrefix } = checkedTarget(target)
     const { current = false, renewals = false, signal } = options
@@ -60,13 +61,15 @@ export class WatchRegistry {
     const entries: WatchSpec['entries'] = {
       valueOf: (key, value) => reads.valueOf(key, value),
       isVisible: (entry, t) => withoutContext(() => reads.isVisible(entry, t)),
+      dependencyOf: (entry, t) => reads.dependencyOf?.(entry, t) ?? null,
     }
     const inDatabase: InDatabaseOption = { [IN_DATABASE]: database }
     const run = new WatchRun(
-      { filter, current, cursor, keyOf, entries, onUnreadableEntry, onUnreadableChange },
+      { filter, current, cursor, keyOf, entries, showsTagState, onUnreadableEntry, onUnreadableChange },
       {
         ...this.#deps,
         page: (spec, abort) => withoutContext(() => operations.page(spec, { signal: abort, ...inDatabase })),
+        watchState: this.#watchState,
         ended: this.#ended,
       },
     )
@@ -113,6 +116,15 @@ export class WatchRegistry {
     this.#isClosed = true
     for (const run of this.#runs.keys()) run.stop(closed())
   }
+
+  // The cast is safe, because a watch that is given text emits keys as text.
+  readonly #watchState = (prefix: string): Watch =>
+    this.open(
+      { prefix },
+      {},
+      { valueOf: () => null, isVisible: () => true },
+      { keysOnly: true, showsTagState: true },
+    ) as Watch
 
   readonly #ended = (run: WatchRun): void => {
     this.#runs.get(run)?.()

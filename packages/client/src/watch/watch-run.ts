@@ -12,15 +12,18 @@ import {
 import type { Timer } from '@quorate/runtime'
 import { namedError } from '../api/named-error.ts'
 import type { Key } from '../api/options.ts'
-import type { Watch, WatchEvent } from '../api/watch.ts'
+import type { Watch } from '../api/watch.ts'
 import { errorOf } from '../calls/failures.ts'
 import { isFinal } from '../calls/retry-policy.ts'
 import { BACKOFF_MS_MAX } from '../limits.ts'
 import type { ScanPageRequest } from '../scan/page-call.ts'
 import type { FetchedPage } from '../scan/scan.ts'
+import type { TagDependency } from '../tags/tag-scope.ts'
 import { decodedKey, type OnUnreadable, reportUnreadable } from '../api/unreadable.ts'
 import { CurrentEntries } from './current-entries.ts'
 import { clusterHash, type Cursor, cursorText, type ShardCursor } from './cursor.ts'
+import { type AnyWatchEvent, type GoneChange, goneEvent, setEvent } from './events.ts'
+import { InvalidatedEntries } from './invalidated-entries.ts'
 import { MergedStreams, shardsIn } from './merged-streams.ts'
 import type { ShardStream, StreamOwner, StreamDeps } from './shard-stream.ts'
 import { StreamAligner } from './stream-aligner.ts'
@@ -32,6 +35,8 @@ const RECORDS_BETWEEN_PAGES = 4_000
 
 export interface WatchRunDeps extends StreamDeps {
   readonly page: (spec: ScanPageRequest, signal: AbortSignal) => Promise<FetchedPage>
+  /** Opens a watch of the keys of a tag scope's state. */
+  readonly watchState: (prefix: string) => Watch
   /** Called once, when the watch has ended. */
   readonly ended: (run: WatchRun) => void
 }
@@ -46,14 +51,15 @@ export interface WatchSpec {
     valueOf(key: Uint8Array, value: Value): unknown
     /** Whether the entry's tags allow showing it. */
     isVisible(entry: ScannedEntry, t: number): boolean | Promise<boolean>
+    dependencyOf?(entry: ScannedEntry, t: number): TagDependency | null
   }
+  readonly showsTagState: boolean
   /** Handles a current entry that cannot be decoded. If undefined, such an entry ends the watch. */
   readonly onUnreadableEntry: OnUnreadable
   /** Handles a change that cannot be decoded. If undefined, such a change ends the watch. */
   readonly onUnreadableChange: OnUnreadable
 }
 
-type AnyWatchEvent = WatchEvent<unknown, Key>
 type Resolvers<T> = { readonly resolve: (value: T) => void; readonly reject: (error: unknown) => void }
 
 /**
@@ -101,6 +107,8 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   #aligner: StreamAligner | null = null
   #scan: Scan | null = null
   #held: HeldEntry | null = null
+  /** Null unless a tagged entry was delivered since the start or the last gap. */
+  #tagged: InvalidatedEntries | null = null
   /** The cursor from before the held entry was taken, because a cursor must not pass an undelivered change. */
   #cursorBeforeHeld: () => string = () => ''
   /** Whether to emit a `gap` as soon as the new streams are ready. */
@@ -226,8 +234,11 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     const { topology } = this.#deps
     const resumeCursor = this.#resumeCursor
     this.#resumeCursor = null
+    // A watch without `current` still emits the changes since the cursor, after this gap.
+    this.#hasGap ||= resumeCursor?.hasTaggedEntries === true
     if (
       resumeCursor !== null &&
+      !(this.#hasGap && this.#spec.current) &&
       resumeCursor.shards.length > 0 &&
       resumeCursor.cluster === clusterHash(topology.clusterId)
     ) {
@@ -295,8 +306,12 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     if (streams === null || this.#aligner !== null || scan?.isFetching === true) return null
     if (this.#hasGap) {
       this.#hasGap = false
+      this.#tagged?.stop()
+      this.#tagged = null
       return { type: 'gap' }
     }
+    const invalidated = streams.hasChangeInBatch ? null : (this.#tagged?.take() ?? null)
+    if (invalidated !== null) return this.#goneEvent({ ...invalidated, why: 'deleted' })
     this.#cursorBeforeHeld = this.#snapshotCursor()
     for (let next = scan?.entries.take() ?? null; next !== null; next = scan?.entries.take() ?? null) {
       const event = this.#eventOf(next.entry, next.t, this.#spec.onUnreadableEntry)
@@ -362,7 +377,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     t: number,
     onUnreadable: OnUnreadable,
   ): AnyWatchEvent | null {
-    if (isTagStateKey(change.key)) return null
+    if (isTagStateKey(change.key) && !this.#spec.showsTagState) return null
     if ('why' in change) return this.#decode(change, t, onUnreadable)
     const shown = withoutWindow(change, t)
     if (shown === null)
@@ -371,7 +386,8 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
         : null
     if (shown !== change) return this.#eventOf(shown, t, onUnreadable)
     const isVisible = this.#spec.entries.isVisible(change, t)
-    if (typeof isVisible === 'boolean') return isVisible ? this.#decode(change, t, onUnreadable) : null
+    if (isVisible === true) return this.#decode(change, t, onUnreadable)
+    if (isVisible === false) return this.#hide(change, t, onUnreadable)
     this.#held = { entry: change, t, onUnreadable, state: 'checking' }
     void this.#awaitCheck(this.#held, isVisible)
     return null
@@ -394,7 +410,14 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     const { entry, t, onUnreadable, state } = this.#held
     this.#held = null
     if (state === 'failed') return this.#eventOf(entry, t, onUnreadable)
-    return state === 'visible' ? this.#decode(entry, t, onUnreadable) : null
+    return state === 'visible' ? this.#decode(entry, t, onUnreadable) : this.#hide(entry, t, onUnreadable)
+  }
+
+  /** A write that no read shows still ends the key's previous value. The writes of other scopes matter only if they replace a tagged entry. */
+  #hide(entry: ScannedEntry | WatchedChange, t: number, onUnreadable: OnUnreadable): AnyWatchEvent | null {
+    if (!('type' in entry) || entry.type === 'gone') return null
+    const isOwn = this.#tagged?.has(entry.key) === true || this.#spec.entries.dependencyOf?.(entry, t)
+    return isOwn ? this.#decode({ ...entry, type: 'gone', why: 'deleted' }, t, onUnreadable) : null
   }
 
   /** Throws for an undecodable key or value unless `onUnreadable` is given; that callback may end the watch. */
@@ -407,33 +430,24 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     }
   }
 
-  #setEvent({ key, version, value: stored, expiresAt }: ScannedEntry, t: number): AnyWatchEvent | null {
-    const value = this.#spec.entries.valueOf(key, stored)
+  #setEvent(entry: ScannedEntry, t: number): AnyWatchEvent | null {
+    const value = this.#spec.entries.valueOf(entry.key, entry.value)
     if (value === undefined) return null
-    const cursor = this.#snapshotCursor()
-    return {
-      type: 'set',
-      key: this.#spec.keyOf(key),
-      value,
-      version,
-      ...(expiresAt === 0 ? {} : { ttl: Math.max(1, expiresAt - t) }),
-      get cursor() {
-        return cursor()
-      },
+    const key = this.#spec.keyOf(entry.key)
+    this.#tagged?.delete(entry.key)
+    const dependency = this.#spec.entries.dependencyOf?.(entry, t) ?? null
+    if (dependency !== null) {
+      const { runtime, watchState } = this.#deps
+      const [found, failed] = [() => this.#serve(), (error: unknown) => this.failed(error)]
+      this.#tagged ??= new InvalidatedEntries({ timers: runtime.timers, watchState, found, failed })
+      this.#tagged.add(entry, dependency)
     }
+    return setEvent(key, value, entry, t, this.#snapshotCursor())
   }
 
-  #goneEvent({ key, version, why }: Extract<WatchedChange, { type: 'gone' }>): AnyWatchEvent {
-    const cursor = this.#snapshotCursor()
-    return {
-      type: 'gone',
-      key: this.#spec.keyOf(key),
-      version,
-      why,
-      get cursor() {
-        return cursor()
-      },
-    }
+  #goneEvent(change: GoneChange): AnyWatchEvent {
+    this.#tagged?.delete(change.key)
+    return goneEvent(this.#spec.keyOf(change.key), change, this.#snapshotCursor())
   }
 
   /**
@@ -447,7 +461,9 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     const isResumable = this.#aligner === null && this.#scan === null && !this.#hasGap
     const shards = isResumable ? this.#streams?.cursorLog.snapshot() : undefined
     const { clusterId } = this.#deps.topology
-    return () => cursorText({ cluster: clusterHash(clusterId), shards: shards?.() ?? [] }, filter)
+    const hasTaggedEntries = this.#tagged?.isEmpty === false
+    return () =>
+      cursorText({ cluster: clusterHash(clusterId), shards: shards?.() ?? [], hasTaggedEntries }, filter)
   }
 
   #schedulePoll(ms: number): void {
@@ -469,6 +485,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     this.#lastCursor = this.cursor
     this.#end = end
     this.#stopStreams()
+    this.#tagged?.stop()
     this.#timer?.cancel()
     this.#readiness?.reject(this.#named(reason))
     this.#readiness = null

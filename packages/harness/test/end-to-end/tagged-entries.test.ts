@@ -87,7 +87,7 @@ test('a watch emits valid tagged entries in order, and its cursor does not pass 
   await near.wait(cache.set('a', 2))
   await near.wait(cache.set('dead', 3, { tags, since }))
   await near.wait(cache.set('a', 4, { tags }))
-  const lines = ['a=1', 'a=2', 'a=4']
+  const lines = ['a=1', 'a=2', 'dead deleted', 'a=4']
   await expectLines(near, listener, lines)
 
   const pending = paused.next()

@@ -377,7 +377,7 @@ export {
   largeWriteOutcomes,
 } from './program-bodies/large-value-program.ts'
 export { EFFECTS_HEADER_BYTES, loggedProgramBytes } from './section/effects-section.ts'
-export { markBuffers } from './bytes/msgpack-buffers.ts'
+export { markBuffers, wrappedBinaryOf } from './bytes/msgpack-buffers.ts'
 export {
   MAP_16_FIELDS_MAX,
   packableInstance,

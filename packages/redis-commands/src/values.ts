@@ -1,6 +1,12 @@
 // Converts between Redis's binary-safe strings and the typed values (numbers, strings) of native Quorate clients.
 import { isUtf8 } from 'node:buffer'
-import { createBoundedUnpacker, describeInstance, limits, type Value } from '@quorate/protocol'
+import {
+  createBoundedUnpacker,
+  describeInstance,
+  limits,
+  type Value,
+  wrappedBinaryOf,
+} from '@quorate/protocol'
 
 /** The longest Redis string that is sure to fit one entry. Its stored form adds a MessagePack header of up to 5 bytes. */
 export const STRING_BYTES_MAX: number = limits.valueBytes - 5
@@ -47,7 +53,7 @@ export const bufferOf = (bytes: Uint8Array): Buffer =>
 /** Returns the string of a value that needs no decoding, and null for any other. The result may be a view, so do not modify it. */
 export function plainStringOf(value: Value): Buffer | null {
   if (value.type === 'integer') return Buffer.from(String(value.integer), 'latin1')
-  const { bytes } = value
+  const bytes = wrappedBinaryOf(value.bytes) ?? value.bytes
   const start = headerBytesOf(bytes)
   if (start === 0) return null
   const text = Buffer.from(bytes.buffer, bytes.byteOffset + start, bytes.length - start)

@@ -8,8 +8,8 @@ import { expect, test } from 'vitest'
 const SCRIPT = `
 import { isDeepStrictEqual } from 'node:util'
 import { isNativeAccelerationEnabled } from 'msgpackr'
-import { resolveCodec } from './dist/index.js'
-const codec = resolveCodec('msgpack')
+import { valueSettings } from './dist/values/settings.js'
+const { codec } = valueSettings({})
 const mark = '\\ufeff'
 const bytes = Uint8Array.of(0xef, 0xbb, 0xbf, ...new Uint8Array(80))
 const values = [10, 64, 65, 300, 70_000].flatMap((length) => [
@@ -17,6 +17,7 @@ const values = [10, 64, 65, 300, 70_000].flatMap((length) => [
   mark + mark + '\\u00e9'.repeat(length),
   'a'.repeat(length) + mark,
   { [mark + 'k'.repeat(length)]: [mark + 'b'.repeat(length), bytes, 5.5] },
+  [mark + 'b'.repeat(length), bytes, Buffer.from(bytes)],
 ])
 const isEqual = (value) => {
   const back = codec.decode(new Uint8Array(codec.encode(value)))

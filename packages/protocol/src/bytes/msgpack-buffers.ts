@@ -13,6 +13,7 @@ const FIXEXT_1 = 0xd4
  * `FIXEXT_4`, `BUNDLES`, the distance to the bundles, the value, and the bundles.
  */
 const [FIXEXT_4, BUNDLES] = [0xd6, 0x62]
+const WRAPPER_HEADER_BYTES = 6
 const EMPTY_BUNDLES = Uint8Array.of(0xa0, 0xa0)
 
 /** Returns a marked copy of the MessagePack of a container or of binary data. */
@@ -32,6 +33,12 @@ export function hasBufferMark(bytes: Uint8Array): boolean {
   const type = bytes[0]
   if (type === BIN_32 || type === ARRAY_32 || type === MAP_32) return bytes[1] === 0 && bytes[2] === 0
   return type === FIXEXT_1 ? bytes[2] === 1 : type === FIXEXT_4 && bytes[1] === BUNDLES
+}
+
+/** Returns a view of the binary value within the wrapper of a long `Buffer`, and null for any other value. */
+export function wrappedBinaryOf(bytes: Uint8Array): Uint8Array | null {
+  const isWrapped = bytes[0] === FIXEXT_4 && bytes[1] === BUNDLES && bytes[WRAPPER_HEADER_BYTES] === BIN_32
+  return isWrapped ? bytes.subarray(WRAPPER_HEADER_BYTES, -EMPTY_BUNDLES.length) : null
 }
 
 function widened(type: number, length: number, content: Uint8Array): Uint8Array {

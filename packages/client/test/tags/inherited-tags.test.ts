@@ -249,9 +249,14 @@ test('invalidateAll ends an entry that is set during the call, from an entry tha
     expect(await cache.get('page')).toBeUndefined()
   }))
 
+/** The key of this tag is hashed, so `invalidateAll` cannot tell its family. */
+const LONG_TAG = `row:${'long'.repeat(100)}`
+
+const refillFamily = (cache: Cache): Promise<unknown> => cache.set('sibling', 1, { tags: [`${LONG_TAG}er`] })
+
 test.each([
   { tag: 'row:1', lost: [] },
-  { tag: `row:${'long'.repeat(100)}`, lost: [] },
+  { tag: LONG_TAG, lost: [] },
   { tag: 'row:1', lost: ['tag/row:1'] },
 ])('invalidateAll ends a page that is loaded during the call, case %#', ({ tag, lost }) =>
   inShop(async (world) => {
@@ -259,9 +264,8 @@ test.each([
     await cache.set('row', 1, { tags: [tag] })
     await duringInvalidateAll(world, async () => {
       expect(await shop.page(cache, 'page', () => cache.get('row'))).toBe(1)
-      await cache.set('sibling', 1, { tags: ['row:2'] })
+      await refillFamily(cache)
       for (const key of lost) await cache.del(STATE + key)
-      await cache.get('row')
     })
     expect(await cache.get('page')).toBeUndefined()
   }),
@@ -270,13 +274,11 @@ test.each([
 test('invalidateAll begins again if the key that marks its start is lost', () =>
   inShop(async (world) => {
     const { cache, shop } = world
-    const long = [`row:${'long'.repeat(100)}`]
-    await cache.set('row', 1, { tags: long })
+    await cache.set('row', 1, { tags: [LONG_TAG] })
     await duringInvalidateAll(world, async () => {
       await cache.del(`${STATE}all`)
       expect(await shop.page(cache, 'page', () => cache.get('row'))).toBe(1)
-      await cache.set('sibling', 1, { tags: ['sibling:2'] })
-      await cache.set('long', 1, { tags: [`${long[0]}er`] })
+      await refillFamily(cache)
     })
     expect(await cache.get('page')).toBeUndefined()
   }))

@@ -1,10 +1,10 @@
 // One client's writes of a key apply in the order of their calls. The simulator's workload write-order checks this against real shards.
-import type { Command } from '@quorate/protocol'
+import { clientFrameTypes, type Command, NODE_FEATURES } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { connect } from '../../src/index.ts'
 import { OUTSTANDING_OPERATIONS_MAX } from '../../src/limits.ts'
-import type { ReceivedRequest, ScriptedResponse } from '../support/fake-cluster.ts'
+import { createFakeCluster, type ReceivedRequest, type ScriptedResponse } from '../support/fake-cluster.ts'
 import { createScripted, ending, open, refused, type Scripted } from '../support/scripted.ts'
 
 const LATENCY_MS = 15
@@ -161,6 +161,23 @@ test('an aborted write cannot land after the next one, which does not wait for i
   })
   expect(await elapsedMs(scripted, Promise.all([other, second]))).toBeLessThan(300)
   expect(await second).toMatchObject([{ type: 'refused', code: 'STALE' }])
+})
+
+test('a large value is sent only when the earlier write has ended, because it names no predecessor', async () => {
+  const cluster = await createFakeCluster({ latencyMs: LATENCY_MS })
+  cluster.features = NODE_FEATURES
+  const cache = await cluster.time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
+  await cluster.time.until(cache.set('key', 0))
+  const largeSentAt: number[] = []
+  cluster.intercept = (bytes) => {
+    if (bytes[0] !== clientFrameTypes.fragment) return false
+    largeSentAt.push(cluster.time.nowMs - LATENCY_MS)
+    return true
+  }
+  const small = cache.set('key', 1).then(() => cluster.time.nowMs)
+  const large = ending(cache.set('key', new Uint8Array(2 ** 21), { timeout: 100 }))
+  const [smallEndedAt] = await cluster.time.until(Promise.all([small, large]))
+  expect(largeSentAt[0]).toBe(smallEndedAt)
 })
 
 test('waiting for an earlier write counts against the deadline, and the error says so', async () => {

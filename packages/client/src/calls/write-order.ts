@@ -125,10 +125,16 @@ export class WriteOrder {
     const blocker = (call.blocker = this.#blockerOf(call, group, address, now))
     if (blocker === null) return false
     if (blocker !== known) (blocker.waiters ??= []).push(call)
-    // A held write must not keep the room that an earlier write needs to get a sequence number.
-    const staysInSession = call.session !== null && call.session === blocker.write?.session
-    if (call.openAttempts === 0 && !staysInSession) this.#owner.leaveWindow(call)
     return true
+  }
+
+  /**
+   * Gives up a held write's room, which an earlier write may need to get a sequence number. That write can then start at once and
+   * release this one, so the caller must do nothing with the call afterwards.
+   */
+  held(call: Call): void {
+    const staysInSession = call.session !== null && call.session === call.blocker?.write?.session
+    if (call.openAttempts === 0 && !staysInSession) this.#owner.leaveWindow(call)
   }
 
   #blockerOf(call: Call, group: GroupId, address: string, now: number): WritePlace | null {

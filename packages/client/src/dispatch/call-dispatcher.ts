@@ -196,6 +196,7 @@ export class CallDispatcher
   /** No event tells when a session can acknowledge an abandoned write, so a write behind one polls more often. */
   #hold(call: Call, now: number): void {
     this.#wait(call, now + (call.blocker?.abandoned === null ? WINDOW_POLL_MS : BACKOFF_MS_MIN))
+    this.order.held(call)
   }
 
   #wait(call: Call, until: number): void {

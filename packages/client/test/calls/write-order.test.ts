@@ -239,3 +239,19 @@ test('the writes of a client that has no session yet keep their order, and share
   expect(executedValues(scripted)).toEqual(range(100))
   expect(scripted.commands()).toHaveLength(1)
 })
+
+test('a write that gives its room to the earlier one, and follows it at once, is sent only once more', async () => {
+  const scripted = await createScripted({ latencyMs: 100, timeout: 30_000 })
+  const { cache, cluster } = scripted
+  const value = new Uint8Array(900_000)
+  scripted.say({ ...refused('OVERLOADED'), reason: 'protected_entries' })
+  const calls = [cache.set('key', 1)]
+  await cluster.time.run(190)
+  calls.push(cache.set('key', value))
+  // These fill the window before the refusal arrives, so the first write then waits for room.
+  await cluster.time.run(5)
+  calls.push(...range(4).map((at) => cache.set(`other${at}`, value)))
+  await cluster.time.until(Promise.all(calls))
+  expect(scripted.names()).toEqual([...new Set(scripted.names())])
+  expect(await cluster.time.until(cache.get<Uint8Array>('key'))).toHaveLength(value.length)
+})

@@ -238,10 +238,10 @@ export class QuorateCache extends RawCache implements Client {
       // An invalid ttl is not specific to one key, so it rejects the whole call.
       ttlOf(options)
       const wanted = distinctEntries(entries)
+      if (this.#tagged.applyTo(options))
+        return this.#tagged.setMany([...wanted], options).then(requireAllKeys)
       const write = (rest: typeof options): Promise<Map<K, Written | QuorateError>> =>
-        this.#tagged.applyTo(rest)
-          ? this.#tagged.setMany([...wanted], rest)
-          : writeMany(this.#operations, [...wanted], (key, value) => this.#keys.set(key, value, rest))
+        writeMany(this.#operations, [...wanted], (key, value) => this.#keys.set(key, value, rest))
       const results = this.#gate?.passMany('setMany', [...wanted.keys()], options, write) ?? write(options)
       return results.then(requireAllKeys)
     })

@@ -34,3 +34,12 @@ test('the first writes of a database keep their order while the client asks whet
     ['c', 4],
   ])
 })
+
+test('an invalidation does not overtake the first tagged setMany of a database', async () => {
+  const cache = await open()
+  await cache.admin.apply({ redis: { standalone: true } })
+  await cache.set('warm', 1, { tags: ['tag'] })
+  const database = cache.database(1)
+  await Promise.all([database.setMany([['a', 1]], { tags: ['tag'] }), database.invalidate('tag')])
+  expect(await database.get('a')).toBeUndefined()
+})

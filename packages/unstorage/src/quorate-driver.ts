@@ -34,18 +34,25 @@ export function quorateDriver(
 ): Driver<QuorateDriverOptions, Cache> {
   // An item may be the only copy of its data, so it is plain, and a repeated `del` would spare it.
   const items = cache.keyspace<StorageValue>(`${base}:`, { bytes: 'buffer', retryInvalidations: false })
+  /** The latest write of each key, while it is in flight. */
+  const latest = new Map<string, symbol>()
   const set = async (key: string, value: unknown, options: TransactionOptions = {}): Promise<void> => {
     const ttlMs = toTtlMs(options['ttl'] ?? ttl)
     if (ttlMs === 0) {
       await items.del(key)
       return
     }
+    const own = Symbol()
+    latest.set(key, own)
     try {
       await items.set(key, asStored(value), { ttl: ttlMs })
     } catch (error) {
       // If the write was refused, delete the old value, which is now stale. The caller gets the original error even if the deletion fails.
-      if (isWriteRefused(error)) await items.del(key).catch(() => false)
+      // After a later write, the deletion would remove that write's value.
+      if (latest.get(key) === own && isWriteRefused(error)) await items.del(key).catch(() => false)
       throw error
+    } finally {
+      if (latest.get(key) === own) latest.delete(key)
     }
   }
   return {

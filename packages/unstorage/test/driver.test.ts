@@ -216,6 +216,15 @@ test(
 )
 
 test(
+  'a refused value does not remove the value of a later call',
+  inTime(async () => {
+    const calls = ['price: 20'.padEnd(17_000_000), 'price: 30'].map((value) => storage.setItem('page', value))
+    expect(await Promise.allSettled(calls)).toMatchObject([{ status: 'rejected' }, { status: 'fulfilled' }])
+    expect(await storage.getItem('page')).toBe('price: 30')
+  }),
+)
+
+test(
   'an operation that the client refuses rejects with a typed error',
   inTime(async () => {
     await expect(storage.setItem('k'.repeat(16_400), 1)).rejects.toMatchObject({ code: 'KEY_INVALID' })

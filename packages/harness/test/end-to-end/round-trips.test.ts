@@ -100,7 +100,7 @@ const nativeCalls: readonly Row[] = [
   ['invalidate', '2 + 1', invalidate],
   [
     'invalidateAll',
-    '12 + 3',
+    '14 + 3',
     (key) => cache.keyspace(key, { tagScope: key }).invalidateAll(),
     (key) => cache.keyspace(key, { tagScope: key }).set('a', 1, { tags: ['a'] }),
   ],

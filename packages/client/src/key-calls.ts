@@ -91,7 +91,7 @@ export class KeyCalls {
     key: Key,
     options: GetEntryOptions<Duration>,
     kind: ReadKind,
-    body: ReadBody = options === none ? this.#defaultRead : this.#readBody(options),
+    body: ReadBody = this.#isDefaultRead(options) ? this.#defaultRead : this.#readBody(options),
   ): Promise<unknown> {
     if (options.tags !== undefined || options.allowStale !== undefined || this.#options.tags !== undefined)
       return this.#reads.read(kind, key, body, options)
@@ -99,6 +99,10 @@ export class KeyCalls {
     return (
       this.#operations.fromNearCache(key, body, options, map) ?? this.#operations.run(key, body, options, map)
     )
+  }
+
+  #isDefaultRead({ consistency, maxAge }: ReadOptions<Duration>): boolean {
+    return maxAge === undefined && (consistency === undefined || consistency === this.#options.consistency)
   }
 
   #readBody(options: ReadOptions<Duration>, method: ReadBody['method'] = 'get'): ReadBody {

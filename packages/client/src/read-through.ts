@@ -35,12 +35,17 @@ export class ReadThrough {
   readonly #access: KeyAccess
   readonly #reads: TaggedReads
   readonly #codec: Codec
+  /** Preallocated, because a hit of the near cache would notice the allocation. */
+  readonly #leaseRead: ReadBody
+  readonly #linearizableRead: ReadBody
 
   constructor(options: QuorateCacheOptions, access: KeyAccess, reads: TaggedReads, codec: Codec) {
     this.#options = options
     this.#access = access
     this.#reads = reads
     this.#codec = codec
+    this.#leaseRead = { op: 'get', how: relaxedReadOf({}, 'lease'), isNear: options.isNear }
+    this.#linearizableRead = { op: 'get', how: null, isNear: options.isNear }
   }
 
   async getOrSet<V>(
@@ -154,10 +159,6 @@ export class ReadThrough {
     if (checkedConsistency(consistency, 'lease') === 'stale')
       throw argumentInvalid('getOrSet does not support stale reads: use "linearizable" or "lease"')
     const isLease = (consistency ?? this.#options.consistency) === 'lease'
-    return {
-      op: 'get',
-      how: relaxedReadOf({}, isLease ? 'lease' : 'linearizable'),
-      isNear: this.#options.isNear,
-    }
+    return isLease ? this.#leaseRead : this.#linearizableRead
   }
 }

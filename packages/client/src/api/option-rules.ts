@@ -165,7 +165,7 @@ export function checkSettings(options: object, call: 'connect' | 'keyspace'): vo
 /** Returns null if the call may run. Correct options cause no allocation. */
 export function refusalOf(options: unknown, call: CheckedCall): QuorateError | null {
   if (options === undefined) return null
-  const { accepted, recent, usage } = optionRules[call]
+  const { accepted, recent, usage } = ruleOf(call)
   if (
     typeof options !== 'object' ||
     options === null ||
@@ -184,6 +184,10 @@ export function refusalOf(options: unknown, call: CheckedCall): QuorateError | n
   }
   return null
 }
+
+/** A lookup by a varying name would cost a hit of the near cache a twentieth of its speed. */
+const ruleOf = (call: CheckedCall): OptionRule =>
+  call === 'get' ? optionRules.get : call === 'getOrSet' ? optionRules.getOrSet : optionRules[call]
 
 type Fields = Readonly<Record<string, unknown>>
 

@@ -1,4 +1,5 @@
 // An entry of a test cache knows its own time to live, like a real one.
+import { tagStatePrefix } from '@quorate/protocol'
 import { expect, onTestFinished, test } from 'vitest'
 import { createTestCache } from '../src/index.ts'
 
@@ -17,5 +18,7 @@ test.each([[undefined], [['tag']]])(
     expect(await cache.getOrSet('key', () => 'new', options)).toBe('old')
     await cache.settled()
     expect(await cache.get('key')).toBe('new')
+    const { done: hasNoTagState } = await cache.scan(tagStatePrefix('')).next()
+    expect(hasNoTagState).toBe(tags === undefined)
   },
 )

@@ -5,6 +5,7 @@ import type { EffectsSection, ProgramResult } from './program.ts'
 import { limitValueBytes } from '../values/rate-limit.ts'
 import type { CountPage, KeyPage } from '../scan/key-scan.ts'
 import type { Page } from '../scan/scan.ts'
+import { isUntaggedWindow } from '../values/stale-window.ts'
 import { INTEGER_LENGTH, type Value } from '../values/value.ts'
 import type { EntryClass, EntryRetention } from '../values/entry-class.ts'
 
@@ -165,6 +166,9 @@ export function needsClassesLevel(command: CommandBody | TransactionChange): boo
   if (command.op === 'transact') return command.changes.some(needsClassesLevel)
   if (command.op === 'incr' || command.op === 'limit') return command.evict === false
   if (command.op === 'del') return command.ifLoaded === true
+  // Only a load writes a loaded entry by version. A restore must not be refused.
+  if (command.op === 'set' && command.entryClass === 'loaded' && command.condition.type === 'ifVersion')
+    if (command.value.type === 'bytes' && isUntaggedWindow(command.value.bytes)) return true
   return command.op === 'set' && 'keeps' in command && command.keeps === true
     ? command.ttl !== 0 || command.evict === false
     : false

@@ -12,6 +12,7 @@ import {
   type NumericCommandBody,
   type TransactionChange,
 } from '../command/command.ts'
+import { isUntaggedWindow } from '../values/stale-window.ts'
 import type { GroupId, SessionId } from '../identity.ts'
 import { limits } from '../limits.ts'
 import { INTEGER_LENGTH, TAG_INTEGER, type Value, VALUE_LENGTH_MAX } from '../values/value.ts'
@@ -195,6 +196,8 @@ export class CommandCursor {
 
   /** The same as `needsClassesLevel` of the current command. */
   get needsClassesLevel(): boolean {
+    if (this.op === 'set' && this.entryClass === 'loaded' && this.condition.type === 'ifVersion')
+      return isUntaggedWindow(this.bytes, this.valueAt + 1, this.valueLength - 1)
     if (this.op === 'del') return this.entryClass !== undefined
     return (this.pins && this.op !== 'set') || this.changes?.some(needsClassesLevel) === true
   }

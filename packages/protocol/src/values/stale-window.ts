@@ -3,6 +3,7 @@
 //
 // It is the header of a tagged value, with an origin that no scope has and with one more tag. A reader that does not know windows therefore
 // misses, and a node that does not know them keeps the window in its answer to a header read.
+import { hasAt } from '../bytes/starts-with.ts'
 import { decodeTaggedValue, encodeTaggedValue, isTaggedValue, type TaggedValue } from './tags.ts'
 import type { Value } from './value.ts'
 
@@ -34,6 +35,21 @@ export function encodeWindowedValue({ freshUntil, windowMs, tagged, value }: Win
   const tags = [`${tagged?.origin ?? ''}:${freshUntil}:${windowMs}`, ...(tagged?.tags ?? [])]
   return encodeTaggedValue({ origin: WINDOW_ORIGIN, moment: tagged?.moment ?? 0, tags, value })
 }
+
+/** The header up to its first tag, which has 32 bytes. It is the same for all windows without tags. */
+const UNTAGGED_START = encodeWindowedValue({
+  freshUntil: 1,
+  windowMs: 0,
+  tagged: null,
+  value: { type: 'integer', integer: 0 },
+}).slice(0, 32)
+
+/**
+ * Whether the value in `bytes[at..at + length)` has a window but no tags. The Redis port of an older node would return its header as data,
+ * as it does for tags, so a load may store it only from `ENTRY_CLASSES_LEVEL` on.
+ */
+export const isUntaggedWindow = (bytes: Uint8Array, at = 0, length: number = bytes.length): boolean =>
+  length > UNTAGGED_START.length && hasAt(bytes, at, UNTAGGED_START)
 
 /** Parses the window in a header. Returns null if it has none, or a malformed one. */
 export function windowIn(header: TaggedValue | null): WindowedValue | null {

@@ -39,11 +39,12 @@ test.each<[string, (cache: Cache) => Promise<unknown>]>([
     'getOrSet',
     (cache) => cache.getOrSet('key', () => 1, { ttl: '1m', staleWhileRevalidate: '9m', lease: '1s' }),
   ],
-])('%s accepts a duration, and gives the entry a time to live of ten minutes', async (_, write) => {
+])('%s accepts a duration, and stores the entry for ten minutes', async (_, write) => {
   const { cluster, cache, events } = await createScripted()
   await cluster.time.until(write(cache))
   const writtenAt = events.at(-1)?.position?.t ?? Number.NaN
-  expect(await cluster.time.until(cache.getEntry('key'))).toMatchObject({ expiresAt: writtenAt + 600_000 })
+  await cluster.time.until(cache.get('key'))
+  expect(events.at(-1)?.result).toMatchObject({ expiresAt: writtenAt + 600_000 })
   await cluster.time.until(cache.close({ timeout: '1s' }))
 })
 

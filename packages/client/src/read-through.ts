@@ -26,7 +26,7 @@ import { outerDependencies, outerWork } from './fill/recursion-guard.ts'
 import { withStaleWindow } from './fill/with-stale-window.ts'
 import type { KeyAccess } from './key-access.ts'
 import type { TaggedReads, TagQuery } from './tagged-reads.ts'
-import type { Dependencies } from './tags/dependencies.ts'
+import type { LoadDependencies } from './tags/dependencies.ts'
 import type { Codec } from './values/codec.ts'
 import { withStoredForm } from './values/stringify.ts'
 
@@ -100,7 +100,10 @@ export class ReadThrough {
     options: GetOrSetOptions<Duration>,
     times: FillTimes,
     body: ReadBody,
-    { known, dependent }: { readonly known: readonly string[]; readonly dependent: Dependencies | undefined },
+    {
+      known,
+      dependent,
+    }: { readonly known: readonly string[]; readonly dependent: LoadDependencies | undefined },
     cause: Generation,
   ): Promise<FillResult<V>> {
     const { scopes, waiters, events, tagScope } = this.#options

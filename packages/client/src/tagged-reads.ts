@@ -34,7 +34,7 @@ import type { AnswerMapper } from './dispatch/user-call.ts'
 import { outerDependencies } from './fill/recursion-guard.ts'
 import { traceMiss } from './observe/tracing.ts'
 import type { FetchedPage } from './scan/scan.ts'
-import { type Dependencies, DEPENDENT, type DependentOption } from './tags/dependencies.ts'
+import { type LoadDependencies, DEPENDENT, type DependentOption } from './tags/dependencies.ts'
 import { remainingMs, stateReads } from './tags/tag-state-store.ts'
 import { formatMoment, type Freshness, type Prefetched, type TagDependency } from './tags/tag-scope.ts'
 import type { CachedValue, DecodePolicy } from './values/cached-value.ts'
@@ -55,7 +55,7 @@ export interface TagQuery {
   /** Default: derived from the operation's consistency. */
   readonly read?: ReadBody
   /** The loader that reads. It inherits the tags of the entry. */
-  readonly dependent?: Dependencies | undefined
+  readonly dependent?: LoadDependencies | undefined
   prefetched?: Prefetched | undefined
 }
 
@@ -153,7 +153,7 @@ export class TaggedReads {
   }
 
   /** Returns the mapper for a near cache hit of `getOrSet`. It yields null unless memory alone proves that the entry is fresh. */
-  seenInMemory(tags: readonly string[], dependent?: Dependencies): AnswerMapper<KeyState | null> {
+  seenInMemory(tags: readonly string[], dependent?: LoadDependencies): AnswerMapper<KeyState | null> {
     if (tags === this.#defaultQuery.tags && dependent === undefined) return this.#defaultSeenInMemory
     return (answer, age, cached, options) => this.#seenInMemory(tags, answer, age, cached, options, dependent)
   }
@@ -167,7 +167,7 @@ export class TaggedReads {
     age: Age,
     cached?: CachedValue,
     options?: OperationOptions<Duration>,
-    dependent?: Dependencies,
+    dependent?: LoadDependencies,
   ): KeyState | null {
     const window = windowAt(stored, cached)
     const answer = window === null ? stored : withinWindow(stored, window, 0, stored.position.t)
@@ -271,7 +271,7 @@ export class TaggedReads {
   }
 
   /** Decodes the value of a visible entry, for the loader with the dependencies `dependent`, if any. */
-  valueOf(key: Uint8Array, stored: Value, dependent?: Dependencies): unknown {
+  valueOf(key: Uint8Array, stored: Value, dependent?: LoadDependencies): unknown {
     const tagged = this.#isVerbatim ? null : taggedIn(stored)
     if (tagged !== null) this.#passOn(dependent, tagged, this.#defaultQuery.tags)
     return this.#decoder.valueOf(key, tagged?.value ?? stored)
@@ -375,7 +375,7 @@ export class TaggedReads {
   }
 
   /** Lets the loader that has read an entry inherit the tags that were checked. */
-  #passOn(dependent: Dependencies | undefined, tagged: TaggedValue, named: readonly string[]): void {
+  #passOn(dependent: LoadDependencies | undefined, tagged: TaggedValue, named: readonly string[]): void {
     dependent?.add(this.#options.tagScope, union(tagged.tags, named), tagged)
   }
 

@@ -4,7 +4,7 @@ import { KeyMap } from '@quorate/protocol'
 type Kind = 'set' | 'delete'
 
 /** A call's position among the calls on its key. */
-export interface Turn {
+export interface KeyTurn {
   /** Resolves when a delete may read the key, or a set may hand its write to the client, which orders it from then on. */
   readonly ready: Promise<unknown>
   /** Lets the next set write, while this one is still in flight. */
@@ -26,7 +26,7 @@ const none = Promise.resolve()
 export class CallOrder {
   readonly #last = new KeyMap<string, LastCall>()
 
-  take(key: string, kind: Kind): Turn {
+  take(key: string, kind: Kind): KeyTurn {
     const earlier = this.#last.get(key)
     const ready = earlier === undefined ? none : earlier.kind === kind ? earlier.sameKind : earlier.ended
     const [whenWritten, written] = deferred()

@@ -12,7 +12,7 @@ import { eachInBatches, inBatches, BATCH_KEYS } from './in-batches.ts'
 import { Namespaces } from './namespaces.ts'
 import type { KeyLocation } from './key-location.ts'
 import { KeyLayout } from './key-layout.ts'
-import { CallOrder, type Turn } from './call-order.ts'
+import { CallOrder, type KeyTurn } from './call-order.ts'
 
 /** Options of {@link QuorateKeyv}. */
 export interface QuorateKeyvOptions {
@@ -188,7 +188,7 @@ export class QuorateKeyv extends EventEmitter {
     return value
   }
 
-  async #write(generation: Promise<number>, { key, value, ttlMs }: Write, turn: Turn): Promise<void> {
+  async #write(generation: Promise<number>, { key, value, ttlMs }: Write, turn: KeyTurn): Promise<void> {
     if (ttlMs === 0) return void (await this.#delete(key, turn))
     try {
       const [location, ...former] = this.#locationsOf(key)
@@ -205,7 +205,7 @@ export class QuorateKeyv extends EventEmitter {
     }
   }
 
-  async #delete(key: string, turn: Turn): Promise<boolean> {
+  async #delete(key: string, turn: KeyTurn): Promise<boolean> {
     try {
       await turn.ready
       const current = this.#currentOf(key)

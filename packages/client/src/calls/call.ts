@@ -27,7 +27,7 @@ import type { Abandoned, Session } from './session.ts'
 import type { QueueEntry, WindowedWrite, WriteWindow } from './write-window.ts'
 import type { PrecedingCommands } from '../api/command-sequence.ts'
 import type { OperationBody } from './operation-body.ts'
-import type { Place } from './key-queues.ts'
+import type { KeyPlace } from './key-queues.ts'
 
 /** The maximum number of a transaction's keys that an error message lists. */
 const KEYS_NAMED_MAX = 10
@@ -44,7 +44,7 @@ export interface NearReadOptions {
   readonly remembers: boolean
 }
 
-export type WritePlace = Place<Call, Abandoned>
+export type WritePlace = KeyPlace<Call, Abandoned>
 
 /** A call's search for the leader of `group`, which began at the monotonic time `since`. */
 interface LeaderWait {

@@ -11,7 +11,7 @@ export function queueIdOf(key: Uint8Array): number {
 }
 
 /** The position of one write in the queue of one key. */
-export class Place<Write, Abandoned> {
+export class KeyPlace<Write, Abandoned> {
   readonly queueId: number
   /** True if the write needs no order relative to other such writes. */
   readonly commutes: boolean
@@ -20,15 +20,15 @@ export class Place<Write, Abandoned> {
   /** Null unless the write has ended with an attempt that may still take effect. */
   abandoned: Abandoned | null = null
   /** The place of the same write in the queue of its next key. */
-  sibling: Place<Write, Abandoned> | null = null
+  sibling: KeyPlace<Write, Abandoned> | null = null
   /** The later writes that wait for this one to be sent or to end. */
   waiters: Write[] | null = null
   /** Only `KeyQueues` changes the remaining fields. */
   isQueued = true
-  previous: Place<Write, Abandoned> | null = null
-  next: Place<Write, Abandoned> | null = null
+  previous: KeyPlace<Write, Abandoned> | null = null
+  next: KeyPlace<Write, Abandoned> | null = null
   /** The nearest earlier place that does not commute, or a removed place that leads to it. */
-  barrier: Place<Write, Abandoned> | null = null
+  barrier: KeyPlace<Write, Abandoned> | null = null
 
   constructor(queueId: number, commutes: boolean) {
     this.queueId = queueId
@@ -36,7 +36,7 @@ export class Place<Write, Abandoned> {
   }
 
   /** Returns the nearest earlier place that does not commute, in constant time on average, even behind thousands of `incr`s. */
-  previousBarrier(): Place<Write, Abandoned> | null {
+  previousBarrier(): KeyPlace<Write, Abandoned> | null {
     while (this.barrier?.isQueued === false) this.barrier = this.barrier.barrier
     return this.barrier
   }
@@ -44,10 +44,10 @@ export class Place<Write, Abandoned> {
 
 export class KeyQueues<Write, Abandoned> {
   /** Invariant: a queue without places has no entry. */
-  readonly #last = new Map<number, Place<Write, Abandoned>>()
+  readonly #last = new Map<number, KeyPlace<Write, Abandoned>>()
 
-  append(queueId: number, commutes: boolean): Place<Write, Abandoned> {
-    const place = new Place<Write, Abandoned>(queueId, commutes)
+  append(queueId: number, commutes: boolean): KeyPlace<Write, Abandoned> {
+    const place = new KeyPlace<Write, Abandoned>(queueId, commutes)
     const last = this.#last.get(queueId)
     if (last !== undefined) {
       last.next = place
@@ -58,7 +58,7 @@ export class KeyQueues<Write, Abandoned> {
     return place
   }
 
-  remove(place: Place<Write, Abandoned>): void {
+  remove(place: KeyPlace<Write, Abandoned>): void {
     if (!place.isQueued) assert.fail('a write has left the queue of its key twice')
     const { previous, next, queueId } = place
     if (previous !== null) previous.next = next

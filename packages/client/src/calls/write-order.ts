@@ -13,7 +13,7 @@ import type { Abandoned, Session } from './session.ts'
 import { isDropped } from './write-window.ts'
 
 /** The places of writes that were called but have not started, by queue. Further places in the same queue are `sibling`s. */
-export type Reservation = Map<number, WritePlace>
+export type ReservedPlaces = Map<number, WritePlace>
 
 /** Runs `start`. The writes that it starts synchronously take their reserved places. */
 export type InPlace = <T>(start: () => T) => T
@@ -29,7 +29,7 @@ export interface WriteOrderOwner {
 export class WriteOrder {
   readonly #owner: WriteOrderOwner
   readonly #queues = new KeyQueues<Call, Abandoned>()
-  #reservation: Reservation | null = null
+  #reservation: ReservedPlaces | null = null
   /** Each write that is sent can release the next, and thousands of nested calls would overflow the stack. */
   readonly #released = new Set<Call>()
   #isStarting = false
@@ -66,8 +66,8 @@ export class WriteOrder {
   }
 
   /** Keeps places for writes that start later. An invalid key gets none, and fails when its write starts. Pair it with `release`. */
-  reserve(keys: Iterable<Key>): Reservation {
-    const reservation: Reservation = new Map()
+  reserve(keys: Iterable<Key>): ReservedPlaces {
+    const reservation: ReservedPlaces = new Map()
     for (const key of keys) {
       const queueId = queueIdIfValid(key)
       if (queueId === null) continue
@@ -81,7 +81,7 @@ export class WriteOrder {
   }
 
   /** See `InPlace`. */
-  within<T>(reservation: Reservation, start: () => T): T {
+  within<T>(reservation: ReservedPlaces, start: () => T): T {
     const outer = this.#reservation
     this.#reservation = reservation
     try {
@@ -92,7 +92,7 @@ export class WriteOrder {
   }
 
   /** Gives up the places that no write has taken. */
-  release(reservation: Reservation): void {
+  release(reservation: ReservedPlaces): void {
     for (const first of reservation.values())
       for (let place: WritePlace | null = first; place !== null; place = place.sibling) this.#remove(place)
     reservation.clear()

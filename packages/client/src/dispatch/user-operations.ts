@@ -48,7 +48,7 @@ import type { LargeValues } from './large-values.ts'
 import type { NearCacheReader, NearCacheHit } from './near-cache-reader.ts'
 import { type AnswerMapper, type CallOwner, UserCall } from './user-call.ts'
 import { UNORDERED, type UnorderedOption } from '../api/unordered.ts'
-import type { Reservation, WriteOrder } from '../calls/write-order.ts'
+import type { ReservedPlaces, WriteOrder } from '../calls/write-order.ts'
 
 export interface UserOperationsDeps {
   readonly calls: CallDispatcher
@@ -73,7 +73,7 @@ export interface Batch {
   /** A batch is pending work even between two of its operations. */
   readonly generation: Generation
   /** The places of the writes that could not start at once. */
-  reservation: Reservation | null
+  reservation: ReservedPlaces | null
 }
 
 /** The operations on a user's keys, which a database changes. */

@@ -4,7 +4,7 @@ import type { Generation } from '../calls/pending-work.ts'
 import type { DeadlineScopes } from '../compound/deadline-scope.ts'
 import type { KeyState, KeyHandle } from '../compound/key-handle.ts'
 import type { Events } from '../observe/events.ts'
-import type { Dependencies } from '../tags/dependencies.ts'
+import type { LoadDependencies } from '../tags/dependencies.ts'
 import type { Prefetched } from '../tags/tag-scope.ts'
 import type { Codec } from '../values/codec.ts'
 import type { FillTags } from './load-metadata.ts'
@@ -27,7 +27,7 @@ export interface Fill<V> {
   readonly loader: Loader<V, LoadContext>
   readonly tags: FillTags
   /** The dependencies of the loader that made the call, if any. */
-  readonly dependent: Dependencies | undefined
+  readonly dependent: LoadDependencies | undefined
   /** The lookups of the call's tags that began with its first read. */
   readonly prefetched: Prefetched | undefined
   readonly times: FillTimes

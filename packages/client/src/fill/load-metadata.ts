@@ -14,7 +14,7 @@ import { checkedTtl } from '../api/ttl.ts'
 import { isUnavailable } from '../api/unavailable.ts'
 import type { KeyState } from '../compound/key-handle.ts'
 import type { Events } from '../observe/events.ts'
-import { Dependencies, DEPENDENT, type DependentOption } from '../tags/dependencies.ts'
+import { LoadDependencies, DEPENDENT, type DependentOption } from '../tags/dependencies.ts'
 import { stateReads } from '../tags/tag-state-store.ts'
 import { IS_REFILLED, type RefilledOption } from '../tags/refilled-option.ts'
 import {
@@ -47,7 +47,7 @@ export interface LoadMetadataDeps {
 const REFUSES_LARGE: IfLargeOption = { [IF_LARGE]: 'refuse' }
 
 export class LoadMetadata {
-  readonly dependencies: Dependencies = new Dependencies()
+  readonly dependencies: LoadDependencies = new LoadDependencies()
   readonly #deps: LoadMetadataDeps
   #tags: readonly string[]
   /** Includes `staleMs`. Undefined if the entry never expires, and 0 if the value has already expired. */

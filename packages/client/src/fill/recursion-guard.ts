@@ -4,7 +4,7 @@ import { quotedPrefix } from '@quorate/protocol'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import { keyName } from '../api/key.ts'
 import type { Generation } from '../calls/pending-work.ts'
-import type { Dependencies } from '../tags/dependencies.ts'
+import type { LoadDependencies } from '../tags/dependencies.ts'
 import type { NestedBudget } from './nested-budget.ts'
 
 /** A running loader. */
@@ -15,7 +15,7 @@ interface Loading {
   /** The client's pending work to which the loader belongs. */
   readonly cause: Generation
   /** Collects the tags of the entries that the loader reads. */
-  readonly dependencies: Dependencies
+  readonly dependencies: LoadDependencies
   /** The enclosing loader that requested this key, if any. */
   outer: Loading | undefined
   isOver: boolean
@@ -76,7 +76,7 @@ export function outerWork(client: object): Generation | undefined {
  * Returns the dependencies of the nearest loader, of any client, in which the caller runs. Ask at the start of a call: an answer arrives in
  * the async context of its socket, which may be that of an unrelated loader.
  */
-export function outerDependencies(): Dependencies | undefined {
+export function outerDependencies(): LoadDependencies | undefined {
   if (running === 0) return undefined
   for (let loading = storage.getStore(); loading !== undefined; loading = loading.outer)
     if (!loading.isOver) return loading.dependencies

@@ -4,7 +4,7 @@ import { QuorateError } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { FILL_PAUSE_MS_MAX, FILL_PAUSE_MS_MIN } from '../limits.ts'
 import type { ClientRuntime } from '../runtime.ts'
-import type { Dependencies } from '../tags/dependencies.ts'
+import type { LoadDependencies } from '../tags/dependencies.ts'
 import { afterLease, type SeenLoad, shortIdOf } from './load-id.ts'
 import { type LoadState, startedAfter } from './load-state.ts'
 import type { LocalLoads } from './next-step.ts'
@@ -60,7 +60,7 @@ export class Waiter {
   /** The client's number of loads at the start of the call. The call may use the result of a load only if that has a higher number. */
   readonly knownLoads: number
   /** The tags on which the result of the caller's own loader depends; null until that loader has ended. */
-  dependencies: Dependencies | null = null
+  dependencies: LoadDependencies | null = null
   readonly #keys: WaitedKeys
   readonly #waited: WaitedKey
   /** Limits the caller's latest pause. */

@@ -9,10 +9,10 @@ import type { TagScope, TagStamp } from './tag-scope.ts'
 export const DEPENDENT: unique symbol = Symbol('dependent')
 
 export interface DependentOption {
-  readonly [DEPENDENT]?: Dependencies
+  readonly [DEPENDENT]?: LoadDependencies
 }
 
-export class Dependencies {
+export class LoadDependencies {
   /** Invariant: the value reflects every invalidation of a tag up to the tag's moment here, unless `#isUndated`. */
   readonly #moments = new Map<string, number>()
   readonly #scopes = new Set<TagScope>()
@@ -36,7 +36,7 @@ export class Dependencies {
   }
 
   /** Adds the dependencies of an inner load, and the `named` tags of the call that got its value. That call may have shared the load. */
-  addLoad(inner: Dependencies, scope: TagScope, named: readonly string[]): void {
+  addLoad(inner: LoadDependencies, scope: TagScope, named: readonly string[]): void {
     for (const [tag, moment] of inner.#moments) this.#lower(tag, moment)
     for (const each of inner.#scopes) this.#scopes.add(each)
     this.#isUndated ||= inner.#isUndated

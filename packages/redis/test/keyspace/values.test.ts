@@ -1,7 +1,8 @@
 // Values that texts are kept as, and the keys that a pattern means.
 import fc from 'fast-check'
 import { resolveCodec } from '@quorate/client'
-import { decodeStored, redisStringOf, storedValueOf, toRedisString } from '@quorate/redis-commands'
+import { markBuffers } from '@quorate/protocol'
+import { bufferOf, decodeStored, redisStringOf, storedValueOf, toRedisString } from '@quorate/redis-commands'
 import { expect, it } from 'vitest'
 import { redisCodec } from '../../src/keyspace/codec.ts'
 import { matcherOf } from '../../src/keyspace/glob.ts'
@@ -84,6 +85,20 @@ it('binary strings stay bytes, and other Quorate values are shown to Redis clien
 })
 
 const shownFor = (bytes: Buffer): Buffer => redisStringOf({ type: 'bytes', bytes })
+
+it.each<[string, (bytes: (length: number) => Uint8Array) => unknown]>([
+  ['2 bytes', (bytes) => bytes(2)],
+  ['65,536 bytes', (bytes) => bytes(65_536)],
+  ['bytes within an object', (bytes) => ({ picture: bytes(2) })],
+])('the mark of Buffers does not change what a Redis client reads of %s', (_, make) => {
+  const packed = resolveCodec('msgpack').encode(make((length) => Buffer.alloc(length, 254)))
+  expect(shownFor(bufferOf(markBuffers(packed))).equals(shownFor(bufferOf(packed)))).toBe(true)
+})
+
+it('a plain Uint8Array beside a Buffer is shown like that Buffer', () => {
+  const [buffer, array] = JSON.parse(String(toRedisString([Buffer.of(1), Uint8Array.of(1)]))) as unknown[]
+  expect(array).toEqual(buffer)
+})
 
 it("a value with msgpackr's references is shown as its bytes, and Quorate clients still decode it", () => {
   const bytes = Buffer.from('92d669000000019107d67000000001', 'hex')

@@ -35,7 +35,7 @@ export type WatchEvent<Value = unknown, K extends Key = string> =
       readonly type: 'gone'
       readonly key: K
       readonly version: number
-      /** An invalidation counts as `deleted`. It is no write of the key, so `version` is then that of the invalidated entry. */
+      /** `deleted`, `expired` or `evicted`. An invalidation counts as `deleted`, and has the `version` of the invalidated entry. */
       readonly why: 'deleted' | 'expired' | 'evicted'
       readonly cursor: string
     }

@@ -26,7 +26,7 @@ export interface WindowedValue extends StaleWindow {
 }
 
 /** A value with its deadline on the log clock, which is 0 if it has none. */
-export interface ExpiringValue {
+interface ExpiringValue {
   readonly value: Value
   readonly expiresAt: number
 }

@@ -1,5 +1,6 @@
 // Writes and reads the stale window of an entry (docs/internals/loads.md, "Stale windows").
 import {
+  type Answer,
   encodeTaggedValue,
   encodeWindowedValue,
   endOfTtl,
@@ -8,8 +9,9 @@ import {
   type Value,
   type WindowedValue,
 } from '@quorate/protocol'
-import type { AppliedAnswer } from '../calls/outcome.ts'
 import { encodeUserValue, resolveCodec } from './value.ts'
+
+type Applied = Extract<Answer, { type: 'applied' }>
 
 /** The key of an internal option of `set`, whose `ttl` then includes the window. */
 export const STALE_WINDOW: unique symbol = Symbol('staleWindow')
@@ -37,11 +39,11 @@ export function withHeader(value: Value, tags: TagHeader | null, options: object
  * null if it would be gone at the log time `t`.
  */
 export function withinWindow(
-  { type, position, result }: AppliedAnswer,
+  { type, position, result }: Applied,
   window: WindowedValue,
   staleMs: number,
   t: number,
-): AppliedAnswer | null {
+): Applied | null {
   if (result.type !== 'entry') return null
   const expiresAt = endOfTtl(window, result.expiresAt) + staleMs
   return expiresAt <= t ? null : { type, position, result: { ...result, value: window.value, expiresAt } }

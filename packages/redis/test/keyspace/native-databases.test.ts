@@ -66,6 +66,7 @@ const writes: Record<Method, readonly Call[]> = {
   watch: [],
   del: [],
   delMany: [],
+  keepRemoval: [],
   clear: [],
   invalidate: [],
   invalidateAll: [],

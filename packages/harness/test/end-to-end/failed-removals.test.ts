@@ -127,6 +127,18 @@ test('in the outage, a read of the key fails as not done, getOrSet loads, and ot
   })
 })
 
+test('without a leader, a stale read of the key fails, although a follower has its old value', async () => {
+  const { near, cache, load } = await start()
+  await load('a', 'b')
+  await near.pass(1_000)
+  near.world.hub.partition((from, to) => from.startsWith('n') && to.startsWith('n'))
+  await near.pass(5_000)
+  // The client learns of the outage, and then fails its repeats long before the deadline of the read.
+  for (let call = 0; call < 3; call += 1) await near.wait(errorOf(cache.del('a')))
+  const read = (key: string) => near.wait(errorOf(cache.get(key, { consistency: 'stale' })))
+  expect([await read('a'), await read('b')]).toMatchObject([{ outcome: 'not-done' }, 1])
+})
+
 const unkept: Record<string, (cache: Cache) => Promise<unknown>> = {
   'a conditional del': (cache) => cache.del('k:a', { ifPresent: true, ...quick }),
   'an aborted del': (cache) => cache.del('k:a', { signal: AbortSignal.abort() }),

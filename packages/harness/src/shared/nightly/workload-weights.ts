@@ -55,7 +55,7 @@ export const workloadWeights: Readonly<Record<string, WeightedWorkload>> = {
   resends: { weight: 4, flagSets: brief },
   buffers: { weight: 10, flagSets: dense },
   'whole-commands': { weight: 20, flagSets: [...dense, ...upgrades] },
-  'write-order': { weight: 20, flagSets: [...dense, ...refusals] },
+  'write-order': { weight: 20, flagSets: [...dense, ...refusals, ...upgrades] },
   removals: { weight: 10, flagSets: [...dense, ...upgrades] },
   locks: { weight: 4, flagSets: whole },
   watch: { weight: 2, flagSets: whole },

@@ -2,7 +2,7 @@
 // the rows meanwhile, and write counters, sessions, claims and plain values under the same keys. `../check/removals.ts` judges them.
 //
 // A row retires after a few changes, so that no later removal hides one that was lost. After the faults, a new client reads every row,
-// while the others stay open and read nothing. A run with `--upgrade` demands no repeat of a `del`, because older levels have none.
+// while the others stay open and read nothing. With `--upgrade`, a row from before the newest level needs no repeat of a `del`.
 import type { Cache, OperationEvent } from '@quorate/client'
 import { AS_KEPT, QuorateError } from '@quorate/protocol'
 import { COUNTED, type FirstAttempt, RemovalChecker, UNLOADED_TEXT } from '../check/removals.ts'
@@ -33,6 +33,8 @@ interface Row {
   readonly checker: RemovalChecker
   /** Only a `shared` row also gets entries that no loader has written. */
   readonly kind: 'loaded' | 'tagged' | 'shared'
+  /** False if the row's entries may have no class, so that no repeat removes them. */
+  readonly hasClasses: boolean
 }
 
 const unloadedWrites: readonly ((
@@ -117,6 +119,7 @@ class RemovalLoad {
     const row: Row = {
       checker: new RemovalChecker(key),
       kind: random.pick(['loaded', 'tagged', 'shared'] as const),
+      hasClasses: this.#context.hasNewestLevel?.() === true,
     }
     this.#rows.push(row)
     return row
@@ -156,6 +159,8 @@ class RemovalLoad {
     const method =
       row.kind === 'tagged' && random.chance(0.7) ? 'invalidate' : random.pick(['del', 'delMany'] as const)
     const rows = method === 'delMany' ? [...new Set([row, random.pick(this.#active)])] : [row]
+    // Few outages are long enough for another client's write, so the repeat often finds one from before the call.
+    if (row.kind === 'shared' && random.chance(0.7)) await this.#writeUnloaded(worker, row)
     const endOutage = random.chance(OUTAGE_PROBABILITY) ? await beginOutage(worker) : null
     const ends = rows.map(({ checker }) => checker.change())
     const isResolved = await remove(worker, method, rows).then(() => true, ignoreFailure)
@@ -163,7 +168,8 @@ class RemovalLoad {
     else {
       this.#counts['removals rejected'] += 1
       this.#waiting.add(row)
-      if (method === 'invalidate' || this.#context.isUpgrading !== true) for (const end of ends) end(name)
+      for (const [at, { hasClasses }] of rows.entries())
+        if (method === 'invalidate' || hasClasses) ends[at]?.(name)
     }
     // These reads begin in the outage, and often end after it. Without them, only the repeats in the background remove the entry.
     const reads = random.chance(0.5) ? rows.map((one) => this.#read(worker, one)) : []

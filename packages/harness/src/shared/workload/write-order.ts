@@ -4,8 +4,11 @@
 // Some writes are aborted or have short timeouts. In the middle of a series, the client's connections may stall, break or slow down, and a
 // shard may lose its session. The cache is small enough that the nodes refuse some pinned writes.
 //
+// With `--upgrade`, the summary only counts the keys that are out of order before the newest level.
+//
 // After the faults, each surviving client calls one more series with every form of write, and all must succeed. A series of plain writes
 // of one key must then take about as long as one write.
+import { limits } from '@quorate/protocol'
 import { type Violation, violationsOf } from '../check/violation.ts'
 import { checkWriteOrder } from '../check/write-order.ts'
 import { keysOf, registerShape } from '../history/plan.ts'
@@ -37,8 +40,11 @@ const SAME_KEY_PROBABILITY = 0.7
 /** The other writes are called in the same turn as the write before. */
 const GAP_PROBABILITY = 0.3
 const GAP_MS = [1, 300] as const
+/** Few series have a burst of plain writes, which may need a second session. */
+const BURST_PROBABILITY = 0.003
+const BURST_LENGTH = [limits.sessionWindow - 20, limits.sessionWindow + 200] as const
 /** The probability for each write that a fault of the client's connections begins just before it. */
-const LINK_FAULT_PROBABILITY = 0.02
+const LINK_FAULT_PROBABILITY = 0.04
 const SESSION_LOSS_PROBABILITY = 0.015
 /** The longer stalls outlast the client's patience with a silent connection. */
 const STALL_MS = [20, 2_500] as const
@@ -73,8 +79,9 @@ export const writeOrder: Workload = {
 
 class OrderLoad implements Load {
   readonly #context: WorkloadContext
-  readonly #run: SeriesRun = { writes: new Map(), lastId: 0 }
-  readonly #writers = new Map<Worker, SeriesWriter>()
+  /** The series from before the newest level, in which a refusal can reorder writes. They have keys of their own. */
+  readonly #early: SeriesRun = { name: 'early', writes: new Map(), writers: new Map(), lastId: 0 }
+  readonly #run: SeriesRun = { name: 'newest', writes: new Map(), writers: new Map(), lastId: 0 }
 
   readonly #violations: Violation[] = []
   readonly #faults: HostFaults
@@ -107,11 +114,7 @@ class OrderLoad implements Load {
   }
 
   async judge(): Promise<Violation[]> {
-    const { applied } = this.#context
-    if (applied === undefined) throw new Error('the workload write-order needs the simulator')
-    const inversions = [...this.#run.writes].flatMap(([key, writes]) =>
-      checkWriteOrder(key, writes, applied.of(key)),
-    )
+    const inversions = this.#inversionsOf(this.#run)
     return [...inversions.slice(0, VIOLATIONS_SHOWN), ...this.#violations.slice(0, VIOLATIONS_SHOWN)]
   }
 
@@ -126,6 +129,10 @@ class OrderLoad implements Load {
 
   tally(): Tally {
     const counts: Record<string, number> = { 'link faults within a series': this.#linkFaults }
+    if (this.#early.writes.size > 0) {
+      counts['keys written below the newest level'] = this.#early.writes.size
+      counts['keys out of order below the newest level'] = this.#inversionsOf(this.#early).length
+    }
     for (const { outcome, code, form } of [...this.#run.writes.values()].flat()) {
       const names = [`ordered writes ${outcome}`]
       if (outcome === 'ok' && form.startsWith('large')) names.push('ordered large writes')
@@ -135,12 +142,19 @@ class OrderLoad implements Load {
     return counts
   }
 
+  #inversionsOf({ writes }: SeriesRun): Violation[] {
+    const { applied } = this.#context
+    if (applied === undefined) throw new Error('the workload write-order needs the simulator')
+    return [...writes].flatMap(([key, ofKey]) => checkWriteOrder(key, ofKey, applied.of(key)))
+  }
+
   #writerOf(worker: Worker): SeriesWriter {
-    let writer = this.#writers.get(worker)
+    const run = this.#context.hasNewestLevel?.() === true ? this.#run : this.#early
+    let writer = run.writers.get(worker)
     if (writer === undefined) {
       // The simulator often moves the slots of these keys.
-      writer = new SeriesWriter(this.#run, worker, worker.random.shuffle(keysOf(registerShape)))
-      this.#writers.set(worker, writer)
+      writer = new SeriesWriter(run, worker, worker.random.shuffle(keysOf(registerShape)))
+      run.writers.set(worker, writer)
       if (worker.host !== null) this.#faults.hosts.add(worker.host)
     }
     return writer
@@ -151,11 +165,22 @@ class OrderLoad implements Load {
     const usual = random.pick(writer.targets)
     const calls: Promise<Error | null>[] = []
     let fault: Promise<void> | undefined
+    let succeeded: (() => void) | undefined
     for (let left = random.wholeOfAnyScale(...SERIES_LENGTH); left > 0; left -= 1) {
-      if (host !== null && random.chance(LINK_FAULT_PROBABILITY)) fault ??= this.#impairLinks(host)
+      if (host !== null && random.chance(LINK_FAULT_PROBABILITY))
+        fault ??= this.#impairLinks(host, new Promise((resolve) => (succeeded = resolve)))
       if (host !== null && random.chance(SESSION_LOSS_PROBABILITY)) loseNextSession(host)
       const target = random.chance(SAME_KEY_PROBABILITY) ? usual : random.pick(writer.targets)
-      calls.push(writer.write(random.pick(weightedForms), target, true))
+      const call = writer.write(random.pick(weightedForms), target, true)
+      calls.push(
+        call.then((error) => {
+          if (error === null) succeeded?.()
+          return error
+        }),
+      )
+      if (random.chance(BURST_PROBABILITY))
+        for (let count = random.wholeBetween(...BURST_LENGTH); count > 0; count -= 1)
+          calls.push(writer.write(plainWrite, random.pick([usual, target]), false))
       if (random.chance(GAP_PROBABILITY)) await clock.sleep(random.wholeOfAnyScale(...GAP_MS))
     }
     const errors = await Promise.all(calls)
@@ -165,7 +190,8 @@ class OrderLoad implements Load {
     if (host !== null) host.sending = null
   }
 
-  async #impairLinks(host: ClientHost): Promise<void> {
+  /** Half of the faults end with the next success, because the following write would tell the shard to refuse the stalled ones. */
+  async #impairLinks(host: ClientHost, success: Promise<void>): Promise<void> {
     const { random, clock } = this.#context
     const fault = random.pick<() => FaultHandle | null>([
       () => host.stall(),
@@ -173,7 +199,9 @@ class OrderLoad implements Load {
       () => host.disconnect(),
       () => host.delay(random.wholeOfAnyScale(...SLOW_ROUND_TRIP_MS)),
     ])()
-    await clock.sleep(random.wholeOfAnyScale(...STALL_MS))
+    await (random.chance(0.5)
+      ? Promise.race([success, clock.sleep(STALL_MS[1])])
+      : clock.sleep(random.wholeOfAnyScale(...STALL_MS)))
     if (fault !== null) this.#linkFaults += 1
     await fault?.end()
   }

@@ -12,14 +12,17 @@ export const LARGE_LENGTH: number = limits.valueBytes + 1_024
 const LONG_LENGTH = 300_000
 
 const SHORT_TIMEOUT_PROBABILITY = 0.1
-const ABORT_PROBABILITY = 0.1
+const ABORT_PROBABILITY = 0.2
 /** From less than a round trip to more than an election. */
 const GIVE_UP_MS = [1, 1_500] as const
 
-/** What the clients of a run have in common. */
+/** What the clients have in common during one part of a run. */
 export interface SeriesRun {
+  /** A part of every key. */
+  readonly name: string
   /** The writes of each key, in the order of their calls. */
   readonly writes: Map<string, OrderedWrite[]>
+  readonly writers: Map<Worker, SeriesWriter>
   lastId: number
 }
 
@@ -74,7 +77,7 @@ const forms: Readonly<Record<string, Form>> = {
   'set ifPresent': setWith(10, () => ({ ifPresent: true })),
   'set ifVersion': setWith(10, ({ version }) => ({ ifVersion: version })),
   'tagged set': taggedSet,
-  'long pinned set': { ...setWith(2, withPin, LONG_LENGTH), trait: 'pinned' },
+  'long pinned set': { ...setWith(5, withPin, LONG_LENGTH), trait: 'pinned' },
   'large set': setWith(1, withTtl, LARGE_LENGTH),
   'large tagged set': { ...setWith(1, withTag, LARGE_LENGTH), trait: 'tagged' },
   del: { weight: 30, effects: { key: 'del' }, send: ({ cache, key, options }) => cache.del(key, options) },
@@ -134,6 +137,18 @@ const forms: Readonly<Record<string, Form>> = {
         [
           { op: 'del', key },
           { op: 'set', key: neighbour, value: textOfWrite(id) },
+        ],
+        options,
+      ),
+  },
+  'transact of a set and the counter': {
+    weight: 14,
+    effects: { key: 'set', counter: 'set' },
+    send: ({ cache, key, counter, id, options }) =>
+      cache.transact(
+        [
+          { op: 'set', key, value: textOfWrite(id) },
+          { op: 'set', key: counter, value: id },
         ],
         options,
       ),
@@ -199,7 +214,7 @@ export class SeriesWriter {
     this.#run = run
     this.worker = worker
     const keyOf = (slot: number, name: string | number): string =>
-      `${ORDERED_PREFIX}{${hashTags[slot]}}${worker.name}.${name}`
+      `${ORDERED_PREFIX}{${hashTags[slot]}}${run.name}.${worker.name}.${name}`
     this.targets = [0, 1].flatMap((slot) =>
       [0, 1].map((number) => ({
         key: keyOf(slot, number),

@@ -31,6 +31,7 @@ import type { SimulatedCluster } from '../cluster/simulated-cluster.ts'
 import { SimulatedPorts } from './simulated-ports.ts'
 import type { RunPlan } from './run-plan.ts'
 import type { DrawnWorkload } from './swarm.ts'
+import { isFinalizedEverywhere } from './upgrade.ts'
 import type { World } from '../cluster/world.ts'
 
 /**
@@ -64,7 +65,7 @@ export class ClientFleet {
   readonly #batches: BatchTally = {}
   #evictions: WorkloadContext['evictions']
   #largeProgramShare = 0
-  #isUpgrading = false
+  #hasNewestLevel = false
   #tenant = defaultTenant
   #workloads: readonly Workload[] = []
   /** The number of reads outside the prefixes of the token that the nodes have refused. */
@@ -89,13 +90,8 @@ export class ClientFleet {
   start(
     mix: readonly DrawnWorkload[],
     evictions: WorkloadContext['evictions'],
-    {
-      largeProgramShare = 0,
-      tenant = defaultTenant,
-      raiseAtMs,
-    }: Pick<RunPlan, 'largeProgramShare' | 'tenant' | 'raiseAtMs'> = {},
+    { largeProgramShare = 0, tenant = defaultTenant }: Pick<RunPlan, 'largeProgramShare' | 'tenant'> = {},
   ): void {
-    this.#isUpgrading = raiseAtMs !== undefined
     this.#tenant = tenant
     this.#workloads = mix.map(({ workload }) => workload)
     this.#largeProgramShare = largeProgramShare
@@ -240,7 +236,7 @@ export class ClientFleet {
       tenant: this.#tenant,
       evictions: this.#evictions,
       applied: this.#invariants.applied,
-      isUpgrading: this.#isUpgrading,
+      hasNewestLevel: () => (this.#hasNewestLevel ||= isFinalizedEverywhere(this.#cluster)),
       hasLargePrograms: this.#largeProgramShare > 0,
       repeat: (name, step, options) => {
         const group = new ClientGroup(clientWorld, name, step, { count: clients, ...options })

@@ -15,6 +15,10 @@ const FINALIZE_MS = 300
 export const isFinalized = (cluster: SimulatedCluster): boolean =>
   cluster.statuses().some(({ level }) => level?.cluster === LEVEL)
 
+/** A node that is down counts as unaware, because it could return and lead a shard before it learns the level. */
+export const isFinalizedEverywhere = ({ machines }: SimulatedCluster): boolean =>
+  machines.every((machine) => machine.refused || machine.status()?.level?.cluster === LEVEL)
+
 function finalizeSoon(cluster: SimulatedCluster): void {
   cluster.world.process.schedule(FINALIZE_MS, 'finalize-upgrade', () => {
     if (isFinalized(cluster)) return

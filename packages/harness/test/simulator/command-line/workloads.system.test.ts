@@ -203,6 +203,16 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
     { seed: 3_001, ...trackingWithToken, database: 7 },
     { seed: 3_002, ...trackingWithToken, database: 16 },
   ],
+  'the order and the repeats of writes': [
+    {
+      seed: 4,
+      workload: 'write-order',
+      seconds: 2,
+      ...moving,
+      counts: ['ordered large writes', 'link faults within a series'],
+    },
+    { seed: 4, workload: 'removals', seconds: 2, ...moving, counts: ['reads after a rejected removal'] },
+  ],
   'the plain port': [
     { seed: 6, ...wholeCommands, hasValueFiles: false, counts: [...wholeCounts, 'flushes key by key'] },
   ],
@@ -213,11 +223,7 @@ it('every workload that the simulator can run has a seed', () => {
   const seeded = new Set(
     Object.values(groups).flatMap((seeds) => seeds.flatMap(({ workload }) => workload.split(','))),
   )
-  // The client does not pass these workloads yet.
-  expect(simulated.map(({ name }) => name).filter((name) => !seeded.has(name))).toEqual([
-    'write-order',
-    'removals',
-  ])
+  expect(simulated.map(({ name }) => name).filter((name) => !seeded.has(name))).toEqual([])
 })
 
 const resultOf = simulateBeforeAll(Object.values(groups).flat())

@@ -37,7 +37,7 @@ test.each<[string, (cache: Cache) => Promise<unknown>]>([
   ['a keyspace', (cache) => cache.keyspace('k', { ttl: '10m' }).set('ey', 1)],
   [
     'getOrSet',
-    (cache) => cache.getOrSet('key', () => 1, { ttl: '10m', staleWhileRevalidate: '9m', lease: '1s' }),
+    (cache) => cache.getOrSet('key', () => 1, { ttl: '1m', staleWhileRevalidate: '9m', lease: '1s' }),
   ],
 ])('%s accepts a duration, and stores the entry for ten minutes', async (_, write) => {
   const { cluster, cache, events } = await createScripted()

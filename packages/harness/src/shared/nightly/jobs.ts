@@ -22,7 +22,7 @@ export interface Job {
 export const foreignSuites: readonly string[] = ['redis-suite', 'bullmq-suite']
 
 /** All mutants would take longer than a job may, so each night tests one of this many parts. */
-export const MUTANT_PARTS = 4
+export const MUTANT_PARTS = 5
 
 const DAY_MS = 86_400_000
 const FUZZ_SECONDS = 1_200

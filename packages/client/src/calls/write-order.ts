@@ -11,6 +11,7 @@ import { KeyQueues, queueIdOf } from './key-queues.ts'
 import type { OperationBody } from './operation-body.ts'
 import type { Abandoned, Session } from './session.ts'
 import { isDropped } from './write-window.ts'
+import { leaveWindow } from './leave-window.ts'
 
 /** The places of writes that were called but have not started, by queue. Further places in the same queue are `sibling`s. */
 export type ReservedPlaces = Map<number, WritePlace>
@@ -22,8 +23,6 @@ export interface WriteOrderOwner {
   readonly links: { to(address: string): Destination }
   /** Continues a write that was held. */
   admitted(call: Call): void
-  /** Releases the sequence number of a write that has no open attempt. */
-  leaveWindow(call: Call): void
 }
 
 export class WriteOrder {
@@ -134,7 +133,7 @@ export class WriteOrder {
    */
   held(call: Call): void {
     const staysInSession = call.session !== null && call.session === call.blocker?.write?.session
-    if (call.openAttempts === 0 && !staysInSession) this.#owner.leaveWindow(call)
+    if (call.openAttempts === 0 && !staysInSession) leaveWindow(call)
   }
 
   #blockerOf(call: Call, group: GroupId, address: string, now: number): WritePlace | null {
@@ -173,7 +172,7 @@ export class WriteOrder {
     if (wantedSession === null) return true
     if (session === wantedSession && call.sequence > call.predecessor) return true
     if (call.openAttempts > 0) return false
-    if (session !== null) this.#owner.leaveWindow(call)
+    if (session !== null) leaveWindow(call)
     return wantedSession.hasRoomFor(call.commands)
   }
 

@@ -13,31 +13,21 @@ import {
   noNodeAnswered,
   refusalCause,
   overloadCause,
-  sessionUnneeded,
   timedOut,
   unassigned,
-  windowBusy,
-  windowFull,
 } from '../calls/failures.ts'
 import type { Age, Failure } from '../calls/outcome.ts'
 import {
   backoffMs,
   endsCall,
-  isFinal,
   mayBeTooLarge,
   mayConcernAnotherCall,
   retriesImmediately,
   type RetryAction,
   retryActionFor,
 } from '../calls/retry-policy.ts'
-import {
-  OpenSessionCall,
-  type OpenSessionCallOwner,
-  type SessionPool,
-  SessionPools,
-} from '../calls/session-pools.ts'
+import { OpenSessionCall } from '../calls/session-pools.ts'
 import { Session } from '../calls/session.ts'
-import type { WindowOwner } from '../calls/write-window.ts'
 import { isStaleRead } from '../calls/operation-body.ts'
 import {
   ARRIVING_BACKOFF,
@@ -59,19 +49,15 @@ import { type LogTime, tighterTime } from '../time/not-after.ts'
 import { CircuitBreaker, type CircuitBreakerOwner } from './circuit-breaker.ts'
 import { ElectionDetector } from './election-detector.ts'
 import { WriteOrder, type WriteOrderOwner } from '../calls/write-order.ts'
+import { Sequencer, type SequencerOwner } from './sequencer.ts'
+import { leaveWindow } from '../calls/leave-window.ts'
 
 /**
- * A pending call waits for an earlier write of its key, its turn in a write window, the end of a backoff, or the result of its latest attempt. Each
- * wait leads back to `#attempt`, and every call finishes through `#end`.
+ * A pending call waits for an earlier write of its key, its turn in a write window, the end of a backoff, or the result of its latest
+ * attempt. Each wait leads back to `#attempt`, and every call finishes through `#end`.
  */
 export class CallDispatcher
-  implements
-    LinksOwner,
-    DeadlinesOwner,
-    WindowOwner<Call>,
-    WriteOrderOwner,
-    OpenSessionCallOwner,
-    CircuitBreakerOwner
+  implements LinksOwner, DeadlinesOwner, SequencerOwner, WriteOrderOwner, CircuitBreakerOwner
 {
   readonly links: Links
   readonly deadlines: Deadlines
@@ -82,9 +68,7 @@ export class CallDispatcher
   readonly #runtime: ClientRuntime
   readonly #topology: Topology
   readonly #events: Events
-  /** The timeout of the client's internal calls, in ms. */
-  readonly #timeoutMs: number
-  readonly #sessions: SessionPools = new SessionPools(this)
+  readonly #sequencer: Sequencer
   readonly #replicas: NearestReplicas
   readonly #quoteKey: (key: Uint8Array) => string
   #closed = false
@@ -101,7 +85,7 @@ export class CallDispatcher
     this.#runtime = runtime
     this.#topology = topology
     this.#events = events
-    this.#timeoutMs = timeoutMs
+    this.#sequencer = new Sequencer(this, topology, timeoutMs)
     this.#replicas = new NearestReplicas(topology)
     this.elections = new ElectionDetector(runtime.clock)
     this.deadlines = new Deadlines(runtime, this)
@@ -110,7 +94,7 @@ export class CallDispatcher
       topology,
       events,
       deadlines: this.deadlines,
-      sessions: this.#sessions,
+      sessions: this.#sequencer.sessions,
       calls: this,
       near,
     })
@@ -159,7 +143,7 @@ export class CallDispatcher
     if (address === null) return this.#waitForMap(call)
     if (this.order.holds(call, group, address, now)) return this.#hold(call, now)
     if (call.kind === 'write' && call.session === null) {
-      const { window } = this.#sessions.of(group)
+      const { window } = this.#sequencer.sessions.of(group)
       if (!window.admits(call, call.lastFailure?.code === 'SESSION_EXPIRED')) {
         this.#wait(call, now + WINDOW_POLL_MS)
         return this.order.advanced(call)
@@ -184,7 +168,7 @@ export class CallDispatcher
     const { session } = call
     if (session === null || session.id.group === wanted) return wanted
     if (call.openAttempts > 0) return session.id.group
-    this.leaveWindow(call)
+    leaveWindow(call)
     return wanted
   }
 
@@ -213,50 +197,17 @@ export class CallDispatcher
     else this.#backOff(call)
   }
 
-  // Assigning sequence numbers to writes (docs/internals/sessions.md, "Sessions").
-
-  assignSequence(call: Call, group: GroupId): boolean {
-    const pool = this.#sessions.of(group)
-    if (pool.assignSequence(call)) return true
-    if (pool.opening !== null || this.#closed) return false
-    const { now } = this
-    pool.opening = new OpenSessionCall(pool, now, this.#timeoutMs, this)
-    this.start(pool.opening, now)
-    return false
-  }
-
   admitted(call: Call, now: number = this.now): void {
     if (!this.#closed) this.#attempt(call, now)
-  }
-
-  /** Releases an answered or abandoned call's sequence number and its place in the window. The shard may then discard the answer. */
-  leaveWindow(call: Call): void {
-    call.session?.finish(call.sequence, call.commands)
-    call.session = null
-    call.window?.release(call)
-  }
-
-  openEnded(pool: SessionPool, failure: Failure | null): void {
-    // After a final refusal, fail the waiting calls, because reopening at once would be a hot loop. They have no sequence numbers yet, so
-    // none of them can take effect.
-    if (failure !== null)
-      for (const call of pool.window.waiting)
-        if (isFinal(failure.code)) this.fail(call, failure)
-        else call.lastFailure = failure
-    pool.opening = null
-    pool.window.startWaiting()
   }
 
   remapped({ epoch }: ShardMap): void {
     this.breaker.remapped()
     this.#events.emit('topology', { epoch })
     // Reroute the waiting writes, because their slots may now belong to other shards. One that leaves may start the next.
-    for (const { window } of this.#sessions.pools)
+    for (const { window } of this.#sequencer.sessions.pools)
       for (const call of window.waiting) if (call.queueEntry !== null) this.#attempt(call)
-    // Stop opening sessions that no call needs. Otherwise the client would retry a removed shard until the deadline, and fetch a map after
-    // each refusal.
-    for (const { opening, window } of this.#sessions.pools)
-      if (opening !== null && window.waiting.length === 0) this.fail(opening, sessionUnneeded)
+    this.#sequencer.stopUnneededOpens()
   }
 
   // Handling the end of an attempt: a result from its link (`AttemptEvents`), or a timeout.
@@ -269,7 +220,7 @@ export class CallDispatcher
     if (session === null) return
     session.time = tighterTime(session.time, time)
     session.used(time.sentAt)
-    this.#sessions.of(group).window.adapt(draftBytes, time.receivedAt - time.sentAt)
+    this.#sequencer.sessions.of(group).window.adapt(draftBytes, time.receivedAt - time.sentAt)
   }
 
   /** Records only the node's latency. A follower may answer a stale read, so the reply reveals neither the leader nor its log time. */
@@ -302,13 +253,7 @@ export class CallDispatcher
     call.openAttempts -= 1
     if (call.request !== request) return
     this.order.refused(call)
-    const { window, session } = call
-    // Under overload, the predecessor was refused for its deadline. A second copy of the writes behind it would only be late as well.
-    if (call.openAttempts === 0 && window?.dropsIfLate(call, this.now) === true) {
-      session?.finish(call.sequence, call.commands)
-      call.session = null
-      window.startWaiting()
-    }
+    this.#sequencer.dropIfLate(call)
     this.#retry(call, request, true)
   }
 
@@ -322,7 +267,7 @@ export class CallDispatcher
     call.older = null
     // Keep the attempt in `request` open, because `refused` is called next and decrements the count.
     call.openAttempts = 1
-    this.leaveWindow(call)
+    leaveWindow(call)
   }
 
   refused(
@@ -372,7 +317,7 @@ export class CallDispatcher
     if (call.done) return
     if (this.now >= call.deadlineAt && !call.extendDeadline(this.now)) {
       if (call.queueEntry !== null && call.window !== null)
-        call.lastFailure = this.#waitFailure(call, call.window.group)
+        call.lastFailure = this.#sequencer.waitFailure(call, call.window.group)
       if (call.blocker !== null) call.lastFailure ??= call.blocker.write?.lastFailure ?? behindEarlierWrite
       return this.#timeOut(call, this.now)
     }
@@ -381,15 +326,6 @@ export class CallDispatcher
       return this.#wait(call, this.now + WINDOW_POLL_MS)
     if (call.phase === 'attempt' && call.request !== null) this.#timeOutAttempt(call, call.request)
     this.#attempt(call)
-  }
-
-  /** Returns the reason why the write still waits in the window of this group. */
-  #waitFailure(call: Call, group: GroupId): Failure | null {
-    if (call.lastFailure?.reason === 'protected_entries') return call.lastFailure
-    const { opening } = this.#sessions.of(group)
-    if (opening !== null) return opening.lastFailure ?? call.lastFailure
-    const isAnswering = this.#topology.answeredAt(group) > call.deadlineAt - call.timeoutMs
-    return isAnswering ? windowBusy() : windowFull
   }
 
   /**
@@ -439,7 +375,7 @@ export class CallDispatcher
       else this.#avoid(call, request)
     } else if ((leader !== null && !isLeader) || reaction === 'elsewhere' || code === 'WRONG_SHARD')
       this.#topology.recordNotLeader(group, destination.address, leader)
-    if (reaction === 'rename' && !this.#resetSequence(call, request, failure)) return
+    if (reaction === 'rename' && !this.#sequencer.resetSequence(call, request, failure)) return
     // Retry the read in its own request if the batch's answers may have exceeded the frame size, since a single value always fits. Keep
     // batching after other overloads, because the node's fair queuing charges five times as much for a separate request.
     if (
@@ -457,7 +393,7 @@ export class CallDispatcher
       call.openAttempts === 0 &&
       call.request === request
     )
-      this.leaveWindow(call)
+      leaveWindow(call)
     const isArriving = (code === 'OVERLOADED' || code === 'MOVED') && this.#isArriving(call, group)
     call.overloadCount = code === 'OVERLOADED' && !isArriving ? call.overloadCount + 1 : 0
     // The slot is still arriving at the hinted shard and will be served shortly, so shorten the backoff for a call that was just
@@ -473,24 +409,6 @@ export class CallDispatcher
     if (!isStaleRead(call.how)) return this.#topology.avoid(group, address)
     call.triedAddresses?.add(address)
     this.#replicas.failed(address, this.now)
-  }
-
-  /** Handles a refused session or sequence number, and releases the number if that is safe. Returns false if the call failed instead. */
-  #resetSequence(call: Call, request: Request, failure: Failure): boolean {
-    const { session, group } = request
-    if (session === null) return true
-    if (failure.code === 'SESSION_EXPIRED' && session.id.group === group)
-      this.#sessions.of(group).expire(session)
-    // Ignore the refusal of an older attempt while the latest attempt is in flight.
-    if (call.request !== request) return true
-    if (call.openAttempts === 0) this.leaveWindow(call)
-    else if (failure.code === 'SESSION_EXPIRED') {
-      // An earlier attempt may have been executed, and the expired session can no longer confirm it. Fail, because a retry with a new
-      // sequence number could execute the write twice.
-      this.fail(call, failure)
-      return false
-    }
-    return true
   }
 
   /** Whether a redirect for a moving slot sent the call to this group, in which case the slot may not have arrived yet. */
@@ -557,7 +475,7 @@ export class CallDispatcher
     this.deadlines.resume(call)
     call.forgetAttempts()
     if (call.place !== null) this.order.ended(call, isExecuted)
-    this.leaveWindow(call)
+    leaveWindow(call)
     this.order.startReleased()
     return true
   }

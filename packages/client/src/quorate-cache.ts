@@ -1,6 +1,13 @@
 // Implements the public `Client` interface: traces each call of the application, and hands it to the part that runs it.
 import assert from 'node:assert/strict'
-import { classOption, ENTRY_CLASS, QuorateError, requireAllKeys, type ShardMap } from '@quorate/protocol'
+import {
+  classOption,
+  ENTRY_CLASS,
+  QuorateError,
+  requireAllKeys,
+  setRemovalKeeper,
+  type ShardMap,
+} from '@quorate/protocol'
 import { AnswerDecoder } from './answer-decoder.ts'
 import type { Admin } from './api/admin.ts'
 import type { Client, RedisDatabase } from './api/cache.ts'
@@ -97,6 +104,7 @@ export class QuorateCache extends RawCache implements Client {
     this.#access = new KeyAccess(this.#keys, options.operations, decoder)
     this.#readThrough = new ReadThrough(options, this.#access, this.#reads, policy.codec)
     this.admin = options.admin
+    setRemovalKeeper(this, (key, error) => this.#removals.keep(key, error))
   }
 
   /** Runs a call that checks its options itself. */
@@ -266,10 +274,6 @@ export class QuorateCache extends RawCache implements Client {
     options: OperationOptions<Duration>,
   ): Promise<Map<K, boolean | QuorateError>> =>
     delMany(this.#options, keys, options, (key, each) => this.#keys.del(key, each))
-
-  keepRemoval(key: Key, error: unknown): unknown {
-    return this.#removals.keep(key, error)
-  }
 
   shardMap(): ShardMap {
     const { map } = this.#options.topology

@@ -1,5 +1,12 @@
 // Implements a keyspace on top of a cache: adds the prefix to the keys in requests, and strips it from the keys in results.
-import { KeyMap, QuorateError, encodeKey, withResults } from '@quorate/protocol'
+import {
+  KeyMap,
+  QuorateError,
+  encodeKey,
+  keepRemoval,
+  setRemovalKeeper,
+  withResults,
+} from '@quorate/protocol'
 import { isBytes } from '../values/realm.ts'
 import type { Cache } from './cache.ts'
 import { type CallRunner, type CommandRunner, CountingCache } from './counting.ts'
@@ -41,7 +48,6 @@ type DataCache = Omit<
   'admin' | 'close' | 'status' | 'health' | 'topology' | 'on' | 'keyspace' | 'database' | symbol
 > & {
   clearPrefix(prefix: string, options?: OperationOptions<Duration>): Promise<number>
-  keepRemoval(key: Key, error: unknown): unknown
 }
 
 interface KeyspaceSettings {
@@ -74,6 +80,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     this.#stored = databasePrefix + prefix
     this.#prefixBytes = encodeKey(this.#stored)
     this.#ttl = ttl
+    setRemovalKeeper(this, (key, error) => keepRemoval(cache, this.#key(key), error))
   }
 
   // Not `async`, because that would double the cost of a near cache hit. This is safe because neither `#key` nor the cache's `get` throws.
@@ -180,11 +187,6 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
 
   invalidate(tags: string | readonly string[], options?: InvalidateOptions<Duration>): Promise<void> {
     return this.#cache.invalidate(tags, options)
-  }
-
-  /** Serves the protocol's `keepRemoval`. */
-  keepRemoval(key: Key, error: unknown): unknown {
-    return this.#cache.keepRemoval(this.#key(key), error)
   }
 
   invalidateAll(options?: OperationOptions<Duration>): Promise<void> {

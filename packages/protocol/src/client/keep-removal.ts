@@ -1,13 +1,20 @@
 // Lets an adapter hand its failed removal to the client. Keyv's consists of reads and a conditional `del`, none of which the client repeats.
 
-interface RemovalKeeper {
-  keepRemoval(key: string, error: unknown): unknown
+type RemovalKeeper = (key: string | Uint8Array, error: unknown) => unknown
+
+/** A named method would show among those of a keyspace or database. */
+const REMOVAL_KEEPER = Symbol.for('quorate.removalKeeper')
+
+/** Makes `keepRemoval` call `keep` for this cache or keyspace. */
+export function setRemovalKeeper(keyspace: object, keep: RemovalKeeper): void {
+  // A proxy may bind a method only if the property is configurable.
+  Object.defineProperty(keyspace, REMOVAL_KEEPER, { value: keep, configurable: true })
 }
 
 /**
  * Treats `error` as the failure of an unconditional `del` of the key, and returns the error to reject with. It does nothing for a keyspace
  * that is not a client's.
  */
-export function keepRemoval(keyspace: object, key: string, error: unknown): unknown {
-  return (keyspace as Partial<RemovalKeeper>).keepRemoval?.(key, error) ?? error
+export function keepRemoval(keyspace: object, key: string | Uint8Array, error: unknown): unknown {
+  return (keyspace as { readonly [REMOVAL_KEEPER]?: RemovalKeeper })[REMOVAL_KEEPER]?.(key, error) ?? error
 }

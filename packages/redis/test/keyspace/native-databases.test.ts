@@ -66,7 +66,6 @@ const writes: Record<Method, readonly Call[]> = {
   watch: [],
   del: [],
   delMany: [],
-  keepRemoval: [],
   clear: [],
   invalidate: [],
   invalidateAll: [],

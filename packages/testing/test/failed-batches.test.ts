@@ -61,3 +61,17 @@ describe.each<[string, (cache: Cache) => View]>([
     expect(endsOf(error)).toEqual(['a', 'b'].map((key) => [key, 'CANNOT_CONNECT not-done']))
   })
 })
+
+test("a setMany has its results if a codec throws an error of the application's own class", async () => {
+  class CodecError extends QuorateError {}
+  const encode = (): never => {
+    throw new CodecError('VALUE_INVALID', 'not-done', 'only integers')
+  }
+  const cache = await createTestCache()
+  onTestFinished(() => cache.close())
+  const view = cache.keyspace('p:', { codec: { encode, decode: () => null } })
+  expect(endsOf(await failureOf(view.setMany(Object.entries({ bad: 'text', good: 1 }))))).toEqual([
+    ['bad', 'VALUE_INVALID not-done'],
+    ['good', { applied: true, version: expect.any(Number) }],
+  ])
+})

@@ -1,6 +1,6 @@
 // Gives an error the `operation` and `key` of the call that failed (docs/guide/errors.md).
 import { isUtf8 } from 'node:buffer'
-import { QuorateError } from '@quorate/protocol'
+import { QuorateError, withResults } from '@quorate/protocol'
 import { isBytes } from '../values/realm.ts'
 import { ownKey } from './key.ts'
 import type { Key } from './options.ts'
@@ -25,6 +25,7 @@ export function namedError<Thrown>(error: Thrown, operation: string, key?: Key):
   if (error.operation === operation && key === undefined) return error
   const { code, outcome, message } = error
   const copy = new QuorateError(code, outcome, message, 'cause' in error ? { cause: error.cause } : {})
+  if (error.results !== undefined) withResults(copy, error.results)
   // The copy keeps its own stack, which shows who awaits this call.
   return nameInPlace(Object.assign(copy, error), operation, key)
 }

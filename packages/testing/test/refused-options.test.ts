@@ -155,8 +155,20 @@ test('an object may have both names of an option, and the maxAge of a stale read
   for (const options of [
     { ttl: 1_000, EX: 1, maxAge: 1 },
     { consistency: 'stale', maxAge: 1 },
+    { tag: 'a', tags: ['a', 'b'] },
+    { tag: ['a', 'b'], tags: ['b', 'a'] },
   ])
     expect(await cache.set('k', 1, options as never)).toMatchObject({ applied: true })
+})
+
+test('a tag that is missing from the tags is refused', async () => {
+  const { cache } = await open()
+  for (const options of [
+    { tag: 'a', tags: [] },
+    { tag: 'a', tags: ['b'] },
+    { tag: ['a', 'b'], tags: ['b'] },
+  ])
+    await expect(cache.set('k', 1, options as never)).rejects.toMatchObject(REFUSED)
 })
 
 test('connect, keyspace, clear and close refuse wrong options too', async () => {

@@ -202,8 +202,15 @@ function refusalOfField(given: Fields, name: string, call: CheckedCall): Quorate
     return null
   }
   // An object with both names is meant for several libraries, or for reads too.
-  if (!asksForNothing(given, own) || (name === 'maxAge' && given['consistency'] === 'stale')) return null
+  if (isGivenToo(given, name, own) || (name === 'maxAge' && given['consistency'] === 'stale')) return null
   return argumentInvalid(`${call} has no option "${name}"`, refused.has(own) ? advice : adviceToUse(own))
+}
+
+/** Tags add up, so `tags` stands for a foreign name only if it has that name's tags. */
+function isGivenToo(given: Fields, name: string, own: string): boolean {
+  if (own !== 'tags') return !asksForNothing(given, own)
+  const tags = [given[own]].flat()
+  return [given[name]].flat().every((tag) => tags.includes(tag))
 }
 
 /** Whether the field has the default. An explicit `ifVersion: undefined` stems from a miss, and so is meant as a condition. */

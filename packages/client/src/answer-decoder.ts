@@ -57,12 +57,12 @@ export class AnswerDecoder {
     if (result.type !== 'entry' || result.value.type !== 'bytes' || !isTaggedValue(result.value.bytes))
       return this.seen(answer, age)
     const window = windowOf(result.value)
-    if (window?.tagged !== null)
+    const within = window && withinWindow(answer, window, 0, position.t)
+    if (window === null || (within !== null && window.tagged !== null))
       throw argumentInvalid(
         'update cannot change an entry with tags',
         'use getEntry, and then set with ifVersion, tags and since',
       )
-    const within = withinWindow(answer, window, 0, position.t)
     return { ...(within === null ? seenWithoutValue(answer) : this.seen(within, age)), hasWindow: true }
   }
 

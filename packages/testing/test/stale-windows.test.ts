@@ -22,3 +22,13 @@ test.each([[undefined], [['tag']]])(
     expect(hasNoTagState).toBe(tags === undefined)
   },
 )
+
+test('update takes a tagged entry in its stale window for an expired one', async () => {
+  const cache = await createTestCache()
+  onTestFinished(() => cache.close())
+  await cache.getOrSet('key', () => 1, { ttl: '1m', staleIfError: '1h', tags: ['tag'] })
+  const update = () => cache.update<number>('key', (count = 10) => count + 1)
+  await expect(update()).rejects.toMatchObject({ code: 'ARGUMENT_INVALID' })
+  await cache.advanceTime('1m')
+  expect(await update()).toMatchObject({ applied: true, value: 11 })
+})

@@ -163,7 +163,7 @@ export class KeyCalls {
     const map =
       body.condition.type === 'always'
         ? unconditional
-        : (this.#reads.conditional as AnswerMapper<ConditionalResult>)
+        : (this.#reads.conditionalMapper() as AnswerMapper<ConditionalResult>)
     return this.#operations.run<T | ConditionalResult>(key, body, options, map)
   }
 

@@ -215,6 +215,16 @@ export class TaggedReads {
     )
   }
 
+  /** Returns `conditional` for a write that starts now. A loader inherits the tags of the value that the write returns. */
+  conditionalMapper(): TaggedReads['conditional'] {
+    const dependent = outerDependencies()
+    if (dependent === undefined) return this.conditional
+    return (stored, age, cached, options, deadlineAt) => {
+      const own: DependentOption = { [DEPENDENT]: dependent }
+      return this.conditional(stored, age, cached, { ...own, ...options }, deadlineAt)
+    }
+  }
+
   /** Whether a scan or watch shows the entry, which was read at the log time `t`. A head does not show the tags of its value. */
   isVisible(
     { value, expiresAt }: ScannedEntry,

@@ -58,8 +58,9 @@ export class TaggedWrites {
     const bytes = keyBytes(key)
     const { value } = withOwnValue(body)
     if (body.condition.type !== 'always') this.#options.removals.sendAhead(bytes)
+    const map = this.#reads.conditionalMapper()
     return this.#prepared([bytes], options, async (tagger, rest) =>
-      this.#options.operations.run(bytes, { ...body, value: tagger(value) }, rest, this.#reads.conditional),
+      this.#options.operations.run(bytes, { ...body, value: tagger(value) }, rest, map),
     )
   }
 

@@ -55,6 +55,10 @@ const reads: Record<string, (world: World) => Promise<unknown>> = {
   getEntry: cachedThen(async (cache) => (await cache.getEntry('row:1'))?.value),
   getMany: cachedThen(async (cache) => (await cache.getMany(['row:1'])).get('row:1')),
   scan: cachedThen(async (cache) => (await cache.scan('row:').next()).value?.value),
+  'a set that loses': cachedThen(async (cache) => (await cache.set('row:1', 0, { ifAbsent: true })).value),
+  'a tagged set that loses': cachedThen(
+    async (cache) => (await cache.set('row:1', 0, { ifAbsent: true, tags })).value,
+  ),
   'a get that names the tag': async ({ cache, shop }) => {
     await cache.set('plain', shop.price(1), { tags: [] })
     return cache.get('plain', { tags })

@@ -68,7 +68,7 @@ test('after any writes, invalidations and losses of tag state, a copy has no ent
         load: () => space.getOrSet(name, () => value, { tags }),
         del: () => space.del(name),
         invalidate: () => space.invalidate(tags),
-        soft: () => space.invalidate(tags, { soft: true }),
+        soft: () => space.invalidate(tags, { stale: true }),
         all: () => space.invalidateAll(),
         evict: () => cache.del(`${tagStatePrefix(prefix)}tag/${tags[0]}`),
       }
@@ -143,3 +143,37 @@ test('a watch that resumes after tagged entries begins with a gap, and loses no 
   expect(await take(cache.watch(target, { cursor }), 2)).toEqual(['gap', 'gone row:plain'])
   expect(await take(cache.watch(target, { cursor, current: true }), 2)).toEqual(['gap', 'current'])
 })
+
+test('a watch hears of an invalidation at any step of its refill of lost state', async () => {
+  const cache = await open()
+  const copy = copyOf(cache.watch({ key: 'row' }, { current: true }))
+  for (let turns = 0; turns < 40; turns += 1) {
+    await cache.set('row', turns, { tags: ['user:1'] })
+    await cache.advanceTime('2s')
+    expect(copy.get('row')).toBe(turns)
+    await cache.del(`${tagStatePrefix('')}tag/user:1`)
+    for (let turn = 0; turn < turns; turn += 1) await new Promise(setImmediate)
+    await cache.invalidate('user:1')
+    await cache.advanceTime('2s')
+    expect(copy.has('row'), `after ${turns} turns`).toBe(false)
+  }
+})
+
+test.each([[undefined], [['user:1']]])(
+  'with the tags %j, a copy loses an entry at the end of its ttl, and not of its stale window',
+  async (tags) => {
+    const cache = await open()
+    const load = (key: string) => cache.getOrSet(key, () => 'old', { ttl: '1m', staleIfError: '1h', tags })
+    await load('row:before')
+    const copy = copyOf(cache.watch({ prefix: 'row:' }, { current: true }))
+    await cache.advanceTime('1s')
+    await Promise.all(['row:after', 'row:touched', 'row:replaced'].map(load))
+    await cache.advanceTime('1s')
+    await cache.touch('row:touched', '10m')
+    await cache.set('row:replaced', 'new')
+    await cache.advanceTime('55s')
+    expect(copy.size).toBe(4)
+    await cache.advanceTime('6s')
+    expect(Object.fromEntries(copy)).toEqual({ 'row:touched': 'old', 'row:replaced': 'new' })
+  },
+)

@@ -48,7 +48,7 @@ export interface TagDependency {
   readonly head: string
   /** The state keys. An invalidation of the entry deletes one of them, if it exists. */
   readonly keys: readonly string[]
-  /** Checks the entry, and refills its state keys. `withoutState` means that the entry is fresh, but a key could not be written. */
+  /** Checks the entry, and refills its state keys. `withoutState` means that the entry is fresh, but a key is not written yet. */
   check(): Promise<'fresh' | 'withoutState' | 'invalidated'>
 }
 
@@ -261,7 +261,10 @@ export class TagScope {
       check: async () => {
         const states = await Promise.all(tags.map(lookup))
         if (states.some(({ validSince }) => validSince > moment)) return 'invalidated'
-        return states.every(({ ttlMs }) => ttlMs > 0) ? 'fresh' : 'withoutState'
+        // During its refill a key is a placeholder, whose deletion no watch reports.
+        return states.every(({ ttlMs, written }) => ttlMs > 0 && written === undefined)
+          ? 'fresh'
+          : 'withoutState'
       },
     }
   }

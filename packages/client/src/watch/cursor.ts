@@ -15,7 +15,7 @@ export interface Cursor {
   readonly cluster: number
   /** Empty if resuming from this cursor has to emit a `gap`. */
   readonly shards: readonly ShardCursor[]
-  /** Whether the watch had delivered tagged entries that were still valid. A watch that resumes cannot report their invalidation. */
+  /** Whether the watch had delivered valid entries with tags or a stale window. A watch that resumes cannot report their end. */
   readonly hasTaggedEntries: boolean
 }
 

@@ -1,4 +1,5 @@
-// Finds the tagged entries that a watch has delivered, and that an invalidation has ended since (docs/internals/watch.md, "Tagged entries").
+// Finds the entries that a watch has delivered, and that have ended without a change of their key: by an invalidation, or because their
+// stale window has begun (docs/internals/watch.md, "Tagged entries").
 import { KeyMap, mapKeyOf, ownedCopy, QuorateError, type ScannedEntry } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { Watch } from '../api/watch.ts'
@@ -7,6 +8,7 @@ import { BACKOFF_MS_MAX } from '../limits.ts'
 import { withoutContext } from '../observe/async-context.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import type { TagDependency } from '../tags/tag-scope.ts'
+import type { GoneChange } from './events.ts'
 
 /** A gap in the tags' state makes every entry due for a check. Their requests must leave room for the application's own. */
 const CHECKS_AT_ONCE = 256
@@ -21,7 +23,11 @@ export interface InvalidatedEntriesDeps {
 }
 
 interface DeliveredEntry extends Pick<ScannedEntry, 'key' | 'version'> {
-  readonly dependency: TagDependency
+  /** Null for an entry without tags. */
+  readonly dependency: TagDependency | null
+  /** Fires when the entry's stale window begins; null if it has none. */
+  expiry: Timer | null
+  why: GoneChange['why']
 }
 
 /**
@@ -55,11 +61,13 @@ export class InvalidatedEntries {
     return this.#byKey.has(mapKeyOf(key))
   }
 
-  /** Follows an entry that is being delivered. Call `delete` for its key first. */
-  add({ key, version }: ScannedEntry, dependency: TagDependency): void {
+  /** Follows an entry that is being delivered. `ttlMs` is the time until its stale window, if any. Call `delete` for its key first. */
+  add({ key, version }: ScannedEntry, dependency: TagDependency | null, ttlMs?: number): void {
     // The key is a view of a whole frame.
-    const entry = { key: ownedCopy(key), version, dependency }
+    const entry: DeliveredEntry = { key: ownedCopy(key), version, dependency, expiry: null, why: 'deleted' }
     this.#byKey.set(mapKeyOf(key), entry)
+    if (ttlMs !== undefined) entry.expiry = this.#deps.timers.after(ttlMs, () => this.#expire(entry))
+    if (dependency === null) return
     for (const stateKey of dependency.keys)
       this.#byStateKey.set(stateKey, (this.#byStateKey.get(stateKey) ?? new Set()).add(entry))
     if (this.#state === null) this.#follow(dependency).catch(this.#fail)
@@ -72,15 +80,16 @@ export class InvalidatedEntries {
     const entry = this.#byKey.get(name)
     if (entry === undefined) return
     this.#byKey.delete(name)
+    entry.expiry?.cancel()
     for (const entries of [this.#withoutState, this.#due, this.#invalidated]) entries.delete(entry)
-    for (const stateKey of entry.dependency.keys) {
+    for (const stateKey of entry.dependency?.keys ?? []) {
       const entries = this.#byStateKey.get(stateKey)
       if (entries?.delete(entry) === true && entries.size === 0) this.#byStateKey.delete(stateKey)
     }
   }
 
   /** Returns an invalidated entry, and forgets it. */
-  take(): Pick<ScannedEntry, 'key' | 'version'> | null {
+  take(): GoneChange | null {
     const [entry] = this.#invalidated
     if (entry === undefined) return null
     this.delete(entry.key)
@@ -90,7 +99,14 @@ export class InvalidatedEntries {
   stop(): void {
     this.#isStopped = true
     this.#retry?.cancel()
+    for (const { expiry } of this.#byKey.values()) expiry?.cancel()
     void this.#state?.return()
+  }
+
+  #expire(entry: DeliveredEntry): void {
+    entry.why = 'expired'
+    this.#invalidated.add(entry)
+    this.#deps.found()
   }
 
   async #follow({ prefix, head }: TagDependency): Promise<void> {
@@ -130,7 +146,7 @@ export class InvalidatedEntries {
 
   async #checkEntry(entry: DeliveredEntry): Promise<'done' | 'failed'> {
     const headChanges = this.#headChanges
-    const result = await entry.dependency.check().catch((error: unknown) => {
+    const result = await entry.dependency?.check().catch((error: unknown) => {
       if (!(error instanceof QuorateError) || isFinal(error.code)) this.#fail(error)
       return 'failed' as const
     })

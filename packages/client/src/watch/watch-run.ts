@@ -107,7 +107,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   #aligner: StreamAligner | null = null
   #scan: Scan | null = null
   #held: HeldEntry | null = null
-  /** Null unless a tagged entry was delivered since the start or the last gap. */
+  /** Null unless an entry with tags or a stale window was delivered since the start or the last gap. */
   #tagged: InvalidatedEntries | null = null
   /** The cursor from before the held entry was taken, because a cursor must not pass an undelivered change. */
   #cursorBeforeHeld: () => string = () => ''
@@ -311,7 +311,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
       return { type: 'gap' }
     }
     const invalidated = streams.hasChangeInBatch ? null : (this.#tagged?.take() ?? null)
-    if (invalidated !== null) return this.#goneEvent({ ...invalidated, why: 'deleted' })
+    if (invalidated !== null) return this.#goneEvent(invalidated)
     this.#cursorBeforeHeld = this.#snapshotCursor()
     for (let next = scan?.entries.take() ?? null; next !== null; next = scan?.entries.take() ?? null) {
       const event = this.#eventOf(next.entry, next.t, this.#spec.onUnreadableEntry)
@@ -384,7 +384,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
       return 'type' in change
         ? this.#decode({ ...change, type: 'gone', why: 'expired' }, t, onUnreadable)
         : null
-    if (shown !== change) return this.#eventOf(shown, t, onUnreadable)
+    if (shown !== change) return this.#eventOf(Object.assign(shown, { hasWindow: true }), t, onUnreadable)
     const isVisible = this.#spec.entries.isVisible(change, t)
     if (isVisible === true) return this.#decode(change, t, onUnreadable)
     if (isVisible === false) return this.#hide(change, t, onUnreadable)
@@ -436,11 +436,12 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     const key = this.#spec.keyOf(entry.key)
     this.#tagged?.delete(entry.key)
     const dependency = this.#spec.entries.dependencyOf?.(entry, t) ?? null
-    if (dependency !== null) {
+    const ttlMs = 'hasWindow' in entry ? entry.expiresAt - t : undefined
+    if (dependency !== null || ttlMs !== undefined) {
       const { runtime, watchState } = this.#deps
       const [found, failed] = [() => this.#serve(), (error: unknown) => this.failed(error)]
       this.#tagged ??= new InvalidatedEntries({ timers: runtime.timers, watchState, found, failed })
-      this.#tagged.add(entry, dependency)
+      this.#tagged.add(entry, dependency, ttlMs)
     }
     return setEvent(key, value, entry, t, this.#snapshotCursor())
   }

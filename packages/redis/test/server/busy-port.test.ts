@@ -1,6 +1,7 @@
 // Connections come and go without holding up the port's other clients (docs/correctness.md, rule 20).
 import { once } from 'node:events'
 import net from 'node:net'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import tls from 'node:tls'
 import { acceptPriority, openSockets } from '@quorate/runtime'
 import { expect, it, onTestFinished } from 'vitest'
@@ -99,6 +100,8 @@ it('idle connections whose client closes them all at once end in several turns',
 it('a turn reads little more than 5 MiB, and the rest of the input follows', async () => {
   const { connect } = await openSocketPort()
   const clients = await Promise.all(Array.from({ length: 10 }, connect))
+  // The last connections may have used some of this turn's budget.
+  await nextTurn()
   const chunk = Buffer.alloc(65_536)
   let chunksRead = 0
   for (const { atPort } of clients) {
@@ -115,6 +118,7 @@ it('KEYS commands of many connections start in several turns', async () => {
   const cache = { close: async () => undefined, shardOf: () => 1, scanKeys: () => ((started += 1), []) }
   const { connect } = await openSocketPort({ connect: async () => cache })
   const clients = await Promise.all(Array.from({ length: 20 }, connect))
+  await nextTurn()
   const startedInFirstTurn = new Promise((resolve) => setImmediate(() => resolve(started)))
   for (const { atPort } of clients) atPort.push('KEYS *\r\n')
   expect(await startedInFirstTurn).toBe(5)

@@ -49,7 +49,7 @@ export class CallOrder {
 
 /** Node 20 has no `Promise.withResolvers`. */
 function deferred(): [Promise<void>, () => void] {
-  let resolve = (): void => undefined
+  let resolve!: () => void
   const promise = new Promise<void>((given) => (resolve = given))
   return [promise, resolve]
 }

@@ -39,7 +39,7 @@ test('one deadline covers all keys of a batch, and keys that were not sent by th
   const { cluster, cache } = await crowdedClient()
   cluster.script = () => 'silent'
   const startedAt = cluster.time.nowMs
-  const results = failures(await cluster.time.until(resultsByKey(cache.delMany(keys, { timeout: 1_000 }))))
+  const results = failures(await cluster.time.until(resultsByKey(cache.setMany(entries, { timeout: 1_000 }))))
   expect(cluster.time.nowMs - startedAt).toBeLessThan(1_010)
   expect(results.map(({ code, outcome }) => `${code} ${outcome}`)).toEqual(
     keys.map((_, at) => (at === 0 ? 'TIMEOUT unknown' : 'TIMEOUT not-done')),

@@ -70,7 +70,10 @@ const directions: readonly Direction[] = [
   },
   {
     name: 'server frames',
-    frames: serverFrame.map(withoutClasses),
+    // Only a command with a predecessor is refused as `OUT_OF_ORDER`, and the last release sends none.
+    frames: serverFrame
+      .filter((frame) => !JSON.stringify(frame).includes('OUT_OF_ORDER'))
+      .map(withoutClasses),
     encode: (codecs, frame) => codecs.encodeServerFrame(frame),
     decode: 'decodeServerFrame',
     kinds: 11,

@@ -136,6 +136,7 @@ export class WriteOrder {
     if (call.openAttempts === 0 && !staysInSession) leaveWindow(call)
   }
 
+  /** Returns the place that the write must wait for, or null. Sets its predecessor and its wanted session on the way. */
   #blockerOf(call: Call, group: GroupId, address: string, now: number): WritePlace | null {
     let nearest: WritePlace | null = null
     let fenced: WritePlace | null = null
@@ -149,9 +150,9 @@ export class WriteOrder {
           call.wantedSession = abandoned.session
           fenced = place
         } else if (write === null || !isDropped(write)) {
-          // A write that was found follows the nearest barrier itself.
+          // The `incr` or `limit` that was found already comes after this write.
           if (hasFound && !place.commutes) break
-          // A command has one predecessor.
+          // A command can name only one predecessor, so it waits until no second one is left.
           if (nearest !== null && nearest.write !== write) return nearest
           if (write === null) return place
           nearest = place
@@ -290,7 +291,10 @@ const canAcknowledge = (call: Call, { session, sequence }: Abandoned, group: Gro
 const joinsSameQueue = (call: Call, { queueEntry, window }: Call, group: GroupId): boolean =>
   call.needsRoom && queueEntry?.isInBatchWindow === false && window?.group === group
 
-/** Makes the write follow the earlier one, if that is ahead of it on the connection. A program has no predecessor, and is slower. */
+/**
+ * Makes the write follow the earlier one, if that is ahead of it on the connection. A large value travels in a program, which cannot name
+ * a predecessor.
+ */
 function follows(call: Call, earlier: Call, group: GroupId, destination: Destination): boolean {
   const { request, session } = earlier
   if (call.op === 'program' || earlier.op === 'program' || earlier.willBeRefused) return false

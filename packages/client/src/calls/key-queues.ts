@@ -1,6 +1,6 @@
 // The unfinished writes of each key, in the order of their calls.
 //
-// Keys are told apart by a hash, so that a write copies nothing. Keys with equal hashes share a queue, which only orders more than it must.
+// A queue is found by the hash of its key, so that a write copies nothing. Keys with equal hashes share a queue, which is still correct.
 import assert from 'node:assert/strict'
 
 /** FNV-1a, cut to the 30 bits that V8 keeps without a heap number on every platform. */

@@ -33,7 +33,7 @@ export async function connectInternalClient(
         .find(({ isOwn }) => isOwn)?.name ?? null,
   )
   // Disable the near cache, because the ports that use this client promise linearizable reads that do not depend on clocks.
-  // Repeat no removal either, because a Redis client or a viewer that was told of a failure expects nothing to happen later.
+  // Repeat no removal either, because a Redis client or a viewer that has got an error expects nothing to happen later.
   const options = { codec, nearCacheBytes: 0, retryInvalidations: false }
   return connect([node.clientAddress], { ...options, runtime: createRealRuntime({ network }) })
 }

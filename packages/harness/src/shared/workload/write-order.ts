@@ -46,7 +46,7 @@ const BURST_LENGTH = [limits.sessionWindow - 20, limits.sessionWindow + 200] as 
 /** The probability for each write that a fault of the client's connections begins just before it. */
 const LINK_FAULT_PROBABILITY = 0.04
 const SESSION_LOSS_PROBABILITY = 0.015
-/** The longer stalls outlast the client's patience with a silent connection. */
+/** The longer stalls make the client replace its silent connection. */
 const STALL_MS = [20, 2_500] as const
 const SLOW_ROUND_TRIP_MS = [5, 400] as const
 

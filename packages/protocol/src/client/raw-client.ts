@@ -39,6 +39,16 @@ export interface OutageSwitch {
   endDeclaredOutage(): void
 }
 
+/** Is called in place of each commit of a `transaction`, which `send` would make. */
+export type CommitInterceptor = (
+  send: () => Promise<{ readonly applied: boolean }>,
+) => Promise<{ readonly applied: boolean }>
+
+/** The low-level client method with which the test cache makes commits fail. */
+export interface CommitSwitch {
+  interceptCommits(interceptor: CommitInterceptor): void
+}
+
 /** A shard has refused a call that several callers share, and has done nothing. The client does not retry, because the cause may concern only one. */
 export const REFUSED = 'refused'
 export type Refused = typeof REFUSED

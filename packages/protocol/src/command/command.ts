@@ -61,13 +61,18 @@ export type KeyCommandBody =
  * One change in a transaction. All keys of a transaction are in the same slot and in ascending order. A `check` writes nothing, but makes
  * the other changes conditional on its key. The first key serves as the key of the whole command.
  */
-export type TransactionChange = { readonly key: Uint8Array } & (
+export type TransactionChange = {
+  readonly key: Uint8Array
+  /** The change and its condition see the key as a read does: a placeholder, or an entry in its stale window, is missing. */
+  readonly asRead?: true | undefined
+} & (
   | (KeyCommandBody & {
       /**
        * Only valid on a `set`. An existing entry keeps its deadline, so `ttl` is only for a new entry. It also keeps its pin and the class
        * `kept`, unless the change has `evict` or `entryClass`. With `ttl` or `evict`, a placeholder passes on nothing.
+       * `deadline` keeps only the deadline, and `pin` only the pin and the class.
        */
-      readonly keeps?: true | undefined
+      readonly keeps?: true | 'deadline' | 'pin' | undefined
     })
   | { readonly op: 'check'; readonly condition: Condition }
 )
@@ -164,13 +169,14 @@ export function isKeyCommand(body: CommandBody): body is KeyCommandBody {
 /** Returns true for a command that needs `ENTRY_CLASSES_LEVEL` even without its classes. */
 export function needsClassesLevel(command: CommandBody | TransactionChange): boolean {
   if (command.op === 'transact') return command.changes.some(needsClassesLevel)
+  if ('asRead' in command && command.asRead === true) return true
   if (command.op === 'incr' || command.op === 'limit') return command.evict === false
   if (command.op === 'del') return command.ifLoaded === true
   // Only a load writes a loaded entry by version. A restore must not be refused.
   if (command.op === 'set' && command.entryClass === 'loaded' && command.condition.type === 'ifVersion')
     if (command.value.type === 'bytes' && isUntaggedWindow(command.value.bytes)) return true
-  return command.op === 'set' && 'keeps' in command && command.keeps === true
-    ? command.ttl !== 0 || command.evict === false
+  return command.op === 'set' && 'keeps' in command && command.keeps !== undefined
+    ? command.keeps !== true || command.ttl !== 0 || command.evict === false
     : false
 }
 

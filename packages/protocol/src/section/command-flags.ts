@@ -29,8 +29,6 @@ export const PINS = 0b1000
 /** Encodes `Command.settles`. Valid with every op. */
 export const SETTLES = 0b1_0000
 
-/** Encodes `TransactionChange.keeps`. */
-export const KEEPS = 0b10_0000
 /** These bits hold the code of the entry's class. */
 export const CLASS_MASK = 0b1100_0000
 const CLASS_SHIFT = 6

@@ -17,7 +17,6 @@ import {
   hasValidClass,
   IF_LOADED,
   IF_VERSION,
-  KEEPS,
   OP_CHECK,
   OP_DEL,
   OP_PERSIST,
@@ -38,7 +37,17 @@ const ops = { set: OP_SET, del: OP_DEL, touch: OP_TOUCH, persist: OP_PERSIST, ch
 const valueBytesOf = (change: TransactionChange): number =>
   change.op === 'set' ? valueLength(change.value) : 0
 
-const keeps = (change: TransactionChange): boolean => change.op === 'set' && change.keeps === true
+/** This bit of a change's op encodes `asRead`. */
+const AS_READ = 0b1000_0000
+/** These bits of the flags hold the index of `keeps` in `keepsByCode`. */
+const KEEPS_MASK = 0b11_0000
+const KEEPS_SHIFT = 4
+const keepsByCode = [undefined, 'deadline', true, 'pin'] as const
+/** The only one of these bits that a section without classes may have. */
+const KEEPS = keepsByCode.indexOf(true) << KEEPS_SHIFT
+
+const keepsFlags = (change: TransactionChange): number =>
+  change.op === 'set' ? keepsByCode.indexOf(change.keeps) << KEEPS_SHIFT : 0
 
 export const changeBytes = (change: TransactionChange): number =>
   FIXED_BYTES + optionBytes(change) + change.key.length + valueBytesOf(change)
@@ -54,8 +63,8 @@ export function writeChanges(writer: ByteWriter, changes: readonly TransactionCh
     const { key } = change
     if (key.length === 0 || key.length > limits.storedKeyBytes)
       assert.fail(`key length out of range: ${key.length} bytes`)
-    writer.u8(ops[change.op], 'op')
-    writer.u8(flagsOf(change) | (keeps(change) ? KEEPS : 0), 'flags')
+    writer.u8(ops[change.op] | (change.asRead === true ? AS_READ : 0), 'op')
+    writer.u8(flagsOf(change) | keepsFlags(change), 'flags')
     writer.u16(key.length, 'key length')
     writer.u32(valueBytesOf(change), 'value length')
     writeOptions(writer, change)
@@ -94,7 +103,8 @@ export function readChanges(
 const isSame = (one: Uint8Array, other: Uint8Array): boolean => Buffer.compare(one, other) === 0
 
 function readChange(reader: ByteReader, hasClasses: boolean): TransactionChange {
-  const op = reader.u8()
+  const code = reader.u8()
+  const op = hasClasses ? code & ~AS_READ : code
   const flags = readFlags(reader, op, hasClasses)
   if (!hasValidClass(flags, hasClasses)) reader.fail('unknown flag')
   const entryClass = classOfFlags(flags)
@@ -105,7 +115,7 @@ function readChange(reader: ByteReader, hasClasses: boolean): TransactionChange 
   const condition = conditionOf(flags, (flags & CONDITION_MASK) === IF_VERSION ? reader.natural() : 0)
   const ttl = (flags & HAS_TTL) === 0 ? 0 : reader.positive()
   if (ttl > limits.ttlMs) reader.fail('ttl too large')
-  const common = { key: reader.view(keyBytes), condition }
+  const common = { key: reader.view(keyBytes), condition, asRead: code !== op || undefined }
   switch (op) {
     case OP_DEL:
       return { op: 'del', ...common, ifLoaded: (flags & IF_LOADED) !== 0 || undefined }
@@ -125,7 +135,7 @@ function readChange(reader: ByteReader, hasClasses: boolean): TransactionChange 
         ttl,
         evict,
         entryClass,
-        keeps: (flags & KEEPS) !== 0 || undefined,
+        keeps: keepsByCode[(flags & KEEPS_MASK) >> KEEPS_SHIFT],
       }
     }
   }
@@ -134,7 +144,9 @@ function readChange(reader: ByteReader, hasClasses: boolean): TransactionChange 
 function readFlags(reader: ByteReader, op: number, hasClasses: boolean): number {
   switch (op) {
     case OP_SET: {
-      const flags = reader.flags(CONDITION_MASK | HAS_TTL | PINS | KEEPS | CLASS_MASK)
+      const flags = reader.flags(
+        CONDITION_MASK | HAS_TTL | PINS | (hasClasses ? KEEPS_MASK : KEEPS) | CLASS_MASK,
+      )
       const isContradictory = !hasClasses && (flags & KEEPS) !== 0 && (flags & (HAS_TTL | PINS)) !== 0
       return isContradictory ? reader.fail('a set with keeps cannot also have a ttl or evict: false') : flags
     }

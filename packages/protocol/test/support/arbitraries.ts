@@ -64,7 +64,7 @@ export const value: fc.Arbitrary<Value> = fc.oneof(
   integer.map((content) => ({ type: 'integer' as const, integer: content })),
 )
 
-const ifLoaded = fc.constantFrom(undefined, true as const)
+const flag = fc.constantFrom(undefined, true as const)
 export const entryClass = fc.constantFrom(undefined, 'loaded' as const, 'kept' as const)
 const evict = fc.constantFrom(undefined, false as const)
 
@@ -89,7 +89,7 @@ const changes: fc.Arbitrary<readonly TransactionChange[]> = fc
   )
 
 function changeOf(own: Uint8Array): fc.Arbitrary<TransactionChange> {
-  const common = { key: fc.constant(own), condition }
+  const common = { key: fc.constant(own), condition, asRead: flag }
   return fc.oneof(
     fc.record(
       { op: fc.constant('set' as const), ...common, value, ttl: ttl0, evict: fc.constant(false as const) },
@@ -109,10 +109,10 @@ function changeOf(own: Uint8Array): fc.Arbitrary<TransactionChange> {
       ttl: ttl0,
       evict,
       entryClass,
-      keeps: fc.constant(true as const),
+      keeps: fc.constantFrom(true as const, 'deadline' as const, 'pin' as const),
     }),
     fc.record({ op: fc.constant('touch' as const), ...common, ttl, entryClass }),
-    fc.record({ op: fc.constant('del' as const), ...common, ifLoaded }),
+    fc.record({ op: fc.constant('del' as const), ...common, ifLoaded: flag }),
     fc.record({ op: fc.constantFrom('persist' as const, 'check' as const), ...common }),
   )
 }
@@ -132,7 +132,7 @@ const plainCommandAt = (base: number): fc.Arbitrary<Command> => {
       },
       { requiredKeys: ['op', 'sequence', 'notAfter', 'key', 'value', 'condition', 'ttl'] },
     ),
-    fc.record({ op: fc.constant('del' as const), ...common, condition, ifLoaded }),
+    fc.record({ op: fc.constant('del' as const), ...common, condition, ifLoaded: flag }),
     fc.record({ op: fc.constant('touch' as const), ...common, condition, ttl, entryClass }),
     fc.record({ op: fc.constant('persist' as const), ...common, condition }),
     fc.record({ op: fc.constant('incr' as const), ...common, by: integer, evict }),

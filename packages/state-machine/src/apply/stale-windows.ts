@@ -14,10 +14,15 @@ export function entryFor(
   clock: number,
 ): MaybeEntry {
   if (seen?.entryClass !== 'loaded') return seen
+  return entryWithoutWindow(key, seen, clock) ?? (findsExpired(command) ? seen : null)
+}
+
+/** Returns null if the entry's time to live has ended. */
+export function entryWithoutWindow(key: Uint8Array, seen: ShardEntry, clock: number): MaybeEntry {
   const stored = { value: entryValue(seen), expiresAt: seen.deadline }
   const shown = withoutWindow(stored, clock)
   if (shown === stored) return seen
-  if (shown === null) return findsExpired(command) ? seen : null
+  if (shown === null) return null
   return makeEntry(key, encodeValue(shown.value), seen.version, shown.expiresAt, seen.pinned, seen.entryClass)
 }
 
@@ -25,7 +30,7 @@ export function entryFor(
 function findsExpired(command: SingleCommand | TransactionChange): boolean {
   if (command.op === 'del') return true
   if (command.op !== 'set' && command.op !== 'check') return false
-  return command.condition.type === 'ifVersion' && !('keeps' in command && command.keeps === true)
+  return command.condition.type === 'ifVersion' && !('keeps' in command && command.keeps !== undefined)
 }
 
 export const isInWindow = (entry: ShardEntry, clock: number): boolean =>

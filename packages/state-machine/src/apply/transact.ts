@@ -12,7 +12,7 @@ import type { StoredResult } from '../sessions/stored-answer.ts'
 import { type ApplyContext, type HashedKey, getEntry, putEntry, seenEntry } from './apply-context.ts'
 import { reportChange } from './entry-change.ts'
 import { changeKinds, execute } from './execute.ts'
-import { entryFor } from './stale-windows.ts'
+import { entryFor, entryWithoutWindow } from './stale-windows.ts'
 
 interface LookedUpChange {
   readonly change: TransactionChange
@@ -32,12 +32,7 @@ export function transact(
   const found = changes.map((change): LookedUpChange => {
     const hashedKey = { key: change.key, hash: context.known.hash(change.key), slot }
     const before = getEntry(hashedKey, context)
-    return {
-      change,
-      hashedKey,
-      before,
-      seen: entryFor(change, change.key, seenEntry(change.key, before, context), clock),
-    }
+    return { change, hashedKey, before, seen: seenBy(change, seenEntry(change.key, before, context), clock) }
   })
   const failed = found.find(({ change, seen }) => !conditionHolds(change.condition, seen?.version ?? 0))
   if (failed !== undefined) return conditionFailed(failed.seen)
@@ -48,34 +43,31 @@ export function transact(
     if (!execution.changed) continue
     context.lastVersion += 1
     const { entry } = execution
-    const replaces = entry !== null && seen !== null && keepsSettings(change, seen)
-    const after = replaces ? withSettingsOf(seen, hashedKey.key, entry) : entry
+    const after = entry === null || seen === null ? entry : withSettingsOf(seen, change, entry)
     putEntry(hashedKey, before, after, context)
     reportChange(changeKinds[change.op], hashedKey, before, after, context, first)
   }
   return { type: 'written', version: context.lastVersion }
 }
 
-/** A placeholder's deadline is that of a load, and not of an entry. The changes that older levels have must go on taking it over. */
-const keepsSettings = (change: TransactionChange, old: ShardEntry): boolean =>
-  change.op === 'set' &&
-  change.keeps === true &&
-  !(needsClassesLevel(change) && contentOf(old.value) === 'placeholder')
+function seenBy(change: TransactionChange, live: MaybeEntry, clock: number): MaybeEntry {
+  if (change.asRead !== true) return entryFor(change, change.key, live, clock)
+  if (live === null || contentOf(live.value) === 'placeholder') return null
+  return entryWithoutWindow(change.key, live, clock)
+}
 
-/** Returns the new entry with the old entry's deadline, and with its pin and class `kept` where it has none of its own. */
-const withSettingsOf = (
-  old: ShardEntry,
-  key: Uint8Array,
-  { value, version, pinned, entryClass }: ShardEntry,
-): ShardEntry =>
-  makeEntry(
-    key,
-    value,
-    version,
-    old.deadline,
-    pinned || old.pinned,
-    entryClass ?? classAfterEdit(old.entryClass),
-  )
+/** Returns the new entry with what the change keeps of the old one: its deadline, and its pin and class `kept` where the new one has none. */
+function withSettingsOf(old: ShardEntry, change: TransactionChange, entry: ShardEntry): ShardEntry {
+  if (change.op !== 'set' || change.keeps === undefined) return entry
+  // A placeholder's deadline is that of a load, and not of an entry. The changes that older levels have must go on taking it over.
+  if (needsClassesLevel(change) && contentOf(old.value) === 'placeholder') return entry
+  const { key, keeps } = change
+  const { value, version, pinned, entryClass } = entry
+  if (keeps === 'deadline') return makeEntry(key, value, version, old.deadline, pinned, entryClass)
+  const { deadline } = keeps === 'pin' ? entry : old
+  const keptClass = entryClass ?? classAfterEdit(old.entryClass)
+  return makeEntry(key, value, version, deadline, pinned || old.pinned, keptClass)
+}
 
 /** The result omits the current value, because a client that needs it must read all keys of the transaction atomically anyway. */
 const conditionFailed = (seen: ShardEntry | null): StoredResult => ({

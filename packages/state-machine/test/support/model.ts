@@ -364,13 +364,13 @@ export class ShardModel {
     }
     for (const change of changes) {
       const before = this.#visible(nameOf(change.key), this.clock)
-      if (change.op === 'set' && change.keeps === true && before !== undefined)
+      if (change.op === 'set' && change.keeps !== undefined && before !== undefined)
         this.#put(
           nameOf(change.key),
           change.value,
-          before.deadline,
-          before.pinned || change.evict === false,
-          change.entryClass ?? onlyKept(before),
+          change.keeps === 'pin' ? change.ttl && this.clock + change.ttl : before.deadline,
+          (change.keeps !== 'deadline' && before.pinned) || change.evict === false,
+          change.entryClass ?? (change.keeps === 'deadline' ? undefined : onlyKept(before)),
         )
       else if (change.op !== 'check') this.#execute({ ...change, ...unnamed })
     }

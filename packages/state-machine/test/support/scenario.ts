@@ -101,7 +101,7 @@ const entryClass = fc.constantFrom(undefined, 'loaded' as const, 'kept' as const
 const evict = fc.constantFrom(undefined, undefined, false as const)
 
 const change = (own: Uint8Array): fc.Arbitrary<TransactionChange | null> => {
-  const common = { key: fc.constant(own), condition }
+  const common = { key: fc.constant(own), condition, asRead: fc.constantFrom(undefined, true as const) }
   return fc.oneof(
     fc.constant(null),
     fc.record({
@@ -118,7 +118,7 @@ const change = (own: Uint8Array): fc.Arbitrary<TransactionChange | null> => {
       ttl: fc.oneof(fc.constant(0), ttl),
       evict,
       entryClass,
-      keeps: fc.constant(true as const),
+      keeps: fc.constantFrom(true as const, 'deadline' as const, 'pin' as const),
     }),
     fc.record({ op: fc.constant('touch' as const), ...common, ttl, entryClass }),
     fc.record({ op: fc.constantFrom('del' as const, 'persist' as const, 'check' as const), ...common }),

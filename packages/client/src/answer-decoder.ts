@@ -8,8 +8,8 @@ import {
   windowOf,
 } from '@quorate/protocol'
 import { argumentInvalid } from './api/argument-invalid.ts'
-import type { Entry, ConditionalResult, Written } from './api/results.ts'
-import type { Transacted } from './api/transaction.ts'
+import { type ConditionalResult, type Entry, expiryOf, type Written } from './api/results.ts'
+import type { Transacted } from './api/transact.ts'
 import { type Age, type AppliedAnswer, rawValue } from './calls/outcome.ts'
 import type { KeyState } from './compound/key-handle.ts'
 import type { CachedValue, DecodePolicy } from './values/cached-value.ts'
@@ -110,11 +110,6 @@ export class AnswerDecoder {
     if (value.type === 'bytes' && isPlaceholder(value.bytes)) return undefined
     return decodeUserValue(value, this.#policy.codec)
   }
-}
-
-/** Returns the user-facing expiry fields of an entry. `expiresAt` is 0 if it never expires, and `t` is the log clock time of the read. */
-export function expiryOf(expiresAt: number, t: number): Pick<Entry, 'expiresAt' | 'ttl'> {
-  return expiresAt === 0 ? { expiresAt: undefined } : { expiresAt, ttl: expiresAt - t }
 }
 
 /** Returns the state of a key whose entry the reader must not use. */

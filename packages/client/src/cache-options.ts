@@ -7,7 +7,6 @@ import { checkedConsistency } from './api/read-options.ts'
 import { checkedRetryInvalidations, checkedTagScope, NO_TAGS, withTags } from './api/tags.ts'
 import type { PendingWork } from './calls/pending-work.ts'
 import type { DeadlineScopes } from './compound/deadline-scope.ts'
-import type { UpdateQueue } from './compound/update-queue.ts'
 import type { DatabaseGate } from './database/database-gate.ts'
 import type { CallDispatcher } from './dispatch/call-dispatcher.ts'
 import type { NearCacheReader } from './dispatch/near-cache-reader.ts'
@@ -26,6 +25,7 @@ import { type ValueSettings, valueSettings } from './values/settings.ts'
 import { isBuiltIn, withOwnBytes } from './values/value.ts'
 import type { WatchRegistry } from './watch/watch-registry.ts'
 import type { PendingMoments } from './tags/pending-moments.ts'
+import type { Transactions } from './transactions/transactions.ts'
 
 export interface QuorateCacheOptions extends ValueSettings {
   readonly runtime: ClientRuntime
@@ -42,7 +42,7 @@ export interface QuorateCacheOptions extends ValueSettings {
   readonly scopes: DeadlineScopes
   readonly waiters: Waiters
   readonly locks: Locks
-  readonly queue: UpdateQueue
+  readonly transactions: Transactions
   readonly watches: WatchRegistry
   readonly admin: Admin
   /** The consistency of reads that do not specify their own. */

@@ -39,7 +39,8 @@ export type {
   UpdateOptions,
 } from './api/options.ts'
 export type { InvalidateOptions, Tagging } from './api/tags.ts'
-export type { Change, ChangeCondition, Transacted } from './api/transaction.ts'
+export type { Change, ChangeCondition, Transacted } from './api/transact.ts'
+export type { Transaction, TransactionFunction, TransactionSetOptions } from './api/transaction.ts'
 export type { ConditionalResult, Entry, Scanned, Updated, Written } from './api/results.ts'
 export type { Watch, WatchEvent, WatchOptions, WatchTarget } from './api/watch.ts'
 export { isWriteRefused } from './calls/failures.ts'

@@ -19,7 +19,7 @@ import type {
 import { relaxedReadOf } from './api/read-options.ts'
 import type { ConditionalResult, Entry, Written } from './api/results.ts'
 import { type SetBody, setBody } from './api/set-body.ts'
-import { type Change, type Transacted, wireChanges } from './api/transaction.ts'
+import { type Change, type Transacted, wireChanges } from './api/transact.ts'
 import { checkedTtl } from './api/ttl.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
 import type { ReadBody } from './calls/operation-body.ts'

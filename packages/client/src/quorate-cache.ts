@@ -1,20 +1,13 @@
 // Implements the public `Client` interface: traces each call of the application, and hands it to the part that runs it.
 import assert from 'node:assert/strict'
-import {
-  classOption,
-  ENTRY_CLASS,
-  QuorateError,
-  requireAllKeys,
-  setRemovalKeeper,
-  type ShardMap,
-} from '@quorate/protocol'
+import { QuorateError, requireAllKeys, setRemovalKeeper, type ShardMap } from '@quorate/protocol'
 import { AnswerDecoder } from './answer-decoder.ts'
 import type { Admin } from './api/admin.ts'
 import type { Client, RedisDatabase } from './api/cache.ts'
 import type { ClientEvents, Health, Listener, NodeReport, TopologyView } from './api/cluster.ts'
 import type { Duration } from './api/duration.ts'
 import type { GetOrSetOptions, LoadContext, Loader } from './api/get-or-set-options.ts'
-import { keyBytes, keyName } from './api/key.ts'
+import { keyBytes } from './api/key.ts'
 import type { Keyspace, KeyspaceOptions } from './api/keyspace.ts'
 import { distinctEntries, distinctKeys } from './api/lists.ts'
 import type { LeadOptions, Lock, LockedWork, LockOptions } from './api/lock.ts'
@@ -40,12 +33,11 @@ import {
 import { PrefixedCache, checkedPrefix } from './api/prefixed-cache.ts'
 import type { ConditionalResult, Entry, Scanned, Updated, Written } from './api/results.ts'
 import type { InvalidateOptions } from './api/tags.ts'
-import type { Change, Transacted } from './api/transaction.ts'
+import type { Change, Transacted } from './api/transact.ts'
 import { ttlOf } from './api/ttl.ts'
 import { checkedTarget, type Watch, type WatchOptions, type WatchTarget } from './api/watch.ts'
 import { decodePolicyOf, keyspaceOptionsOf, type QuorateCacheOptions } from './cache-options.ts'
 import { clearKeys } from './clear-keys.ts'
-import { updateKey } from './compound/update.ts'
 import { flushDatabase } from './database/flush.ts'
 import type { DatabaseGate } from './database/database-gate.ts'
 import { DatabaseOperations } from './database/database-operations.ts'
@@ -55,7 +47,6 @@ import type { UserOperations } from './dispatch/user-operations.ts'
 import { KeyAccess } from './key-access.ts'
 import { KeyCalls, none } from './key-calls.ts'
 import { CLOSE_STEP_MS } from './limits.ts'
-import { countNever } from './fill/count-once.ts'
 import { delMany, getMany } from './many-keys.ts'
 import { traceCall, traceCompoundCall, type TracedMethod, traceScan } from './observe/call-tracing.ts'
 import { callChannel } from './observe/channels.ts'
@@ -70,21 +61,18 @@ import { scanValues } from './scan-values.ts'
 import { beforeClose, settled } from './settling.ts'
 import { TaggedReads } from './tagged-reads.ts'
 import { TaggedWrites } from './tagged-writes.ts'
-import type { Codec } from './values/codec.ts'
-import { withStoredForm } from './values/stringify.ts'
+import type { TransactionFunction } from './api/transaction.ts'
+import { UpdateCalls } from './update-calls.ts'
 
 export class QuorateCache extends RawCache implements Client {
   readonly admin: Admin
   readonly #options: QuorateCacheOptions
   readonly #operations: UserOperations
   readonly #keys: KeyCalls
-  readonly #codec: Codec
-  /** The codec as reads use it, with the options `bytes` and `frozen`. */
-  readonly #reader: Codec
   readonly #reads: TaggedReads
   readonly #tagged: TaggedWrites
   readonly #readThrough: ReadThrough
-  readonly #access: KeyAccess
+  readonly #updates: UpdateCalls
   readonly #removals: RemovalCalls
   #databases: Databases | null = null
   #closing: Promise<void> | null = null
@@ -93,17 +81,18 @@ export class QuorateCache extends RawCache implements Client {
     super(options)
     this.#options = options
     this.#operations = options.clientOperations
-    this.#codec = options.codec
     const policy = decodePolicyOf(options)
-    this.#reader = policy.codec
     const decoder = new AnswerDecoder(policy)
     this.#reads = new TaggedReads(options, decoder, policy)
     this.#tagged = new TaggedWrites(options, this.#reads)
     this.#keys = new KeyCalls(options, this.#reads, this.#tagged)
     this.#removals = new RemovalCalls(options, this.#keys)
-    this.#access = new KeyAccess(this.#keys, options.operations, decoder)
-    this.#readThrough = new ReadThrough(options, this.#access, this.#reads, policy.codec)
+    const access = new KeyAccess(this.#keys, options.operations, decoder)
+    this.#updates = new UpdateCalls(options, access, this.#tagged, policy.codec)
+    this.#readThrough = new ReadThrough(options, access, this.#reads, policy.codec)
     this.admin = options.admin
+    const { codec, tags, operations, transactions } = options
+    transactions.register(this, { codec, reader: policy.codec, hasTags: (tags?.length ?? 0) > 0, operations })
     setRemovalKeeper(this, (key, error) => this.#removals.keep(key, error))
   }
 
@@ -321,31 +310,24 @@ export class QuorateCache extends RawCache implements Client {
     change: (value: V | undefined) => V | undefined | PromiseLike<V | undefined>,
     options: UpdateOptions<Duration> = {},
   ): Promise<Updated<V>> {
-    return this.#compoundCall('update', key, options, () => this.#update(key, change, options))
+    return this.#compoundCall('update', key, options, () => this.#updates.update(key, change, options))
   }
 
-  #update<V>(
-    key: Key,
-    change: (value: V | undefined) => V | undefined | PromiseLike<V | undefined>,
-    options: UpdateOptions<Duration>,
-  ): Promise<Updated<V>> {
-    const { attempts, evict } = options
-    this.#tagged.refuseUntagged('update')
-    // Validate all options before `change` runs.
-    const checked = { ttl: ttlOf(options) || undefined, attempts, evict, [ENTRY_CLASS]: classOption(options) }
-    const timeoutMs = checkedTimeout(options.timeout, this.#options.timeoutMs)
-    const bytes = keyBytes(key)
-    const access = countNever(this.#access.of<V>(bytes, options), this.#options.calls.links.corrections)
-    const { scopes, queue, runtime } = this.#options
-    const update = {
-      name: keyName(bytes),
-      access,
-      change: withStoredForm(change, this.#codec, this.#reader),
-      options: checked,
-      queue,
-      timers: runtime.timers,
-    }
-    return scopes.run({ timeoutMs, signal: options.signal }, (scope) => updateKey(update, scope))
+  transaction<Result>(
+    fn: TransactionFunction<Result>,
+    options?: OperationOptions<Duration>,
+  ): Promise<Result> {
+    return this.#transaction(this, fn, options)
+  }
+
+  #transaction<Result>(
+    home: object,
+    fn: TransactionFunction<Result>,
+    options: OperationOptions<Duration> = none,
+  ): Promise<Result> {
+    return this.#compoundCall('transaction', undefined, options, () =>
+      this.#options.transactions.run(home, fn, options),
+    )
   }
 
   lock(name: Key, options?: LockOptions<Duration>): Promise<Lock>
@@ -397,7 +379,8 @@ export class QuorateCache extends RawCache implements Client {
       const keyspace: RedisDatabase['keyspace'] = (prefix, own) => cache.keyspace(prefix, own)
       // A keyspace has the methods of a database, but fixes the type of their values.
       const keys = cache.#prefixed('', undefined) as unknown as RedisDatabase
-      return Object.assign(keys, { number: database.number, keyspace })
+      const transaction: RedisDatabase['transaction'] = (fn, own) => cache.#transaction(keys, fn, own)
+      return Object.assign(keys, { number: database.number, keyspace, transaction })
     })
     return this.#databases.get(number)
   }

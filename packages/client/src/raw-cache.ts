@@ -1,6 +1,8 @@
 // The methods of a client that only Quorate's own packages call: the Redis port, the command line, the dashboard and the test cache.
 import {
   type AbortCheck,
+  type CommitInterceptor,
+  type CommitSwitch,
   type CopyAttempt,
   type ElectionWaits,
   type Program,
@@ -40,7 +42,7 @@ import { TagInspector } from './tag-inspector.ts'
 
 export abstract class RawCache
   extends CountingCache
-  implements RawClient, PageScanner, HistoryReader, TagChecker, OutageSwitch, Recounting
+  implements RawClient, PageScanner, HistoryReader, TagChecker, OutageSwitch, CommitSwitch, Recounting
 {
   readonly #options: QuorateCacheOptions
   readonly #operations: KeyOperations
@@ -152,6 +154,10 @@ export abstract class RawCache
     // A new connection gives up the near cache leases of the old one, for which the writes of other clients would wait.
     if (!calls.isClosed) for (const address of topology.seeds) calls.links.to(address)
     calls.breaker.endDeclaredOutage()
+  }
+
+  interceptCommits(interceptor: CommitInterceptor): void {
+    this.#options.transactions.interceptor = interceptor
   }
 
   protected closePrograms(): void {

@@ -1,10 +1,9 @@
 // Implements `scan`: hides the entries that a read would miss, fetches large values, and decodes (docs/guide/consistency.md, "Scans").
-import { expiryOf } from './answer-decoder.ts'
 import type { Duration } from './api/duration.ts'
 import { keyText, prefixBytes } from './api/key.ts'
 import { namedError } from './api/named-error.ts'
 import { checkedLimit, checkedSlots, checkedTimeout, type Key, type ScanOptions } from './api/options.ts'
-import type { Scanned } from './api/results.ts'
+import { expiryOf, type Scanned } from './api/results.ts'
 import { checkedOnUnreadable, decodedKey, reportUnreadable, withKey } from './api/unreadable.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
 import { isUncacheable } from './calls/failures.ts'

@@ -1,7 +1,7 @@
 // Every option of `set` has the same effect on each path through the client, the codec and the shard. Each path has code of its own,
 // because the fast path allocates nothing and a large value is written by a program. A new option changes these files:
 //
-// - client/src: api/options.ts, api/set-body.ts, api/transaction.ts, and dispatch/large-values.ts
+// - client/src: api/options.ts, api/set-body.ts, api/transact.ts, and dispatch/large-values.ts
 // - protocol/src: large-value-program.ts, and in section/ command-flags.ts, command-layout.ts, command-cursor.ts and transaction.ts
 // - state-machine/src/apply: apply-set.ts and execute.ts
 // - redis-commands/src: strings/native-values.ts

@@ -24,8 +24,9 @@ import type {
 } from './options.ts'
 import type { ConditionalResult, Entry, Scanned, Updated, Written } from './results.ts'
 import type { Tagging } from './tags.ts'
-import type { Change, Transacted } from './transaction.ts'
+import type { Change, Transacted } from './transact.ts'
 import type { Watch, WatchOptions, WatchTarget } from './watch.ts'
+import type { TransactionFunction } from './transaction.ts'
 
 // Declares the types for `await using` exactly as `@types/node` does, so that programs without that package also compile.
 declare global {
@@ -99,12 +100,20 @@ export interface Cache extends AsyncDisposable, Counting, Locking, Tagging {
   /**
    * Applies several changes atomically, for example `[{ op: 'set', key, value }, { op: 'del', key: other, ifVersion }]`. If a condition
    * fails, nothing changes and `applied` is false. The keys must share a slot, so give them the same hash tag, as in `{user7}name`. Rejects
-   * with `ARGUMENT_INVALID` if they do not, and with `MIXED_VERSIONS` while a node is too old for transactions.
+   * with `ARGUMENT_INVALID` if they do not. To write what depends on a read, use `transaction`.
    */
   transact(
     changes: Iterable<Change<unknown, Duration>>,
     options?: OperationOptions<Duration>,
   ): Promise<Transacted>
+  /**
+   * Runs `fn`, applies its writes atomically, and resolves with its result. Transactions are strictly serializable: if a key that `fn` has
+   * read changes first, `fn` starts over, until `timeout` ends. All keys must share a slot, as those of a database do.
+   *
+   * If `fn` throws, nothing is written, and the call rejects with that error. If the commit may have been applied, the call rejects with
+   * the outcome `unknown`, and `fn` does not run again. Every other failure is `not-done`.
+   */
+  transaction<Result>(fn: TransactionFunction<Result>, options?: OperationOptions<Duration>): Promise<Result>
   /**
    * Reads any number of keys within one `timeout`, and resolves with the keys that exist. Each key is read separately, so the result is not
    * a snapshot. Rejects if any key could not be read.
@@ -234,7 +243,7 @@ export interface Client extends Cache {
 
 /**
  * The operations of {@link Cache} on the keys of one database of the Redis port. All its keys share a slot, so any of them can change
- * together in `transact`.
+ * together in a `transaction`.
  *
  * Every write counts as `evict: false`, so only the database's own policy can evict an entry. In a full database, a write rejects with
  * `OVERLOADED` without waiting for its `timeout`. Until an upgrade to this release is finalized, `incr`, `limit`, the change `replace` and

@@ -25,7 +25,7 @@ import type {
 } from './options.ts'
 import type { ConditionalResult, Entry, Scanned, Updated, Written } from './results.ts'
 import type { Tagging } from './tags.ts'
-import type { Change, Transacted } from './transaction.ts'
+import type { Change, Transacted } from './transact.ts'
 import type { Watch, WatchOptions, WatchTarget } from './watch.ts'
 
 /** Options of {@link Cache.keyspace}. */

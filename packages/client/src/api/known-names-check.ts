@@ -25,7 +25,7 @@ import type {
   UpdateOptions,
 } from './options.ts'
 import type { InvalidateOptions } from './tags.ts'
-import type { Change } from './transaction.ts'
+import type { Change } from './transact.ts'
 import type { WatchOptions } from './watch.ts'
 
 type NameOf<Union> = Union extends unknown ? keyof Union : never

@@ -15,7 +15,7 @@ export function callbackError(error: unknown): unknown {
 }
 
 /** The client throws no subclass, so one comes from the application, for example from its codec. */
-const isClientError = (error: unknown): error is QuorateError =>
+export const isClientError = (error: unknown): error is QuorateError =>
   error instanceof QuorateError && error.constructor === QuorateError && !callbackErrors.has(error)
 
 /** Returns a copy of the error that names the call. The original may reach other calls too, for example after a shared lookup of a tag. */

@@ -50,6 +50,8 @@ export type CheckedCall =
   | 'status'
   | 'touch'
   | 'transact'
+  | 'transaction'
+  | 'tx.set'
   | 'update'
   | 'watch'
   | `the change ${'check' | 'del' | 'persist' | 'replace' | 'set' | 'touch'}`
@@ -142,6 +144,11 @@ const optionRules: Readonly<Record<CheckedCall, OptionRule>> = {
   lock: LOCK,
   lead: LOCK,
   transact: rule(ALL, { advice: 'put a condition, ttl or evict into the change that it concerns' }),
+  transaction: rule(ALL, { advice: 'pass ttl and evict to tx.set, and test conditions in the function' }),
+  'tx.set': rule([...CONDITIONS, 'tags'], {
+    takesTtl: true,
+    advice: 'a transaction stores no tags, and its function tests conditions with tx.get',
+  }),
   'the change set': rule(['tags'], { takesTtl: true, advice: 'a transaction stores no tags; use set' }),
   'the change replace': rule(['ttl', 'evict', 'tags'], { advice: KEEPS }),
   'the change touch': rule(['evict', 'tags'], { takesTtl: true, advice: KEEPS }),

@@ -35,7 +35,7 @@ import {
 } from './options.ts'
 import type { ConditionalResult, Entry, Scanned, Updated, Written } from './results.ts'
 import type { InvalidateOptions } from './tags.ts'
-import { type Change, type Transacted, TTL_IF_CREATED } from './transaction.ts'
+import { type Change, type Transacted, TTL_IF_CREATED } from './transact.ts'
 import { checkedTarget, unprefixedWatch, type Watch, type WatchOptions, type WatchTarget } from './watch.ts'
 
 /** @throws QuorateError `KEY_INVALID`, `not-done`, for a prefix that no key can begin with. */
@@ -45,7 +45,16 @@ export function checkedPrefix(prefix: string): void {
 
 type DataCache = Omit<
   Cache,
-  'admin' | 'close' | 'status' | 'health' | 'topology' | 'on' | 'keyspace' | 'database' | symbol
+  | 'admin'
+  | 'close'
+  | 'status'
+  | 'health'
+  | 'topology'
+  | 'on'
+  | 'keyspace'
+  | 'database'
+  | 'transaction'
+  | symbol
 > & {
   clearPrefix(prefix: string, options?: OperationOptions<Duration>): Promise<number>
 }
@@ -54,6 +63,14 @@ interface KeyspaceSettings {
   readonly prefix: string
   /** Empty outside a database. */
   readonly databasePrefix: string
+  readonly ttl: number | undefined
+}
+
+export interface ResolvedKey {
+  /** The cache that has the keyspace's other settings. */
+  readonly cache: object
+  /** The stored key. */
+  readonly key: Key
   readonly ttl: number | undefined
 }
 
@@ -81,6 +98,11 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     this.#prefixBytes = encodeKey(this.#stored)
     this.#ttl = ttl
     setRemovalKeeper(this, (key, error) => keepRemoval(cache, this.#key(key), error))
+  }
+
+  /** Returns what a transaction needs to know of a key in the keyspace. */
+  static resolve<Value>(keyspace: PrefixedCache<Value>, key: Key): ResolvedKey {
+    return { cache: keyspace.#cache, key: keyspace.#key(key), ttl: keyspace.#ttl }
   }
 
   // Not `async`, because that would double the cost of a near cache hit. This is safe because neither `#key` nor the cache's `get` throws.

@@ -66,3 +66,8 @@ export interface Updated<Value = unknown> {
   /** Value of the entry as it is now; undefined if there is none. */
   readonly value: Value | undefined
 }
+
+/** Returns the user-facing expiry fields of an entry. `expiresAt` is 0 if it never expires, and `t` is the log clock time of the read. @internal */
+export function expiryOf(expiresAt: number, t: number): Pick<Entry, 'expiresAt' | 'ttl'> {
+  return expiresAt === 0 ? { expiresAt: undefined } : { expiresAt, ttl: expiresAt - t }
+}

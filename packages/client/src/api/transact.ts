@@ -1,4 +1,4 @@
-// Transactions (atomic changes to several keys): the public types and their conversion to the wire format.
+// The changes of `transact`: their public types, their limits, and their conversion to the wire format.
 import {
   classOption,
   type TransactionChange,
@@ -54,9 +54,20 @@ export interface Transacted {
 /**
  * The maximum total size of a transaction's keys and values, chosen so that they fit in one request section with their encoding overhead.
  */
-const BYTES_MAX = 3_000_000
+export const TRANSACTION_BYTES_MAX = 3_000_000
 
-const HINT = 'give the keys the same hash tag in braces: {user7}name, {user7}mail'
+export const severalSlots = (): QuorateError =>
+  argumentInvalid(
+    'the keys of a transaction must all be in one slot',
+    'use the keys of one database, such as cache.database(0), or give the keys the same hash tag in braces: {user7}name, {user7}mail',
+  )
+
+export const tooManyBytes = (got: number | string): QuorateError =>
+  new QuorateError(
+    'VALUE_TOO_LARGE',
+    'not-done',
+    `a transaction may have at most ${TRANSACTION_BYTES_MAX} bytes of keys and values, got ${got}`,
+  )
 
 /**
  * Validates and encodes the changes, and returns them in wire order (sorted by key).
@@ -64,17 +75,7 @@ const HINT = 'give the keys the same hash tag in braces: {user7}name, {user7}mai
  */
 export function wireChanges(changes: Iterable<Change<unknown, Duration>>, codec: Codec): TransactionChange[] {
   // Copy each encoded value, because a codec may reuse its output buffer.
-  const wanted = [...changes].map((change) => copied(wireChange(change, codec)))
-  if (wanted.length === 0 || wanted.length > limits.sectionCommands)
-    throw argumentInvalid(
-      `a transaction must have 1 to ${limits.sectionCommands} changes, got ${wanted.length}`,
-    )
-  const bytes = wanted.reduce((sum, change) => sum + bytesOf(change), 0)
-  if (bytes > BYTES_MAX) {
-    const message = `a transaction may have at most ${BYTES_MAX} bytes of keys and values, got ${bytes}`
-    throw new QuorateError('VALUE_TOO_LARGE', 'not-done', message)
-  }
-  wanted.sort((one, other) => Buffer.compare(one.key, other.key))
+  const wanted = inWireOrder([...changes].map((change) => copied(wireChange(change, codec))))
   const [first] = wanted
   for (const [at, { key }] of wanted.entries()) {
     const before = wanted[at - 1]
@@ -84,10 +85,20 @@ export function wireChanges(changes: Iterable<Change<unknown, Duration>>, codec:
         'transact',
         key,
       )
-    if (first !== undefined && slotOf(key) !== slotOf(first.key))
-      throw argumentInvalid('the keys of a transaction must all be in one slot', HINT)
+    if (first !== undefined && slotOf(key) !== slotOf(first.key)) throw severalSlots()
   }
   return wanted
+}
+
+/** @throws QuorateError `ARGUMENT_INVALID` or `VALUE_TOO_LARGE`, `not-done`, if they exceed a limit. */
+export function inWireOrder(wanted: readonly TransactionChange[]): TransactionChange[] {
+  if (wanted.length === 0 || wanted.length > limits.sectionCommands)
+    throw argumentInvalid(
+      `a transaction must have 1 to ${limits.sectionCommands} changes, got ${wanted.length}`,
+    )
+  const bytes = wanted.reduce((sum, change) => sum + bytesOf(change), 0)
+  if (bytes > TRANSACTION_BYTES_MAX) throw tooManyBytes(bytes)
+  return wanted.toSorted((one, other) => Buffer.compare(one.key, other.key))
 }
 
 const copied = (change: TransactionChange): TransactionChange =>

@@ -26,7 +26,7 @@ import type { Age, AppliedAnswer, Failure } from './outcome.ts'
 import type { Abandoned, Session } from './session.ts'
 import type { QueueEntry, WindowedWrite, WriteWindow } from './write-window.ts'
 import type { PrecedingCommands } from '../api/command-sequence.ts'
-import type { OperationBody } from './operation-body.ts'
+import type { OperationBody, SnapshotRead } from './operation-body.ts'
 import type { KeyPlace } from './key-queues.ts'
 
 /** The maximum number of a transaction's keys that an error message lists. */
@@ -83,6 +83,10 @@ export abstract class Call implements DraftOwner {
   extraOffsets: readonly number[] = NO_DRAFT.extraOffsets
   /** Commands that are sent just before the call's own command, or null if there are none. */
   before: PrecedingCommands | null = null
+  /** Null unless the call is a read of a transaction. */
+  snapshot: SnapshotRead | null = null
+  /** The number of changes of a `transact`; 0 for other calls. */
+  changes = 0
   done = false
   /** The call waits for the end of a backoff, or for the answer to its newest attempt. */
   phase: 'new' | 'backoff' | 'attempt' = 'new'
@@ -247,14 +251,12 @@ export abstract class Call implements DraftOwner {
   /** Describes the call's keys for an error message, with a leading space. Returns an empty string if the call has no key. */
   target(quote: (key: Uint8Array) => string): string {
     if (this.length === 0) return ''
-    const isTransaction = this.op === 'transact'
-    const stored = isTransaction
-      ? keysOfTransactionDraft(this)
-      : [keyOfDraft(this, this.op === 'get' ? 'read' : 'write')]
+    const several = this.op === 'transact' ? keysOfTransactionDraft(this) : this.snapshot?.keys
+    const stored = several ?? [keyOfDraft(this, this.op === 'get' ? 'read' : 'write')]
     // The user never wrote such a key, so neither its prefix nor `error.key` would show the cause.
     if (stored.every(isTagStateKey)) return ' the state of tags; set tagScope to a prefix of the token'
     const keys = [...new Set(stored.map(quote))]
-    if (!isTransaction) return ` the key ${keys.join('')}`
+    if (several === undefined) return ` the key ${keys.join('')}`
     const more = keys.length > KEYS_NAMED_MAX ? ' and more' : ''
     return ` all of the keys ${keys.slice(0, KEYS_NAMED_MAX).join(', ')}${more}`
   }
@@ -265,6 +267,7 @@ export abstract class Call implements DraftOwner {
   /** Receives the answers to all commands but the last, just before that command's answer. */
   precedingAnswered(answers: readonly Answer[]): void {
     if (this.before !== null) this.before.answers = answers
+    if (this.snapshot !== null) this.snapshot.answers = answers
   }
 
   /** Completes the call with an answer. Exactly one of `applied` and `failed` is called, once, after `done` is set. */
@@ -365,6 +368,8 @@ export class Request implements Alarm<CallAlarm> {
   mapEpoch = 0
   /** How many calls still wait for an answer. */
   #waiting = 0
+  /** The changes of all transactions that have joined. A shard applies a request in one turn, so they have the limit of commands. */
+  #changes = 0
 
   constructor(
     destination: Destination,
@@ -386,6 +391,7 @@ export class Request implements Alarm<CallAlarm> {
       this.state === 'queued' &&
       this.calls[0]?.needsClassesLevel === call.needsClassesLevel &&
       this.commands + call.commands <= limits.sectionCommands &&
+      this.#changes + call.changes <= limits.sectionCommands &&
       this.draftBytes + call.length + REQUEST_HEAD_BYTES_MAX <= limits.entryBytes
     )
   }
@@ -394,6 +400,7 @@ export class Request implements Alarm<CallAlarm> {
     this.calls.push(call)
     this.draftBytes += call.length
     this.commands += call.commands
+    this.#changes += call.changes
     this.timeoutMs = Math.max(this.timeoutMs, call.timeoutMs)
   }
 

@@ -52,6 +52,8 @@ export class Drafts {
 
   /** Encodes the key and value into a chunk, so the caller may modify its arrays afterwards. `group` only selects the chunk. */
   write(owner: DraftOwner, group: GroupId, key: Uint8Array, body: OperationBody): void {
+    if (body.op === 'get' && body.snapshot !== undefined)
+      return this.writeKeys(owner, group, body.snapshot.keys)
     const before = 'before' in body ? body.before.commands : null
     const extraOffsets = before === null ? NO_DRAFT.extraOffsets : endsOf(key, before)
     const last = before === null ? 0 : (extraOffsets.at(-1) ?? 0)

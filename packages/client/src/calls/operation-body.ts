@@ -1,6 +1,6 @@
 // The body of an operation: the read or write to perform on its key.
 import type { TransactionChange, CommandBody, RelaxedRead } from '@quorate/protocol'
-import { isKeyCommand } from '@quorate/protocol'
+import { type Answer, isKeyCommand } from '@quorate/protocol'
 import type { CommandSequence } from '../api/command-sequence.ts'
 import type { Key } from '../api/options.ts'
 
@@ -18,6 +18,15 @@ export interface ReadBody {
   readonly keepsHead?: boolean
   /** If true, the answer may have only the header of the value. Such an answer must never enter the near cache. */
   readonly isHeaderRead?: boolean
+  readonly snapshot?: SnapshotRead
+}
+
+/** A linearizable read of several keys of one slot. They travel in one request, so the answers show one moment. */
+export interface SnapshotRead {
+  /** The last one is the key of the operation. */
+  readonly keys: readonly Uint8Array[]
+  /** The answers for the other keys. Set just before the call receives the last answer. */
+  answers: readonly Answer[]
 }
 
 export const methodOf = (body: OperationBody): string =>
@@ -25,7 +34,7 @@ export const methodOf = (body: OperationBody): string =>
 
 /** A transaction is routed by its first key, but no single key of it fails. */
 export const singleKeyOf = (body: OperationBody, key: Key): Key | undefined =>
-  body.op === 'transact' ? undefined : key
+  body.op === 'transact' || (body.op === 'get' && body.snapshot !== undefined) ? undefined : key
 
 export const isStaleRead = (how: RelaxedRead | null): boolean => how?.consistency === 'stale'
 

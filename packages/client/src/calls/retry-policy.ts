@@ -84,10 +84,14 @@ export const mayConcernOnePart = ({ code, reason }: Failure): boolean =>
 
 /** Whether the refusal ends a call that has no open attempt. */
 export const endsCall = (call: Call, failure: Failure): boolean =>
-  isFinal(failure.code) || (call.isShared && mayConcernOnePart(failure)) || isFullFor(call, failure)
+  isFinal(failure.code) || (call.isShared && mayConcernOnePart(failure)) || neverFits(call, failure)
 
-const isFullFor = (call: Call, { reason }: Pick<Failure, 'code' | 'reason'>): boolean =>
-  reason === 'protected_entries' && call.failsWhenFull
+const neverFits = (call: Call, { reason }: Pick<Failure, 'code' | 'reason'>): boolean =>
+  reason === 'protected_entries' ? call.failsWhenFull : reason === 'read_too_large' && call.snapshot !== null
+
+/** Whether the call should leave its batch, because a shard that has no room for a transaction refuses the whole request. */
+export const mayBlockOthers = (call: Call, { reason }: Failure): boolean =>
+  call.op === 'transact' && (reason === 'eviction' || reason === 'protected_entries')
 
 /**
  * Returns the delay before a call's next attempt. The delay doubles with each failed round of connecting to all nodes, or with each further
@@ -111,7 +115,7 @@ export function mayConcernAnotherCall(
   call: Call,
   request: Request,
 ): boolean {
-  return (refusal.code === 'NOT_ALLOWED' || isFullFor(call, refusal)) && request.commands > call.commands
+  return (refusal.code === 'NOT_ALLOWED' || neverFits(call, refusal)) && request.commands > call.commands
 }
 
 /**

@@ -2,7 +2,7 @@
 import type { EntryClassOption, Value } from '@quorate/protocol'
 import type { EvictOption, OperationOptions, TagOptions, TtlOption } from '../api/options.ts'
 import type { ConditionalResult } from '../api/results.ts'
-import type { Transacted } from '../api/transaction.ts'
+import type { Transacted } from '../api/transact.ts'
 
 export interface KeyState<V = unknown> {
   /** Version of the entry; 0 if there is none. */

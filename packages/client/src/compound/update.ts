@@ -4,14 +4,7 @@ import { argumentInvalid } from '../api/argument-invalid.ts'
 import { callbackError } from '../api/named-error.ts'
 import type { UpdateOptions } from '../api/options.ts'
 import type { ConditionalResult, Updated } from '../api/results.ts'
-import {
-  UPDATE_ATTEMPTS_DEFAULT,
-  UPDATE_ATTEMPTS_MAX,
-  UPDATE_PAUSE_MS,
-  UPDATE_IMMEDIATE_ATTEMPTS,
-  UPDATE_TICKET_MS,
-} from '../limits.ts'
-import type { ClientRuntime } from '../runtime.ts'
+import { UPDATE_ATTEMPTS_DEFAULT, UPDATE_ATTEMPTS_MAX } from '../limits.ts'
 import type { KeyState, KeyHandle } from './key-handle.ts'
 import type { DeadlineScope } from './deadline-scope.ts'
 import type { UpdateTicket, UpdateQueue } from './update-queue.ts'
@@ -22,7 +15,6 @@ export interface Update<V> {
   readonly change: (value: V | undefined) => V | undefined | PromiseLike<V | undefined>
   readonly options: UpdateOptions & EntryClassOption
   readonly queue: UpdateQueue
-  readonly timers: ClientRuntime['timers']
 }
 
 /**
@@ -32,7 +24,7 @@ export interface Update<V> {
 export async function updateKey<V>(update: Update<V>, scope: DeadlineScope): Promise<Updated<V>> {
   const { name, access, options, queue } = update
   const attempts = checkedAttempts(options.attempts)
-  const ticket = await queue.take(name, scope)
+  const ticket = await queue.take(new Map([[name, true]]), scope)
   try {
     for (let attempt = 1; ; attempt += 1) {
       const startedAt = scope.now
@@ -42,10 +34,7 @@ export async function updateKey<V>(update: Update<V>, scope: DeadlineScope): Pro
       const written = await write(access, seen, value, options, scope)
       if (written.applied) return { applied: true, version: written.version, value }
       if (attempt >= attempts) throw conflict(attempts)
-      ticket.conflicted(scope.now - startedAt)
-      // The first retries do not pause. Otherwise another client that updates back to back would always win.
-      const pauseMs = UPDATE_PAUSE_MS * Math.max(0, attempt - UPDATE_IMMEDIATE_ATTEMPTS)
-      await scope.pause(0, Math.min(pauseMs, scope.remainingMs))
+      await ticket.backOff(scope.now - startedAt, scope)
     }
   } finally {
     ticket.release()
@@ -114,16 +103,12 @@ async function applyTtl(
 const ttlLeft = ({ expiresAt, t }: KeyState): number | undefined =>
   expiresAt === 0 ? undefined : Math.max(1, Math.ceil(expiresAt - t))
 
-/**
- * Calls the user's function. If it is slow, or itself awaits an update of the same key, a timer releases the ticket so that the next update
- * can run concurrently.
- */
 async function callUpdater<V>(
-  { change, timers }: Pick<Update<V>, 'change' | 'timers'>,
+  { change }: Update<V>,
   value: V | undefined,
   ticket: UpdateTicket,
 ): Promise<V | undefined> {
-  const timer = timers.after(UPDATE_TICKET_MS, () => ticket.release())
+  const timer = ticket.releaseIfSlow()
   try {
     return await change(value)
   } catch (error) {

@@ -10,7 +10,6 @@ import { checkedConsistency } from '../api/read-options.ts'
 import { checkedRetryInvalidations, checkedTagScope } from '../api/tags.ts'
 import { PendingWork } from '../calls/pending-work.ts'
 import { DeadlineScopes } from '../compound/deadline-scope.ts'
-import { UpdateQueue } from '../compound/update-queue.ts'
 import { CallDispatcher } from '../dispatch/call-dispatcher.ts'
 import { LargeValues } from '../dispatch/large-values.ts'
 import { NearCacheReader } from '../dispatch/near-cache-reader.ts'
@@ -34,6 +33,7 @@ import { createDefaultRuntime, processName } from './default-runtime.ts'
 import { fromEnvironment } from './environment.ts'
 import { parseTarget, type ConnectTarget } from './target.ts'
 import { PendingMoments } from '../tags/pending-moments.ts'
+import { Transactions } from '../transactions/transactions.ts'
 
 /**
  * Connects to the cluster at `QUORATE_ENDPOINTS`, by default to `quorate dev`. Token, TLS and timeout come from the same variables as for
@@ -136,7 +136,7 @@ async function connectTo(
     scopes,
     waiters: new Waiters(runtime, work),
     locks: new Locks({ runtime, topology, links: calls.links, events, work, timeoutMs, holder }),
-    queue: new UpdateQueue(),
+    transactions: new Transactions({ runtime, scopes, corrections: calls.links.corrections, timeoutMs }),
     watches: new WatchRegistry({ runtime, topology, links: calls.links, operations, events }),
     admin: new ClusterAdmin({ runtime, links: calls.links, topology, scopes, timeoutMs }, operations),
     ...values,

@@ -21,6 +21,7 @@ import {
   backoffMs,
   endsCall,
   mayBeTooLarge,
+  mayBlockOthers,
   mayConcernAnotherCall,
   retriesImmediately,
   type RetryAction,
@@ -384,6 +385,7 @@ export class CallDispatcher
       mayBeTooLarge(failure, leader, this.now - request.sentAt)
     )
       call.isUnbatched = true
+    if (mayBlockOthers(call, failure)) call.isUnbatched = true
     if (call.openAttempts === 0 && endsCall(call, failure) && reaction !== 'again')
       return this.fail(call, failure)
     // Only a later write, such as a delete, can make room for this one, which therefore queues again behind the waiting writes.

@@ -14,6 +14,7 @@ import type { ProgramCall } from '../calls/program-call.ts'
 import type { Topology } from '../route/topology.ts'
 import type { CachedValue } from '../values/cached-value.ts'
 import { isLargeHead } from '../values/large-value.ts'
+import { tooManyBytes } from '../api/transact.ts'
 
 /** Notified when a call ends, before the call's promise settles. */
 export interface CallOwner {
@@ -119,6 +120,8 @@ export class UserCall extends Call {
     this.stopListening?.()
     this.#owner.failed(this, failure, outcome)
     const reject = (error: Error): void => this.#reject(nameInPlace(error, this.#method, this.#key))
+    if (failure.reason === 'read_too_large' && failure.code === 'OVERLOADED')
+      return reject(tooManyBytes('more than one answer can hold'))
     const database = databaseIn(this.options)
     if (database === undefined || failure.reason !== 'protected_entries' || outcome !== 'not-done')
       reject(errorOf(failure, outcome))

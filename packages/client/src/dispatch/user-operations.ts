@@ -1,17 +1,7 @@
 // Starts user operations within the client's in-flight limits, and notifies observers when they end.
 import assert from 'node:assert/strict'
-import {
-  type GroupId,
-  type Outcome,
-  type Program,
-  keyOfDraft,
-  limits,
-  slotOf,
-  withoutDatabase,
-} from '@quorate/protocol'
+import { type GroupId, type Outcome, type Program, keyOfDraft, limits, slotOf } from '@quorate/protocol'
 import type { Duration } from '../api/duration.ts'
-import { databaseIn } from '../api/in-database.ts'
-import { isRepeat } from '../api/is-repeat.ts'
 import { keyBytes, borrowKeyBytes } from '../api/key.ts'
 import { nameInPlace, withNamedRejection } from '../api/named-error.ts'
 import { type Key, type OperationEvent, type OperationOptions, checkedTimeout } from '../api/options.ts'
@@ -49,6 +39,7 @@ import type { NearCacheReader, NearCacheHit } from './near-cache-reader.ts'
 import { type AnswerMapper, type CallOwner, UserCall } from './user-call.ts'
 import { UNORDERED, type UnorderedOption } from '../api/unordered.ts'
 import type { ReservedPlaces, WriteOrder } from '../calls/write-order.ts'
+import { Observers } from './observers.ts'
 
 export interface UserOperationsDeps {
   readonly calls: CallDispatcher
@@ -86,10 +77,9 @@ export class UserOperations implements CallOwner {
   readonly #large: LargeValues
   readonly #drafts: Drafts
   readonly #topology: Topology
-  readonly #events: Events
   readonly #timeoutMs: number
   readonly #memory: NearCacheReader | null
-  readonly #observer: ((event: OperationEvent) => void) | undefined
+  readonly #observers: Observers
   /** Total size of the keys and values of all operations in flight. */
   #bytes = 0
   /** The number of operations in flight. */
@@ -106,10 +96,9 @@ export class UserOperations implements CallOwner {
     this.#large = options.large
     this.#drafts = options.calls.drafts
     this.#topology = options.topology
-    this.#events = options.events
     this.#timeoutMs = options.timeoutMs
     this.#memory = options.memory
-    this.#observer = options.observer
+    this.#observers = new Observers(options.observer, options.events)
     options.calls.deadlines.onTurnEnd = (delayMs) => this.#endTurn(delayMs)
   }
 
@@ -215,7 +204,7 @@ export class UserOperations implements CallOwner {
     options: OperationOptions<Duration>,
     map: AnswerMapper<T>,
   ): T {
-    if (this.#hasObserver(options)) {
+    if (this.#observers.has(options)) {
       const { position, result } = copyOf(answer)
       const { group } = cached
       const event = {
@@ -228,7 +217,7 @@ export class UserOperations implements CallOwner {
         result,
         attempts: 0,
       } as const
-      this.#notifyObservers(options, age === undefined ? event : { ...event, age })
+      this.#observers.notify(options, age === undefined ? event : { ...event, age })
     }
     return map(answer, age, age === undefined ? cached : undefined, options)
   }
@@ -273,8 +262,11 @@ export class UserOperations implements CallOwner {
     const bytes = key.byteLength + valueBytesOf(body)
     const refusal = isAborted ? aborted(signal) : this.#refusal(bytes, isCleanup)
     if (refusal !== null) {
-      if (this.#hasObserver(options))
-        this.#notifyObservers(options, failedEvent(body.op, new Uint8Array(key), refusal.code, 'not-done', 0))
+      if (this.#observers.has(options))
+        this.#observers.notify(
+          options,
+          failedEvent(body.op, new Uint8Array(key), refusal.code, 'not-done', 0),
+        )
       return Promise.reject(
         nameInPlace(errorOf(refusal, 'not-done'), methodOf(body), singleKeyOf(body, given)),
       )
@@ -284,8 +276,7 @@ export class UserOperations implements CallOwner {
     const call = new UserCall(given, body, now, timeoutMs, this, options, map)
     if (body.op === 'get') this.#describeRead(call, given, body, now)
     else call.isConditional = isConditional(body)
-    // A transaction travels alone, because a shard that has no capacity for its changes refuses the whole request.
-    call.isUnbatched = body.op === 'transact'
+    if (body.op === 'transact') call.changes = body.changes.length
     call.pins = 'evict' in body && body.evict === false
     if ('before' in body) call.before = body.before
     call.slot = slotOf(key)
@@ -319,10 +310,11 @@ export class UserOperations implements CallOwner {
   #describeRead(
     call: UserCall,
     key: Key,
-    { how, isNear, keepsHead, isHeaderRead }: ReadBody,
+    { how, isNear, keepsHead, isHeaderRead, snapshot }: ReadBody,
     now: number,
   ): void {
     call.how = how
+    if (snapshot !== undefined) call.snapshot = snapshot
     call.fetchesLarge = keepsHead !== true
     if (isHeaderRead === true) call.isHeaderRead = true
     else if (isNear && this.#memory !== null)
@@ -347,13 +339,7 @@ export class UserOperations implements CallOwner {
   applied(call: UserCall, answer: AppliedAnswer, group: GroupId, age: Age): void {
     this.#operationEnded(call.generation)
     this.#bytes -= call.bytes
-    const { op, options, attempts } = call
-    if (this.#hasObserver(options)) {
-      const { position, result } = answer
-      const key = keyOfDraft(call, call.op === 'get' ? 'read' : 'write')
-      const event = { op, key, outcome: 'ok', code: null, group, position, result, attempts } as const
-      this.#notifyObservers(options, age === undefined ? event : { ...event, age })
-    }
+    if (this.#observers.has(call.options)) this.#observers.applied(call, answer, group, age)
     this.#drafts.release(call)
   }
 
@@ -362,14 +348,10 @@ export class UserOperations implements CallOwner {
     this.#large.read(call, { key: keyOfDraft(call, 'read'), version, age })
   }
 
-  failed(call: UserCall, { code }: Failure, outcome: Outcome): void {
+  failed(call: UserCall, failure: Failure, outcome: Outcome): void {
     this.#operationEnded(call.generation)
     this.#bytes -= call.bytes
-    const { op, options, attempts } = call
-    if (this.#hasObserver(options)) {
-      const key = keyOfDraft(call, call.op === 'get' ? 'read' : 'write')
-      this.#notifyObservers(options, failedEvent(op, key, code, outcome, attempts))
-    }
+    if (this.#observers.has(call.options)) this.#observers.failed(call, failure, outcome)
     this.#drafts.release(call)
   }
 
@@ -386,7 +368,7 @@ export class UserOperations implements CallOwner {
     const end = await this.#endOf(call, options.signal)
     const { attempts } = call
     if ('failure' in end) {
-      this.#notifyObservers(
+      this.#observers.notify(
         options,
         failedEvent('scan', request.prefix, end.failure.code, end.outcome, attempts),
       )
@@ -407,7 +389,7 @@ export class UserOperations implements CallOwner {
       result,
       slots: section.slots,
     } as const
-    this.#notifyObservers(options, { ...event, attempts })
+    this.#observers.notify(options, { ...event, attempts })
     return { page: pageIn(result), section, t: position.t, version: position.version }
   }
 
@@ -473,24 +455,6 @@ export class UserOperations implements CallOwner {
     if (this.#count >= OUTSTANDING_OPERATIONS_MAX || this.#bytes + bytes > OUTSTANDING_BYTES_MAX)
       return clientOverloaded(this.#count, this.#bytes)
     return null
-  }
-
-  #hasObserver(options: OperationOptions<Duration>): boolean {
-    return this.#observer !== undefined || options.observer !== undefined
-  }
-
-  /** Calls the observers. Their exceptions are caught, so that this operation and the others in the same frame still settle. */
-  #notifyObservers(options: OperationOptions<Duration>, stored: OperationEvent): void {
-    const database = databaseIn(options)?.number
-    const own = database === undefined ? stored : { ...stored, key: withoutDatabase(stored.key), database }
-    const event: OperationEvent = isRepeat(options) ? { ...own, isRepeat: true } : own
-    for (const observer of [this.#observer, options.observer]) {
-      try {
-        observer?.(event)
-      } catch (error) {
-        this.#events.emit('error', { error })
-      }
-    }
   }
 }
 

@@ -34,6 +34,7 @@ export interface CallTrace {
     | 'status'
     | 'touch'
     | 'transact'
+    | 'transaction'
     | 'update'
   /** The key, the name of the lock or the prefix, as bytes and with the keyspace's prefix. Missing if the call has no single key. */
   readonly 'quorate.key'?: Uint8Array

@@ -70,6 +70,11 @@ export class AfterRemovals implements KeyOperations {
     options: Options,
     map: AnswerMapper<T>,
   ): Promise<T> {
+    if (body.op === 'get' && body.snapshot !== undefined) {
+      const pending = body.snapshot.keys.flatMap((one) => this.#removals.find(one) ?? [])
+      const read = (rest: Options): Promise<T> => this.#operations[method](key, body, rest, map)
+      return pending.length === 0 ? read(options) : this.#readAfter(pending, options, read)
+    }
     const removal = isRepeat(options) ? undefined : this.#removals.find(key)
     if (removal !== undefined && body.op === 'get') {
       // The removal has a copy of the key, and the caller may modify its own array meanwhile.

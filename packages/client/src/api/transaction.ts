@@ -1,0 +1,49 @@
+// The public types of `transaction`.
+import type { Duration } from './duration.ts'
+import type { Keyspace } from './keyspace.ts'
+import type { EvictOption, Key, TtlOption } from './options.ts'
+import type { Entry } from './results.ts'
+
+/** Options of {@link Transaction.set}. */
+export interface TransactionSetOptions<Time extends Duration = number> extends TtlOption<Time>, EvictOption {}
+
+/**
+ * The keys as one run of a transaction's function sees them. All reads show one moment, and the function's own writes. Writes take effect
+ * together, after the function has returned. With a keyspace, its prefix, type, codec and `ttl` apply.
+ *
+ * A call that fails ends the run, even if the function catches the error. No call is allowed once the function has returned.
+ */
+export interface Transaction {
+  /**
+   * Resolves with the value, or undefined on a miss. Reads that begin together share one request. Rejects for an entry with tags, a Redis
+   * collection or a value above 1 MiB, and with `CONFLICT` if the function must start over.
+   */
+  get<Value = unknown>(key: Key): Promise<Value | undefined>
+  /** Like the above, for a key of the keyspace. */
+  get<Value>(keyspace: Keyspace<Value>, key: Key): Promise<Value | undefined>
+  /** Like `get`, with the version and the expiry. A write gets its version at the commit, so this is the stored one, or 0. */
+  getEntry<Value = unknown>(key: Key): Promise<Entry<Value> | undefined>
+  /** Like the above, for a key of the keyspace. */
+  getEntry<Value>(keyspace: Keyspace<Value>, key: Key): Promise<Entry<Value> | undefined>
+  /** Writes the value. An existing entry keeps its time to live and its `evict`, unless the options say otherwise. */
+  set(key: Key, value: unknown, options?: TransactionSetOptions<Duration>): void
+  /** Like the above, for a key of the keyspace. The keyspace's `ttl` applies unless the call has its own. */
+  // oxlint-disable-next-line no-unnecessary-type-parameters -- Otherwise the value would widen the keyspace's type. TypeScript 5.0 has no NoInfer.
+  set<Value, Given extends Value>(
+    keyspace: Keyspace<Value>,
+    key: Key,
+    value: Given,
+    options?: TransactionSetOptions<Duration>,
+  ): void
+  /** Deletes the entry, if there is one. A running `getOrSet` of the key then stores nothing. */
+  del(key: Key): void
+  /** Like the above, for a key of the keyspace. */
+  del<Value>(keyspace: Keyspace<Value>, key: Key): void
+  /** Makes the entry expire `ttl` ms after the commit, if there is one. */
+  touch(key: Key, ttl: Duration): void
+  /** Like the above, for a key of the keyspace. */
+  touch<Value>(keyspace: Keyspace<Value>, key: Key, ttl: Duration): void
+}
+
+/** The function of a transaction. It may run several times, so it should have no effects other than through `tx`. */
+export type TransactionFunction<Result> = (tx: Transaction) => Result | PromiseLike<Result>

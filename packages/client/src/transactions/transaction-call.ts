@@ -1,0 +1,153 @@
+// Runs a transaction's function until its changes are committed (docs/internals/transactions.md).
+import assert from 'node:assert/strict'
+import {
+  type CommitInterceptor,
+  outcomeOfValue,
+  QuorateError,
+  type TransactionChange,
+} from '@quorate/protocol'
+import type { Duration } from '../api/duration.ts'
+import { callbackError, isClientError } from '../api/named-error.ts'
+import type { OperationOptions } from '../api/options.ts'
+import type { TransactionFunction } from '../api/transaction.ts'
+import type { ReadBody, SnapshotRead } from '../calls/operation-body.ts'
+import type { AppliedAnswer } from '../calls/outcome.ts'
+import type { DeadlineScope } from '../compound/deadline-scope.ts'
+import type { UpdateQueue, UpdateTicket } from '../compound/update-queue.ts'
+import type { ReadCorrections } from '../observe/read-corrections.ts'
+import { ReadSet } from './read-set.ts'
+import { type StoredEntry, storedEntryOf } from './stored-entry.ts'
+import type { TransactionKeys } from './transaction-keys.ts'
+import { TransactionRun } from './transaction-run.ts'
+
+export interface TransactionCallDeps {
+  readonly keys: TransactionKeys
+  readonly scope: DeadlineScope
+  readonly queue: UpdateQueue
+  readonly corrections: ReadCorrections
+  readonly observer: OperationOptions['observer']
+  readonly interceptor: CommitInterceptor | null
+}
+
+export class TransactionCall<Result> {
+  readonly #fn: TransactionFunction<Result>
+  readonly #deps: TransactionCallDeps
+  readonly #reads = new ReadSet((keys) => this.#readAtOnce(keys))
+  /** Null until the first conflict, so that transactions without one never wait. */
+  #ticket: UpdateTicket | null = null
+  #conflicts = 0
+
+  constructor(fn: TransactionFunction<Result>, deps: TransactionCallDeps) {
+    this.#fn = fn
+    this.#deps = deps
+  }
+
+  async run(): Promise<Result> {
+    try {
+      return await this.#runUntilCommitted()
+    } catch (error) {
+      if (this.#conflicts === 0 || !isClientError(error) || error.code !== 'TIMEOUT') throw error
+      const message = `${error.message}, after ${this.#conflicts} runs of the function had conflicted with other writes`
+      throw new QuorateError('TIMEOUT', error.outcome, message, { hint: error.hint, cause: error })
+    } finally {
+      this.#ticket?.release()
+    }
+  }
+
+  /** Only a commit whose condition has failed leads to another run. Any error ends the call, because the commit may have been applied. */
+  async #runUntilCommitted(): Promise<Result> {
+    const { keys, scope } = this.#deps
+    for (; ; this.#conflicts += 1) {
+      const startedAt = scope.now
+      const run = new TransactionRun(keys, this.#reads)
+      const result = await this.#runFunction(run)
+      if (this.#reads.isOutdated) {
+        this.#reads.restart()
+        continue
+      }
+      const changes = run.changes()
+      if (changes === null || (!this.#mustWait(run) && (await this.#commit(changes)).applied))
+        return result as Result
+      this.#reads.forgetEntries()
+      await this.#waitForTurn(run, scope.now - startedAt)
+    }
+  }
+
+  /** What an outdated run returns or throws does not count. */
+  async #runFunction(run: TransactionRun): Promise<Result | undefined> {
+    const { scope } = this.#deps
+    scope.check()
+    const timer = this.#ticket?.releaseIfSlow()
+    try {
+      const result = await scope.race(this.#callFunction(run))
+      run.check()
+      const reads = run.completeReads()
+      if (reads !== null) await reads
+      return result
+    } catch (error) {
+      if (!this.#reads.isOutdated) throw error
+      scope.check()
+      return undefined
+    } finally {
+      timer?.cancel()
+      run.end()
+    }
+  }
+
+  async #callFunction(run: TransactionRun): Promise<Result> {
+    try {
+      return await this.#fn(run.tx)
+    } catch (error) {
+      throw callbackError(error)
+    } finally {
+      run.end()
+    }
+  }
+
+  /** Whether the commit would pass other transactions of this client that wait for the same keys, and make the first of them fail. */
+  #mustWait(run: TransactionRun): boolean {
+    const { queue } = this.#deps
+    return this.#ticket === null && !queue.isEmpty && queue.isBusy(run.uses())
+  }
+
+  async #waitForTurn(run: TransactionRun, attemptMs: number): Promise<void> {
+    const { queue, scope } = this.#deps
+    const uses = run.uses()
+    if (this.#ticket?.covers(uses) === true) return this.#ticket.backOff(attemptMs, scope)
+    this.#ticket?.release()
+    this.#ticket = await queue.take(uses, scope)
+  }
+
+  #commit(changes: readonly TransactionChange[]): ReturnType<CommitInterceptor> {
+    const { interceptor } = this.#deps
+    const [{ key }] = changes as [TransactionChange]
+    const send = (): ReturnType<CommitInterceptor> =>
+      this.#reads.operations.run(key, { op: 'transact', changes }, this.#options(), committed)
+    return interceptor === null ? send() : interceptor(send)
+  }
+
+  #readAtOnce(keys: readonly Uint8Array[]): Promise<StoredEntry[]> {
+    const snapshot: SnapshotRead = { keys, answers: [] }
+    const body: ReadBody = { op: 'get', how: null, isNear: false, keepsHead: true, snapshot }
+    const key = keys.at(-1) ?? assert.fail('nothing to read')
+    return this.#reads.operations.run(key, body, this.#options(), (last) =>
+      [...snapshot.answers, last].map((answer) => {
+        assert(answer.type === 'applied', 'a shard has answered only some keys of one slot')
+        const { result } = answer
+        // As with `update`, these reads say nothing about how well the cache serves.
+        this.#deps.corrections.recount(
+          outcomeOfValue(result.type === 'entry' ? result.value : null),
+          'nothing',
+        )
+        return storedEntryOf(answer)
+      }),
+    )
+  }
+
+  #options(): OperationOptions<Duration> {
+    const { scope, observer } = this.#deps
+    return observer === undefined ? scope.callOptions() : { ...scope.callOptions(), observer }
+  }
+}
+
+const committed = ({ result }: AppliedAnswer): { applied: boolean } => ({ applied: result.type !== 'lost' })

@@ -1,0 +1,198 @@
+// One run of a transaction's function: the `tx` that it gets, and the changes that result.
+import { KeyMap, limits, type TransactionChange } from '@quorate/protocol'
+import { argumentInvalid } from '../api/argument-invalid.ts'
+import type { Duration } from '../api/duration.ts'
+import { keyName } from '../api/key.ts'
+import { namedError } from '../api/named-error.ts'
+import { checkOptions } from '../api/option-rules.ts'
+import { checkedFlag, type Key } from '../api/options.ts'
+import { type Entry, expiryOf } from '../api/results.ts'
+import { withOwnValue } from '../api/set-body.ts'
+import { inWireOrder, severalSlots, tooManyBytes, TRANSACTION_BYTES_MAX } from '../api/transact.ts'
+import type { Transaction, TransactionSetOptions } from '../api/transaction.ts'
+import { checkedTtl, ttlOf } from '../api/ttl.ts'
+import type { KeyUses } from '../compound/update-queue.ts'
+import { encodeUserValue } from '../values/value.ts'
+import {
+  afterWrite,
+  bufferedSet,
+  type BufferedWrite,
+  changeOf,
+  combined,
+  needsRead,
+} from './buffered-write.ts'
+import type { KeyRead, ReadSet } from './read-set.ts'
+import { decodeStored, type StoredEntry } from './stored-entry.ts'
+import { isKeyspace, type TransactionKey, type TransactionKeys } from './transaction-keys.ts'
+
+interface UsedKey {
+  readonly name: string
+  readonly key: Uint8Array
+  read: KeyRead | null
+  write: BufferedWrite | null
+}
+
+/** A call of `tx`. `rest` has the arguments after the key. */
+type Method<T> = (used: UsedKey, key: TransactionKey, rest: readonly unknown[]) => T
+
+const ignore = (): void => undefined
+
+export class TransactionRun {
+  /** Its methods need no `this`, so that a function can destructure them. */
+  readonly tx: Transaction = {
+    get: (...given: unknown[]) => this.#read(given, false),
+    getEntry: (...given: unknown[]) => this.#read(given, true),
+    set: (...given: unknown[]) => this.#call(given, 2, set),
+    del: (...given: unknown[]) => this.#call(given, 0, del),
+    touch: (...given: unknown[]) => this.#call(given, 1, touch),
+  } as Transaction
+
+  readonly #keys: TransactionKeys
+  readonly #reads: ReadSet
+  readonly #used = new KeyMap<string, UsedKey>()
+  #readBytes = 0
+  #pendingReads = 0
+  #hasEnded = false
+  /** The first error of a call. Without the rest of its writes, the function's result is not what its author meant. */
+  #failure: { readonly error: unknown } | null = null
+
+  constructor(keys: TransactionKeys, reads: ReadSet) {
+    this.#keys = keys
+    this.#reads = reads
+  }
+
+  /** Refuses all further calls. */
+  end(): void {
+    if (this.#pendingReads > 0 && !this.#hasEnded)
+      this.#failure ??= { error: argumentInvalid('the function has returned before its reads', AWAIT_HINT) }
+    this.#hasEnded = true
+  }
+
+  /** @throws the first error of a call. */
+  check(): void {
+    if (this.#failure !== null) throw this.#failure.error
+  }
+
+  /** Reads the keys whose change depends on their entry, although the function has not read them. Returns null if there are none. */
+  completeReads(): Promise<unknown> | null {
+    const reads: Promise<unknown>[] = []
+    for (const used of this.#used.values())
+      if (used.read === null && needsRead(used.write)) reads.push(this.#stored(used))
+    return reads.length === 0 ? null : Promise.all(reads)
+  }
+
+  /** Returns null if nothing was written. @throws QuorateError `VALUE_TOO_LARGE`, `not-done`. */
+  changes(): TransactionChange[] | null {
+    const changes: TransactionChange[] = []
+    for (const { key, read, write } of this.#used.values())
+      changes.push(changeOf(key, read?.stored ?? null, write))
+    return changes.every(({ op }) => op === 'check') ? null : inWireOrder(changes)
+  }
+
+  /** A key that was not read cannot make the commit fail, so it needs no turn. */
+  uses(): KeyUses {
+    const uses = new KeyMap<string, boolean>()
+    for (const { name, read, write } of this.#used.values()) if (read !== null) uses.set(name, write !== null)
+    return uses
+  }
+
+  #call<T>(given: readonly unknown[], restMax: number, method: Method<T>): T {
+    const [first] = given
+    const keyspace = isKeyspace(first) ? first : null
+    const keyAt = keyspace === null ? 0 : 1
+    try {
+      if (this.#hasEnded) throw argumentInvalid('tx was used after its function had ended', AWAIT_HINT)
+      const key = this.#keys.resolve(keyspace, given[keyAt] as Key)
+      if (!this.#reads.admits(key, this.#used.size === 0)) throw severalSlots()
+      const rest = given.slice(keyAt + 1)
+      if (rest[restMax] !== undefined)
+        throw argumentInvalid(
+          'of the calls of tx, only set takes options',
+          'pass timeout and signal to transaction',
+        )
+      return method(this.#use(key.bytes), key, rest)
+    } catch (error) {
+      throw this.#failed(error, given[keyAt])
+    }
+  }
+
+  #failed(thrown: unknown, key: unknown): unknown {
+    const error = namedError(thrown, 'transaction', key as Key)
+    if (!this.#hasEnded) this.#failure ??= { error }
+    return error
+  }
+
+  #use(key: Uint8Array): UsedKey {
+    const name = keyName(key)
+    const known = this.#used.get(name)
+    if (known !== undefined) return known
+    if (this.#used.size === limits.sectionCommands)
+      throw argumentInvalid(`a transaction may read and write at most ${limits.sectionCommands} keys`)
+    const used = { name, key, read: null, write: null }
+    this.#used.set(name, used)
+    return used
+  }
+
+  #read(given: readonly unknown[], isEntry: boolean): Promise<unknown> {
+    let result: Promise<unknown>
+    try {
+      result = this.#call(given, 0, (used, key) => this.#fetch(used, key, isEntry, given.at(-1)))
+    } catch (error) {
+      result = Promise.reject(error)
+    }
+    // A conflict rejects all pending reads, of which the function may await only the first. The run reports the error itself.
+    if (!this.#hasEnded) result.catch(ignore)
+    return result
+  }
+
+  async #fetch(
+    used: UsedKey,
+    { settings }: TransactionKey,
+    isEntry: boolean,
+    key: unknown,
+  ): Promise<unknown> {
+    // A write that the function makes while this read is pending comes after it.
+    const { write } = used
+    this.#pendingReads += 1
+    try {
+      if (write?.op === 'del') return undefined
+      if (write?.op === 'set' && !isEntry) return decodeStored(write.value, settings.reader)
+      const { value: stored, version, expiresAt, t } = afterWrite(await this.#stored(used), write)
+      const value = stored === null ? undefined : decodeStored(stored, settings.reader)
+      if (!isEntry || value === undefined) return value
+      return { value, version, ...expiryOf(expiresAt, t) } satisfies Entry
+    } catch (error) {
+      throw this.#failed(error, key)
+    } finally {
+      this.#pendingReads -= 1
+    }
+  }
+
+  async #stored(used: UsedKey): Promise<StoredEntry> {
+    const isFirst = used.read === null
+    const stored = await this.#reads.entryOf((used.read ??= this.#reads.use(used.name, used.key)))
+    if (isFirst)
+      this.#readBytes += used.key.length + (stored.value?.type === 'bytes' ? stored.value.bytes.length : 0)
+    if (this.#readBytes > TRANSACTION_BYTES_MAX) throw tooManyBytes(this.#readBytes)
+    return stored
+  }
+}
+
+const AWAIT_HINT = 'await every call of tx inside the function; forEach does not wait for its callbacks'
+
+const set: Method<void> = (used, { settings, ttl = 0 }, [given, options]) => {
+  checkOptions(options, 'tx.set')
+  const own = (options ?? {}) as TransactionSetOptions<Duration>
+  const evict = own.evict === undefined ? undefined : checkedFlag(own.evict, 'evict')
+  // The codec may reuse its buffer, and the function may change its array before the commit.
+  const { value } = withOwnValue({ value: encodeUserValue(given, settings.codec, limits.valueBytes) })
+  used.write = combined(used.write, bufferedSet(value, ttlOf(own) || ttl, evict))
+}
+
+const del: Method<void> = (used) => {
+  used.write = { op: 'del' }
+}
+
+const touch: Method<void> = (used, _key, [ttl]) => {
+  used.write = combined(used.write, { op: 'touch', ttl: checkedTtl(ttl as Duration) })
+}

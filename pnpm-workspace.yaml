@@ -22,6 +22,7 @@ allowBuilds:
   classic-level: false
   msgpackr-extract: false
   esbuild: false
+  protobufjs: false
   sqlite3: false
 # It needs the type of its server alone.
 overrides:
@@ -57,6 +58,7 @@ catalog:
   connect-redis: 9.0.0
   csv-parse: 7.0.3
   esbuild: 0.28.2
+  etcd3: 1.1.2
   express-session: 1.19.0
   fast-check: 4.10.2
   get-east-asian-width: 1.7.0

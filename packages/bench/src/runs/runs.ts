@@ -17,6 +17,7 @@ import { inProcessClients } from './own-clients.ts'
 import { pageCost } from './page-cost.ts'
 import { production } from './production/production.ts'
 import { programBenchmark } from './programs.ts'
+import { transactionBenchmark } from './transactions/transactions.ts'
 import { watchBenchmark } from './watch/watch.ts'
 
 export const namedRuns: readonly NamedRun[] = [
@@ -37,5 +38,6 @@ export const namedRuns: readonly NamedRun[] = [
   production,
   programBenchmark,
   fairnessBenchmark,
+  transactionBenchmark,
   watchBenchmark,
 ]

@@ -22,5 +22,6 @@ export const benchmarkFlags: Readonly<Record<string, string>> = {
   production: '--rows 50,37 --rounds 1 --settle 1 --warm 1 --short-ttl 1 --seconds 1',
   programs: '--requests 500 --rounds 1',
   shares: '--loads writes,redis --seconds 1 --rounds 1',
+  transactions: '--settle 1 --rounds 1 --seconds 1',
   watch: '--rates 10 --rounds 1 --pairs 2 --seconds 1',
 }

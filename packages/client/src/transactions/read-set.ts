@@ -8,7 +8,7 @@ import type { KeyOperations } from '../dispatch/user-operations.ts'
 /** Reads the keys in one linearizable request. */
 export type ReadAtOnce = (keys: readonly Uint8Array[]) => Promise<readonly StoredEntry[]>
 
-export interface KeyRead {
+export interface TransactionRead {
   readonly key: Uint8Array
   /** Null until a round has read the key. Invariant: all entries of a read set come from the same request. */
   stored: StoredEntry | null
@@ -19,7 +19,7 @@ export interface KeyRead {
 /** Lasts for all runs of a transaction. */
 export class ReadSet {
   readonly #readAtOnce: ReadAtOnce
-  readonly #reads = new KeyMap<string, KeyRead>()
+  readonly #reads = new KeyMap<string, TransactionRead>()
   /** The round that is about to be sent, or in flight. */
   #round: Promise<void> | null = null
   #isOutdated = false
@@ -51,7 +51,7 @@ export class ReadSet {
     return true
   }
 
-  use(name: string, key: Uint8Array): KeyRead {
+  use(name: string, key: Uint8Array): TransactionRead {
     const read = this.#reads.get(name) ?? { key, stored: null, isUsed: true }
     read.isUsed = true
     this.#reads.set(name, read)
@@ -59,7 +59,7 @@ export class ReadSet {
   }
 
   /** @throws QuorateError `CONFLICT` if the run is outdated, and the errors of a read. */
-  async entryOf(read: KeyRead): Promise<StoredEntry> {
+  async entryOf(read: TransactionRead): Promise<StoredEntry> {
     const restarts = this.#restarts
     while (read.stored === null && !this.#isOutdated && restarts === this.#restarts)
       await (this.#round ??= this.#readRound())

@@ -21,14 +21,14 @@ import {
   combined,
   needsRead,
 } from './buffered-write.ts'
-import type { KeyRead, ReadSet } from './read-set.ts'
+import type { TransactionRead, ReadSet } from './read-set.ts'
 import { decodeStored, type StoredEntry } from './stored-entry.ts'
 import { isKeyspace, type TransactionKey, type TransactionKeys } from './transaction-keys.ts'
 
 interface UsedKey {
   readonly name: string
   readonly key: Uint8Array
-  read: KeyRead | null
+  read: TransactionRead | null
   write: BufferedWrite | null
 }
 

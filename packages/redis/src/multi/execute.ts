@@ -22,7 +22,7 @@ import { publishAll, runProgram } from '../programs/run-program.ts'
 import { type CommandReply, TranscodedReply } from '../protocol/reply.ts'
 import { cacheScriptOf } from '../state/script-cache.ts'
 import { withoutOverwritten } from './placeholders.ts'
-import { type QueuedCommand, type Transaction, transactionOf } from './transaction.ts'
+import { type QueuedCommand, type QueuedTransaction, transactionOf } from './transaction.ts'
 
 /** Errors up to this size are kept even if the reply is too large, because they tell the client the outcome of a write. */
 const SHORT_ERROR_BYTES = 1_024
@@ -54,7 +54,7 @@ export async function executeMulti(
 
 /** Runs the program, and fills in its replies. Resolves with false if a watched key has changed. */
 async function commit(
-  { key, program }: Transaction,
+  { key, program }: QueuedTransaction,
   context: Context,
   replies: CommandReply[],
 ): Promise<boolean> {

@@ -25,7 +25,7 @@ export interface QueuedCommand {
   readonly database: number
 }
 
-export interface Transaction {
+export interface QueuedTransaction {
   /** A stored key of the program's slot, or null if no command has a slot. */
   readonly key: Buffer | null
   readonly program: readonly QueuedCommand[]
@@ -37,7 +37,7 @@ export interface Transaction {
 export async function transactionOf(
   requests: readonly PortRequest[],
   client: ClientState,
-): Promise<Transaction> {
+): Promise<QueuedTransaction> {
   const { slice, settings, watched } = client
   let { database } = client
   let key: Buffer | null = null

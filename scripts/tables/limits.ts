@@ -60,7 +60,7 @@ const sizesAndCounts: readonly Row[] = [
   ],
   [
     'keys and values of a `transact`',
-    `${count('client/api/transaction', 'BYTES_MAX')} bytes`,
+    `${count('client/api/transact', 'TRANSACTION_BYTES_MAX')} bytes`,
     '`VALUE_TOO_LARGE`',
   ],
   [

@@ -2,7 +2,7 @@
 import type { Client, OperationEvent, Transaction } from '@quorate/client'
 import { type CommitSwitch, QuorateError } from '@quorate/protocol'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { createTestCache, type TestCacheOptions } from '../src/index.ts'
+import { createTestCache, type TestCacheOptions } from '../../src/index.ts'
 
 async function start(options?: TestCacheOptions) {
   const cache = await createTestCache({ timeout: '1m', ...options })

@@ -2,7 +2,7 @@
 import type { Transaction } from '@quorate/client'
 import { VACANT } from '@quorate/protocol'
 import { afterAll, expect, test } from 'vitest'
-import { createTestCache } from '../src/index.ts'
+import { createTestCache } from '../../src/index.ts'
 
 const HOUR = 3_600_000
 

@@ -28,11 +28,11 @@ export interface Transaction {
   /** Writes the value. An existing entry keeps its time to live and its `evict`, unless the options say otherwise. */
   set(key: Key, value: unknown, options?: TransactionSetOptions<Duration>): void
   /** Like the above, for a key of the keyspace. The keyspace's `ttl` applies unless the call has its own. */
-  // oxlint-disable-next-line no-unnecessary-type-parameters -- Otherwise the value would widen the keyspace's type. TypeScript 5.0 has no NoInfer.
-  set<Value, Given extends Value>(
+  set<Value>(
     keyspace: Keyspace<Value>,
     key: Key,
-    value: Given,
+    // This is `NoInfer<Value>`, which TypeScript 5.0 lacks. Otherwise a wrong value would widen the keyspace's type.
+    value: [Value][Value extends unknown ? 0 : never],
     options?: TransactionSetOptions<Duration>,
   ): void
   /** Deletes the entry, if there is one. A running `getOrSet` of the key then stores nothing. */

@@ -7,6 +7,7 @@ import type {
   Keyspace,
   Scanned,
   SetOptions,
+  Transaction,
   Updated,
   WatchEvent,
   Written,
@@ -38,6 +39,48 @@ expectTypeOf(users.set('1', { name: 'Ada' })).toEqualTypeOf<Promise<Written>>()
 expectTypeOf((keys: string[]) => users.getMany(keys)).returns.toEqualTypeOf<Promise<Map<string, User>>>()
 // @ts-expect-error -- a number is not a user
 void users.set('1', 5)
+
+// In a transaction, a keyspace alone decides the type of its values.
+declare const tx: Transaction
+declare const wallets: Keyspace<number>
+declare const states: Keyspace<'free' | 'sold'>
+expectTypeOf(tx.get(users, '1')).toEqualTypeOf<Promise<User | undefined>>()
+expectTypeOf(tx.getEntry(users, '1')).toEqualTypeOf<Promise<Entry<User> | undefined>>()
+expectTypeOf(tx.get('key')).toEqualTypeOf<Promise<unknown>>()
+expectTypeOf(tx.get<User>('key')).toEqualTypeOf<Promise<User | undefined>>()
+tx.set(users, '1', { name: 'Ada' }, { ttl: '10m', evict: false })
+tx.set(states, '1', 'sold')
+tx.set('key', 5, { ttl: 1_000 })
+tx.touch(users, '1', '10m')
+tx.del(users, '1')
+void (<Value>(keyspace: Keyspace<Value>, value: Value) => tx.set(keyspace, '1', value))
+// @ts-expect-error -- a number is not a user
+tx.set(users, '1', 5)
+// @ts-expect-error -- a user needs a name, so the value must not widen the keyspace's type
+tx.set(users, '1', {})
+// @ts-expect-error -- a user has no such field
+tx.set(users, '1', { name: 'Ada', nmae: 'Ada' })
+// @ts-expect-error -- any other string is not a state
+tx.set(states, '1', 'taken')
+// @ts-expect-error -- the wallet may be missing
+tx.set(wallets, '1', await tx.get(wallets, '2'))
+// @ts-expect-error -- the value is missing, and a keyspace is not a key
+tx.set(users, '1')
+// @ts-expect-error -- the reads are the conditions
+tx.set(users, '1', { name: 'Ada' }, { ifAbsent: true })
+// @ts-expect-error -- a user is not a number
+void tx.get<number>(users, '1')
+
+// A transaction has the result of its function, synchronous or not.
+const answer = cache.database(0).transaction(async (purchase) => {
+  const [balance = 0, user] = await Promise.all([purchase.get(wallets, '1'), purchase.get(users, '1')])
+  expectTypeOf(balance).toEqualTypeOf<number>()
+  return user === undefined ? 'refused' : 'sold'
+})
+expectTypeOf(answer).toEqualTypeOf<Promise<'refused' | 'sold'>>()
+expectTypeOf(cache.transaction((removal) => removal.del('key'), { timeout: '2s' })).toEqualTypeOf<
+  Promise<void>
+>()
 
 // A scan returns keys as bytes if its prefix is bytes, and the values of its keyspace.
 for await (const found of cache.scan(Uint8Array.of(0x62)))

@@ -203,3 +203,14 @@ describe.each<[string, (cache: Cache) => Pick<Cache, 'keyspace'>]>([
     },
   )
 })
+
+test('transact refuses a function, and points to transaction', async () => {
+  const own = await createTestCache()
+  onTestFinished(() => own.close())
+  for (const view of [own, own.database(0), own.keyspace('user:')])
+    await expect(view.transact((() => 1) as never)).rejects.toMatchObject({
+      code: 'ARGUMENT_INVALID',
+      operation: 'transact',
+      hint: 'pass a function to transaction',
+    })
+})

@@ -35,7 +35,7 @@ import {
 } from './options.ts'
 import type { ConditionalResult, Entry, Scanned, Updated, Written } from './results.ts'
 import type { InvalidateOptions } from './tags.ts'
-import { type Change, type Transacted, TTL_IF_CREATED } from './transact.ts'
+import { type Change, listOfChanges, type Transacted, TTL_IF_CREATED } from './transact.ts'
 import { checkedTarget, unprefixedWatch, type Watch, type WatchOptions, type WatchTarget } from './watch.ts'
 
 /** @throws QuorateError `KEY_INVALID`, `not-done`, for a prefix that no key can begin with. */
@@ -155,7 +155,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
       if (named.op === 'replace') return Object.assign(named, { [TTL_IF_CREATED]: this.#ttl })
       return named.op === 'set' ? this.#withTtl(named, 'the change set') : named
     }
-    return this.#cache.transact([...changes].map(own), options)
+    return this.#cache.transact(listOfChanges(changes).map(own), options)
   }
 
   async getMany<K extends Key = string>(

@@ -13,7 +13,7 @@ import { argumentInvalid } from './argument-invalid.ts'
 import { conditionOf } from './condition.ts'
 import type { Duration } from './duration.ts'
 import { keyBytes } from './key.ts'
-import { nameByStoredKey } from './named-error.ts'
+import { nameByStoredKey, nameInPlace } from './named-error.ts'
 import { checkOptions } from './option-rules.ts'
 import { checkedFlag, type EvictOption, type Key, type SetOptions, type TtlOption } from './options.ts'
 import { withOwnValue } from './set-body.ts'
@@ -69,13 +69,23 @@ export const tooManyBytes = (got: number | string): QuorateError =>
     `a transaction may have at most ${TRANSACTION_BYTES_MAX} bytes of keys and values, got ${got}`,
   )
 
+/** @throws QuorateError `ARGUMENT_INVALID`, `not-done`, for example if the caller has mistaken `transact` for `transaction`. */
+export function listOfChanges<T>(changes: Iterable<T>): T[] {
+  if (typeof changes?.[Symbol.iterator] === 'function') return [...changes]
+  const error = argumentInvalid(
+    `transact takes a list of changes, got ${typeof changes}`,
+    'pass a function to transaction',
+  )
+  throw nameInPlace(error, 'transact', undefined)
+}
+
 /**
  * Validates and encodes the changes, and returns them in wire order (sorted by key).
  * @throws QuorateError `ARGUMENT_INVALID`, or any validation error of a single write; `not-done`.
  */
 export function wireChanges(changes: Iterable<Change<unknown, Duration>>, codec: Codec): TransactionChange[] {
   // Copy each encoded value, because a codec may reuse its output buffer.
-  const wanted = inWireOrder([...changes].map((change) => copied(wireChange(change, codec))))
+  const wanted = inWireOrder(listOfChanges(changes).map((change) => copied(wireChange(change, codec))))
   const [first] = wanted
   for (const [at, { key }] of wanted.entries()) {
     const before = wanted[at - 1]

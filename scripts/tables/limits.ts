@@ -37,7 +37,7 @@ const sizesAndCounts: readonly Row[] = [
   ],
   [
     'encoded value',
-    `${size('protocol/limits', 'largeValueBytes')}, [or less](docs/guide/values.md#large-values); ${size('protocol/limits', 'valueBytes')} in a \`transact\``,
+    `${size('protocol/limits', 'largeValueBytes')}, [or less](docs/guide/values.md#large-values); ${size('protocol/limits', 'valueBytes')} in a transaction`,
     '`VALUE_TOO_LARGE`',
   ],
   ['nesting of a value', `${count('client/values/plain-data', 'DEPTH_MAX')} levels`, '`VALUE_INVALID`'],
@@ -54,12 +54,12 @@ const sizesAndCounts: readonly Row[] = [
   ],
   ['`timeout` of an operation', '60 s', '`ARGUMENT_INVALID`'],
   [
-    'changes of a `transact`',
+    'keys of a `transaction` or `transact`',
     `${count('protocol/limits', 'sectionCommands')}, in one slot`,
     '`ARGUMENT_INVALID`',
   ],
   [
-    'keys and values of a `transact`',
+    'keys and values of a `transaction` or `transact`',
     `${count('client/api/transact', 'TRANSACTION_BYTES_MAX')} bytes`,
     '`VALUE_TOO_LARGE`',
   ],

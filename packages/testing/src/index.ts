@@ -1,3 +1,4 @@
+export type { CommitFailure } from './commit-failures.ts'
 export {
   createTestCache,
   type InterruptibleTestCache,

@@ -7,8 +7,9 @@ import {
   type Duration,
   durationMs,
 } from '@quorate/client'
-import { limits, type OutageSwitch, QuorateError } from '@quorate/protocol'
-import { startMemoryNode } from './memory-node.ts'
+import { type CommitSwitch, limits, type OutageSwitch, QuorateError } from '@quorate/protocol'
+import { type CommitFailure, CommitFailures } from './commit-failures.ts'
+import { type MemoryNode, startMemoryNode } from './memory-node.ts'
 import { TestTime } from './test-time.ts'
 
 const NETWORK_OPTIONS = ['runtime', 'tls', 'token'] as const
@@ -53,6 +54,13 @@ export interface InterruptibleTestCache extends TestCache {
 export interface TestClient extends InterruptibleTestCache, Pick<Client, 'settled'> {
   /** Connects another client to the same node, as `TestCache.connect` describes. */
   connect(options?: TestCacheOptions): Promise<Client>
+  /**
+   * Makes the next commit of a `transaction` fail, in any client or database of this test cache. After `conflict`, the function starts over.
+   * With `unknown-applied` or `unknown-not-applied`, the call rejects at once with `TIMEOUT`, `unknown`, with or without its writes. Each
+   * call fails one commit, in the order of the calls. A function without writes has no commit, and `transact` is not affected.
+   * @throws QuorateError `ARGUMENT_INVALID`, `CLOSED`; always `not-done`.
+   */
+  failNextCommit(failure: CommitFailure): void
 }
 
 /**
@@ -64,27 +72,20 @@ export function createTestCache(options?: TestCacheOptions): Promise<TestClient>
 export function createTestCache(options?: TestCacheOptions): Promise<InterruptibleTestCache>
 export async function createTestCache(options?: TestCacheOptions): Promise<TestClient> {
   const time = new TestTime()
-  const { node, clientRuntime, clientNetwork } = await startMemoryNode(time)
+  const memoryNode = await startMemoryNode(time)
+  const { node, clientNetwork } = memoryNode
   const others: Promise<Cache>[] = []
   const connected: OutageSwitch[] = []
+  const commitFailures = new CommitFailures()
   let isClosed = false
 
   const assertOpen = (): void => {
     if (isClosed) throw new QuorateError('CLOSED', 'not-done', 'the test cache is closed')
   }
   const connectClient = async (given: TestCacheOptions = {}): Promise<Client> => {
-    const checked = checkedOptions(given)
-    if (clientNetwork.isCut && checked.lazy !== true)
-      throw new QuorateError('CANNOT_CONNECT', 'not-done', 'the test cache is away', {
-        hint: 'pass lazy: true, or call comeBack first',
-      })
-    const client = (await connect(node.endpoint, { ...checked, runtime: clientRuntime })) as Client &
-      OutageSwitch
+    const client = await connectTo(memoryNode, checkedOptions(given))
     connected.push(client)
-    // Wait for the end of the turn, so that the caller can listen for `away` first.
-    clientRuntime.timers.endOfTurn(() => {
-      if (clientNetwork.isCut) client.declareOutage()
-    })
+    client.interceptCommits((send) => commitFailures.commit(send))
     return client
   }
 
@@ -116,6 +117,10 @@ export async function createTestCache(options?: TestCacheOptions): Promise<TestC
       for (const client of connected) client.endDeclaredOutage()
       await time.advance(RECOVERY_MS)
     },
+    failNextCommit: (failure) => {
+      assertOpen()
+      commitFailures.add(failure)
+    },
     connect: async (given) => {
       assertOpen()
       const other = connectClient(given)
@@ -129,6 +134,24 @@ export async function createTestCache(options?: TestCacheOptions): Promise<TestC
       await node.stop()
     },
   })
+}
+
+type SwitchedClient = Client & OutageSwitch & CommitSwitch
+
+async function connectTo(
+  { node, clientRuntime, clientNetwork }: MemoryNode,
+  options: TestCacheOptions,
+): Promise<SwitchedClient> {
+  if (clientNetwork.isCut && options.lazy !== true)
+    throw new QuorateError('CANNOT_CONNECT', 'not-done', 'the test cache is away', {
+      hint: 'pass lazy: true, or call comeBack first',
+    })
+  const client = (await connect(node.endpoint, { ...options, runtime: clientRuntime })) as SwitchedClient
+  // Wait for the end of the turn, so that the caller can listen for `away` first.
+  clientRuntime.timers.endOfTurn(() => {
+    if (clientNetwork.isCut) client.declareOutage()
+  })
+  return client
 }
 
 function checkedOptions(options: ConnectOptions<Duration>): TestCacheOptions {

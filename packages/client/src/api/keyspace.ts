@@ -52,7 +52,7 @@ export interface KeyspaceOptions<Time extends Duration = number> {
   readonly frozen?: boolean | undefined
   /**
    * Tags for all entries of the keyspace, so that invalidating one of them clears it. Untagged entries are then misses, and `update`,
-   * `incr` and `transact` cannot write values.
+   * `incr` and `transact` cannot write values. A `transaction` refuses the keyspace.
    */
   readonly tags?: readonly string[] | undefined
   /** A key prefix that holds a separate set of tags. The keyspace's prefix is not added to it. Default: the client's setting. */

@@ -174,9 +174,9 @@ export const errorCodes = [
    */
   'TOO_OLD',
   /**
-   * `update` lost to other writers on every attempt.
+   * `update` lost to other writers on every attempt. Inside a `transaction`, a read rejects with this code if the function must start over.
    * @outcome not-done
-   * @do Retry, raise `attempts`, or spread writers over more keys.
+   * @do Retry `update`, raise `attempts`, or spread writers over more keys. In a `transaction`, let the error pass.
    */
   'CONFLICT',
   /**

@@ -3,12 +3,12 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
 /** A program that uses the client and a node. It compiles only if the types of both are found and precise. */
-const PROGRAM = `import { type Cache, connect, QuorateError } from 'quorate'
+const PROGRAM = `import { type Cache, connect, type Keyspace, QuorateError, type Transaction } from 'quorate'
 import { checkHistory, readHistory, type Verdict } from 'quorate/checker'
 import { QuorateKeyv } from 'quorate/keyv'
 import { createCacheHandler } from 'quorate/next'
 import { createNode, type QuorateNode } from 'quorate/node'
-import { createTestCache } from 'quorate/testing'
+import { type CommitFailure, createTestCache } from 'quorate/testing'
 
 export const verdictOf = (file: string): Verdict => checkHistory(readHistory(file)).verdict
 export const inMemory = (): Promise<Cache> => createTestCache({ timeout: '1s' })
@@ -17,6 +17,13 @@ export const handlerOf = (cache: Cache) => createCacheHandler(cache, { ttl: '1d'
 
 interface User {
   name: string
+}
+
+export const failNext = async (failure: CommitFailure) => (await createTestCache()).failNextCommit(failure)
+export function rename(tx: Transaction, users: Keyspace<User>): void {
+  tx.set(users, '1', { name: 'Ada' })
+  // @ts-expect-error -- a user needs a name
+  tx.set(users, '1', {})
 }
 
 export async function nameOf(id: string): Promise<string | undefined> {

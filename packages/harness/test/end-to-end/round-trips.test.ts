@@ -95,6 +95,18 @@ const nativeCalls: readonly Row[] = [
         { op: 'del', key: `{${key}}other` },
       ]),
   ],
+  [
+    'transaction',
+    '4 + 1',
+    (key) =>
+      cache.transaction(async (tx) => {
+        await Promise.all([tx.get(key), tx.get(`{${key}}other`)])
+        tx.set(key, 2)
+        tx.set(`{${key}}other`, 2)
+      }),
+    set,
+  ],
+  ['transaction that only reads', '2 + 0', (key) => cache.transaction((tx) => tx.get(key)), set],
   ['lock', '2 + 1', (key) => cache.lock(key)],
   ['lock and release', '4 + 2', (key) => cache.lock(key, one)],
   ['moment', '2 + 0', () => cache.moment()],

@@ -43,6 +43,10 @@ const writes: Record<Method, readonly Call[]> = {
     (db, key) => db.transact([{ op: 'set', key, value: 1 }]),
     (db, key) => db.transact([{ op: 'replace', key, value: 1 }]),
   ],
+  transaction: [
+    (db, key) => db.transaction((tx) => tx.get(key).then(() => tx.set(key, 1, { evict: true }))),
+    (db, key) => db.transaction((tx) => tx.set(db.keyspace(key.slice(0, 1)), key.slice(1), 1)),
+  ],
   incr: [(db, key) => db.incr(key), (db, key) => db.incr(key, 1, { ttl: '1d' })],
   limit: [(db, key) => db.limit(key, { max: 1, window: '1d' })],
   touch: [(db, key) => db.set(key, 1).then(() => db.touch(key, '1d'))],
@@ -259,7 +263,7 @@ it('until the upgrade is finalized, a write either pins its entry or rejects wit
       const end = await wait(failureOf(call(cache.database(0), `${method}${at}`)))
       if (end !== 'resolved') refused.push(`${method}${at} ${(end as QuorateError).code}`)
     }
-  const expected = ['update1', 'transact1', 'incr0', 'incr1', 'limit0', 'keyspace2']
+  const expected = ['update1', 'transact1', 'transaction1', 'incr0', 'incr1', 'limit0', 'keyspace2']
   expect(refused).toEqual(expected.map((name) => `${name} MIXED_VERSIONS`))
   const pins = Object.values(await wait(pinsIn(cache)))
   expect(new Set(pins)).toEqual(new Set([false]))

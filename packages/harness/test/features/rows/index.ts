@@ -9,10 +9,12 @@ import { nextJs } from './next.ts'
 import { recipes } from './recipes.ts'
 import { redis } from './redis.ts'
 import { tagged } from './tags.ts'
+import { transaction } from './transactions.ts'
 
 export const rows: readonly Row[] = [
   ...entries,
   tagged,
+  transaction,
   ...locks,
   ...adapters,
   ...nextJs,

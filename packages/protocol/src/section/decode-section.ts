@@ -178,7 +178,7 @@ function noteCommand(header: Writable<SectionHeader>, payload: Uint8Array): void
     if (isLongKey(change.key)) noteLongKey(header, change.key)
     if (change.op !== 'set') continue
     if (change.evict === false) header.pins = true
-    if (change.keeps !== undefined) header.keeps = true
+    if (change.keeps === true || change.keeps === 'pin') header.keeps = true
   }
 }
 

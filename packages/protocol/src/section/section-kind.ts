@@ -56,7 +56,7 @@ export interface SectionHeader {
   readonly hasClasses: boolean
   /** True if any command has `evict: false`, or if the section creates a lock. */
   readonly pins: boolean
-  /** True if any transaction change has `keeps`, which preserves an existing entry's exemption from eviction. */
+  /** True if any transaction change keeps an existing entry's exemption from eviction. */
   readonly keeps: boolean
   /** True if any command has the `Command.settles` flag. */
   readonly settles: boolean

@@ -41,6 +41,12 @@ const needLevel: Record<string, Command> = {
   'a del of a loaded entry': { op: 'del', ...name, condition: set.condition, ifLoaded: true },
   'a replace that pins': replace({ evict: false }),
   'a replace with a ttl': replace({ ttl: 5 }),
+  'a change that keeps only the deadline': replace({ keeps: 'deadline' }),
+  'a change that keeps only the pin': replace({ keeps: 'pin' }),
+  ...Object.fromEntries(
+    ['set', 'del', 'persist', 'check'].map((op) => [`a ${op} with asRead`, replace({ op, asRead: true })]),
+  ),
+  'a touch with asRead': replace({ op: 'touch', ttl: 5, keeps: undefined, asRead: true }),
 }
 const haveClass: Record<string, Command> = {
   'a set with a class': { ...set, entryClass: 'loaded' },
@@ -54,7 +60,14 @@ it.each(Object.entries({ ...needLevel, ...haveClass }))('%s is valid only in ver
   expect([hasClasses, level === ENTRY_CLASSES_LEVEL]).toEqual([true, title in needLevel])
   expect(levelOfPayload(bytes, ENTRY_CLASSES_LEVEL - 1)).toBe(ENTRY_CLASSES_LEVEL)
   bytes[1] = 1
-  expect(() => validateSection(bytes, { origin: 'client' })).toThrow(/unknown flag|with keeps/)
+  expect(() => validateSection(bytes, { origin: 'client' })).toThrow(/unknown flag|unknown op|with keeps/)
+})
+
+it('only a change that may keep a pin counts against the quota of pinned entries', () => {
+  const headers = [undefined, 'deadline', 'pin', true].map((keeps) =>
+    validateSection(encoded(replace({ keeps })), { origin: 'client' }),
+  )
+  expect(headers.map(({ keeps }) => keeps)).toEqual([false, false, true, true])
 })
 
 it('a section has version 2 exactly if it has a class or a predecessor or needs the level, and then a follower sees the level', () => {

@@ -148,6 +148,7 @@ export const slowUnitTests: readonly string[] = [
   'redis/test/dispatch/sequential-property.test.ts',
   'redis/test/keyspace/count-keys.test.ts',
   'redis/test/keyspace/native-databases.test.ts',
+  'redis/test/keyspace/native-transactions.test.ts',
   'redis/test/keyspace/values.test.ts',
   'redis/test/multi/atomicity.test.ts',
   'redis/test/multi/one-redis.test.ts',

@@ -87,7 +87,17 @@ export const endsCall = (call: Call, failure: Failure): boolean =>
   isFinal(failure.code) || (call.isShared && mayConcernOnePart(failure)) || neverFits(call, failure)
 
 const neverFits = (call: Call, { reason }: Pick<Failure, 'code' | 'reason'>): boolean =>
-  reason === 'protected_entries' ? call.failsWhenFull : reason === 'read_too_large' && call.snapshot !== null
+  reason === 'protected_entries' ? call.failsWhenFull : isTooLargeSnapshot(call, reason)
+
+/** A read of a transaction cannot be split, unlike a batch of reads. */
+const isTooLargeSnapshot = (call: Call, reason: Failure['reason']): boolean =>
+  reason === 'read_too_large' && call.snapshot !== null
+
+/** Returns what a refusal means for the call that has caused it. */
+export function codeOfRefusal(call: Call, { code, reason }: Pick<Failure, 'code' | 'reason'>): ErrorCode {
+  if (code === 'BAD_FRAME' && call.needsLevel) return 'MIXED_VERSIONS'
+  return isTooLargeSnapshot(call, reason) ? 'VALUE_TOO_LARGE' : code
+}
 
 /** Whether the call should leave its batch, because a shard that has no room for a transaction refuses the whole request. */
 export const mayBlockOthers = (call: Call, { reason }: Failure): boolean =>
@@ -108,14 +118,16 @@ export function backoffMs(
 
 /**
  * Whether another call in the request may have caused the refusal, so that this call should be retried alone. One forbidden key or one
- * full quota fails a whole request.
+ * full quota fails a whole request, and a full disk admits a deletion only among deletions.
  */
 export function mayConcernAnotherCall(
   refusal: Pick<Failure, 'code' | 'reason'>,
   call: Call,
   request: Request,
 ): boolean {
-  return (refusal.code === 'NOT_ALLOWED' || neverFits(call, refusal)) && request.commands > call.commands
+  if (request.commands <= call.commands) return false
+  if (refusal.code === 'DISK_FULL') return call.op === 'del'
+  return refusal.code === 'NOT_ALLOWED' || neverFits(call, refusal)
 }
 
 /**

@@ -19,6 +19,7 @@ import {
 import type { Age, Failure } from '../calls/outcome.ts'
 import {
   backoffMs,
+  codeOfRefusal,
   endsCall,
   mayBeTooLarge,
   mayBlockOthers,
@@ -274,15 +275,16 @@ export class CallDispatcher
   refused(
     call: Call,
     request: Request,
-    { code: given, reason }: CodeWithReason,
+    refusal: CodeWithReason,
     leader: string | null,
     time: LogTime | null,
   ): void {
-    const code = given === 'BAD_FRAME' && call.needsLevel ? 'MIXED_VERSIONS' : given
     call.openAttempts -= 1
     if (time !== null) this.#topology.noteTime(request.group, time)
-    const isShared = mayConcernAnotherCall({ code, reason }, call, request)
+    const isShared = mayConcernAnotherCall(refusal, call, request)
     if (isShared) call.isUnbatched = true
+    const code = isShared ? refusal.code : codeOfRefusal(call, refusal)
+    const { reason } = refusal
     const reaction = time !== null || isShared ? 'again' : retryActionFor(code)
     const message = `${request.destination.address} answered ${code}${refusalCause(call, code, this.#quoteKey)}${overloadCause(reason)}`
     this.#handleFailure(call, request, { code, reason, message }, leader, reaction)

@@ -120,7 +120,7 @@ export class UserCall extends Call {
     this.stopListening?.()
     this.#owner.failed(this, failure, outcome)
     const reject = (error: Error): void => this.#reject(nameInPlace(error, this.#method, this.#key))
-    if (failure.reason === 'read_too_large' && failure.code === 'OVERLOADED')
+    if (failure.reason === 'read_too_large' && failure.code === 'VALUE_TOO_LARGE')
       return reject(tooManyBytes('more than one answer can hold'))
     const database = databaseIn(this.options)
     if (database === undefined || failure.reason !== 'protected_entries' || outcome !== 'not-done')

@@ -1,6 +1,7 @@
 // Reads the keys of a transaction so that its function sees one moment (docs/internals/transactions.md).
 import assert from 'node:assert/strict'
 import { KeyMap, limits, QuorateError } from '@quorate/protocol'
+import { tooManyBytes, TRANSACTION_BYTES_MAX } from '../api/transact.ts'
 import { looksTheSame, type StoredEntry } from './stored-entry.ts'
 import { canShareCommit, type TransactionKey } from './transaction-keys.ts'
 import type { KeyOperations } from '../dispatch/user-operations.ts'
@@ -104,6 +105,9 @@ export class ReadSet {
 
   async #readAll(): Promise<void> {
     const reads = [...this.#reads.values()]
+    // Long keys alone can exceed a frame.
+    const bytes = reads.reduce((sum, { key }) => sum + key.length, 0)
+    if (bytes > TRANSACTION_BYTES_MAX) throw tooManyBytes(bytes)
     const entries = await this.#readAtOnce(reads.map(({ key }) => key))
     for (const [at, read] of reads.entries()) {
       const stored = entries[at] ?? assert.fail('a key has no answer')

@@ -90,6 +90,8 @@ const reads: Record<string, (cache: Cache, key: string) => Promise<unknown>> = {
     (await cache.set(key, 2, { ifAbsent: true })).applied ? undefined : 1,
   'a conditional set with tags': async (cache, key) =>
     (await cache.set(key, 2, { ifAbsent: true, tags: ['t'] })).applied ? undefined : 1,
+  transaction: (cache, key) =>
+    cache.transaction(async (tx) => (await Promise.all([tx.get(key), tx.get(`{${key}}last`)]))[0]),
   transact: async (cache, key) =>
     (await cache.transact([{ op: 'check', key, ifAbsent: true }])).applied ? undefined : 1,
 }

@@ -38,8 +38,12 @@ export async function startDatabases(options: Partial<NodeOptions> = {}, names =
   await wait(admin.apply({ redis: { standalone: true } }))
   let tokens = 0
   /** Connects to the port and to the cluster with one new token, which is no admin. */
-  const connectBoth = async ({ onStatus, ...given }: NativeOptions = {}, prefixes: string[] = []) => {
-    const token = await wait(admin.createToken(`t${(tokens += 1)}`, { rights: ['read', 'write'], prefixes }))
+  const connectBoth = async (
+    { onStatus, ...given }: NativeOptions = {},
+    prefixes: string[] = [],
+    rights: ('read' | 'write')[] = ['read', 'write'],
+  ) => {
+    const token = await wait(admin.createToken(`t${(tokens += 1)}`, { rights, prefixes }))
     const { ask, host } = await open({ token, settings })
     const { clock, timers } = cluster.time
     const plain = cluster.hub.networkFor(host)

@@ -360,8 +360,10 @@ function withPrograms(plan: RunPlan, seed: number, overrides: RunOverrides): Run
   }
   const shardBytes = Math.max(0, ...requested.map(({ simulated }) => simulated?.shardBytesForReplies ?? 0))
   if (shardBytes > 0) return withLargeReplies(withLargePrograms(drawn, random), shardBytes)
-  // A client of the port cannot choose to send a program as a large one.
-  const isAtPort = requested.every(({ needs }) => needs?.includes('plain-port') === true)
+  // A client of the port cannot choose to send a program as a large one. Other workloads, such as that of an upgrade, send no programs.
+  const isAtPort = requested.every(
+    ({ needs, simulated }) => simulated?.programSlots === undefined || needs?.includes('plain-port') === true,
+  )
   const isOrdinary = isAtPort || (random.chance(ORDINARY_PROBABILITY) && overrides.large !== true)
   return isOrdinary ? drawn : withLargePrograms(drawn, random)
 }

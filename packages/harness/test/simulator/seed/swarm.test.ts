@@ -5,8 +5,10 @@ import { expect, it } from 'vitest'
 import type { RunOverrides } from '../../../src/simulator/seed/run-plan.ts'
 import { drawWorkloads, planRun } from '../../../src/simulator/seed/swarm.ts'
 import { fills } from '../../../src/shared/workload/fills.ts'
+import { longKeys } from '../../../src/shared/workload/long-keys.ts'
 import { tracking } from '../../../src/shared/workload/tracking.ts'
 import { transfers } from '../../../src/shared/workload/transfers.ts'
+import { wholeCommands } from '../../../src/shared/workload/whole-commands.ts'
 
 const SEEDS = Array.from({ length: 50 }, (_, index) => index + 1)
 
@@ -120,4 +122,11 @@ it('a flag fixes one part of the tenant, and the faults move the slot of a pinne
     expect(forced.tenant).toEqual({ ...tenant, database: 19 })
     expect(forced.programSlots).toContain(slotOf(prefixOf(19)))
   }
+})
+
+it('an upgrade demands no large programs of a workload at the plain port, which cannot send them', () => {
+  for (const seed of SEEDS)
+    expect(
+      planRun(seed, { workloads: [wholeCommands, longKeys], upgrade: true }).largeProgramShare,
+    ).toBeUndefined()
 })

@@ -91,7 +91,7 @@ export interface Preset<Table extends FlagTable> extends Omit<NamedRun<Table>, '
   /** The default of `--out`, instead of a temporary directory. */
   readonly out?: string
   /** Describes the trial. The store under test defaults to the current build of Quorate. */
-  trial(values: Values<Table>): Omit<Trial, 'store'> & Partial<Trial>
+  trial(values: Values<Table> & { readonly shards: number }): Omit<Trial, 'store'> & Partial<Trial>
 }
 
 export function presetRun<Table extends FlagTable>(preset: Preset<Table>): NamedRun {

@@ -5,6 +5,7 @@ import { count, duration, type Flag, toggle } from '../../shared/command-line/fl
 import type { NamedRun } from '../../shared/command-line/named-run.ts'
 import { presetRun } from '../command-line/trial-run.ts'
 import { checkout } from '../install/package.ts'
+import { quorateWithPlainPort } from '../store/quorate.ts'
 import { quorateUnsynced } from '../store/quorate-controls.ts'
 
 const rounds = (seconds: number, fallback: number): Flag<number> =>
@@ -92,5 +93,17 @@ export const presets: readonly NamedRun[] = [
     size: { nodes: 5 },
     flags: { seconds: duration('s', count('duration of the run', 60)) },
     trial: ({ seconds }) => ({ workload: 'mixed', nemesis: 'members', time: seconds }),
+  }),
+  presetRun({
+    name: 'bank',
+    about: 'kill and partition nodes and move slots, while functions and Redis clients move money',
+    size: { shards: 2, clients: 4 },
+    flags: {},
+    trial: ({ shards }) => ({
+      workload: 'bank',
+      nemesis: 'crash,partition,slots',
+      time: 120,
+      store: quorateWithPlainPort({ shards }),
+    }),
   }),
 ]

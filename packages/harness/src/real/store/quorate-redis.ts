@@ -1,7 +1,6 @@
 // This build, accessed through Redis clients. Each client connects to one node, and moves to the next node when the connection ends.
 import { Redis } from 'ioredis'
-import { plainPortsOf } from './plain-ports.ts'
-import { quorateStore } from './quorate.ts'
+import { quorateWithPlainPort } from './quorate.ts'
 import { callsOf } from './redis.ts'
 import type { Store } from '../../shared/store/store.ts'
 
@@ -12,12 +11,10 @@ let clients = 0
 class NotConnected extends Error {}
 
 export const quorateRedis: Store = {
-  ...quorateStore({ flags: (machine) => ({ redis: machine.address('redis').listen }) }),
+  ...quorateWithPlainPort(),
   name: 'quorate-redis',
   about: 'this build, used with a Redis client',
   features: ['counters', 'plain-port'],
-  ports: ['client', 'peer', 'redis'],
-  plainPorts: plainPortsOf,
   connect: async (machines) => {
     // Spread the clients evenly, so that every machine has some, including a partitioned machine.
     let at = clients++

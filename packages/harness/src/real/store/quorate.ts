@@ -3,6 +3,7 @@ import type { NodeStatus } from '@quorate/node'
 import type { Machine } from '../../shared/lab/machine.ts'
 import { connectQuorate } from '../../shared/store/quorate-client.ts'
 import type { Flags } from './flags.ts'
+import { plainPortsOf } from './plain-ports.ts'
 import { QuorateCluster } from './quorate-cluster.ts'
 import { compareReplicas, waitForFullReplication } from './quorate-replicas.ts'
 import { serveCommand, type ServeOptions } from './quorate-serve.ts'
@@ -68,6 +69,17 @@ export function quorateStore(options: QuorateOptions = {}): Store {
         machines,
         async (cluster) => (await compareReplicas(cluster, machines.length, timeoutMs)).violations,
       ),
+  }
+}
+
+/** Returns this build as a store whose nodes also open the plain Redis port. */
+export function quorateWithPlainPort(options: Omit<QuorateOptions, 'flags'> = {}): Store {
+  const store = quorateStore({ ...options, flags: (machine) => ({ redis: machine.address('redis').listen }) })
+  return {
+    ...store,
+    features: [...store.features, 'plain-port'],
+    ports: [...store.ports, 'redis'],
+    plainPorts: plainPortsOf,
   }
 }
 

@@ -32,6 +32,13 @@ interface Observation {
 
 const versionIn = ({ seen }: Operation): number => seen?.version ?? 0
 
+/** Checks the balances of all accounts of a bank, which starts without money. Returns a message if they do not sum to 0. */
+export function checkTotal(balances: ReadonlyMap<string, number>): string[] {
+  const sum = [...balances.values()].reduce((all, balance) => all + balance, 0)
+  if (sum === 0) return []
+  return [`the accounts sum to ${sum}, expected 0: ${JSON.stringify(Object.fromEntries(balances))}`]
+}
+
 /** Checks the reads and the transfers of one bank; returns the first violation only. */
 export function checkBank(operations: readonly Operation[], transfers: readonly Transfer[]): Violation[] {
   const reads = operations.filter(({ type }) => type === 'ok').toSorted((a, b) => a.callMs - b.callMs)

@@ -20,12 +20,15 @@ export interface Pipeline {
   readonly token?: string
   /** Default: a random node. */
   readonly node?: string | undefined
+  /** If set, the commands use the connection of that pipeline even if it has closed, because a new one would lack its WATCH. */
+  readonly after?: SentPipeline | undefined
 }
 
 export interface SentPipeline {
   readonly operation: Operation
   readonly replies: readonly string[]
-  readonly node: string | undefined
+  /** Null if no node accepted a connection. */
+  readonly connection: PortConnection | null
 }
 
 export function endOf(reply: string = CLOSED): WriteEnd {
@@ -56,7 +59,7 @@ export class PlainPortClient {
   /** The operation is `ok` if no reply is an error. A port answers or closes in time, so the client needs no timeout. */
   async send(worker: Worker, spec: OperationSpec, pipeline: Pipeline): Promise<SentPipeline> {
     const { commands } = pipeline
-    const connection = this.#connectionFor(worker, spec.f === 'get', pipeline)
+    const connection = pipeline.after?.connection ?? this.#connectionFor(worker, spec.f === 'get', pipeline)
     let replies = commands.map(() => CLOSED)
     const operation = await worker.run(spec, async () => {
       if (connection === null) return unanswered('fail', 'NOT_CONNECTED')
@@ -69,7 +72,7 @@ export class PlainPortClient {
       isError(reply) ? !OUTAGE.test(reply) : /(?:\[|, )-/.test(reply),
     )
     if (unexpected !== undefined) this.#unexpected(unexpected, operation)
-    return { operation, replies, node: connection?.node }
+    return { operation, replies, connection }
   }
 
   close(): void {

@@ -172,7 +172,7 @@ export const answered = (applied: boolean, value: number | null): Outcome => ({
   error: null,
 })
 
-function outcomeOfError(error: unknown): Outcome {
+export function outcomeOfError(error: unknown): Outcome {
   if (!(error instanceof QuorateError)) throw error
   return unanswered(error.outcome === 'not-done' ? 'fail' : 'info', error.code)
 }

@@ -2,8 +2,8 @@
 // `redis-compare` draws such a tenant too.
 //
 // The token covers only the workloads' `keyPrefixes`, and the run fails unless it is refused another key. Queues, streams and long strings
-// stay in their pinned databases. Only `tracking`, `resends`, `buffers` and `whole-commands` open the ports' sockets; the other workloads
-// send programs through a port's batches.
+// stay in their pinned databases. Only `tracking`, `resends`, `buffers`, `whole-commands` and `bank` open the ports' sockets; the other
+// workloads send programs through a port's batches.
 import { isPinnedDatabase, prefixOf } from '@quorate/redis-commands'
 import { pinnedDatabases } from '@quorate/protocol'
 import type { SeededRandom } from '../seeded-random.ts'

@@ -2,8 +2,8 @@
 // under any fault.
 import type { Cache, Change } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
-import { checkBank, type Transfer } from '../check/transfers.ts'
-import type { Violation } from '../check/violation.ts'
+import { checkBank, checkTotal, type Transfer } from '../check/transfers.ts'
+import { type Violation, violationsOf } from '../check/violation.ts'
 import type { Operation } from '../history/history.ts'
 import { cacheOf } from './cache-of.ts'
 import type { Step, Worker } from './worker.ts'
@@ -46,7 +46,7 @@ export const transfers: Workload = {
         proved += 1
         const keys = balances.filter((_, at) => gains[at] !== 0).map(({ key }) => key)
         if (keys.length > 0) done.push({ bank, keys, lastVersion: result.version, returnMs: clock.nowMs() })
-        violations.push(...checkTotal(bank, balances))
+        violations.push(...checkBalances(bank, balances))
       } catch (error) {
         if (!(error instanceof QuorateError)) throw error
       }
@@ -67,7 +67,7 @@ export const transfers: Workload = {
                 done.filter((transfer) => transfer.bank === bank),
               ),
             )
-            violations.push(...checkTotal(bank, await finalBalances(cacheOf(client), bank)))
+            violations.push(...checkBalances(bank, await finalBalances(cacheOf(client), bank)))
           }
           return violations
         }),
@@ -112,9 +112,7 @@ function changeOf({ key, value, version }: Balance, gain: number): Change {
     : { op: 'set', key, value: value + gain, ...condition }
 }
 
-function checkTotal(bank: number, balances: readonly Balance[]): Violation[] {
-  const sum = balances.reduce((all, { value }) => all + value, 0)
-  if (sum === 0) return []
-  const message = `the accounts of bank ${bank} sum to ${sum}, expected 0: ${JSON.stringify(balances)}`
-  return [{ checker: 'transfers', message, operations: [] }]
+function checkBalances(bank: number, balances: readonly Balance[]): Violation[] {
+  const messages = checkTotal(new Map(balances.map(({ key, value }) => [key, value])))
+  return messages.map((message) => violationsOf('transfers')(`in bank ${bank}, ${message}`))
 }

@@ -208,8 +208,9 @@ class WholeCommandLoad implements Load {
       node?: string,
     ): ReturnType<PlainPortClient['send']> =>
       this.#client.send(worker, { f, key: marker }, { database: FLUSHED_DATABASE, commands, token, node })
-    const { operation: fill, node } = await send('set', [['MSET', ...keys.flatMap((key) => [key, 1])]])
+    const { operation: fill, connection } = await send('set', [['MSET', ...keys.flatMap((key) => [key, 1])]])
     if (fill.type !== 'ok') return
+    const node = connection?.node
     const read = async (): Promise<FlushView | null> => {
       const { operation, replies } = await send('get', [['MGET', marker, ...keys]])
       if (operation.type !== 'ok') return null

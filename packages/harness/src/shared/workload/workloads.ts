@@ -1,5 +1,6 @@
 // The workloads that can be selected by name. Each runs on real processes, and in a configured fraction of the simulator's seeds.
 import { mixedShape } from '../history/plan.ts'
+import { bank } from './bank.ts'
 import { buffers } from './buffers.ts'
 import { combined } from './combined.ts'
 import { consumerGroups } from './consumer-groups.ts'
@@ -106,4 +107,5 @@ export const workloads: readonly Workload[] = [
   wholeCommands,
   writeOrder,
   removals,
+  bank,
 ]

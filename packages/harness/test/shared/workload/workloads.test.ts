@@ -183,6 +183,7 @@ const names = workloads
         'whole-commands',
         'write-order',
         'removals',
+        'bank',
       ].includes(name),
   )
 

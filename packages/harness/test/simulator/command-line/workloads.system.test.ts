@@ -215,6 +215,15 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
   ],
   'the plain port': [
     { seed: 6, ...wholeCommands, hasValueFiles: false, counts: [...wholeCounts, 'flushes key by key'] },
+    {
+      seed: 1,
+      workload: 'bank',
+      seconds: 2,
+      shards: 2,
+      isSlow: false,
+      upgrade: true,
+      counts: ['functions refused below their level', 'upgrades finalized'],
+    },
   ],
 }
 

@@ -82,7 +82,9 @@ test('validateSection returns a header that summarizes the section for the leade
         original.commands.some((one) => changesOf(one).some((change) => change.evict === false)),
       keeps:
         original.kind === 'commands' &&
-        original.commands.some((one) => changesOf(one).some((change) => 'keeps' in change)),
+        original.commands.some((one) =>
+          changesOf(one).some((change) => 'keeps' in change && change.keeps !== 'deadline'),
+        ),
       changes:
         original.kind === 'commands'
           ? original.commands.reduce((sum, one) => sum + (one.op === 'transact' ? one.changes.length : 0), 0)

@@ -1,7 +1,7 @@
 // Provokes conflicts and unknown outcomes of `transaction` in a test cache (docs/guide/testing.md, "Transactions").
 import type { Cache, Transaction } from '@quorate/client'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { type CommitFailure, createTestCache, type TestClient } from '../src/index.ts'
+import { type CommitFailure, createTestCache, type TestClient } from '../../src/index.ts'
 
 type View = Pick<Cache, 'transaction' | 'get'>
 

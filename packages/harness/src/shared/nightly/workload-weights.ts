@@ -57,7 +57,7 @@ export const workloadWeights: Readonly<Record<string, WeightedWorkload>> = {
   'whole-commands': { weight: 20, flagSets: [...dense, ...upgrades] },
   'write-order': { weight: 20, flagSets: [...dense, ...refusals, ...upgrades] },
   removals: { weight: 10, flagSets: [...dense, ...upgrades] },
-  bank: { weight: 20, flagSets: [...dense, ...upgrades] },
+  bank: { weight: 30, flagSets: [...dense, ...upgrades] },
   locks: { weight: 4, flagSets: whole },
   watch: { weight: 2, flagSets: whole },
   large: { weight: 1, flagSets: brief },

@@ -56,9 +56,8 @@ export class TransactionCall<Result> {
 
   /** Only a commit whose condition has failed leads to another run. Any error ends the call, because the commit may have been applied. */
   async #runUntilCommitted(): Promise<Result> {
-    const { keys, scope } = this.#deps
+    const { keys } = this.#deps
     for (; ; this.#conflicts += 1) {
-      const startedAt = scope.now
       const run = new TransactionRun(keys, this.#reads)
       const result = await this.#runFunction(run)
       if (this.#reads.isOutdated) {
@@ -69,7 +68,7 @@ export class TransactionCall<Result> {
       if (changes === null || (!this.#mustWait(run) && (await this.#commit(changes)).applied))
         return result as Result
       this.#reads.forgetEntries()
-      await this.#waitForTurn(run, scope.now - startedAt)
+      await this.#waitForTurn(run)
     }
   }
 
@@ -110,10 +109,11 @@ export class TransactionCall<Result> {
     return this.#ticket === null && !queue.isEmpty && queue.isBusy(run.uses())
   }
 
-  async #waitForTurn(run: TransactionRun, attemptMs: number): Promise<void> {
+  /** A transaction that has its turn tries again at once. A pause would also hold up those that wait for its other keys. */
+  async #waitForTurn(run: TransactionRun): Promise<void> {
     const { queue, scope } = this.#deps
     const uses = run.uses()
-    if (this.#ticket?.covers(uses) === true) return this.#ticket.backOff(attemptMs, scope)
+    if (this.#ticket?.covers(uses) === true) return
     this.#ticket?.release()
     this.#ticket = await queue.take(uses, scope)
   }

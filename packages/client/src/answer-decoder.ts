@@ -9,7 +9,6 @@ import {
 } from '@quorate/protocol'
 import { argumentInvalid } from './api/argument-invalid.ts'
 import { type ConditionalResult, type Entry, expiryOf, type Written } from './api/results.ts'
-import type { Transacted } from './api/transact.ts'
 import { type Age, type AppliedAnswer, rawValue } from './calls/outcome.ts'
 import type { KeyState } from './compound/key-handle.ts'
 import type { CachedValue, DecodePolicy } from './values/cached-value.ts'
@@ -124,10 +123,6 @@ export const withoutValue = (answer: AppliedAnswer): ConditionalResult =>
   answer.result.type === 'lost'
     ? { applied: false, version: answer.result.version, value: undefined }
     : written(answer)
-export const transacted = ({ result, position }: AppliedAnswer): Transacted =>
-  result.type === 'lost'
-    ? { applied: false, version: result.version }
-    : { applied: true, version: position.version }
 /** A placeholder is a miss for reads, so `del`, `touch` and `persist` must not report an entry either. */
 export const existed = ({ result }: AppliedAnswer): boolean =>
   result.type === 'deleted' && result.existed && result.isPlaceholder !== true

@@ -1,7 +1,7 @@
 // The calls that send one operation: turns a key and a value into a body, and the answer into a result. They publish no `quorate:call`, so
 // that `getOrSet`, `update` and the calls on many keys can be built from them.
 import { classOption, type TransactionChange, type KeyCommandBody, KEEPS_LARGE_HEAD } from '@quorate/protocol'
-import { existed, touched, transacted, written } from './answer-decoder.ts'
+import { existed, touched, written } from './answer-decoder.ts'
 import { conditionOf } from './api/condition.ts'
 import type { Duration } from './api/duration.ts'
 import { namedError, tryCall, withNamedRejection } from './api/named-error.ts'
@@ -29,6 +29,7 @@ import { type ReadKind, TaggedReads } from './tagged-reads.ts'
 import { TaggedWrites } from './tagged-writes.ts'
 import type { Codec } from './values/codec.ts'
 import { STALE_WINDOW, withHeader } from './values/stale-window.ts'
+import { transacted } from './calls/outcome.ts'
 
 /** Shared default, so that a call without options allocates nothing. */
 export const none = {} as const

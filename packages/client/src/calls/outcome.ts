@@ -8,6 +8,7 @@ import {
   type OverloadReason,
   type Value,
 } from '@quorate/protocol'
+import type { Transacted } from '../api/transact.ts'
 
 /** The answer of a shard that executed the operation. */
 export type AppliedAnswer = Extract<Answer, { type: 'applied' }>
@@ -35,3 +36,8 @@ export function rawValue({ result }: AppliedAnswer): Value | null {
   const { value } = result
   return value.type === 'bytes' && isPlaceholder(value.bytes) ? null : value
 }
+
+export const transacted = ({ result, position }: AppliedAnswer): Transacted =>
+  result.type === 'lost'
+    ? { applied: false, version: result.version }
+    : { applied: true, version: position.version }

@@ -38,6 +38,10 @@ export class ReadSet {
     return this.#isOutdated
   }
 
+  get round(): Promise<void> | null {
+    return this.#round
+  }
+
   /** The operations that serve the keys of the current run. */
   get operations(): KeyOperations {
     return this.#first?.settings.operations ?? assert.fail('a transaction without keys has sent a request')

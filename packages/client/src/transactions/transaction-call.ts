@@ -11,7 +11,7 @@ import { callbackError, isClientError } from '../api/named-error.ts'
 import type { OperationOptions } from '../api/options.ts'
 import type { TransactionFunction } from '../api/transaction.ts'
 import type { ReadBody, SnapshotRead } from '../calls/operation-body.ts'
-import type { AppliedAnswer } from '../calls/outcome.ts'
+import { transacted } from '../calls/outcome.ts'
 import type { DeadlineScope } from '../compound/deadline-scope.ts'
 import type { UpdateQueue, UpdateTicket } from '../compound/update-queue.ts'
 import type { ReadCorrections } from '../observe/read-corrections.ts'
@@ -46,7 +46,7 @@ export class TransactionCall<Result> {
     try {
       return await this.#runUntilCommitted()
     } catch (error) {
-      if (this.#conflicts === 0 || !isClientError(error) || error.code !== 'TIMEOUT') throw error
+      if (this.#conflicts === 0 || !isTimeout(error)) throw error
       const message = `${error.message}, after ${this.#conflicts} runs of the function had conflicted with other writes`
       throw new QuorateError('TIMEOUT', error.outcome, message, { hint: error.hint, cause: error })
     } finally {
@@ -84,6 +84,8 @@ export class TransactionCall<Result> {
       if (reads !== null) await reads
       return result
     } catch (error) {
+      // A pending read ends at the same deadline, and its error names the cause, such as a missing leader.
+      if (isTimeout(error)) await this.#reads.round
       if (!this.#reads.isOutdated) throw error
       scope.check()
       return undefined
@@ -122,7 +124,7 @@ export class TransactionCall<Result> {
     const { interceptor } = this.#deps
     const [{ key }] = changes as [TransactionChange]
     const send = (): ReturnType<CommitInterceptor> =>
-      this.#reads.operations.run(key, { op: 'transact', changes }, this.#options(), committed)
+      this.#reads.operations.run(key, { op: 'transact', changes }, this.#options(), transacted)
     return interceptor === null ? send() : interceptor(send)
   }
 
@@ -150,4 +152,4 @@ export class TransactionCall<Result> {
   }
 }
 
-const committed = ({ result }: AppliedAnswer): { applied: boolean } => ({ applied: result.type !== 'lost' })
+const isTimeout = (error: unknown): error is QuorateError => isClientError(error) && error.code === 'TIMEOUT'

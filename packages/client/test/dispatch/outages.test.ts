@@ -167,3 +167,11 @@ test('if all nodes answer NOT_LEADER, an operation fails with NO_LEADER at its d
     message: expect.stringContaining('not sent') as unknown,
   })
 })
+
+test('a transaction whose read finds no leader names that cause', async () => {
+  const { cluster, cache } = await createScripted()
+  cluster.script = () => refused('NO_LEADER')
+  const call = cache.transaction((tx) => tx.get('key'), { timeout: 900 })
+  expect(await ending(cluster.time.until(call))).toMatchObject({ code: 'NO_LEADER', outcome: 'not-done' })
+  await cluster.time.until(cache.close())
+})

@@ -104,7 +104,7 @@ spec:
             - { name: POD_DOMAIN, value: 'quorate.$(POD_NAMESPACE).svc.cluster.local' }
             - { name: QUORATE_ADVERTISE, value: '$(QUORATE_ID).$(POD_DOMAIN):7400' }
             - { name: QUORATE_PEER_ADVERTISE, value: '$(QUORATE_ID).$(POD_DOMAIN):7500' }
-            # A cluster of 0.11.0 needs a step before its upgrade: docs/operations/upgrade.md, "Open the Redis port".
+            # A cluster of 0.11.0 needs a step before its upgrade: docs/operations/tasks.md, "Open the Redis port".
             - { name: QUORATE_REDIS, value: '0.0.0.0:7450' }
             # This port is Redis Cluster: its keys are spread over all shards, and are not those of port 7450.
             - { name: QUORATE_REDIS_CLUSTER, value: '0.0.0.0:7460' }

@@ -1,4 +1,4 @@
-// Tells operators what to do about a node that is too old (docs/operations/upgrade.md, "Upgrade from 0.4.0 or older").
+// Tells operators what to do about a node that is too old (docs/operations/upgrade.md, "Upgrade from an older release").
 
 export const UPGRADE_CLUSTER =
   'the new release does not work beside 0.4.0 or older; upgrade all nodes to 0.5.0 first, or stop all nodes and start them on the new release'

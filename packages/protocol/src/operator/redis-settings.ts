@@ -24,7 +24,7 @@ export interface RedisSettings {
   readonly lockPrefixes: readonly string[] | null
 }
 
-/** The command that prepares a cluster whose `standalone` is false for the plain port (docs/operations/upgrade.md). */
+/** The command that opens the plain port if `standalone` is false (docs/operations/tasks.md, "Open the Redis port"). */
 export const STANDALONE_COMMAND = 'quorate redis --standalone on --copy-keys'
 export const STANDALONE_OFF_REFUSAL =
   'standalone cannot be turned off: the --redis port is always one Redis; to spread keys over all shards, start the nodes with --redis-cluster, and use clients in cluster mode'

@@ -82,7 +82,7 @@ export class RedisCounters {
   }
 }
 
-/** Both calls arrive together, so the port sends them in one bundle, which a leader of 0.5.0 does not know. */
+/** Both calls arrive together, so the port sends them in one bundle. */
 async function incrementTwice(redis: Redis): Promise<unknown[][]> {
   const pipeline = redis.pipeline().eval(SCRIPT, KEYS.length, ...KEYS)
   const replies = (await pipeline.call('MULTI').incr(KEYS[0]).incr(KEYS[1]).call('EXEC').exec()) ?? []

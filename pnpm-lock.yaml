@@ -176,6 +176,9 @@ catalogs:
     '@bomb.sh/tab':
       specifier: 0.0.22
       version: 0.0.22
+    '@exodus/bytes':
+      specifier: 1.16.0
+      version: 1.16.0
     '@keyv/redis':
       specifier: 5.1.6
       version: 5.1.6
@@ -302,6 +305,9 @@ catalogs:
     reflect-metadata:
       specifier: 0.2.2
       version: 0.2.2
+    tinyqueue:
+      specifier: 3.0.0
+      version: 3.0.0
     typescript:
       specifier: 7.0.2
       version: 7.0.2
@@ -370,6 +376,9 @@ importers:
         specifier: 2.9.1
         version: 2.9.1
     devDependencies:
+      '@exodus/bytes':
+        specifier: 1.16.0
+        version: 1.16.0(@noble/hashes@2.5.1)
       '@peculiar/x509':
         specifier: 3.1.0
         version: 3.1.0(@peculiar/asn1-schema@3.1.0(asn1js@4.1.0))(asn1js@4.1.0)
@@ -394,6 +403,9 @@ importers:
       rolldown-plugin-dts:
         specifier: 0.23.2
         version: 0.23.2(oxc-resolver@11.24.2)(rolldown@1.2.19)(typescript@5.9.3)
+      tinyqueue:
+        specifier: 3.0.0
+        version: 3.0.0
       uplot:
         specifier: 1.6.32
         version: 1.6.32
@@ -410,6 +422,9 @@ importers:
 
   packages/bench:
     dependencies:
+      '@exodus/bytes':
+        specifier: 'catalog:'
+        version: 1.16.0(@noble/hashes@2.5.1)
       '@quorate/client':
         specifier: workspace:*
         version: link:../client
@@ -440,6 +455,9 @@ importers:
       msgpackr:
         specifier: 'catalog:'
         version: 2.1.6
+      tinyqueue:
+        specifier: 'catalog:'
+        version: 3.0.0
       ws:
         specifier: 'catalog:'
         version: 8.23.4
@@ -469,6 +487,9 @@ importers:
       '@bomb.sh/tab':
         specifier: 'catalog:'
         version: 0.0.22(commander@14.0.3)
+      '@exodus/bytes':
+        specifier: 'catalog:'
+        version: 1.16.0(@noble/hashes@2.5.1)
       '@quorate/certificates':
         specifier: workspace:*
         version: link:../certificates
@@ -776,6 +797,10 @@ importers:
         version: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(happy-dom@21.0.4)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
 
   packages/linearizability:
+    dependencies:
+      '@exodus/bytes':
+        specifier: 'catalog:'
+        version: 1.16.0(@noble/hashes@2.5.1)
     devDependencies:
       fast-check:
         specifier: 'catalog:'
@@ -914,6 +939,13 @@ importers:
         version: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(happy-dom@21.0.4)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
 
   packages/runtime:
+    dependencies:
+      '@exodus/bytes':
+        specifier: 'catalog:'
+        version: 1.16.0(@noble/hashes@2.5.1)
+      tinyqueue:
+        specifier: 'catalog:'
+        version: 3.0.0
     devDependencies:
       fast-check:
         specifier: 'catalog:'
@@ -982,6 +1014,9 @@ importers:
       '@quorate/protocol':
         specifier: workspace:*
         version: link:../protocol
+      tinyqueue:
+        specifier: 'catalog:'
+        version: 3.0.0
     devDependencies:
       fast-check:
         specifier: 'catalog:'
@@ -1368,6 +1403,15 @@ packages:
     engines: {node: '>=18'}
     cpu: [x64]
     os: [win32]
+
+  '@exodus/bytes@1.16.0':
+    resolution: {integrity: sha512-IcpW84uEn3N7ETtNZMlxKhfl6Pec8rUNGOTBtWbK1FKhJxIFAptZyVrvVRVBimAJxJCgc3PxepxkdWWG4DVzfA==}
+    engines: {node: ^20.19.0 || ^22.12.0 || >=24.0.0}
+    peerDependencies:
+      '@noble/hashes': ^1.8.0 || ^2.0.0
+    peerDependenciesMeta:
+      '@noble/hashes':
+        optional: true
 
   '@gar/promisify@1.1.3':
     resolution: {integrity: sha512-k2Ty1JcVojjJFwrg/ThKi2ujJ7XNLYaFGNB/bWT9wGR+oSMJHMa5w+CUq6p/pVrKeNNgA7pCqEcjSnHVoqJQFw==}
@@ -3742,6 +3786,9 @@ packages:
     resolution: {integrity: sha512-jBrmx4lYmaC9k/mgPbylxs7kBUxHtD8256up+HjLaDFfXScKJQyil+SWXSvhAtT7XHo+yTVlpB81PGmHP8oLSQ==}
     engines: {node: ^20.0.0 || >=22.0.0}
 
+  tinyqueue@3.0.0:
+    resolution: {integrity: sha512-gRa9gwYU3ECmQYv3lslts5hxuIa90veaEcxDYuu3QGOIAEM2mOZkVHp48ANJuu1CURtRdHKUBY5Lm1tHV+sD4g==}
+
   tinyrainbow@3.2.0:
     resolution: {integrity: sha512-LgO3D9yZJjApUiuUfl9iFAwrtaX4+lok3wJIqttGoKCHlWUqHqbQpnxCf82L8FjgKsh4iGo78hqJwgL8F6To2A==}
     engines: {node: '>=14.0.0'}
@@ -4190,6 +4237,10 @@ snapshots:
 
   '@esbuild/win32-x64@0.28.2':
     optional: true
+
+  '@exodus/bytes@1.16.0(@noble/hashes@2.5.1)':
+    optionalDependencies:
+      '@noble/hashes': 2.5.1
 
   '@gar/promisify@1.1.3':
     optional: true
@@ -6388,6 +6439,8 @@ snapshots:
       picomatch: 4.0.7
 
   tinypool@2.2.0: {}
+
+  tinyqueue@3.0.0: {}
 
   tinyrainbow@3.2.0: {}
 

@@ -39,6 +39,7 @@ overrides:
 # commander, fast-check, keyv and vitest are the newest majors that run on Node 20; the next ones need 22.12.
 catalog:
   '@bomb.sh/tab': 0.0.22
+  '@exodus/bytes': 1.16.0
   '@keyv/redis': 5.1.6
   '@keyv/test-suite': 2.1.2
   '@opentelemetry/api': 1.9.1
@@ -82,6 +83,7 @@ catalog:
   redis: 6.4.0
   redlock: 4.2.0
   reflect-metadata: 0.2.2
+  tinyqueue: 3.0.0
   typescript: 7.0.2
   typescript-5: npm:typescript@5.9.3
   unstorage: 1.17.6

@@ -106,9 +106,9 @@ const workerFile = {
   },
 }
 let workerCode
-/** Libraries that become a part of `dist`: ws, those of the page, and those for character widths, CSV and certificates. */
+/** Libraries that become a part of `dist`: ws, those of the page, and those for encodings, character widths, CSV, heaps and certificates. */
 const joined =
-  /^(?:ws|csv-parse|get-east-asian-width|htm|preact|uplot|@peculiar\/.+|asn1js|pvtsutils|pvutils|reflect-metadata|tslib|tsyringe)$/
+  /^(?:ws|@exodus\/bytes|csv-parse|tinyqueue|get-east-asian-width|htm|preact|uplot|@peculiar\/.+|asn1js|pvtsutils|pvutils|reflect-metadata|tslib|tsyringe)$/
 /** The directories of those that did, by `name@version`: two versions of one library can both be a part. */
 const included = new Map()
 // ws is CommonJS, and its `require('events')` would fail in a program that is bundled into an ES

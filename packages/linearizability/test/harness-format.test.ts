@@ -134,7 +134,6 @@ test.each<[string, (text: string) => string | Buffer]>([
   ['with a byte order mark and CRLF', (text) => `\uFEFF${text.replaceAll('\n', '\r\n')}`],
   ['as UTF-16', (text) => Buffer.from(`\uFEFF${text}`, 'utf16le')],
   ['as big-endian UTF-16', (text) => Buffer.from(`\uFEFF${text}`, 'utf16le').swap16()],
-  ['as Latin-1', (text) => Buffer.from(text, 'latin1')],
 ])('both formats keep their verdicts when they are saved %s', (_, save) => {
   for (const format of [ownFormat, harnessFormat])
     expect(['é', 'è'].map((read) => check(save(format(read)), '--model', 'register').code)).toEqual([0, 1])
@@ -142,6 +141,8 @@ test.each<[string, (text: string) => string | Buffer]>([
 
 test.each([
   ['--model is missing', ownFormat('é')],
+  ['not valid UTF-8; save the file as UTF-8', Buffer.from(harnessFormat('é'), 'latin1')],
+  ['UTF-16 without a byte order mark', Buffer.from(linesOf([set('a', 1)]), 'utf16le')],
   ['gunzip', gzipSync(harnessFormat('é'))],
   ['jq -c', JSON.stringify(set('a', 1), null, 2)],
 ])('a file that cannot be checked gets the advice "%s"', (advice, content) => {

@@ -1,11 +1,9 @@
-// Decodes a file in chunks. The encoding is either detected with certainty or given by the user; it is never guessed from the letters in
-// the text.
+// Decodes a file in chunks. The encoding is named by a byte-order mark or by the user, or else it is UTF-8; it is never guessed.
 //
-// If a file mixes lines of UTF-8 with lines of a code page, the import refuses it, or warns where a short line could be either.
-import { isUtf8 } from 'node:buffer'
+// The library's decoders follow the WHATWG standard. Node's own garble a part of several encodings, such as `euc-kr` and `big5`.
+import { isAscii } from 'node:buffer'
+import { getBOMEncoding, legacyHookDecode, TextDecoder } from '@exodus/bytes/encoding.js'
 import { HintedError, UsageError } from '../exit-code.ts'
-import { decoderOf, iconvNameOf } from './encodings.ts'
-import { LINE_CHARACTERS_MAX } from './entry.ts'
 import { TextLineSplitter } from './line-splitter.ts'
 
 /** Streams the file's bytes. Each call starts again from the beginning. */
@@ -21,34 +19,31 @@ const unsupportedFormats: readonly (readonly [start: string, what: string, hint:
   ['\xff\xfe\0\0', 'is UTF-32', 'save it as UTF-8'],
   ['\0\0\xfe\xff', 'is UTF-32', 'save it as UTF-8'],
 ]
-const byteOrderMarks = { '\xef\xbb\xbf': 'utf-8', '\xff\xfe': 'utf-16le', '\xfe\xff': 'utf-16be' }
-/** Every import file contains some of these characters, so they reveal the byte order of UTF-16. */
-const SEPARATORS = new Set(Buffer.from('\n\r\t,;"'))
 
 /**
  * Returns the encoding of a file that starts with `head`. A byte-order mark takes precedence over `named`.
  * @throws UsageError
  */
-export function detectEncoding(head: Uint8Array, named: string | undefined): string {
+export function encodingOf(head: Uint8Array, named: string | undefined): string {
   const start = Buffer.from(head.subarray(0, 16)).toString('latin1')
   const other = unsupportedFormats.find(([bytes]) => start.startsWith(bytes))
   if (other !== undefined) throw new UsageError(`the file ${other[1]}`, other[2])
-  const certain = Object.entries(byteOrderMarks).find(([mark]) => start.startsWith(mark))?.[1] ?? named
-  if (certain !== undefined) return certain
-  if (!head.includes(0)) return 'utf-8'
-  let [little, big] = [0, 0]
-  for (let at = 0; at + 1 < head.length; at += 2) {
-    if (head[at + 1] === 0 && SEPARATORS.has(head[at] ?? 0)) little += 1
-    if (head[at] === 0 && SEPARATORS.has(head[at + 1] ?? 0)) big += 1
-  }
-  // Require a NUL next to most separators, so that a stray NUL in UTF-8 is not mistaken for UTF-16.
-  const half = head.filter((byte) => SEPARATORS.has(byte)).length / 2
-  if (little > Math.max(4 * big, half)) return 'utf-16le'
-  if (big > Math.max(4 * little, half)) return 'utf-16be'
-  throw new UsageError(
-    'the file contains NUL bytes and may be binary',
-    'if it is text, specify its --encoding, for example utf-8',
-  )
+  const encoding = getBOMEncoding(head) ?? named
+  if (encoding === undefined && head.includes(0))
+    throw new UsageError(
+      'the file contains NUL bytes, so it is binary, or UTF-16 without a byte-order mark',
+      'if it is text, specify its --encoding, for example utf-16le or utf-8',
+    )
+  return encoding ?? 'utf-8'
+}
+
+/** Decodes the first chunk, whose last character may be cut off. */
+export const decodeHead = (head: Uint8Array, encoding: string): string => legacyHookDecode(head, encoding)
+
+/** Returns a function that decodes the next chunk of a file, or flushes when called without one. It throws at an invalid byte. */
+function decoderOf(encoding: string): (chunk?: Uint8Array) => string {
+  const decoder = new TextDecoder(encoding, { fatal: true })
+  return (chunk) => decoder.decode(chunk, { stream: chunk !== undefined })
 }
 
 /**
@@ -62,7 +57,10 @@ export async function* decodeChunks(chunks: Chunks, encoding: string): AsyncGene
     try {
       return decoder(chunk)
     } catch {
-      throw decodeError(await findInvalidLine(chunks, encoding, decoded), encoding)
+      throw new HintedError(
+        `line ${await findInvalidLine(chunks, encoding, decoded)} is not valid ${encoding}`,
+        "specify the file's encoding; Excel in Western Europe and America saves CSV with --encoding windows-1252",
+      )
     }
   }
   for await (const chunk of chunks()) {
@@ -70,19 +68,6 @@ export async function* decodeChunks(chunks: Chunks, encoding: string): AsyncGene
     decoded += chunk.length
   }
   yield await decode()
-}
-
-function decodeError(line: number, encoding: string): HintedError {
-  const iconv = iconvNameOf(encoding)
-  if (iconv !== undefined)
-    return new HintedError(
-      `line ${line} is not valid ${encoding}, or has a character that Node cannot decode`,
-      `save the file as UTF-8, or convert it: iconv -f ${iconv} -t UTF-8 FILE | quorate import -`,
-    )
-  return new HintedError(
-    `line ${line} is not valid ${encoding}`,
-    "specify the file's encoding; Excel in Western Europe and America saves CSV with --encoding windows-1252",
-  )
 }
 
 /**
@@ -109,15 +94,6 @@ async function findInvalidLine(chunks: Chunks, encoding: string, good: number): 
 }
 
 /**
- * Matches valid UTF-8 that text in a legacy code page is unlikely to form by chance. A match needs either of these:
- * - three non-ASCII characters
- * - a common lead byte: 0xC2, 0xC3 or 0xE2, as in °, ü and €
- *
- * For example, `Spaß…` in windows-1252 and `Ні` in windows-1251 happen to be valid UTF-8, but do not match.
- */
-const SURELY_UTF8 = /[\xc2\xc3\xe2]|[\xc4-\xf4][^\xc4-\xf4]*[\xc4-\xf4][^\xc4-\xf4]*[\xc4-\xf4]/
-
-/**
  * Decoding with a code page never fails, so a UTF-8 file would be silently garbled, with Ã¼ for each ü.
  * @throws UsageError
  */
@@ -126,50 +102,29 @@ export async function refuseUtf8AsCodePage(
   encoding: string,
   note: (text: string) => void,
 ): Promise<void> {
-  if (encoding.startsWith('utf-')) return
-  const { notUtf8, surelyUtf8, maybeUtf8 } = await firstLinesOf(chunks)
-  if (/^(?:gb|big5|euc-|shift_jis)/.test(encoding)) {
-    // For double-byte encodings, warn instead of failing, because short text in them is often valid UTF-8 by chance.
-    if (notUtf8 === undefined && (surelyUtf8 ?? maybeUtf8) !== undefined)
-      note(
-        `the file is read as ${encoding}, but is also valid UTF-8: check its non-ASCII characters, or omit --encoding`,
-      )
-    return
-  }
-  if (notUtf8 === undefined && (surelyUtf8 ?? maybeUtf8) !== undefined)
+  if (encoding.startsWith('utf-') || !(await isUtf8BeyondAscii(chunks))) return
+  if (!/^(?:gb|big5|euc-|shift_jis)/.test(encoding))
     throw new UsageError(`the file is UTF-8, not ${encoding}`, 'omit --encoding')
-  if (surelyUtf8 !== undefined)
-    throw new UsageError(
-      `the file seems to mix encodings: line ${surelyUtf8} is valid UTF-8, and line ${notUtf8} is not`,
-      `import its parts separately; if all of it is ${encoding}, save it as UTF-8`,
-    )
-  if (maybeUtf8 !== undefined)
-    note(`line ${maybeUtf8} is read as ${encoding}, but is also valid UTF-8: check its non-ASCII characters`)
+  // Short text in a double-byte encoding is often valid UTF-8 by chance.
+  note(
+    `the file is read as ${encoding}, but is also valid UTF-8: check its non-ASCII characters, or omit --encoding`,
+  )
 }
 
-/** The first line number in each category. Pure ASCII lines belong to no category. */
-type FirstLines = Partial<Record<'notUtf8' | 'surelyUtf8' | 'maybeUtf8', number>>
-
-async function firstLinesOf(chunks: Chunks): Promise<FirstLines> {
-  const first: FirstLines = {}
-  let line = 0
-  for await (const lines of byteLinesOf(chunks)) {
-    for (const bytes of lines) {
-      line += 1
-      if (!/[\x80-\xff]/.test(bytes)) continue
-      if (!isUtf8(Buffer.from(bytes, 'latin1'))) first.notUtf8 ??= line
-      else first[SURELY_UTF8.test(bytes) ? 'surelyUtf8' : 'maybeUtf8'] ??= line
+async function isUtf8BeyondAscii(chunks: Chunks): Promise<boolean> {
+  const decoder = decoderOf('utf-8')
+  const isValid = (chunk?: Uint8Array): boolean => {
+    try {
+      decoder(chunk)
+      return true
+    } catch {
+      return false
     }
   }
-  return first
-}
-
-/** Yields the lines of each chunk, with one character per byte. Stops at an overlong line, which the readers will reject anyway. */
-async function* byteLinesOf(chunks: Chunks): AsyncGenerator<string[]> {
-  const splitter = new TextLineSplitter()
+  let isAllAscii = true
   for await (const chunk of chunks()) {
-    yield splitter.push(Buffer.from(chunk).toString('latin1'))
-    if (splitter.rest.length > LINE_CHARACTERS_MAX) return
+    if (!isValid(chunk)) return false
+    isAllAscii &&= isAscii(chunk)
   }
-  yield [splitter.rest]
+  return !isAllAscii && isValid()
 }

@@ -1,10 +1,9 @@
-// Opens an import file so that it can be read twice, and detects its encoding and format.
+// Opens an import file so that it can be read twice, and detects its format.
 import type { Stats } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
 import { HintedError, UsageError, interrupted } from '../exit-code.ts'
 import type { CsvReadOptions } from './csv-reader.ts'
 import type { Line } from './entry.ts'
-import { detectEncoding, refuseUtf8AsCodePage, decodeChunks } from './decode-file.ts'
 import type { FormatName } from './format-options.ts'
 import { type JsonReadOptions, readJsonLines } from './json-lines.ts'
 import { refuseJsonDocument } from './kv-exports.ts'
@@ -35,12 +34,14 @@ export async function openEntryFile(
   options: FileReadOptions,
   signal: AbortSignal,
 ): Promise<EntryFile> {
+  // The tables of the encodings are large, so other commands do not load them.
+  const { decodeChunks, decodeHead, encodingOf, refuseUtf8AsCodePage } = await import('./decode-file.ts')
   const stats = await handle.stat()
   const chunks = (): AsyncGenerator<Uint8Array> => chunksOf(handle, stats, signal)
   const { value: head = new Uint8Array(0) } = await chunks().next()
-  const encoding = detectEncoding(head, options.encoding)
+  const encoding = encodingOf(head, options.encoding)
   await refuseUtf8AsCodePage(chunks, encoding, options.note)
-  const start = new TextDecoder(encoding).decode(head).trimStart()
+  const start = decodeHead(head, encoding).trimStart()
   if (options.format !== 'csv') refuseJsonDocument(start)
   // A leading brace alone does not imply JSON, because a CSV key may start with a hash tag such as {user7}.
   const format = options.format ?? (/^\{\s*(?:"|$)/.test(start) ? 'jsonl' : 'csv')

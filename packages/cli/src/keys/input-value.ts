@@ -1,5 +1,5 @@
 // Reads the value for `quorate set KEY -` from standard input, either as Unicode text or as bytes.
-import { isUtf8 } from 'node:buffer'
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js'
 import { STORED_VALUE_BYTES_MAX } from '@quorate/protocol'
 import type { CliContext } from '../context.ts'
 import { UsageError } from '../exit-code.ts'
@@ -24,21 +24,11 @@ export async function readInputValue({ input }: Pick<CliContext, 'input'>): Prom
   return textOf(bytes)?.replace(/\r?\n$/, '') ?? bytes
 }
 
-/**
- * Returns null for binary data. A NUL byte marks the data as binary even if it happens to be valid UTF-8, because text files never contain
- * one.
- */
+/** Returns null for binary data. A NUL marks the data as binary even if it happens to decode, because text files never contain one. */
 function textOf(bytes: Uint8Array): string | null {
-  const [first, second] = bytes
-  const isMarked = (first === 0xff && second === 0xfe) || (first === 0xfe && second === 0xff)
-  if (isMarked && bytes.length % 2 === 0) return decoded(bytes, first === 0xff ? 'utf-16le' : 'utf-16be')
-  return isUtf8(bytes) && !bytes.includes(0) ? decoded(bytes, 'utf-8') : null
-}
-
-/** Decodes text and strips the byte-order mark. Returns null if the bytes are invalid. */
-function decoded(bytes: Uint8Array, encoding: string): string | null {
   try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes)
+    const text = new TextDecoder(getBOMEncoding(bytes) ?? 'utf-8', { fatal: true }).decode(bytes)
+    return text.includes('\0') ? null : text
   } catch {
     return null
   }

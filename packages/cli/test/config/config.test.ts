@@ -194,7 +194,7 @@ describe('the format of a settings file', () => {
   }
   const meant = ['007', '/srv/données', 4 * 2 ** 30, 'warn']
 
-  test('a settings file may be UTF-8 or UTF-16, with or without a byte-order mark, and with LF or CRLF', async () => {
+  test('a settings file may be UTF-8, or UTF-16 with a byte-order mark, and with LF or CRLF', async () => {
     for (const end of ['\n', '\r\n']) {
       const text = settings.join(end)
       const little = Buffer.from(text, 'utf16le')
@@ -203,8 +203,15 @@ describe('the format of a settings file', () => {
       expect(await values(`\uFEFF${text}`)).toEqual(meant)
       expect(await values(Buffer.concat([Buffer.of(0xff, 0xfe), little]))).toEqual(meant)
       expect(await values(Buffer.concat([Buffer.of(0xfe, 0xff), big]))).toEqual(meant)
-      expect(await values(little)).toEqual(meant)
-      expect(await values(big)).toEqual(meant)
+    }
+  })
+
+  test('a settings file in UTF-16 without a byte-order mark is refused with that cause', async () => {
+    const little = Buffer.from(settings.join('\n'), 'utf16le')
+    for (const bytes of [little, Buffer.from(little).swap16()]) {
+      writeFileSync(file, bytes)
+      const { code, err } = await openTerminal().type('config', 'print', 'serve', '--config', file)
+      expect([code, err]).toEqual([2, expect.stringContaining('UTF-16 without a byte-order mark')])
     }
   })
 

@@ -16,8 +16,8 @@ test.each<[string, string | Uint8Array, ...string[]]>([
   ['a byte-order mark and CRLF', `\ufeff${sheet.replaceAll('\n', '\r\n')}`],
   ['CR line endings and no final line ending', sheet.trimEnd().replaceAll('\n', '\r')],
   ['UTF-16 with tabs', utf16(`\ufeff${sheet.replaceAll(',', '\t')}`)],
-  ['UTF-16 without a byte-order mark', utf16(sheet)],
-  ['big-endian UTF-16 without a byte-order mark', utf16(sheet).swap16()],
+  ['UTF-16 without a byte-order mark', utf16(sheet), '--encoding', 'utf-16le'],
+  ['big-endian UTF-16 without a byte-order mark', utf16(sheet).swap16(), '--encoding', 'utf-16be'],
   ['a code page', windows, '--encoding', 'cp1252'],
   ['semicolons and decimal commas', german],
   ['a sep= line', `sep=;\n${german}`],
@@ -51,23 +51,14 @@ test.each<[string, string | Uint8Array, ...string[]]>([
   ],
   ['the file is UTF-8, not windows-1252', sheet, '--encoding', 'windows-1252'],
   [
-    'line 5 is valid UTF-8, and line 2 is not',
-    Buffer.concat([windows, Buffer.from('user:4,Zoë')]),
-    '--encoding',
-    'windows-1252',
-  ],
-  [
-    'line 9002 is valid UTF-8, and line 9003 is not',
-    Buffer.from(`key,value\r\n${'a,bcdefgh\r\n'.repeat(9_000)}y,\xc3\xa9\r\nz,\xe9\r\n`, 'latin1'),
-    '--encoding',
-    'windows-1252',
-  ],
-  [
-    'line 3 is valid UTF-8, and line 2 is not',
-    Buffer.concat([Buffer.from('key,value\na,\xd2\xe0\xea\n', 'latin1'), Buffer.from('b,Так\n')]),
+    'the file is UTF-8, not windows-1251',
+    `key,value\n${'a,bcdefgh\n'.repeat(9_000)}z,Так\n`,
     '--encoding',
     'windows-1251',
   ],
+  ['UTF-16 without a byte-order mark', utf16(sheet)],
+  ['UTF-16 without a byte-order mark', utf16(sheet).swap16()],
+  ['line 3 is not valid euc-kr', withBytes('b0ff'), '--encoding', 'euc-kr'],
   ['no header with key and value columns found: line 1 is "name,price"', `name,price\n${body}`],
   ['cannot detect a delimiter', 'a;1,5\nb;2,5\n', '--columns', 'key,value'],
   ['the column "Expiry" looks like an expiry but is not recognized', 'key,value,Expiry\na,1,5\n'],
@@ -108,16 +99,12 @@ test.each([
   ['windows-1252', 'Gr\xf6\xdfe', 'Viel Spa\xdf\x85', 'Viel Spaß…'],
   ['windows-1252', 'caf\xe9', 'NESCAF\xc9\xae Gold', 'NESCAFÉ® Gold'],
   ['windows-1251', '\xd2\xe0\xea', '\xcd\xb3', 'Ні'],
-])(
-  'a line of %s that is valid UTF-8 by chance is imported, with a warning',
-  async (encoding, first, second, text) => {
-    const target = openStored()
-    const file = Buffer.from(`key,value\na,${first}\nb,${second}\n`, 'latin1')
-    const { code, err } = await imported(target, file, '--encoding', encoding)
-    expect(err).toContain(`warning: line 3 is read as ${encoding}, but is also valid UTF-8`)
-    expect([code, target.values()]).toMatchObject([0, { b: text }])
-  },
-)
+])('a line of %s that is valid UTF-8 by chance is imported', async (encoding, first, second, text) => {
+  const target = openStored()
+  const file = Buffer.from(`key,value\na,${first}\nb,${second}\n`, 'latin1')
+  const { code } = await imported(target, file, '--encoding', encoding)
+  expect([code, target.values()]).toMatchObject([0, { b: text }])
+})
 
 test.each([
   ['euc-kr', 'b0a1', '가'],
@@ -126,27 +113,14 @@ test.each([
   ['gbk', '8139ee39', '㐀'],
   ['big5', 'a440', '一'],
   ['cp932', '8740', '①'],
+  ['euc-kr', '8c63', '똠'],
+  ['euc-kr', '818e', '걥'],
+  ['big5', '8740', '䏰'],
 ])('an import decodes the %s bytes %s as %s', async (encoding, hex, text) => {
   const target = openStored()
   await imported(target, withBytes(hex), '--encoding', encoding)
   expect(target.values()).toEqual({ a: 'x', b: text })
 })
-
-test.each([
-  ['euc-kr', '8c63', '똠', 'CP949'],
-  ['euc-kr', '818e', '걥', 'CP949'],
-  ['big5', '8740', '䏰', 'BIG5-HKSCS'],
-])(
-  'an import decodes the %s bytes %s as %s, or refuses them and suggests iconv',
-  async (encoding, hex, text, iconv) => {
-    const target = openStored()
-    const { err } = await imported(target, withBytes(hex), '--encoding', encoding)
-    // Later versions of Node decode more.
-    const isKnown = new TextDecoder(encoding).decode(Buffer.from(hex, 'hex')) === text
-    expect(target.values()).toEqual(isKnown ? { a: 'x', b: text } : {})
-    expect(err).toMatch(isKnown ? /^$/ : new RegExp(`line 3 is not valid .*\\n.* iconv -f ${iconv} -t UTF-8`))
-  },
-)
 
 test('an import warns if a file that it reads as GBK is also valid UTF-8', async () => {
   const { err } = await imported(openStored(), 'key,value\na,中文\n', '--encoding', 'gbk')

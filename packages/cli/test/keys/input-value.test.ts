@@ -22,7 +22,8 @@ test('set KEY - decodes UTF-8 and UTF-16 input as text, and stores other input a
   expect((await setFrom(`\uFEFF${text}`)).value).toBe(text)
   expect((await setFrom(Buffer.from(`\uFEFF${text}\r\n`, 'utf16le'))).value).toBe(text)
   expect((await setFrom(Buffer.from(`\uFEFF${text}`, 'utf16le').swap16())).value).toBe(text)
-  for (const bytes of [Buffer.from([0, 1, 2]), Buffer.from(text, 'latin1'), Buffer.from([0xff, 0xd8, 0xff])])
+  const binaries = ['000102', 'ffd8ff', 'fffe0000', 'fffe41'].map((hex) => Buffer.from(hex, 'hex'))
+  for (const bytes of [...binaries, Buffer.from(text, 'latin1'), Buffer.from('text', 'utf16le')])
     expect((await setFrom(bytes)).value).toEqual(bytes)
 })
 

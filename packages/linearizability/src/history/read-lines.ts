@@ -1,6 +1,7 @@
 // Reads a text file line by line, so that memory holds one line of text at a time.
 import { isUtf8 } from 'node:buffer'
 import { closeSync, openSync, readSync } from 'node:fs'
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js'
 import { LINE_BYTES_MAX, READ_CHUNK_BYTES } from '../limits.ts'
 import { HistoryError } from './history-error.ts'
 
@@ -27,12 +28,13 @@ export function readLines(path: string, visit: (text: string, line: number) => v
 
 type Transcoder = (chunk: Buffer) => Buffer
 
-/** Recognizes a file by its first two bytes. Windows PowerShell saves redirected output as UTF-16, with a byte order mark. */
+/** Windows PowerShell saves redirected output as UTF-16, with a byte order mark. */
 function transcoderFor(start: Buffer): Transcoder {
-  const mark = start.toString('hex', 0, 2)
-  if (mark === '1f8b') throw new HistoryError(1, null, 'the file is compressed; unpack it with gunzip')
-  if (mark !== 'fffe' && mark !== 'feff') return (chunk) => chunk
-  const decoder = new TextDecoder(mark === 'fffe' ? 'utf-16le' : 'utf-16be')
+  if (start.toString('hex', 0, 2) === '1f8b')
+    throw new HistoryError(1, null, 'the file is compressed; unpack it with gunzip')
+  const encoding = getBOMEncoding(start) ?? 'utf-8'
+  if (encoding === 'utf-8') return (chunk) => chunk
+  const decoder = new TextDecoder(encoding)
   return (chunk) => Buffer.from(decoder.decode(chunk, { stream: true }))
 }
 
@@ -73,8 +75,15 @@ export class LineSplitter {
       this.#line -= 1
       this.#tooLong()
     }
-    // As UTF-8, all letters of a legacy encoding would become U+FFFD, and a read of the wrong value could pass.
-    const decoded = bytes.toString(isUtf8(bytes) ? 'utf8' : 'latin1')
+    // All letters of a legacy encoding would become U+FFFD, and a read of the wrong value could pass.
+    if (!isUtf8(bytes)) throw new HistoryError(this.#line, null, 'not valid UTF-8; save the file as UTF-8')
+    if (bytes.includes(0))
+      throw new HistoryError(
+        this.#line,
+        null,
+        'contains NUL bytes; if the file is UTF-16 without a byte order mark, save it as UTF-8',
+      )
+    const decoded = bytes.toString()
     // Any line can begin with a byte order mark, because people concatenate the files of several clients.
     const text = decoded.startsWith('\uFEFF') ? decoded.slice(1) : decoded
     if (text.trim() !== '') this.#visit(text, this.#line)

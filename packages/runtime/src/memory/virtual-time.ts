@@ -1,10 +1,10 @@
 // Virtual time: the single event queue of a test or simulation. Each event runs, followed by its promise callbacks, before the next event
 // starts.
+import TinyQueue from 'tinyqueue'
 import type { Clock } from '../clock.ts'
 import { asError } from '../errors.ts'
 import { setImmediate } from '../real/native-timers.ts'
 import type { Timer, Timers } from '../timers.ts'
-import { EventHeap } from './event-heap.ts'
 
 /** Events run in batches: the event loop polls the operating system once per batch instead of once per event. */
 const BATCH_EVENTS = 64
@@ -94,7 +94,11 @@ export class VirtualTime {
     after: (delayMs, callback) => this.schedule(delayMs, immortal, 'timer', callback),
     endOfTurn: (callback) => void this.schedule(0, immortal, 'turn', callback),
   }
-  readonly #heap = new EventHeap<ScheduledEvent>()
+  /** Simultaneous events run in the order in which they were scheduled. */
+  readonly #heap = new TinyQueue<ScheduledEvent>(
+    [],
+    (left, right) => left.timeMs - right.timeMs || left.sequence - right.sequence,
+  )
   readonly #trace: EventTrace | null
   #nowMs = 0
   #sequence = 0
@@ -115,9 +119,9 @@ export class VirtualTime {
 
   /** Returns the number of pending events that would keep `owner` alive, or any owner if omitted. */
   armed(owner?: EventOwner): number {
-    return this.#heap.count(
+    return this.#heap.data.filter(
       (event) => !event.cancelled && event.keepsAlive && (owner === undefined || event.owner === owner),
-    )
+    ).length
   }
 
   /** `kind` names the event in the trace, unless it is `UNTRACED`. */

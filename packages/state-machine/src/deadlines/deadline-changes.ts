@@ -1,11 +1,11 @@
 // The changes to the deadline index between two checkpoints. They live for seconds, so as strings they would all reach V8's old
 // generation. They are kept outside the JavaScript heap instead.
+import TinyQueue from 'tinyqueue'
 import { EntryTable } from '../entries/entry-table.ts'
 import { keyName } from '../entries/key-name.ts'
 import type { RowChange } from '../replicated-state.ts'
 import { rowKind } from '../rows/row-kind.ts'
 import { DEADLINE_BYTES, deadlineOf } from './deadline-name.ts'
-import { MinHeap } from './min-heap.ts'
 import { type KeyHasher, SortKeyBuffer } from './sort-key-buffer.ts'
 import { SortedStrings } from './sorted-strings.ts'
 
@@ -25,8 +25,8 @@ export class DeadlineChanges {
   readonly #swept = new SortedStrings()
   #sweptBytes = 0
   /** These two heaps form the *queue*: the added sort keys that lie beyond the window. Some may have been removed again. */
-  readonly #queuedRecords = new MinHeap<number>((left, right) => this.#isLess(left, right))
-  readonly #queuedTexts = new MinHeap<string>((left, right) => left < right)
+  readonly #queuedRecords = new TinyQueue<number>([], (left, right) => this.#compare(left, right))
+  readonly #queuedTexts = new TinyQueue<string>()
   /** The record that `peek` converted last. */
   #peeked = { ref: 0, text: '' }
 
@@ -128,10 +128,10 @@ export class DeadlineChanges {
     return records.chunk(ref).bytes.subarray(at, at + records.keyLength(ref))
   }
 
-  #isLess(left: number, right: number): boolean {
+  #compare(left: number, right: number): number {
     const { records } = this.#members
     let order = records.deadline(left) - records.deadline(right)
-    if (order !== 0) return order < 0
+    if (order !== 0) return order
     const leftBytes = records.chunk(left).bytes
     const rightBytes = records.chunk(right).bytes
     const leftAt = records.keyAt(left)
@@ -139,6 +139,6 @@ export class DeadlineChanges {
     const length = Math.min(records.keyLength(left), records.keyLength(right))
     for (let byte = DEADLINE_BYTES; order === 0 && byte < length; byte++)
       order = (leftBytes[leftAt + byte] ?? 0) - (rightBytes[rightAt + byte] ?? 0)
-    return (order || records.keyLength(left) - records.keyLength(right)) < 0
+    return order || records.keyLength(left) - records.keyLength(right)
   }
 }

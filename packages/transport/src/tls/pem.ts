@@ -1,7 +1,7 @@
 // Reads certificates and keys that are given either as PEM text or as a file path.
 import { X509Certificate } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
-import { messageOf, type PemSource } from '@quorate/runtime'
+import { decodeText, messageOf, type PemSource } from '@quorate/runtime'
 
 export interface Pem {
   /** Identifies the source in error messages: the file path, or a note that the PEM was given as text. */
@@ -13,7 +13,7 @@ export interface Pem {
 export function readPem(source: PemSource, what: string): Pem {
   const isText = typeof source !== 'string' || isPem(source)
   const label = isText ? `the ${what} that was given as text` : source
-  const text = isText ? textOf(source) : textOf(readFile(source, what))
+  const text = textOf(isText ? source : readFile(source, what), label)
   if (!isPem(text)) throw new RangeError(`${label} is not a ${what} in PEM format (no -----BEGIN line)`)
   return { label, text }
 }
@@ -50,10 +50,14 @@ function readFile(path: string, what: string): Uint8Array {
  * Converts the source to text that OpenSSL accepts. OpenSSL supports neither byte-order marks nor the UTF-16 that older Windows shells
  * write.
  */
-function textOf(source: PemSource): string {
+function textOf(source: PemSource, label: string): string {
   if (typeof source === 'string') return source.replace(/^\uFEFF/, '')
   if (source[0] === DER_SEQUENCE) return fromDer(source)
-  return new TextDecoder(source[0] === 0xff && source[1] === 0xfe ? 'utf-16le' : 'utf-8').decode(source)
+  try {
+    return decodeText(source)
+  } catch (error) {
+    throw new RangeError(`${label} is not in PEM format: ${messageOf(error)}`, { cause: error })
+  }
 }
 
 /** The first byte of a DER-encoded certificate (X.690, 8.9), the format that Windows CAs export. PEM text never starts with this byte. */

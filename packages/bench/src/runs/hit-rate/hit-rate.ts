@@ -5,7 +5,7 @@
 // twice, because implementations promote a key after one hit or after two. libfaketime makes Valkey's clock 500 times as fast, so the
 // result of `allkeys-lfu` depends on the speed of the replay.
 //
-// A trace has one key on each line, as UTF-8 or UTF-16, plain or compressed with gzip.
+// A trace has one key on each line, as UTF-8 or as UTF-16 with a byte-order mark, plain or compressed with gzip.
 import {
   checkRun,
   count,

@@ -1,5 +1,6 @@
 // Reference policies for a cache of equally large entries. Each is called for the accesses of a trace in their order.
 import { LRUCache } from 'lru-cache'
+import TinyQueue from 'tinyqueue'
 import type { Trace } from './trace-file.ts'
 
 /** Returns whether the access at this position of the trace is a hit. */
@@ -67,10 +68,10 @@ export function optimum(capacity: number, trace: Trace): Policy {
   /** A stored key is represented by the position of its next access, which no other key shares. */
   const stored = new Set<number>()
   /** Also keeps the positions that have passed. They are below every stored position, so they never come to the top. */
-  const positions = new MaxHeap()
+  const positions = new TinyQueue<number>([], (left, right) => right - left)
   return (_, position) => {
     const isHit = stored.delete(position)
-    if (stored.size >= capacity) stored.delete(positions.pop())
+    if (stored.size >= capacity) stored.delete(positions.pop() ?? 0)
     const next = nextAccess[position] ?? 0
     stored.add(next)
     positions.push(next)
@@ -108,37 +109,5 @@ class Queue {
     const key = this.#older.pop()
     if (key === undefined) throw new RangeError('the queue is empty')
     return key
-  }
-}
-
-class MaxHeap {
-  readonly #items: number[] = []
-
-  push(item: number): void {
-    let at = this.#items.length
-    for (; at > 0 && this.#at((at - 1) >> 1) < item; at = (at - 1) >> 1)
-      this.#items[at] = this.#at((at - 1) >> 1)
-    this.#items[at] = item
-  }
-
-  pop(): number {
-    const top = this.#at(0)
-    const last = this.#items.pop() ?? top
-    let at = 0
-    for (let child = this.#largerChild(at); this.#at(child) > last; child = this.#largerChild(at)) {
-      this.#items[at] = this.#at(child)
-      at = child
-    }
-    if (this.#items.length > 0) this.#items[at] = last
-    return top
-  }
-
-  #largerChild(parent: number): number {
-    const left = 2 * parent + 1
-    return this.#at(left + 1) > this.#at(left) ? left + 1 : left
-  }
-
-  #at(index: number): number {
-    return this.#items[index] ?? -Infinity
   }
 }

@@ -1,6 +1,7 @@
 // Reads an access trace: a text file with one key on each line, plain or compressed with gzip.
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js'
 import { HarnessUsageError } from '@quorate/harness'
 
 /** The accesses in their order. Keys are numbered from 0 by their first access. */
@@ -9,7 +10,6 @@ export type Trace = Int32Array
 /** The first bytes of the formats in which public traces also come, and which Node cannot unpack. */
 const ARCHIVES = { xz: '\xfd7zXZ\0', zstd: '\x28\xb5\x2f\xfd', bzip2: 'BZh91AY', zip: 'PK\x03\x04' }
 const GZIP = '\x1f\x8b'
-const SNIFFED_BYTES = 4_096
 /** Matches the control characters of ASCII, except the tab. */
 const CONTROL = /[^\t -~\x80-\u{10ffff}]/u
 
@@ -35,7 +35,7 @@ export function parseTrace(file: Buffer, accessesMax: number = Infinity): Trace 
     if (key === '' || key === '\x1a') continue
     if (CONTROL.test(key))
       throw new Error(
-        `line ${lineNumber} has a control character; convert a binary trace to one key on each line`,
+        `line ${lineNumber} has a control character; convert a binary trace to one key on each line, and UTF-16 without a byte-order mark to UTF-8`,
       )
     if (!numbers.has(key)) numbers.set(key, numbers.size)
     accesses.push(numbers.get(key) ?? 0)
@@ -61,24 +61,11 @@ function unpack(file: Buffer): Buffer {
 }
 
 function decode(bytes: Buffer): string {
-  const encoding = encodingOf(bytes)
+  const encoding = getBOMEncoding(bytes) ?? 'utf-8'
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(bytes)
   } catch (cause) {
     if (!(cause instanceof TypeError)) throw cause
-    if (encoding !== 'utf-8') throw new Error('it begins like UTF-16, but is cut off or binary', { cause })
-    // Keys are only compared, so any legacy code page may be read as Latin-1, which keeps different bytes apart.
-    return bytes.toString('latin1')
+    throw new Error(`it is not valid ${encoding}; save it as UTF-8, with one key on each line`, { cause })
   }
-}
-
-/** Finds UTF-16 by its byte-order mark, or else by the zero byte in most of its first characters. */
-function encodingOf(bytes: Buffer): 'utf-8' | 'utf-16le' | 'utf-16be' {
-  if (startsWith(bytes, '\xff\xfe')) return 'utf-16le'
-  if (startsWith(bytes, '\xfe\xff')) return 'utf-16be'
-  const start = bytes.subarray(0, SNIFFED_BYTES)
-  const isMostlyZero = (parity: number): boolean =>
-    start.filter((byte, at) => byte === 0 && at % 2 === parity).length > start.length / 4
-  if (isMostlyZero(1)) return 'utf-16le'
-  return isMostlyZero(0) ? 'utf-16be' : 'utf-8'
 }

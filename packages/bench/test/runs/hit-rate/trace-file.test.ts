@@ -13,11 +13,8 @@ it.each([
   ['CR', Buffer.from(TEXT.replaceAll('\n', '\r'))],
   ['empty lines and spaces', Buffer.from(`\n${TEXT.replace('\n', ' \n\t\n\n ')}`)],
   ['a byte-order mark', Buffer.from(`\ufeff${TEXT}`)],
-  ['Latin-1', Buffer.from(TEXT, 'latin1')],
   ['UTF-16LE', utf16(`\ufeff${TEXT}`)],
   ['UTF-16BE', utf16(`\ufeff${TEXT}`).swap16()],
-  ['UTF-16LE without a mark', utf16(TEXT)],
-  ['UTF-16BE without a mark', utf16(TEXT).swap16()],
   ['gzip', gzipSync(TEXT)],
   ['UTF-16 in gzip', gzipSync(utf16(`\ufeff${TEXT}`))],
 ])('a trace with %s gives the same accesses', (_, file) => {
@@ -34,7 +31,10 @@ it.each([
   ['a binary line', Buffer.from('a\r\n\r\na\x01b\r\n'), 'line 3 has a control character'],
   ['binary integers', Buffer.from(Int32Array.of(1, 2, 1).buffer), 'line 1 has a control character'],
   ['cut-off gzip', gzipSync(TEXT).subarray(0, -5), 'gzip cannot unpack it: unexpected end of file'],
-  ['cut-off UTF-16', utf16(`\ufeff${TEXT}`).subarray(0, -1), 'it begins like UTF-16'],
+  ['cut-off UTF-16', utf16(`\ufeff${TEXT}`).subarray(0, -1), 'it is not valid utf-16le'],
+  ['Latin-1', Buffer.from(TEXT, 'latin1'), 'it is not valid utf-8; save it as UTF-8'],
+  ['UTF-16LE without a mark', utf16('a\nb\na\n'), 'UTF-16 without a byte-order mark'],
+  ['UTF-16BE without a mark', utf16(TEXT).swap16(), 'it is not valid utf-8; save it as UTF-8'],
   ['xz', Buffer.from('\xfd7zXZ\0\0', 'latin1'), 'it is packed with xz'],
 ])('a trace with %s is refused with the cause', (_, file, cause) => {
   expect(() => parseTrace(file)).toThrow(cause)

@@ -1,7 +1,7 @@
 // Reads batches of the source's keys within a bound on memory: small values together, and each other key in pages.
+import { Semaphore } from '@quorate/runtime'
 import type { Database } from './database.ts'
 import { KeyError, ReplyTooLarge } from './resp.ts'
-import { Semaphore } from './semaphore.ts'
 import { readSmall, seemsSmall, type SmallKey, type SmallValue } from './small-values.ts'
 import { describeKeys, isExpiring, type SourceKey } from './source-key.ts'
 
@@ -64,11 +64,11 @@ async function visitSmall(
   bytes: number,
   visitor: KeyVisitor,
 ): Promise<void> {
-  const left = await budget.run(bytes, async () => {
+  const left = await budget.run(async () => {
     const values = await readSmall(source, keys)
     const unread = keys.filter((_, at) => values[at] === null)
     return [...unread, ...(await visitor.small(values.filter((value) => value !== null)))]
-  })
+  }, bytes)
   await Promise.all(left.map((one) => visitPaged(one, visitor)))
 }
 
@@ -78,7 +78,7 @@ async function visitPaged(
   bytes: number = described.pageBytes,
 ): Promise<void> {
   try {
-    await budget.run(bytes + PAGED_KEY_BYTES, () => visitor.paged(described))
+    await budget.run(() => visitor.paged(described), bytes + PAGED_KEY_BYTES)
   } catch (error) {
     if (!(error instanceof KeyError)) throw error
     if (error instanceof ReplyTooLarge && described.replyBytesMax < PAGE_REPLY_BYTES_MAX) {

@@ -6,7 +6,6 @@ import fc from 'fast-check'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { batchesOf } from '../../src/copy/database.ts'
 import { resolveEnd } from '../../src/copy/end-flags.ts'
-import { Semaphore } from '../../src/copy/semaphore.ts'
 import { RedisConnection } from '../../src/copy/redis-connection.ts'
 import { parseRedisUrl } from '../../src/copy/redis-url.ts'
 import { progressLine } from '../../src/copy/progress-line.ts'
@@ -106,19 +105,6 @@ test('a temporary key has the slot and the prefix of its key, and is never a lon
       },
     ),
   )
-})
-
-test('tasks stay within the budget, and a task larger than the budget runs alone', async () => {
-  const budget = new Semaphore(10)
-  const seen: number[] = []
-  let held = 0
-  const hold = async (bytes: number): Promise<void> => {
-    seen.push((held += bytes))
-    await new Promise(setImmediate)
-    held -= bytes
-  }
-  await Promise.all([4, 6, 30, 1].map((bytes) => budget.run(bytes, () => hold(bytes))))
-  expect(seen).toEqual([4, 10, 30, 1])
 })
 
 test('a URL gives the user, the decoded password, the IPv6 host and the database', () => {

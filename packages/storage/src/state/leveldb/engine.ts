@@ -3,7 +3,13 @@
 //
 // LevelDB runs without compression, and its directory is synced after every batch. Batches are filled over many turns. The memory
 // engine for tests passes the same conformance suite.
-import { asError, checkLockCovering, createRealDisk, PRIVATE_DIRECTORY_MODE } from '@quorate/runtime'
+import {
+  asError,
+  checkLockCovering,
+  createRealDisk,
+  PRIVATE_DIRECTORY_MODE,
+  Semaphore,
+} from '@quorate/runtime'
 import { mkdir } from 'node:fs/promises'
 import { diskLimitsFor } from '../../disk-limits.ts'
 import { type BatchDatabase, LevelBatches } from './batches.ts'
@@ -30,7 +36,6 @@ import {
 import { frozenIterator, type LevelIterator, type LevelSnapshot } from './views.ts'
 import { ROW_OVERHEAD_BYTES, WriteBuffer } from './write-buffer.ts'
 import { LookupBatcher } from './lookup-batcher.ts'
-import { ReadSemaphore } from '../rows/read-semaphore.ts'
 import { type RowBatch, type RowEngine, type RowView, UnreadableRowError } from '../rows/engine.ts'
 import { settleWithin, SharedLock } from './shared-lock.ts'
 import { splitRange } from '../rows/split-range.ts'
@@ -139,7 +144,7 @@ class LevelEngine implements RowEngine {
   readonly #database: LevelDatabase
   readonly #batches: LevelBatches
   readonly #tableBytes: number
-  readonly #reads: ReadSemaphore = new ReadSemaphore(READS_IN_FLIGHT_MAX)
+  readonly #reads: Semaphore = new Semaphore(READS_IN_FLIGHT_MAX)
   readonly #lookups: LookupBatcher = new LookupBatcher(this.#reads, (keys) => {
     this.#newest ??= this.#database.snapshot()
     return mapCorruptionError(this.#database.getMany(keys, { snapshot: this.#newest }))
@@ -264,10 +269,11 @@ class LevelEngine implements RowEngine {
     const isMerged = await hasOneVersion(this.#directory).catch(() => null)
     if (isMerged === null) return
     await this.#lock.tryExclusive(SHORT_VIEW_MS, async () => {
-      await this.#reads.runAlone(() => {
+      // The full weight waits for the reads in flight, and holds back the next ones.
+      await this.#reads.run(() => {
         this.#written()
         return this.#opened.reopen()
-      })
+      }, READS_IN_FLIGHT_MAX)
       await syncDirectory(this.#directory)
       if (isMerged) await markOneVersion(this.#directory)
       this.#openedHistoryBytes = await historyBytes(this.#directory).catch(() => this.#openedHistoryBytes)

@@ -1,6 +1,6 @@
 // Joins the look-ups that wait for the thread pool into one read. A read takes at least one turn of the event loop, so a busy node could
 // otherwise serve only a few single keys per turn.
-import type { ReadSemaphore } from '../rows/read-semaphore.ts'
+import type { Semaphore } from '@quorate/runtime'
 
 type Rows = (Uint8Array | undefined)[]
 
@@ -14,12 +14,12 @@ interface Lookup {
 export const BATCH_KEYS_MAX = 64
 
 export class LookupBatcher {
-  readonly #reads: ReadSemaphore
+  readonly #reads: Semaphore
   readonly #read: (keys: readonly Uint8Array[]) => Promise<Rows>
   /** The newest batch, as long as it waits for the semaphore. */
   #open: { readonly lookups: Lookup[]; keys: number } | null = null
 
-  constructor(reads: ReadSemaphore, read: (keys: readonly Uint8Array[]) => Promise<Rows>) {
+  constructor(reads: Semaphore, read: (keys: readonly Uint8Array[]) => Promise<Rows>) {
     this.#reads = reads
     this.#read = read
   }

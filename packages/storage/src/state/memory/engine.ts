@@ -1,8 +1,7 @@
 // An in-memory `RowEngine` that simulates LevelDB. Operations complete after a random delay, and therefore in random order.
-import type { Random, Timers } from '@quorate/runtime'
+import { type Random, Semaphore, type Timers } from '@quorate/runtime'
 import type { MemoryDirectory, RowOperation } from './directory.ts'
 import { keyBytes, keyText, type TextRow } from './ordered-rows.ts'
-import { ReadSemaphore } from '../rows/read-semaphore.ts'
 import type { RawRow, RowBatch, RowEngine, RowView } from '../rows/engine.ts'
 
 export interface MemoryEngineOptions {
@@ -21,7 +20,7 @@ export class MemoryEngine implements RowEngine {
   readonly #options: MemoryEngineOptions
   /** The directory's incarnation when this engine was created. Once a crash increments it, this engine never responds again. */
   readonly #incarnation: number
-  readonly #reads: ReadSemaphore = new ReadSemaphore(READS_IN_FLIGHT_MAX)
+  readonly #reads: Semaphore = new Semaphore(READS_IN_FLIGHT_MAX)
 
   constructor(directory: MemoryDirectory, options: MemoryEngineOptions) {
     this.#directory = directory

@@ -4,7 +4,7 @@
 // therefore take 1.4 times as long as from LevelDB if the page cache has them, and otherwise 0.8 times, because nothing is read ahead. That
 // is with 50 reads in flight, at one node on two cores with 512 MiB and `--memory 64MiB`. A comparison must also evict the tables that
 // LevelDB has mapped, which dropping the page cache leaves in memory.
-import { ReadSemaphore } from '../rows/read-semaphore.ts'
+import { Semaphore } from '@quorate/runtime'
 import { checksumOf } from '../rows/checksum.ts'
 import { UnreadableRowError } from '../rows/engine.ts'
 import { type BadSectors, isIoError } from './bad-sectors.ts'
@@ -46,7 +46,7 @@ interface FileRead {
 export class ValueReader {
   readonly #directory: ValueDirectory
   readonly #badSectors: BadSectors
-  readonly #reads: ReadSemaphore = new ReadSemaphore(READS_IN_FLIGHT_MAX)
+  readonly #reads: Semaphore = new Semaphore(READS_IN_FLIGHT_MAX)
   /** Receives the bytes between two values. Nothing reads it. */
   readonly #gap: Uint8Array = new Uint8Array(GAP_BYTES_MAX)
 

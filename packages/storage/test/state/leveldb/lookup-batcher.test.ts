@@ -1,14 +1,14 @@
+import { Semaphore } from '@quorate/runtime'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { BATCH_KEYS_MAX, LookupBatcher } from '../../../src/state/leveldb/lookup-batcher.ts'
-import { ReadSemaphore } from '../../../src/state/rows/read-semaphore.ts'
 
 const DAMAGED = 13
 
 /** A store in which each key is its own value, except for one damaged key. */
 function batcherWith(inFlightMax: number) {
   const reads: number[] = []
-  const batcher = new LookupBatcher(new ReadSemaphore(inFlightMax), async (keys) => {
+  const batcher = new LookupBatcher(new Semaphore(inFlightMax), async (keys) => {
     reads.push(keys.length)
     await Promise.resolve()
     if (keys.some(([key]) => key === DAMAGED)) throw new Error('damaged')

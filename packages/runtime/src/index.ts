@@ -25,6 +25,7 @@ export {
   VirtualTime,
 } from './memory/virtual-time.ts'
 export type { CpuLoad } from './cpu-load.ts'
+export { lowercaseUnit, millisecondsOf } from './duration-text.ts'
 export { sharedEndOfTurn } from './end-of-turn.ts'
 export { asError, connectCodeOf, isError, messageOf } from './errors.ts'
 export { decodeText } from './file-text.ts'

@@ -1,7 +1,7 @@
 // `quorate lock NAME -- COMMAND`
 import { isLockTtl } from '@quorate/protocol'
 import { InvalidArgumentError } from 'commander'
-import { parseTtl } from '../usage/arguments.ts'
+import { parseTtl, parseTtlOrZero } from '../usage/arguments.ts'
 import { addClientOptions, reportFailure } from '../connection/client-options.ts'
 import type { AddCommand } from '../context.ts'
 import { examples } from '../usage/help.ts'
@@ -33,7 +33,7 @@ export const addLock: AddCommand = (program, context, finish) => {
       .option(
         '--wait <duration>',
         'give up after this time; 0: do not wait (default: no limit, or 0 with --once)',
-        parseWait,
+        parseTtlOrZero,
       )
       .option(
         '--once <period>',
@@ -70,5 +70,3 @@ function parseLockTtl(text: string): number {
   if (!isLockTtl(ttl)) throw new InvalidArgumentError('Expected a duration from 1s to 1d.')
   return ttl
 }
-
-const parseWait = (text: string): number => (/^0(?:ms|s|m|h|d)?$/.test(text) ? 0 : parseTtl(text))

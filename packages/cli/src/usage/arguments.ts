@@ -1,6 +1,6 @@
 // Parses command-line input: addresses, durations, numbers and values. Invalid input is rejected with a message that describes the expected
 // format.
-import { messageOf, redactAddress } from '@quorate/runtime'
+import { DELAY_MS_MAX, lowercaseUnit, messageOf, millisecondsOf, redactAddress } from '@quorate/runtime'
 import { limits } from '@quorate/protocol'
 import { isWildcard, parseOrigin, normalizeAddress } from '@quorate/transport'
 import { InvalidArgumentError, Option } from 'commander'
@@ -127,9 +127,17 @@ export function parseNodeName(text: string): string {
   return text
 }
 
-/** Like `parseDuration`, but also accepts 0. For example, a maximum age of 0 requests the latest value. */
-export const parseDurationOrZero = (text: string): number =>
-  /^0(?:ms|s|m)?$/.test(text) ? 0 : parseDuration(text)
+/** Returns NaN if the text is not a duration. Only 0 needs no unit. */
+const typedMs = (text: string): number => (text === '0' ? 0 : millisecondsOf(lowercaseUnit(text)))
+
+const EXPECTED_DURATION = 'Expected a duration such as 250ms, 60s, 5m, 12h or 7d'
+
+/** Parses a duration into milliseconds, and accepts 0. For example, a maximum age of 0 requests the latest value. */
+export function parseDurationOrZero(text: string): number {
+  const ms = typedMs(text)
+  if (ms === 0 || (ms >= 1 && ms <= Number.MAX_SAFE_INTEGER)) return ms
+  throw new InvalidArgumentError(`${EXPECTED_DURATION}, or 0.`)
+}
 
 /** A restarting node is unreachable for a few seconds, and must not lose its replicas during that time. */
 const REPLACE_AFTER_MS_MIN = 10_000
@@ -144,58 +152,48 @@ export function parseReplaceAfter(text: string): number {
   return replaceAfterMs
 }
 
-/** Parses `250ms`, `5s` or `1m` into milliseconds. A bare number is rejected because it could just as well mean seconds. */
+/** Parses a timeout or an interval into milliseconds. A timer of Node would fire at once for more than `DELAY_MS_MAX`. */
 export function parseDuration(text: string): number {
-  const match = /^(\d+(?:\.\d+)?)(ms|s|m)$/.exec(lowercaseUnit(text))
-  const unitMs = match?.[2] === 'm' ? 60_000 : match?.[2] === 's' ? 1000 : 1
-  const milliseconds = product(Number(match?.[1]), unitMs)
-  if (match === null || milliseconds < 1)
-    throw new InvalidArgumentError('Expected a duration such as 250ms, 5s or 1m.')
-  return milliseconds
+  const ms = typedMs(text)
+  if (ms >= 1 && ms <= DELAY_MS_MAX) return ms
+  throw new InvalidArgumentError(`${EXPECTED_DURATION} (at most 24 days).`)
 }
 
-/** Lowercases the unit, so that `10S` means ten seconds. `5M` is left unchanged and later rejected, because it could mean months. */
-function lowercaseUnit(text: string): string {
-  return text.endsWith('M') ? text : text.toLowerCase()
-}
-
-/**
- * Multiplies, and rounds the result if it differs from an integer only by floating-point error. For example, 1.1 hours is 3,960,000 ms, but
- * `1.1 * 3_600_000` is slightly off.
- */
-function product(count: number, unit: number): number {
-  const exact = count * unit
-  const rounded = Math.round(exact)
-  return Math.abs(exact - rounded) <= 2 * Number.EPSILON * exact ? rounded : exact
-}
-
-const ttlUnitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }
-
-/** Parses `250ms`, `60s`, `5m`, `12h`, `7d` into whole milliseconds. */
+/** Parses a time to live into whole milliseconds. */
 export function parseTtl(text: string): number {
-  const match = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)$/.exec(lowercaseUnit(text))
-  const ttl = product(Number(match?.[1]), ttlUnitMs[match?.[2] ?? ''] ?? Number.NaN)
-  if (!Number.isSafeInteger(ttl) || ttl < 1 || ttl > limits.ttlMs)
-    throw new InvalidArgumentError(
-      'Expected a duration such as 250ms, 60s, 5m, 12h or 7d (whole milliseconds, at most ten years).',
-    )
-  return ttl
+  const ms = typedMs(text)
+  if (Number.isInteger(ms) && ms >= 1 && ms <= limits.ttlMs) return ms
+  throw new InvalidArgumentError(`${EXPECTED_DURATION} (whole milliseconds, at most ten years).`)
 }
 
-const byteUnits: Readonly<Record<string, number>> = {
-  '': 1,
-  KiB: 1024,
-  MiB: 1_048_576,
-  GiB: 1_073_741_824,
-  TiB: 2 ** 40,
-}
-const unitNamed = (name: string): number | undefined =>
-  Object.entries(byteUnits).find(([unit]) => unit.toLowerCase() === name.toLowerCase())?.[1]
+/** Like `parseTtl`, but also accepts 0. */
+export const parseTtlOrZero = (text: string): number => (typedMs(text) === 0 ? 0 : parseTtl(text))
 
-/** Parses a size such as `256MiB` or `4GiB` into bytes. A bare number is in bytes, and 0 means no limit. */
+/** In ascending order. */
+const byteUnits: readonly (readonly [name: string, bytes: number])[] = [
+  ['', 1],
+  ['kB', 1e3],
+  ['KiB', 2 ** 10],
+  ['MB', 1e6],
+  ['MiB', 2 ** 20],
+  ['GB', 1e9],
+  ['GiB', 2 ** 30],
+  ['TB', 1e12],
+  ['TiB', 2 ** 40],
+]
+
+/** Returns the bytes, or NaN if the text is not a size. The unit may have any letter case, and may omit its B. */
+function typedBytes(text: string): number {
+  const [, count, prefix = ''] = /^(\d+(?:\.\d+)?)\s*([a-z]*?)b?$/.exec(text.toLowerCase()) ?? []
+  const [, unit = Number.NaN] = byteUnits.find(([name]) => name.slice(0, -1).toLowerCase() === prefix) ?? []
+  const bytes = Number(count) * unit
+  // A fraction of bytes most likely lacks its unit, and must not be rounded to 0, which means no limit.
+  return unit === 1 || bytes < 1 ? bytes : Math.round(bytes)
+}
+
+/** Parses a size such as `256MiB` or `4GB` into bytes. A bare number is in bytes, and 0 means no limit. */
 export function parseBytes(text: string): number {
-  const match = /^(\d+(?:\.\d+)?)([a-z]*)$/i.exec(text)
-  const bytes = Number(match?.[1]) * (unitNamed(match?.[2] ?? '') ?? Number.NaN)
+  const bytes = typedBytes(text)
   if (!Number.isSafeInteger(bytes))
     throw new InvalidArgumentError('Expected a size such as 256MiB or 4GiB, or a number of bytes.')
   return bytes
@@ -212,21 +210,9 @@ export function parseMemory(text: string): number {
 /** A smaller value most likely means that the user forgot the unit. */
 const MEMORY_BYTES_MIN = 1_048_576
 
-const rateUnits: Readonly<Record<string, number>> = {
-  '': 1,
-  b: 1,
-  k: 1e3,
-  m: 1e6,
-  g: 1e9,
-  ki: 1024,
-  mi: 1_048_576,
-  gi: 1_073_741_824,
-}
-
 /** Parses `50MB`, `50mb/s` or `50MiB` into whole bytes per second. A bare number is in bytes, and 0 means no limit. */
 export function parseRate(text: string): number {
-  const match = /^(\d+(?:\.\d+)?)\s*([kmg]?i?)b?(?:\/s|ps)?$/i.exec(text.trim())
-  const bytes = Math.round(Number(match?.[1]) * (rateUnits[match?.[2]?.toLowerCase() ?? ''] ?? Number.NaN))
+  const bytes = typedBytes(text.trim().replace(/(?:\/s|ps)$/i, ''))
   if (!Number.isSafeInteger(bytes))
     throw new InvalidArgumentError('Expected a rate such as 50MB or 800kB, or 0 for no limit.')
   return bytes
@@ -242,7 +228,7 @@ export function parseCopies(text: string): 1 | 3 | 5 {
 
 /** Formats a size in the largest unit that divides it evenly. `parseBytes` accepts the result. */
 export function formatBytes(bytes: number): string {
-  const unit = Object.entries(byteUnits).findLast(([, size]) => bytes > 0 && bytes % size === 0)
+  const unit = byteUnits.findLast(([, size]) => bytes > 0 && bytes % size === 0)
   return unit === undefined ? String(bytes) : `${bytes / unit[1]}${unit[0]}`
 }
 

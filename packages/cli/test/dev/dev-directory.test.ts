@@ -80,7 +80,7 @@ test('dev takes omitted options from its directory, and refuses options that con
   expect(() => chooseOptions({ shards: 3 }, stored)).toThrow('--shards 3 conflicts')
   expect(() => chooseOptions({ port: 7400 }, stored)).toThrow(UsageError)
   expect(() => chooseOptions({ maxBytes: 1e9 }, stored)).toThrow(
-    '--max-bytes 1000000000 conflicts with the existing cluster, which was created with --max-bytes 0',
+    '--max-bytes 1GB conflicts with the existing cluster, which was created with --max-bytes 0',
   )
   // A cluster that was made before there was a limit has none.
   writeFileSync(path.join(directory, 'quorate-dev.json'), '{"format":1,"nodes":5,"shards":2,"port":7800}')

@@ -2,6 +2,7 @@ import { InvalidArgumentError } from 'commander'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
+  formatBytes,
   parseAddressArgument,
   parseAddresses,
   parseBootstrap,
@@ -9,6 +10,7 @@ import {
   parseDuration,
   parseEndpoints,
   parseNodeLabels,
+  parseRate,
   parseReplaceAfter,
   parseAdvertiseAddress,
   parseTtl,
@@ -78,14 +80,18 @@ test('an advertised address must not have a wildcard host or port 0', () => {
 })
 
 test('--replace-after accepts 0 or a duration of at least 10 s', () => {
-  expect(['0', '10s', '5m'].map(parseReplaceAfter)).toEqual([0, 10_000, 300_000])
+  expect(['0', '0h', '10s', '5m', '1h', '30d'].map(parseReplaceAfter)).toEqual([
+    0, 0, 10_000, 300_000, 3_600_000, 2_592_000_000,
+  ])
   for (const text of ['9999ms', '1s', '5'])
     expect(() => parseReplaceAfter(text), text).toThrow(/^(?:Must be at least 10s|Expected)/)
 })
 
-test('a duration must be positive and have a supported unit', () => {
-  expect(['250ms', '1.5s', '1m'].map(parseDuration)).toEqual([250, 1500, 60_000])
-  for (const bad of ['250', '0ms', '-1s', '5 s', '1h', ''])
+test('a duration must be positive, have a supported unit, and fit a timer', () => {
+  expect(['250ms', '1.5s', '1m', '1.1h', '24d'].map(parseDuration)).toEqual([
+    250, 1500, 60_000, 3_960_000, 2_073_600_000,
+  ])
+  for (const bad of ['250', '0ms', '-1s', '5 s', '1w', '25d', ''])
     expect(() => parseDuration(bad)).toThrow(InvalidArgumentError)
 })
 
@@ -94,7 +100,25 @@ test('units are case-insensitive, except that M is refused because it could mean
   expect(['1H', '7D'].map(parseTtl)).toEqual([3_600_000, 604_800_000])
   expect(['256mib', '4GIB', '12'].map(parseBytes)).toEqual([268_435_456, 4_294_967_296, 12])
   for (const parse of [parseDuration, parseTtl]) expect(() => parse('5M')).toThrow(InvalidArgumentError)
-  for (const bad of ['10MB', '4G', 'MiB', '']) expect(() => parseBytes(bad)).toThrow(InvalidArgumentError)
+})
+
+test.each([parseBytes, parseRate])('sizes and rates take decimal and binary units', (parse) => {
+  expect(['0', '12B', '800kB', '1.1GB', '50m', '1.5 KiB', '4Gi'].map(parse)).toEqual([
+    0,
+    12,
+    8e5,
+    11e8,
+    5e7,
+    1536,
+    2 ** 32,
+  ])
+  for (const bad of ['MiB', '', '0.4', '0.0001kB', '1.5', '-1', '4i', '4XB', '4GBB'])
+    expect(() => parse(bad), bad).toThrow(InvalidArgumentError)
+})
+
+test('a formatted size is parsed as the same size', () => {
+  const sizes = [0, 1, 1000, 1024, 2_048_000, 1e9, 3 * 2 ** 30, 1e9 + 1]
+  expect(sizes.map((bytes) => parseBytes(formatBytes(bytes)))).toEqual(sizes)
 })
 
 test('a shell splits a printed command into the original arguments', () => {

@@ -3,6 +3,7 @@
 // Applications compute with options, as in `options.ttl * 2`, so each option type has a parameter that defaults to `number`. Code that
 // derives a type from a method's parameters gets `Duration`; preventing that would double every overload, and break applications that
 // implement `Cache` themselves. Keyv's `ttl` takes no text, because Keyv computes an expiry only from a number.
+import { millisecondsOf } from '@quorate/runtime'
 import { argumentInvalid } from './argument-invalid.ts'
 
 /**
@@ -10,11 +11,6 @@ import { argumentInvalid } from './argument-invalid.ts'
  * option type has only numbers by default, so that you can compute with its fields; write `SetOptions<Duration>` to allow text.
  */
 export type Duration = number | `${number}${'ms' | 's' | 'm' | 'h' | 'd'}`
-
-const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }
-
-/** The unit is required, because half of all readers would take `'60'` for seconds. */
-const DURATION = /^(\d{1,20})(?:\.(\d{1,30}))?(ms|s|m|h|d)$/
 
 /**
  * Converts a duration to milliseconds. A number is returned as it is, and text is rounded up to whole milliseconds. The caller checks the
@@ -38,16 +34,10 @@ export function checkedDuration(duration: Duration, name: string, minMs: number,
 }
 
 function parse(text: unknown, name: string): number {
-  const [, integer = '', decimals = '', unit = ''] = (typeof text === 'string' && DURATION.exec(text)) || []
-  const factor = unitMs[unit]
-  if (factor === undefined) {
-    const shown = typeof text === 'string' ? JSON.stringify(text) : text === null ? 'null' : typeof text
-    throw argumentInvalid(
-      `${name} must be a duration such as "250ms", "30s", "10m", "12h" or "7d", got ${shown}`,
-    )
-  }
-  if (decimals === '') return Number(integer) * factor
-  // Integer arithmetic, because `1.1 * 3_600_000` is slightly too large and would be rounded up.
-  const scale = 10n ** BigInt(decimals.length)
-  return Number((BigInt(integer + decimals) * BigInt(factor) + scale - 1n) / scale)
+  const ms = typeof text === 'string' ? millisecondsOf(text) : Number.NaN
+  if (!Number.isNaN(ms)) return Math.ceil(ms)
+  const shown = typeof text === 'string' ? JSON.stringify(text) : text === null ? 'null' : typeof text
+  throw argumentInvalid(
+    `${name} must be a duration such as "250ms", "30s", "10m", "12h" or "7d", got ${shown}`,
+  )
 }

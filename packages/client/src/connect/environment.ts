@@ -1,7 +1,7 @@
 // Reads the settings of a `connect` without a target from the variables that the command line uses (docs/guide/client.md, "Environment").
 import { readFileSync } from 'node:fs'
 import { limits } from '@quorate/protocol'
-import { decodeText, messageOf } from '@quorate/runtime'
+import { decodeText, lowercaseUnit, messageOf } from '@quorate/runtime'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import { type Duration, checkedDuration } from '../api/duration.ts'
 import type { ConnectOptions } from '../api/options.ts'
@@ -59,9 +59,7 @@ function tokenOf(environment: Environment): string | undefined {
 function timeoutOf(environment: Environment): number {
   const text = variable(environment, 'QUORATE_TIMEOUT')
   if (text === undefined) return limits.operationTimeoutMsDefault
-  // The command line reads `10S` as ten seconds, but refuses `1M`, which may mean a month.
-  const duration = text.endsWith('M') ? text : text.toLowerCase()
-  return checkedDuration(duration as Duration, 'QUORATE_TIMEOUT', 1, limits.operationTimeoutMsMax)
+  return checkedDuration(lowercaseUnit(text) as Duration, 'QUORATE_TIMEOUT', 1, limits.operationTimeoutMsMax)
 }
 
 /** Removes the line end and the quotes that Docker's environment files leave in a value. An empty variable counts as not set. */

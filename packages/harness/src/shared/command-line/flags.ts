@@ -1,5 +1,5 @@
 // Declarative flags for all commands. The parser, the help text and the value types are all derived from a table of flags.
-import { messageOf } from '@quorate/runtime'
+import { messageOf, millisecondsOf } from '@quorate/runtime'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import path from 'node:path'
 
@@ -37,7 +37,6 @@ function parseAmount(given: string): number {
   throw new InvalidArgumentError('Expected a non-negative number.')
 }
 
-const UNIT_MS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 } as const
 const UNIT_NAMES = { ms: 'milliseconds', s: 'seconds', m: 'minutes' } as const
 
 /** Lets a flag that counts in `unit` also take a duration such as `30s` or `2m`. */
@@ -54,16 +53,10 @@ export function duration(unit: keyof typeof UNIT_NAMES, flag: Flag<number>): Fla
   return { ...flag, placeholder: 'duration', parse }
 }
 
-/**
- * Rewrites a duration as a bare number of `unit`, and returns any other text unchanged. The client's `durationMs` would round a delay of
- * `0.5ms` up.
- */
-export function inUnit(unit: keyof typeof UNIT_MS, given: string): string {
-  const [, number, suffix] = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(given) ?? []
-  if (suffix === undefined) return given
-  const value = (Number(number) * UNIT_MS[suffix as keyof typeof UNIT_MS]) / UNIT_MS[unit]
-  // Without rounding, 1.1h would not be a whole number of seconds.
-  return value.toPrecision(15)
+/** Rewrites a duration as a bare number of `unit`, and returns any other text unchanged. */
+export function inUnit(unit: keyof typeof UNIT_NAMES, given: string): string {
+  const ms = millisecondsOf(given)
+  return Number.isNaN(ms) ? given : String(ms / millisecondsOf(`1${unit}`))
 }
 
 export function text(about: string, fallback: string = ''): Flag<string> {

@@ -27,7 +27,6 @@ async function world(answer: (node: string) => CopyAnswer | 'cut' | 'silent', de
   const cluster = await createFakeCluster({ nodes: 5, shards: 1 })
   const { time, nodes, runtime } = cluster
   cluster.map = createMap(nodes.slice(0, 3), 1)
-  cluster.features |= FEATURE_COPIES
   const asked: string[] = []
   cluster.intercept = (bytes, connection) => {
     const frame = decodeClientFrame(bytes)

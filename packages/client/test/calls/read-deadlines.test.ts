@@ -6,10 +6,10 @@ import { createFakeCluster } from '../support/fake-cluster.ts'
 import { ending } from '../support/scripted.ts'
 
 /** Connects to a cluster whose leader sends keepalives, but answers no read. */
-async function withBusyLeader(features: number) {
+async function withBusyLeader(hiddenFeatures = 0) {
   const cluster = await createFakeCluster({ shards: 1 })
   const { time, runtime, nodes } = cluster
-  cluster.features |= features
+  cluster.features &= ~hiddenFeatures
   const cache = await time.until(connect(cluster.addresses, { runtime }))
   await time.until(cache.set('key', 1))
   const busy = nodes.find(({ address }) => address === cluster.group(1).leader)
@@ -30,7 +30,7 @@ async function withBusyLeader(features: number) {
 }
 
 it('a busy leader gets a request of reads once, with the longest remaining time', async () => {
-  const { cluster, cache, times } = await withBusyLeader(FEATURE_READ_DEADLINES)
+  const { cluster, cache, times } = await withBusyLeader()
   const reads = [3_000, 6_000, 4_000].map((timeout) =>
     ending(cache.get('key', { consistency: 'lease', timeout })),
   )
@@ -39,13 +39,13 @@ it('a busy leader gets a request of reads once, with the longest remaining time'
 })
 
 it('an older leader gets a read once, without a remaining time', async () => {
-  const { cluster, cache, times } = await withBusyLeader(0)
+  const { cluster, cache, times } = await withBusyLeader(FEATURE_READ_DEADLINES)
   await cluster.time.until(ending(cache.get('key', { consistency: 'lease' })))
   expect(times).toEqual([undefined])
 })
 
 it('a read that waits at a former leader still finds the new one', async () => {
-  const { cluster, cache, busy } = await withBusyLeader(FEATURE_READ_DEADLINES)
+  const { cluster, cache, busy } = await withBusyLeader()
   const read = cache.get('key')
   await cluster.time.run(2_000)
   cluster.group(1).leader = cluster.nodes.find((node) => node !== busy).address

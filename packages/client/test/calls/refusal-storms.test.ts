@@ -1,4 +1,5 @@
 // An operation in trouble must not flood the nodes, harm other operations, or take effect after its deadline.
+import { clientFrameTypes } from '@quorate/protocol'
 import { describe, expect, test } from 'vitest'
 import type { Network } from '@quorate/runtime'
 import { connect } from '../../src/index.ts'
@@ -182,7 +183,8 @@ test('the client replaces a connection that never answers, even if every operati
   const scripted = await createScripted()
   const { cluster, cache } = scripted
   const hellos = cluster.nodes[0]?.helloCount ?? 0
-  cluster.script = () => 'silent'
+  // A node that answered pings would be slow, but not silent.
+  cluster.intercept = (bytes) => bytes[0] !== clientFrameTypes.hello
   for (let round = 0; round < 20; round += 1)
     await cluster.time.until(ending(cache.set('key', 1, { timeout: 90 })))
   expect(cluster.nodes[0]?.helloCount).toBeGreaterThan(hellos)

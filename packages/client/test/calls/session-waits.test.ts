@@ -1,6 +1,6 @@
 // A write that waits for a session can get a sequence number elsewhere meanwhile. When that session opens, the write must not get a second
 // number, under which it would be executed again (docs/correctness.md, rule 18).
-import { FEATURE_SLOT_MOVES, slotOf } from '@quorate/protocol'
+import { slotOf } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { connect } from '../../src/index.ts'
 import { createFakeCluster } from '../support/fake-cluster.ts'
@@ -10,7 +10,6 @@ const slot = slotOf(Buffer.from('n'))
 async function start() {
   const cluster = await createFakeCluster({ shards: 2 })
   const { time } = cluster
-  cluster.features |= FEATURE_SLOT_MOVES
   const wall = { aheadMs: 0 }
   const stall = { ms: 0 }
   const clock = {

@@ -1,5 +1,5 @@
 // One client's writes of a key apply in the order of their calls. The simulator's workload write-order checks this against real shards.
-import { clientFrameTypes, type Command, NODE_FEATURES } from '@quorate/protocol'
+import { clientFrameTypes, type Command } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { connect } from '../../src/index.ts'
@@ -165,7 +165,6 @@ test('an aborted write cannot land after the next one, which does not wait for i
 
 test('a large value is sent only when the earlier write has ended, because it names no predecessor', async () => {
   const cluster = await createFakeCluster({ latencyMs: LATENCY_MS })
-  cluster.features = NODE_FEATURES
   const cache = await cluster.time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
   await cluster.time.until(cache.set('key', 0))
   const largeSentAt: number[] = []

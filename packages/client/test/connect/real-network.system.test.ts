@@ -1,4 +1,4 @@
-import { decodeClientFrame, encodeServerFrame } from '@quorate/protocol'
+import { decodeClientFrame, encodeServerFrame, NODE_FEATURES, PROTOCOL_VERSION } from '@quorate/protocol'
 import { createWebSocketNetwork } from '@quorate/transport'
 import { expect, test, vi } from 'vitest'
 import { connect } from '../../src/index.ts'
@@ -35,11 +35,11 @@ test.each(['real', 'fake'])(
           connection.send(
             encodeServerFrame({
               type: 'welcome',
-              protocol: 1,
+              protocol: PROTOCOL_VERSION,
               clusterId: CLUSTER_ID,
               node: 'n1',
               boot: 1,
-              features: 0,
+              features: NODE_FEATURES,
               map,
             }),
           )

@@ -9,7 +9,6 @@ import {
   encodeServerFrame,
   encodeStoredReplyRequest,
   FEATURE_LARGE_PROGRAMS,
-  FEATURE_PROGRAMS,
   FRAGMENT_BYTES,
   FragmentReceiver,
   FragmentSender,
@@ -43,10 +42,10 @@ function answer(status: ProgramStatus, reply: Uint8Array = noBytes, t = 5_000_00
 }
 
 /** Starts one node, which gives each program the next response as soon as it sees the request. Without a response, it stays silent. */
-async function start(responses: Response[], features = FEATURE_PROGRAMS | FEATURE_LARGE_PROGRAMS) {
+async function start(responses: Response[], hiddenFeatures = 0) {
   const cluster = await createFakeCluster({ nodes: 1, shards: 1 })
   const { time } = cluster
-  cluster.features |= features
+  cluster.features &= ~hiddenFeatures
   const seen = { programs: [] as ProgramSection[], bodies: [] as Uint8Array[], requestId: 0 }
   const respond = (bytes: Uint8Array, connection: Connection): boolean => {
     const frame = decodeClientFrame(bytes.slice())
@@ -117,7 +116,7 @@ it('a large program is sent once while its node sends keepalives, and again afte
 })
 
 it('a large program is not sent to an older node, and does not take the fallback', async () => {
-  const { time, seen, run } = await start([], FEATURE_PROGRAMS)
+  const { time, seen, run } = await start([], FEATURE_LARGE_PROGRAMS)
   expect(await time.until(ending(run()))).toEqual({ code: 'MIXED_VERSIONS', outcome: 'not-done' })
   expect(seen.programs).toEqual([])
 })

@@ -1,5 +1,5 @@
 // A client with a token keeps its sessions, whichever node leads: each node sees the grant of a session before the first write in it.
-import { encodeServerFrame, FEATURE_TOKENS, type QuorateError, type SessionId } from '@quorate/protocol'
+import { encodeServerFrame, type QuorateError, type SessionId } from '@quorate/protocol'
 import type { Connection } from '@quorate/runtime'
 import { describe, expect, test } from 'vitest'
 import { connect } from '../../src/index.ts'
@@ -13,7 +13,6 @@ function requireGrants(cluster: FakeCluster): string[] {
     known.set(connection, (known.get(connection) ?? new Set()).add(`${group}/${version}`))
   }
   const sealOf = ({ version }: SessionId): string => version.toString(16).padStart(32, '0')
-  cluster.features |= FEATURE_TOKENS
   cluster.onClaims = (connection, grants) => {
     for (const { session, seal } of grants) if (seal === sealOf(session)) note(connection, session)
   }
@@ -58,7 +57,6 @@ test('the client sends the grant of a session before its first write on each con
 test('the client presents a grant that arrives after its session was opened, and keeps that session', async () => {
   const cluster = await createFakeCluster({ shards: 1 })
   const { time } = cluster
-  cluster.features |= FEATURE_TOKENS
   const cache = await time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
   await time.until(cache.set('a', 1))
   const [version] = [...cluster.group(1).sessions.keys()]

@@ -5,6 +5,8 @@ import {
   encodeServerFrame,
   QuorateError,
   type ServerFrame,
+  NODE_FEATURES,
+  PROTOCOL_VERSION,
 } from '@quorate/protocol'
 import { createSeededRandom, type Random } from '@quorate/runtime'
 import fc from 'fast-check'
@@ -136,11 +138,11 @@ const welcome = (
 ): Uint8Array =>
   encodeServerFrame({
     type: 'welcome',
-    protocol: 1,
+    protocol: PROTOCOL_VERSION,
     clusterId: cluster.map.clusterId,
     node: 'n1',
     boot: 1,
-    features: 0,
+    features: NODE_FEATURES,
     map: cluster.map,
     ...change,
   })

@@ -4,8 +4,6 @@ import {
   decodeClientFrame,
   decodeServerFrame,
   encodeServerFrame,
-  FEATURE_LOCKS,
-  FEATURE_WATCHES,
 } from '@quorate/protocol'
 import type { ConnectionHandlers, Network } from '@quorate/runtime'
 import fc from 'fast-check'
@@ -26,9 +24,8 @@ interface Wire {
 }
 
 /** Connects a client whose single connections can be held up. `n1` leads. */
-async function open({ timeout = 5_000, protocol = 2, nodes = 3, latencyMs = 1, features = 0 } = {}) {
+async function open({ timeout = 5_000, protocol = 2, nodes = 3, latencyMs = 1 } = {}) {
   const cluster = await createFakeCluster({ shards: 1, nodes, latencyMs })
-  cluster.features |= features
   const { time, runtime } = cluster
   const wires: Wire[] = []
   const dial: Network['dial'] = (address, handlers) => {
@@ -56,8 +53,7 @@ async function open({ timeout = 5_000, protocol = 2, nodes = 3, latencyMs = 1, f
       if (sent.type === 'requests') wire.requests.push(...sent.requests)
       if (sent.type === 'locks') wire.lockRequests += sent.requests.length
       if (wire.held !== null) wire.held.push(bytes)
-      // The fake nodes serve neither locks nor watches.
-      else if (sent.type !== 'locks' && sent.type !== 'watch') inner.send(bytes)
+      else inner.send(bytes)
     }
     const close = (): void => {
       wire.isClosed = true
@@ -218,7 +214,7 @@ it('a node that speaks during the second dial keeps its connection, and gets the
 })
 
 it('a link that receives parts of a frame is alive, also if a watch hears of no progress', async () => {
-  const { time, cache, first, toLeader, every200Ms } = await open({ features: FEATURE_WATCHES })
+  const { time, cache, first, toLeader, every200Ms } = await open()
   first.held = []
   void ending(cache.watch({ prefix: 'a' }).next())
   void ending(cache.get('warm up'))
@@ -228,7 +224,7 @@ it('a link that receives parts of a frame is alive, also if a watch hears of no 
 })
 
 it('a dead connection with only a watch is replaced after three seconds, and the watch leaves it', async () => {
-  const { time, cache, first, toLeader, sendKeepalives } = await open({ nodes: 1, features: FEATURE_WATCHES })
+  const { time, cache, first, toLeader, sendKeepalives } = await open({ nodes: 1 })
   const held: Uint8Array[] = (first.held = [])
   void ending(cache.watch({ prefix: 'a' }).next())
   sendKeepalives(200)
@@ -243,7 +239,6 @@ it('a later call does not prolong the silence after which a watch leaves its con
   const { time, cache, first, sendKeepalives } = await open({
     nodes: 1,
     timeout: 30_000,
-    features: FEATURE_WATCHES,
   })
   const held: Uint8Array[] = (first.held = [])
   void ending(cache.watch({ prefix: 'a' }).next())
@@ -266,7 +261,7 @@ it('writes that wait for room behind a slow upload are no outage', async () => {
 })
 
 it('the waiter of a lock follows a leader that another call has found', async () => {
-  const { cluster, time, cache, wires, first } = await open({ features: FEATURE_LOCKS })
+  const { cluster, time, cache, wires, first } = await open()
   void ending(cache.lock('job', { timeout: 60_000 }))
   await time.run(10)
   cluster.group(1).leader = 'n2:7400'
@@ -279,7 +274,7 @@ it('the waiter of a lock follows a leader that another call has found', async ()
 })
 
 it('a lock request with little time replaces a dead connection within a second', async () => {
-  const { time, cache, first } = await open({ nodes: 1, timeout: 1_500, features: FEATURE_LOCKS })
+  const { time, cache, first } = await open({ nodes: 1, timeout: 1_500 })
   first.held = []
   void ending(cache.lock('job'))
   await time.run(1_000)
@@ -287,7 +282,7 @@ it('a lock request with little time replaces a dead connection within a second',
 })
 
 it('the waiter of a lock pings its node, and so notices a dead connection', async () => {
-  const { time, cache, first } = await open({ nodes: 1, features: FEATURE_LOCKS })
+  const { time, cache, first } = await open({ nodes: 1 })
   const held: Uint8Array[] = (first.held = [])
   void ending(cache.lock('job', { timeout: 60_000 }))
   await time.run(10)

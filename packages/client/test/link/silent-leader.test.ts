@@ -1,5 +1,5 @@
 // How a client finds the successor of a leader that has fallen silent, and what it leaves alone while a leader is only slow.
-import { FEATURE_LONG_KEYS, FEATURE_PROGRAMS, type RawClient } from '@quorate/protocol'
+import type { RawClient } from '@quorate/protocol'
 import { createSeededRandom } from '@quorate/runtime'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
@@ -264,7 +264,6 @@ it('a link that becomes slower than the attempts of a call stays open', async ()
 it('a probe reads a key that the waiting call may read, and that an older node can decode', async () => {
   const { cluster } = await createScripted()
   cluster.script = (_, { name }) => (name === 'n1' ? 'silent' : 'serve')
-  cluster.features |= FEATURE_LONG_KEYS
   const keys = new Set<string>()
   for (const start of [(one: Cache) => one.scan('app:').next(), (one: Cache) => one.get('a'.repeat(2_000))]) {
     const one = await cluster.time.until(connect([N1], { runtime: cluster.runtime, timeout: 3_000 }))
@@ -292,7 +291,6 @@ it('a stale read leaves a silent leader too', async () => {
 
 it('a program that may block causes no question while its node sends keepalives', async () => {
   const { cluster } = await createScripted()
-  cluster.features |= FEATURE_PROGRAMS
   const port = await cluster.time.until(connect([N1], { runtime: cluster.runtime, timeout: 30_000 }))
   await cluster.time.until(port.get('k'))
   cluster.received.length = 0
@@ -336,7 +334,8 @@ it.each([false, true])(
     const { cluster, cache } = await createScripted({ timeout: 30_000 })
     const closed: string[] = []
     cache.on('reconnecting', ({ address }) => closed.push(address))
-    cluster.script = (_, { name }) => (name === 'n1' ? 'silent' : 'serve')
+    const silent = new Set(cluster.node(0).connections)
+    cluster.intercept = (_, connection) => silent.has(connection)
     const read = cache.get('k')
     await cluster.time.run(100)
     if (hasKeepalive)

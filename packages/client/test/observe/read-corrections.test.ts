@@ -1,9 +1,8 @@
-// A client sends corrections of the hit rate only if it has some, and only to nodes that accept them.
-import { FEATURE_READ_CORRECTIONS, type ReadCorrection } from '@quorate/protocol'
+// A client sends corrections of the hit rate only if it has some.
+import type { ReadCorrection } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { ReadCorrections } from '../../src/observe/read-corrections.ts'
 import { createFakeCluster } from '../support/fake-cluster.ts'
-import { openTwo } from '../support/loaders.ts'
 
 test('corrections are sent together after a moment or at close, and never afterwards', async () => {
   const { time } = await createFakeCluster()
@@ -21,14 +20,4 @@ test('corrections are sent together after a moment or at close, and never afterw
     { falseHits: 2, falseMisses: 1, unseenMisses: 0 },
     { falseHits: 0, falseMisses: 0, unseenMisses: 3 },
   ])
-})
-
-test('a node that does not announce the feature gets no correction', async () => {
-  // The fake node throws if it gets such a frame, as a node of 0.4.0 would close the connection.
-  const { cluster, cache, run } = await openTwo()
-  expect(cluster.features & FEATURE_READ_CORRECTIONS).toBe(0)
-  await run(cache.set('key', 1, { tags: ['news'] }))
-  await run(cache.invalidate('news'))
-  expect(await run(cache.get('key'))).toBeUndefined()
-  await expect(cluster.time.run(1_000)).resolves.not.toThrow()
 })

@@ -44,7 +44,7 @@ async function runScenario(
   const random = createSeededRandom(seed)
   const cluster = await createFakeCluster({ shards: 3 })
   const { time } = cluster
-  cluster.features |= features
+  if (features === 0) cluster.features &= ~FEATURE_SLOT_MOVES
   for (const group of cluster.groups.values()) group.leader = cluster.node(group.group - 1).address
   const observed = tap(cluster.runtime.network)
   const ends: ScenarioResult['ends'] = new Map()
@@ -139,7 +139,6 @@ test('64 callers of a key whose slot moves see no error, and need no new map or 
   const random = createSeededRandom(5)
   const cluster = await createFakeCluster({ shards: 3 })
   const { time } = cluster
-  cluster.features |= FEATURE_SLOT_MOVES
   for (const group of cluster.groups.values()) group.leader = cluster.node(group.group - 1).address
   const observed = tap(cluster.runtime.network)
   const runtime = { ...cluster.runtime, network: observed.network }
@@ -188,7 +187,6 @@ describe('a key in a moving slot', () => {
     observed: Tap
   }> {
     const cluster = await createFakeCluster({ shards: 3 })
-    cluster.features |= FEATURE_SLOT_MOVES
     const slotMap = cluster.map.slots.slice()
     slotMap[slot] = 1
     cluster.map = { ...cluster.map, slots: slotMap }
@@ -374,7 +372,6 @@ describe('a key in a moving slot', () => {
 
 test('the client drops a hint to a shard that has returned the slot, even if that shard’s leader names itself', async () => {
   const cluster = await createFakeCluster({ shards: 3 })
-  cluster.features |= FEATURE_SLOT_MOVES
   const { time, runtime } = cluster
   const slot = slotOf(Buffer.from('key'))
   const from = must(cluster.map.slots[slot])

@@ -1,11 +1,13 @@
 // A cluster as clients see it: nodes that lead or do not, sessions, versions. A test's script may answer in its place.
+//
+// The nodes accept the frames of today's client. They grant no near cache leases, answer no lock request or watch, and refuse programs.
 import {
   type Answer,
+  type ClientFrame,
   type ClientReply,
+  type ClientRequest,
   PROTOCOL_VERSION,
-  FEATURE_CLUSTER_PLAN,
-  FEATURE_RELAXED_READS,
-  FEATURE_SCANS,
+  NODE_FEATURES,
   type Operation,
   type OperationAnswer,
   type RelaxedRead,
@@ -15,11 +17,14 @@ import {
   type ServerFrame,
   type SessionGrant,
   type ShardMap,
+  clientFrameTypes,
   decodeClientFrame,
   decodeSection,
   encodeServerFrame,
+  FragmentReceiver,
   limits,
   slotOf,
+  valueHeaderOf,
 } from '@quorate/protocol'
 import { type Connection, createSeededRandom, VirtualTime } from '@quorate/runtime'
 import { type MemoryHub, createMemoryNetwork } from '@quorate/transport'
@@ -28,6 +33,13 @@ import { pageOf } from './fake-scan.ts'
 import { type Entry, execute, liveEntry, nameOf } from './fake-commands.ts'
 
 export const CLUSTER_ID = 'c0ffee00c0ffee00c0ffee00c0ffee00'
+
+const UNANSWERED_FRAMES: ReadonlySet<ClientFrame['type']> = new Set([
+  'readCorrection',
+  'locks',
+  'watch',
+  'unwatch',
+])
 
 /** A request as a node received it. */
 export type ReceivedRequest =
@@ -38,6 +50,7 @@ export type ReceivedRequest =
       readonly group: number
       readonly keys: readonly Uint8Array[]
       readonly how?: RelaxedRead
+      readonly isHeaderRead?: true
     }
   | {
       readonly type: 'scan'
@@ -153,7 +166,7 @@ export async function createFakeCluster(options: FakeClusterOptions = {}): Promi
     received: [],
     script: () => 'serve',
     intercept: () => false,
-    features: FEATURE_RELAXED_READS | FEATURE_SCANS | FEATURE_CLUSTER_PLAN,
+    features: NODE_FEATURES,
     featuresOf: new Map(),
     pageEntries: 3,
     ageAt: () => 40,
@@ -220,15 +233,24 @@ export function createMap(nodes: readonly FakeNode[], shards: number, epoch = 10
 async function listen(cluster: FakeCluster, node: FakeNode): Promise<void> {
   await cluster.hub.networkFor(node.name).listen(node.address, (connection) => {
     node.connections.add(connection)
+    const handle = (bytes: Uint8Array): null => {
+      receive(cluster, node, connection, decodeClientFrame(bytes))
+      return null
+    }
+    // A large program is refused at its head, so its body is discarded.
+    const fragments = new FragmentReceiver(Infinity, handle)
     return {
-      frame: (bytes) => cluster.intercept(bytes, connection) || receive(cluster, node, connection, bytes),
+      frame: (bytes) => {
+        if (cluster.intercept(bytes, connection)) return
+        if (bytes[0] === clientFrameTypes.fragment) fragments.receive(bytes)
+        else handle(bytes)
+      },
       closed: () => void node.connections.delete(connection),
     }
   })
 }
 
-function receive(cluster: FakeCluster, node: FakeNode, connection: Connection, bytes: Uint8Array): void {
-  const frame = decodeClientFrame(bytes)
+function receive(cluster: FakeCluster, node: FakeNode, connection: Connection, frame: ClientFrame): void {
   if (frame.type === 'hello') {
     node.helloCount += 1
     const greeting = cluster.greet(node)
@@ -263,10 +285,16 @@ function receive(cluster: FakeCluster, node: FakeNode, connection: Connection, b
     return connection.send(encodeServerFrame({ type: 'operated', requestId: frame.requestId, json }))
   }
   if (frame.type === 'claims') return cluster.onClaims(connection, frame.grants)
-  if (frame.type !== 'requests') throw new Error('this client never asks for that')
+  if (frame.type === 'locks' && frame.requests.length === 0)
+    return connection.send(encodeServerFrame({ type: 'locks', answers: [] }))
+  if (UNANSWERED_FRAMES.has(frame.type)) return
+  if (frame.type !== 'requests') throw new Error(`a test must intercept the frame ${frame.type}`)
   const replies: ClientReply[] = []
   for (const request of frame.requests) {
-    if ('near' in request) throw new Error('this node knows no near caches')
+    if (request.type === 'program') {
+      replies.push({ type: 'refused', requestId: request.requestId, code: 'UNKNOWN_COMMAND', leader: null })
+      continue
+    }
     const received = describe(request)
     cluster.received.push({ node: node.name, at: cluster.time.nowMs, request: received })
     const response = cluster.script(received, node, connection)
@@ -278,13 +306,7 @@ function receive(cluster: FakeCluster, node: FakeNode, connection: Connection, b
     connection.send(encodeServerFrame({ type: 'replies', mapEpoch: cluster.map.epoch, replies }))
 }
 
-function describe(
-  request: ReturnType<typeof decodeClientFrame> extends infer F
-    ? F extends { type: 'requests'; requests: readonly (infer R)[] }
-      ? R
-      : never
-    : never,
-): ReceivedRequest {
+function describe(request: Exclude<ClientRequest, { type: 'program' }>): ReceivedRequest {
   const { requestId } = request
   if (request.type === 'read') {
     return {
@@ -293,6 +315,7 @@ function describe(
       group: request.section.group,
       keys: request.section.keys.map((key) => key.slice()),
       ...(request.how === undefined ? {} : { how: request.how }),
+      ...(request.isHeaderRead === true ? { isHeaderRead: true } : {}),
     }
   }
   if (request.type === 'scan') {
@@ -325,7 +348,7 @@ function react(
     if (maxAge !== null && (age === null || age > maxAge))
       return { type: 'refused', requestId, code: 'TOO_OLD', leader: group.leader }
     // A follower's log clock lags behind. A client that took it for the leader's would send commands that are late at once.
-    return { type: 'answers', requestId, leaderTime: 1, answers: readAll(cluster, group, received.keys), age }
+    return { type: 'answers', requestId, leaderTime: 1, answers: readAll(cluster, group, received), age }
   }
   if (group.leader !== node.address)
     return { type: 'refused', requestId, code: 'NOT_LEADER', leader: group.leader }
@@ -349,7 +372,7 @@ function answersTo(cluster: FakeCluster, group: FakeGroup, received: ReceivedReq
     const { pageEntries } = cluster
     return [pageOf(received.section, { position: positionOf(cluster, group), pageEntries, isServed, live })]
   }
-  if (received.type === 'read') return readAll(cluster, group, received.keys)
+  if (received.type === 'read') return readAll(cluster, group, received)
   return applySection(cluster, group, received.section)
 }
 
@@ -360,7 +383,11 @@ export function positionOf(
   return { epoch: cluster.map.epoch, version: group.lastVersion, t: cluster.logTime() }
 }
 
-function readAll(cluster: FakeCluster, group: FakeGroup, keys: readonly Uint8Array[]): Answer[] {
+function readAll(
+  cluster: FakeCluster,
+  group: FakeGroup,
+  { keys, isHeaderRead }: ReceivedRequest & { type: 'read' },
+): Answer[] {
   return keys.map((key) => {
     const position = positionOf(cluster, group)
     if (!cluster.serves(group.group, slotOf(key))) return { type: 'refused', code: 'MOVED', position }
@@ -368,7 +395,12 @@ function readAll(cluster: FakeCluster, group: FakeGroup, keys: readonly Uint8Arr
     const result: Result =
       entry === undefined
         ? { type: 'absent' }
-        : { type: 'entry', version: entry.version, value: entry.value, expiresAt: entry.expiresAt ?? 0 }
+        : {
+            type: 'entry',
+            version: entry.version,
+            value: isHeaderRead === true ? valueHeaderOf(entry.value) : entry.value,
+            expiresAt: entry.expiresAt ?? 0,
+          }
     return { type: 'applied', position, result }
   })
 }

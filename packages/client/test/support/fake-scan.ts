@@ -4,6 +4,7 @@ import {
   type Position,
   type ScanSection,
   type Value,
+  keyKindOf,
   limits,
   slotOf,
   startsWith,
@@ -29,6 +30,9 @@ export function pageOf(section: ScanSection, { position, pageEntries, isServed, 
   const strange = received.find((slot) => !isServed(slot))
   if (strange === received[0]) return { type: 'refused', code: 'MOVED', position }
   const end = strange ?? limits.slots
+  // A shard that is still counting its stored keys answers like this, and the caller then lists them.
+  if (section.returns === 'counts')
+    return { type: 'applied', position, result: { type: 'counts', databases: null, next: null } }
   const found = [...live]
     .map(([name, entry]) => ({ key: new Uint8Array(Buffer.from(name, 'latin1')), entry }))
     .map(({ key, entry }) => ({ key, slot: slotOf(key), entry }))
@@ -42,5 +46,14 @@ export function pageOf(section: ScanSection, { position, pageEntries, isServed, 
   })
   const behind = end === limits.slots ? null : { slot: end, after: new Uint8Array(0) }
   const next = last === undefined ? behind : { slot: last.slot, after: last.key }
-  return { type: 'applied', position, result: { type: 'page', entries, next } }
+  if (section.returns === undefined)
+    return { type: 'applied', position, result: { type: 'page', entries, next } }
+  const keys = entries.map(({ key, value, expiresAt }) => ({
+    key,
+    kind: keyKindOf(key, value),
+    isExpiring: expiresAt !== 0,
+  }))
+  // A short page costs what a full one does, so that a SCAN needs many calls.
+  const examined = next === null ? keys.length : limits.scanEntries
+  return { type: 'applied', position, result: { type: 'keys', keys, examined, next } }
 }

@@ -1,5 +1,5 @@
 // A process that computed for long, or was stopped, must not take its own silence for that of the nodes.
-import { FEATURE_PROGRAMS, IS_ABORTED, type RawClient } from '@quorate/protocol'
+import { IS_ABORTED, type RawClient } from '@quorate/protocol'
 import type { Connection, Network } from '@quorate/runtime'
 import { expect, test } from 'vitest'
 import { connect, type ConnectOptions } from '../../src/index.ts'
@@ -242,7 +242,6 @@ test.each([
 test('an unsent read of the Redis port gets its full timeout after a stall', async () => {
   const { cluster, runtime, stall } = await createStalling()
   const { time } = cluster
-  cluster.features |= FEATURE_PROGRAMS
   const cache = await time.until(connect(cluster.addresses, { runtime, timeout: 1_000 }))
   await time.until(cache.get('key'))
   await time.run(10)

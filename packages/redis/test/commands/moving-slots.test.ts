@@ -46,8 +46,6 @@ const withMoves = (numRuns: number, check: (ask: Ask) => Promise<void>): Promise
       const cluster = await createFakeCluster({ shards: 3 })
       for (const slot of KEYS_OF_SLOTS.keys()) moveSlot(cluster, slot, 1)
       const { cache, socket, send, answers } = await connectFake(cluster)
-      // The fake has no counts, so the port lists the keys.
-      Object.assign(cache, { countKeys: async () => null })
       await cluster.time.until(cache.setMany(names.map((name) => [name, 1])))
       let requests = 0
       cluster.script = ({ type }) => {

@@ -1,5 +1,11 @@
 // Commands that list or flush a whole database, on real nodes in virtual time.
-import { FEATURE_KEY_SCANS, type KeyRange, type RawClient, slotOf } from '@quorate/protocol'
+import {
+  FEATURE_KEY_SCANS,
+  FEATURE_SCAN_PATTERNS,
+  type KeyRange,
+  type RawClient,
+  slotOf,
+} from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { createFakeCluster } from '../../../client/test/support/fake-cluster.ts'
 import { connectFake } from '../support/fake-port.ts'
@@ -81,7 +87,7 @@ it('a shard with all keys in memory sends KEYS and SCAN only the keys that match
 
 it('a node of 0.8.0 gets key scans without their pattern', async () => {
   const cluster = await createFakeCluster({ shards: 1 })
-  cluster.features |= FEATURE_KEY_SCANS
+  cluster.features &= ~FEATURE_SCAN_PATTERNS
   const { send, answers } = await connectFake(cluster)
   send(['KEYS *7'])
   expect(await answers()).toEqual(['*0'])
@@ -111,7 +117,7 @@ it('KEYS and SCAN list a collection by its type, and FLUSHDB deletes placeholder
 
 it('the port lists and flushes with plain scans at nodes that are too old for key scans', async () => {
   const cluster = await createFakeCluster({ shards: 3 })
-  expect(cluster.features & FEATURE_KEY_SCANS).toBe(0)
+  cluster.features &= ~FEATURE_KEY_SCANS
   const { cache, send, answers } = await connectFake(cluster)
   const lock = { quorateLock: 'a'.repeat(32), ttl: 5_000, holder: 'host' }
   await cluster.time.until(cache.setMany([['job', lock], ...namesTo(12).map((name) => [name, 1] as const)]))

@@ -1,6 +1,6 @@
 // The commands of one connection on one key take effect in their order, whatever happens to their attempts (docs/correctness.md, rule 33).
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { type Command, FEATURE_SLOT_MOVES, limits, slotOf } from '@quorate/protocol'
+import { type Command, limits, slotOf } from '@quorate/protocol'
 import { createSeededRandom } from '@quorate/runtime'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
@@ -55,7 +55,6 @@ test('the commands of a key keep their order despite lost messages, new leaders,
     const random = createSeededRandom(seed)
     const cluster = await createFakeCluster({ shards: 3 })
     const { time } = cluster
-    cluster.features |= FEATURE_SLOT_MOVES
     const port = await connectFake(cluster)
     const slots = KEYS.map((key) => slotOf(Buffer.from(key)))
     const moving = new MovingSlots(cluster, slots, random, trouble.moves)

@@ -1,4 +1,4 @@
-// A client beside a node reaches the nodes at their peer ports, and nodes of earlier releases at their client ports.
+// A client beside a node reaches the nodes at their peer ports only.
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import type { Connection, Network } from '@quorate/runtime'
@@ -17,11 +17,7 @@ async function listen(name: string): Promise<string> {
 }
 
 const networkTo = (peerAddress: string | null): Network =>
-  createPeerPortNetwork({
-    peers: { token: () => 'secret' },
-    fallback: createWebSocketNetwork(),
-    peerAddressOf: () => peerAddress,
-  })
+  createPeerPortNetwork({ peers: { token: () => 'secret' }, peerAddressOf: () => peerAddress })
 
 /** Sends a frame before the connection has opened, and resolves with the answer or the reason for the close. */
 const ask = (network: Network, address: string): Promise<string> =>
@@ -40,16 +36,19 @@ test('the connection goes to the peer port, with its token, and is announced as 
   expect(await ask(networkTo(await listen('peer')), await listen('client'))).toBe('peer true secret')
 })
 
-test('a peer port that does not confirm the announcement gets no frame, and the client port is used', async () => {
-  const old = new WebSocketServer({ host: '127.0.0.1', port: 0 })
-  onTestFinished(() => old.close())
+test('a peer port that does not confirm the announcement gets no frame', async () => {
+  const server = new WebSocketServer({ host: '127.0.0.1', port: 0 })
+  onTestFinished(() => server.close())
   const frames: unknown[] = []
-  old.on('connection', (socket) =>
+  server.on('connection', (socket) =>
     socket.on('error', () => undefined).on('message', (data) => frames.push(data)),
   )
-  await once(old, 'listening')
-  const network = networkTo(`127.0.0.1:${(old.address() as AddressInfo).port}`)
-  expect([await ask(network, await listen('client')), frames]).toEqual(['client undefined undefined', []])
+  await once(server, 'listening')
+  const network = networkTo(`127.0.0.1:${(server.address() as AddressInfo).port}`)
+  expect([await ask(network, await listen('client')), frames]).toEqual([
+    'the peer port does not accept clients',
+    [],
+  ])
 })
 
 test('the client address, which may lead to another node, is not tried for a node that is down or unknown', async () => {

@@ -43,11 +43,10 @@ export function createInternalNetwork({
     const own = between === 'nodes' ? (files.peers ?? files) : files.ca === undefined ? {} : { ca: files.ca }
     return { credentials: new Credentials(own), between, optional }
   }
-  const clients = createWebSocketNetwork({ tls: secure('clients'), token, direct: true })
-  if (advertise === undefined || peerListen === undefined || peerListen.endsWith(':0')) return clients
+  if (advertise === undefined || peerListen === undefined || peerListen.endsWith(':0'))
+    return createWebSocketNetwork({ tls: secure('clients'), token, direct: true })
   return createPeerPortNetwork({
     peers: { tls: secure('nodes'), token, direct: true },
-    fallback: clients,
     peerAddressOf: (address) =>
       address === advertise
         ? localAddressOf(peerListen)

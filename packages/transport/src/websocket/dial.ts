@@ -26,7 +26,7 @@ const REFUSAL_BYTES_MAX = 1_024
 const REFUSED = 'the peer may have rejected the certificate of this node: see handshake_refused in its log'
 
 /** The reason for closing a connection that was announced as a client's, if the other side has not confirmed that. */
-export const CLIENT_UNCONFIRMED = 'the peer port does not accept clients'
+const CLIENT_UNCONFIRMED = 'the peer port does not accept clients'
 
 /** Opens outgoing connections. If TLS is optional, remembers which addresses do not support TLS yet. */
 export class Dialler {

@@ -15,7 +15,7 @@ export interface ProgramHost {
   /**
    * How far the log clock is ahead of the wall clock, in whole ms; 0 unless the nodes' clocks were wrong. Stored times are on the log
    * clock, and absolute times in arguments and replies on the wall clock (docs/internals/time.md, "Absolute times"). Only a program's
-   * effects are logged, so followers need no lead. A leader of 0.5.0 applies none.
+   * effects are logged, so followers need no lead.
    */
   readonly clockLeadMs?: number
   /** True if effects may have a class, which needs `ENTRY_CLASSES_LEVEL`. */

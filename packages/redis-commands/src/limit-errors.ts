@@ -107,7 +107,7 @@ const fixedLimits: ReadonlySet<LimitName> = new Set(['pattern_work', 'collection
 export const isLiftedWhenLarge = (limit: LimitName | null): boolean =>
   limit !== null && !fixedLimits.has(limit)
 
-/** A result that a leader of 0.4.0 has stored does not say which limit the program exceeded, nor does the client's own refusal. */
+/** The client's own refusal does not say which limit the program exceeded, nor does a result that 0.4.0 has stored. */
 const unnamedLimit = new ErrorReply(
   'ERR the command, script or transaction sends, reads, changes or returns too much at once; use smaller ranges or batches; nothing was done',
 )

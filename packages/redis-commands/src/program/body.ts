@@ -24,20 +24,19 @@ export interface ProgramBody {
   readonly blocksIfEmpty?: boolean
   /**
    * Asks the leader to end an ordinary program as `tooLarge` beyond `mainThreadBudget`, because the sender can use the worker instead. Without
-   * this flag, which 0.8.0 neither sends nor reads, a command may do 100 ms of work, and a read-only program ends at its first yield.
+   * this flag, a command may do 100 ms of work, and a read-only program ends at its first yield.
    */
   readonly hasMainThreadBudget?: boolean
   /** Leaves the program's lookups out of the hit rate and the hot keys. Leaders up to 0.11.0 refuse this flag. */
   readonly isUncounted?: boolean
   /** The 31-bit seed for `math.random`. It is part of the program, so that a repeated run chooses the same keys. */
   readonly seed?: number
-  /** Any but the defaults require level `redisSettings`, because an older leader refuses their flags. */
   readonly settings?: CommandSettings
 }
 
 const [IS_TRANSACTION, MAY_CHANGE_SLOT, BLOCKS_IF_EMPTY, IS_STANDALONE, HAS_LOCK_PREFIXES] = [1, 2, 4, 8, 16]
 const IS_UNCOUNTED = 32
-/** This flag is the top bit of the seed. Leaders up to 0.8.0 refuse an unknown bit among the other flags, but run with any seed. */
+/** This flag is the top bit of the seed. */
 const HAS_MAIN_THREAD_BUDGET = 2 ** 31
 
 /**

@@ -11,7 +11,7 @@ import {
   type Result,
   slotOf,
 } from '@quorate/protocol'
-import type { PacerDeps, Timers } from '@quorate/runtime'
+import type { PacerDeps } from '@quorate/runtime'
 import { PacedBatchQueue } from './batch-queue.ts'
 import { Bundles, type ProgramSequence, type ProgramEnd } from './bundles.ts'
 import { type ReadCall, type ReadValues, SharedReads } from './shared-reads.ts'
@@ -24,10 +24,9 @@ type Call = ReadCall | WriteCall | ProgramSequence
 
 export class Batcher {
   readonly #client: BatchClient
-  readonly #timers: Timers
   readonly #reads: SharedReads
   readonly #writes: SharedWrites
-  readonly #bundles = new Map<GroupId, Bundles>()
+  readonly #bundles: Bundles
   // Reads have a queue of their own, because they wait for neither a disk nor a script. Each queue serves all shards, because the shards of
   // a node share their read rounds, frames and syncs.
   readonly #readQueue: PacedBatchQueue<Call>
@@ -35,9 +34,9 @@ export class Batcher {
 
   constructor(client: BatchClient, deps: PacerDeps) {
     this.#client = client
-    this.#timers = deps.timers
     this.#reads = new SharedReads(client)
     this.#writes = new SharedWrites(client)
+    this.#bundles = new Bundles(client, deps.timers, (calls) => this.#writeQueue.addFirst(calls))
     this.#readQueue = new PacedBatchQueue(deps, (calls) => this.#send(calls))
     this.#writeQueue = new PacedBatchQueue(deps, (calls) => this.#send(calls))
   }
@@ -85,7 +84,7 @@ export class Batcher {
     }
     const requests = writes.length > 0 ? this.#writes.send(writes) : []
     for (const some of reads.values()) requests.push(...this.#reads.send(some))
-    for (const [shard, some] of programs) requests.push(...this.#bundlesOf(shard).send(some))
+    for (const some of programs.values()) requests.push(...this.#bundles.send(some))
     // This turn is already ending, so the client would send the batch only in the next one.
     this.#client.flush?.()
     return Promise.all(requests)
@@ -96,13 +95,5 @@ export class Batcher {
     const calls = byShard.get(shard)
     if (calls === undefined) byShard.set(shard, [call])
     else calls.push(call)
-  }
-
-  #bundlesOf(shard: GroupId): Bundles {
-    const bundles =
-      this.#bundles.get(shard) ??
-      new Bundles(this.#client, this.#timers, (calls) => this.#writeQueue.addFirst(calls))
-    this.#bundles.set(shard, bundles)
-    return bundles
   }
 }

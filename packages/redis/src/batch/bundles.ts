@@ -37,8 +37,6 @@ interface Deadline {
 const BUNDLE_BYTES_MAX = 1_048_576
 /** The framing of a program in a bundle. */
 const PROGRAM_BYTES = 7
-/** After a leader of 0.5.0 has refused a bundle, the shard gets none for this long. */
-const UNBUNDLED_MS = 10_000
 /** Each bundle has a deadline of its own, so a write that keeps waiting behind slow scripts needs another (rule 19). */
 const RESEND_MS_MAX = 5_000
 
@@ -51,12 +49,10 @@ const outlastsDeadline = ({ programs }: ProgramSequence): boolean =>
 const bytesOf = ({ programs }: ProgramSequence): number =>
   programs.reduce((sum, { key, body }) => sum + PROGRAM_BYTES + key.length + body.length, 0)
 
-/** Serves one shard. */
 export class Bundles {
   readonly #client: Pick<RawClient, 'runProgram'>
   readonly #timers: Timers
   readonly #requeue: (calls: readonly ProgramSequence[]) => void
-  #isLeaderOld = false
 
   /** `requeue` gets the writing calls that the leader has not come to. */
   constructor(
@@ -69,9 +65,8 @@ export class Bundles {
     this.#requeue = requeue
   }
 
-  /** Either all calls are read-only, or none is. The promises never reject. */
+  /** The calls belong to one shard, and either all are read-only, or none is. The promises never reject. */
   send(calls: readonly ProgramSequence[]): Promise<void>[] {
-    if (this.#isLeaderOld) return calls.map((call) => this.#sendAlone(call))
     // A bundle with a pop is resent for minutes, and would apply other writes long after their deadlines.
     const kinds = [calls.filter(outlastsDeadline), calls.filter((call) => !outlastsDeadline(call))]
     return kinds
@@ -101,7 +96,7 @@ export class Bundles {
     try {
       const result = await this.#client.runProgram(bundleOf(calls, skipped))
       if (result !== REFUSED) workUs = result.workUs
-      results = this.#decode(result)
+      results = resultsOf(result)
     } catch (error) {
       for (const { programs, resolve } of calls) resolve(programs.map(() => asError(error)))
       return
@@ -134,18 +129,13 @@ export class Bundles {
     for (const call of calls) call.deadline ??= deadline ??= newDeadline(this.#timers)
     this.#requeue(calls)
   }
-
-  /** A bundle is also refused if it exceeds a limit as a whole, and by a leader of 0.5.0, which answers as for a damaged program. */
-  #decode(result: ProgramResult | Refused): BundleResults | Refused {
-    if (result === REFUSED || result.status !== 'replied') return REFUSED
-    const results = decodeBundleReply(result.reply, result.workUs)
-    if (results === null && !this.#isLeaderOld) {
-      this.#isLeaderOld = true
-      this.#timers.after(UNBUNDLED_MS, () => (this.#isLeaderOld = false)).keepAlive?.(false)
-    }
-    return results ?? REFUSED
-  }
 }
+
+/** A bundle is also refused if it exceeds a limit as a whole. */
+const resultsOf = (result: ProgramResult | Refused): BundleResults | Refused =>
+  result === REFUSED || result.status !== 'replied'
+    ? REFUSED
+    : (decodeBundleReply(result.reply, result.workUs) ?? REFUSED)
 
 type Calls = [ProgramSequence, ...ProgramSequence[]]
 /** The calls that further attempts leave out, each with its error in case no earlier attempt has run it. No call ever leaves this map. */

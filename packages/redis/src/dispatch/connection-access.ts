@@ -1,8 +1,7 @@
 // Checks the token of one connection, and logs its refusals with the client's address.
 //
 // A shard's leader sees only the port's pooled client, whose requests mix the commands of many connections. The leader still logs a line of
-// its own: if callers could turn that off by claiming to be a port, any client could hide its attempts, and the ports of 0.8.0 would leave
-// no line at all.
+// its own: if callers could turn that off by claiming to be a port, any client could hide its attempts.
 import type { ErrorReply } from '@quorate/redis-commands'
 import { type PortAccess, QuorateError } from '@quorate/protocol'
 import type { ClientState } from '../context.ts'

@@ -43,7 +43,7 @@ function candidatesOf(first: Job): CallJobs {
 /** Returns true if native writes and other commands take turns on a key, so that each change of kind would take another call. */
 function alternates(jobs: CallJobs, { tracking }: Context): boolean {
   const [{ key }] = jobs
-  // An older node's refusal of a long key would fail a whole bundle.
+  // A long key would fail a whole bundle if the cluster's level is too low for it.
   if (typeof key !== 'string' || key.length > limits.shortKeyBytes) return false
   // A bundle reports no versions, so a connection with client tracking would hear of its own writes again.
   if (tracking.tracker !== null) return false

@@ -2,16 +2,14 @@
 //
 // An admin's KILL reaches the clients of other tokens only if it names an ID, ADDR or USER. TYPE or LADDR alone ends only its own token's.
 import { CommandError, ErrorReply, NULL_ARRAY, shownDatabase } from '@quorate/redis-commands'
-import { type ClusterContact, limits, type PortAccess, tokenHash, topicKinds } from '@quorate/protocol'
+import { limits, type PortAccess, tokenHash, topicKinds } from '@quorate/protocol'
 import { TimeSlice } from '../state/time-slice.ts'
 import type { ClientQuery, ListedClient } from '../state/server-info.ts'
 import { IDS_PER_NODE, type Peers } from './peers.ts'
 import type { PortRuntime } from '../state/port-runtime.ts'
 
 const CLIENTS_PER_CHECK = 128
-/** Each request makes a peer visit all its clients, and the peer has only a second to respond. */
-const OWNERS_AT_ONCE = 8
-/** Stands for all tokens in the place of a hash. A node of 0.8.0 finds no such client, and so gives no response. */
+/** Stands for all tokens in the place of a hash. */
 const ALL_OWNERS = '*'
 
 /** Client libraries expect every field of Redis, so those about buffers that the port lacks are 0. */
@@ -31,9 +29,9 @@ export interface DirectoryEntry {
 /** Peers learn only the hash of the caller's token. */
 export const ownerOf = (token: string | null): string => (token === null ? '' : tokenHash(token))
 
-export type DirectoryCluster = Pick<PortAccess, 'isAdmin' | 'tokens'> & Pick<ClusterContact, 'members'>
+export type DirectoryCluster = Pick<PortAccess, 'isAdmin' | 'tokens'>
 
-const withoutTokens: DirectoryCluster = { isAdmin: () => false, tokens: () => [], members: () => [] }
+const withoutTokens: DirectoryCluster = { isAdmin: () => false, tokens: () => [] }
 
 interface DirectoryOptions {
   readonly runtime: PortRuntime
@@ -42,7 +40,7 @@ interface DirectoryOptions {
   readonly counterStart?: number
 }
 
-/** With `isRepeated`, only a node that does not know `ALL_OWNERS` responds. */
+/** If a peer has not responded to `ALL_OWNERS`, a node of 0.11.0 asks again for each owner, with `isRepeated`. A response would count twice. */
 type PeerRequest = readonly [owner: string, query: ClientQuery, isRepeated?: true]
 
 export class ClientDirectory {
@@ -71,7 +69,7 @@ export class ClientDirectory {
       const [owner, query, isRepeated] = JSON.parse(body.toString()) as PeerRequest
       if (isRepeated) return null
       const lines = await this.#execute(query, this.#ports, owner)
-      // The empty line shows that this node knows `ALL_OWNERS`, even if it has found no client.
+      // The empty line makes this a response even without a client, so that a node of 0.11.0 does not repeat its request.
       const text = Buffer.from(`${owner === ALL_OWNERS ? '\n' : ''}${lines.join('')}`)
       return text.subarray(0, text.lastIndexOf('\n', limits.publishedBytes - 1) + 1)
     })
@@ -118,13 +116,9 @@ export class ClientDirectory {
   /** Like `queryPort`, for all ports of the nodes in reach. */
   async queryCluster(query: ClientQuery, token: string | null): Promise<string[]> {
     const owner = this.#ownerFor(query, token)
-    let lines = await this.#execute(query, this.#ports, owner)
-    if (lines.length === query.ids?.length) return this.#completed(lines)
-    const responses = await this.#ask([owner, query])
-    lines = lines.concat(...responses)
-    if (owner === ALL_OWNERS && responses.length < this.#cluster.members().length - 1)
-      lines = lines.concat(await this.#askForEachOwner(query))
-    return this.#completed(lines)
+    const own = await this.#execute(query, this.#ports, owner)
+    if (own.length === query.ids?.length) return this.#completed(own)
+    return this.#completed(own.concat(...(await this.#ask([owner, query]))))
   }
 
   /** Returns the owner of the clients that the query may reach, or `ALL_OWNERS`. @throws CommandError for a `user` out of reach. */
@@ -168,22 +162,6 @@ export class ClientDirectory {
       responses.push(response.toString().match(/[^\n]+\n/g) ?? [])
     }
     return responses
-  }
-
-  /** Reaches all clients at the nodes of 0.8.0, which serve one token in each request. */
-  async #askForEachOwner(query: ClientQuery): Promise<string[]> {
-    const users = this.#users()
-    const lines: string[] = []
-    while (users.length > 0) {
-      const requests = users.splice(0, OWNERS_AT_ONCE).map(async ([owner, name]) => {
-        for (const response of await this.#ask([owner, query, true]))
-          await this.#slice.forEach(response, (line) =>
-            lines.push(line.replace(' user=default ', ` user=${name} `)),
-          )
-      })
-      await Promise.all(requests)
-    }
-    return lines
   }
 
   /** Adds the fields about buffers to the lines that lack them. */

@@ -51,7 +51,7 @@ export class ScanCursors {
   }
 
   /**
-   * Returns the start of the database if no node in reach remembers the cursor. Such a cursor may come from release 0.4.0 or from a script,
+   * Returns the start of the database if no node in reach remembers the cursor. Such a cursor may come from a script,
    * and then its low bits are no slot. SCAN may repeat keys, but must not miss any (docs/correctness.md, rule 43).
    */
   async positionOf(cursor: number): Promise<ScanCursor> {

@@ -22,7 +22,7 @@ const RESEND_MS = 1_000
 const [FROM_EVAL, FROM_LOAD] = [0, 1]
 /** A list of this many SHA-1s fits into one response. */
 const LISTED_MAX = 65_536
-/** The wait after an incomplete copy of the peers' scripts doubles between these bounds. A peer of an older release never lists any. */
+/** The wait after an incomplete copy of the peers' scripts doubles between these bounds. */
 const [RETRY_MS_MIN, RETRY_MS_MAX] = [250, 600_000]
 
 export class SharedScripts {

@@ -19,7 +19,7 @@ export interface Route {
 /** An attempt that has changed nothing. */
 export type RefusedRoute = Route & { readonly limit: LimitName | null }
 
-/** A write with more words would use up `mainThreadBudget` in vain. A leader of 0.8.0 has no budget, and could lose its term. */
+/** A write with more words would use up `mainThreadBudget` in vain. */
 const WORDS_MAX = 20_005
 /** A program can meet these limits in the worker alone, which needs memory of its own, and begins without rows. */
 const WORKER_LIMITS = new Set(['script_memory', 'keys', 'fetches', 'written_bytes', 'collection_bytes'])
@@ -67,8 +67,8 @@ function to(
   isReadOnly = onlyReads(program),
 ): Route {
   const { key, commands, isTransaction, blocksIfEmpty, isAborted, reportsVersions } = program
-  // A bundle can neither wait at the leader nor end for only one of its programs, and an older node's refusal of a long key would fail all
-  // of them. Nor does its answer say which versions belong to which program.
+  // A bundle can neither wait at the leader nor end for only one of its programs, and a long key would fail all of them if the
+  // cluster's level is too low for it. Nor does its answer say which versions belong to which program.
   const needsRequest = blocksIfEmpty || isAborted !== undefined || (reportsVersions && !isReadOnly)
   const isAlone =
     needsRequest || (place !== 'leader' && place !== 'probe') || (key?.length ?? 0) > limits.shortKeyBytes

@@ -2,8 +2,7 @@
 //
 // After the watch has ended, leaders keep their recent changes for five more minutes.
 //
-// The watch asks for keys without values, because the values of one transaction may not fit into a frame. Neither that request nor the one
-// for the versions of a program is logged, so a feature bit suffices: an older leader sends values, and names no versions.
+// The watch asks for keys without values, because the values of one transaction may not fit into a frame.
 import { QuorateError } from '@quorate/client'
 import { bufferOf } from '@quorate/redis-commands'
 import { isTagStateKey, type KeyWatch, type RawClient, startsWith } from '@quorate/protocol'

@@ -170,15 +170,12 @@ it('an unknown outcome reaches every program of the bundle, and none is sent aga
   expect(ends).toEqual({ 'a b': ['TIMEOUT unknown', 'TIMEOUT unknown'], c: ['TIMEOUT unknown'] })
 })
 
-it('a leader that knows no bundles gets single programs for 10 s', async () => {
+it('if a bundle gets the reply of a single program, its programs are sent alone', async () => {
   const { pass, run, answer } = start()
-  const runTwo = (): Promise<string[]> => (run('a'), run('b'), pass(WAIT_MS_MAX + 1))
-  await runTwo()
+  run('a')
+  run('b')
+  await pass()
   expect(await answer('[a b]', '\u0001an error reply')).toEqual(['a', 'b'])
-  await pass(9_900)
-  expect(await runTwo()).toEqual(['a', 'b'])
-  await pass(100)
-  expect(await runTwo()).toEqual(['[a b]'])
 })
 
 it('pops share a bundle only with each other, and only that bundle outlasts its deadline', async () => {

@@ -5,6 +5,7 @@ import type { Cache } from '@quorate/client'
 import { tokenHash } from '@quorate/protocol'
 import { expect, it, onTestFinished } from 'vitest'
 import type { DirectoryCluster } from '../../src/peers/client-directory.ts'
+import { Peers } from '../../src/peers/peers.ts'
 import { openRedisServer } from '../../src/server/server.ts'
 import { createSharedState } from '../../src/server/shared-state.ts'
 import { PortMesh } from '../support/port-mesh.ts'
@@ -13,24 +14,13 @@ import { unthrottledFlow } from '../support/unthrottled-flow.ts'
 const cluster = {
   isAdmin: (token: string) => token === 'root',
   tokens: () => ['root', 'app', 'else'].map((token) => ({ name: `${token}-name`, hash: tokenHash(token) })),
-  members: () => Array.from({ length: 3 }),
 } as DirectoryCluster
-
-/** This node reads requests as 0.8.0 does: it compares the owner with hashes only, and ignores all behind the query. */
-const OLD_NODE = 8
-function asOldRequest(request: Uint8Array): Uint8Array {
-  const [owner, query] = JSON.parse(Buffer.from(request).toString('utf8', 1))
-  const known = [owner.replace('*', 'no hash'), { ...query, user: undefined }]
-  return Buffer.concat([request.subarray(0, 1), Buffer.from(JSON.stringify(known))])
-}
 
 /** Opens a node's port. Resolves with a function that connects to it with a token and a name. */
 async function startPort(mesh: PortMesh, number: number, isCluster = false) {
   // As in a real node, the port accepts its first connection before the node knows its number.
   let isStarted = false
   const link = { ...mesh.link(number), nodeNumber: () => (isStarted ? number : 0) }
-  if (number === OLD_NODE)
-    link.listen = (handler) => mesh.link(number).listen((request) => handler(asOldRequest(request)))
   const server = await openRedisServer({
     host: '127.0.0.1',
     port: 0,
@@ -110,33 +100,36 @@ it('CLIENT KILL closes a client of another node, but not one of another token', 
 })
 
 /** Connects an operator, and a client of the token `app` at each of three nodes. */
-async function startOperator(thirdNode: number) {
+async function startOperator() {
   const mesh = new PortMesh()
-  const [one, two, three] = [
-    await startPort(mesh, 1),
-    await startPort(mesh, 2),
-    await startPort(mesh, thirdNode),
-  ]
+  const [one, two, three] = [await startPort(mesh, 1), await startPort(mesh, 2), await startPort(mesh, 3)]
   const apps = [await one('app', 'a'), await two('app', 'b'), await three('app', 'c')]
   return { mesh, apps, operator: await one('root', 'operator'), stranger: await three('else', 'stranger') }
 }
 
-it.each([
-  ['in one request', 3, 1],
-  ['beside a node of 0.8.0', OLD_NODE, 5],
-])('an admin lists each client of each token once, %s', async (_, thirdNode, requests) => {
-  const { mesh, operator } = await startOperator(thirdNode)
+it('an admin lists each client of each token once, in one request', async () => {
+  const { mesh, operator } = await startOperator()
   const lines = [...(await operator.ask('CLIENT LIST')).matchAll(/ name=(\w+) .* user=(\w+)-name /g)]
   expect(lines.map(([, name, user]) => `${name}:${user}`).join(' ')).toBe(
     'a:app operator:root b:app c:app stranger:else',
   )
-  expect(mesh.requests).toBe(requests)
+  expect(mesh.requests).toBe(1)
+})
+
+it('a node of 0.11.0 gets a response from every peer for all owners, and none for a repeated request', async () => {
+  const { mesh } = await startOperator()
+  const peers = new Peers(mesh.link(4))
+  const responses = async (...request: unknown[]): Promise<number> =>
+    (await peers.askAll('clients', Buffer.from(JSON.stringify(request)))).length
+  expect(await responses('*', { action: 'list', address: 'nowhere:1' })).toBe(3)
+  expect(await responses(tokenHash('app'), { action: 'list' })).toBe(3)
+  expect(await responses(tokenHash('app'), { action: 'list' }, true)).toBe(0)
 })
 
 it.each(['ID #', 'ADDR @', '@', 'USER app-name'])(
-  'an admin ends the clients of another token at old and new nodes with CLIENT KILL %s',
+  'an admin ends the clients of another token at all nodes with CLIENT KILL %s',
   async (filter) => {
-    const { apps, operator } = await startOperator(OLD_NODE)
+    const { apps, operator } = await startOperator()
     for (const { id, socket } of apps)
       await operator.ask(
         `CLIENT KILL ${filter.replace('#', id).replace('@', `127.0.0.1:${socket.localPort}`)}`,
@@ -146,7 +139,7 @@ it.each(['ID #', 'ADDR @', '@', 'USER app-name'])(
 )
 
 it('TYPE or LADDR alone ends no client of another token, and USER needs an admin and a known name', async () => {
-  const { operator, stranger } = await startOperator(OLD_NODE)
+  const { operator, stranger } = await startOperator()
   for (const filter of [
     'TYPE normal',
     `LADDR 127.0.0.1:${operator.socket.remotePort}`,

@@ -44,8 +44,7 @@ export interface HotRow {
 }
 
 export function summarizeHot(reports: readonly HotResponse[]): HotSummary {
-  // A node of 0.4.0 or older reports fewer entries than it has seen if some were deleted meanwhile.
-  const entries = sum(reports.map((report) => Math.max(report.entries, report.entriesSeen)))
+  const entries = sum(reports.map((report) => report.entries))
   const rates = prefixAccesses(reports, ({ seconds }) => 1 / seconds)
   return {
     nodes: reports.filter(({ shards }) => shards.length > 0).map(({ node }) => node),

@@ -7,8 +7,6 @@ export type {
   SlotMovesOverview,
   DemoOverview,
   FindingOverview,
-  FoundKeys,
-  KeyPreview,
   LoadOverview,
   MoveOverview,
   NodeOverview,

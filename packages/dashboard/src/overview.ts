@@ -140,22 +140,3 @@ export interface LoadOverview {
   /** Age of the oldest operation in flight. */
   readonly waitingMs: number
 }
-
-/** The result of a search for keys by prefix. */
-export interface FoundKeys {
-  readonly keys: readonly KeyPreview[]
-  /** True if more keys match than the result lists. */
-  readonly hasMore: boolean
-  /** The slot (out of 16,384) at which to resume if the search ran out of time, or null if the search is complete. */
-  readonly nextSlot: number | null
-}
-
-export interface KeyPreview {
-  readonly key: string
-  readonly version: number
-  /** Remaining ttl in ms, or null if the key never expires. */
-  readonly leftMs: number | null
-  /** The value as text, truncated if it is long. */
-  readonly value: string
-  readonly isCut: boolean
-}

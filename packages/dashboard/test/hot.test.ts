@@ -71,7 +71,3 @@ test.each([
 ])('hot key %# links to a search in its database, with invisible characters escaped', (key, db, match) => {
   expect(searchFor(key)).toEqual({ db, match })
 })
-
-test('the sampled fraction is at most 1 if an older node has seen more entries than it has left', () => {
-  expect(summarizeHot([report('n1', { entries: 1_000, entriesSeen: 1_002 })]).seen).toBe(1)
-})

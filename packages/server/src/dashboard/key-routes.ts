@@ -1,19 +1,18 @@
 // Handles the dashboard's key lookup and search requests.
 import type { IncomingMessage } from 'node:http'
 import { text as readText } from 'node:stream/consumers'
-import type { CallOptions, InspectedClient } from '@quorate/inspection'
-import { exceedsKeyLimit, limits } from '@quorate/protocol'
+import type { InspectedClient } from '@quorate/inspection'
+import { exceedsKeyLimit } from '@quorate/protocol'
 import { messageOf } from '@quorate/runtime'
 import { type HttpReply, dashboardHeaders } from './files.ts'
 import { databasePrefixes } from './databases.ts'
 import { type EntryClient, listEntries, openEntry, parseCursor, refusalOfSearch } from './entries.ts'
-import { inspectKey, searchKeys } from './keys.ts'
 import type { ClusterMonitor } from './cluster-monitor.ts'
 
 /** The monitors with a search in progress. Only one search runs at a time, because each one queries all shards. */
 const searched = new WeakSet<ClusterMonitor>()
 
-export const keyPaths: readonly string[] = ['/page/key', '/page/keys', '/page/entry', '/page/entries']
+export const keyPaths: readonly string[] = ['/page/entry', '/page/entries']
 
 /** 256 KiB. A search takes up to six characters for a byte of a key, and its cursor two more. */
 const BODY_BYTES_MAX = 262_144
@@ -34,10 +33,6 @@ export async function handleKeyRequest(
     return textReply(413, `the body must have a length of at most ${BODY_BYTES_MAX} bytes`)
   const query = new URLSearchParams(isPost ? await readText(request) : text)
   switch (path) {
-    case '/page/key':
-      return toReply(monitor.withClient((cache, call) => inspectKey(cache, call, query.get('key') ?? '')))
-    case '/page/keys':
-      return search(query, monitor)
     case '/page/entries':
       return list(query, monitor)
     case '/page/entry':
@@ -45,14 +40,6 @@ export async function handleKeyRequest(
     default:
       return null
   }
-}
-
-async function search(query: URLSearchParams, monitor: ClusterMonitor): Promise<HttpReply> {
-  const prefix = query.get('prefix') ?? ''
-  const slot = Number(query.get('slot') ?? 0)
-  if (!Number.isInteger(slot) || slot < 0 || slot >= limits.slots)
-    return textReply(400, 'there is no such slot')
-  return searchAlone(monitor, (cache, call) => searchKeys(cache, call, { prefix, slot }))
 }
 
 async function list(query: URLSearchParams, monitor: ClusterMonitor): Promise<HttpReply> {
@@ -64,9 +51,12 @@ async function list(query: URLSearchParams, monitor: ClusterMonitor): Promise<Ht
   if (refusal !== null) return textReply(400, refusal)
   const cursor = parseCursor(from, { database, pattern })
   if (cursor === null && from !== '') return textReply(400, 'the cursor does not belong to this search')
-  return searchAlone(monitor, (cache, call) =>
+  if (searched.has(monitor)) return textReply(503, 'another search is in progress; try again in a second')
+  searched.add(monitor)
+  const page = monitor.withClient((cache, call) =>
     listEntries(entryClient(cache), call, { database, pattern, cursor }),
   )
+  return toReply(page.finally(() => searched.delete(monitor)))
 }
 
 async function open(query: URLSearchParams, monitor: ClusterMonitor): Promise<HttpReply> {
@@ -82,15 +72,6 @@ async function open(query: URLSearchParams, monitor: ClusterMonitor): Promise<Ht
 
 /** Every client that `connect` returns has the low-level methods. Its public type hides them, because users must not depend on them. */
 const entryClient = (cache: InspectedClient): EntryClient => cache as InspectedClient & EntryClient
-
-async function searchAlone(
-  monitor: ClusterMonitor,
-  work: (cache: InspectedClient, call: CallOptions) => Promise<unknown>,
-): Promise<HttpReply> {
-  if (searched.has(monitor)) return textReply(503, 'another search is in progress; try again in a second')
-  searched.add(monitor)
-  return toReply(monitor.withClient(work).finally(() => searched.delete(monitor)))
-}
 
 const toReply = (answer: Promise<unknown>): Promise<HttpReply> =>
   answer.then(jsonReply, (error: unknown) => textReply(503, messageOf(error)))

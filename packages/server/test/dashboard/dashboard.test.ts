@@ -132,33 +132,7 @@ describe('the dashboard of a node', () => {
     expect(answers.filter((answer) => answer.status === 503)).toHaveLength(2)
   })
 
-  test('the key search matches a prefix, lists the exact match first, and truncates long values', async () => {
-    const headers = { authorization: 'Bearer good' }
-    const get = async (path: string): Promise<unknown> => (await fetchPath(path, { headers })).json()
-    const entry = (value: unknown) => ({ value, version: 7, ttl: 5000 })
-    cache.entries.set('user', entry('x'.repeat(20_000)))
-    const search = vi.spyOn(cache, 'scan').mockImplementation(async function* (_, { slots }) {
-      if (slots?.[0] !== 4096) return
-      for (const key of ['user', 'user:1'])
-        yield { key: Buffer.from(key), expiresAt: 9, ...entry('<b>Ada</b>') }
-    })
-    const user = { key: 'user', version: 7, leftMs: 5000, isCut: true }
-    expect(await get('/page/keys?prefix=user')).toEqual({
-      keys: [
-        { ...user, value: 'x'.repeat(100) },
-        { ...user, key: 'user:1', value: '<b>Ada</b>', isCut: false },
-      ],
-      hasMore: false,
-      nextSlot: null,
-    })
-    expect(search.mock.calls.map(([, { slots }]) => slots).slice(0, 2)).toEqual([
-      [0, 4095],
-      [4096, 8191],
-    ])
-    expect(await get('/page/key?key=user')).toEqual({ ...user, value: 'x'.repeat(16_384) })
-    expect(await get('/page/key?key=none')).toBeNull()
-    expect((await fetchPath('/page/keys?prefix=&slot=16384', { headers })).status).toBe(400)
-    expect((await fetchPath('/page/keys?prefix=user')).status).toBe(401)
+  test('the routes that show keys or clients need a token', async () => {
     for (const path of ['/page/entries', '/page/entry?id=61', '/page/clients'])
       expect((await fetchPath(path)).status, path).toBe(401)
   })

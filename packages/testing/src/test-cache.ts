@@ -67,9 +67,6 @@ export interface TestClient extends InterruptibleTestCache, Pick<Client, 'settle
  * Starts an empty node that uses no file and no port, and resolves with its client. Each call has its own entries and its own time.
  * @throws QuorateError `ARGUMENT_INVALID`, `not-done`.
  */
-export function createTestCache(options?: TestCacheOptions): Promise<TestClient>
-/** This overload comes last, so that a type derived with `ReturnType` needs no `settled`. @hidden */
-export function createTestCache(options?: TestCacheOptions): Promise<InterruptibleTestCache>
 export async function createTestCache(options?: TestCacheOptions): Promise<TestClient> {
   const time = new TestTime()
   const memoryNode = await startMemoryNode(time)

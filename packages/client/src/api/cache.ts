@@ -71,8 +71,6 @@ export interface Cache extends AsyncDisposable, Counting, Locking, Tagging {
     value: Value,
     options: SetOptions<Duration>,
   ): Promise<ConditionalResult<Value>>
-  /** Accepts times only in ms. This overload comes last, so that types derived with `Parameters` still use numbers. @hidden */
-  set<Value = unknown>(key: Key, value: Value, options: SetOptions): Promise<ConditionalResult<Value>>
   /**
    * Deletes the entry. Resolves with true if there was one. If the cluster is away, the call rejects, and the client repeats it for a value
    * of `getOrSet` or Keyv (docs/guide/tags.md, "When an invalidation fails").
@@ -91,8 +89,6 @@ export interface Cache extends AsyncDisposable, Counting, Locking, Tagging {
     ttl: Duration,
     options: DelOptions<Duration>,
   ): Promise<ConditionalResult<Value>>
-  /** Accepts times only in ms. This overload comes last, so that types derived with `Parameters` still use numbers. @hidden */
-  touch<Value = unknown>(key: Key, ttl: number, options: DelOptions): Promise<ConditionalResult<Value>>
   /** Removes the entry's time to live, so that it never expires. Resolves with true if there was an entry. */
   persist(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
   /** Removes the time to live if the condition holds. Otherwise `applied` is false, and the result has the current entry. */

@@ -78,8 +78,6 @@ export interface Keyspace<Value> extends Counting, Locking, Tagging {
   set(key: Key, value: Value, options?: UnconditionalSetOptions<Duration>): Promise<Written>
   /** Writes the value if the condition holds. Otherwise `applied` is false, and the result has the current entry. */
   set(key: Key, value: Value, options: SetOptions<Duration>): Promise<ConditionalResult<Value>>
-  /** Accepts times only in ms. This overload comes last, so that types derived with `Parameters` still use numbers. @hidden */
-  set(key: Key, value: Value, options: SetOptions): Promise<ConditionalResult<Value>>
   /** Deletes the entry. Resolves with true if there was one. */
   del(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
   /** Deletes the entry if the condition holds. Otherwise `applied` is false, and the result has the current entry. */
@@ -88,8 +86,6 @@ export interface Keyspace<Value> extends Counting, Locking, Tagging {
   touch(key: Key, ttl: Duration, options?: UnconditionalOptions<Duration>): Promise<boolean>
   /** Sets a new time to live if the condition holds. Otherwise `applied` is false, and the result has the current entry. */
   touch(key: Key, ttl: Duration, options: DelOptions<Duration>): Promise<ConditionalResult<Value>>
-  /** Accepts times only in ms. This overload comes last, so that types derived with `Parameters` still use numbers. @hidden */
-  touch(key: Key, ttl: number, options: DelOptions): Promise<ConditionalResult<Value>>
   /** Removes the entry's time to live, so that it never expires. Resolves with true if there was an entry. */
   persist(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
   /** Removes the time to live if the condition holds. Otherwise `applied` is false, and the result has the current entry. */

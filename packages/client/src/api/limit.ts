@@ -64,8 +64,6 @@ export function limitResultOf({ result }: { readonly result: Result }): LimitRes
 /** @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
 export function checkedWhenAway(whenAway: unknown = 'fail'): 'fail' | 'allow' | 'refuse' {
   if (whenAway === 'fail' || whenAway === 'allow' || whenAway === 'refuse') return whenAway
-  // Programs for 0.4.0, whose `limit` ignored the option, may pass the same options as to `getOrSet`.
-  if (whenAway === 'load') return 'fail'
   throw argumentInvalid(`whenAway must be "fail", "allow" or "refuse", got ${String(whenAway)}`)
 }
 

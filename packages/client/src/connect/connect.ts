@@ -2,7 +2,7 @@
 import { limits, quotedKey, quotedPrefix, QUOTES_WHOLE_KEYS } from '@quorate/protocol'
 import { ClusterAdmin } from '../admin/cluster-admin.ts'
 import { argumentInvalid } from '../api/argument-invalid.ts'
-import type { Cache, Client } from '../api/cache.ts'
+import type { Client } from '../api/cache.ts'
 import type { Duration } from '../api/duration.ts'
 import { checkSettings } from '../api/option-rules.ts'
 import { type ConnectOptions, checkedTimeout } from '../api/options.ts'
@@ -55,11 +55,6 @@ export function connect(
   target: string | readonly string[],
   options?: ConnectOptions<Duration>,
 ): Promise<Client>
-/** This overload comes last, so that a type derived with `ReturnType` is still `Cache`. @hidden */
-export function connect(
-  target: string | readonly string[],
-  options?: ConnectOptions<Duration>,
-): Promise<Cache>
 export async function connect(
   first?: string | readonly string[] | ConnectOptions<Duration>,
   second: ConnectOptions<Duration> = {},

@@ -49,12 +49,9 @@ test('limit rejects by default while the cluster is away', async () => {
   await expect(cluster.time.until(cache.limit('b', rule))).rejects.toMatchObject({ name: 'QuorateError' })
 })
 
-test("limit ignores getOrSet's whenAway: 'load', as it did in 0.4.0", async () => {
+test("limit refuses getOrSet's whenAway: 'load'", async () => {
   const options: unknown = { ...rule, whenAway: 'load' }
-  const limit = () => cluster.time.until(cache.limit('b', options as LimitOptions))
-  expect(await limit()).toMatchObject({ allowed: true, remaining: 9 })
-  stop(cluster)
-  await expect(limit()).rejects.toMatchObject({ name: 'QuorateError' })
+  await expect(cache.limit('b', options as LimitOptions)).rejects.toMatchObject({ code: 'ARGUMENT_INVALID' })
 })
 
 test("whenAway changes neither the cluster's answer nor an error that no outage explains", async () => {

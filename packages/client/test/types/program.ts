@@ -102,9 +102,3 @@ expectTypeOf<SetOptions<Duration>['ttl']>().toEqualTypeOf<Duration | undefined>(
 expectTypeOf(cache.set('key', 1, { ttl: '10m', timeout: 500 })).toEqualTypeOf<Promise<Written>>()
 expectTypeOf(cache.limit('key', { max: 1, window: '1m', timeout: '2s' })).resolves.toHaveProperty('allowed')
 expectTypeOf<'10 minutes'>().not.toExtend<Duration>()
-
-// Programs that were written before durations derive these types, and compute with them.
-expectTypeOf<Parameters<Cache['touch']>[1]>().toEqualTypeOf<number>()
-expectTypeOf<Parameters<Keyspace<string>['touch']>[1]>().toEqualTypeOf<number>()
-expectTypeOf<Parameters<Cache['set']>[2]>().toEqualTypeOf<SetOptions>()
-expectTypeOf<Parameters<Keyspace<string>['set']>[2]>().toEqualTypeOf<SetOptions>()

@@ -2,7 +2,6 @@
 import type { NamedRun } from '../../shared/command-line/named-run.ts'
 import { backup } from './backup.ts'
 import { badNeighbour } from './bad-neighbour/bad-neighbour.ts'
-import { benchAliases } from './bench-aliases.ts'
 import { browser } from './browser.ts'
 import { containers } from './containers/containers.ts'
 import { simulatedDrain } from './drain.ts'
@@ -93,4 +92,4 @@ const checks = [
   fuzzRun,
 ]
 
-export const runs: readonly NamedRun[] = [...presets, ...scripted, ...checks, ...benchAliases]
+export const runs: readonly NamedRun[] = [...presets, ...scripted, ...checks]

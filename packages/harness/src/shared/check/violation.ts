@@ -36,7 +36,7 @@ export interface Finding {
   readonly operations: readonly string[]
   /** The same operations as data, with timestamps as in the history. Absent if there are none. */
   readonly evidence?: readonly Evidence[]
-  /** As in `Violation`. The results of 0.7.0 and earlier never have it. */
+  /** As in `Violation`. */
   readonly refutesLinearizability?: true
 }
 

@@ -105,16 +105,15 @@ export function addFlags(command: Command, flags: FlagTable): void {
   }
 }
 
-/** Omits flags that do not affect the run itself from the reproduce command. In a named run, `system` is an alias of `install`. */
-const isRepeated = (flag: string, isNamed: boolean): boolean =>
-  flag !== 'out' && flag !== 'install' && !(isNamed && flag === 'system')
+/** Omits flags that do not affect the run itself from the reproduce command. */
+const isRepeated = (flag: string): boolean => flag !== 'out' && flag !== 'install'
 
 const PLAIN = /^[\w./,:=@%+-]+$/
 
 /** Returns a shell command that repeats the run. */
 export function reproduceCommand(values: Values<FlagTable>, name?: string): string {
   const given = Object.entries(values).flatMap(([flag, value]) => {
-    if (value === undefined || value === false || !isRepeated(flag, name !== undefined)) return []
+    if (value === undefined || value === false || !isRepeated(flag)) return []
     return value === true ? [flagName(flag)] : [flagName(flag), quote(String(value))]
   })
   return ['npm run harness -- run', ...(name === undefined ? [] : [name]), ...given].join(' ')

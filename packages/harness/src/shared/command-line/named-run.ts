@@ -8,8 +8,6 @@ export interface NamedRun<Table extends FlagTable = FlagTable> {
   readonly flags: Table
   /** The name and description of a positional argument, for the help text: `['<dir>', 'the source of Redis']`. */
   readonly operand?: readonly [name: string, about: string]
-  /** If set, nothing after the name is parsed: `run` gets all of it as operands, even `--help`. */
-  readonly forwardsArguments?: boolean
   /** Resolves with the exit code. Throws a `HarnessUsageError` or an `UnsupportedEnvironmentError` if the run cannot start. */
   run(values: Values<Table>, operands: readonly string[]): Promise<number>
 }

@@ -116,10 +116,7 @@ export function plannedJobs(seed: number, runs: readonly NamedRun[]): Job[] {
     { name: 'long-tests', script: 'test:long', args: [] },
     ...repetitions(seed),
     ...benchmarkJobs,
-    // The runs that forward their arguments are aliases of benchmarks.
-    ...runs
-      .filter(({ name, forwardsArguments }) => forwardsArguments !== true && !foreignSuites.includes(name))
-      .map((run) => namedRunJob(run, seed)),
+    ...runs.filter(({ name }) => !foreignSuites.includes(name)).map((run) => namedRunJob(run, seed)),
   ]
   const first = seed % jobs.length
   const part = `${(seed % MUTANT_PARTS) + 1}/${MUTANT_PARTS}`

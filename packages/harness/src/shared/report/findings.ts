@@ -72,11 +72,11 @@ function evidenceBlocks(
   const distance = ({ callMs }: Operation): number => Math.abs(callMs - focus.callMs)
   const nearby = onKeys.toSorted((left, right) => distance(left) - distance(right)).slice(0, NEIGHBOURS_MAX)
   const names = [...keys].join(', ')
-  // Only the linearizability checker searches for an order. In the results of 0.7.0 and earlier, a suspect is its only mark.
-  const hasNoOrder = refutesLinearizability === true || focus.isSuspect === true
-  const text = hasNoOrder
-    ? explain(evidence, focus, names)
-    : `The checker points to ${plural(evidence.length, 'operation')} on ${names}.`
+  // Only the linearizability checker searches for an order.
+  const text =
+    refutesLinearizability === true
+      ? explain(evidence, focus, names)
+      : `The checker points to ${plural(evidence.length, 'operation')} on ${names}.`
   return [
     { kind: 'paragraph', text },
     { kind: 'operations', evidence: evidence.map(draw), nearby: nearby.map(draw), faults },

@@ -20,7 +20,7 @@ import { parseSimArguments } from '../../../src/simulator/command-line/arguments
 const read = (file: string): string => readFileSync(path.join(checkout, file), 'utf8')
 
 it('each run that an npm script starts, or that the guide lists with its needs, exists', () => {
-  const names = runs.filter((run) => run.forwardsArguments !== true).map(({ name }) => name)
+  const names = runs.map(({ name }) => name)
   const started = [...read('package.json').matchAll(/quorate-harness\.js run ([\w-]+)"/g)].map(
     ([, name]) => name,
   )

@@ -243,6 +243,7 @@ test('a finding shows its operations, and marks the operation that cannot be lin
     message: 'key-1 is not linearizable',
     operations: [],
     evidence: [first, write, { ...read, isSuspect: true as const }],
+    refutesLinearizability: true as const,
   }
   const page = formatPage({ ...nothing, verdict: 'illegal', findings: [finding] }, [
     first,

@@ -38,7 +38,7 @@ const TEN_YEARS_MS = 3_650 * DAY_MS
  * minutes.
  */
 const TOMBSTONE_TTL_MS = 3_600_000
-/** Nodes up to 0.5.0 take no longer key, and the first longer one raises the cluster's level. */
+/** A tombstone whose key would be longer has the digest of its id. Stored tombstones are found only with this number. */
 const SHORT_KEY_BYTES = 1_024
 /** How many sessions `clear` ends per batch. */
 const CLEAR_BATCH_SIZE = 2_000

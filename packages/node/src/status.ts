@@ -8,17 +8,17 @@ import type { Durations } from '@quorate/storage'
 export interface NodeStatus {
   /** The node's name. */
   readonly id: string
-  /** The release and its commit, for example `0.4.0-dev+1a2b3c4`. */
-  readonly version?: string
-  /** The feature bits that the node announces to clients. Absent from older nodes. */
-  readonly features?: number
-  /** The cluster's feature level, and the highest level that this node supports. Absent from older nodes. */
-  readonly level?: { readonly cluster: number; readonly supported: number }
+  /** The release and its commit, for example `0.12.0-dev+1a2b3c4`. */
+  readonly version: string
+  /** The feature bits that the node announces to clients. */
+  readonly features: number
+  /** The cluster's feature level, and the highest level that this node supports. */
+  readonly level: { readonly cluster: number; readonly supported: number }
   /** Identity of the data directory. */
   readonly dirId: string
   /** How many times the node has started. */
   readonly boot: number
-  /** Time since the node last started. Absent from older nodes. */
+  /** Time since the node last started. Absent from a node of the previous release. */
   readonly uptimeMs?: number
   /** Null while the node is `blank`. */
   readonly clusterId: string | null
@@ -30,8 +30,8 @@ export interface NodeStatus {
   readonly clientAddress: string
   /** The address that other nodes dial. */
   readonly peerAddress: string
-  /** The operator port's bind address, possibly `0.0.0.0`; null if the port is off. Absent from older nodes. */
-  readonly httpAddress?: string | null
+  /** The operator port's bind address, possibly `0.0.0.0`; null if the port is off. */
+  readonly httpAddress: string | null
   /** The shards with traffic in the second after a client's earlier status request. Absent without such a request in the last ten seconds. */
   readonly traffic?: readonly ShardTraffic[]
   /** `blank` until the node belongs to a cluster, then `recovering`, `serving` or `halted`. */
@@ -39,21 +39,21 @@ export interface NodeStatus {
   /** Version of the shard map on this node. */
   readonly mapEpoch: number
   /** The cluster's size limit; 0 is no limit. */
-  readonly maxBytes?: number
+  readonly maxBytes: number
   /** The settings of the Redis port, as this node knows them. Absent while they are the defaults. */
   readonly redis?: RedisSettings
   /** The names of the cluster's drained nodes, as this node knows them. Absent if there are none. */
   readonly drainedNodes?: readonly string[]
   /** True while the disk has less than its reserve free, so that the node accepts no writes as a leader. */
   readonly lowOnSpace: boolean
-  /** The file system of the data directory. Absent from older nodes. */
+  /** The file system of the data directory. Absent if it cannot be queried. */
   readonly disk?: {
     readonly freeBytes: number
     /** With fewer free bytes, `lowOnSpace` is true. */
     readonly reserveBytes: number
     /**
      * The bytes of the data directory, which add up to its `du`. Measured every 5 seconds, or less often above 500 files. Absent before the
-     * first measurement, and from older nodes.
+     * first measurement, and from a node of the previous release.
      */
     readonly used?: {
       /** The write-ahead log, with its preallocated segments. */
@@ -74,17 +74,17 @@ export interface NodeStatus {
     readonly syncs: number
     readonly bytesWritten: number
     /** Mean duration of a write with its sync in the last minute; null without writes. */
-    readonly meanWriteMs?: number | null
+    readonly meanWriteMs: number | null
     /** The fraction of its 2^32 segment numbers that the data directory has ever used. */
-    readonly lifetimeUsed?: number
+    readonly lifetimeUsed: number
   }
   /** In bytes. */
-  readonly memory?: MemoryStatus
+  readonly memory: MemoryStatus
   /** Total busy time of the event loop. If it grows by nearly 1,000 ms per second, the node is saturated. */
   readonly busyMs?: number
   /** The last time in ten minutes that clients kept a thread 80 % busy for three seconds. Absent if they have not. */
   readonly saturation?: Saturation
-  /** The last time in ten minutes that this node, or most nodes, kept stalling. Absent if there was none, and from older nodes. */
+  /** The last time in ten minutes that this node, or most nodes, kept stalling. Absent if there was none. */
   readonly starvation?: {
     /** The longest stall. */
     readonly stallMs: number
@@ -95,39 +95,39 @@ export interface NodeStatus {
     /** Time since it ended; about 0 while it lasts. */
     readonly lastMsAgo: number
   }
-  /** The clients of both ports with the most recent work. At most 16, the busiest first. Absent from older nodes. */
-  readonly busiestClients?: readonly ClientGroup[]
-  /** Absent from nodes of older versions. */
-  readonly near?: NearStatus
-  /** The connections of each port, and their limit. Absent from older nodes. */
+  /** The clients of both ports with the most recent work. At most 16, the busiest first. */
+  readonly busiestClients: readonly ClientGroup[]
+  /** The near caches of the node's clients. */
+  readonly near: NearStatus
+  /** The connections of each port, and their limit. */
   readonly ports?: readonly PortStatus[]
   /** Clients throttled by fair queuing in the last ten minutes. At most 16, the most recent last. */
-  readonly heldClients?: readonly HeldClient[]
-  /** The limits that commands at this node's Redis ports have exceeded since it started. Absent from older nodes. */
-  readonly exceededLimits?: readonly ExceededLimit[]
+  readonly heldClients: readonly HeldClient[]
+  /** The limits that commands at this node's Redis ports have exceeded since it started. */
+  readonly exceededLimits: readonly ExceededLimit[]
   /** How far the clock is ahead of a majority of the nodes; negative if it lags, null without a majority. */
-  readonly clockAheadMs?: number | null
+  readonly clockAheadMs: number | null
   /** Only with TLS. */
   readonly certificates?: readonly CertificateReport[]
   /** Totals since the process started, except `connections`. */
-  readonly clients?: {
+  readonly clients: {
     readonly connections: number
     /** Keys read. */
     readonly reads: number
     /** Commands executed. */
     readonly writes: number
     /** Counted hits that clients took back: reads of their own, and reads that gave the application no value. */
-    readonly falseHits?: number
+    readonly falseHits: number
     /** Counted misses that clients took back: reads of their own. */
-    readonly falseMisses?: number
+    readonly falseMisses: number
     /** Misses that clients reported and no shard has counted, as for an invalidated value. */
-    readonly unseenMisses?: number
+    readonly unseenMisses: number
     /** Hits of the Redis ports that no shard has counted: merged `GET`s of one key. */
     readonly redisHits?: number
     /** Misses of the Redis ports that no shard has counted: merged `GET`s of one key, and `GET`s of a fill lease. */
     readonly redisMisses?: number
     /** Time from a request's arrival to its reply; `scan` is measured per page. */
-    readonly durations?: RequestDurations & { readonly boundsMs: readonly number[] }
+    readonly durations: RequestDurations & { readonly boundsMs: readonly number[] }
   }
   /** Only for callers with the right `admin`. */
   readonly tokens?: {
@@ -169,18 +169,18 @@ export interface ClientReport {
   readonly underWay: number
   /** Requests that were answered or refused. */
   readonly done: number
-  /** How long fair queuing has throttled the client. Absent from older nodes. */
-  readonly heldMs?: number
-  /** Keys read, commands executed and scan pages; for Redis, commands. Older nodes omit this and the following fields. */
-  readonly operations?: number
+  /** How long fair queuing has throttled the client. */
+  readonly heldMs: number
+  /** Keys read, commands executed and scan pages; for Redis, commands. */
+  readonly operations: number
   /** The work of about the last five seconds, without waiting. 1,000 would fill a thread. */
-  readonly workMsPerSecond?: number
+  readonly workMsPerSecond: number
   /** Replies and messages that wait in the node, because the client has not read the earlier ones. */
-  readonly unreadBytes?: number
+  readonly unreadBytes: number
   /** The name from `CLIENT SETNAME`; null without one. */
-  readonly name?: string | null
+  readonly name: string | null
   /** If the connection serves the Redis or operator port of a node, the name of that node; otherwise null. */
-  readonly link?: string | null
+  readonly link: string | null
 }
 
 /** A time in which clients' work filled a thread. */

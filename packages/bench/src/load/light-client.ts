@@ -5,7 +5,7 @@ import type { Operation } from './tally.ts'
 import type { Target } from './target.ts'
 
 const PERIOD_MS = 100
-/** A run without other clients waits this long, because release 0.3.0 treats a client as alone only 5 s after another's last request. */
+/** A run without other clients waits this long, so that the nodes no longer count the clients of an earlier load as active. */
 export const ALONE_AFTER_MS = 5_500
 
 /** `target` must have its own connection. The reads cycle through all keys, so that they reach every shard. */

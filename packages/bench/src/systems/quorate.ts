@@ -268,10 +268,7 @@ const metricsOf = async (machine: Machine): Promise<string> => (await query(mach
 const samplesOf = (name: string, metrics: string): number[] =>
   Array.from(metrics.matchAll(new RegExp(`^${name}\\{.*\\} (\\S+)$`, 'gm')), ([, value]) => Number(value))
 
-function electionsIn(metrics: string): number {
-  const samples = samplesOf('quorate_shard_elections_total', metrics)
-  return samples.length === 0 ? Number.NaN : sum(samples)
-}
+const electionsIn = (metrics: string): number => sum(samplesOf('quorate_shard_elections_total', metrics))
 
 function replaceFolder(target: string, source: string): void {
   rmSync(target, { recursive: true, force: true })

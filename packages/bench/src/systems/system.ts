@@ -40,7 +40,7 @@ export interface CacheCounters {
   readonly refusals: number
   /** The sum of the terms of all Raft groups. */
   readonly terms: number
-  /** The terms that were won without a transfer of leadership; NaN for nodes up to 0.4.0, which do not count them. */
+  /** The terms that were won without a transfer of leadership. */
   readonly elections: number
 }
 

@@ -1,8 +1,5 @@
 // Extracts the statistics that backup, export and import need from the nodes' status, which any token may read. Unreachable nodes are skipped.
-//
-// Nodes of 0.3.0 and older do not report `evict: false`, and the export warns you if they have such entries.
 import { type CallOptions, listNodes } from '@quorate/inspection'
-import { FEATURE_PINNED_IN_PAGES } from '@quorate/protocol'
 import type { CliCache } from '../context.ts'
 
 type StatusSource = Pick<CliCache, 'status'>
@@ -17,29 +14,15 @@ export async function nodesOf(
   return listNodes(await cache.status({ signal, timeout: STATUS_TIMEOUT_MS }).catch(() => []))
 }
 
-/** A summary of the entries with `evict: false`, including locks. */
-export interface PinnedEntries {
-  /** False only if every node responded and none has a pinned entry. */
-  readonly mayExist: boolean
-  /** The total size of pinned entries that a scan may not flag as pinned, because their shard has a replica on an older node. */
-  readonly unmarkedBytes: number
-}
-
-export async function pinnedEntriesOf(cache: StatusSource, call: CallOptions): Promise<PinnedEntries> {
+/** Resolves with false only if every node has responded, and none has a lock or another entry with `evict: false`. */
+export async function mayHavePinnedEntries(cache: StatusSource, call: CallOptions): Promise<boolean> {
   const nodes = await nodesOf(cache, call)
-  let mayExist = nodes.length === 0
-  const unmarked = new Map<number, number>()
-  for (const node of nodes) {
-    if (node.state === 'unreachable') mayExist = true
-    else {
-      const marks = ((node.features ?? 0) & FEATURE_PINNED_IN_PAGES) !== 0
-      for (const { group, pinnedBytes } of node.shards) {
-        mayExist ||= pinnedBytes > 0
-        if (!marks && pinnedBytes > (unmarked.get(group) ?? 0)) unmarked.set(group, pinnedBytes)
-      }
-    }
-  }
-  return { mayExist, unmarkedBytes: [...unmarked.values()].reduce((sum, bytes) => sum + bytes, 0) }
+  return (
+    nodes.length === 0 ||
+    nodes.some(
+      ({ state, shards }) => state === 'unreachable' || shards.some(({ pinnedBytes }) => pinnedBytes > 0),
+    )
+  )
 }
 
 /** Resolves with a function that returns the number of evictions since this call. */

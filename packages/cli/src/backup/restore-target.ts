@@ -1,23 +1,13 @@
 // Checks, before a restore writes anything, whether the cluster can take the backup's long keys, collections and pinned databases
 // (docs/operations/backup.md, "Collections and queues").
-import {
-  type CallOptions,
-  featureLevelsOf,
-  humanBytes,
-  listDatabases,
-  type ListedNode,
-  listNodes,
-  selectedNumber,
-} from '@quorate/inspection'
+import { type CallOptions, humanBytes, listDatabases, listNodes, selectedNumber } from '@quorate/inspection'
 import {
   COLLECTION_ID_BYTES,
   type CopiedEntry,
   encodeOwnerRecord,
   encodeValue,
   isLongKey,
-  LEVEL_MIN,
   limits,
-  LONG_KEYS_LEVEL,
   ownerKey,
   PINNED_DATABASE_FRACTION,
   type PinnedDatabase,
@@ -53,7 +43,6 @@ export function restoredSizeOf(entry: CopiedEntry): number {
 
 /** Summarizes the selected long keys, collections and pinned databases of a backup, or of one of its parts. */
 export class RedisContent {
-  needsPrograms = false
   hasPages = false
   hasLongKeys = false
   readonly databaseBytes: Map<PinnedDatabase, number> = new Map()
@@ -62,7 +51,6 @@ export class RedisContent {
   add(entry: CopiedEntry): void {
     this.hasLongKeys ||= isLongKey(entry.key)
     if (!needsPrograms(entry)) return
-    this.needsPrograms = true
     this.hasPages ||= pageBytesOf(entry) > 0
     const database = pinnedDatabaseOf(entry.key)
     if (database !== undefined)
@@ -71,7 +59,6 @@ export class RedisContent {
 
   /** A database is one slot, so it is in only one complete part. */
   addPart(part: RedisContent): void {
-    this.needsPrograms ||= part.needsPrograms
     this.hasPages ||= part.hasPages
     this.hasLongKeys ||= part.hasLongKeys
     for (const [database, bytes] of part.databaseBytes) this.databaseBytes.set(database, bytes)
@@ -94,11 +81,9 @@ export interface TargetDeps {
   readonly sleep: (ms: number) => Promise<void>
 }
 
-/** @throws if the cluster's level is too low, or a database would not fit. */
+/** @throws if a database would not fit. */
 export async function inspectTarget(deps: TargetDeps, content: RedisContent): Promise<RestoreTarget> {
-  const { cache, call, bytesMax } = deps
-  if (content.hasLongKeys) checkLongKeys(listNodes(await cache.status(call)))
-  if (content.needsPrograms) checkLevel(listNodes(await cache.status(call)))
+  const { cache, bytesMax } = deps
   const occupied = new Set<PinnedDatabase>()
   for (const [database, bytes] of content.databaseBytes) {
     if (await hasSelectedKey(deps, database)) occupied.add(database)
@@ -116,29 +101,6 @@ export async function inspectTarget(deps: TargetDeps, content: RedisContent): Pr
   return { occupied, hasRoomFor: bytesMax === 0 ? () => true : roomCheckOf(cache.shardMap(), bytesMax) }
 }
 
-function checkLevel(nodes: readonly ListedNode[]): void {
-  if (featureLevelsOf(nodes).current < LEVEL_MIN)
-    throw new QuorateError(
-      'MIXED_VERSIONS',
-      'not-done',
-      `the backup has Redis collections or databases 16 to 31, which need level ${LEVEL_MIN}: nothing was restored`,
-      { hint: 'upgrade all nodes and run "quorate finalize-upgrade", or leave these keys out with --except' },
-    )
-}
-
-const LONG_KEYS = 'the backup has keys of over 1,024 bytes'
-
-function checkLongKeys(nodes: readonly ListedNode[]): void {
-  const older = nodes
-    .filter((node) => node.state !== 'unreachable' && (node.level?.supported ?? 0) < LONG_KEYS_LEVEL)
-    .map(({ id }) => id)
-  if (older.length === 0) return
-  const message = `${LONG_KEYS}, for which ${older.join(', ')} must be upgraded: nothing was restored`
-  throw new QuorateError('MIXED_VERSIONS', 'not-done', message, {
-    hint: 'upgrade all nodes, or leave these keys out with --except',
-  })
-}
-
 /**
  * Makes the nodes raise the cluster's level, with a write of a long key whose condition never holds. The restore cannot leave that to its
  * own writes: an owner record has its collection's key only in its value, where a leader does not look, and is written before the head.
@@ -148,9 +110,9 @@ export async function enableLongKeys(cache: Pick<CliCache, 'set'>, call: CallOpt
     await cache.set(Buffer.alloc(limits.shortKeyBytes + 1, 'k'), 0, { ...call, ifVersion: NO_VERSION })
   } catch (error) {
     if (!(error instanceof QuorateError) || error.code === 'ABORTED') throw error
-    const message = `${LONG_KEYS}, and the cluster refused such a key: nothing was restored (${error.message})`
+    const message = `the backup has keys of over 1,024 bytes, and the cluster refused such a key: nothing was restored (${error.message})`
     throw new QuorateError(error.code, 'not-done', message, {
-      hint: 'check that all nodes run and are upgraded, or leave these keys out with --except',
+      hint: 'check that all nodes run, or leave these keys out with --except',
     })
   }
 }

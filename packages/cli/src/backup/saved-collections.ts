@@ -33,11 +33,11 @@ export const pageBytesOf = (entry: CopiedEntry): number => headerOf(entry)?.page
 export const countWithoutPages = (entries: readonly CopiedEntry[]): number =>
   entries.reduce((count, { key }) => count + (isCollectionKey(key) ? 0 : 1), 0)
 
-/** Returns true for an entry that releases up to 0.3.0 can neither restore nor serve. */
+/** Returns true for an entry that needs backup format 2: a part of a collection, or a key of a pinned database. */
 export const needsPrograms = ({ key, value }: CopiedEntry): boolean =>
   isCollectionHead(value, 1) || isCollectionKey(key) || pinnedDatabaseOf(key) !== undefined
 
-/** Returns true for an entry that releases up to 0.5.0 cannot decode: it has a long key, or is an owner record that names one. */
+/** Returns true for an entry that needs backup format 3: it has a long key, or is an owner record that names one. */
 export function hasLongKey({ key, value }: CopiedEntry): boolean {
   const owner =
     value.length > limits.shortKeyBytes && isOwnerKey(key) ? decodeOwnerRecord(value.subarray(1)) : null

@@ -5,7 +5,6 @@ import {
   DATABASE_PREFIXES,
   ENDED_SESSION_PREFIX,
   exceedsKeyLimit,
-  isLongKey,
   KeyMap,
   keyvCompanionOf,
   QuorateError,
@@ -73,7 +72,7 @@ async function probe(
     for await (const _ of cache.scan(prefix, { ...call, limit: 1 })) return 'found'
     return 'empty'
   } catch (error) {
-    ignoreRefusal(error, prefix)
+    ignoreRefusal(error)
     return 'refused'
   }
 }
@@ -119,7 +118,7 @@ async function generationsOf(
       const name = generationKeyOf({ prefix, namespace })
       const key = Buffer.from(name)
       if (found.has(name) || exceedsKeyLimit(key)) continue
-      const entry = await cache.getEntry(name, call).catch((error: unknown) => ignoreRefusal(error, key))
+      const entry = await cache.getEntry(name, call).catch(ignoreRefusal)
       if (entry !== undefined) found.set(name, { ...entry, key, expiresAt: entry.expiresAt })
     }
   }
@@ -140,20 +139,13 @@ async function* scanCompanions(
     }
   } catch (error) {
     if (hasStarted) throw error
-    ignoreRefusal(error, prefix)
+    ignoreRefusal(error)
   }
 }
 
-/**
- * Ignores NOT_ALLOWED, which is expected in two cases:
- * - The token covers only part of a Keyv namespace, so it cannot read the generation key.
- * - The node is older and does not extend a token's rights to auxiliary keys outside its prefixes.
- *
- * Also ignores that a node is too old for a long key or prefix, because its cluster then has no such keys.
- */
-function ignoreRefusal(error: unknown, key: Uint8Array): undefined {
-  const code = error instanceof QuorateError ? error.code : null
-  if (code !== 'NOT_ALLOWED' && !(code === 'MIXED_VERSIONS' && isLongKey(key))) throw error
+/** Ignores NOT_ALLOWED, because a token that covers only part of a Keyv namespace cannot read the generation key. */
+function ignoreRefusal(error: unknown): undefined {
+  if (!(error instanceof QuorateError) || error.code !== 'NOT_ALLOWED') throw error
 }
 
 /** Drops prefixes that are covered by another prefix, so that no key is returned twice. */

@@ -15,7 +15,7 @@ interface ConnectedClients {
   /** All connections; `clients` lists at most 1,000 of them. */
   readonly connections: number
   readonly clients: readonly ConnectedClient[]
-  readonly groups?: readonly ClientGroup[]
+  readonly groups: readonly ClientGroup[]
 }
 
 interface ConnectedClient extends ClientReport {
@@ -71,7 +71,7 @@ export const addClients: AddCommand = (program, context, finish) => {
 }
 
 function rowOf(client: ConnectedClient & { readonly node: string }): string[] {
-  const { workMsPerSecond, heldMs = 0, link } = client
+  const { workMsPerSecond, heldMs, link } = client
   return [
     client.node,
     client.address,
@@ -80,23 +80,23 @@ function rowOf(client: ConnectedClient & { readonly node: string }): string[] {
     humanDuration(client.connectedMsAgo),
     String(client.underWay),
     String(client.done),
-    String(client.operations ?? ''),
-    workMsPerSecond === undefined ? '' : `${Math.round(workMsPerSecond)} ms/s`,
+    String(client.operations),
+    `${Math.round(workMsPerSecond)} ms/s`,
     heldMs < 1_000 ? '' : humanDuration(heldMs),
-    link == null ? (client.name ?? '') : `(link of ${link})`,
+    link === null ? (client.name ?? '') : `(link of ${link})`,
   ]
 }
 
 /** Names the clients that stand out. The rows do not show an application that spreads its load over many connections. */
 function summaryOf(reports: readonly ConnectedClients[]): string {
-  const all = mergeGroups(reports.flatMap((report) => report.groups ?? []))
+  const all = mergeGroups(reports.flatMap((report) => report.groups))
   const groups = all.filter(({ link }) => link === null)
   const [busiest] = groups
   const [largest] = groups.toSorted((one, other) => other.connections - one.connections)
   const [slowest] = reports
     .flatMap(({ clients }) => clients)
-    .filter(({ link, unreadBytes = 0 }) => link === null && unreadBytes >= UNREAD_BYTES_MIN)
-    .toSorted((one, other) => (other.unreadBytes ?? 0) - (one.unreadBytes ?? 0))
+    .filter(({ link, unreadBytes }) => link === null && unreadBytes >= UNREAD_BYTES_MIN)
+    .toSorted((one, other) => other.unreadBytes - one.unreadBytes)
   const lines: string[] = []
   if (busiest !== undefined && busiest.workMsPerSecond >= 1)
     lines.push(`most work: ${describeClient(busiest)}, ${Math.round(busiest.workMsPerSecond)} ms per second`)
@@ -109,7 +109,7 @@ function summaryOf(reports: readonly ConnectedClients[]): string {
       `work of unlisted clients: ${describeClient(unexplained)}, ${Math.round(unexplained.workMsPerSecond)} ms per second`,
     )
   if (slowest !== undefined)
-    lines.push(`most unread replies: ${describeClient(slowest)}, ${humanBytes(slowest.unreadBytes ?? 0)}`)
+    lines.push(`most unread replies: ${describeClient(slowest)}, ${humanBytes(slowest.unreadBytes)}`)
   // One client has a connection to each node.
   if (largest !== undefined && largest.connections > reports.length)
     lines.push(`most connections: ${describeClient(largest)}`)

@@ -17,7 +17,7 @@ import { reportProgress } from '../backup/report-progress.ts'
 import { withCache } from '../connection/client-options.ts'
 import type { AddCommand, CliCache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
-import { pinnedEntriesOf } from '../backup/cluster-stats.ts'
+import { mayHavePinnedEntries } from '../backup/cluster-stats.ts'
 import { csvFormat } from '../files/csv-writer.ts'
 import { type ExportCounts, exportEntries, hasPinnedEntry } from '../files/export-entries.ts'
 import { addFileOptions, extensionOf, type FileFlags, formatOf } from '../files/format-options.ts'
@@ -71,14 +71,14 @@ async function exportTo(
   const rateLimiter = new EntryRateLimiter(options.rate, () => performance.now())
   const names = await fetchKeyNames(cache, options, call)
   const source = { cache, call, selection: options, names, rateLimiter }
-  const [pinned, clockLeadOf] = await Promise.all([
-    pinnedEntriesOf(cache, call),
+  const [mayHavePinned, clockLeadOf] = await Promise.all([
+    mayHavePinnedEntries(cache, call),
     fetchKeyClockLeads(cache, call),
   ])
   if (options.prefix === undefined) await hintAtReadRate(context, options, cache, call)
   const format =
     formatOf(file, options) === 'csv'
-      ? csvFormat({ delimiter, decimal }, pinned.mayExist && (await hasPinnedEntry(source)))
+      ? csvFormat({ delimiter, decimal }, mayHavePinned && (await hasPinnedEntry(source)))
       : jsonLines
   const destination =
     file === '-' ? standardOutput(context) : await openFileDestination(file, options.force === true)
@@ -110,7 +110,8 @@ async function exportTo(
     [leftOut, 'left out by --except, or as the state of tags'],
     [refused, 'refused; use --format jsonl to export every entry'],
   ])
-  warn(context, options, counts, pinned.unmarkedBytes)
+  if (entries === 0 && options.prefix?.some((text) => text.includes('*')) === true)
+    context.err('hint: --prefix takes a literal prefix, not a pattern\n')
   // If the export goes to standard output, print the summary to standard error.
   await printOne(file === '-' ? { ...context, out: context.err } : context, options, {
     record: {
@@ -131,18 +132,4 @@ function standardOutput(context: CliContext): BackupSink {
   const shown = (bytes: Uint8Array): void =>
     context.out(escapeText(Buffer.from(bytes).toString().replaceAll('\r\n', '\n')))
   return outputDestination(context.screen.outIsTerminal ? { ...context, outBytes: shown } : context, 'export')
-}
-
-function warn(
-  { err }: CliContext,
-  { prefix = [] }: ExportFlags,
-  { entries }: ExportCounts,
-  unmarkedBytes: number,
-): void {
-  if (entries === 0 && prefix.some((text) => text.includes('*')))
-    err('hint: --prefix takes a literal prefix, not a pattern\n')
-  if (entries > 0 && unmarkedBytes > 0)
-    err(
-      `warning: the cluster has ${humanBytes(unmarkedBytes)} of locks and other entries with evict: false on older nodes, which do not report this option to an export. Upgrade these nodes, or use quorate backup\n`,
-    )
 }

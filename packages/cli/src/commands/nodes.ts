@@ -52,5 +52,5 @@ function recordOf(node: ListedNode, drain: DrainState | undefined) {
   }
   if (node.state === 'unreachable') return { ...base, error: node.error }
   const { version, peerAddress, boot, lowOnSpace } = node
-  return { ...base, ...(version === undefined ? {} : { version }), peerAddress, boot, lowOnSpace }
+  return { ...base, version, peerAddress, boot, lowOnSpace }
 }

@@ -156,11 +156,8 @@ export class Database {
     return this.#isSharded
   }
 
-  /** Release 0.4.0 gives no name, but no other server claims to be both standalone and a cluster. */
   get isQuorate(): boolean {
-    return (
-      this.field('server_name') === 'quorate' || (this.isSharded && this.field('redis_mode') === 'standalone')
-    )
+    return this.field('server_name') === 'quorate'
   }
 
   /** True for the database in which Quorate's own client keeps its entries by default. With `cache.database`, it can use any other. */

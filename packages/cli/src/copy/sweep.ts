@@ -211,11 +211,8 @@ export class Sweep {
 /** Resolves with whether the source has each key, or with its error. An error proves nothing: the key may be in a slot that moves. */
 async function askSource(source: Database, keys: readonly string[]): Promise<(boolean | KeyError)[]> {
   const answers = await source.exist(keys)
-  return answers.map((answer, at) => !(source.isQuorate && isImpossible(keys[at] ?? '', answer)) && answer)
+  return answers.map((answer, at) => !(source.isQuorate && isImpossible(keys[at] ?? '')) && answer)
 }
 
-/** Returns true for a name that Quorate cannot have. Releases up to 0.5.0 have a lower limit, which their error names. */
-const isImpossible = (key: string, answer: boolean | KeyError): boolean =>
-  key === '' ||
-  key.length > limits.keyBytes ||
-  (answer instanceof KeyError && answer.isGeneric(/a key must be 1 to \d+ bytes/))
+/** Returns true for a name that Quorate cannot have. */
+const isImpossible = (key: string): boolean => key === '' || key.length > limits.keyBytes

@@ -86,8 +86,7 @@ export const hasQuota = (target: Database): boolean =>
 
 /** Describes the lack of memory if the keys exceed the quota of a database that has one. */
 export function lackOfQuota(target: Database, needed: number): string | null {
-  // A node of 0.5.0 has no field for the quota, and gives the cluster's limit as `maxmemory` in every database.
-  const quota = Number(target.field('database_maxmemory') || Number(target.field('maxmemory')) / 2)
+  const quota = Number(target.field('database_maxmemory'))
   if (quota === 0 || needed <= quota) return null
   return `database ${target.number} needs at least ${humanBytes(needed)}, and may take ${humanBytes(quota)}: half of --max-bytes`
 }

@@ -130,7 +130,7 @@ async function openPage(
     context.err(`page http://${page.address}/\n`)
     return page
   } catch (error) {
-    context.err(`cannot serve the status page: ${messageOf(error)}\n`)
+    context.err(`cannot serve the dashboard: ${messageOf(error)}\n`)
     return null
   }
 }

@@ -94,12 +94,12 @@ async function handleRequest(request: IncomingMessage, server: ServerContext): P
     if (path === '/page/hot') return reportsReply(`/hot?${query}`, context)
     if (path === '/page/clients') return reportsReply('/clients', context)
     const keys = await handleKeyRequest(request, monitor)
-    return keys ?? textReply(404, 'not found; the status page is at /')
+    return keys ?? textReply(404, 'not found; the dashboard is at /')
   }
   if (!matchesSecret(headers['x-quorate-orders'], server.secret))
     return textReply(
       403,
-      'actions are accepted only from the status page; reload it if "quorate dev" was restarted',
+      'actions are accepted only from the dashboard; reload it if "quorate dev" was restarted',
     )
   if (!(await admits(viewer, 'admin', server)))
     return textReply(403, 'a token with the admin right is required')

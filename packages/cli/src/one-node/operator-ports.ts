@@ -4,7 +4,6 @@ import { type ListedNode, listNodes } from '@quorate/inspection'
 import { isLoopback, isWildcard } from '@quorate/transport'
 import { type ClientOptions, openCache } from '../connection/client-options.ts'
 import type { CliContext } from '../context.ts'
-import { clientAddresses, devDefaults, httpAddresses } from '../connection/dev-addresses.ts'
 
 export interface OperatorPorts {
   readonly addresses: readonly string[]
@@ -33,11 +32,6 @@ export function operatorPortOf(node: ListedNode): { readonly address: string } |
   if (node.state === 'unreachable') return { why: `no answer at ${node.clientAddress}` }
   const { clientAddress, httpAddress } = node
   if (httpAddress === null) return { why: 'it runs without --http' }
-  if (httpAddress === undefined) {
-    // The nodes of `quorate dev` have known ports in every version.
-    const address = httpAddresses(devDefaults)[clientAddresses(devDefaults).indexOf(clientAddress)]
-    return address === undefined ? { why: 'its version does not report its operator port' } : { address }
-  }
   const host = clientAddress.slice(0, clientAddress.lastIndexOf(':'))
   if (isWildcard(httpAddress)) return { address: host + httpAddress.slice(httpAddress.lastIndexOf(':')) }
   // Never connect to the loopback address that a remote node reports. On this machine, that port would belong to another node, or to an

@@ -19,7 +19,7 @@ export function shardName(group: number): string {
 
 export function nodeTable(nodes: readonly ListedNode[], color: boolean): string {
   // Show the VERSION column only if versions differ, so that users can follow an upgrade. Otherwise every row would be the same.
-  const versions = nodes.map((node) => (node.state === 'unreachable' ? null : (node.version ?? 'older')))
+  const versions = nodes.map((node) => (node.state === 'unreachable' ? null : node.version))
   const isMixed = new Set(versions.filter((version) => version !== null)).size > 1
   const drains = drainStates(nodes)
   const rows = nodes.map((node, index): Cell[] => [

@@ -19,7 +19,7 @@ export interface MoveProgress {
   readonly underWay: readonly number[]
   /** Why no planned move can start, or null. */
   readonly waits: string | null
-  /** The running copies. Nodes of 0.9.0 or older report none. */
+  /** The running copies. */
   readonly copies: readonly CopyProgress[]
   readonly slots?: number
   readonly slotsDone?: number
@@ -129,7 +129,7 @@ export class ProgressMeter {
       const copy = underWay.includes(move)
         ? copies.find(({ shard, toNodes }) => shard === group && toNodes !== undefined)
         : undefined
-      // A move keeps its first size, because writes change the shard's size, and a new meta leader of 0.9.0 does not know `coming`.
+      // A move keeps its first size, because writes change the shard's size.
       const bytes =
         this.#open.get(key)?.bytes || bytesToCopy([{ ...move, coming }], this.#sizes) || (copy?.bytes ?? 0)
       const fraction = copy === undefined ? 0 : Math.min(1, copy.copiedBytes / copy.bytes)

@@ -34,7 +34,7 @@ function loadsOf(nodes: readonly ListedNode[], view: ClusterView): ShardLoad[] {
     .flatMap(({ leader }) => leader ?? [])
     .filter(({ group }) => group !== META_GROUP && planned.get(group)?.state !== 'leaving')
   const traffic = trafficByShard(nodes)
-  // A leader of an older release has no sample, and its shards would seem idle.
+  // A leader has no sample after a change of the map, and its shards would seem idle.
   if (leaders.some(({ group, slots }) => slots > 0 && !traffic.has(group))) traffic.clear()
   return leaders.map((leader) => {
     const { group, slots, bytes, largestSlot } = leader

@@ -100,7 +100,7 @@ const nodeSettings: readonly Setting[] = [
   {
     path: 'http',
     flags: '--http <host:port>',
-    description: 'operator port, for health checks, metrics, reports and the status page (default: off)',
+    description: 'operator port, for health checks, metrics, reports and the dashboard (default: off)',
     variable: 'QUORATE_HTTP',
     parse: parseAddressArgument,
   },

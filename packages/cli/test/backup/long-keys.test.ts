@@ -4,8 +4,7 @@ import { expect, test, vi } from 'vitest'
 import { BackupWriter } from '../../src/backup/backup-writer.ts'
 import { KeyvWriter } from '../../src/backup/keyv-writer.ts'
 import { checkBackup } from '../../src/backup/restore-entries.ts'
-import { enableLongKeys, inspectTarget } from '../../src/backup/restore-target.ts'
-import { scanSelected } from '../../src/backup/scan-selected.ts'
+import { enableLongKeys } from '../../src/backup/restore-target.ts'
 import { selectionOf } from '../../src/backup/selection.ts'
 
 const entry = (key: Uint8Array, value: Uint8Array = Buffer.of(1)): CopiedEntry => ({
@@ -38,26 +37,18 @@ test('a backup announces format 4 once, before the first entry with a class', ()
   expect(announced(entry(short), kept, entry(long), kept)).toEqual([0, 4, 0, 0])
 })
 
-async function inspect(supported: number[], except: string[] = []) {
+async function needsLongKeys(except: string[]): Promise<boolean> {
   const items = () => [
     { type: 'header', header: {} },
     { type: 'part', part: { lastVersion: 0, clock: 0 } },
     { type: 'entries', entries: [entry(short), entry(long)] },
     { type: 'partEnd' },
   ]
-  const select = selectionOf({ except })
-  const { content } = await checkBackup({ items }, select)
-  const status = async () =>
-    supported.map((one, at) => ({
-      status: { id: `n${at}`, shards: [], level: { cluster: 12, supported: one } },
-    }))
-  return inspectTarget({ cache: { status }, select, bytesMax: 0 }, content)
+  return (await checkBackup({ items }, selectionOf({ except }))).content.hasLongKeys
 }
 
-test('a restore of a long key writes nothing while a node is too old for it', async () => {
-  await expect(inspect([13, 12])).rejects.toThrow('n1 must be upgraded: nothing was restored')
-  await expect(inspect([13, 13])).resolves.toBeDefined()
-  await expect(inspect([13, 12], ['l'])).resolves.toBeDefined()
+test('a restore asks for the level of long keys only if it has selected one, and ends at a refusal', async () => {
+  expect([await needsLongKeys([]), await needsLongKeys(['l'])]).toEqual([true, false])
   await expect(enableLongKeys({ set: () => Promise.reject(tooOld) }, {})).rejects.toThrow(
     'nothing was restored',
   )
@@ -68,14 +59,4 @@ test('a Keyv entry with a short key causes no write of a long generation key', a
   const role = { type: 'orphan', generations: [String(long), 'keyv/generation/'], value: { generation: 1 } }
   expect(await new KeyvWriter({ set }, false).write({ key: short }, role, {})).toBe('cleared')
   expect(set).toHaveBeenCalledTimes(1)
-})
-
-test('an export of a short prefix works with nodes that refuse the long prefixes of its companion keys', async () => {
-  const scan = function* (prefix: Uint8Array) {
-    if (prefix.length > 1_024) throw tooOld
-    if (short.equals(prefix)) yield { key: short }
-  }
-  const found: unknown[] = []
-  for await (const one of scanSelected({ scan }, [String(short)], {})) found.push(one)
-  expect(found).toEqual([{ key: short }])
 })

@@ -1,9 +1,6 @@
-import { encodeValue, LEVEL_MIN, pinnedDatabases } from '@quorate/protocol'
+import { pinnedDatabases } from '@quorate/protocol'
 import { expect, it } from 'vitest'
-import { MemoryHost } from '../../../redis-commands/test/memory-host.ts'
-import { checkBackup } from '../../src/backup/restore-entries.ts'
 import { inspectTarget, RedisContent } from '../../src/backup/restore-target.ts'
-import { selectionOf } from '../../src/backup/selection.ts'
 
 const MIB = 2 ** 20
 
@@ -40,34 +37,4 @@ it('a restore counts the other data of a database, unless the cluster is still f
   content.databaseBytes.set(pinnedDatabases[0], 10 * MIB)
   await expect(inspectTarget(clusterWith(12, 5), content)).rejects.toThrow('holds 5.0 MiB of other data')
   expect((await inspectTarget(clusterWith(12, 5, 1), content)).occupied.size).toBe(0)
-})
-
-/** Checks a backup of the list `{a}list` against a cluster at this level. */
-async function inspectAt(level: number, except: string[] = []) {
-  const host = new MemoryHost()
-  host.send('RPUSH', '{a}list', 'element')
-  const entries = [...host.entries]
-    .map(([name, entry]) => ({ ...entry, key: Buffer.from(name, 'latin1'), value: encodeValue(entry.value) }))
-    .toSorted((one, other) => Buffer.compare(one.key, other.key))
-  const items = () => [
-    { type: 'header', header: {} },
-    { type: 'part', part: { lastVersion: 0, clock: 0 } },
-    { type: 'entries', entries },
-    { type: 'partEnd' },
-  ]
-  const select = selectionOf({ except })
-  const { content } = await checkBackup({ items }, select)
-  const status = async () => [
-    { status: { id: 'n1', shards: [], level: { cluster: level, supported: level } } },
-  ]
-  return inspectTarget({ cache: { status }, select, bytesMax: 0 }, content)
-}
-
-it('a restore of a collection writes nothing into a cluster of an older release', async () => {
-  await expect(inspectAt(LEVEL_MIN - 1)).rejects.toMatchObject({
-    code: 'MIXED_VERSIONS',
-    message: expect.stringContaining('nothing was restored'),
-  })
-  await expect(inspectAt(LEVEL_MIN)).resolves.toBeDefined()
-  await expect(inspectAt(LEVEL_MIN - 1, ['{a}list'])).resolves.toBeDefined()
 })

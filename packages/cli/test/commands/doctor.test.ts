@@ -1,4 +1,3 @@
-import { FEATURE_CLUSTER_PLAN } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { infoWith, names, reports, soundView } from '../../../inspection/test/support/cluster-info.ts'
 import { nodeView } from '../../../inspection/test/support/fake-admin.ts'
@@ -6,7 +5,7 @@ import { openTerminal } from '../support/fake-cache.ts'
 
 test('doctor gives each case of its advice for a silent node a line', async () => {
   const terminal = openTerminal()
-  terminal.cache.reports = reports.map((report) => ({ ...report, features: FEATURE_CLUSTER_PLAN }))
+  terminal.cache.reports = reports
   terminal.cache.map = infoWith().map
   const nodes = names.map((name) => nodeView(name, { replicas: 3, state: name === 'n3' ? 'silent' : 'up' }))
   terminal.cache.admin.current = { ...soundView, nodes }

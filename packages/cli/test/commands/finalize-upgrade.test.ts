@@ -26,7 +26,6 @@ test('finalize-upgrade raises the level only after a confirmation', async () => 
 })
 
 test.each([
-  ['reports no level', answered(nodeStatus('n2', [])), 1, 'n2 must be upgraded first'],
   ['supports a lower level', upgraded('n2', 6, 10), 1, 'n2 must be upgraded first'],
   ['is unreachable', unanswered('n2'), 1, 'cannot check the version of n2'],
   ['reports that the level is already raised', upgraded('n2', 11), 0, 'nothing to change'],

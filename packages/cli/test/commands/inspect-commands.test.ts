@@ -54,11 +54,11 @@ describe('nodes, shards and ring', () => {
   })
 
   test('nodes shows versions while an upgrade is under way', async () => {
-    fill(terminal, { version: '0.2.0-dev+02fa112' })
+    fill(terminal, { version: '0.12.0-dev+1a2b3c4' })
     const { out } = await terminal.type('nodes')
-    expect(out).toMatch(/^NODE .* LEADS +VERSION\nn1 .* 2 +0\.2\.0-dev\+02fa112\nn2 .* 1 +older\n/)
+    expect(out).toMatch(/^NODE .* LEADS +VERSION\nn1 .* 2 +0\.12\.0-dev\+1a2b3c4\nn2 .* 1 +0\.11\.0\n/)
     const [first, second] = JSON.parse((await terminal.type('nodes', '-o', 'json')).out) as NodeStatus[]
-    expect([first?.version, second?.version]).toEqual(['0.2.0-dev+02fa112', undefined])
+    expect([first?.version, second?.version]).toEqual(['0.12.0-dev+1a2b3c4', '0.11.0'])
   })
 
   test('shards lists each shard with its leader and its nodes', async () => {
@@ -180,7 +180,7 @@ describe('top', () => {
       shardStatus(1, 'leader', { commitIndex, appliedIndex: commitIndex }),
       shardStatus(2, 'leader'),
     ]),
-    clients: { connections: 2, reads, writes: 0 },
+    clients: { ...nodeStatus('n1', []).clients, connections: 2, reads },
     ...change,
   })
 
@@ -202,13 +202,6 @@ describe('top', () => {
     )
     expect(again.nodes[0]).toMatchObject({ readsPerSecond: null, syncsPerSecond: null })
     expect(ratesBetween(null, { atMs: 0, nodes: [at(1, 1)] }).nodes[0]?.readsPerSecond).toBe(null)
-  })
-
-  test('top shows no client figures for an older node that does not report them', () => {
-    const { clients: _, ...older } = at(1, 1)
-    expect(renderFrame(ratesBetween(null, { atMs: 0, nodes: [older] }), null, false)).toMatch(
-      /\nn1 +serving +2 +- +- /,
-    )
   })
 
   test('a frame of top has no more lines than the terminal', () => {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { setImmediate as turn } from 'node:timers/promises'
 import { resolveCodec } from '@quorate/client'
-import { encodeLockValue, NODE_FEATURES, QuorateError } from '@quorate/protocol'
+import { encodeLockValue, QuorateError } from '@quorate/protocol'
 import fc from 'fast-check'
 import { afterAll, expect, test } from 'vitest'
 import { roundedNumbersIn } from '../../src/files/json-tokens.ts'
@@ -381,21 +381,15 @@ test('an import stops if its file changes', async () => {
   })
 })
 
-test('an import warns of evictions, and an export warns if older nodes have entries with evict: false', async () => {
+test('an import warns of evictions', async () => {
   const target = openStored()
   const report = (evictions: number): void => {
-    const shards = [shardStatus(1, 'leader', { evictions, pinnedBytes: 200 })]
+    const shards = [shardStatus(1, 'leader', { evictions })]
     target.cache.reports = [answered(nodeStatus('n1', shards))]
   }
   report(5)
   target.before = () => report(12)
   expect((await imported(target, many(1))).err).toContain('evicted 7 entries')
-  expect((await target.type('export', '-')).err).toContain(
-    '200 B of locks and other entries with evict: false on older nodes',
-  )
-  const shards = [shardStatus(1, 'leader', { pinnedBytes: 200 })]
-  target.cache.reports = [answered({ ...nodeStatus('n1', shards), features: NODE_FEATURES })]
-  expect((await target.type('export', '-')).err).not.toContain('warning')
 })
 
 const pinnedKeys = ({ kept }: { kept: Map<string, Kept> }): string[] =>

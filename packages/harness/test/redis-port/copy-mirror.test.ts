@@ -79,18 +79,6 @@ test('a mirror spares a lock and a record of lock --once that were written after
   expect(await target.db(0).exists('leader', 'job:once')).toBe(2)
 })
 
-test('a mirror deletes a key that is too long for a source of an older release', async () => {
-  await copyEarlier(1)
-  await target.db(1).set('k'.repeat(1_100), 'value')
-  const from = await startProxy(source.port, {
-    EXISTS: (keys, forward) =>
-      keys.some(({ length }) => length > 1_024)
-        ? new KeyError('ERR a key must be 1 to 1024 bytes long')
-        : forward(),
-  })
-  expect(await mirror(from, target.url, '--db', '1')).toMatchObject({ code: 0, deleted: 2 })
-})
-
 test('a mirror deletes nothing in any database if a key was skipped', async () => {
   await Promise.all([copyEarlier(1), copyEarlier(2)])
   await source.db(2).set('secret', 'value')

@@ -21,16 +21,16 @@ export function cacheTotals(
   const [newest] = reports.toSorted((one, other) => other.mapEpoch - one.mapEpoch)
   const reads = applicationReads(
     (counter) => sum(copies.map((replica) => replica[counter])),
-    (counter) => sum(reports.map(({ clients }) => clients?.[counter])),
-    sum(reports.map(({ near }) => near?.reads)),
+    (counter) => sum(reports.map(({ clients }) => clients[counter])),
+    sum(reports.map(({ near }) => near.reads)),
   )
   // Every replica counts a removal, but only since its own start, so the highest count is the most complete.
   const removals = (kind: 'evictions' | 'expiries'): number =>
-    sum(shards.map(({ replicas }) => Math.max(0, ...replicas.map((replica) => replica[kind] ?? 0))))
+    sum(shards.map(({ replicas }) => Math.max(0, ...replicas.map((replica) => replica[kind]))))
   return {
     keys: sum(contents.map(({ keys }) => keys)),
-    bytes: sum(contents.map((shard) => (shard.bytes ?? 0) - databaseBytes(shard))),
-    // Prefer the limit that the nodes report, because a client gets no new map when only the limit changes. Older nodes report none.
+    bytes: sum(contents.map((shard) => shard.bytes - databaseBytes(shard))),
+    // Prefer the limit that the nodes report, because a client gets no new map when only the limit changes.
     maxBytes: newest?.maxBytes ?? map.bytesMax,
     ...reads,
     hits: Math.max(0, reads.hits),

@@ -37,7 +37,7 @@ export function capacitiesOf(view: ClusterView, nodes: readonly ListedNode[]): N
     return {
       name,
       onDisk: Math.floor(usableBytes / DISK_PEAK_FACTOR / sum(users.map(shareOf))),
-      inMemory: Math.floor((memory?.entryBytesMax ?? 0) / MEMORY_FACTOR / share),
+      inMemory: Math.floor(memory.entryBytesMax / MEMORY_FACTOR / share),
     }
   })
 }

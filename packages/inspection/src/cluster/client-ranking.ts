@@ -2,10 +2,10 @@
 import type { ClientReport } from '@quorate/node'
 import type { ClientIdentity } from '@quorate/protocol'
 
-/** The nodes' links come last, because they only repeat the work of Redis clients. Older nodes report only `done`. */
+/** The nodes' links come last, because they only repeat the work of Redis clients. */
 export const busiestFirst = (one: ClientReport, other: ClientReport): number =>
-  Number(one.link != null) - Number(other.link != null) ||
-  (other.workMsPerSecond ?? 0) - (one.workMsPerSecond ?? 0) ||
+  Number(one.link !== null) - Number(other.link !== null) ||
+  other.workMsPerSecond - one.workMsPerSecond ||
   other.done - one.done
 
 interface DescribedClient
@@ -24,10 +24,10 @@ export function describeClient({
   connections = 1,
 }: DescribedClient): string {
   const details = [
-    ...(name == null ? [] : [`name ${name}`]),
+    ...(name === null ? [] : [`name ${name}`]),
     token === null ? 'no token' : `token ${token}`,
     ...(connections === 1 ? [] : [connections === 0 ? 'disconnected' : `${connections} connections`]),
   ]
-  const who = link == null ? `${protocol === 'redis' ? 'Redis ' : ''}client` : `link of ${link}`
+  const who = link === null ? `${protocol === 'redis' ? 'Redis ' : ''}client` : `link of ${link}`
   return `the ${who} at ${address} (${details.join(', ')})`
 }

@@ -115,9 +115,9 @@ export const contentReplicaOf = (shard: {
   readonly replicas: readonly ShardStatus[]
 }): ShardStatus | undefined => shard.leader ?? shard.replicas.find(({ state }) => state === 'live')
 
-/** Uses 0 for fields that older nodes do not report. */
+/** Uses 0 for all figures if no reachable node has a replica. */
 function contentOf(
-  shard: Partial<ShardStatus> | undefined,
+  shard: ShardStatus | undefined,
 ): Pick<
   ShardSummary,
   'keys' | 'bytes' | 'hits' | 'misses' | 'evictions' | 'expiries' | 'lastVersion' | 'slots'

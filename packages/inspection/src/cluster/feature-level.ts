@@ -13,12 +13,12 @@ export interface FeatureLevels {
 
 export function featureLevelsOf(nodes: readonly ListedNode[]): FeatureLevels {
   const reachable = nodes.filter((node) => node.state !== 'unreachable')
-  const newest = Math.max(0, ...reachable.map(({ level }) => level?.supported ?? 0))
+  const newest = Math.max(0, ...reachable.map(({ level }) => level.supported))
   return {
     // The level never decreases, so a lower report only means that the node has not received the latest plan.
-    current: Math.max(0, ...reachable.map(({ level }) => level?.cluster ?? 0)),
+    current: Math.max(0, ...reachable.map(({ level }) => level.cluster)),
     newest,
-    older: reachable.filter(({ level }) => level?.supported !== newest).map(({ id }) => id),
+    older: reachable.filter(({ level }) => level.supported !== newest).map(({ id }) => id),
     unreachable: nodes.filter(({ state }) => state === 'unreachable').map(({ id }) => id),
   }
 }

@@ -14,7 +14,7 @@ export interface NodeRates {
   readonly state: string
   readonly leads: number
   readonly connections: number | null
-  /** Like every rate, null if the node restarted between the samples or does not report the number. */
+  /** Like every rate, null if the node restarted between the samples, or is unreachable. */
   readonly readsPerSecond: number | null
   readonly writesPerSecond: number | null
   readonly syncsPerSecond: number | null
@@ -81,9 +81,9 @@ function nodeRates(
     id,
     state,
     leads,
-    connections: now?.clients?.connections ?? null,
-    readsPerSecond: perSecond(then?.clients?.reads, now?.clients?.reads),
-    writesPerSecond: perSecond(then?.clients?.writes, now?.clients?.writes),
+    connections: now?.clients.connections ?? null,
+    readsPerSecond: perSecond(then?.clients.reads, now?.clients.reads),
+    writesPerSecond: perSecond(then?.clients.writes, now?.clients.writes),
     syncsPerSecond: perSecond(then?.log.syncs, now?.log.syncs),
     bytesPerSecond: perSecond(then?.log.bytesWritten, now?.log.bytesWritten),
   }

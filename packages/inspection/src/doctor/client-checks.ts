@@ -13,9 +13,7 @@ const describeClient = (address: string, token: string | null, link?: string): s
 export const slowNearCaches: Check = ({ nodes }) =>
   nodes
     .flatMap((node) =>
-      node.state === 'unreachable'
-        ? []
-        : (node.near?.delays ?? []).map((delay) => ({ node: node.id, ...delay })),
+      node.state === 'unreachable' ? [] : node.near.delays.map((delay) => ({ node: node.id, ...delay })),
     )
     .toSorted((one, other) => other.recalls - one.recalls || one.lastMsAgo - other.lastMsAgo)
     .slice(0, LISTED_MAX)
@@ -37,9 +35,7 @@ export const slowNearCaches: Check = ({ nodes }) =>
 export const throttledClients: Check = ({ nodes }) =>
   nodes
     .flatMap((node) =>
-      node.state === 'unreachable'
-        ? []
-        : (node.heldClients ?? []).map((held) => ({ node: node.id, ...held })),
+      node.state === 'unreachable' ? [] : node.heldClients.map((held) => ({ node: node.id, ...held })),
     )
     .toSorted((one, other) => other.heldMs - one.heldMs)
     .slice(0, LISTED_MAX)
@@ -63,9 +59,7 @@ const RECENT_MS = 3_600_000
 export const exceededLimits: Check = ({ nodes }) =>
   nodes
     .flatMap((node) =>
-      node.state === 'unreachable'
-        ? []
-        : (node.exceededLimits ?? []).map((one) => ({ node: node.id, ...one })),
+      node.state === 'unreachable' ? [] : node.exceededLimits.map((one) => ({ node: node.id, ...one })),
     )
     .filter(({ lastMsAgo }) => lastMsAgo < RECENT_MS)
     .toSorted((one, other) => one.lastMsAgo - other.lastMsAgo)

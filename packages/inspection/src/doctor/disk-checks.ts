@@ -68,7 +68,7 @@ export const fullDisks: Check = ({ nodes }) =>
 /** Returns the step that gives the node enough space to catch up, and to end the findings about its disk. */
 export function freeSpace(name: string, nodes: readonly ListedNode[]): string {
   const node = nodes.find(({ id }) => id === name)
-  // Older nodes report no sizes, and a quota does not show in the free bytes.
+  // A node that cannot query its file system reports no sizes, and a quota does not show in the free bytes.
   if (node?.state === 'unreachable' || node?.disk === undefined) return freeUpTo(name)
   return freeUpTo(name, wantedFreeBytes(node, snapshotBytesOf(name, nodes)), node.disk.freeBytes)
 }
@@ -97,7 +97,7 @@ const snapshotBytesOf = (name: string, nodes: readonly ListedNode[]): number =>
 export const endingLogs: Check = withPlan((view, info) =>
   info.nodes.flatMap((node): Finding[] => {
     if (node.state === 'unreachable') return []
-    const { lifetimeUsed = 0 } = node.log
+    const { lifetimeUsed } = node.log
     if (lifetimeUsed < LOG_LIFETIME_WARNING) return []
     return [
       {

@@ -102,7 +102,7 @@ export const checks: Readonly<Record<string, Check>> = {
   'nothing waits': (info) => [...blockedMoves(info), ...skippedNodes(info)],
   /** An unfinished upgrade. As advice: different builds of one release. */
   'one version': mixedVersions,
-  /** A cluster whose level keeps features off that all its nodes support. Long keys do not count, because the first one raises the level. */
+  /** A cluster whose level keeps features off that all its nodes support. */
   'upgrade is finalized': unfinalizedUpgrade,
   /** A cluster plan that this machine cannot read. */
   'plan is seen': unreadablePlan,
@@ -116,7 +116,7 @@ export const checks: Readonly<Record<string, Check>> = {
   'leaders are even': unevenLeaders,
   /** A leader whose round trip to a majority is twice as long as another node's would be, and at least 10 ms longer, unless you prefer that leader. */
   'leaders are near': distantLeaders,
-  /** A shard without a copy on a node that `--prefer-leaders` names, or an older node that suspends the preference. */
+  /** A shard without a copy on a node that `--prefer-leaders` names. */
   'leaders can be preferred': unmetPreference,
   /** Two databases of the `--redis` port in one shard, each with 200 calls a second, while another shard could take one. */
   'busy databases are apart': sharedDatabases,

@@ -24,12 +24,7 @@ interface FailureDomain {
 }
 
 const zones: FailureDomain = { kind: 'zone', where: 'in', of: ({ labels }) => labels['zone'] }
-/** Falls back to the `host` label, because older nodes do not report `machine`. */
-const hosts: FailureDomain = {
-  kind: 'host',
-  where: 'on',
-  of: ({ labels, machine }) => machine ?? labels['host'],
-}
+const hosts: FailureDomain = { kind: 'host', where: 'on', of: ({ machine }) => machine ?? undefined }
 
 export const sharedFailureDomains: Check = withPlan((view, info) => [
   ...majorityInOneDomain(zones, view, info),

@@ -1,6 +1,6 @@
 // Fetches all the cluster state that the checks of `quorate doctor` need.
 import type { ClusterView } from '@quorate/client'
-import { FEATURE_CLUSTER_PLAN, QuorateError } from '@quorate/protocol'
+import { QuorateError } from '@quorate/protocol'
 import { listNodes, summariseShards } from '../cluster/cluster-status.ts'
 import type { CallOptions, InspectedClient } from '../inspected-client.ts'
 import { waitForTraffic } from '../cluster/traffic.ts'
@@ -11,10 +11,7 @@ export async function fetchClusterInfo(cache: InspectedClient, call: CallOptions
   const [view, reports] = await Promise.all([viewOf(cache, call), cache.status(call)])
   const nodes = listNodes(reports)
   const map = cache.shardMap()
-  const outdatedNodes = reports
-    .filter(({ features }) => features !== undefined && (features & FEATURE_CLUSTER_PLAN) === 0)
-    .map(({ name }) => name)
-  return { map, nodes, shards: summariseShards(nodes, map), outdatedNodes, view }
+  return { map, nodes, shards: summariseShards(nodes, map), view }
 }
 
 /** Fetches the state a second time if a check needs the sample of traffic that the first request has started. */

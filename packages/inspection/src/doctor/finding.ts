@@ -7,8 +7,6 @@ export interface ClusterInfo {
   readonly map: ShardMap
   readonly nodes: readonly ListedNode[]
   readonly shards: readonly ShardSummary[]
-  /** The names of nodes that are too old to support the cluster plan. */
-  readonly outdatedNodes: readonly string[]
   /** The cluster plan, or an error message if it could not be read. */
   readonly view: ClusterView | string
   /** The hash tags of large slots, with their braces. The page leaves them out, because its viewers may not be allowed to see keys. */

@@ -1,11 +1,10 @@
 // Checks that leaders are near their majorities, and that the plan's preference for leaders can take effect.
 import type { ClusterView } from '@quorate/client'
-import { hasLabels, type Labels, PREFER_LEADERS_LEVEL } from '@quorate/protocol'
+import { hasLabels, type Labels } from '@quorate/protocol'
 import { labelText, preferredNodes } from '../cluster/labels.ts'
 import { nodesOf } from '../cluster/ring.ts'
 import { type Check, formatShards, withPlan } from './finding.ts'
 import { type ShardDistances, shardDistances } from './majority-distances.ts'
-import { upgrade } from './repair-steps.ts'
 
 /** The label that the advice introduces if no label of the nodes separates the near ones from the far ones. */
 const NEW_LABEL = 'leads'
@@ -73,21 +72,9 @@ function adviseOnPreference(
   ].join(' && ')
 }
 
-export const unmetPreference: Check = withPlan((view, { nodes, map }) => {
+export const unmetPreference: Check = withPlan((view, { map }) => {
   if (view.preferLeaders === undefined) return []
   const label = labelText(view.preferLeaders)
-  const older = nodes.filter(
-    (node) => node.state !== 'unreachable' && (node.level?.supported ?? 0) < PREFER_LEADERS_LEVEL,
-  )
-  if (older.length > 0)
-    return [
-      {
-        level: 'advice',
-        what: `leaders should prefer ${label}, but the version of ${older.map(({ id }) => id).join(', ')} does not support that`,
-        means: 'all nodes ignore the preference while an older node runs',
-        do: `${upgrade(older.map(({ id }) => id))}; the preference then applies again`,
-      },
-    ]
   const preferred = new Set(preferredNodes(view).map(({ name }) => name))
   const unmet = map.groups
     .slice(1)

@@ -103,7 +103,7 @@ export const answering = ({ nodes }: ClusterInfo): NodeStatus[] =>
  * Returns the clients whose work reaches the node. The work of another node's link is divided among the Redis clients behind it. Their
  * shards are not known, so two busy clients that share a port and a token, but use different leaders, can be confused.
  */
-function clientsOf({ id, busiestClients = [] }: NodeStatus, info: ClusterInfo): ClientGroup[] {
+function clientsOf({ id, busiestClients }: NodeStatus, info: ClusterInfo): ClientGroup[] {
   return mergeGroups(
     mergeGroups(busiestClients).flatMap((group) => {
       if (group.link === null) return [group]

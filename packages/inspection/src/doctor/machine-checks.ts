@@ -54,7 +54,7 @@ export const skewedClocks: Check = ({ nodes }) =>
   nodes.flatMap((node): Finding[] => {
     if (node.state === 'unreachable') return []
     const { clockAheadMs } = node
-    if (clockAheadMs == null || Math.abs(clockAheadMs) <= limits.clockSkewMs) return []
+    if (clockAheadMs === null || Math.abs(clockAheadMs) <= limits.clockSkewMs) return []
     return [
       {
         level: 'wrong',
@@ -70,7 +70,7 @@ export const skewedClocks: Check = ({ nodes }) =>
 export const lowMemory: Check = ({ nodes }) =>
   nodes.flatMap((node): Finding[] => {
     if (node.state === 'unreachable') return []
-    const { limitBytes = null, usedBytes = null } = node.memory ?? {}
+    const { limitBytes, usedBytes } = node.memory
     if (limitBytes === null || usedBytes === null || usedBytes < MEMORY_WARN_RATIO * limitBytes) return []
     return [
       {

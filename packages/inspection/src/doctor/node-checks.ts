@@ -1,6 +1,6 @@
 // Checks that individual nodes are reachable, healthy and running the same version.
 import type { NodeStatus } from '@quorate/node'
-import { ENTRY_CLASSES_LEVEL, LEVEL_MIN, LONG_KEYS_LEVEL, VALUE_FILES_LEVEL } from '@quorate/protocol'
+import { ENTRY_CLASSES_LEVEL, VALUE_FILES_LEVEL } from '@quorate/protocol'
 import { featureLevelsOf } from '../cluster/feature-level.ts'
 import { type Check, type Finding, withPlan } from './finding.ts'
 import { answering } from './load-checks.ts'
@@ -63,7 +63,7 @@ export const mixedVersions: Check = (info) => {
   if (newest === undefined || nodes.every(({ version }) => version === newest.version)) return []
   const versions = [...new Set(nodes.map(({ version }) => version))].map((version) => {
     const names = nodes.filter((node) => node.version === version).map(({ id }) => id)
-    return `${version ?? 'an unknown version'} on ${names.join(', ')}`
+    return `${version} on ${names.join(', ')}`
   })
   const older = nodes.filter((node) => releaseOf(node) !== releaseOf(newest)).map(({ id }) => id)
   if (older.length === 0)
@@ -85,8 +85,8 @@ export const mixedVersions: Check = (info) => {
   ]
 }
 
-/** Returns `0.11.0` for `0.11.0-dev+1a2b3c4`. The first releases report no version, and sort before all others. */
-const releaseOf = ({ version = '' }: NodeStatus): string => version.replace(/[-+].*/, '')
+/** Returns `0.11.0` for `0.11.0-dev+1a2b3c4`. */
+const releaseOf = ({ version }: NodeStatus): string => version.replace(/[-+].*/, '')
 
 /** What a full cache does until the cluster has each level. */
 const costsBelow: readonly (readonly [level: number, cost: string])[] = [
@@ -97,9 +97,7 @@ const costsBelow: readonly (readonly [level: number, cost: string])[] = [
 export const unfinalizedUpgrade: Check = ({ nodes, map }) => {
   const { current, newest, older, unreachable } = featureLevelsOf(nodes)
   const isForming = map.slots.includes(0)
-  // The first long key raises the level by itself, so a cluster that lacks only that level lacks no feature.
-  const needed = newest === LONG_KEYS_LEVEL ? LEVEL_MIN : newest
-  if (isForming || current >= needed || older.length + unreachable.length > 0) return []
+  if (isForming || current >= newest || older.length + unreachable.length > 0) return []
   const costs = costsBelow.flatMap(([level, cost]) => (current < level && level <= newest ? cost : []))
   const gain = costs.length === 0 ? '' : `: a full cache ${costs.join(', and ')}`
   return [

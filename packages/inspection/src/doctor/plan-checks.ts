@@ -12,7 +12,6 @@ import {
   startAgain,
   startNewNodes,
   unreachableNames,
-  upgrade,
   waitsForSpace,
 } from './repair-steps.ts'
 
@@ -20,17 +19,8 @@ import {
 const NODES_MIN = 3
 
 export const unreadablePlan: Check = (info) => {
-  const { view, nodes, outdatedNodes, shards } = info
+  const { view, shards } = info
   if (typeof view !== 'string') return []
-  if (nodes.length > 0 && outdatedNodes.length === nodes.length)
-    return [
-      {
-        level: 'advice',
-        what: 'all nodes run an older version',
-        means: 'that version has no cluster plan, so the plan checks were skipped',
-        do: upgrade(outdatedNodes),
-      },
-    ]
   // Only the meta group's leader can return the plan. During an outage, advice about access rights would mislead the operator.
   const hasMetaLeader = shards.some(({ group, leader }) => group === META_GROUP && leader !== null)
   const missing = unreachableNames(info)

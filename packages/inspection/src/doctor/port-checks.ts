@@ -52,7 +52,7 @@ export const closedRedisPorts: Check = ({ nodes }) => {
       ({ redis, ports = [] }) => redis?.standalone !== true && ports.some(({ port }) => port === 'redis'),
     )
   if (waiting.length === 0) return []
-  const closed = waiting.filter(({ level }) => (level?.supported ?? 0) > UNGATED_LEVEL).map(({ id }) => id)
+  const closed = waiting.filter(({ level }) => level.supported > UNGATED_LEVEL).map(({ id }) => id)
   return [
     {
       level: closed.length > 0 ? 'wrong' : 'advice',

@@ -40,9 +40,7 @@ test('the dashboard takes the size limit from the node with the newest map', () 
 
 test('the databases 16 to 31 count against their own limits only', () => {
   const databases = [{ database: 16, bytes: 300, bytesMax: 500 }]
-  const totals = cacheTotals([node('n1', 'leader', { bytes: 400, databases })], {
-    groups: [],
-    bytesMax: 1000,
-  })
+  const nodes = [{ ...node('n1', 'leader', { bytes: 400, databases }), maxBytes: 1000 }]
+  const totals = cacheTotals(nodes, { groups: [], bytesMax: 1000 })
   expect(totals).toMatchObject({ bytes: 100, maxBytes: 1000, databases })
 })

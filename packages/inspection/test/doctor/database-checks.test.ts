@@ -35,7 +35,6 @@ function adviceFor(given: readonly { shard: number; perSecond: number }[]): stri
     map,
     nodes,
     shards: summariseShards(nodes, map),
-    outdatedNodes: [],
     view: new FakeAdmin().current,
   })
     .filter(({ check }) => check === 'busy databases are apart')

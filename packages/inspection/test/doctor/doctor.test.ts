@@ -1,5 +1,5 @@
 // Each check of `quorate doctor` finds what it is for, and is silent about a sound cluster.
-import { FEATURE_CLUSTER_PLAN, QuorateError } from '@quorate/protocol'
+import { QuorateError } from '@quorate/protocol'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { listNodes, summariseShards } from '../../src/cluster/cluster-status.ts'
 import { checks, runChecks } from '../../src/doctor/examine.ts'
@@ -188,7 +188,7 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
     'a move is blocked: n4 cannot be emptied',
     '--join',
   ],
-  ['one version', { nodes: withNode(1, { version: '0.9.0' }) }, 'n1, n3 run an older version', 'upgrade'],
+  ['one version', { nodes: withNode(1, { version: '0.12.0' }) }, 'n1, n3 run an older version', 'upgrade'],
   [
     'plan is seen',
     { view: 'this node lets only programs here' },
@@ -406,10 +406,6 @@ test.each([
 test('if the cluster plan cannot be read, doctor still runs the checks that do not need the plan', () => {
   const info = infoWith({ view: 'not from here', nodes: withNode(1, { lowOnSpace: true }) })
   expect(runChecks(info).map(({ check }) => check)).toEqual(['disks have space', 'plan is seen'])
-  expect(runChecks({ ...info, outdatedNodes: names }).map(({ what, level }) => [what, level])).toEqual([
-    ['the disk of n2 is full', 'wrong'],
-    ['all nodes run an older version', 'advice'],
-  ])
 })
 
 test('without a majority, doctor advises starting the missing nodes, not changing settings or rights', () => {
@@ -425,7 +421,7 @@ describe('the doctor command', () => {
   let terminal: Terminal
   beforeEach(() => {
     terminal = openTerminal()
-    terminal.cache.reports = reports.map((report) => ({ ...report, features: FEATURE_CLUSTER_PLAN }))
+    terminal.cache.reports = reports
     terminal.cache.map = infoWith().map
     terminal.cache.admin.current = soundView
   })
@@ -479,12 +475,12 @@ test('doctor reports a database with an eviction policy only when eviction does 
   expect(findings(99)).toMatchObject([{ level: 'wrong', means: expect.stringContaining('volatile-lru') }])
 })
 
-test('doctor does not advise a level that only long keys need, and says what the later ones would save', () => {
-  const findingsAt = (cluster: number, supported = 13) =>
+test('doctor advises each higher level that all nodes support, and says what it would save', () => {
+  const findingsAt = (cluster: number, supported = 15) =>
     checks['upgrade is finalized'](
       infoWith({ nodes: listNodes(reports).map((node) => ({ ...node, level: { cluster, supported } })) }),
     )
-  expect([findingsAt(11).length, findingsAt(12).length]).toEqual([1, 0])
+  expect([findingsAt(12).length, findingsAt(15).length]).toEqual([1, 0])
   const gainOf = (level: number) => /a full cache (\w+ \w+)/.exec(findingsAt(level, level + 1)[0].means)?.[1]
   expect([13, 14, 15, 16].map(gainOf)).toEqual([undefined, 'writes values', 'evicts sessions', undefined])
 })

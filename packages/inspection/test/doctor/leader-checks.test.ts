@@ -15,7 +15,6 @@ interface Situation {
   readonly roundTripMs?: (from: string, to: string) => number | undefined
   readonly nodes?: Readonly<Record<string, Partial<NodeView>>>
   readonly view?: Partial<ClusterView>
-  readonly older?: string
 }
 
 /** Returns round trips of `farMs` between the named nodes and the others, and of `nearMs` on each side. */
@@ -33,7 +32,6 @@ function infoOf({
   roundTripMs = apart(['n3']),
   nodes = {},
   view,
-  older,
 }: Situation): ClusterInfo {
   const names = [...new Set(shards.flat())].toSorted()
   const reports = names.map((id) => {
@@ -54,7 +52,6 @@ function infoOf({
     return answered({
       ...nodeStatus(id, hosted),
       nodes: peers,
-      level: { cluster: 13, supported: id === older ? 13 : 14 },
     })
   })
   const [listed, map] = [listNodes(reports), shardMap(shards, names)]
@@ -63,7 +60,7 @@ function infoOf({
     nodes: names.map((name) => nodeView(name, nodes[name])),
     ...view,
   }
-  return { map, nodes: listed, shards: summariseShards(listed, map), outdatedNodes: [], view: seen }
+  return { map, nodes: listed, shards: summariseShards(listed, map), view: seen }
 }
 
 const findings = (situation: Situation): Finding[] =>
@@ -133,7 +130,7 @@ test('doctor advises a transfer if each near node is far in another shard', () =
   ])
 })
 
-test('doctor names shards without a copy on a preferred node, and an older node that suspends the preference', () => {
+test('doctor names shards without a copy on a preferred node', () => {
   const shards = [
     ['n1', 'n2', 'n3'],
     ['n2', 'n3', 'n4'],
@@ -142,9 +139,6 @@ test('doctor names shards without a copy on a preferred node, and an older node 
   expect(findings(situation)).toMatchObject([{ what: 'shard 2 has no copy on a node with zone=a' }])
   expect(findings({ ...situation, nodes: {} })).toMatchObject([
     { what: 'leaders should prefer zone=a, but no node has that label' },
-  ])
-  expect(findings({ ...situation, older: 'n2' })).toMatchObject([
-    { what: 'leaders should prefer zone=a, but the version of n2 does not support that' },
   ])
 })
 

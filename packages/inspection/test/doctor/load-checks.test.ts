@@ -1,6 +1,5 @@
 // `quorate doctor` names the client that fills a leader's thread, and then suspects neither disks nor packets.
 import type { NodeStatus } from '@quorate/node'
-import { FEATURE_CLUSTER_PLAN } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { runChecks } from '../../src/doctor/examine.ts'
 import { infoWith, reports } from '../support/cluster-info.ts'
@@ -62,7 +61,6 @@ test('the last line of doctor mentions a full thread, and the exit code stays 0'
   const load = { saturation, busiestClients: [group('a:1', 900)] }
   terminal.cache.reports = reports.map((report) => ({
     ...report,
-    features: FEATURE_CLUSTER_PLAN,
     status: { ...report.status, ...load },
   }))
   terminal.cache.map = map

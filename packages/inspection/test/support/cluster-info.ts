@@ -28,7 +28,7 @@ export function infoWith({ view = {}, ...change }: Change = {}): ClusterInfo {
   const nodes = change.nodes ?? listNodes(reports)
   const map = change.map ?? shardMap([names, names, names], names)
   const seen = typeof view === 'string' ? view : { ...soundView, ...view }
-  return { map, nodes, shards: summariseShards(nodes, map), outdatedNodes: [], ...change, view: seen }
+  return { map, nodes, shards: summariseShards(nodes, map), ...change, view: seen }
 }
 
 export const withNode = (index: number, fields: object) =>

@@ -344,15 +344,6 @@ export const scenarios: readonly Scenario[] = [
     options: inZones,
     inject: steps('quorate rebalance set --prefer-leaders zone=n1', 'quorate node label n1 zone=other'),
   },
-  {
-    check: 'leaders can be preferred',
-    fault: 'an older node suspends the preference',
-    settings: { initialLevel: 13 },
-    options: inZones,
-    inject: steps('quorate rebalance set --prefer-leaders zone=n1', (operator) =>
-      operator.restart('n3', { settings: { ...operator.cluster.options.settings, supportedLevel: 13 } }),
-    ),
-  },
   ...[/node remove/, /undrain/].map((choice): Scenario => ({
     check: 'drained nodes go',
     fault: `a node is drained, and the operator chooses "${choice.source}"`,

@@ -17,6 +17,7 @@ export const nodeView = (name: string, fields: Partial<NodeView> = {}): NodeView
   state: 'up',
   drained: false,
   labels: {},
+  machine: fields.labels?.['host'] ?? null,
   replicas: 2,
   hostsMeta: true,
   ...fields,

@@ -1,7 +1,7 @@
 // Shard maps and status reports of imaginary nodes.
 import type { NodeReport, ShardMap } from '@quorate/client'
 import type { NodeStatus, ShardStatus } from '@quorate/node'
-import { QuorateError } from '@quorate/protocol'
+import { LEVEL, NODE_FEATURES, QuorateError } from '@quorate/protocol'
 
 /** Makes a map whose slots are split evenly among shards 1, 2, ...; `hosts[0]` names the nodes of shard 1. */
 export function shardMap(hosts: readonly (readonly string[])[], meta: readonly string[] = []): ShardMap {
@@ -42,19 +42,48 @@ export function unanswered(name: string): NodeReport {
   return { name, clientAddress: `${name}:7400`, status: null, error }
 }
 
+const noDurations = { counts: [0], sumMs: 0 }
+
 export function nodeStatus(id: string, shards: readonly ShardStatus[]): NodeStatus {
   return {
     id,
+    version: '0.11.0',
+    features: NODE_FEATURES,
+    level: { cluster: LEVEL, supported: LEVEL },
     dirId: id,
     boot: 1,
     clusterId: 'c',
     pid: 100,
     clientAddress: `${id}:7400`,
     peerAddress: `${id}:7500`,
+    httpAddress: null,
     state: 'serving',
     mapEpoch: 1,
+    maxBytes: 0,
     lowOnSpace: false,
-    log: { batches: 0, syncs: 0, bytesWritten: 0 },
+    log: { batches: 0, syncs: 0, bytesWritten: 0, meanWriteMs: null, lifetimeUsed: 0 },
+    memory: { limitBytes: null, usedBytes: null, entryBytes: 0, entryBytesMax: 0, changedBytes: 0 },
+    busiestClients: [],
+    near: {
+      reads: 0,
+      grants: 0,
+      recalls: 0,
+      holders: 0,
+      waits: { ...noDurations, boundsMs: [] },
+      delays: [],
+    },
+    heldClients: [],
+    exceededLimits: [],
+    clockAheadMs: 0,
+    clients: {
+      connections: 0,
+      reads: 0,
+      writes: 0,
+      falseHits: 0,
+      falseMisses: 0,
+      unseenMisses: 0,
+      durations: { boundsMs: [], read: noDurations, write: noDurations, scan: noDurations },
+    },
     nodes: [],
     shards,
     changes: [],

@@ -104,7 +104,7 @@ export function quarantinedStatus(found: RecoveredReplica): ShardStatus {
   }
 }
 
-function clientsStatus(clients: ClientCounts | null): NonNullable<NodeStatus['clients']> {
+function clientsStatus(clients: ClientCounts | null): NodeStatus['clients'] {
   const { operations, durations, corrections } = clients?.counts ?? new RequestCounts()
   return {
     connections: clients?.connections ?? 0,

@@ -69,11 +69,11 @@ function nodeOverview(node: NodeStatus, rates: NodeFigures): NodeOverview {
     state: node.state,
     leads: node.shards.filter(({ group, role }) => group !== META_GROUP && role === 'leader').length,
     ...(node.httpAddress === null && { lacksOperatorPort: true }),
-    diskMs: node.log.meanWriteMs ?? null,
+    diskMs: node.log.meanWriteMs,
     isDiskFull: node.lowOnSpace,
     ...(node.disk !== undefined && { disk: node.disk }),
-    memoryBytes: node.memory?.usedBytes ?? null,
-    memoryBytesMax: node.memory?.limitBytes ?? null,
+    memoryBytes: node.memory.usedBytes,
+    memoryBytesMax: node.memory.limitBytes,
   }
 }
 

@@ -113,7 +113,7 @@ function clientsReport({ token }: ReportRequest, { name, node, redisClients }: R
       link: null,
     })),
   ]
-  const shown = firstOf(clients.toSorted(busiestFirst), ({ unreadBytes = 0 }) => unreadBytes)
+  const shown = firstOf(clients.toSorted(busiestFirst), ({ unreadBytes }) => unreadBytes)
   return json(
     escapeJson(
       JSON.stringify({
@@ -122,7 +122,7 @@ function clientsReport({ token }: ReportRequest, { name, node, redisClients }: R
         connections: clients.length,
         /** Up to 1,000 clients, those with the most recent work first, and the nodes' links last. */
         clients: shown,
-        /** Up to 1,000 groups of connections that seem to be one application, the busiest first. Absent from older nodes. */
+        /** Up to 1,000 groups of connections that seem to be one application, the busiest first. */
         groups: firstOf(node.meters.groups(), ({ connections }) => connections),
       }),
     ),

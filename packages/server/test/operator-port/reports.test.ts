@@ -167,8 +167,8 @@ const report: HotReport = {
 
 describe('operator ports', () => {
   afterEach(() => vi.unstubAllEnvs())
-  const node = (id: string, clientAddress: string, httpAddress?: string | null) =>
-    answered({ ...nodeStatus(id, []), clientAddress, ...(httpAddress === undefined ? {} : { httpAddress }) })
+  const node = (id: string, clientAddress: string, httpAddress: string | null) =>
+    answered({ ...nodeStatus(id, []), clientAddress, httpAddress })
 
   test.each([['events'], ['clients'], ['hot', '--seconds', '1']])(
     '%s discovers the operator ports through QUORATE_ENDPOINTS, and names each node that it cannot ask',
@@ -181,8 +181,7 @@ describe('operator ports', () => {
         node('n1', '127.0.0.1:1', http.address.replace('127.0.0.1', '0.0.0.0')),
         node('n2', 'n2.example:7400', http.address),
         node('n3', 'n3.example:7400', null),
-        node('n4', 'n4.example:7400'),
-        unanswered('n5'),
+        unanswered('n4'),
       ]
       const { code, err } = await terminal.type(...command)
       expect(terminal.connections).toMatchObject([{ endpoints: ['cache.example:7400'] }])
@@ -190,8 +189,7 @@ describe('operator ports', () => {
         0,
         `n2: its operator port ${http.address} is open only on its own machine`,
         'n3: it runs without --http',
-        'n4: its version does not report its operator port',
-        'n5: no answer at n5:7400',
+        'n4: no answer at n4:7400',
       ])
     },
   )
@@ -216,6 +214,12 @@ describe('/clients', () => {
     connectedMsAgo: 5000,
     underWay: 1,
     done,
+    heldMs: 0,
+    operations: done,
+    workMsPerSecond: 0,
+    unreadBytes: 0,
+    name: null,
+    link: null,
   })
 
   test('/clients lists native and Redis clients, busiest first, and reveals no token secret', async () => {
@@ -251,7 +255,6 @@ describe('/clients', () => {
     await open()
     const native = (address: string, done: number, more: object) => ({
       ...client(address, done),
-      link: null,
       ...more,
     })
     clients = [
@@ -259,7 +262,16 @@ describe('/clients', () => {
       native('reader:1', 20, { workMsPerSecond: 80, operations: 20_000 }),
     ]
     redisClients = [
-      { address: 'web:1', since: 0, token: null, underWay: 0, done: 206, name: 'shop', workMsPerSecond: 2 },
+      {
+        address: 'web:1',
+        since: 0,
+        token: null,
+        underWay: 0,
+        done: 206,
+        heldMs: 0,
+        name: 'shop',
+        workMsPerSecond: 2,
+      },
     ]
     groups = clients.map((one) => ({ ...one, protocol: 'quorate', name: null, connections: 1 }))
     const lines = async () =>
@@ -289,7 +301,9 @@ describe('/clients', () => {
     redisClients = []
     const terminal = openTerminal()
     const { out } = await terminal.type('clients', '--node', http.address)
-    expect(out).toMatch(/^NODE +ADDRESS .*\nn1 +10\.0\.0\.1:5000 +quorate +web +5 s +1 +3\nn1 .* 2 +4 s\n$/)
+    expect(out).toMatch(
+      /^NODE +ADDRESS .*\nn1 +10\.0\.0\.1:5000 +quorate +web +5 s +1 +3 +3 +0 ms\/s\nn1 .* 2 +0 ms\/s +4 s\n$/,
+    )
     rights = { web: ['read', 'write'], me: ['admin'] }
     const statuses = ['', 'web', 'me'].map((token) =>
       fetchPath('/clients', token === '' ? {} : { headers: { authorization: `Bearer ${token}` } }),

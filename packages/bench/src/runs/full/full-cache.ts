@@ -6,7 +6,7 @@
 // `allkeys-lru`.
 //
 // `disk B/op` is all that the disk wrote, divided by the nodes and the operations. `new terms` includes planned transfers of leadership,
-// and `elections` does not; nodes up to 0.4.0 count no elections.
+// and `elections` does not.
 import { amount, checkRun, count, type Flags, type NamedRun, printLine, text } from '@quorate/harness'
 import { writerOf } from '../../load/cache-client.ts'
 import { newKeys } from '../../load/keys.ts'
@@ -112,8 +112,9 @@ async function measureFill(name: string, nodes: QuorateSystem, { entries, valueB
   const before = await nodes.counters()
   await fill(nodes, entries, valueBytes)
   const { terms, elections } = await nodes.counters()
-  const counted = Number.isNaN(elections) ? '' : `, ${elections - before.elections} elections`
-  printLine(`${name}, during the fill: ${terms - before.terms} new terms${counted}`)
+  printLine(
+    `${name}, during the fill: ${terms - before.terms} new terms, ${elections - before.elections} elections`,
+  )
 }
 
 /** Valkey counts its memory differently, so its limit is set to the memory that equally many entries take. */

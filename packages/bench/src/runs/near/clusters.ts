@@ -46,12 +46,12 @@ export class NearBenchClusters {
 /** Sums a count over all nodes. */
 export async function countOf(
   cluster: QuorateCluster,
-  count: (status: NodeStatus) => number | undefined,
+  count: (status: NodeStatus) => number,
 ): Promise<number> {
   const statuses = await cluster.waitFor(
     'every node answers',
     TIMEOUT_MS,
     ({ length }) => length === cluster.machines.length,
   )
-  return statuses.reduce((sum, status) => sum + (count(status) ?? 0), 0)
+  return statuses.reduce((sum, status) => sum + count(status), 0)
 }

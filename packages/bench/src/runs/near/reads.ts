@@ -54,7 +54,7 @@ export async function measureReads(
     for (const key of KEYS) if ((await read(key)) == null) throw new Error(`${key} is missing`)
   // Warm up the JIT compiler with a round whose results are discarded.
   for (const { read } of [...ours, ...others]) await measureRound(read, seconds / 2)
-  const readsAtNodes = () => countOf(cluster, ({ clients }) => clients?.reads)
+  const readsAtNodes = () => countOf(cluster, ({ clients }) => clients.reads)
   const before = await readsAtNodes()
   for (let round = 0; round < rounds; round += 1)
     for (const one of [...ours, ...others]) one.rounds.push(await measureRound(one.read, seconds))

@@ -34,9 +34,8 @@ async function writeCachedKeys(
   const writer = await leaseClient(cluster.endpoints, false)
   const programs = await ClientProcess.start(cluster.endpoints, { clients, processes: PROCESSES })
   await Promise.all(programs.map((program) => program.request({ do: 'remember', key: 'first' })))
-  const invalidations = () => countOf(cluster, ({ near }) => near?.recalls)
-  const waits = () =>
-    countOf(cluster, ({ near }) => near?.waits.counts.reduce((sum, count) => sum + count, 0))
+  const invalidations = () => countOf(cluster, ({ near }) => near.recalls)
+  const waits = () => countOf(cluster, ({ near }) => near.waits.counts.reduce((sum, count) => sum + count, 0))
   const [invalidationsBefore, waitsBefore] = [await invalidations(), await waits()]
   const cached: number[] = []
   const plain: number[] = []

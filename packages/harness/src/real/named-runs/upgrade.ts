@@ -155,7 +155,7 @@ async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan
 /** Resolves with the highest level that the running nodes support. */
 async function supportedLevelOf(cluster: QuorateCluster): Promise<number> {
   const [status] = await cluster.waitFor('a node answers', SERVED_TIMEOUT_MS, (all) => all.length > 0)
-  return status?.level?.supported ?? assert.fail('the release reports no level')
+  return status?.level.supported ?? assert.fail('the release reports no level')
 }
 
 /** Resolves with the number of nodes that end up running the current build. */
@@ -206,7 +206,7 @@ async function finalize(
     if (from !== releasedLevel) throw new Error(`the level had changed to ${from} without an operator`)
     if (to !== LEVEL) throw new Error(`finalizing has raised the level only to ${to}`)
     await cluster.waitFor('all nodes know the level', SERVED_TIMEOUT_MS, (all) =>
-      all.every(({ level }) => level?.cluster === to),
+      all.every(({ level }) => level.cluster === to),
     )
   })
   await waitForWork(cluster, clients)

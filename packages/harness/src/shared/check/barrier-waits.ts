@@ -9,7 +9,7 @@ export class BarrierWaitCounter {
   readonly #last = new Map<string, number>()
 
   observe({ id, near }: Pick<NodeStatus, 'id' | 'near'>): void {
-    const count = near?.waits.counts.reduce((sum, one) => sum + one, 0) ?? 0
+    const count = near.waits.counts.reduce((sum, one) => sum + one, 0)
     const last = this.#last.get(id) ?? 0
     this.total += count < last ? count : count - last
     this.#last.set(id, count)

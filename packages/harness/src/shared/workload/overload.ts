@@ -79,7 +79,7 @@ async function hasThrottled(context: WorkloadContext): Promise<boolean> {
   const client = await context.connect()
   const reports = isQuorate(client) ? await client.cache.status() : []
   await client.close()
-  return reports.some(({ status }) => ((status as NodeStatus | null)?.heldClients?.length ?? 0) > 0)
+  return reports.some(({ status }) => ((status as NodeStatus | null)?.heldClients.length ?? 0) > 0)
 }
 
 /** The error codes of an overloaded store. LATE means that a write reached the log after its deadline. */

@@ -15,7 +15,7 @@ export interface PlacementViews {
   readonly isDeclining: (group: GroupId, node: DirId) => boolean
   /** Whether this replica has declined entries for long enough to be replaced. */
   readonly hasDeclinedTooLong: (group: GroupId, node: DirId) => boolean
-  /** Returns the node's last report; null if there is none, as from a release up to 0.7.0. */
+  /** Returns the node's last report; null if there is none. */
   readonly spaceOf: (node: DirId) => NodeSpace | null
 }
 

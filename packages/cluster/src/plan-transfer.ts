@@ -135,15 +135,12 @@ const shouldShed = ({ own, others }: LeaderView): boolean =>
 /** Relieves this node, by a transfer to the node with the least work that can take some of its shards. */
 function planShedding(view: LeaderView): PlannedTransfer | null {
   const { own, others } = view
-  // A node of 0.7.0 sheds by leader counts, and could hand back a shard that was shed by work. Beside such a node, every shard counts as 1.
-  const isWeighed = [own, ...others.values()].every(({ time }) => time?.work !== undefined)
-  const workAt = ({ leads, time }: NodeLoad): number => (isWeighed ? (time?.work ?? 0) : leads)
   const targets = [...others]
     .filter(([, load]) => isMeasured(load) && hasSpareCapacity(view, load))
     .toSorted(([, one], [, other]) => workAt(one) - workAt(other))
   if (!isMeasured(own) || targets.length === 0) return null
   const heaviestFirst = [...view.shards()]
-    .map(({ group, successors }) => ({ group, successors, work: isWeighed ? view.workOf(group) : 1 }))
+    .map(({ group, successors }) => ({ group, successors, work: view.workOf(group) }))
     .filter(({ work }) => work <= HOT_SHARD_FRACTION * workAt(own))
     .toSorted((one, other) => other.work - one.work)
   for (const [to, load] of targets) {
@@ -267,6 +264,7 @@ const isBusy = ({ time }: Pick<NodeLoad, 'time'>): boolean =>
 
 export const isBusyLeader = (load: Omit<NodeLoad, 'host'>): boolean => load.leads > 0 && isBusy(load)
 
+const workAt = ({ time }: NodeLoad): number => time?.work ?? 0
 const isMeasured = ({ time }: NodeLoad): boolean => time?.work !== null
 
 function hasSpareCapacity({ own, wasCpuSaturated }: LeaderView, { time, host }: NodeLoad): boolean {

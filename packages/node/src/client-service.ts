@@ -1,6 +1,6 @@
 // Builds the `Service` through which the client-facing servers access the node.
 import { STATUS_TEXT_BYTES, statusText } from './observability/status-text.ts'
-import type { DirId, GroupId } from '@quorate/protocol'
+import { BASE_LEVEL, type DirId, type GroupId } from '@quorate/protocol'
 import type { ClientAcceptorDeps } from './server/native/client-acceptor.ts'
 import { LargeTransferMemory } from './server/native/large-transfers.ts'
 import type { Service } from './server/service.ts'
@@ -32,7 +32,8 @@ export function clientService(deps: NodeDeps, { status, tokenUses }: Reports): S
   return {
     identity: () => ({ ...deps.identity(), name: deps.options.name }),
     map: () => deps.map.map,
-    shard: (group) => deps.replicas.get(group)?.shard ?? null,
+    // Below the base level, a client's request could log something in a directory that a release without that level still opens (rule 46).
+    shard: (group) => (deps.level.has(BASE_LEVEL) ? (deps.replicas.get(group)?.shard ?? null) : null),
     isMapped: (group) => deps.map.group(group) !== null,
     leaderHint: (group) => leaderAddress(deps, group, (hints += 1)),
     newOwnerOf: (slot, former) => newOwnerOf(deps, slot, former),
@@ -46,7 +47,6 @@ export function clientService(deps: NodeDeps, { status, tokenUses }: Reports): S
       return statusText(tokens === undefined ? shown : { ...shown, tokens }, STATUS_TEXT_BYTES)
     },
     historyJson: (first) => JSON.stringify(deps.history.read(first)),
-    hasLevel: (level) => deps.level.has(level),
     *countReceivers(message) {
       return deps.broker.subscribersOf(yield* deps.broker.topics.matching(message), 'cluster')
     },

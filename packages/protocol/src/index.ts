@@ -288,6 +288,7 @@ export {
   type LimitBucket,
 } from './values/rate-limit.ts'
 export {
+  BASE_LEVEL,
   clusterLevelFromFeatures,
   directoryFormatOf,
   ENTRY_CLASSES_LEVEL,
@@ -296,16 +297,11 @@ export {
   LEVEL,
   LEVEL_MIN,
   LONG_KEYS_LEVEL,
-  PEER_LONG_LOGS,
-  PREFER_LEADERS_LEVEL,
   SPLICE_RANGES_LEVEL,
   VALUE_FILES_LEVEL,
   levelFromFeatures,
   levelsOfFormat,
-  PEER_CERTIFICATE_EXPIRY,
   peerFeatures,
-  PEER_SPACE_REPORTS,
-  PEER_WORK_REPORTS,
 } from './levels.ts'
 export { levelOfKeys, levelOfPayload } from './section/payload-level.ts'
 

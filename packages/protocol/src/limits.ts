@@ -4,7 +4,7 @@ export const limits = {
   keyBytes: 16_384,
   /** A key with the longest such prefix, which has 10 bytes. Codecs accept this length. */
   storedKeyBytes: 16_394,
-  /** 1 KiB: the longest key that releases up to 0.5.0 decode. It also limits the name of a lock, and the prefix of a token. */
+  /** 1 KiB: the longest key that needs no `LONG_KEYS_LEVEL`. It also limits the name of a lock, and the prefix of a token. */
   shortKeyBytes: 1_024,
   /** 1 MiB: the value of one entry. */
   valueBytes: 1_048_576,

@@ -9,13 +9,13 @@ export interface ShardCounts {
   hits: number
   /** Keys that reads did not find. */
   misses: number
-  /** The `hits` that found the state of a tag or a fill lease, or that served a lock request. Missing up to 0.4.0. */
+  /** The `hits` that found the state of a tag or a fill lease, or that served a lock request. */
   internalHits: number
-  /** The `misses` that looked for the state of a tag, or that served a lock request. Missing up to 0.4.0. */
+  /** The `misses` that looked for the state of a tag, or that served a lock request. */
   internalMisses: number
   /** Evicted entries. */
   evictions: number
-  /** The `evictions` of lists and streams that had no time to live. Missing up to 0.4.0. */
+  /** The `evictions` of lists and streams that had no time to live. */
   queueEvictions: number
   /** Expired entries. */
   expiries: number

@@ -9,12 +9,12 @@ import { readSmallFile, replaceFile } from './small-file.ts'
 import { directoryFormats, type DirectoryIdentity } from './storage.ts'
 
 /**
- * A directory with a long log states at least this format, which keeps out the releases up to 0.7.0. The format says nothing about the
+ * The releases 0.8.0 to 0.11.0 gave at least this format to a directory whose log reached segment 2^21. The format says nothing about the
  * cluster's level, so such a directory stores the format of its level as `levelFormat` (docs/internals/storage-formats.md, "node.json").
  */
 const LONG_LOG_FORMAT = 10
 /** The newest directory format that this release supports. */
-const FORMAT = Math.max(LONG_LOG_FORMAT, ...directoryFormats)
+const FORMAT = Math.max(...directoryFormats)
 /** A new directory stays readable by the previous release until its node uses a feature that requires a higher format. */
 export const NEW_DIRECTORY_FORMAT = 2
 
@@ -27,8 +27,8 @@ export interface NodeFile extends DirectoryIdentity {
    * the latest run had contact with peers.
    */
   readonly silentSince: LogPosition | null
-  /** Invariant: true on disk before any segment above `SHORT_LOG_SEGMENT_MAX` exists, and never false again. */
-  readonly hasLongLog: boolean
+  /** True if the file was found with a `levelFormat`. It keeps that field, because its stated format must never fall. */
+  readonly hasLevelFormat: boolean
 }
 
 /**
@@ -103,26 +103,26 @@ function parse(text: string): Record<string, unknown> | null {
 }
 
 function validateNodeFile(parsed: Record<string, unknown>): NodeFile | null {
-  const hasLongLog = 'levelFormat' in parsed
-  const format = directoryFormats.find((known) => known === parsed[hasLongLog ? 'levelFormat' : 'format'])
+  const hasLevelFormat = 'levelFormat' in parsed
+  const format = directoryFormats.find((known) => known === parsed[hasLevelFormat ? 'levelFormat' : 'format'])
   const { dirId, clusterId, name, boot, logPosition, silentSince = null, checksum } = parsed
   if (format === undefined || typeof dirId !== 'string' || !/^[0-9a-f]{32}$/.test(dirId)) return null
   if (clusterId !== null && typeof clusterId !== 'string') return null
   if (typeof name !== 'string' || !isCount(boot) || boot < 1 || !isLogPosition(logPosition)) return null
   if (silentSince !== null && !isLogPosition(silentSince)) return null
-  const node: NodeFile = { format, dirId, clusterId, name, boot, logPosition, silentSince, hasLongLog }
+  const node: NodeFile = { format, dirId, clusterId, name, boot, logPosition, silentSince, hasLevelFormat }
   const expected = storedFieldsOf(node)
   return checksum === expected['checksum'] && parsed['format'] === expected['format'] ? node : null
 }
 
-function storedFieldsOf({ hasLongLog, ...node }: NodeFile): Record<string, unknown> {
+function storedFieldsOf({ hasLevelFormat, ...node }: NodeFile): Record<string, unknown> {
   const { dirId, clusterId, name, boot, logPosition, silentSince } = node
-  const format = hasLongLog ? Math.max(LONG_LOG_FORMAT, node.format) : node.format
+  const format = hasLevelFormat ? Math.max(LONG_LOG_FORMAT, node.format) : node.format
   const covered = [format, dirId, clusterId, name, boot, logPosition]
   if (silentSince !== null) covered.push(silentSince)
-  if (hasLongLog) covered.push(node.format)
+  if (hasLevelFormat) covered.push(node.format)
   const checksum = zlib.crc32(JSON.stringify(covered))
-  return hasLongLog ? { ...node, format, levelFormat: node.format, checksum } : { ...node, checksum }
+  return hasLevelFormat ? { ...node, format, levelFormat: node.format, checksum } : { ...node, checksum }
 }
 
 function isCount(value: unknown): value is number {

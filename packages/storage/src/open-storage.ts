@@ -18,7 +18,6 @@ import {
 } from './identity.ts'
 import { seedOf } from './log/checksum.ts'
 import { BALLAST_BYTES, SEGMENT_BYTES, SEGMENT_BYTES_MIN } from './log/limits.ts'
-import { SEGMENT_MAX, SHORT_LOG_SEGMENT_MAX } from './log/position.ts'
 import { closeLog, recoverLog, type RecoveredLog } from './log/recover.ts'
 import { listSegments } from './log/segment-files.ts'
 import { startLog } from './log/start-log.ts'
@@ -135,10 +134,6 @@ async function open(
     timers,
     directory: logDirectory,
     segmentBytes,
-    segmentLimit: {
-      max: () => (nodeFile.content.hasLongLog ? SEGMENT_MAX : SHORT_LOG_SEGMENT_MAX),
-      raise: () => nodeFile.change({ hasLongLog: true }),
-    },
     retainBytes: Math.min(retainBytes, sizes.retainBytesMax),
     onSynced: options.onSynced,
     onFailure: options.onFailure,
@@ -256,6 +251,6 @@ function identityOf({ disk, directory, name, random }: StorageOptions, logDirect
     boot: 0,
     logPosition: 0,
     silentSince: null,
-    hasLongLog: false,
+    hasLevelFormat: false,
   }
 }

@@ -4,7 +4,7 @@ import type { DiskLimits } from './disk-limits.ts'
 import type { LogPosition, RecoveredReplica, WriteAheadLog } from './log/log.ts'
 import type { OpenStateStore, ReplicaHead, StateStore } from './state/state-store.ts'
 
-/** The formats that the levels of a cluster give a data directory. 10 is missing, because it marks a long log (identity.ts). */
+/** The formats that the levels of a cluster give a data directory. 10 is missing, because it belongs to no level (identity.ts). */
 export const directoryFormats = [1, 2, 3, 4, 5, 6, 7, 8, 9, 11, 12] as const
 export type DirectoryFormat = (typeof directoryFormats)[number]
 /** From this format on, the state store writes value files. */
@@ -14,7 +14,7 @@ export const VALUE_FILES_FORMAT: DirectoryFormat = 11
 export interface DirectoryIdentity {
   /**
    * Determines which releases may open the directory (see `raiseFormat`). Only 0.1.0 wrote format 1. A release refuses any format that it
-   * does not know. A long log does not change this field, because a node infers its cluster's level from it.
+   * does not know. This field is never 10, because a node infers its cluster's level from it.
    */
   readonly format: DirectoryFormat
   readonly dirId: string
@@ -75,8 +75,7 @@ export interface Storage {
   /** Joins a cluster: writes `clusterId` into the identity and syncs it. */
   adoptCluster(clusterId: string): Promise<void>
   /**
-   * Raises the directory's format, so that older releases refuse to open it. Format 2 excludes 0.1.0, format 3 also excludes 0.2.0, and
-   * format 4 excludes every release without locks and watches. The format is never lowered.
+   * Raises the directory's format, so that older releases refuse to open it. The format is never lowered.
    */
   raiseFormat(format: DirectoryFormat): Promise<void>
   /**

@@ -1,6 +1,6 @@
 // `quorate finalize-upgrade`
 import { type FeatureLevels, featureLevelsOf, listNodes } from '@quorate/inspection'
-import { LEVEL_MIN, LONG_KEYS_LEVEL, QuorateError } from '@quorate/protocol'
+import { QuorateError } from '@quorate/protocol'
 import { addClientOptions, type ClientOptions, withCache } from '../connection/client-options.ts'
 import type { AddCommand, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
@@ -47,7 +47,7 @@ function finalize(context: CliContext, options: FinalizeOptions): Promise<ExitCo
       await print(`nothing to change: the cluster is at level ${current}`)
       return exitCodes.done
     }
-    const consequence = consequenceOf(levels)
+    const consequence = `The cluster's level will rise from ${current} to ${newest}. Then no node can go back to an older version.`
     if (options.dryRun) {
       await print(consequence)
       return exitCodes.changes
@@ -60,13 +60,6 @@ function finalize(context: CliContext, options: FinalizeOptions): Promise<ExitCo
     await print(`the cluster is at level ${newest}`)
     return exitCodes.done
   })
-}
-
-function consequenceOf({ current, newest }: FeatureLevels): string {
-  const rise = `The cluster's level will rise from ${current} to ${newest}. Then no node can go back to an older version.`
-  return current >= LEVEL_MIN && newest === LONG_KEYS_LEVEL
-    ? `${rise} No feature needs this: the level rises by itself with the first key of over 1,024 bytes.`
-    : rise
 }
 
 /**

@@ -1,12 +1,6 @@
 // `quorate redis`: shows and changes the settings of the Redis port that all nodes share.
-import { escapeLine, featureLevelsOf, listDatabases } from '@quorate/inspection'
-import {
-  defaultRedisSettings,
-  isDefaultRedisSettings,
-  LEVEL_MIN,
-  type RedisSettings,
-  STANDALONE_COMMAND,
-} from '@quorate/protocol'
+import { escapeLine, listDatabases } from '@quorate/inspection'
+import { defaultRedisSettings, STANDALONE_COMMAND } from '@quorate/protocol'
 import { Option } from 'commander'
 import { choiceOption } from '../usage/arguments.ts'
 import { addClientOptions, reportFailure, withCache } from '../connection/client-options.ts'
@@ -111,13 +105,12 @@ async function change(context: CliContext, options: RedisOptions, flags: RedisFl
   const buildRequest: Parameters<typeof changeCluster>[2] = async ({ view, nodes }, cache, call) => {
     const { redis: before = defaultRedisSettings } = view
     const copied = (await copy?.explain(cache, call, nodes)) ?? []
-    const { current } = featureLevelsOf(nodes)
     return {
       change: { redis: redisChangeOf(flags) },
       force: options.force ?? copy !== null,
       ...(copy !== null && { run: (apply) => copy.run(cache, call, apply) }),
       explain: ({ view: { redis: after = defaultRedisSettings } }) => [
-        ...explain(after, current),
+        ...describeRedisSettings(after),
         ...copied,
         ...(copy === null && after.standalone !== before.standalone
           ? [NO_COPY, ...listDatabases(nodes).map(({ database }) => aliasWarning(database))]
@@ -133,12 +126,3 @@ async function change(context: CliContext, options: RedisOptions, flags: RedisFl
 }
 
 const NO_COPY = 'no key will move, so the --redis port will no longer show the keys of the databases 0 to 15'
-
-function explain(after: RedisSettings, level: number): string[] {
-  const sentences = describeRedisSettings(after)
-  if (level < LEVEL_MIN && !isDefaultRedisSettings(after))
-    sentences.push(
-      `the cluster's level will rise from ${level} to ${LEVEL_MIN}; then no node can go back to an older version`,
-    )
-  return sentences
-}

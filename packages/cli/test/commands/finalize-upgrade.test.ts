@@ -35,9 +35,3 @@ test.each([
   expect([code, terminal.cache.admin.requests]).toEqual([expected, []])
   expect(out + err).toContain(message)
 })
-
-test('finalize-upgrade says that no feature needs it to reach level 13', async () => {
-  const terminal = openTerminal()
-  terminal.cache.reports = [upgraded('n1', 12, 13)]
-  expect((await terminal.type('finalize-upgrade', '--dry-run')).out).toMatch(/12 to 13.*rises by itself/)
-})

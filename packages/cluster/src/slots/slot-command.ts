@@ -3,9 +3,7 @@ import { BadFrameError, decodeSlots, type DirId, encodeSlots, type GroupId, limi
 
 import type { ReconciliationReport } from './reconciliation.ts'
 
-/**
- * Commands that the meta group's leader plans. They require nodes that advertise `FEATURE_SLOT_MOVES`, because older nodes would skip them.
- */
+/** Commands that the meta group's leader plans. */
 export type SlotCommand =
   /** Opens a shard without slots on these nodes, under an id that was never used. */
   | { readonly type: 'openShard'; readonly nodes: readonly DirId[] }

@@ -123,7 +123,7 @@ describe.each(releases)('data directories of release %s', (release) => {
       await checkFollowed(cluster, contents)
       await checkRedis(cluster, contents)
       await checkFeatures(cluster, cache, contents)
-      await expectLevel(cluster, contents.level ?? LEVEL_MIN)
+      await expectLevel(cluster, Math.max(contents.level ?? 0, LEVEL_MIN))
       await cache.admin.apply({ level: LEVEL })
       await expectLevel(cluster, LEVEL)
       await checkEntries()
@@ -131,9 +131,7 @@ describe.each(releases)('data directories of release %s', (release) => {
   )
 
   test('the stored nodes have value files with their large values, from the level of those files on', async () => {
-    const { level = LEVEL_MIN, inValueFiles = [] } = (await import(
-      path.join(data, 'contents.mjs')
-    )) as Contents
+    const { level = 0, inValueFiles = [] } = (await import(path.join(data, 'contents.mjs'))) as Contents
     expect(inValueFiles.length > 0).toBe(level >= VALUE_FILES_LEVEL)
     if (inValueFiles.length === 0) return
     for (const [name] of clusters) {

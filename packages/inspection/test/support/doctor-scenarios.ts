@@ -301,7 +301,7 @@ export const scenarios: readonly Scenario[] = [
     inject: steps(kill('n3'), 2_000, 'quorate shard add'),
     choice: /rebalance cancel/,
   },
-  { check: 'upgrade is finalized', fault: 'an upgrade is not finalized', settings: { initialLevel: 13 } },
+  { check: 'upgrade is finalized', fault: 'an upgrade is not finalized', settings: { initialLevel: 15 } },
   {
     check: 'copies are spread',
     fault: 'all nodes are in one zone',

@@ -7,7 +7,7 @@ export interface ReadWaiter {
   readonly connection: { readonly isClosed: boolean; now(): number }
   /** When the request arrived, before any wait in the fair queue. Monotonic time in ms. */
   readonly arrivedAt: number
-  /** How long the client waits from then on. It is undefined for a write, and for a client up to 0.8.0. */
+  /** How long the client waits from then on. It is undefined for a write, and for a client that does not say. */
   readonly remainingMs: number | undefined
 }
 

@@ -1,6 +1,6 @@
 // Constants that several components of a node use, and settings that tests reduce. Every other constant is defined in the file that uses
 // it. The relations between these values are asserted when a node is created.
-import { FRAGMENT_BYTES, LEVEL, FIRST_LEVEL, limits } from '@quorate/protocol'
+import { FRAGMENT_BYTES, LEVEL, LEVEL_MIN, FIRST_LEVEL, limits } from '@quorate/protocol'
 import { DELAY_MS_MAX, TURN_BUDGET_US } from '@quorate/runtime'
 
 export const MIB = 1_048_576
@@ -55,10 +55,12 @@ export interface NodeSettings {
   readonly turnBudgetUs: number
   /** If false, large programs run on the node's own thread, as they do in a runtime without `memory`. */
   readonly largeProgramThread: boolean
-  /** The feature level of a cluster that this node forms, if all listed nodes support it. A level below 12 is raised at once. */
+  /** The feature level of a cluster that this node forms, if all listed nodes support it. */
   readonly initialLevel: number
   /** The highest feature level that this node supports. Tests lower it to imitate an older release. */
   readonly supportedLevel: number
+  /** The level that this node demands of its peers, and raises its cluster to. Tests lower it to imitate an older release. */
+  readonly levelMin: number
 }
 
 /** The values that a node uses unless `settings` overrides them. */
@@ -87,6 +89,7 @@ export const defaultSettings: NodeSettings = {
   largeProgramThread: true,
   initialLevel: LEVEL,
   supportedLevel: LEVEL,
+  levelMin: LEVEL_MIN,
 }
 
 /** Constants that several files use and that tests do not override. */
@@ -143,7 +146,7 @@ export function completeSettings(partial: Partial<NodeSettings> | undefined): No
     throw new RangeError(`balanceLeadersMs must be between 0 and ${DELAY_MS_MAX}`)
   if (settings.replaceAfterMs < 0 || !Number.isFinite(settings.replaceAfterMs))
     throw new RangeError('replaceAfterMs must be a finite, non-negative number')
-  for (const name of ['initialLevel', 'supportedLevel'] as const)
+  for (const name of ['initialLevel', 'supportedLevel', 'levelMin'] as const)
     if (!Number.isInteger(settings[name]) || settings[name] < FIRST_LEVEL || settings[name] > LEVEL)
       throw new RangeError(`${name} must be an integer between ${FIRST_LEVEL} and ${LEVEL}`)
   return settings

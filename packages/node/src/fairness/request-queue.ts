@@ -3,8 +3,8 @@ import { limits } from '@quorate/protocol'
 import { type PortQueue, Flow } from './flow.ts'
 
 /**
- * A request that has waited this long is refused as OVERLOADED. Clients up to 0.9.0 resend a write after a third of its timeout, so with a
- * longer wait both copies would be queued and served.
+ * A request that has waited this long is refused as OVERLOADED. The client then has most of its timeout left to back off and try
+ * again.
  */
 export const WAIT_MS_MAX: number = limits.operationTimeoutMsDefault / 4
 /**

@@ -367,13 +367,11 @@ export class NodeDeps implements NodeContext {
     this.planBroadcast.sendPlan()
     this.broker.checkRights()
     for (const { shard } of this.replicas.all()) shard?.limitChanged()
-    for (const { shard } of this.replicas.all()) shard?.locks.startExpiry()
   }
 
   #applyLevel(): void {
     this.pairs.levelChanged()
     this.replicas.stopIfOutdated()
-    for (const { shard } of this.replicas.all()) shard?.locks.startExpiry()
   }
 
   #applySlotMoves(): void {
@@ -415,7 +413,7 @@ export class NodeDeps implements NodeContext {
       flight: this.flight,
       eligibility: this.eligibility,
       hasLevel: this.level.has,
-      requireLevel: (level) => this.levelRaiser.requireLevel(level),
+      requireLevel: this.level.require,
       redisSettings: () => this.plan.record.plan.redis,
       now: this.now,
       idleMs: this.idleMs,

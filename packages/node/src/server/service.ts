@@ -21,7 +21,7 @@ export interface Service {
   identity(): { readonly name: string; readonly boot: number; readonly clusterId: string | null }
   /** Null while the node belongs to no cluster. */
   map(): ShardMap | null
-  /** Returns the group's shard, or null if this node has no running replica of it. */
+  /** Returns the group's shard, or null if this node has no running replica of it, or lacks `BASE_LEVEL`. */
   shard(group: number): ServedShard | null
   /** Returns true if the group is in the map, whichever nodes host it. */
   isMapped(group: number): boolean
@@ -38,8 +38,6 @@ export interface Service {
   statusJson(withTokens: boolean): string
   /** Returns the node's `NodeHistory` from the sample with the number `first` on. */
   historyJson(first: number): string
-  /** Returns true if the cluster has this feature level. Until then, nothing that requires the level may enter a log. */
-  hasLevel(level: number): boolean
   /** Counts the subscribers in the cluster that would receive the message. Yields after each pattern. */
   countReceivers(message: ChannelMessage): Generator<void, number, void>
   /** Executes a cluster operation, locally or on the meta group's leader. Takes and returns JSON strings, and never rejects. */

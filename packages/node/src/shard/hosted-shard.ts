@@ -6,7 +6,7 @@ import {
   type MoveStep,
   type Section,
   type StagedEntry,
-  LEVEL_MIN,
+  BASE_LEVEL,
 } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
 import type { CopiedPage, ShardState } from '@quorate/state-machine'
@@ -87,7 +87,7 @@ export class HostedShard implements MovingShard {
     return new Promise((resolve) => {
       const barrier = this.#barriers.current
       // A peer may request a move step before this node has seen the cluster's level rise.
-      if (barrier === null || !this.#host.hasLevel(LEVEL_MIN)) return resolve(null)
+      if (barrier === null || !this.#host.hasLevel(BASE_LEVEL)) return resolve(null)
       // Wait for the initial slots first, because a shard that has taken part in a move can no longer be bootstrapped.
       if (this.#awaitsSlots()) return resolve(null)
       const unknown = (): void => resolve(null)

@@ -1,7 +1,7 @@
 // Decides which of the reads that wait for the thread or the disk starts next (docs/internals/backpressure.md, "Late requests").
 //
 // Connections take turns at scans and fetches. Read-only programs take turns by slot, so a flood on one key delays other keys by about one
-// read. A client up to 0.8.0 sends no remaining time, so only the end of its connection abandons its reads.
+// read. If a client sends no remaining time, only the end of its connection abandons its reads.
 import { LateRule } from '@quorate/runtime'
 import type { Rejection } from '../base/overloads.ts'
 import { isAbandoned, judgeRead, type ReadWaiter } from '../base/read-waiter.ts'

@@ -1,6 +1,6 @@
 // Real leader balancers over replicas that only know who leads them, under a model of load. Measurements are noisy, and reports are late.
 import { noPlan } from '@quorate/cluster'
-import { type LeaderPolicy, peerFeatures } from '@quorate/protocol'
+import type { LeaderPolicy } from '@quorate/protocol'
 import { createSeededRandom, type Random } from '@quorate/runtime'
 import type { Replica } from '../../src/replication/group/replica.ts'
 import { IdleDetector } from '../../src/replication/heartbeat/idle-detector.ts'
@@ -45,8 +45,6 @@ export interface WorldOptions {
   readonly load?: LoadModel
   /** Puts all nodes on one machine with this many CPUs. */
   readonly sharedCpus?: number
-  /** This node has the features of release 0.7.0. */
-  readonly oldNode?: number
   readonly reportDelayMs?: number
   readonly seed?: number
   /** Transfers to these nodes fail. */
@@ -116,7 +114,7 @@ export class LeaderWorld {
   }
 
   #depsOf(node: number): TestBalancerDeps {
-    const { rule, shards, sharedCpus, oldNode, reportDelayMs = 0, seed = 1 } = this.#options
+    const { rule, shards, sharedCpus, reportDelayMs = 0, seed = 1 } = this.#options
     const hosted = Array.from(
       { length: shards },
       (_, shard) =>
@@ -152,9 +150,8 @@ export class LeaderWorld {
       replicas: { get: (group) => hosted[group - 1], all: () => hosted },
       idleness: this.#idleness,
       pairs: {
-        broadcastLater: (frameFor) => {
+        broadcastLater: (frame) => {
           for (const [other, { loads }] of this.#balancers.entries()) {
-            const frame = frameFor(oldNode === node || oldNode === other ? 0 : peerFeatures())
             if (other === node || frame.type !== 'load') continue
             this.#reports.push({
               at: this.nowMs + reportDelayMs,

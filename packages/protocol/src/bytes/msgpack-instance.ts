@@ -1,7 +1,7 @@
 // The stored form of an instance of a registered class: the name of the class, and the data that its `encode` returned.
 import { addExtension } from 'msgpackr'
 
-/** The extension type. Clients up to 0.4.0 do not know it, so they fail instead of returning another value. */
+/** The extension type. A client that does not know it fails instead of returning another value. */
 const INSTANCE = 0x6e
 /** An array of the name and the data follows these bytes. */
 export const INSTANCE_HEADER: Uint8Array = Uint8Array.of(0xd4, INSTANCE, 0)

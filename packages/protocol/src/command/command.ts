@@ -1,5 +1,5 @@
 import type { GroupId, SessionId } from '../identity.ts'
-import { LEVEL_MIN } from '../levels.ts'
+import { BASE_LEVEL } from '../levels.ts'
 import type { LockAcquisitionInfo } from './lock.ts'
 import type { EffectsSection, ProgramResult } from './program.ts'
 import { limitValueBytes } from '../values/rate-limit.ts'
@@ -146,10 +146,10 @@ export const commandForms: {
     options: { condition: true, ttl: true, entryClass: true },
   },
   persist: { code: 5, level: 0, results: ['touched'], options: { condition: true } },
-  transact: { code: 6, level: LEVEL_MIN, results: ['written'] },
+  transact: { code: 6, level: BASE_LEVEL, results: ['written'] },
   limit: {
     code: 8,
-    level: LEVEL_MIN,
+    level: BASE_LEVEL,
     results: ['limited', 'wrongType'],
     options: { evict: true },
     operands: { max: 'int', windowMs: 'int', cost: 'int' },

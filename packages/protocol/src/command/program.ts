@@ -158,7 +158,7 @@ export interface ProgramAttempt {
 
 /** A program as a client sends it. It never enters a log. */
 export interface ProgramSection extends Pick<Program, 'key' | 'body' | 'entryClass'> {
-  /** Without it, a leader of 0.5.0 refuses a writing program in a cluster whose level it would have to raise. */
+  /** No node reads this flag. It is decoded because the previous release sends it. */
   readonly raisesLevel: boolean
   readonly group: GroupId
   /** Null for a read-only program. */

@@ -149,7 +149,7 @@ export const peerFrameTypes = {
   bus: 0x59,
   /** `stream pos, sequence nat`: acknowledges that `bus` frames up to this sequence are processed */
   busAck: 0x5a,
-  // 0x5b is reserved, because release 0.3.0 used it.
+  // 0x5b is reserved, because an earlier release used it.
   /** MessagePack `[dirId, peerAddress]`: a member's working address, when it differs from the map */
   addressHint: 0x5c,
   /** `round pos, setNumber nat` */

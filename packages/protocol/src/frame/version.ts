@@ -132,7 +132,7 @@ export const FEATURE_LONG_KEYS = 268_435_456
  */
 export const FEATURE_CLIENT_TRACKING = 536_870_912
 
-// The features of 0.9.0 share bit 30, which is the last that bitwise operators keep positive.
+// The features below share bit 30, which is the last that bitwise operators keep positive.
 
 /**
  * The node accepts `remainingMs` in reads, scans and read-only programs.

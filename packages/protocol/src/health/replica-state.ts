@@ -16,7 +16,7 @@ export interface ReplicaObservation {
   readonly isInContact?: boolean
   /** False if the replica is stopped or quarantined. */
   readonly isLive?: boolean
-  /** As the replica's own node reports it. Nodes up to 0.7.0 do not. */
+  /** As the replica's own node reports it. */
   readonly isDeclining?: boolean
   readonly isCaughtUp?: boolean
 }

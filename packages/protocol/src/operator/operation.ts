@@ -237,7 +237,7 @@ export interface SlotMoveView {
   readonly back: boolean
   /** Size of the entries in all slots of this move, including the slots that have moved. Present together with `copiedBytes`. */
   readonly bytes?: number
-  /** The part of `bytes` that the target has received. Absent if a shard's leader did not answer in time, or is of 0.9.0 or older. */
+  /** The part of `bytes` that the target has received. Absent if a shard's leader did not answer in time. */
   readonly copiedBytes?: number
 }
 
@@ -296,7 +296,7 @@ export interface MoveView {
   readonly bytes?: number
   /**
    * Estimate of the part of `bytes` that the new replicas have received. It falls if a copy starts again. Absent if the shard's leader did
-   * not answer in time, or is of 0.9.0 or older.
+   * not answer in time.
    */
   readonly copiedBytes?: number
 }

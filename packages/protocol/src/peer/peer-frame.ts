@@ -19,7 +19,7 @@ export interface NodeUtilization {
   readonly freeCpuPercent: number
   /**
    * The work of the shards that the node leads, in reads per second; a write counts as several reads. Null if the node has no current
-   * measurement. Missing unless both nodes announce `PEER_WORK_REPORTS`.
+   * measurement.
    */
   readonly work?: number | null
 }
@@ -91,10 +91,7 @@ export type PeerFrame =
   | { readonly type: 'load'; readonly leads: number; readonly time: NodeUtilization | null }
   /** An address hint: the sender can reach this member at an address that differs from the sender's map. */
   | { readonly type: 'addressHint'; readonly dirId: DirId; readonly peerAddress: string }
-  /**
-   * The cluster plan, sent by the meta group's leader. `epoch` is the meta log index of its last change. This frame and all frames below
-   * require a peer that supports `FEATURE_CLUSTER_PLAN`.
-   */
+  /** The cluster plan, sent by the meta group's leader. `epoch` is the meta log index of its last change. */
   | { readonly type: 'plan'; readonly epoch: number; readonly text: string }
   /** An operator request, forwarded to the responsible leader. The response is one `operated` frame, which may be lost. */
   | { readonly type: 'operate'; readonly requestId: number; readonly json: string }
@@ -113,15 +110,9 @@ export type PeerFrame =
    * other members once a second.
    */
   | { readonly type: 'silences'; readonly silences: readonly (readonly [node: DirId, ms: number])[] }
-  /**
-   * The slot moves in progress, sent by the meta group's leader. `epoch` is the meta log index of their last change. Requires a peer that
-   * supports `FEATURE_SLOT_MOVES`.
-   */
+  /** The slot moves in progress, sent by the meta group's leader. `epoch` is the meta log index of their last change. */
   | { readonly type: 'slotMoves'; readonly epoch: number; readonly moves: readonly SlotMove[] }
-  /**
-   * A request from the leader of a move's target shard to a node of the source shard. The response is one `slotAnswer`, which may be lost.
-   * Both frames require a peer that supports `FEATURE_SLOT_MOVES`.
-   */
+  /** A request from the leader of a move's target shard to a node of the source shard. The response is one `slotAnswer`, which may be lost. */
   | {
       readonly type: 'slotRequest'
       readonly requestId: number
@@ -131,7 +122,7 @@ export type PeerFrame =
   | { readonly type: 'slotAnswer'; readonly requestId: number; readonly answer: SlotAnswer }
   | SpaceReport
 
-/** The sender's disk space, for the members of the meta group. Requires a peer that announces `PEER_SPACE_REPORTS`. */
+/** The sender's disk space, for the members of the meta group. */
 export interface SpaceReport {
   readonly type: 'space'
   readonly freeBytes: number
@@ -269,7 +260,7 @@ export interface HeartbeatAnswer {
   readonly wallMs: number
   readonly eligibility: LeaderEligibility
   /**
-   * Sent only to a node with `PEER_CERTIFICATE_EXPIRY`. It is no value of `eligibility`, because the sender's replicas are sound:
+   * This is no value of `eligibility`, because the sender's replicas are sound:
    * they count for every quorum, and must not be replaced.
    */
   readonly hasExpiredCertificate?: true

@@ -1,5 +1,5 @@
 // A *bundle* is a program whose body holds other programs, of any slots of one shard. They share one request, one name and one stored reply
-// (docs/internals/programs.md, "Bundles"). A leader of 0.5.0 answers a bundle with an error reply, and runs nothing.
+// (docs/internals/programs.md, "Bundles").
 import { BadFrameError } from '../bytes/bad-frame-error.ts'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'

@@ -5,7 +5,7 @@ import { hasConsumerGroups, isCollectionKey } from '../values/collection.ts'
 import type { Command, CommandSection, Section, Victim } from '../command/command.ts'
 import type { SessionId } from '../identity.ts'
 import { exceedsKeyLimit, isLongKey } from '../keys/key.ts'
-import { ENTRY_CLASSES_LEVEL, LEVEL_MIN, LONG_KEYS_LEVEL } from '../levels.ts'
+import { ENTRY_CLASSES_LEVEL, BASE_LEVEL, LONG_KEYS_LEVEL } from '../levels.ts'
 import { limits } from '../limits.ts'
 import { CommandCursor, isCommandSection } from './command-cursor.ts'
 import { type EffectsForm, readEffects } from './effects-section.ts'
@@ -163,7 +163,7 @@ function noteCommand(header: Writable<SectionHeader>, payload: Uint8Array): void
     isPage ||
     cursor.settles ||
     (cursor.op === 'set' && hasConsumerGroups(payload, cursor.valueAt + 1, cursor.valueLength - 1))
-  header.level = Math.max(header.level, cursor.layout.level, isNewer ? LEVEL_MIN : 0)
+  header.level = Math.max(header.level, cursor.layout.level, isNewer ? BASE_LEVEL : 0)
   if (cursor.hasClasses && cursor.needsClassesLevel)
     header.level = Math.max(header.level, ENTRY_CLASSES_LEVEL)
   if (cursor.keyLength > limits.shortKeyBytes)

@@ -1,10 +1,10 @@
 // Finds the level that a log entry needs, so that a follower can raise its directory's format first (docs/correctness.md, rule 46).
 //
-// All levels up to `LEVEL_MIN` count as 0, because every supported release decodes them.
+// All levels up to `BASE_LEVEL` count as 0, because a leader logs nothing for a client below that level.
 import { BadFrameError } from '../bytes/bad-frame-error.ts'
 import type { Section } from '../command/command.ts'
 import { isLongKey } from '../keys/key.ts'
-import { ENTRY_CLASSES_LEVEL, LEVEL_MIN, LONG_KEYS_LEVEL, SPLICE_RANGES_LEVEL } from '../levels.ts'
+import { ENTRY_CLASSES_LEVEL, BASE_LEVEL, LONG_KEYS_LEVEL, SPLICE_RANGES_LEVEL } from '../levels.ts'
 import { limits } from '../limits.ts'
 import { unreachable } from '../unreachable.ts'
 import { isCommandSection } from './command-cursor.ts'
@@ -73,7 +73,7 @@ function levelOfSections(bytes: Uint8Array): number {
     if (error instanceof BadFrameError) return 0
     throw error
   }
-  return level > LEVEL_MIN ? level : 0
+  return level > BASE_LEVEL ? level : 0
 }
 
 function levelOfSection(section: Section): number {

@@ -1,5 +1,5 @@
 // The head of a value that exceeds one entry (docs/internals/collections.md, "Large values"). To everything that stores, moves or frees
-// entries, it is the head of a list: `header | mark | pageLength u32 | textAt u8`. Clients of 0.4.0 see a list too, and so never decode it.
+// entries, it is the head of a list: `header | mark | pageLength u32 | textAt u8`. A client without large values sees a list too.
 import {
   COLLECTION_HEADER_BYTES,
   decodeCollectionHeader,

@@ -10,7 +10,7 @@ vi.setConfig({ testTimeout: 60_000 })
 const TWO_BLOCKS = 8_192
 
 async function withString(length: number, initialLevel = SPLICE_RANGES_LEVEL, names = ['n1']) {
-  const { cluster, open } = await startNodes(names, 1, { settings: { initialLevel } })
+  const { cluster, open } = await startNodes(names, 1, { settings: { initialLevel, levelMin: initialLevel } })
   const port = await open()
   await port.ask(`SETRANGE k ${length - 1} x`)
   const written = (): number => cluster.leader()?.node.measures()?.log.bytesWritten ?? NaN
@@ -53,7 +53,7 @@ it('a watcher sees one change for all ranges of a splice', async () => {
   expect((await cluster.wait(changes.next())).value).toMatchObject({ value: 'last' })
 })
 
-it('an upgraded cluster logs one range and keeps its level, until the upgrade is finalized', async () => {
+it('an upgraded cluster logs one range and keeps its level, until the level is raised', async () => {
   const { cluster, cache, loggedBy } = await withString(100_000, SPLICE_RANGES_LEVEL - 1, ['n1', 'n2', 'n3'])
   const levels = (): unknown[] => cluster.machines.map((one) => one.status()?.level?.cluster)
   const inLargeProgram = `EVAL "redis.call('append',KEYS[1],'x') return #redis.call('get','{k}large')" 1 k`
@@ -70,7 +70,7 @@ it('an upgraded cluster logs one range and keeps its level, until the upgrade is
   await cluster.converged()
 })
 
-it('a follower that has missed the finalization raises its format for the first splice with several ranges', async () => {
+it('a follower that has missed the raise raises its format for the first splice with several ranges', async () => {
   const { cluster, loggedBy } = await withString(100_000, SPLICE_RANGES_LEVEL - 1, ['n1', 'n2', 'n3'])
   for (const [group, to] of [
     [META_GROUP, 'n1'],
@@ -84,7 +84,7 @@ it('a follower that has missed the finalization raises its format for the first 
   const [n1, n2, n3] = [cluster.machine('n1'), cluster.machine('n2'), cluster.machine('n3')]
   cluster.hub.partition((from, to) => [from, to].toSorted().join() === 'n1,n3')
   await cluster.wait(n1.node.operate({ do: 'change', change: { level: SPLICE_RANGES_LEVEL } }))
-  await cluster.until('the leader has the new format', () => formatOf(n2) === '9')
+  await cluster.until('the leader has the new format', () => formatOf(n2) === '11')
   await loggedBy('SETBIT k 1 1')
   await cluster.converged()
   expect(formatOf(n3)).toBe('8')

@@ -1,5 +1,5 @@
 // Keys of up to 16 KiB at the Redis port and in the client, on real nodes in virtual time.
-import { LEVEL_MIN, LONG_KEYS_LEVEL } from '@quorate/protocol'
+import { BASE_LEVEL, LONG_KEYS_LEVEL } from '@quorate/protocol'
 import { expect, it, vi } from 'vitest'
 import { startNodes } from '../support/node-ports.ts'
 
@@ -33,18 +33,18 @@ it.each([0, 1, 15, 31])(
   },
 )
 
-it('a script that builds a long key raises the level, and one that only reads it does not', async () => {
-  const { cluster, open } = await startNodes(['n1'], 1, { settings: { initialLevel: LEVEL_MIN } })
+it('a script that builds a long key needs its level, and one that only reads it does not', async () => {
+  const { cluster, open } = await startNodes(['n1'], 1, {
+    settings: { initialLevel: BASE_LEVEL, levelMin: BASE_LEVEL },
+  })
   const { ask } = await open()
-  const level = (): number | undefined => cluster.machines[0]?.status()?.level?.cluster
-  await cluster.run(4_000)
+  const { node } = cluster.machine('n1')
   const call = (command: string): string =>
     `EVAL "return redis.call('${command}',KEYS[1]..string.rep('k',2000),'v')" 1 {a}`
   expect(await ask(call('hget'), call('hdel'))).toEqual(['$-1', ':0'])
-  await cluster.run(500)
-  expect(level()).toBe(LEVEL_MIN)
+  expect(await ask(call('set'))).toEqual([expect.stringMatching(/^-/)])
+  await cluster.wait(node.operate({ do: 'change', change: { level: LONG_KEYS_LEVEL } }))
   expect(await ask(call('set'))).toEqual(['+OK'])
-  expect(level()).toBe(LONG_KEYS_LEVEL)
 })
 
 it('DBSIZE inside MULTI counts a long key that a later command deletes', async () => {

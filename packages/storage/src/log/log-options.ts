@@ -2,14 +2,6 @@
 import type { Clock, Disk, Timers } from '@quorate/runtime'
 import type { LogPosition } from './log.ts'
 
-/** Keeps the log from creating a segment that an older release, which could still open the directory, would overlook (rule 46). */
-export interface SegmentLimit {
-  /** The highest segment number that the directory's durable format allows. */
-  max(): number
-  /** Durably raises the directory's format, so that it allows all segment numbers. */
-  raise(): Promise<void>
-}
-
 export interface LogOptions {
   readonly disk: Disk
   readonly clock: Clock
@@ -17,7 +9,6 @@ export interface LogOptions {
   /** The directory of the segments. */
   readonly directory: string
   readonly segmentBytes: number
-  readonly segmentLimit: SegmentLimit
   readonly retainBytes: number
   readonly onSynced: (ticket: number, position: LogPosition) => void
   readonly onFailure: (error: Error) => void

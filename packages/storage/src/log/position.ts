@@ -10,8 +10,6 @@ import type { LogPosition } from './log.ts'
 const OFFSETS = 2 ** 32
 /** The highest segment number that a batch header can hold. With 64 MiB segments, it is reached after writing 256 PiB. */
 export const SEGMENT_MAX: number = 2 ** 32 - 1
-/** The last segment whose positions are safe integers, which releases up to 0.7.0 require. A log that goes beyond it is a *long log*. */
-export const SHORT_LOG_SEGMENT_MAX: number = 2 ** 21 - 1
 
 export function positionOf(segment: number, offset: number): LogPosition {
   if (segment > SEGMENT_MAX || offset >= OFFSETS || offset % BLOCK_BYTES !== 0)
@@ -19,7 +17,7 @@ export function positionOf(segment: number, offset: number): LogPosition {
   return segment * OFFSETS + offset
 }
 
-/** True for a non-negative safe integer, and for a block boundary in a long log. */
+/** True for a non-negative safe integer, and for a block boundary from segment 2^21 on. */
 export function isLogPosition(value: unknown): value is LogPosition {
   if (typeof value !== 'number' || value < 0) return false
   return Number.isSafeInteger(value) || (value % BLOCK_BYTES === 0 && segmentOf(value) <= SEGMENT_MAX)

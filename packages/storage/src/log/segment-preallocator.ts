@@ -5,7 +5,6 @@
 import { asError, type Clock, type Disk, type DiskFile } from '@quorate/runtime'
 import { isDiskFullError, StorageRefusedError } from '../failure.ts'
 import { BOOT_SEGMENT_BYTES, SPACE_CHECK_MS, ZERO_SLICE_BYTES } from './limits.ts'
-import type { SegmentLimit } from './log-options.ts'
 import { SEGMENT_MAX } from './position.ts'
 import { segmentName } from './segment-files.ts'
 
@@ -20,7 +19,6 @@ export interface SegmentPreallocatorOptions {
   readonly clock: Clock
   readonly directory: string
   readonly segmentBytes: number
-  readonly segmentLimit: SegmentLimit
   readonly firstNumber: number
   /** Called when space runs out while creating a segment. Frees the reserved space, and returns false if it was already freed. */
   readonly releaseSpace: () => boolean
@@ -84,9 +82,9 @@ export class SegmentPreallocator {
    * needed or this file is unsuitable.
    */
   recycle(file: DiskFile, rename: (number: number) => Promise<void>): Promise<void> | null {
-    const { segmentBytes, segmentLimit, ready } = this.#options
+    const { segmentBytes, ready } = this.#options
     if (this.#closed || this.#prepared !== null || this.#working !== null) return null
-    if (file.size() !== segmentBytes || this.#next > segmentLimit.max()) return null
+    if (file.size() !== segmentBytes || this.#next > SEGMENT_MAX) return null
     const number = this.#next
     this.#next += 1
     const renamed = rename(number).then(() => {
@@ -191,7 +189,7 @@ export class SegmentPreallocator {
  * the promise rejects and the unfinished file remains on disk.
  */
 export async function makeSegment(
-  { disk, directory, segmentLimit }: Pick<SegmentPreallocatorOptions, 'disk' | 'directory' | 'segmentLimit'>,
+  { disk, directory }: Pick<SegmentPreallocatorOptions, 'disk' | 'directory'>,
   number: number,
   bytes: number,
   isAbandoned: () => boolean = () => false,
@@ -201,7 +199,6 @@ export async function makeSegment(
       'LOG_ENDED',
       `the log has reached its last segment number, ${SEGMENT_MAX}: if the other nodes serve all shards, let this node rejoin with an empty data directory`,
     )
-  if (number > segmentLimit.max()) await segmentLimit.raise()
   const file = disk.create(`${directory}/${segmentName(number)}`)
   try {
     for (let at = 0; at < bytes; at += ZERO_SLICE_BYTES) {

@@ -43,7 +43,6 @@ export async function startLog(recovered: RecoveredLog, options: LogOptions): Pr
     disk,
     directory,
     segmentBytes,
-    segmentLimit: options.segmentLimit,
     firstNumber: prepared.number + 1,
     clock: options.clock,
     releaseSpace: options.releaseSpace,

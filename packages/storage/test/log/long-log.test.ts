@@ -1,10 +1,11 @@
 // Logs beyond segment 2^21, whose positions are no safe integers. crash.test.ts crashes them.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { NodeFileWriter, readNodeFile } from '../../src/identity.ts'
 import { isLogPosition, offsetOf, positionOf, SEGMENT_MAX, segmentOf } from '../../src/log/position.ts'
 import { listSegments } from '../../src/log/segment-files.ts'
 import { directoryFormats } from '../../src/storage.ts'
-import { compacted, created, DIRECTORY, entries, logOf, Rig, settle } from './rig.ts'
+import { compacted, created, DIRECTORY, entries, logOf, Rig } from './rig.ts'
 
 const LONG = 2 ** 21
 const newestSegment = (rig: Rig): number => listSegments(rig.world.disk, `${DIRECTORY}/log`).at(-1) ?? 0
@@ -46,20 +47,25 @@ test.each([LONG, 10 ** 8, 10 ** 9, 2 ** 31, SEGMENT_MAX - 10])(
   },
 )
 
-test('a log that reuses its files gets format 10 with segment 2^21, and no earlier (rule 46)', async () => {
+test('a log that reuses its files crosses segment 2^21, and keeps its format', async () => {
   const rig = new Rig({ firstSegment: LONG - 8, retainBytes: 1 })
   const storage = await rig.open()
   await rig.put(storage, created(1))
-  for (let index = 1; index <= 12; index += 1) {
+  for (let index = 1; index <= 12; index += 1)
     await rig.put(storage, entries(1, index, index, 1, 40_000), compacted(1, index, 1, 1))
-    expect(rig.nodeFile()['format']).toBe(newestSegment(rig) < LONG ? 2 : 10)
-  }
   expect(newestSegment(rig)).toBeGreaterThan(LONG)
+  expect(rig.nodeFile()['format']).toBe(2)
 })
 
-test("format 10 belongs to no level, and the format of the cluster's level rises beside it (rule 46)", async () => {
+test("a stored format 10 belongs to no level, and the format of the cluster's level rises beside it (rule 46)", async () => {
   expect(directoryFormats).not.toContain(10)
   const rig = new Rig({ firstSegment: LONG })
+  await (await rig.open()).close()
+  const file = `${DIRECTORY}/node.json`
+  const stored = readNodeFile(rig.world.disk, file)
+  if (stored === null) throw new Error('the directory has no identity')
+  await new NodeFileWriter(rig.world.disk, file, stored).change({ hasLevelFormat: true })
+  expect(rig.nodeFile()).toMatchObject({ format: 10, levelFormat: 2 })
   const storage = await rig.open()
   expect(storage.identity.format).toBe(2)
   await storage.raiseFormat(8)
@@ -73,20 +79,7 @@ test("format 10 belongs to no level, and the format of the cluster's level rises
   expect(rig.nodeFile()).toMatchObject({ format: 11, levelFormat: 11 })
 
   rig.world.crash({ powerLoss: true })
-  const file = `${DIRECTORY}/node.json`
   const field = '"levelFormat": '
   rig.world.flipBits(file, Buffer.from(rig.world.readFile(file)).indexOf(field) + field.length, 1)
   await expect(rig.open()).rejects.toMatchObject({ code: 'DAMAGED' })
-})
-
-test('if the disk is too full to raise the format, the log raises it once it needs the segment', async () => {
-  const rig = new Rig({ firstSegment: LONG - 2 })
-  const storage = await rig.open()
-  await settle()
-  await rig.put(storage, created(1), entries(1, 1, 1, 1, 40_000))
-  rig.world.failNext('create', 1, 'ENOSPC')
-  await rig.put(storage, entries(1, 2, 2, 1, 40_000))
-  expect([rig.nodeFile()['format'], newestSegment(rig)]).toEqual([2, LONG - 1])
-  await rig.put(storage, entries(1, 3, 3, 1, 40_000))
-  expect([rig.nodeFile()['format'], rig.syncedTicket, rig.failures]).toEqual([10, 4, []])
 })

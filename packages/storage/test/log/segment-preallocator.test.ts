@@ -8,7 +8,6 @@ const MIB = 1024 * 1024
 /** No space can be freed, and no time passes. */
 const surroundings = {
   clock: { monotonicMs: () => 0, wallMs: () => 0 },
-  segmentLimit: { max: () => SEGMENT_MAX, raise: async () => {} },
   releaseSpace: () => false,
   onLowSpace: () => {},
 }

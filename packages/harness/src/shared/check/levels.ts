@@ -5,7 +5,7 @@
 import {
   directoryFormatOf,
   LEVEL,
-  LEVEL_MIN,
+  BASE_LEVEL,
   limits,
   LONG_KEYS_LEVEL,
   peerFrameTypes,
@@ -35,7 +35,7 @@ export class LevelChecker {
   /** The number of log syncs with a long key, which shows that the level was raised and used. */
   longKeySyncs = 0
   /** The highest level of a plan in any log. */
-  #logged = LEVEL_MIN
+  #logged = BASE_LEVEL
   readonly #older = new Map<string, OlderNode>()
 
   /** Records that the machine has synced these log bytes, while its directory had this format. */

@@ -1,5 +1,5 @@
 // Faults of an upgrade: nodes go back to an older release, and the level rises while a node cannot hear of it (docs/correctness.md, rule 46).
-import { LEVEL, LEVEL_MIN, META_GROUP } from '@quorate/protocol'
+import { BASE_LEVEL, LEVEL, LEVEL_MIN, META_GROUP } from '@quorate/protocol'
 import { across, bothWays } from '../lab/network.ts'
 import type { SimulatedCluster } from '../../simulator/cluster/simulated-cluster.ts'
 import type { SimulatedMachine } from '../../simulator/cluster/simulated-machine.ts'
@@ -10,9 +10,9 @@ import { claimOne } from './victims.ts'
 /** A raise is refused while a node runs an older release, and is lost with its leader. */
 const RETRY_MS = 200
 
-/** Returns true once some responsive node has a plan above the level at which a simulated cluster begins. */
-export const isRaised = (cluster: SimulatedCluster): boolean =>
-  cluster.statuses().some(({ level }) => (level?.cluster ?? 0) > LEVEL_MIN)
+/** Returns true once some responsive node has a plan with the level. */
+export const hasReached = (cluster: SimulatedCluster, wanted: number): boolean =>
+  cluster.statuses().some(({ level }) => (level?.cluster ?? 0) >= wanted)
 
 /** Before a raise, the node works beside the others. After it, the node refuses its directory, or the cluster refuses the node. */
 export const rollback: Fault = virtualFault({
@@ -29,7 +29,7 @@ export const rollback: Fault = virtualFault({
       .toSorted((one, other) => one.directoryFormat - other.directoryFormat)
     const node = claimOne(context, oldest?.name)
     if (node === null) return null
-    const level = random.wholeBetween(LEVEL_MIN, LEVEL - 1)
+    const level = random.chance(0.5) ? LEVEL - 1 : random.wholeBetween(BASE_LEVEL, LEVEL - 2)
     return { node, level, power: random.chance(0.5), for: random.wholeBetween(100, 1_500) }
   },
   strike: ({ cluster }, { node, level, power }) => {
@@ -49,8 +49,8 @@ export const raiseLevel: Fault = virtualFault({
   draw: ({ cluster, random }) => {
     const leader = cluster.metaLeader()
     const others = cluster.machines.filter((machine) => machine.running && machine !== leader)
-    if (leader === null || others.length === 0 || isRaised(cluster)) return null
-    const to = random.wholeBetween(LEVEL_MIN + 1, LEVEL)
+    if (leader === null || others.length === 0 || hasReached(cluster, LEVEL)) return null
+    const to = hasReached(cluster, LEVEL_MIN) ? LEVEL : random.wholeBetween(LEVEL_MIN, LEVEL)
     return { node: random.pick(others).name, to, for: random.wholeBetween(500, 2_000) }
   },
   strike: async ({ cluster, lab }, { node, to }) => {
@@ -61,13 +61,13 @@ export const raiseLevel: Fault = virtualFault({
     leader.transferLeadership(cluster.leaders().flatMap(({ group }) => (group === META_GROUP ? [] : group)))
     let isHealed = false
     const request = (): void => {
-      if (isHealed || isRaised(cluster)) return
+      if (isHealed || hasReached(cluster, to)) return
       cluster.metaLeader()?.operate({ do: 'change', change: { level: to } }, () => {})
       cluster.world.process.schedule(RETRY_MS, 'raise-level', request)
     }
     request()
     return {
-      proof: () => (isRaised(cluster) ? 'the level has risen' : null),
+      proof: () => (hasReached(cluster, to) ? 'the level has risen' : null),
       heal: () => {
         isHealed = true
         return cut.end()

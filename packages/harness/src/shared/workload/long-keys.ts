@@ -1,4 +1,4 @@
-// Keys that only the newest level allows. The first write raises the cluster's level, whatever fault is under way.
+// Keys that need a level. In a run with `--upgrade`, they are written as soon as the level rises, whatever fault is under way.
 import { LONG_KEY_SUFFIX } from '../check/levels.ts'
 import { partOfCombined, startKeyed } from './keyed.ts'
 import type { WorkloadShape } from '../history/plan.ts'

@@ -60,10 +60,10 @@ const LOG_DIRECTORY = `${DATA_DIRECTORY}/log/`
 const SYNC_LATENCY_MS = [0.2, 2] as const
 const STORE_LATENCY_MS = { minMs: 0.05, maxMs: 1 }
 /**
- * The lowest size limit that a shard can have, however few slots it owns. One workload write must fit within it. In production the minimum
- * is 12 MiB, for the same reason: the largest section of a request must fit.
+ * A cluster begins like one whose upgrade is not finalized. One workload write must fit within the lowest size limit of a shard, however
+ * few slots it owns. In production that minimum is 12 MiB, for the same reason: the largest section of a request must fit.
  */
-const SHARD_BYTES_MIN = 350
+const DEFAULT_SETTINGS = { shardBytesMin: 350, initialLevel: LEVEL_MIN }
 /** The simulated supervisor restarts a halted node within this time. */
 const SUPERVISOR_MS_MAX = 2_000
 
@@ -103,6 +103,8 @@ export class SimulatedMachine {
   host: string
   /** The level of the release that the node runs from its next start on. */
   supportedLevel: number = LEVEL
+  /** Overrides the run's `levelMin` from the next start on. */
+  levelMin: number | null = null
   /** How often an older release has refused the directory's format. */
   formatRefusals = 0
   /** Hooks that are called just before each disk operation takes effect. */
@@ -307,6 +309,7 @@ export class SimulatedMachine {
     this.#process = process
     this.#runId += 1
     const { bootstrap, hostOf, shards, settings, memory } = this.#options
+    const levelMin = Math.min(supportedLevel, this.levelMin ?? settings?.levelMin ?? LEVEL_MIN)
     const turnWork = new TurnWorkCheck((message) => world.fail(`${name}: ${message}`))
     const node = createNode({
       name,
@@ -320,8 +323,7 @@ export class SimulatedMachine {
       removed: this.#options.removed,
       observer: world.programObserver,
       ...(this.#options.requiresTokens === true && { tokens: {} }),
-      // The cluster begins like an upgraded one, so that the first long key raises its level.
-      settings: { initialLevel: LEVEL_MIN, shardBytesMin: SHARD_BYTES_MIN, ...settings, supportedLevel },
+      settings: { ...DEFAULT_SETTINGS, ...settings, supportedLevel, levelMin },
       runtime: {
         clock: process.clock,
         counterStart: process.counterStart,

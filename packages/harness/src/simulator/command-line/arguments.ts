@@ -42,7 +42,7 @@ export const usage = `usage: npm run sim -- --seed N [--schedule FILE] [--print-
                     (default: a quarter of the runs have near caches)
   --large           the workloads scripts and queues send most programs as large ones, which nodes apply in tiny parts
                     (default: a third of their runs)
-  --upgrade         nodes restart as older releases, the level rises under a partition, and long keys follow (default: off)
+  --upgrade         nodes restart as older releases, and the level rises from 12 to the newest amid faults (default: off)
   --prefix-token on|off  the Redis workloads have a token for the prefixes of their keys (default: half of their runs)
   --database D      the stored database of the Redis workloads: 0 to 15 at the cluster port, 16 to 31 at the plain port
                     (default: a third of their runs each have 0, 1 to 15, and 16 to 31)

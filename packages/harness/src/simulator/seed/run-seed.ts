@@ -326,7 +326,6 @@ class SeedRun {
       ...this.#checkWorkloadFloors(),
       ...this.#checkNearFloor(),
       ...this.#checkLargeProgramFloor(),
-      ...this.#checkUpgradeFloor(),
     ]
     const { requestedFaults = [] } = this.#plan
     const hasRequestedFaults = requestedFaults.every((kind) =>
@@ -358,6 +357,8 @@ class SeedRun {
     if (this.#plan.raiseAtMs === undefined) return {}
     return {
       'directories refused': this.#cluster.machines.reduce((sum, one) => sum + one.formatRefusals, 0),
+      // This is no floor, because faults may keep the level from rising until the load has ended.
+      'long keys logged': this.#invariants.levels.longKeySyncs,
       'upgrades finalized': Number(isFinalized(this.#cluster)),
     }
   }
@@ -373,17 +374,6 @@ class SeedRun {
     return this.#plan.largeProgramShare === undefined
       ? []
       : checkLargeProgramFloor(this.#duringPartialApply('turns'))
-  }
-
-  #checkUpgradeFloor(): Violation[] {
-    if (this.#plan.raiseAtMs === undefined || this.#invariants.levels.longKeySyncs > 0) return []
-    return [
-      {
-        checker: 'floor',
-        message: 'no long key was logged, so the run shows nothing about levels',
-        operations: [],
-      },
-    ]
   }
 
   /** Between regions, a lease can end before its heartbeat is answered, so near caches serve little and need not reach their minimum. */
@@ -427,7 +417,6 @@ class SeedRun {
       ...checkFloor(size, histories.has(combined.name) ? floor : { ...floor, durableWrites: 0 }),
       ...this.#checkNearFloor(),
       ...this.#checkLargeProgramFloor(),
-      ...this.#checkUpgradeFloor(),
     ]
   }
 }

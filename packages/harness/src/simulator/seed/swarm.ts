@@ -7,7 +7,7 @@
 // `--plans` adds spare nodes, and operators who drain and remove nodes, change copies and labels, and order moves. The seed's other draws
 // stay the same. After healing, the planner has 40 s, plus 2 s per shard, to finish and stay idle for 3 s. With `--slot-moves`, every slot
 // must end where the last operator wanted it.
-import { LEVEL, pinnedDatabaseOf, VALUE_FILES_LEVEL } from '@quorate/protocol'
+import { BASE_LEVEL, LEVEL, pinnedDatabaseOf, VALUE_FILES_LEVEL } from '@quorate/protocol'
 import { swarmFaults } from '../../shared/nemesis/faults.ts'
 import { combined } from '../../shared/workload/combined.ts'
 import { fills } from '../../shared/workload/fills.ts'
@@ -137,7 +137,8 @@ export function planRun(seed: number, overrides: RunOverrides = {}): RunPlan {
   const recorded = withRecordedChanges(aged, overrides)
   if (overrides.upgrade !== true) return recorded
   const share = new SeededRandom(seed, 'upgrade').between(...RAISE_AT_SHARE)
-  return { ...recorded, raiseAtMs: Math.round(share * aged.durationMs) }
+  const settings = { ...recorded.settings, initialLevel: BASE_LEVEL, levelMin: BASE_LEVEL }
+  return { ...recorded, settings, raiseAtMs: Math.round(share * aged.durationMs) }
 }
 
 /** Picks a run's workloads. Each has its own random stream, so that adding a workload only changes the seeds that pick it. */

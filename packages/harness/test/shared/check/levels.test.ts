@@ -1,4 +1,4 @@
-import { LEVEL, LEVEL_MIN, peerFrameTypes } from '@quorate/protocol'
+import { LEVEL, BASE_LEVEL, peerFrameTypes } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { LevelChecker, LONG_KEY_SUFFIX } from '../../../src/shared/check/levels.ts'
 
@@ -15,10 +15,10 @@ it.each<[string, (checker: LevelChecker) => void, RegExp | null]>([
   ['a long key in the new format', (one) => one.synced('n1', longKey, 8), null],
   ['a long key in the old format', (one) => one.synced('n1', longKey, 7), /logged a long key/],
   ['a format above the planned level', (one) => one.synced('n1', plan, 9), /no log has a plan/],
-  ['an older release on short keys', (one) => one.opened('n3', LEVEL_MIN, () => [plan], formats), null],
+  ['an older release on short keys', (one) => one.opened('n3', BASE_LEVEL, () => [plan], formats), null],
   [
     'an older release on a long key',
-    (one) => one.opened('n3', LEVEL_MIN, () => [longKey], formats),
+    (one) => one.opened('n3', BASE_LEVEL, () => [longKey], formats),
     /opened/,
   ],
   [
@@ -43,7 +43,7 @@ it.each<[string, (checker: LevelChecker) => void, RegExp | null]>([
 ])('the checker of levels judges %s', (_, act, expected) => {
   const checker = new LevelChecker()
   checker.synced('n1', plan, 7)
-  checker.opened('old', LEVEL_MIN, () => [], formats)
+  checker.opened('old', BASE_LEVEL, () => [], formats)
   act(checker)
   expect(checker.violations.map(({ message }) => message).join()).toMatch(expected ?? /^$/)
 })

@@ -55,10 +55,10 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
       // n2 gets long keys before the plan, so the second rollback finds a directory of the new format.
       schedule: [
         '0.1 rollback node=n2 level=12 power=no for=300',
-        '1 raise-level node=n2 to=13 for=1500',
+        '1 raise-level node=n2 to=15 for=1500',
         '2 rollback node=n2 level=12 power=yes for=500',
       ].join('\n'),
-      counts: ['raise-level', 'directories refused'],
+      counts: ['raise-level', 'long keys logged', 'directories refused'],
     },
     {
       seed: 1,
@@ -164,7 +164,7 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
       large: true,
       counts: ['long strings changed'],
     },
-    // This seed's string has one row. n3 gets splices with several ranges before the plan, so 0.6.0 must refuse its directory.
+    // This seed's string has one row. n3 gets splices with several ranges before the plan, so a release of level 13 must refuse its directory.
     {
       seed: 6,
       workload: 'long-strings',
@@ -172,7 +172,7 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
       shards: 2,
       upgrade: true,
       schedule: [
-        '0.3 raise-level node=n3 to=14 for=1500',
+        '0.3 raise-level node=n3 to=15 for=1500',
         '1.5 rollback node=n3 level=13 power=yes for=300',
       ].join('\n'),
       counts: ['long strings changed', 'raise-level', 'directories refused'],

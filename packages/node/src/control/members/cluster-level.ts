@@ -1,13 +1,16 @@
-// What this node knows of its cluster's level, and the directory format that follows from it (docs/correctness.md, rule 46).
+// What this node knows of its cluster's level, and all that follows from it (docs/correctness.md, rule 46).
 //
-// The plan is not the only source, because the meta group's leader may not reach this node. The directory's format, a member's hello, and
-// replicated data of a level each prove that the cluster has had the level.
+// A node has three levels. Its release *supports* one, the cluster is *known* to have had one, and the format of its directory allows a
+// *stored* one. The stored level follows the known level, and never exceeds the supported level.
+//
+// The plan is not the only source of the known level, because the meta group's leader may not reach this node. The directory's format, a
+// member's hello, and replicated data of a level each prove that the cluster has had the level.
 import assert from 'node:assert/strict'
 import { levelOfPlan, type PlanRecord } from '@quorate/cluster'
 import {
+  BASE_LEVEL,
   clusterLevelFromFeatures,
   directoryFormatOf,
-  LEVEL_MIN,
   levelsOfFormat,
   type PeerFrame,
   type PeerHello,
@@ -15,10 +18,11 @@ import {
 import { asError } from '@quorate/runtime'
 import type { Storage } from '@quorate/storage'
 import type { NodeContext } from '../../base/context.ts'
+import type { Rejection } from '../../base/overloads.ts'
 import { FRAME_LEVEL_MAX, levelOfFrame } from './frame-level.ts'
 
 export interface ClusterLevelDeps extends Pick<NodeContext, 'halt'> {
-  readonly settings: Pick<NodeContext['settings'], 'supportedLevel'>
+  readonly settings: Pick<NodeContext['settings'], 'supportedLevel' | 'levelMin'>
   readonly storage: Pick<Storage, 'identity' | 'raiseFormat'>
 }
 
@@ -31,12 +35,12 @@ export class ClusterLevel {
   #known: number
   /** The highest level that the durable format of the directory allows. Invariant: it never decreases. */
   #stored: number
-  #planned = 0
 
   constructor(deps: ClusterLevelDeps) {
     this.#deps = deps
     const [proved, allowed] = levelsOfFormat(deps.storage.identity.format)
-    this.#known = proved > LEVEL_MIN ? proved : 0
+    // The low formats prove nothing, because a new directory begins with one of them.
+    this.#known = proved > BASE_LEVEL ? proved : 0
     this.#stored = allowed
     this.checksFrames = allowed < Math.min(deps.settings.supportedLevel, FRAME_LEVEL_MAX)
   }
@@ -50,9 +54,9 @@ export class ClusterLevel {
     return this.#known
   }
 
-  /** The lowest level that a peer must support. A peer below it would skip log entries that the other nodes apply. */
+  /** The level that the cluster has, or is about to get. A peer below it would skip log entries that the other nodes apply. */
   get needed(): number {
-    return Math.max(LEVEL_MIN, this.#known)
+    return Math.max(this.#deps.settings.levelMin, this.#known)
   }
 
   /** Why this node must apply nothing, or null if its release supports the cluster's level. */
@@ -62,11 +66,16 @@ export class ClusterLevel {
     return `the cluster has level ${this.#known}, but this release supports only ${supportedLevel}: upgrade this node`
   }
 
-  /** Returns true if this node may propose what needs the level: a plan with the level has committed, and the directory has its format. */
-  readonly has = (level: number): boolean => level <= this.#planned && level <= this.#stored
+  /** Returns true if this node may propose what needs the level. A format rises only after a plan with its level has committed. */
+  readonly has = (level: number): boolean => level <= this.#stored
+
+  /** Returns null if a write that needs the level may enter a log. Otherwise returns its refusal, which is final unless the level is due. */
+  readonly require = (level: number): Rejection | null => {
+    if (this.has(level)) return null
+    return level <= this.needed ? 'not_ready' : 'MIXED_VERSIONS'
+  }
 
   planChanged(record: PlanRecord): void {
-    this.#planned = record.plan.level
     this.#learn(levelOfPlan(record))
   }
 

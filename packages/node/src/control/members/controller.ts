@@ -9,7 +9,7 @@ import {
   planForSuccessor,
   sharedMachines,
 } from '@quorate/cluster'
-import { type GroupId, FIRST_LEVEL, LEVEL_MIN, type MapNode, serializePlan } from '@quorate/protocol'
+import { type GroupId, FIRST_LEVEL, type MapNode, serializePlan } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import type { Replica } from '../../replication/group/replica.ts'
 import type { ReplicaBehaviour } from '../../replication/group/replica-deps.ts'
@@ -73,8 +73,6 @@ export class MetaController implements ReplicaBehaviour {
   /** Queues a group leader's report on its pending membership change or slot move. The sender repeats reports that get lost. */
   report(report: MetaReport): void {
     if (!this.#replica.isLeader) return
-    // The sender repeats this report until the level is raised, so nothing is lost.
-    if (report.type === 'shardRecovered' && this.#state.plan.plan.level < LEVEL_MIN) return
     if (this.#reports.length >= WAITING_MAX || this.#reports.some((one) => isSame(one, report))) return
     this.#reports.push(report)
     this.#deps.turn.at('propose', this.#next)

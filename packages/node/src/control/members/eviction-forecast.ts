@@ -86,7 +86,6 @@ export async function forecastSlots(
     total = merge(total, { ...noEvictions, ...evictionCost(held, excess.bytes) })
     peakBytes += excess.peakBytes
   }
-  // A leader of 0.7.0 or older answers without `content`.
   return withUnknown(
     { ...total, peakBytes },
     shards.filter((shard) => answers.get(shard)?.content === undefined),

@@ -1,6 +1,6 @@
 // Finds the level that the contents of a peer's frame need on disk.
 //
-// A level in each frame would spare this inspection, but leaders of 0.6.0 would not send it. A node inspects nothing once its directory has
+// A level in each frame would spare this inspection, but leaders of the previous release would not send it. A node inspects nothing once its directory has
 // the format of every level that adds to logs, as in a new or finalized cluster.
 import {
   ENTRY_CLASSES_LEVEL,
@@ -16,7 +16,7 @@ import { levelOfRow } from '@quorate/state-machine'
 export const FRAME_LEVEL_MAX: number = ENTRY_CLASSES_LEVEL
 
 /**
- * Returns the highest level of the frame's log entries, snapshot rows or moved entries, or 0 if every supported release reads them. A level
+ * Returns the highest level of the frame's log entries, snapshot rows or moved entries, or 0 if none is above `BASE_LEVEL`. A level
  * up to `allowed` may count as 0 too.
  */
 export function levelOfFrame(frame: PeerFrame, allowed: number): number {

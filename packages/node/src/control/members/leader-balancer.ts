@@ -12,7 +12,7 @@ import {
   type PlannedTransfer,
   type TransferCause,
 } from '@quorate/cluster'
-import { type DirId, META_GROUP, type NodeUtilization, PEER_WORK_REPORTS } from '@quorate/protocol'
+import { type DirId, META_GROUP, type NodeUtilization } from '@quorate/protocol'
 import type { Random } from '@quorate/runtime'
 import type { NodeContext } from '../../base/context.ts'
 import type { Replica } from '../../replication/group/replica.ts'
@@ -133,13 +133,9 @@ export class LeaderBalancer {
     // A drained node transfers away all its leaderships.
     const isDrained = plan.isDrained(self)
     // Withhold the load report while this node is drained or has an apply backlog, so that peers transfer no leaderships to it. A replica
-    // with a backlog would not take over. After a certificate has expired, only the missing report holds back a node of 0.7.0.
+    // with a backlog would not take over. Nor may a node lead after its certificate has expired.
     if (!someAreBehind && !isDrained && !eligibility.hasExpiredCertificate)
-      pairs.broadcastLater((features) => ({
-        type: 'load',
-        leads: led.length,
-        time: (features & PEER_WORK_REPORTS) === 0 ? cpu : time,
-      }))
+      pairs.broadcastLater({ type: 'load', leads: led.length, time })
     if (!due) return
     this.#scheduleCheck(now)
     this.#backoff.setPreference(preferLeaders)

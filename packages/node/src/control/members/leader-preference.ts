@@ -2,28 +2,17 @@
 //
 // As with CockroachDB's lease preferences, no replica moves for a preference. The operator names the nodes, because they know their
 // distance from each other, but not from the applications.
-import { type DirId, hasLabels, type Labels, PREFER_LEADERS_LEVEL, type ShardMap } from '@quorate/protocol'
-import type { LevelRaiser } from './level-raiser.ts'
+import { type DirId, hasLabels, type Labels } from '@quorate/protocol'
 import type { PlanHolder } from './plan-holder.ts'
 
 export interface LeaderPreferenceDeps {
   readonly plan: Pick<PlanHolder, 'record'>
-  readonly map: { readonly map: ShardMap | null }
-  readonly levelRaiser: Pick<LevelRaiser, 'membersBelow'>
 }
 
 /** Returns a test for the preferred nodes, or null if no preference applies. */
-export function preferredNodes({
-  plan,
-  map,
-  levelRaiser,
-}: LeaderPreferenceDeps): ((node: DirId) => boolean) | null {
-  const { preferLeaders, labels, level } = plan.record.plan
-  if (preferLeaders === null || map.map === null) return null
-  // An older node balances without the preference, and would hand back the leaders that return to it. Suspending the
-  // preference beside such a node needs no raise of the level, which would end the way back.
-  if (level < PREFER_LEADERS_LEVEL && levelRaiser.membersBelow(PREFER_LEADERS_LEVEL, map.map).length > 0)
-    return null
+export function preferredNodes({ plan }: LeaderPreferenceDeps): ((node: DirId) => boolean) | null {
+  const { preferLeaders, labels } = plan.record.plan
+  if (preferLeaders === null) return null
   return (node) => hasLabels(labels[node], preferLeaders)
 }
 

@@ -1,26 +1,20 @@
-// Raises the cluster to `LEVEL_MIN` or to the level that a write needs, and decides whether any raise is safe (docs/internals/shards.md, "Mixed versions").
+// Raises the cluster to `LEVEL_MIN`, and decides whether any raise is safe (docs/internals/shards.md, "Mixed versions").
 //
-// A node that finds its cluster below level 12 asks for the raise. Until the raise has committed, the node is not ready. If `recover` brings
-// back an older plan, the meta group's leader restores the level that the cluster has had, because the shards may hold its data.
+// A node that finds its cluster below that level asks for the raise, and is not ready until the raise has committed. A higher level ends the
+// way back to the previous release, so it waits for the operator. If `recover` brings back an older plan, the meta group's leader restores
+// the level that the cluster has had, because the shards may hold its data.
 //
 // A member that was refused as too old blocks the raise, and every other change of the plan, until it returns upgraded or is removed. A
 // member that stays away does not, and is refused if it returns too old.
-//
-// Below level 12, a leader refuses transactions, rate limits, writing programs, locks and watches as `not_ready`, so clients retry them. No
-// slots move, and near caches remember nothing. The one exception is the offline `quorate recover`, which fences the slots of a replica
-// that it has made the only member of its shard.
 import {
   type DirId,
-  LEVEL_MIN,
   limits,
-  LONG_KEYS_LEVEL,
   type MapNode,
   type Operation,
   type OperationAnswer,
   type ShardMap,
 } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
-import type { Rejection } from '../../base/overloads.ts'
 import type { PeerAcceptor } from '../../replication/links/peer-acceptor.ts'
 import type { ClusterLevel } from './cluster-level.ts'
 import type { NodeViews } from './node-views.ts'
@@ -28,9 +22,9 @@ import type { PlanHolder } from './plan-holder.ts'
 
 export interface LevelRaiserDeps extends Pick<NodeContext, 'self' | 'event'> {
   readonly map: { readonly map: ShardMap | null }
-  readonly settings: Pick<NodeContext['settings'], 'supportedLevel'>
+  readonly settings: Pick<NodeContext['settings'], 'supportedLevel' | 'levelMin'>
   readonly plan: Pick<PlanHolder, 'record'>
-  readonly level: Pick<ClusterLevel, 'has' | 'known'>
+  readonly level: Pick<ClusterLevel, 'needed'>
   readonly meta: { readonly leaderState: object | null }
   readonly nodes: Pick<NodeViews, 'isActive'>
   readonly pairs: { readonly acceptor: Pick<PeerAcceptor, 'levelOf'>; reaches(peer: DirId): boolean }
@@ -46,32 +40,19 @@ export class LevelRaiser {
   #ticks = 0
   /** The tick of the next attempt, or Infinity while an attempt is in flight. */
   #dueAt = 0
-  /** The level for the next attempt. A refused write is retried, so a request lasts for only one attempt. */
-  #wanted = LEVEL_MIN
 
   constructor(deps: LevelRaiserDeps) {
     this.#deps = deps
   }
 
-  /** Every node asks, because the meta group's leader may run 0.5.0, which raises the level only on request. */
+  /** Every node asks, because the meta group's leader may run the previous release, which raises the level only on request. */
   tick(): void {
     this.#ticks += 1
     if (this.#ticks < this.#dueAt) return
-    const level = Math.max(this.#wanted, this.#formerLevel)
-    this.#wanted = LEVEL_MIN
+    const { meta, settings } = this.#deps
+    // Any node but the leader may know more than its plan only because the newest plan has not reached it.
+    const level = meta.leaderState === null ? settings.levelMin : this.#deps.level.needed
     if (this.#isDue(level)) void this.#raise(level)
-  }
-
-  /** Returns null if a write that needs `level` may enter a log. Otherwise returns its refusal. A long key raises the level if all members have it. */
-  readonly requireLevel = (level: number): Rejection | null => {
-    if (this.#deps.level.has(level)) return null
-    // A raise ends the way back, so the levels after that of long keys wait for the operator.
-    if (level > LONG_KEYS_LEVEL) return level <= this.#deps.level.known ? 'not_ready' : 'MIXED_VERSIONS'
-    const { map } = this.#deps
-    if (level > LEVEL_MIN && map.map !== null && this.membersBelow(level, map.map).length > 0)
-      return 'MIXED_VERSIONS'
-    this.#wanted = Math.max(this.#wanted, level)
-    return 'not_ready'
   }
 
   /** Returns the names of the members that are known to lack the level. They are connected, or this node has refused them. */
@@ -99,13 +80,7 @@ export class LevelRaiser {
     }
   }
 
-  /** Any other node may know more than its plan only because the newest plan has not reached it. */
-  get #formerLevel(): number {
-    const { meta, level } = this.#deps
-    return meta.leaderState === null ? 0 : level.known
-  }
-
-  /** Checks the members here too, because a leader of 0.5.0 may not reach an older node that this node has refused. */
+  /** Checks the members here too, because the leader may not reach an older node that this node has refused. */
   #isDue(level: number): boolean {
     const { map } = this.#deps
     const { plan, isReadable } = this.#deps.plan.record

@@ -18,7 +18,6 @@ import {
   type OperationAnswer,
   type OperationRefusal,
   type PlanChange,
-  PREFER_LEADERS_LEVEL,
   serializePlan,
 } from '@quorate/protocol'
 import type { Random } from '@quorate/runtime'
@@ -111,7 +110,7 @@ export class OperationExecutor {
     const { map, plan, slots } = state
     const result = changePlan(map, plan.plan, change, slots, settings.shardBytesMin)
     if ('code' in result) return { ok: false, ...result }
-    const blocker = this.#levelBlocker(state, result.plan, change)
+    const blocker = this.#levelBlocker(state, result.plan)
     if (blocker !== null) return blocker
     const currentLimit = plan.plan.maxBytes ?? map.bytesMax
     const { maxBytes = currentLimit } = change
@@ -179,7 +178,7 @@ export class OperationExecutor {
       )
     const result: PlanResult = changePlan(map, plan.plan, change, slots, settings.shardBytesMin)
     if ('code' in result) return { ok: false, ...result }
-    const blocker = this.#levelBlocker(state, result.plan, change)
+    const blocker = this.#levelBlocker(state, result.plan)
     if (blocker !== null) return blocker
     const text = serializePlan(withSessionSecret(result.plan, random))
     return Buffer.byteLength(text) > limits.operationBytes
@@ -187,9 +186,7 @@ export class OperationExecutor {
       : text
   }
 
-  #levelBlocker({ map, plan }: MetaState, next: ClusterPlan, change: PlanChange): OperationAnswer | null {
-    // A preference raises no level, so that nodes can still go back. But it would have no effect beside an older node.
-    const level = Math.max(next.level, change.preferLeaders == null ? 0 : PREFER_LEADERS_LEVEL)
+  #levelBlocker({ map, plan }: MetaState, { level }: ClusterPlan): OperationAnswer | null {
     return level > plan.plan.level ? this.#deps.levelRaiser.blocker(level, map) : null
   }
 

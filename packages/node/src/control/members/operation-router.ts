@@ -27,7 +27,7 @@ import { parseObject } from '../../base/json.ts'
 /** A request between nodes. `who` is for leader discovery: only the group's leader responds to it. */
 type RouterRequest =
   | Operation
-  /** A node of 0.9.0 or older ignores `query`, and answers at once. It would not answer a new kind of request at all. */
+  /** Finds the group's leader, which answers `query` with a report. */
   | { readonly do: 'who'; readonly group: GroupId; readonly query?: unknown }
 
 type RouterAnswer = OperationAnswer & { readonly report?: unknown }

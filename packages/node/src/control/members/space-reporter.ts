@@ -1,7 +1,7 @@
 // Reports this node's disk space and declining replicas to the members of the meta group, any of which may have to plan moves (rule 52).
 //
 // Only a follower knows that it declines entries, so it also counts for how long. A restart begins that count again.
-import { type DirId, limits, META_GROUP, PEER_SPACE_REPORTS, type SpaceReport } from '@quorate/protocol'
+import { type DirId, limits, META_GROUP, type SpaceReport } from '@quorate/protocol'
 import { DiskError } from '@quorate/runtime'
 import type { Storage } from '@quorate/storage'
 import type { NodeContext } from '../../base/context.ts'
@@ -18,7 +18,7 @@ export interface SpaceReporterDeps extends Pick<NodeContext, 'self' | 'boot'> {
   readonly replicas: Pick<Replicas, 'all'>
   readonly followerSpace: Pick<FollowerSpace, 'decliningMs'>
   readonly placement: Pick<Placement, 'nodeReportReceived'>
-  readonly pairs: Pick<PeerTransport, 'send' | 'linkedBoot' | 'acceptor'>
+  readonly pairs: Pick<PeerTransport, 'send' | 'linkedBoot'>
 }
 
 /** While a replica declines entries, and once more afterwards, the node reports every second. */
@@ -47,7 +47,7 @@ export class SpaceReporter {
       report ??= this.#report()
       this.#wasDeclining ||= report.declining.length > 0
       if (node === self) placement.nodeReportReceived(self, report)
-      else if (this.#readsReports(node)) pairs.send(node, report)
+      else pairs.send(node, report)
     }
   }
 
@@ -56,10 +56,6 @@ export class SpaceReporter {
     const isUrgent = this.#wasDeclining || this.#deps.followerSpace.decliningMs.length > 0
     this.#wasDeclining = false
     return isUrgent || this.#ticks % SPACE_REPORT_TICKS === 0
-  }
-
-  #readsReports(node: DirId): boolean {
-    return ((this.#deps.pairs.acceptor.helloOf(node)?.features ?? 0) & PEER_SPACE_REPORTS) !== 0
   }
 
   #report(): SpaceReport {

@@ -1,14 +1,6 @@
 // This node's role in slot moves (docs/internals/shards.md, "Moving slots"). As leader of a target shard, it executes the move. As host of
 // a source shard, it responds to the target's requests.
-import {
-  type DirId,
-  type GroupId,
-  LEVEL_MIN,
-  type PeerFrame,
-  type SlotAnswer,
-  type SlotMove,
-  type SlotRequest,
-} from '@quorate/protocol'
+import type { DirId, GroupId, PeerFrame, SlotAnswer, SlotMove, SlotRequest } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
 import type { NodeContext } from '../../base/context.ts'
 import type { MovingShard } from '../../shard/moving-shard.ts'
@@ -71,9 +63,7 @@ export class SlotMover {
       else this.#begin(move)
     }
     const meta = this.#deps.meta.leaderState
-    // A recovered meta group may be below the level, and must then log nothing about slots until it is raised.
-    const mayQuery = meta !== null && meta.plan.plan.level >= LEVEL_MIN
-    if (this.#reconciliation === null && mayQuery && meta.slots.reconciliation !== null)
+    if (this.#reconciliation === null && meta !== null && meta.slots.reconciliation !== null)
       this.#beginReconciliation()
     this.#reportRecoveries()
   }

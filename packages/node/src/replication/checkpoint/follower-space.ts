@@ -3,7 +3,7 @@
 //
 // The follower begins only at half of its reserve. Disks that fill together reach their reserves at about the same time, and each of them
 // must then get the deletions that free it, or the first to fill would stay full for good. The follower decides, because its heartbeats
-// tell the leader only whether the reserve is reached. That also works under a leader of 0.6.0.
+// tell the leader only whether the reserve is reached.
 //
 // The follower declines only if the group can commit without it. That needs a majority of replicas on other nodes that have space, and that
 // the follower hears from.

@@ -185,7 +185,6 @@ export class PeerHealth {
       : null
   }
 
-  /** Returns false for a node of 0.7.0 or older, which does not say. */
   hasExpiredCertificate(peer: DirId): boolean {
     return this.#members.get(peer)?.hasExpiredCertificate ?? false
   }

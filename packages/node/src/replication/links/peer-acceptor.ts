@@ -9,7 +9,6 @@ import {
   limits,
   type MapNode,
   isIncompatibleHello,
-  PEER_LONG_LOGS,
   type PeerFrame,
   peerFrameTypes,
   type PeerHello,
@@ -18,12 +17,11 @@ import {
   PROTOCOL_VERSION_MIN,
 } from '@quorate/protocol'
 import type { Connection, ConnectionHandlers, Timer } from '@quorate/runtime'
-import type { LogPosition, Storage } from '@quorate/storage'
 import { AuditLog } from '../../access/audit.ts'
 import type { NodeContext } from '../../base/context.ts'
 import type { Journal } from '../../base/journal.ts'
 import { fixed } from '../../base/settings.ts'
-import { UPGRADE_CLUSTER, UPGRADE_FOR_LONG_LOG, UPGRADE_NODE } from '../../base/upgrade-hints.ts'
+import { UPGRADE_CLUSTER, UPGRADE_NODE } from '../../base/upgrade-hints.ts'
 import { type InboundPeer, InboundLink } from './inbound-link.ts'
 import { type KnownPeer, KnownPeers, type KnownPeersDeps, NON_MEMBERS_MAX } from './known-peers.ts'
 import { PeerFault } from '../heartbeat/message-validation.ts'
@@ -51,7 +49,6 @@ export interface AcceptorDeps extends KnownPeersDeps, Pick<NodeContext, 'now' | 
   /** `needed` is the minimum feature level that a peer must support, and `known` the level that the cluster has had. */
   readonly level: { readonly needed: number; readonly known: number }
   readonly journal: Pick<Journal, 'whenSynced'>
-  readonly storage: KnownPeersDeps['storage'] & Pick<Storage, 'recoveredPosition'>
   identity(): LocalIdentity
 }
 
@@ -143,16 +140,6 @@ export class PeerAcceptor {
   supportsLevel(dirId: DirId, boot: number): boolean {
     const known = this.#known.get(dirId)
     return known?.boot === boot && known.level >= this.#deps.level.needed
-  }
-
-  /**
-   * Returns the synced position to report to a peer. A release without long logs gets at most the highest position that it can decode, so
-   * that a rolling upgrade can finish. That peer still recognises every old copy whose hello it can decode. A hello's position is never
-   * capped, because that would hide an old copy.
-   */
-  syncedLogFor(dirId: DirId, synced: LogPosition): LogPosition {
-    if (Number.isSafeInteger(synced) || supportsLongLogs(this.helloOf(dirId)?.features ?? 0)) return synced
-    return Number.MAX_SAFE_INTEGER
   }
 
   /** Called when the cluster's required feature level changes. Disconnects callers that do not support it. */
@@ -264,20 +251,14 @@ export class PeerAcceptor {
   }
 
   #isTooOld({ features }: PeerHello): boolean {
-    return levelFromFeatures(features) < this.#deps.level.needed || this.#cannotDecodeOwnHello(features)
-  }
-
-  /** Such a peer answers this node's hello with `BAD_FRAME`. Refusing the peer in turn puts the real reason into the logs of both. */
-  #cannotDecodeOwnHello(features: number): boolean {
-    return this.#deps.storage.recoveredPosition > Number.MAX_SAFE_INTEGER && !supportsLongLogs(features)
+    return levelFromFeatures(features) < this.#deps.level.needed
   }
 
   /** Remembers the caller's level, and logs the caller only once, because it dials twice a second. */
   #refusalAsTooOld({ dirId, name, features }: PeerHello): [PeerRefusal, string] {
     const { map, level, event } = this.#deps
     // Once the cluster has the level, the older node has missed the raise, and only its own upgrade helps.
-    const levelHint = level.known >= LEVEL_MIN ? UPGRADE_NODE : UPGRADE_CLUSTER
-    const hint = this.#cannotDecodeOwnHello(features) ? UPGRADE_FOR_LONG_LOG : levelHint
+    const hint = level.known >= LEVEL_MIN ? UPGRADE_NODE : UPGRADE_CLUSTER
     if (map.node(dirId) !== null || this.#tooOld.size < NON_MEMBERS_MAX) {
       if (!this.#tooOld.has(dirId)) event({ code: 'peer_too_old', peer: dirId, name, hint })
       this.#tooOld.set(dirId, levelFromFeatures(features))
@@ -352,8 +333,6 @@ export class PeerAcceptor {
     })
   }
 }
-
-const supportsLongLogs = (features: number): boolean => (features & PEER_LONG_LOGS) !== 0
 
 function tryDecode(bytes: Uint8Array): PeerFrame | null {
   try {

@@ -1,14 +1,13 @@
 // Manages this node's outbound links, inbound connections and heartbeats for all of its peers.
-import {
-  type DirId,
-  type MapNode,
-  type LeaderEligibility,
-  type HeartbeatAnswer,
-  type PairHeartbeat,
-  type PeerFrame,
-  type PeerRefusal,
-  type ReadRoundAnswer,
-  PEER_CERTIFICATE_EXPIRY,
+import type {
+  DirId,
+  MapNode,
+  LeaderEligibility,
+  HeartbeatAnswer,
+  PairHeartbeat,
+  PeerFrame,
+  PeerRefusal,
+  ReadRoundAnswer,
 } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import type { Tickable } from '../heartbeat/replica-ticks.ts'
@@ -167,13 +166,9 @@ export class PeerTransport {
     for (const peer of this.#peers.values()) peer.link.send(frame)
   }
 
-  /**
-   * Broadcasts a non-urgent frame, in the form that each peer's features allow. If the nodes are idle, the frame waits for the next
-   * outgoing frame, to avoid waking them.
-   */
-  broadcastLater(frameFor: (features: number) => PeerFrame): void {
-    for (const [node, { link }] of this.#peers) {
-      const frame = frameFor(this.acceptor.helloOf(node)?.features ?? 0)
+  /** Broadcasts a non-urgent frame. If the nodes are idle, the frame waits for the next outgoing frame, to avoid waking them. */
+  broadcastLater(frame: PeerFrame): void {
+    for (const { link } of this.#peers.values()) {
       if (this.#idleSchedule.isAnnounced) link.sendLater(frame)
       else link.send(frame)
     }
@@ -216,7 +211,7 @@ export class PeerTransport {
       const fields = {
         answers,
         answersBoot,
-        syncedLog: this.acceptor.syncedLogFor(dirId, journal.syncedPosition),
+        syncedLog: journal.syncedPosition,
         wallMs: clock.wallMs(),
         confirmedAge,
         allowsDelayedAck: isLocalIdle && peer.hasSentHeartbeat,
@@ -292,12 +287,11 @@ export class PeerTransport {
     const known = this.#peers.get(dirId)
     if (known === undefined) return
     known.hasSentHeartbeat = true
-    const tellsExpiry =
-      eligibility.hasExpiredCertificate && (caller.hello.features & PEER_CERTIFICATE_EXPIRY) !== 0
-    known.deferredAnswer = !tellsExpiry && canPiggyback(heartbeat, answer) ? answer : null
+    const { hasExpiredCertificate } = eligibility
+    known.deferredAnswer = !hasExpiredCertificate && canPiggyback(heartbeat, answer) ? answer : null
     known.isIdle = heartbeat.allowsDelayedAck
     if (known.deferredAnswer === null)
-      known.link.send(tellsExpiry ? { ...answer, hasExpiredCertificate: true } : answer)
+      known.link.send(hasExpiredCertificate ? { ...answer, hasExpiredCertificate } : answer)
     else if (heartbeat.idle && this.#idleSchedule.isNearlyDue) this.sendHeartbeats()
   }
 

@@ -33,7 +33,6 @@ import {
   type OperationAnswer,
   retained,
   decodeBundle,
-  LEVEL_MIN,
   slotOf,
   type NearGrant,
 } from '@quorate/protocol'
@@ -662,7 +661,6 @@ export class ClientConnection {
       open: (code) => end.reply({ type: 'open', requestId, code, leader: service.leaderHint(group) }),
     }
     if (attempt === null) return shard.runLargeProgram(program, null, requester)
-    if (!service.hasLevel(LEVEL_MIN)) return refused('not_ready')
     if (isTooFarAhead(attempt.notAfter, leaderTime))
       return end.reply({ type: 'refused', requestId, code: 'LATE', leader: null, leaderTime })
     if (!this.#sessions.mayUse(attempt.session, caller)) return refused('SESSION_EXPIRED')

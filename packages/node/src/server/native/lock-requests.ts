@@ -3,7 +3,6 @@ import {
   describeOverload,
   type GroupId,
   isOverloadReason,
-  LEVEL_MIN,
   limits,
   type LockAnswer,
   type LockRequest,
@@ -102,7 +101,6 @@ export class LockRequests {
     if (isLongKey(request.key))
       reply.fail('KEY_INVALID', `the name of a lock must be at most ${limits.shortKeyBytes} bytes`)
     else if (typeof table === 'string') reply.refuse(table)
-    else if (request.type === 'acquire' && !this.#deps.service.hasLevel(LEVEL_MIN)) reply.refuse('not_ready')
     else table.handle(request, reply)
   }
 

@@ -1,5 +1,5 @@
 // Handles the near cache requests of one client, other than reads: renewals, invalidation confirmations and releases.
-import { LEVEL_MIN, type NearFrame } from '@quorate/protocol'
+import type { NearFrame } from '@quorate/protocol'
 import type { NearCaller } from '../../shard/near/invalidation-barrier.ts'
 import type { Holder } from '../../shard/near/holder.ts'
 import { NearClient, type NearConnection } from '../../shard/near/near-client.ts'
@@ -10,7 +10,7 @@ import { timeOf } from './read-request.ts'
 const lease = { consistency: 'lease' } as const
 
 export interface NearRequestsDeps {
-  readonly service: Pick<Service, 'shard' | 'hasLevel'>
+  readonly service: Pick<Service, 'shard'>
   readonly nearClients: NearClients
 }
 
@@ -23,12 +23,8 @@ export class NearRequests {
     this.#deps = deps
   }
 
-  /** Tracks no keys until the level keeps older nodes out, because an older leader would not wait for near caches. */
   caller(wantsTracking: boolean): NearCaller {
-    return {
-      client: this.client,
-      wantsTracking: wantsTracking && this.#deps.service.hasLevel(LEVEL_MIN),
-    }
+    return { client: this.client, wantsTracking }
   }
 
   /** Returns false for a frame that no correct client sends. */

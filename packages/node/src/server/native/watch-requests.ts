@@ -2,7 +2,6 @@
 import {
   type GroupId,
   isOverloadReason,
-  LEVEL_MIN,
   limits,
   watchBatchFrame,
   type WatchFilter,
@@ -25,7 +24,7 @@ const STREAM_CREDIT_BYTES = 4_194_304
 const UNREAD_BYTES = 8_388_608
 
 export interface WatchRequestsDeps {
-  readonly service: Pick<Service, 'shard' | 'isMapped' | 'leaderHint' | 'hasLevel'>
+  readonly service: Pick<Service, 'shard' | 'isMapped' | 'leaderHint'>
   readonly audit: Pick<AuditLog, 'logRefusal'>
   readonly overloads: OverloadCounts
   readonly watches: Pick<Watches, 'counts' | 'trackConnection'>
@@ -100,7 +99,6 @@ export class WatchRequests {
     if (!this.#allows(caller, request.filter)) return refuse('NOT_ALLOWED')
     const shard = service.shard(group)
     if (shard === null) return refuse(service.isMapped(group) ? 'NOT_LEADER' : 'WRONG_SHARD')
-    if (shard.isLeader && !service.hasLevel(LEVEL_MIN)) return refuse('not_ready')
     if (watches.counts.streams >= limits.watchStreams) return refuse('full')
     const stream = new ServerWatchStream(request, shard, this)
     this.#streams.set(stream.id, stream)

@@ -18,7 +18,6 @@ import {
   type SectionHeader,
   slotOf,
   validateSection,
-  LEVEL_MIN,
 } from '@quorate/protocol'
 import type { Timer, Timers } from '@quorate/runtime'
 import { keyName, type LockChange, keyFromName, type ShardState } from '@quorate/state-machine'
@@ -53,7 +52,7 @@ export interface LockedShard {
 }
 
 export interface LockTableDeps {
-  readonly host: Pick<ReplicaHost, 'timers' | 'turn' | 'now' | 'hasLevel'>
+  readonly host: Pick<ReplicaHost, 'timers' | 'turn' | 'now'>
   readonly shard: LockedShard
   /** Names of the keys that are locks, as far as the replica knows. */
   readonly names: Set<string>
@@ -212,8 +211,7 @@ export class LockTable implements ArbiterTable {
   }
 
   propose(section: Omit<LockSection, 'kind' | 'group'>, requester: Requester): void {
-    const { host, shard } = this.#deps
-    if (!host.hasLevel(LEVEL_MIN)) return requester.refused('not_ready')
+    const { shard } = this.#deps
     const bytes = encodeSection({ kind: 'lock', group: shard.replica.group, ...section })
     shard.write(bytes, validateSection(bytes, { origin: 'log' }), requester)
   }

@@ -2,7 +2,6 @@
 //
 // Every replica notes the keys of locks as it applies them, including locks that a move or a restore writes. A replica that started from
 // a checkpoint or a snapshot learns of the older locks from the loader.
-import { LEVEL_MIN } from '@quorate/protocol'
 import { keyName, type ShardState } from '@quorate/state-machine'
 import type { LockFigures } from '../../status.ts'
 import { LockTable, type LockTableDeps } from './lock-table.ts'
@@ -56,7 +55,7 @@ export class ShardLocks {
     const found = this.#currentState().takeLoadedLocks().map(keyName)
     for (const name of found) this.#deps.names.add(name)
     this.#table?.adopt(found)
-    this.startExpiry()
+    this.#startExpiry()
   }
 
   /** Called after each log entry is applied. */
@@ -78,13 +77,13 @@ export class ShardLocks {
     }
     if (isLeader && state.appliedTerm === raft.currentTerm && !this.#isStopped)
       this.#leadership ??= { term: raft.currentTerm, since: host.now() }
-    this.startExpiry()
+    this.#startExpiry()
   }
 
-  /** Starts the expiry timers of all locks, if this replica leads. Also called when the plan changes. */
-  startExpiry(): void {
-    const { host, names } = this.#deps
-    if (this.#leadership !== null && this.#table === null && names.size > 0 && host.hasLevel(LEVEL_MIN))
+  /** Starts the expiry timers of all locks, if this replica leads. */
+  #startExpiry(): void {
+    const { names } = this.#deps
+    if (this.#leadership !== null && this.#table === null && names.size > 0)
       this.#table = new LockTable(this.#deps, this.#leadership.since)
   }
 

@@ -134,7 +134,7 @@ export class ShardPrograms {
       releaseWorker = large.acquire(() => {
         this.#waitingLarge.delete(program)
         if (isAbandoned(request.waiter)) program.refuse('read_deadline')
-        // A port up to 0.8.0 sends no remaining time, but has given up by now.
+        // A client that has sent no remaining time has given up by now too.
         else if (host.now() > deadline) program.refuse('not_ready')
         else this.#queue.addLarge(program)
       })

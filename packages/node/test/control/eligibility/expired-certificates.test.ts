@@ -1,10 +1,8 @@
 // A node whose certificate has expired keeps its links and its replicas, but leads only if no other node can.
 import assert from 'node:assert/strict'
-import { PEER_CERTIFICATE_EXPIRY } from '@quorate/protocol'
-import { expect, it, onTestFinished, vi } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import type { NodeCertificate } from '../../../src/lifecycle/certificate-monitor.ts'
 import { NodeDeps } from '../../../src/lifecycle/node-deps.ts'
-import { PeerHandshake } from '../../../src/replication/links/handshake.ts'
 import { TestCertificate } from '../../support/certificate.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import type { Machine } from '../../support/machine.ts'
@@ -103,21 +101,4 @@ it('an expired leader asks the next voter if the first refuses, and serves betwe
   await cluster.run(7_000)
   expect(cluster.leader()?.name).toBe(leader.name)
   await cluster.until('the other voter leads', () => cluster.leader() === third, 4_000)
-})
-
-it('nodes of 0.7.0 are not told of the expiry, and return no leader either', async () => {
-  const hello: PeerHandshake['hello'] = Reflect.get(PeerHandshake.prototype, 'hello')
-  const spy = vi.spyOn(PeerHandshake.prototype, 'hello').mockImplementation(function (
-    this: PeerHandshake,
-    to,
-  ) {
-    const own = hello.call(this, to)
-    return { ...own, features: own.features & ~PEER_CERTIFICATE_EXPIRY }
-  })
-  onTestFinished(() => spy.mockRestore())
-  const { cluster, leader, second, depsOf, certificateOf } = await certified()
-  certificateOf(leader).daysLeft = -1
-  await handsOver(cluster, leader)
-  expect(await termsWithin(cluster, 3_000)).toBe(0)
-  expect(depsOf(second).peerHealth.hasExpiredCertificate(depsOf(leader).self)).toBe(false)
 })

@@ -4,8 +4,8 @@ import {
   encodeSection,
   ENTRY_CLASSES_LEVEL,
   LEVEL,
+  BASE_LEVEL,
   LEVEL_MIN,
-  LONG_KEYS_LEVEL,
   META_GROUP,
   peerFeatures,
   peerFrameTypes,
@@ -23,15 +23,15 @@ vi.setConfig({ testTimeout: 60_000 })
 
 const LONG = '{k}'.padEnd(2_000, 'k')
 
-/** A cluster that was upgraded from 0.5.0, and still has its level. */
+/** A cluster that keeps level 12 until it is raised. */
 class World extends TestCluster {
   /** The machines that have stored the long key in a directory of the old format. */
   readonly tooEarly = new Set<string>()
 
   static async formed(): Promise<World> {
-    const world = new World({ settings: { initialLevel: LEVEL_MIN } })
+    const world = new World({ settings: { initialLevel: BASE_LEVEL, levelMin: BASE_LEVEL } })
     await world.formed()
-    await world.until('the format is that of 0.5.0', () =>
+    await world.until('the format is that of the level', () =>
       world.machines.every((one) => formatOf(one) === '7'),
     )
     for (const machine of world.machines) {
@@ -56,12 +56,18 @@ class World extends TestCluster {
     this.hub.partition((from, to) => (from === one && to === other) || (from === other && to === one))
   }
 
-  /** Writes the key at the first shard's leader, and repeats the write while the level is being raised. */
+  /** Asks for the raise, which waits while a member's level is unknown. */
+  async raise(): Promise<void> {
+    void (await this.served(META_GROUP)).node?.operate({ do: 'change', change: { level: LEVEL_MIN } })
+  }
+
+  /** Writes the key at the first shard's leader. For the long key, raises the level and repeats the write until it is allowed. */
   async write(key: string, value = 'new'): Promise<void> {
     const client = await this.client((await this.served()).name)
     await this.wait(client.open())
     for (let left = 100; codeOf(await this.wait(client.set(key, value))) !== 'answers'; left -= 1) {
       expect(left).toBeGreaterThan(0)
+      if (key === LONG) await this.raise()
       await this.run(50)
     }
   }
@@ -79,7 +85,7 @@ const plannedLevelOf = (machine: Machine): number | undefined => machine.status(
 const hasLongRow = ({ states }: Machine): boolean =>
   states.rows(STATE).some(([key]) => Buffer.from(key).includes(LONG))
 
-/** Makes all hellos those of 0.6.0, which do not show the cluster's level. */
+/** Removes the cluster's level from all hellos, as in the links that were opened before a raise. */
 function hideLevelInHellos(): void {
   const hello: PeerHandshake['hello'] = Reflect.get(PeerHandshake.prototype, 'hello')
   const spy = vi.spyOn(PeerHandshake.prototype, 'hello').mockImplementation(function (
@@ -106,7 +112,7 @@ describe("a node that the meta group's leader cannot reach", () => {
     world.cut('n1', 'n3')
     await world.write(LONG)
     await world.converged()
-    expect([plannedLevelOf(n3), formatOf(n3), [...world.tooEarly]]).toEqual([LEVEL_MIN, '8', []])
+    expect([plannedLevelOf(n3), formatOf(n3), [...world.tooEarly]]).toEqual([BASE_LEVEL, '8', []])
   })
 
   it('raises its format before it stores a snapshot of the new level', async () => {
@@ -120,7 +126,7 @@ describe("a node that the meta group's leader cannot reach", () => {
     world.cut('n1', 'n3')
     n3.start()
     await world.until('n3 has the row', () => hasLongRow(n3))
-    expect([plannedLevelOf(n3), formatOf(n3)]).toEqual([LEVEL_MIN, '8'])
+    expect([plannedLevelOf(n3), formatOf(n3)]).toEqual([BASE_LEVEL, '8'])
     await world.converged()
     expect(n3.saw('snapshot_installed')).toHaveLength(1)
   })
@@ -133,9 +139,9 @@ describe("a node that the meta group's leader cannot reach", () => {
     world.machine('n1').crash({ powerLoss: false })
     world.machine('n2').crash({ powerLoss: false })
     await world.restart('n3', LEVEL)
-    await world.restart('n2', LEVEL_MIN)
+    await world.restart('n2', BASE_LEVEL)
     await world.until('n3 refuses n2', () => n3.saw('peer_too_old').length > 0)
-    expect(plannedLevelOf(n3)).toBe(LEVEL_MIN)
+    expect(plannedLevelOf(n3)).toBe(BASE_LEVEL)
   })
 
   it('raises the level again if a recovery continues with its older plan', async () => {
@@ -143,10 +149,10 @@ describe("a node that the meta group's leader cannot reach", () => {
     world.cut('n1', 'n3')
     await world.write(LONG)
     await world.converged()
-    expect(plannedLevelOf(n3)).toBe(LEVEL_MIN)
+    expect(plannedLevelOf(n3)).toBe(BASE_LEVEL)
     for (const machine of world.machines) machine.crash({ powerLoss: false })
     await recoverAll(world, world.machines.slice(0, 2))
-    await world.until('the plan has the level of the data', () => plannedLevelOf(n3) === LONG_KEYS_LEVEL)
+    await world.until('the plan has the level of the data', () => plannedLevelOf(n3) === LEVEL_MIN)
   })
 })
 
@@ -156,8 +162,8 @@ it("a leader logs nothing of the new level before its own directory's format is 
   const client = await world.client(leader.name)
   await world.wait(client.open())
   leader.disk.syncLatencyMs = [40, 40]
-  await world.wait(client.set(LONG, 'new'))
-  await world.until('the leader has the plan', () => plannedLevelOf(leader) === LONG_KEYS_LEVEL)
+  await world.raise()
+  await world.until('the leader has the plan', () => plannedLevelOf(leader) === LEVEL_MIN)
   expect([codeOf(await world.wait(client.set(LONG, 'new'))), formatOf(leader)]).toEqual([
     'refused OVERLOADED',
     '7',
@@ -181,7 +187,7 @@ it('a node that returns too old applies nothing, keeps its data, and continues a
     if (to === 'n3') received.add(bytes[0])
     return [0.2]
   })
-  await world.restart('n3', LEVEL_MIN)
+  await world.restart('n3', BASE_LEVEL)
   await world.until('n3 has stopped', () => n3.shard(1)?.state === 'stopped')
   await world.run(2_000)
   expect(n3.shard(1)).toMatchObject({ lastIndex, reason: expect.stringContaining('upgrade this node') })
@@ -206,20 +212,20 @@ it("a member's hello stops an older node that never gets the plan", async () => 
   world.machine('n3').crash({ powerLoss: false })
   await world.write(LONG)
   world.cut('n1', 'n3')
-  const n3 = await world.restart('n3', LEVEL_MIN)
+  const n3 = await world.restart('n3', BASE_LEVEL)
   await world.until('n3 has stopped', () => n3.shard(1)?.state === 'stopped')
-  expect(plannedLevelOf(n3)).toBe(LEVEL_MIN)
+  expect(plannedLevelOf(n3)).toBe(BASE_LEVEL)
 })
 
 it('an older node whose stored plan has a higher level applies nothing, even without peers', async () => {
   const world = await World.formed()
   world.machine('n3').crash({ powerLoss: false })
   await world.write(LONG)
-  const n3 = await world.restart('n3', LEVEL_MIN)
-  await world.until('n3 has the plan', () => plannedLevelOf(n3) === LONG_KEYS_LEVEL)
+  const n3 = await world.restart('n3', BASE_LEVEL)
+  await world.until('n3 has the plan', () => plannedLevelOf(n3) === LEVEL_MIN)
   await world.run(500)
   world.isolate('n3')
-  await world.restart('n3', LEVEL_MIN)
+  await world.restart('n3', BASE_LEVEL)
   expect(n3.status()?.shards.map(({ state }) => state)).toEqual(['stopped', 'stopped'])
 })
 
@@ -230,7 +236,10 @@ describe('the level that a node knows', () => {
       identity: { format },
       raiseFormat: async (to: number) => void raised.push(to),
     }
-    return { level: new ClusterLevel({ settings: { supportedLevel: LEVEL }, storage }), raised }
+    return {
+      level: new ClusterLevel({ settings: { supportedLevel: LEVEL, levelMin: LEVEL_MIN }, storage }),
+      raised,
+    }
   }
 
   it('is read from a plan that is otherwise unreadable', () => {

@@ -1,9 +1,6 @@
 // Whole nodes replace a replica whose disk is full, or leave it where it is (rules 9 and 52).
-import { PEER_SPACE_REPORTS } from '@quorate/protocol'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { SpaceReporter } from '../../../src/control/members/space-reporter.ts'
-import { PeerHandshake } from '../../../src/replication/links/handshake.ts'
-import { PeerTransport } from '../../../src/replication/links/peer-transport.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import type { Machine } from '../../support/machine.ts'
 import { assign, hosts, namesOf, sendRequest, settled } from '../../support/members.ts'
@@ -66,28 +63,19 @@ it('if all disks are full, no replica declines entries or moves', async () => {
   expect(namesOf(hosts(cluster, 1).filter((one) => one.shard(1)?.declining !== true))).toEqual(before)
 })
 
-it('a node of release 0.7.0 is sent no space report, and replaces no declining replica', async () => {
-  const hello = Reflect.get(PeerHandshake.prototype, 'hello')
+it('a node that has sent no space report replaces no declining replica', async () => {
   const tick = Reflect.get(SpaceReporter.prototype, 'tick')
-  const { cluster, full, other, view } = await start(3)
+  const { cluster, full, view } = await start(3)
   const ticks = vi.spyOn(SpaceReporter.prototype, 'tick')
   onTestFinished(() => void vi.restoreAllMocks())
   await cluster.until('each node has ticked', () => new Set(ticks.mock.contexts).size === 3)
-  const upgraded = new Set(ticks.mock.contexts)
+  const reporting = new Set(ticks.mock.contexts)
   ticks.mockImplementation(function (this: SpaceReporter) {
-    if (upgraded.has(this)) tick.call(this)
+    if (reporting.has(this)) tick.call(this)
   })
-  vi.spyOn(PeerHandshake.prototype, 'hello').mockImplementation(function (this: PeerHandshake, to) {
-    const own = hello.call(this, to)
-    return ['n4', 'n5'].includes(own.name) ? { ...own, features: own.features & ~PEER_SPACE_REPORTS } : own
-  })
-  const send = vi.spyOn(PeerTransport.prototype, 'send')
-  const older = [cluster.join('n4'), cluster.join('n5')]
+  for (const name of ['n4', 'n5']) cluster.join(name)
   await settled(cluster, 0, namesOf(cluster.machines))
   fill(full)
   await cluster.run(PLANNED_MS)
   expect(await view()).toMatchObject({ underWay: [], waits: expect.stringContaining('a node with space') })
-  const informed = send.mock.calls.flatMap(([to, { type }]) => (type === 'space' ? to : []))
-  expect(informed).toContain(other.status()?.dirId)
-  for (const machine of older) expect(informed).not.toContain(machine.status()?.dirId)
 })

@@ -129,11 +129,6 @@ it('one hot shard stays, and other shards leave its node', () => {
   expect(movesDuring(world, 400_000)).toBe(0)
 })
 
-it('beside a node of 0.7.0, shards are counted as that node counts them', () => {
-  const world = started(closedLoop(3, ONE_HOT.toReversed(), 0.1), { oldNode: 2 })
-  expect(movesDuring(world, 120_000)).toBe(5)
-})
-
 it('a node that is busy with other work receives no leader', () => {
   const load = steadyLoad(3, 2)
   const world = started((leaders) => ({ ...load(leaders, 0), busy: [2, 2, 0.5] }))

@@ -1,5 +1,5 @@
 // Leaders return to the nodes that the plan prefers, stay there, and go elsewhere while those nodes cannot lead.
-import { type OperationAnswer, type PlanChange, PREFER_LEADERS_LEVEL } from '@quorate/protocol'
+import type { OperationAnswer, PlanChange } from '@quorate/protocol'
 import { expect, it, vi } from 'vitest'
 import { TestCluster } from '../../support/cluster.ts'
 import { Writer } from '../../support/writer.ts'
@@ -110,33 +110,3 @@ it.each(['n1', 'n2'])(
     expect((await cluster.served()).name).toBe(name)
   },
 )
-
-it('an older node blocks a new preference and suspends an existing one, which raises no level', async () => {
-  const older = {
-    allowAdmin: true,
-    settings: { ...new TestCluster({ settings }).options.settings, supportedLevel: PREFER_LEADERS_LEVEL - 1 },
-  }
-  const cluster = new TestCluster({ settings })
-  const restart = async (name: string, options: object): Promise<void> => {
-    cluster.machine(name).crash({ powerLoss: false })
-    cluster.machine(name).start(options)
-    await cluster.until(`${name} follows`, () => cluster.machine(name).shard(1)?.leader != null)
-  }
-  await cluster.formed(older)
-  for (const name of ['n1', 'n3']) await restart(name, { allowAdmin: true })
-  expect(await change(cluster, inZoneA('n3'))).toMatchObject({ code: 'MIXED_VERSIONS' })
-  await restart('n2', { allowAdmin: true })
-  expect(await change(cluster, inZoneA('n3'))).toMatchObject({ ok: true })
-  await ledBy(cluster, 'n3')
-
-  await restart('n2', older)
-  // A node that leads again before its next check takes its own transfer for failed, and pauses for that reason.
-  await cluster.run(200)
-  const client = await cluster.client('n1')
-  await cluster.wait(client.operate({ do: 'transfer', group: 1, to: 'n1' }))
-  await ledBy(cluster, 'n1')
-  await cluster.run(3_000)
-  expect(leaders(cluster)).toEqual(['n1'])
-  await restart('n2', { allowAdmin: true })
-  await ledBy(cluster, 'n3')
-})

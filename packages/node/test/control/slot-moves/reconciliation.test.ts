@@ -1,20 +1,10 @@
 // After a recovery without a quorum (docs/internals/shards.md, "Slots after a recovery"). For a long run: RECONCILIATION_RUNS=100000.
-import { noPlan, noSlotRecord } from '@quorate/cluster'
-import {
-  emptyShardMap,
-  type GroupId,
-  limits,
-  type PeerFrame,
-  type Section,
-  type SlotRequest,
-  LEVEL_MIN,
-} from '@quorate/protocol'
-import { createSeededRandom, VirtualTime } from '@quorate/runtime'
+import { type GroupId, limits, type Section, type SlotRequest } from '@quorate/protocol'
+import { createSeededRandom } from '@quorate/runtime'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { answerReconciliation } from '../../../src/control/slot-moves/answer-reconciliation.ts'
 import { decidedSlots, SlotMoveProgress } from '../../../src/control/slot-moves/next-task.ts'
-import { SlotMover } from '../../../src/control/slot-moves/slot-mover.ts'
 import { MovingWorld } from '../../support/moving-world.ts'
 import { RecoveredWorld } from '../../support/recovered-world.ts'
 
@@ -89,51 +79,6 @@ test('a recovered target does not end a move whose source still has rows', async
   await world.time.run(5_000)
   expect(world.moves).toHaveLength(1)
   expect(source.state.slotsIn('gone')).toEqual(moved)
-})
-
-test("a reconciliation begins only when the cluster's level supports its requests", async () => {
-  const time = new VirtualTime()
-  const requested: PeerFrame[] = []
-  const group = {
-    group: 1,
-    replicas: [{ incarnation: 2, node: 'b' }],
-    founders: [],
-    change: null,
-    foundedAt: 5,
-  }
-  const map = { ...emptyShardMap('c'.repeat(32)), groups: [group] }
-  const reconciliation = { number: 9, shards: [{ group: 1, recoveryId: 0 }], slots: [0] }
-  let level = LEVEL_MIN - 1
-  const part = new SlotMover({
-    self: 'a',
-    boot: 1,
-    timers: time.timers,
-    now: () => time.nowMs,
-    slotMoves: { moves: [] },
-    replicas: { get: () => undefined, all: () => [], leaderOf: () => null },
-    map: { hostsOf: () => ['b'] },
-    pairs: { send: (_, frame) => void requested.push(frame) },
-    meta: {
-      get leaderState() {
-        return {
-          map,
-          plan: { ...noPlan, plan: { ...noPlan.plan, level } },
-          slots: { ...noSlotRecord, reconciliation },
-        }
-      },
-      report: () => {},
-    },
-    event: () => {},
-    halt: (error) => expect.fail(error.message),
-  })
-  part.tick()
-  await time.run(1_000)
-  expect(requested).toEqual([])
-  level = LEVEL_MIN
-  part.tick()
-  await time.run(10)
-  expect(requested).toMatchObject([{ type: 'slotRequest', request: { type: 'fence', move: 9 } }])
-  part.close()
 })
 
 test('a recovered shard accepts only a reconciliation that knows of its recovery, and then serves the assigned slots', async () => {

@@ -41,7 +41,10 @@ async function started(settings = {}) {
 }
 
 it('an upgraded cluster writes value files only once its level is raised, and reads its older rows too', async () => {
-  const { cluster, client, write, expectValues } = await started({ initialLevel: VALUE_FILES_LEVEL - 1 })
+  const { cluster, client, write, expectValues } = await started({
+    initialLevel: VALUE_FILES_LEVEL - 1,
+    levelMin: VALUE_FILES_LEVEL - 1,
+  })
   await write(1)
   expect(cluster.machines.flatMap(filesOf)).toEqual([])
   await cluster.wait(client.operate({ do: 'change', change: { level: VALUE_FILES_LEVEL } }))

@@ -50,7 +50,7 @@ function chargeStoreToDisk(machine: Machine, level: number): void {
 /** Starts a cluster that holds the jobs, and then leaves each disk `freeBytes`. */
 async function startFull(freeBytes: number, level = VALUE_FILES_LEVEL, maxBytes = 0): Promise<ProgramWorld> {
   const log = { segmentBytes: 131_072, retainBytes: 131_072, checkpointMsMin: 20, checkpointMsMax: 100 }
-  const settings = { ...log, sessionReplyBytes: 8, initialLevel: level, shardBytesMin: 1 }
+  const settings = { ...log, sessionReplyBytes: 8, initialLevel: level, levelMin: level, shardBytesMin: 1 }
   const world = await ProgramWorld.start({ settings, maxBytes })
   const { cluster } = world
   for (const key of jobs) await world.wait(world.native.set(key, JOB))

@@ -27,11 +27,6 @@ export const BACKOFF_MS_MAX = 100
 export const BACKOFF_ROUNDS_MAX = 3
 /** Scales down the backoff after the first refusal by a shard that is still receiving the slot, which takes about 10 ms. */
 export const ARRIVING_BACKOFF = 0.2
-/**
- * The minimum time for which a node delays a throttled request before refusing it, in ms. This is slightly below the node's actual delay, a
- * quarter of the default `timeout`.
- */
-export const THROTTLED_MS_MIN: number = limits.operationTimeoutMsDefault / 5
 /** How long to wait for a node to accept a connection, in ms. */
 export const WELCOME_TIMEOUT_MS = 1_500
 /**
@@ -50,8 +45,6 @@ export const WINDOW_POLL_MS = 500
 export const UNREAD_MS_MAX = 1_000
 /** After this many ms of silence and a round trip, the client dials the node again, even if all waiting calls have much time left. */
 export const SILENCE_MS_MAX = 3_000
-/** The slowest uplink for which the client allows when a node up to 0.9.0 is silent, which is 100 kB/s. */
-export const UPLOAD_BYTES_PER_MS_MIN = 100
 /** A patient write of up to this size does not keep a blocked connection, because even a slow link sends it again in a moment. */
 export const RESENT_WRITE_BYTES_MAX = 16_384
 /** A running node sends a waiting client a keepalive within 400 ms. After this many ms and a round trip, the keepalive is overdue. */

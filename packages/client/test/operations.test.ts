@@ -221,7 +221,8 @@ test('reads that a node could not answer together are retried in separate reques
   cluster.script = (request) => {
     if (request.type !== 'read') return 'serve'
     received.push(request.keys.length)
-    return request.keys.length > 1 ? { type: 'refused', code: 'OVERLOADED', leader: null } : 'serve'
+    if (request.keys.length === 1) return 'serve'
+    return { type: 'refused', code: 'OVERLOADED', reason: 'read_too_large', leader: null }
   }
   // With this many keys some of the retries leave together again.
   const keys = Array.from({ length: 200 }, (_, index) => `key ${index}`)
@@ -231,33 +232,9 @@ test('reads that a node could not answer together are retried in separate reques
 })
 
 test.each([
-  ['a node has throttled are retried together', false],
-  ['a shard has refused after a long wait are still retried separately', true],
-])('reads that %s', async (_, isFromShard) => {
-  const cluster = await createFakeCluster({ shards: 1 })
-  const { time, runtime } = cluster
-  const cache = await time.until(connect(cluster.addresses, { runtime }))
-  await time.until(cache.get('warm up'))
-  const received: number[] = []
-  cluster.script = (request, node) => {
-    if (request.type !== 'read' || received.push(request.keys.length) > 1) return 'serve'
-    const leader = isFromShard ? node.address : null
-    const reply = { type: 'refused', requestId: request.requestId, code: 'OVERLOADED', leader } as const
-    runtime.timers.after(1_250, () =>
-      cluster.send(node, { type: 'replies', mapEpoch: cluster.map.epoch, replies: [reply] }),
-    )
-    return 'silent'
-  }
-  const keys = Array.from({ length: 1_000 }, (_key, index) => `key ${index}`)
-  expect(await time.until(cache.getMany(keys))).toEqual(new Map())
-  // The retries are spread over the backoff, and those of one moment leave together.
-  expect(received.length > keys.length / 10).toBe(isFromShard)
-  await time.until(cache.close())
-})
-
-test.each([
   ['read_too_large', true],
   ['node_requests', false],
+  ['fair_share', false],
 ] as const)(
   'reads that were refused with the reason %s are retried separately: %s',
   async (reason, isApart) => {

@@ -1,11 +1,5 @@
 // `has` and `clear`, through a client and a real node (docs/guide/client.md, "Clearing a keyspace").
 import { type Cache, connect, type ConnectOptions, type Keyspace, type ReadOptions } from '@quorate/client'
-import {
-  decodeServerFrame,
-  encodeServerFrame,
-  FEATURE_HEADER_READS,
-  FEATURE_KEY_SCANS,
-} from '@quorate/protocol'
 import type { Network } from '@quorate/runtime'
 import { expect, onTestFinished, test } from 'vitest'
 import { startMemoryNode } from '../src/memory-node.ts'
@@ -20,19 +14,14 @@ interface Opened {
   readonly measure: <T>(work: () => Promise<T>) => Promise<{ result: T; bytes: number }>
 }
 
-/** The client does not see the bits `hiddenFeatures`, and so treats the node as an older one. */
-async function open(options: ConnectOptions = {}, hiddenFeatures = 0): Promise<Opened> {
+async function open(options: ConnectOptions = {}): Promise<Opened> {
   const time = new TestTime()
   const { node, clientRuntime } = await startMemoryNode(time)
   let received = 0
   const dial: Network['dial'] = (address, handlers) => {
-    let isWelcomed = false
     const frame = (bytes: Uint8Array): void => {
       received += bytes.length
-      const first = isWelcomed ? null : decodeServerFrame(bytes)
-      isWelcomed = true
-      if (first?.type !== 'welcome') handlers.frame(bytes)
-      else handlers.frame(encodeServerFrame({ ...first, features: first.features & ~hiddenFeatures }))
+      handlers.frame(bytes)
     }
     return clientRuntime.network.dial(address, { ...handlers, frame })
   }
@@ -65,12 +54,11 @@ function startLoad(keys: Keyspace<unknown>, key: string): Promise<() => Promise<
   })
 }
 
-test.each<[string, ConnectOptions, number]>([
-  ['a plain client', {}, 0],
-  ['a client with a near cache', { nearCacheBytes: 2 ** 20, consistency: 'lease' }, 0],
-  ['a node without header reads', {}, FEATURE_HEADER_READS],
-])('has agrees with get for every kind of entry and read: %s', async (_, options, hiddenFeatures) => {
-  const { cache, time } = await open(options, hiddenFeatures)
+test.each<[string, ConnectOptions]>([
+  ['a plain client', {}],
+  ['a client with a near cache', { nearCacheBytes: 2 ** 20, consistency: 'lease' }],
+])('has agrees with get for every kind of entry and read: %s', async (_, options) => {
+  const { cache, time } = await open(options)
   const plain = cache.keyspace('k:')
   const values = { text: 'text', integer: 0, null: null }
   for (const [name, value] of Object.entries(values)) {
@@ -151,21 +139,18 @@ test('has finds a value that the codec cannot decode, and rejects an invalid key
   await expect(json.has('')).rejects.toMatchObject({ code: 'KEY_INVALID' })
 })
 
-test.each([0, FEATURE_KEY_SCANS])(
-  'clear deletes the entries of its keyspace, and no others (hidden features: %i)',
-  async (hidden) => {
-    const { cache } = await open({}, hidden)
-    const keys = cache.keyspace('k:')
-    await keys.setMany(Array.from({ length: 1_100 }, (_, at) => [`key ${at}`, at]))
-    await keys.set(Uint8Array.of(0xff), 'binary')
-    await cache.setMany(['k', 'k:', 'l:'].map((key) => [key, 'outside']))
-    expect(await keys.clear()).toBe(1_101)
-    const left = []
-    for await (const { key } of cache.scan()) left.push(key)
-    expect(left.toSorted()).toEqual(['k', 'k:', 'l:'])
-    expect(() => cache.keyspace('')).toThrow(expect.objectContaining({ code: 'KEY_INVALID' }))
-  },
-)
+test('clear deletes the entries of its keyspace, and no others', async () => {
+  const { cache } = await open()
+  const keys = cache.keyspace('k:')
+  await keys.setMany(Array.from({ length: 1_100 }, (_, at) => [`key ${at}`, at]))
+  await keys.set(Uint8Array.of(0xff), 'binary')
+  await cache.setMany(['k', 'k:', 'l:'].map((key) => [key, 'outside']))
+  expect(await keys.clear()).toBe(1_101)
+  const left = []
+  for await (const { key } of cache.scan()) left.push(key)
+  expect(left.toSorted()).toEqual(['k', 'k:', 'l:'])
+  expect(() => cache.keyspace('')).toThrow(expect.objectContaining({ code: 'KEY_INVALID' }))
+})
 
 test('clear fetches no value', async () => {
   const { cache, measure } = await open()

@@ -29,9 +29,8 @@ const retryablePriorities: ReadonlyMap<ErrorCode, number> = new Map([
   ['TIMEOUT', 0],
   ['CANNOT_CONNECT', 1],
   ['BAD_FRAME', 1],
-  ['PROTOCOL_VERSION', 1],
   ['WRONG_CLUSTER', 1],
-  ['UNKNOWN_COMMAND', 2],
+  ['PROTOCOL_VERSION', 2],
   // A node may accept admin operations only on some addresses, so another address of the same or a different node may work.
   ['NOT_ALLOWED', 3],
   ['OVERLOADED', 4],
@@ -110,9 +109,7 @@ export class AdminRpcClient {
     }
     const bestFailure = failures.reduce(moreInformative, timedOut)
     if (bestFailure.code === 'NOT_ALLOWED') throw errorOf(bestFailure)
-    if (failures.length === 0 || failures.some(({ code }) => code !== 'UNKNOWN_COMMAND')) return bestFailure
-    const message = 'all nodes run an older version that does not support admin requests'
-    throw errorOf({ code: 'UNKNOWN_COMMAND', outcome: 'not-done', message })
+    return bestFailure
   }
 
   /** Sends the request to one node. Retryable failures are returned, and all others are thrown. */

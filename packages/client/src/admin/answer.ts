@@ -7,7 +7,7 @@ import {
   overloadReasons,
   QuorateError,
 } from '@quorate/protocol'
-import { REPLACED_HINT } from '../calls/failures.ts'
+import { PROTOCOL_HINT, REPLACED_HINT } from '../calls/failures.ts'
 
 /** The reason why an admin operation failed. */
 export interface AdminRefusal {
@@ -75,7 +75,7 @@ export function errorOf({ code, outcome, message, cause }: AdminRefusal): Quorat
 const hints: ReadonlyMap<ErrorCode, string> = new Map([
   ['OVERLOADED', overloadReasons.admin_limit.advice],
   ['STALE', 'nothing was changed: plan again, and apply the new plan'],
-  ['UNKNOWN_COMMAND', 'upgrade the nodes'],
+  ['PROTOCOL_VERSION', PROTOCOL_HINT],
   ['WRONG_CLUSTER', REPLACED_HINT],
   ['MIXED_VERSIONS', 'nothing was changed: upgrade the other nodes first'],
   ['NO_LEADER', 'nothing was changed: a majority of the nodes that host the meta group must be running'],

@@ -150,7 +150,7 @@ export interface Cache extends AsyncDisposable, Counting, Locking, Tagging {
    * Emits each change of a key, or of all keys with a prefix: `for await (const change of cache.watch({ prefix: 'user:' }))`. A key's
    * changes arrive in order, each once, even when leaders change and slots move. A `gap` event signals missed changes
    * (docs/guide/watch.md). The watch starts at once, has no timeout, and ends without an error on `signal` or `close`.
-   * @throws QuorateError `KEY_INVALID` or `ARGUMENT_INVALID` at once. The iteration throws `NOT_ALLOWED`, `MIXED_VERSIONS`, `OVERLOADED` at
+   * @throws QuorateError `KEY_INVALID` or `ARGUMENT_INVALID` at once. The iteration throws `NOT_ALLOWED`, `OVERLOADED` at
    * a node's watch limit, `WRONG_CLUSTER`, and decoding errors unless you pass `onUnreadable`.
    */
   watch<Value = unknown>(target: WatchTarget, options?: WatchOptions): Watch<Value>

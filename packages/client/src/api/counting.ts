@@ -27,7 +27,7 @@ export interface Counting {
   /**
    * Counts a call against a sliding-window rate limit. All processes together are allowed at most `max` within any `window` of the
    * cluster's clock. A call over the limit resolves with `allowed: false`, and is not counted. Rejects with `VALUE_INVALID` if the key
-   * holds another kind of value, and with `MIXED_VERSIONS` while a node is too old for rate limits.
+   * holds another kind of value.
    */
   limit(key: Key, options: LimitOptions): Promise<LimitResult>
 }

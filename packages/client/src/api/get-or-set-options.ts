@@ -61,10 +61,7 @@ export interface GetOrSetOptions<Time extends Duration = number>
    * stored for later calls. `close` still aborts it. Default: the loader is aborted when its last caller gives up.
    */
   readonly keepLoading?: Time | undefined
-  /**
-   * Pass `true` to store a value above 1 MiB. Upgrade all readers of the key first, because `getOrSet` in clients up to 0.4.0 rejects at such
-   * a value. Default: the value is returned, but not stored.
-   */
+  /** Pass `true` to store a value above 1 MiB. Default: the value is returned, but not stored. */
   readonly allowLarge?: boolean | undefined
 }
 

@@ -53,7 +53,7 @@ export interface Scanned<Value = unknown, K extends Key = string> extends Omit<
 > {
   /** The key: a string, or bytes if the scan's prefix was bytes. */
   readonly key: K
-  /** False if the entry was written with `evict: false`. Missing otherwise, and in the answers of older nodes. */
+  /** False if the entry was written with `evict: false`. Missing otherwise. */
   readonly evict?: false
 }
 

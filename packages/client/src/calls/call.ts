@@ -132,9 +132,7 @@ export abstract class Call implements DraftOwner {
    * Whether the call is sent in its own request, because a node might refuse it, or be unable to answer it, when batched with other calls.
    */
   isUnbatched = false
-  /** Invariant: such a call is unbatched, because an older node or level refuses the whole request. */
-  hasLongKey = false
-  /** Invariant: such a call shares a request only with calls like it, for the same reason. */
+  /** Invariant: such a call shares a request only with calls like it, because an older node or level refuses the whole request. */
   needsClassesLevel = false
   sectionVersion: number = SECTION_VERSION
   /** Addresses of the nodes that refused this stale read or did not answer it in time. Allocated on first use. */
@@ -157,11 +155,6 @@ export abstract class Call implements DraftOwner {
   /** The number of wire commands in the call. Each has its own sequence number and answer, and the last answer is the call's result. */
   get commands(): number {
     return 1 + this.extraOffsets.length
-  }
-
-  /** True for a command that nodes of an older version cannot read. */
-  get needsLevel(): boolean {
-    return this.form !== null && this.form.level !== 0
   }
 
   get kind(): 'write' | 'read' | 'open' {
@@ -214,8 +207,8 @@ export abstract class Call implements DraftOwner {
     this.older = null
   }
 
+  /** A cluster that still lacks the level of long keys refuses the whole request until it has raised its level. */
   noteLongKey(): void {
-    this.hasLongKey = true
     this.isUnbatched = true
   }
 
@@ -294,11 +287,6 @@ export class PauseAlarm implements Alarm<CallAlarm> {
 /** The node that a request is sent to. */
 export interface Destination {
   readonly address: string
-  /**
-   * Whether the node supports slot moves: it accepts marked commands (see `Request.isMarked`), and reports the new shard of a slot that it
-   * refuses.
-   */
-  readonly supportsMoves: boolean
   /** When the node's last bytes arrived, in monotonic ms. */
   readonly lastContactAt: number
   /** Returns the proof of ownership (grant) that the node sent along with a newly opened session, or null. */
@@ -328,27 +316,17 @@ export class Request implements Alarm<CallAlarm> {
   readonly session: Session | null
   /**
    * True if the request must resolve earlier attempts: each call has an attempt that may still take effect, and its slot may have moved
-   * away. The shard then makes a final decision on whether the write is executed.
+   * away. The shard then makes a final decision: its answer `MOVED` guarantees that the sequence number is never executed.
    */
   readonly settles: boolean
-  /**
-   * Whether the commands carry the flag that signals support for slot moves, which only newer nodes understand. A `MOVED` answer to a
-   * flagged command guarantees that its sequence number is never executed.
-   */
-  isMarked = false
-  /** The options of lease or stale reads; null for linearizable reads, or if the node supports no other kind. */
-  how: RelaxedRead | null
-  /**
-   * The near cache mode sent to the node, which is the same for all calls; null if the calls use no near cache or the node does not support
-   * one.
-   */
-  near: 'versions' | 'remembers' | null
+  /** The options of lease or stale reads; null for linearizable reads. */
+  readonly how: RelaxedRead | null
+  /** The near cache mode sent to the node, which is the same for all calls; null if the calls use no near cache. */
+  readonly near: 'versions' | 'remembers' | null
   /** The calls, in the same order as their answers. Emptied when the request ends. */
   calls: Call[] = []
   /** Total size of the calls' encoded commands or keys. */
   draftBytes = 0
-  /** The longest timeout of the calls that have joined, in ms. */
-  timeoutMs = 0
   /** The total number of wire commands in the calls. The node sends one answer per command. */
   commands = 0
   /**
@@ -401,7 +379,6 @@ export class Request implements Alarm<CallAlarm> {
     this.draftBytes += call.length
     this.commands += call.commands
     this.#changes += call.changes
-    this.timeoutMs = Math.max(this.timeoutMs, call.timeoutMs)
   }
 
   /** Marks the request as sent: from now on its calls may take effect. */

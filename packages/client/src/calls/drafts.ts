@@ -35,7 +35,7 @@ export interface DraftOwner {
    * many answers belong to the call, even if the answers arrive after the call has ended.
    */
   extraOffsets: readonly number[]
-  /** Called if the draft has a key that older nodes cannot decode. */
+  /** Called if the draft has a key above `limits.shortKeyBytes`. */
   noteLongKey(): void
   /** The lowest version of a section that can hold the draft's commands. */
   sectionVersion: number

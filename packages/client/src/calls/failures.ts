@@ -51,6 +51,9 @@ export function clientOverloaded(operations: number, bytes: number): Failure {
 export const REPLACED_HINT: string =
   'a client never switches to another cluster: if the cluster was rebuilt, restart the application or connect again; otherwise check the addresses'
 
+export const PROTOCOL_HINT: string =
+  "this client needs nodes of release 0.10.0 or later: upgrade the nodes first (docs/operations/upgrade.md), or use the client of the nodes' release"
+
 const invalidValueCodes = ['VALUE_INVALID', 'VALUE_TOO_LARGE'] as const
 
 const unreachableCodes: ReadonlySet<ErrorCode> = new Set([...unservedCodes, 'CLOSED'])
@@ -102,10 +105,8 @@ export function explain(failure: Failure, last: Failure | null, outcome: Outcome
 /** Maps a refusal's code to the code that the user sees. `NOT_LEADER` describes a single node, so it is reported as `NO_LEADER`. */
 export const codeForUser = (code: ErrorCode): ErrorCode => (code === 'NOT_LEADER' ? 'NO_LEADER' : code)
 
-/** Returns a message suffix that names the missing permission, or the feature that an older node lacks. */
+/** Returns a message suffix that names the missing permission. */
 export function refusalCause(call: Call, code: ErrorCode, quote: (key: Uint8Array) => string): string {
-  if (code === 'MIXED_VERSIONS' && call.hasLongKey)
-    return ': keys of over 1,024 bytes need all nodes to be upgraded'
   if (code !== 'NOT_ALLOWED') return ''
   return `: the token does not give the right to ${call.kind === 'read' ? 'read' : 'write'}${call.target(quote)}`
 }
@@ -135,7 +136,10 @@ const hints: ReadonlyMap<ErrorCode, string> = new Map([
     'check that the nodes are running and that their client addresses can be reached from here',
   ],
   ['NO_LEADER', 'the key’s shard has no leader, or none that can be reached from here: see `quorate status`'],
-  ['MIXED_VERSIONS', 'a node is too old for this operation: upgrade all nodes'],
+  [
+    'MIXED_VERSIONS',
+    'this operation needs a finalized upgrade: upgrade all nodes, then run `quorate finalize-upgrade`',
+  ],
   ['VALUE_TOO_LARGE', 'nothing happened: lift the limit that the message names, or store a smaller value'],
   ['TOO_OLD', 'raise maxAge, or use a linearizable read'],
   [
@@ -143,5 +147,6 @@ const hints: ReadonlyMap<ErrorCode, string> = new Map([
     "try again later with fewer concurrent requests; if entries with `evict: false` have filled a tenth of their shard's share of the size limit, delete some",
   ],
   ['WRONG_CLUSTER', REPLACED_HINT],
+  ['PROTOCOL_VERSION', PROTOCOL_HINT],
   ['DISK_FULL', 'free up disk space on the nodes; reads and deletes still work'],
 ])

@@ -18,7 +18,7 @@ export type Age = number | null | undefined
 
 export interface Failure {
   readonly code: ErrorCode
-  /** The reason for an `OVERLOADED` code. Older nodes do not send one. */
+  /** The reason for an `OVERLOADED` code. */
   readonly reason?: OverloadReason | undefined
   readonly message: string
   readonly cause?: unknown

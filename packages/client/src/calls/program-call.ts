@@ -48,7 +48,6 @@ export class ProgramCall extends Call {
     this.#replyKeptUntil = now + limits.sessionIdleMs
     this.#ended = ended
     this.isUnbatched = true
-    this.hasLongKey = program.key.length > limits.shortKeyBytes
   }
 
   get needsFragments(): boolean {

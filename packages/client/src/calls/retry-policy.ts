@@ -1,6 +1,6 @@
 // Decides whether, where and when to retry after a refusal.
 import type { ErrorCode } from '@quorate/protocol'
-import { BACKOFF_MS_MAX, BACKOFF_MS_MIN, BACKOFF_ROUNDS_MAX, THROTTLED_MS_MIN } from '../limits.ts'
+import { BACKOFF_MS_MAX, BACKOFF_MS_MIN, BACKOFF_ROUNDS_MAX } from '../limits.ts'
 import type { Call, Request } from './call.ts'
 import type { Failure } from './outcome.ts'
 
@@ -72,7 +72,7 @@ export function isFinal(code: ErrorCode): boolean {
 }
 
 /**
- * Whether the refusal of a shared call may be due to the slot, the rights, the size or the long key of only one of its parts. A missed
+ * Whether the refusal of a shared call may be due to the slot, the rights, the size or the options of only one of its parts. A missed
  * deadline concerns all parts, which would otherwise return to the busy node with new deadlines.
  */
 export const mayConcernOnePart = ({ code, reason }: Failure): boolean =>
@@ -95,7 +95,6 @@ const isTooLargeSnapshot = (call: Call, reason: Failure['reason']): boolean =>
 
 /** Returns what a refusal means for the call that has caused it. */
 export function codeOfRefusal(call: Call, { code, reason }: Pick<Failure, 'code' | 'reason'>): ErrorCode {
-  if (code === 'BAD_FRAME' && call.needsLevel) return 'MIXED_VERSIONS'
   return isTooLargeSnapshot(call, reason) ? 'VALUE_TOO_LARGE' : code
 }
 
@@ -130,11 +129,6 @@ export function mayConcernAnotherCall(
   return refusal.code === 'NOT_ALLOWED' || neverFits(call, refusal)
 }
 
-/**
- * Whether an `OVERLOADED` refusal may be due to the response size. Older nodes give no reason, but their fair queuing refusals are
- * recognizable: they arrive late and have no leader hint.
- */
-export function mayBeTooLarge({ reason }: Failure, leader: string | null, elapsedMs: number): boolean {
-  if (reason === undefined) return leader !== null || elapsedMs < THROTTLED_MS_MIN
-  return reason === 'read_too_large' || reason === 'slow_client' || reason === 'near_invalidation'
-}
+/** Whether an `OVERLOADED` refusal may be due to the response size. */
+export const mayBeTooLarge = ({ reason }: Failure): boolean =>
+  reason === 'read_too_large' || reason === 'slow_client' || reason === 'near_invalidation'

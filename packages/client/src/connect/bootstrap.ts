@@ -1,6 +1,7 @@
 // Finds the cluster: one node that answers with a shard map is enough.
-import { QuorateError } from '@quorate/protocol'
+import { type ErrorCode, QuorateError } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
+import { PROTOCOL_HINT } from '../calls/failures.ts'
 import type { Failure } from '../calls/outcome.ts'
 import { backoffMs } from '../calls/retry-policy.ts'
 import type { CallDispatcher } from '../dispatch/call-dispatcher.ts'
@@ -30,7 +31,8 @@ export function findCluster({ runtime, calls, topology, events, timeoutMs }: Dis
     let next = 0
     let remainingMs = timeoutMs
     /**
-     * The latest failure of each address, if it concerns TLS or the token. These are more useful to report than another node being down.
+     * The latest failure of each address, if it concerns TLS, the token or the protocol version. These are more useful to report than
+     * another node being down.
      */
     const refusals = new Map<string, Failure>()
     const finish = (settle: () => void): void => {
@@ -63,7 +65,8 @@ export function findCluster({ runtime, calls, topology, events, timeoutMs }: Dis
     })
     const stopCollecting = events.on('reconnecting', ({ address, code, message }) => {
       refusals.delete(address)
-      if (/\b(?:TLS|certificate|token)\b/.test(message)) refusals.set(address, { code, message })
+      if (code === 'PROTOCOL_VERSION' || /\b(?:TLS|certificate|token)\b/.test(message))
+        refusals.set(address, { code, message })
     })
     tryNext()
   })
@@ -79,13 +82,15 @@ function cannotConnect(failure: Failure | null, topology: Topology): QuorateErro
     failure?.code ?? 'CANNOT_CONNECT',
     'not-done',
     `no node answered at ${seedsWithReason(topology.seeds, failure)}`,
-    {
-      hint:
-        failure?.code === 'NOT_ALLOWED'
-          ? 'create a token with "quorate token create"; to send it to another machine without TLS, set tls: false'
-          : 'check that the nodes are running and that these are their client addresses',
-    },
+    { hint: hintFor(failure?.code) },
   )
+}
+
+function hintFor(code: ErrorCode | undefined): string {
+  if (code === 'PROTOCOL_VERSION') return PROTOCOL_HINT
+  if (code === 'NOT_ALLOWED')
+    return 'create a token with "quorate token create"; to send it to another machine without TLS, set tls: false'
+  return 'check that the nodes are running and that these are their client addresses'
 }
 
 /**

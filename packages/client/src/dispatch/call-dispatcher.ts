@@ -235,7 +235,7 @@ export class CallDispatcher
       const { code } = answer
       if (code === 'OUT_OF_ORDER') return this.#repeatInOrder(call, request)
       if (code === 'SESSION_EXPIRED' && request.session !== null) request.session.hasEnded = true
-      if (code === 'MOVED' && request.isMarked) this.#settle(call, request)
+      if (code === 'MOVED' && request.settles) this.#settle(call, request)
       return this.refused(call, request, { code }, null, null)
     }
     if (answer.result.type === 'sessionOpened' && call instanceof OpenSessionCall) {
@@ -244,11 +244,9 @@ export class CallDispatcher
       if (grant !== null) this.links.claim([grant])
       call.pool.add(new Session(session, time, this.#runtime.clock, grant, this.#runtime.counterStart))
     }
-    // If the answer to a stale read has no age, the node does not support stale reads and performed a linearizable read, so the age is 0.
-    const shownAge = age === undefined && isStaleRead(call.how) ? 0 : age
     // A leader answers at position zero if it has refused a program without logging it.
     const isExecuted = call.op !== 'program' || answer.position.t !== 0
-    if (this.#end(call, isExecuted)) call.applied(answer, request.group, shownAge)
+    if (this.#end(call, isExecuted)) call.applied(answer, request.group, age)
   }
 
   #repeatInOrder(call: Call, request: Request): void {
@@ -381,12 +379,7 @@ export class CallDispatcher
     if (reaction === 'rename' && !this.#sequencer.resetSequence(call, request, failure)) return
     // Retry the read in its own request if the batch's answers may have exceeded the frame size, since a single value always fits. Keep
     // batching after other overloads, because the node's fair queuing charges five times as much for a separate request.
-    if (
-      call.kind === 'read' &&
-      code === 'OVERLOADED' &&
-      mayBeTooLarge(failure, leader, this.now - request.sentAt)
-    )
-      call.isUnbatched = true
+    if (call.kind === 'read' && mayBeTooLarge(failure)) call.isUnbatched = true
     if (mayBlockOthers(call, failure)) call.isUnbatched = true
     if (call.openAttempts === 0 && endsCall(call, failure) && reaction !== 'again')
       return this.fail(call, failure)
@@ -421,11 +414,11 @@ export class CallDispatcher
   }
 
   /** Handles a shard's refusal of a slot, and refreshes the map if necessary. Returns true if an immediate retry may succeed. */
-  #remap(call: Call, { destination, group, mapEpoch, settles }: Request, isRepeated: boolean): boolean {
+  #remap(call: Call, { group, mapEpoch, settles }: Request, isRepeated: boolean): boolean {
     const isKnown = mapEpoch < this.#topology.epoch || call.groupIn(this.#topology) !== group
-    // A node that supports slot moves will soon be able to redirect to the slot's new shard, so refresh the map only after a repeated
-    // refusal. This saves thousands of clients from each fetching a new map.
-    if (!isKnown && (isRepeated || !destination.supportsMoves)) this.links.refresh.request()
+    // The node will soon be able to redirect to the slot's new shard, so refresh the map only after a repeated refusal. This
+    // saves thousands of clients from each fetching a new map.
+    if (!isKnown && isRepeated) this.links.refresh.request()
     // While an earlier attempt may still take effect, the retry is sent to the same shard with `settles` set, to get a final decision on
     // that attempt. Back off if the refused request already had that flag.
     return call.session !== null && call.openAttempts > 0 ? !settles : isKnown

@@ -2,7 +2,7 @@
 //
 // No refusal names its cause, and a leadership transfer also leaves a shard without a leader for one vote. An election differs in that it
 // takes longer, and mostly follows the failure of a node. The Redis port may have no replica of the shard, so it can judge only by its own
-// calls, which also works beside older nodes.
+// calls.
 import type { ElectionWaits, GroupId } from '@quorate/protocol'
 import type { Clock } from '@quorate/runtime'
 import type { Call, Request } from '../calls/call.ts'

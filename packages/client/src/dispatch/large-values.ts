@@ -82,10 +82,9 @@ export class LargeValues {
     const mode = ifLarge ?? (evict === false ? 'pinned' : 'evictable')
     const body = encodeLargeWrite(key, { bytes, condition, ttl, mode })
     const program = { key, body, isReadOnly: false, isLarge: true, entryClass }
-    const { length } = bytes
     const sent = new ProgramCall(program, this.#calls.now, call.timeoutMs, (result) => {
       call.attempts = sent.attempts
-      const ended = lacksLevel(result) && !sent.hasLongKey ? needsLevel(length) : repliedIn(result)
+      const ended = repliedIn(result)
       if ('failure' in ended) return call.failed(ended.failure, ended.outcome)
       const { position, group } = ended
       return call.finish({ type: 'applied', position, result: writeResultOf(ended) }, group, undefined)
@@ -196,15 +195,6 @@ function refusalOf(text: string): Failed {
 }
 
 const notDone = (failure: Failure): Failed => ({ failure, outcome: 'not-done' })
-
-const lacksLevel = (ended: CallResult): boolean =>
-  'failure' in ended && ended.outcome === 'not-done' && ended.failure.code === 'MIXED_VERSIONS'
-
-const needsLevel = (bytes: number): Failed =>
-  notDone({
-    code: 'VALUE_TOO_LARGE',
-    message: `a value must be at most ${limits.valueBytes} bytes until all nodes are upgraded, got ${bytes}`,
-  })
 
 const needsOption = (bytes: number): Failure => ({
   code: 'VALUE_TOO_LARGE',

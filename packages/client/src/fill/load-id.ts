@@ -6,8 +6,8 @@
 // long id, has about 260,000 values. A client that last saw a lease with the same id can take a new load for a hung one, and runs needless
 // loaders until that load ends.
 //
-// Holders up to 0.9.0, and holders of a lease below 256 ms, keep only the fraction. A waiting client notices that at the first renewal, and
-// then compares only fractions. Readers up to 0.9.0 ignore the rest of the id.
+// The holder of a lease below 256 ms keeps only the fraction. A waiting client notices that at the first renewal, and then compares only
+// fractions.
 import { FILL_ID_PERIOD_MS, FILL_ID_PERIODS_MIN } from '../limits.ts'
 
 /** The load whose lease a caller saw last. */
@@ -20,7 +20,7 @@ export interface SeenLoad {
   readonly keepsLongId: boolean | null
 }
 
-/** Returns the random fraction, which the renewals of every release keep. It has about 4,000 values. */
+/** Returns the random fraction, which every renewal keeps. It has about 4,000 values. */
 export const shortIdOf = (leaseUntil: number): number => leaseUntil % 1
 
 const longIdOf = (leaseUntil: number): number => leaseUntil % FILL_ID_PERIOD_MS

@@ -2,8 +2,6 @@
 import {
   type CopyAnswer,
   type ErrorCode,
-  FEATURE_CLUSTER_PLAN,
-  FEATURE_COPIES,
   PROTOCOL_HISTORY,
   QuorateError,
   type ServerFrame,
@@ -11,7 +9,7 @@ import {
   encodeClientFrame,
 } from '@quorate/protocol'
 import type { NodeAnswer } from '../observe/status.ts'
-import type { FrameChannel } from './frame-channel.ts'
+import type { FrameChannel, WelcomingNode } from './frame-channel.ts'
 
 export type ControlRequest =
   | { readonly type: 'status' }
@@ -33,12 +31,8 @@ interface PendingRequest {
 export class PendingAdminRequests {
   readonly #wire: FrameChannel
   readonly #pending = new Map<number, PendingRequest>()
-  /** The node's feature bits; null until the handshake completes. */
-  #features: number | null = null
-  /** The version that the handshake has negotiated. */
-  #protocol = 0
-  /** The node's address and name, for messages. */
-  #node = ''
+  /** Null until the handshake completes. */
+  #node: WelcomingNode | null = null
 
   constructor(wire: FrameChannel) {
     this.#wire = wire
@@ -57,19 +51,17 @@ export class PendingAdminRequests {
     const requestId = (this.#wire.lastRequestId += 1)
     const pending = { request, answered: answered as PendingRequest['answered'], isSent: false }
     this.#pending.set(requestId, pending)
-    if (this.#features !== null) this.#transmit(requestId, pending, this.#features)
+    if (this.#node !== null) this.#transmit(requestId, pending, this.#node)
     return () => {
       this.#pending.delete(requestId)
       return pending.isSent
     }
   }
 
-  welcomed(features: number, protocol: number, node: string): void {
-    this.#protocol = protocol
+  welcomed(node: WelcomingNode): void {
     this.#node = node
-    this.#features = features
     for (const [requestId, pending] of this.#pending)
-      if (!pending.isSent) this.#transmit(requestId, pending, features)
+      if (!pending.isSent) this.#transmit(requestId, pending, node)
   }
 
   answered(frame: Extract<ServerFrame, { type: 'status' | 'operated' | 'copied' }>): void {
@@ -78,7 +70,7 @@ export class PendingAdminRequests {
     if (pending === undefined || (pending.request.type === 'copy') !== (frame.type === 'copied')) return
     this.#pending.delete(frame.requestId)
     pending.answered(
-      frame.type === 'copied' ? frame.answer : { json: frame.json, features: this.#features ?? 0 },
+      frame.type === 'copied' ? frame.answer : { json: frame.json, features: this.#node?.features ?? 0 },
     )
   }
 
@@ -92,21 +84,11 @@ export class PendingAdminRequests {
     }
   }
 
-  #transmit(requestId: number, pending: PendingRequest, features: number): void {
+  #transmit(requestId: number, pending: PendingRequest, node: WelcomingNode): void {
     const { request, answered } = pending
-    if (request.type === 'operate' && (features & FEATURE_CLUSTER_PLAN) === 0) {
+    if (request.type === 'history' && node.protocol < PROTOCOL_HISTORY) {
       this.#pending.delete(requestId)
-      const message = 'the node is too old for admin requests'
-      return answered({ failure: new QuorateError('UNKNOWN_COMMAND', 'not-done', message) })
-    }
-    if (request.type === 'copy' && (features & FEATURE_COPIES) === 0) {
-      this.#pending.delete(requestId)
-      const message = `${this.#node} must be upgraded first: its version does not support backups`
-      return answered({ failure: new QuorateError('MIXED_VERSIONS', 'not-done', message) })
-    }
-    if (request.type === 'history' && this.#protocol < PROTOCOL_HISTORY) {
-      this.#pending.delete(requestId)
-      const message = `${this.#node} must be upgraded first: its version keeps no history`
+      const message = `${this.#wire.address}: ${node.name} must be upgraded first: its version keeps no history`
       return answered({ failure: new QuorateError('MIXED_VERSIONS', 'not-done', message) })
     }
     pending.isSent = true

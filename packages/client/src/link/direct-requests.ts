@@ -3,8 +3,7 @@ import { type ClientReply, type ClientRequest, encodeClientFrame } from '@quorat
 import type { FrameChannel } from './frame-channel.ts'
 
 export interface DirectRequest {
-  /** `features` are the node's feature bits. */
-  build(requestId: number, features: number): ClientRequest
+  build(requestId: number): ClientRequest
   /** Called once, with null if the link has closed first. */
   answered(reply: ClientReply | null): void
 }
@@ -14,8 +13,7 @@ export class DirectRequests {
   readonly #mapEpoch: () => number
   /** The unanswered requests, by id. */
   readonly #pending = new Map<number, DirectRequest>()
-  /** The node's feature bits; null until the handshake completes. */
-  #features: number | null = null
+  #isWelcomed = false
 
   constructor(wire: FrameChannel, mapEpoch: () => number) {
     this.#wire = wire
@@ -26,12 +24,12 @@ export class DirectRequests {
   submit(requests: readonly DirectRequest[]): void {
     const numbered = requests.map((request) => [(this.#wire.lastRequestId += 1), request] as const)
     for (const [requestId, request] of numbered) this.#pending.set(requestId, request)
-    if (this.#features !== null) this.#send(numbered, this.#features)
+    if (this.#isWelcomed) this.#send(numbered)
   }
 
-  welcomed(features: number): void {
-    if (this.#features === null && this.#pending.size > 0) this.#send([...this.#pending], features)
-    this.#features = features
+  welcomed(): void {
+    if (!this.#isWelcomed && this.#pending.size > 0) this.#send([...this.#pending])
+    this.#isWelcomed = true
   }
 
   /** Ignores the reply unless it belongs to one of these requests. */
@@ -47,8 +45,8 @@ export class DirectRequests {
     for (const request of requests) request.answered(null)
   }
 
-  #send(numbered: readonly (readonly [number, DirectRequest])[], features: number): void {
-    const requests = numbered.map(([requestId, request]) => request.build(requestId, features))
+  #send(numbered: readonly (readonly [number, DirectRequest])[]): void {
+    const requests = numbered.map(([requestId, request]) => request.build(requestId))
     this.#wire.ask(encodeClientFrame({ type: 'requests', mapEpoch: this.#mapEpoch(), requests }))
   }
 }

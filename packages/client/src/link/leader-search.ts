@@ -1,15 +1,9 @@
 // Asks other nodes who leads the shards for which calls, locks or watches wait at a silent node (docs/internals/sessions.md, "A silent
 // leader"). The search moves and closes nothing until another node has itself answered as the leader.
 //
-// A probe reads the header of a waiting operation's value, or opens a session with a deadline in the past, because every release
-// understands these requests. Replies carry no term, so a deposed leader that has not noticed yet can attract one needless attempt.
-import {
-  type ClientReply,
-  type ClientRequest,
-  encodeSection,
-  FEATURE_HEADER_READS,
-  type GroupId,
-} from '@quorate/protocol'
+// A probe reads the header of a waiting operation's value, or opens a session with a deadline in the past. Replies carry no term, so a
+// deposed leader that has not noticed yet can attract one needless attempt.
+import { type ClientReply, type ClientRequest, encodeSection, type GroupId } from '@quorate/protocol'
 import type { Clock, Random } from '@quorate/runtime'
 import type { Call, Request } from '../calls/call.ts'
 import { isStaleRead } from '../calls/operation-body.ts'
@@ -150,7 +144,7 @@ export class LeaderSearch {
       if (followsHint && leader !== null && leader !== silent.address && !asked.has(leader))
         this.#links.probe(leader, [this.#ask(leader, probe, false)])
     }
-    return { build: (requestId, features) => requestOf(probe, requestId, features), answered }
+    return { build: (requestId) => requestOf(probe, requestId), answered }
   }
 
   #found({ group, silent, lastContactAt }: Probe, leader: string): void {
@@ -183,10 +177,9 @@ export class LeaderSearch {
 const keyFor = (call: Call): Uint8Array | null => (call.kind === 'read' ? probeKeyOf(call) : null)
 
 /** Neither request changes anything: a leader refuses a session whose deadline has passed, before it appends it. */
-function requestOf({ group, key }: Probe, requestId: number, features: number): ClientRequest {
+function requestOf({ group, key }: Probe, requestId: number): ClientRequest {
   // The key's value may be what has made the link slow.
-  const header = (features & FEATURE_HEADER_READS) === 0 ? {} : { isHeaderRead: true as const }
-  if (key !== null) return { type: 'read', requestId, section: { group, keys: [key] }, ...header }
+  if (key !== null) return { type: 'read', requestId, section: { group, keys: [key] }, isHeaderRead: true }
   const section = encodeSection({ kind: 'openSession', group, notAfter: 0 })
   return { type: 'write', requestId, group, section }
 }

@@ -9,7 +9,7 @@ import {
 } from '@quorate/protocol'
 import type { Call } from '../calls/call.ts'
 import type { Deadlines } from '../calls/deadlines.ts'
-import { clientClosed, errorOf } from '../calls/failures.ts'
+import { clientClosed, errorOf, PROTOCOL_HINT } from '../calls/failures.ts'
 import type { Failure } from '../calls/outcome.ts'
 import type { SessionPools } from '../calls/session-pools.ts'
 import { CLOSE_STEP_MS, TOKEN_PROPAGATION_MS } from '../limits.ts'
@@ -271,6 +271,7 @@ export class Links implements LinkEvents<NodeLink> {
     if (isUnresponsive) topology.avoidEverywhere(link.address)
     events.emit('reconnecting', { address: link.address, code, message })
     if (code === 'WRONG_CLUSTER') this.refresh.request()
+    const hint = code === 'PROTOCOL_VERSION' ? { hint: PROTOCOL_HINT } : {}
     // Emit an error for failures that reconnecting cannot fix: an operator has to check the node, or the user has to check the address.
     if (
       code === 'BAD_FRAME' ||
@@ -278,6 +279,6 @@ export class Links implements LinkEvents<NodeLink> {
       code === 'PROTOCOL_VERSION' ||
       code === 'NOT_ALLOWED'
     )
-      events.emit('error', { error: new QuorateError(code, 'not-done', message) })
+      events.emit('error', { error: new QuorateError(code, 'not-done', message, hint) })
   }
 }

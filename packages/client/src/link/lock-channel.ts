@@ -2,7 +2,6 @@
 import {
   encodeClientFrame,
   type ErrorCode,
-  FEATURE_LOCKS,
   type GroupId,
   limits,
   type LockAnswer,
@@ -27,8 +26,7 @@ export class LockChannel {
   /** Both maps are keyed by request number. `#open` has all requests that await an answer, and `#unsent` has the subset not yet sent. */
   readonly #open = new Map<number, PendingLockRequest>()
   readonly #unsent = new Map<number, LockRequest>()
-  /** The node's feature bits; null while the connection is not ready. */
-  #features: number | null = null
+  #isReady = false
   /** The highest numbers of a sent `acquire` and of an answer. The node gets the requests in the order of their numbers. */
   #lastAcquire = 0
   #lastAnswered = 0
@@ -61,8 +59,8 @@ export class LockChannel {
     this.#unsent.delete(number)
   }
 
-  welcomed(features: number): void {
-    this.#features = features
+  welcomed(): void {
+    this.#isReady = true
     this.#flushSoon()
   }
 
@@ -79,7 +77,7 @@ export class LockChannel {
   }
 
   closed(code: ErrorCode): void {
-    this.#features = null
+    this.#isReady = false
     this.#pingTimer?.cancel()
     this.#pingTimer = null
     for (const number of Array.from(this.#open.keys()))
@@ -95,22 +93,16 @@ export class LockChannel {
   }
 
   #flushSoon(): void {
-    if (this.#isFlushDue || this.#features === null || this.#unsent.size === 0) return
+    if (this.#isFlushDue || !this.#isReady || this.#unsent.size === 0) return
     this.#isFlushDue = true
     this.#runtime.timers.endOfTurn(() => this.#flush())
   }
 
   #flush(): void {
     this.#isFlushDue = false
-    if (this.#features === null) return
+    if (!this.#isReady) return
     const questions = [...this.#unsent.values()]
     this.#unsent.clear()
-    if ((this.#features & FEATURE_LOCKS) === 0) {
-      const message = 'the node is too old for locks'
-      for (const { number } of questions)
-        this.#answer(number, { type: 'failed', code: 'MIXED_VERSIONS', message })
-      return
-    }
     this.#lastAcquire = questions.findLast(({ type }) => type === 'acquire')?.number ?? this.#lastAcquire
     this.#schedulePing()
     while (questions.length > 0)

@@ -8,17 +8,10 @@ import {
   type SessionGrant,
   type SessionId,
   encodeClientFrame,
-  FEATURE_LOCKS,
-  FEATURE_NEAR_CACHES,
-  FEATURE_READ_CORRECTIONS,
-  FEATURE_RELAXED_READS,
-  FEATURE_SLOT_MOVES,
-  FEATURE_TOKENS,
   FRAGMENT_BYTES,
-  PROTOCOL_UPLOAD_KEEPALIVES,
+  PROTOCOL_ENTRY_CLASSES,
   QuorateError,
   type ReadCorrection,
-  negotiateProtocol,
   decodeServerFrame,
   serverFrameTypes,
 } from '@quorate/protocol'
@@ -27,17 +20,10 @@ import type { Call, Destination, Request } from '../calls/call.ts'
 import type { Deadlines } from '../calls/deadlines.ts'
 import { isStaleRead } from '../calls/operation-body.ts'
 import { ProgramCall } from '../calls/program-call.ts'
-import {
-  ATTEMPTS_PER_DEADLINE,
-  HANDSHAKE_TIMEOUT_MS,
-  KEEPALIVE_OVERDUE_MS,
-  RESENT_WRITE_BYTES_MAX,
-  UNREAD_MS_MAX,
-  UPLOAD_BYTES_PER_MS_MIN,
-  WELCOME_TIMEOUT_MS,
-} from '../limits.ts'
+import { HANDSHAKE_TIMEOUT_MS, RESENT_WRITE_BYTES_MAX, UNREAD_MS_MAX, WELCOME_TIMEOUT_MS } from '../limits.ts'
 import type { NearCache } from '../near/near-cache.ts'
 import { NearLink } from '../near/near-link.ts'
+import { isOfferedProtocol } from '../route/hello.ts'
 import type { NodeDialler } from '../route/node-dialler.ts'
 import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
@@ -55,10 +41,9 @@ import { RequestBatcher } from './request-batcher.ts'
 import { bytesMaxOf, correctionFrame, frameOf, packFrames } from './pack.ts'
 import { type ControlRequest, type AnswerTo, PendingAdminRequests } from './admin-requests.ts'
 import { SilenceDetector } from './silence-detector.ts'
-import { type NodeAbilities, unsupportedBy } from './unsupported.ts'
 import { validateReply } from './validate-reply.ts'
 import { WatchLink } from './watch-link.ts'
-import type { FrameChannel } from './frame-channel.ts'
+import type { FrameChannel, WelcomingNode } from './frame-channel.ts'
 
 export interface NodeLinkDeps {
   readonly runtime: ClientRuntime
@@ -119,8 +104,6 @@ export class NodeLink implements Destination, FrameChannel {
   #formerHolders: number[] = []
   /** The last request id when the link last left service. The near cache leases that these requests were granted may have been released. */
   #retiredAtId = 0
-  #nodeName = ''
-  supportsMoves = false
   lastRequestId: number
   /** When the node's last bytes arrived, in monotonic ms. */
   lastContactAt: number = Number.NEGATIVE_INFINITY
@@ -132,9 +115,7 @@ export class NodeLink implements Destination, FrameChannel {
   #readAt = Number.NEGATIVE_INFINITY
   /** Whether the pending flush has already been deferred by one event loop turn, to read from the connection first. */
   #hasWaited = false
-  /** The feature bits that the node announced, and the negotiated version. */
-  #node: NodeAbilities = { features: 0, protocol: 0 }
-  readonly #supports = (feature: number): boolean => (this.#node.features & feature) !== 0
+  #node: WelcomingNode = { name: '', protocol: 0, features: 0 }
 
   constructor(
     address: string,
@@ -155,7 +136,6 @@ export class NodeLink implements Destination, FrameChannel {
     this.silence = new SilenceDetector(runtime, roundTripMs, {
       hasPendingRequests: () => this.#pending.size > 0,
       hasWatches: () => !this.watches.isEmpty,
-      uploadMs: () => this.#uploadMs(),
       unresponsive: () => {
         // Client tracking must learn now that it may miss changes, and not only after the standby's handshake.
         if (this.#pause(SILENT)) this.watches.closed('TIMEOUT')
@@ -163,7 +143,7 @@ export class NodeLink implements Destination, FrameChannel {
       silent: (silentMs) => links.silent(this, silentMs),
     })
     this.locks = new LockChannel(runtime, this)
-    this.watches = new WatchLink(runtime.timers, this)
+    this.watches = new WatchLink(this)
     this.#welcomeTimer = startHandshakeTimer(runtime.timers, WELCOME_TIMEOUT_MS, this.#handshakeDelayed)
     this.#connection = dialler.dial(address, {
       frame: (bytes) => this.#receive(bytes),
@@ -246,12 +226,9 @@ export class NodeLink implements Destination, FrameChannel {
     this.#connection.send(frame)
   }
 
-  /** Asks for a frame that neither a shard nor fair queuing delays. An empty list of lock requests does that since 0.3.0. */
+  /** Asks for a frame that neither a shard nor fair queuing delays. An empty list of lock requests does that. */
   ping(): void {
-    if (
-      this.#supports(FEATURE_LOCKS) &&
-      this.#backlog.tryPing(this.lastRequestId, this.#runtime.clock.monotonicMs())
-    )
+    if (this.#backlog.tryPing(this.lastRequestId, this.#runtime.clock.monotonicMs()))
       this.ask(encodeClientFrame({ type: 'locks', requests: [] }))
   }
 
@@ -261,17 +238,17 @@ export class NodeLink implements Destination, FrameChannel {
 
   /** Sends session grants to the node as proof of ownership, ahead of all later requests. */
   claim(grants: readonly SessionGrant[]): void {
-    if (this.#supports(FEATURE_TOKENS)) for (const frame of claimFrames(grants)) this.#connection.send(frame)
+    for (const frame of claimFrames(grants)) this.#connection.send(frame)
   }
 
-  /** Sends a correction of the hit rate, unless the node lacks the feature and would refuse the frame. */
+  /** Sends a correction of the hit rate. */
   correct(correction: ReadCorrection): void {
-    if (this.#supports(FEATURE_READ_CORRECTIONS)) this.#connection.send(correctionFrame(correction))
+    this.#connection.send(correctionFrame(correction))
   }
 
   /** Notifies the node that the near cache has dropped the leases with these holder ids, so that writes need not wait for them. */
   release(holders: readonly number[]): void {
-    if (this.#supports(FEATURE_NEAR_CACHES)) this.#near?.release(holders)
+    this.#near?.release(holders)
   }
 
   abandon(request: Request): void {
@@ -303,26 +280,6 @@ export class NodeLink implements Destination, FrameChannel {
     if (this.isSilent(now)) return !hasHeard && this.state !== 'paused'
     this.#links.slow(this, call, group)
     return false
-  }
-
-  /**
-   * A node up to 0.9.0 sends nothing until a whole frame has arrived. The oldest requests, which were sent together, would come first. They
-   * keep the last part of their timeout for a new connection, because this one may be dead after all. The largest request decides.
-   */
-  #uploadMs(): number {
-    if (this.#node.protocol >= PROTOCOL_UPLOAD_KEEPALIVES) return 0
-    const [oldest] = this.#pending.values()
-    let bytes = 0
-    let largest = { bytes: 0, timeoutMs: 0 }
-    for (const request of this.#pending.values()) {
-      if (request.sentAt !== oldest?.sentAt) break
-      const size = uploadBytesOf(request)
-      bytes += size
-      if (size > largest.bytes) largest = { bytes: size, timeoutMs: request.timeoutMs }
-    }
-    const { timeoutMs } = largest
-    const maxMs = timeoutMs - timeoutMs / ATTEMPTS_PER_DEADLINE - KEEPALIVE_OVERDUE_MS
-    return Math.max(0, Math.min(bytes / UPLOAD_BYTES_PER_MS_MIN, maxMs))
   }
 
   get isBlocked(): boolean {
@@ -494,15 +451,13 @@ export class NodeLink implements Destination, FrameChannel {
   #handleFrame(frame: ServerFrame): void {
     switch (frame.type) {
       case 'welcome':
-        if (negotiateProtocol(frame.protocol, frame.protocol) === null)
+        if (!isOfferedProtocol(frame.protocol))
           return this.close(
             'PROTOCOL_VERSION',
             `the node chose unsupported protocol version ${frame.protocol}`,
           )
-        this.#node = { features: frame.features, protocol: frame.protocol }
-        this.supportsMoves = (frame.features & FEATURE_SLOT_MOVES) !== 0
+        this.#node = { name: frame.node, protocol: frame.protocol, features: frame.features }
         this.#links.map(frame.map)
-        this.#nodeName = frame.node
         return this.#welcomed()
       case 'unwelcome':
         return this.close(frame.code, frame.message)
@@ -549,12 +504,11 @@ export class NodeLink implements Destination, FrameChannel {
   }
 
   #beginService(): void {
-    const { features, protocol } = this.#node
-    this.#adminRequests.welcomed(features, protocol, `${this.address}: ${this.#nodeName}`)
-    this.locks.welcomed(features)
-    this.watches.welcomed(features)
-    this.#links.welcomed(this, this.#nodeName)
-    this.direct.welcomed(features)
+    this.#adminRequests.welcomed(this.#node)
+    this.locks.welcomed()
+    this.watches.welcomed()
+    this.#links.welcomed(this, this.#node.name)
+    this.direct.welcomed()
     this.#sendQueued()
   }
 
@@ -616,31 +570,28 @@ export class NodeLink implements Destination, FrameChannel {
     let packed = requests
     for (const request of requests) {
       this.lastRequestId += 1
-      if (!this.#supports(FEATURE_RELAXED_READS)) request.how = null
       if (request.near !== null) request.sentAtWall = this.#runtime.clock.wallMs()
-      if (!this.#supports(FEATURE_NEAR_CACHES)) request.near = null
-      request.isMarked = request.settles && this.supportsMoves
       request.markSent(this.lastRequestId, now, mapEpoch)
       const call = request.calls[0]
       this.silence.sent(now, mayBlock(request))
       this.#pending.set(request.id, request)
       if (!(call instanceof ProgramCall) || !call.needsFragments) continue
-      const head = frameOf([request], mapEpoch, this.#topology, this.#node)
+      const head = frameOf([request], mapEpoch, this.#topology, this.#node.protocol)
       this.#fragmentLink().send(request, head, call.program.body)
       packed = packed.filter((other) => other !== request)
     }
     for (const frame of packFrames(packed)) {
-      const nearReads = this.#near?.takeUnreportedReads(this.#node.features)
-      this.#connection.send(frameOf(frame, mapEpoch, this.#topology, this.#node, nearReads))
+      const nearReads = this.#near?.takeUnreportedReads()
+      this.#connection.send(frameOf(frame, mapEpoch, this.#topology, this.#node.protocol, nearReads))
     }
   }
 
   /** Ends the request and returns false if this node is too old for it. */
   readonly #keepIfSupported = (request: Request): boolean => {
-    const unsupported = unsupportedBy(this.#node, request)
-    if (unsupported === null) return true
+    if (this.#node.protocol >= PROTOCOL_ENTRY_CLASSES || request.calls[0]?.needsClassesLevel !== true)
+      return true
     for (const call of this.#end(request))
-      this.#calls.unsent(call, request, unsupported.code, unsupported.message)
+      this.#calls.unsent(call, request, 'MIXED_VERSIONS', 'the node is too old for the options of this write')
     return false
   }
 

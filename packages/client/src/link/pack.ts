@@ -1,12 +1,6 @@
 // Packs the requests queued for one node into as few frames as possible.
 import {
-  FEATURE_CLIENT_TRACKING,
-  FEATURE_HEADER_READS,
-  FEATURE_KEY_SCANS,
-  FEATURE_SCAN_PATTERNS,
   PROTOCOL_ENTRY_CLASSES,
-  type ScanSection,
-  FEATURE_READ_DEADLINES,
   KNOWN_VERSION_BYTES,
   REQUEST_HEAD_BYTES_MAX,
   type ReadCorrection,
@@ -22,7 +16,6 @@ import { FRAME_OVERHEAD_BYTES } from '../limits.ts'
 import type { Topology } from '../route/topology.ts'
 import { PageCall } from '../scan/page-call.ts'
 import { notAfterOf } from '../time/not-after.ts'
-import type { NodeAbilities } from './unsupported.ts'
 
 /** Splits the requests into lists that each fit in one frame. */
 export function packFrames(requests: readonly Request[]): Request[][] {
@@ -43,18 +36,18 @@ export function packFrames(requests: readonly Request[]): Request[][] {
   return frames
 }
 
-/** Encodes the requests as one frame, for this node. */
+/** Encodes the requests as one frame, in this version of the protocol. */
 export function frameOf(
   requests: readonly Request[],
   mapEpoch: number,
   topology: Topology,
-  node: NodeAbilities,
+  protocol: number,
   nearReads = 0,
 ): Uint8Array {
   let bytes = 0
   for (const request of requests) bytes += bytesMaxOf(request)
   const frame = new RequestsWriter(mapEpoch, requests.length, bytes)
-  for (const request of requests) writeRequest(frame, request, topology, node)
+  for (const request of requests) writeRequest(frame, request, topology, protocol)
   return frame.finish(nearReads)
 }
 
@@ -64,33 +57,25 @@ export function bytesMaxOf({ calls, draftBytes, near, group }: Request): number 
   return REQUEST_HEAD_BYTES_MAX + draftBytes + (near === null ? 0 : calls.length * KNOWN_VERSION_BYTES)
 }
 
-function writeRequest(
-  frame: RequestsWriter,
-  request: Request,
-  topology: Topology,
-  { features, protocol }: NodeAbilities,
-): void {
+function writeRequest(frame: RequestsWriter, request: Request, topology: Topology, protocol: number): void {
   const removesClasses = protocol < PROTOCOL_ENTRY_CLASSES
-  const { id: requestId, group, session, how, calls, draftBytes, sentAt, isMarked } = request
+  const { id: requestId, group, session, how, calls, draftBytes, sentAt, settles } = request
   const time = topology.timeOf(group) ?? session?.time ?? null
   // The log time is unknown only when the first session is opened. The leader then refuses the command as `LATE`, and returns its log time.
   const notAfter = ({ deadlineAt }: { readonly deadlineAt: number }): number =>
     time === null ? 0 : notAfterOf(time, sentAt, deadlineAt)
   const [first] = calls
-  const isTimed = first?.kind === 'read' && (features & FEATURE_READ_DEADLINES) !== 0
-  frame.remainingMs = isTimed ? remainingMsOf(request) : undefined
+  frame.remainingMs = first?.kind === 'read' ? remainingMsOf(request) : undefined
   if (first instanceof ProgramCall) {
     const { sequence } = first
-    const { key, isReadOnly, isLarge = false } = first.program
+    const { key, isReadOnly, isLarge = false, reportsVersions = false } = first.program
     const raisesLevel = !isReadOnly
-    const reportsVersions =
-      first.program.reportsVersions === true && (features & FEATURE_CLIENT_TRACKING) !== 0
     const attempt = session && {
       session: session.id,
       sequence,
       ackedUpTo: session.ackedUpTo,
       notAfter: notAfter(first),
-      settles: isMarked,
+      settles,
     }
     frame.program(requestId, {
       group,
@@ -104,14 +89,14 @@ function writeRequest(
     })
   } else if (session !== null) {
     const { id, ackedUpTo } = session
-    const header = { requestId, group, session: id, ackedUpTo, draftBytes, settles: isMarked, removesClasses }
+    const header = { requestId, group, session: id, ackedUpTo, draftBytes, settles, removesClasses }
     frame.commands(header, calls, notAfter)
   } else if (first?.kind === 'open') {
     const section = encodeSection({ kind: 'openSession', group, notAfter: notAfter(first) })
     frame.section(requestId, group, section)
   } else if (first instanceof PageCall) {
-    frame.scan(requestId, supportedScan(first.sectionFor(group), features))
-  } else if (first?.isHeaderRead === true && (features & FEATURE_HEADER_READS) !== 0) {
+    frame.scan(requestId, first.sectionFor(group))
+  } else if (first?.isHeaderRead === true) {
     frame.headerKeys(requestId, group, calls, how)
   } else if (request.near === null) {
     frame.keys(requestId, group, calls, how, request.commands)
@@ -133,10 +118,3 @@ function remainingMsOf({ calls, sentAt }: Request): number {
 
 export const correctionFrame = (correction: ReadCorrection): Uint8Array =>
   encodeClientFrame({ type: 'readCorrection', ...correction })
-
-/** Leaves out the fields that an older node would not decode. It then returns more than the caller needs. */
-function supportedScan({ returns, pattern, ...plain }: ScanSection, features: number): ScanSection {
-  if (returns === undefined || (features & FEATURE_KEY_SCANS) === 0) return plain
-  const sendsPattern = pattern !== undefined && (features & FEATURE_SCAN_PATTERNS) !== 0
-  return sendsPattern ? { ...plain, returns, pattern } : { ...plain, returns }
-}

@@ -16,6 +16,6 @@ export function probeKeyOf(call: Call): Uint8Array {
   return call.length === 0 ? ANY_KEY : probeKeyFrom(keyOfDraft(call, call.op === 'get' ? 'read' : 'write'))
 }
 
-/** Copies a key or a prefix. It shortens a long key, because an older node would close the connection at the sight of it. */
+/** Copies a key or a prefix. It shortens a long key, so that a probe stays small on a slow link. */
 export const probeKeyFrom = (key: Uint8Array): Uint8Array =>
   key.length === 0 ? ANY_KEY : Uint8Array.from(key.subarray(0, limits.shortKeyBytes))

@@ -27,8 +27,6 @@ export interface SilenceOwner {
   hasPendingRequests(): boolean
   /** Whether watch streams are open. A running node then reports its progress. */
   hasWatches(): boolean
-  /** For how many ms an upload may explain the silence of a node that does not confirm it with keepalives. */
-  uploadMs(): number
   /** Called at each check once the silence has lasted so long that the connection may be dead. */
   unresponsive(): void
   /** Called repeatedly while a frame is overdue. Returns false if nothing waits for the node. */
@@ -126,7 +124,7 @@ export class SilenceDetector {
     const watchedUntil = this.#owner.hasWatches()
       ? this.#watchedAt + SILENCE_MS_MAX
       : Number.POSITIVE_INFINITY
-    return Math.min(this.#quietSince + silenceMs, watchedUntil) + this.roundTripMs + this.#owner.uploadMs()
+    return Math.min(this.#quietSince + silenceMs, watchedUntil) + this.roundTripMs
   }
 
   #arm(delayMs: number): void {

@@ -5,17 +5,12 @@
 import {
   encodeClientFrame,
   type ErrorCode,
-  FEATURE_CLIENT_TRACKING,
-  FEATURE_WATCHES,
   type GroupId,
   type StreamEnd,
   type WatchNotice,
   type WatchProgress,
   type WatchRequest,
-  FEATURE_LONG_KEYS,
-  isLongKey,
 } from '@quorate/protocol'
-import type { ClientRuntime } from '../runtime.ts'
 import type { FrameChannel } from './frame-channel.ts'
 
 export type StreamSpec = Omit<Extract<WatchRequest, { type: 'watch' }>, 'type' | 'stream'>
@@ -37,15 +32,12 @@ interface OpenStream {
 }
 
 export class WatchLink {
-  readonly #timers: ClientRuntime['timers']
   readonly #wire: FrameChannel
   readonly #streams = new Map<number, OpenStream>()
   #lastStream = 0
-  /** The node's feature bits; null while the connection is not ready. */
-  #features: number | null = null
+  #isWelcomed = false
 
-  constructor(timers: ClientRuntime['timers'], wire: FrameChannel) {
-    this.#timers = timers
+  constructor(wire: FrameChannel) {
     this.#wire = wire
   }
 
@@ -74,7 +66,7 @@ export class WatchLink {
       hasBegun: false,
       waitingAfterId: this.#wire.lastRequestId,
     })
-    if (this.#features !== null) this.#sendWatch(stream, spec)
+    if (this.#isWelcomed) this.#sendWatch(stream, spec)
     return () => void this.#unwatch(stream)
   }
 
@@ -84,10 +76,10 @@ export class WatchLink {
       if (spec.group === group) this.#unwatch(stream)?.listener.ended('NOT_LEADER', leader)
   }
 
-  welcomed(features: number): void {
+  welcomed(): void {
     // A link that returns to service has sent its new streams already.
-    if (this.#features !== null) return
-    this.#features = features
+    if (this.#isWelcomed) return
+    this.#isWelcomed = true
     for (const [stream, { spec }] of this.#streams) this.#sendWatch(stream, spec)
   }
 
@@ -108,26 +100,13 @@ export class WatchLink {
       this.#unwatch(stream)?.listener.ended(code === 'NOT_ALLOWED' ? code : 'CANNOT_CONNECT', null)
   }
 
-  #supports({ filter }: StreamSpec): boolean {
-    return ((this.#features ?? 0) & (isLongKey(filter.key) ? FEATURE_LONG_KEYS : FEATURE_WATCHES)) !== 0
-  }
-
   #sendWatch(stream: number, spec: StreamSpec): void {
-    if (!this.#supports(spec)) {
-      // Defer the callback, because the listener must not be called before `open` has returned.
-      this.#timers.endOfTurn(() => this.#take(stream)?.listener.ended('MIXED_VERSIONS', null))
-      return
-    }
-    // An older node sends the values too, which the watch ignores.
-    const keysOnly = spec.filter.keysOnly === true && ((this.#features ?? 0) & FEATURE_CLIENT_TRACKING) !== 0
-    this.#wire.ask(
-      encodeClientFrame({ type: 'watch', stream, ...spec, filter: { ...spec.filter, keysOnly } }),
-    )
+    this.#wire.ask(encodeClientFrame({ type: 'watch', stream, ...spec }))
   }
 
   #unwatch(stream: number): OpenStream | undefined {
     const opened = this.#take(stream)
-    if (opened !== undefined && this.#supports(opened.spec))
+    if (opened !== undefined && this.#isWelcomed)
       this.#wire.send(encodeClientFrame({ type: 'unwatch', stream }))
     return opened
   }

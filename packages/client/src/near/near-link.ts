@@ -6,7 +6,6 @@ import {
   type Answer,
   type ClientReply,
   encodeClientFrame,
-  FEATURE_NEAR_READ_COUNTS,
   type GroupId,
   limits,
   type NearFrame,
@@ -144,9 +143,8 @@ export class NearLink {
     if (holders.length > 0) this.#send({ type: 'release', holders: holders.slice(0, limits.releasedHolders) })
   }
 
-  /** Returns the hits to report in a `requests` frame. A node without the feature would refuse that frame, so it gets none. */
-  takeUnreportedReads(nodeFeatures: number): number {
-    if ((nodeFeatures & FEATURE_NEAR_READ_COUNTS) === 0) return 0
+  /** Returns the hits to report in a `requests` frame. */
+  takeUnreportedReads(): number {
     const reads = this.#cache.unreportedReads
     this.#cache.unreportedReads = 0
     this.#takeBack(this.#cache.unreportedStateReads)

@@ -6,12 +6,21 @@ import {
   FEATURE_PLACEHOLDER_ANSWERS,
   FEATURE_SLOT_MOVES,
   PROTOCOL_VERSION_MAX,
-  PROTOCOL_VERSION_MIN,
   encodeClientFrame,
   FEATURE_LONG_KEYS,
 } from '@quorate/protocol'
 import type { Connection, ConnectionHandlers, Network } from '@quorate/runtime'
 import type { Topology } from './topology.ts'
+
+/**
+ * The oldest version that this client speaks. A node of that version has every feature bit, so the client tests none. Nodes accept a lower
+ * version, because clients in other languages may speak it.
+ */
+const CLIENT_PROTOCOL_MIN = 2
+
+/** Whether the hello offers this version. */
+export const isOfferedProtocol = (protocol: number): boolean =>
+  protocol >= CLIENT_PROTOCOL_MIN && protocol <= PROTOCOL_VERSION_MAX
 
 /** Connects to a node, and sends the hello once the connection is open. */
 export function dialWithHello(
@@ -34,7 +43,7 @@ export function dialWithHello(
 function encodeHello(clusterId: ClusterId | null): Uint8Array {
   return encodeClientFrame({
     type: 'hello',
-    protocolMin: PROTOCOL_VERSION_MIN,
+    protocolMin: CLIENT_PROTOCOL_MIN,
     protocolMax: PROTOCOL_VERSION_MAX,
     clusterId,
     features:

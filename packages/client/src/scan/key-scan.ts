@@ -1,16 +1,12 @@
 // Lists and counts keys without fetching their values, for `clear` and the Redis port (docs/internals/redis-port.md, "Whole databases").
 import assert from 'node:assert/strict'
-import {
-  type CountPage,
-  type DatabaseCount,
-  type KeyPage,
-  keyKindOf,
-  type KeyRange,
-  limits,
-  type ListedPage,
-  type Page,
-  type ScanCursor,
-  type ScanSection,
+import type {
+  CountPage,
+  DatabaseCount,
+  KeyRange,
+  ListedPage,
+  ScanCursor,
+  ScanSection,
 } from '@quorate/protocol'
 import type { Topology } from '../route/topology.ts'
 import type { ScanPageRequest, ScanResult } from './page-call.ts'
@@ -43,21 +39,10 @@ export async function* scanKeys(
     LISTED_SHARDS,
     deps,
   )) {
-    assert(result.type !== 'counts', 'the link accepted counts for a key scan')
-    yield { ...(result.type === 'keys' ? result : keysOf(result)), version, listedUpTo }
+    assert(result.type === 'keys', 'the link accepted another result for a key scan')
+    yield { ...result, version, listedUpTo }
   }
 }
-
-/** Converts the page of a node that is too old for key scans. That node does not report its work, so this estimates it. */
-const keysOf = ({ entries, next }: Page): KeyPage => ({
-  keys: entries.map(({ key, value, expiresAt }) => ({
-    key,
-    kind: keyKindOf(key, value),
-    isExpiring: expiresAt !== 0,
-  })),
-  examined: next === null ? entries.length : limits.scanEntries,
-  next,
-})
 
 export async function countKeys(range: KeyRange, deps: KeyScanDeps): Promise<CountPage['databases']> {
   const sums = new Map<number, DatabaseCount>()

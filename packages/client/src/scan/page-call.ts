@@ -36,13 +36,8 @@ export class PageCall extends Call {
     return this.#request.prefix
   }
 
-  get returns(): ScanSection['returns'] {
-    return this.#request.returns
-  }
-
-  /** A node that is too old for key scans gets a plain scan, and answers with entries. */
   accepts(result: Result): result is ScanResult {
-    return result.type === this.returns || (result.type === 'page' && this.returns !== 'counts')
+    return result.type === (this.#request.returns ?? 'page')
   }
 
   /** Memoizes the request per group. Any of the attempts may be the one that is answered, so all must request the same slots. */

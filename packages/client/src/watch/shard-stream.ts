@@ -253,13 +253,9 @@ const full = (address: string): QuorateError =>
   overloadError('watch_limit', `${address} has reached its limit of ${limits.watchStreams} watch streams`)
 
 function refused(code: QuorateError['code'], address: string, { key, isPrefix }: WatchFilter): QuorateError {
-  const reasons: Partial<Record<typeof code, string>> = {
-    NOT_ALLOWED: `the token is not valid, or lacks the read right for the ${isPrefix ? 'prefix' : 'key'} ${quotedPrefix(key)}`,
-    MIXED_VERSIONS: 'a node of the cluster is too old for this watch',
-  }
-  return new QuorateError(
-    code,
-    'not-done',
-    `${address}: ${reasons[code] ?? `the watch was refused with ${code}`}`,
-  )
+  const reason =
+    code === 'NOT_ALLOWED'
+      ? `the token is not valid, or lacks the read right for the ${isPrefix ? 'prefix' : 'key'} ${quotedPrefix(key)}`
+      : `the watch was refused with ${code}`
+  return new QuorateError(code, 'not-done', `${address}: ${reason}`)
 }

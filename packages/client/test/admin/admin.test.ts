@@ -186,27 +186,6 @@ test('an admin change goes to another node if the first node is unreachable', as
   await until(cache.close())
 })
 
-test('an admin request skips an older node, and fails with UNKNOWN_COMMAND if all nodes are older', async () => {
-  const { admin, cache, changes, cluster, until } = await createAdmin(() => answered)
-  const cutAll = async (): Promise<void> => {
-    cluster.hub.cut(() => true)
-    await cluster.time.run(10)
-  }
-  cluster.featuresOf.set('n1', 0)
-  await cutAll()
-  expect(await until(admin.pause())).toEqual(emptyView)
-  expect(changes().map(({ node }) => node)).toEqual(['n2'])
-  cluster.features = 0
-  await cutAll()
-  const error = await until(admin.pause().catch((thrown: unknown) => thrown))
-  expect(error).toMatchObject({
-    code: 'UNKNOWN_COMMAND',
-    outcome: 'not-done',
-    message: 'all nodes run an older version that does not support admin requests',
-  })
-  await until(cache.close())
-})
-
 test('an abort signal or close ends an admin operation, and a change that was already sent ends as unknown', async () => {
   const { admin, cache, until } = await createAdmin((operation) =>
     operation.do === 'view' && operation.change === undefined ? answered : 'silent',

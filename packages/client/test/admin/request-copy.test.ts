@@ -5,7 +5,6 @@ import {
   decodeClientFrame,
   encodeServerFrame,
   type ErrorCode,
-  FEATURE_COPIES,
   type RawClient,
   type ServerFrame,
 } from '@quorate/protocol'
@@ -65,16 +64,6 @@ it('a copy request with an address goes to that node, not to the presumed leader
   const { request } = await world(() => raised)
   await request()
   expect(await request({ address: 'n3:7400' })).toMatchObject({ address: 'n3:7400' })
-})
-
-it('a copy request to an older node fails with a message that names the node to upgrade', async () => {
-  const { cluster, request, asked } = await world(() => raised)
-  cluster.features &= ~FEATURE_COPIES
-  expect(await request()).toMatchObject({
-    code: 'MIXED_VERSIONS',
-    message: 'n2:7400: n2 must be upgraded first: its version does not support backups',
-  })
-  expect(asked).toEqual([])
 })
 
 it('a cut connection fails its copy request, and the next request reconnects', async () => {

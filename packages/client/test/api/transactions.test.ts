@@ -97,18 +97,6 @@ test('transact works with a codec that reuses one buffer for all values', async 
   await wait(cache.close())
 })
 
-test('a transaction that an older node cannot decode fails with MIXED_VERSIONS', async () => {
-  const { cluster, cache } = await started()
-  cluster.script = (received) =>
-    received.type === 'write' && received.section.kind === 'commands'
-      ? { type: 'refused', code: 'BAD_FRAME', leader: null }
-      : 'serve'
-  await expect(
-    cluster.time.until(cache.transact([{ op: 'set', key: '{t}b', value: 1 }])),
-  ).rejects.toMatchObject({ code: 'MIXED_VERSIONS', outcome: 'not-done' })
-  await cluster.time.until(cache.close())
-})
-
 test('the observer gets one event for a whole transaction', async () => {
   const { cluster, cache } = await started()
   const events: OperationEvent[] = []

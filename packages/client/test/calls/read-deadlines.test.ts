@@ -1,15 +1,14 @@
 // What a client does so that no node runs a read for which nobody waits (rule 54).
-import { decodeClientFrame, FEATURE_READ_DEADLINES } from '@quorate/protocol'
+import { decodeClientFrame } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { connect } from '../../src/index.ts'
 import { createFakeCluster } from '../support/fake-cluster.ts'
 import { ending } from '../support/scripted.ts'
 
 /** Connects to a cluster whose leader sends keepalives, but answers no read. */
-async function withBusyLeader(hiddenFeatures = 0) {
+async function withBusyLeader() {
   const cluster = await createFakeCluster({ shards: 1 })
   const { time, runtime, nodes } = cluster
-  cluster.features &= ~hiddenFeatures
   const cache = await time.until(connect(cluster.addresses, { runtime }))
   await time.until(cache.set('key', 1))
   const busy = nodes.find(({ address }) => address === cluster.group(1).leader)
@@ -36,12 +35,6 @@ it('a busy leader gets a request of reads once, with the longest remaining time'
   )
   await cluster.time.until(Promise.all(reads))
   expect(times).toEqual([6_000])
-})
-
-it('an older leader gets a read once, without a remaining time', async () => {
-  const { cluster, cache, times } = await withBusyLeader(FEATURE_READ_DEADLINES)
-  await cluster.time.until(ending(cache.get('key', { consistency: 'lease' })))
-  expect(times).toEqual([undefined])
 })
 
 it('a read that waits at a former leader still finds the new one', async () => {

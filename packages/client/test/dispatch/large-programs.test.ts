@@ -8,7 +8,6 @@ import {
   encodeLargeValueHead,
   encodeServerFrame,
   encodeStoredReplyRequest,
-  FEATURE_LARGE_PROGRAMS,
   FRAGMENT_BYTES,
   FragmentReceiver,
   FragmentSender,
@@ -42,10 +41,9 @@ function answer(status: ProgramStatus, reply: Uint8Array = noBytes, t = 5_000_00
 }
 
 /** Starts one node, which gives each program the next response as soon as it sees the request. Without a response, it stays silent. */
-async function start(responses: Response[], hiddenFeatures = 0) {
+async function start(responses: Response[]) {
   const cluster = await createFakeCluster({ nodes: 1, shards: 1 })
   const { time } = cluster
-  cluster.features &= ~hiddenFeatures
   const seen = { programs: [] as ProgramSection[], bodies: [] as Uint8Array[], requestId: 0 }
   const respond = (bytes: Uint8Array, connection: Connection): boolean => {
     const frame = decodeClientFrame(bytes.slice())
@@ -113,12 +111,6 @@ it('a large program is sent once while its node sends keepalives, and again afte
   await time.run(5_000)
   expect(seen.programs.map(({ attempt }) => attempt?.sequence)).toEqual([1, 1])
   expect(await time.until(running)).toEqual({ code: 'TIMEOUT', outcome: 'unknown' })
-})
-
-it('a large program is not sent to an older node, and does not take the fallback', async () => {
-  const { time, seen, run } = await start([], FEATURE_LARGE_PROGRAMS)
-  expect(await time.until(ending(run()))).toEqual({ code: 'MIXED_VERSIONS', outcome: 'not-done' })
-  expect(seen.programs).toEqual([])
 })
 
 it('a program whose reply was dropped runs again under a new name', async () => {

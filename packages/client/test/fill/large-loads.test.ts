@@ -1,23 +1,9 @@
-// Large values in a cluster whose nodes are too old for them. The package `testing` has the tests with a real node.
-import { FEATURE_LARGE_PROGRAMS } from '@quorate/protocol'
+// The lease of a load whose value is large. The package `testing` has the tests with a real node.
 import { expect, test } from 'vitest'
 import { resolveCodec } from '../../src/index.ts'
 import { openTwo as open } from '../support/loaders.ts'
 
 const large = 'x'.repeat(1_100_000)
-
-test('a cluster with old nodes refuses a large value with the limit, and keeps the old value', async () => {
-  const { cluster, cache, run } = await open()
-  cluster.features &= ~FEATURE_LARGE_PROGRAMS
-  cluster.hub.cut(() => true)
-  await run(cache.set('key', 'old'))
-  expect(await run(cache.set('key', large).catch((error: unknown) => error))).toMatchObject({
-    code: 'VALUE_TOO_LARGE',
-    outcome: 'not-done',
-    message: expect.stringContaining('at most 1048576 bytes until all nodes are upgraded') as unknown,
-  })
-  expect(await run(cache.get('key'))).toBe('old')
-})
 
 test('getOrSet extends its lease to its timeout before it writes a large value', async () => {
   const { cluster, cache, run } = await open()

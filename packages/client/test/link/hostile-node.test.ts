@@ -154,6 +154,11 @@ test.each([
     'PROTOCOL_VERSION',
   ],
   [
+    'a version below its minimum',
+    (cluster: FakeCluster) => welcome(cluster, { protocol: 1 }),
+    'PROTOCOL_VERSION',
+  ],
+  [
     'a refusal',
     () => encodeServerFrame({ type: 'unwelcome', code: 'OVERLOADED', message: 'full' }),
     'OVERLOADED',

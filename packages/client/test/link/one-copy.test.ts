@@ -1,10 +1,5 @@
 // A connection carries at most one unanswered copy of a call (rule 56), and a silent connection is replaced without being closed.
-import {
-  type ClientRequest,
-  decodeClientFrame,
-  decodeServerFrame,
-  encodeServerFrame,
-} from '@quorate/protocol'
+import { type ClientRequest, decodeClientFrame, encodeServerFrame } from '@quorate/protocol'
 import type { ConnectionHandlers, Network } from '@quorate/runtime'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
@@ -24,16 +19,12 @@ interface Wire {
 }
 
 /** Connects a client whose single connections can be held up. `n1` leads. */
-async function open({ timeout = 5_000, protocol = 2, nodes = 3, latencyMs = 1 } = {}) {
+async function open({ timeout = 5_000, nodes = 3, latencyMs = 1 } = {}) {
   const cluster = await createFakeCluster({ shards: 1, nodes, latencyMs })
   const { time, runtime } = cluster
   const wires: Wire[] = []
   const dial: Network['dial'] = (address, handlers) => {
-    const frame = (bytes: Uint8Array): void => {
-      const decoded = decodeServerFrame(bytes)
-      handlers.frame(decoded.type === 'welcome' ? encodeServerFrame({ ...decoded, protocol }) : bytes)
-    }
-    const inner = runtime.network.dial(address, { ...handlers, frame })
+    const inner = runtime.network.dial(address, handlers)
     const release = (): void => {
       for (const bytes of wire.held ?? []) inner.send(bytes)
       wire.held = null
@@ -83,8 +74,8 @@ it('no connection carries a call twice, whichever connections are held up for ho
     timeout: fc.constantFrom(300, 1_000, 5_000, 20_000),
   })
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 12 }), fc.constantFrom(1, 2), async (steps, protocol) => {
-      const { time, cache, wires, toLeader } = await open({ protocol })
+    fc.asyncProperty(fc.array(step, { maxLength: 12 }), async (steps) => {
+      const { time, cache, wires, toLeader } = await open()
       const calls: Promise<unknown>[] = []
       for (const [index, { afterMs, act, timeout }] of steps.entries()) {
         await time.run(afterMs)
@@ -144,23 +135,15 @@ it('a write at a running node whose replica is stuck finds the new leader', asyn
   expect(await time.until(cache.incr('n'))).toBe(1)
 })
 
-it.each([
-  { protocol: 1, latencyMs: 1 },
-  { protocol: 2, latencyMs: 1 },
-  { protocol: 2, latencyMs: 40 },
-  { protocol: 2, timeout: 700 },
-])('the first write on a dead connection succeeds within a timeout of 1 s (%o)', async (options) => {
-  const { time, cache, first } = await open({ timeout: 1_000, ...options })
-  first.held = []
-  expect(await time.until(cache.incr('n'))).toBe(1)
-  expect(first.isClosed).toBe(true)
-})
-
-it('a large write on a dead connection to an older node still succeeds', async () => {
-  const { time, cache, first } = await open({ protocol: 1 })
-  first.held = []
-  expect(await time.until(ending(cache.set('page', new Uint8Array(900_000))))).toHaveProperty('ok')
-})
+it.each([{ latencyMs: 1 }, { latencyMs: 40 }, { timeout: 700 }])(
+  'the first write on a dead connection succeeds within a timeout of 1 s (%o)',
+  async (options) => {
+    const { time, cache, first } = await open({ timeout: 1_000, ...options })
+    first.held = []
+    expect(await time.until(cache.incr('n'))).toBe(1)
+    expect(first.isClosed).toBe(true)
+  },
+)
 
 it('a dead connection is replaced after three seconds, however long the timeouts are', async () => {
   const { time, cache, first } = await open({ timeout: 60_000 })
@@ -293,29 +276,13 @@ it('the waiter of a lock pings its node, and so notices a dead connection', asyn
   expect(first.isClosed).toBe(true)
 })
 
-it.each([
-  [1, 1],
-  [2, 2],
-])(
-  'silence during a large upload to a node of protocol version %i leads to %i connections',
-  async (protocol, count) => {
-    const { time, cache, first, toLeader } = await open({ protocol, nodes: 1, timeout: 9_000 })
-    const before = toLeader().length - 1
-    first.held = []
-    time.timers.after(5_000, first.release)
-    await time.until(cache.set('page', new Uint8Array(1_000_000)))
-    expect(toLeader().length - before).toBe(count)
-  },
-)
-
-it('calls with a short timeout beside a large upload to an older node cause no second upload', async () => {
-  const { time, cache, first, toLeader } = await open({ protocol: 1, nodes: 1, timeout: 9_000 })
+it('silence during a large upload leads to a second connection', async () => {
+  const { time, cache, first, toLeader } = await open({ nodes: 1, timeout: 9_000 })
+  const before = toLeader().length
   first.held = []
   time.timers.after(5_000, first.release)
-  void ending(cache.get('small', { timeout: 1_000 }))
-  void ending(cache.set('small', 1, { timeout: 1_000 }))
-  await time.until(cache.set('page', new Uint8Array(900_000)))
-  expect(toLeader().at(-1)).toBe(first)
+  await time.until(cache.set('page', new Uint8Array(1_000_000)))
+  expect(toLeader().length).toBe(before + 1)
 })
 
 it.each([

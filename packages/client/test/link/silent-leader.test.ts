@@ -261,7 +261,7 @@ it('a link that becomes slower than the attempts of a call stays open', async ()
   expect(reconnects).toEqual([])
 })
 
-it('a probe reads a key that the waiting call may read, and that an older node can decode', async () => {
+it('a probe reads a key that the waiting call may read, and shortens a long one', async () => {
   const { cluster } = await createScripted()
   cluster.script = (_, { name }) => (name === 'n1' ? 'silent' : 'serve')
   const keys = new Set<string>()

@@ -2,8 +2,6 @@
 import {
   type ClientFrame,
   decodeClientFrame,
-  FEATURE_NEAR_READ_COUNTS,
-  NODE_FEATURES,
   limits,
   type NearNotice,
   tagStatePrefix,
@@ -196,16 +194,15 @@ test('every lease read goes to the node if the node does not support near caches
   await time.until(cache.close())
 })
 
-test('near-cache hits of an ended lease are reported once, and only to a node that supports the count', () => {
+test('near-cache hits of an ended lease are reported once', () => {
   const near = new Near()
   near.grant('k')
   near.read('k')
   near.read('k')
-  expect(near.link.takeUnreportedReads(NODE_FEATURES)).toBe(0)
+  expect(near.link.takeUnreportedReads()).toBe(0)
   near.link.close()
   const link = near.connect()
-  const nodes = [NODE_FEATURES & ~FEATURE_NEAR_READ_COUNTS, NODE_FEATURES, NODE_FEATURES]
-  expect(nodes.map((features) => link.takeUnreportedReads(features))).toEqual([0, 2, 0])
+  expect([link.takeUnreportedReads(), link.takeUnreportedReads()]).toEqual([2, 0])
 })
 
 test('near-cache reads of tag state are reported like other hits, and taken back at the same moment', async () => {
@@ -218,6 +215,6 @@ test('near-cache reads of tag state are reported like other hits, and taken back
   for (const name of ['k', state]) near.read(name)
   near.link.close()
   const link = near.connect()
-  expect([link.takeUnreportedReads(NODE_FEATURES), link.takeUnreportedReads(NODE_FEATURES)]).toEqual([2, 0])
+  expect([link.takeUnreportedReads(), link.takeUnreportedReads()]).toEqual([2, 0])
   expect(near.sent).toMatchObject([{ type: 'readCorrection', falseHits: 1 }])
 })

@@ -1,6 +1,6 @@
 // Slots move from shard to shard at any moment, and everything else goes wrong beside that. No operation happens twice, each says honestly
 // what is known, and none floods the nodes (docs/internals/sessions.md, "Clients while slots move").
-import { encodeServerFrame, FEATURE_SLOT_MOVES, slotOf } from '@quorate/protocol'
+import { encodeServerFrame, slotOf } from '@quorate/protocol'
 import { createSeededRandom } from '@quorate/runtime'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
@@ -24,7 +24,6 @@ interface Scenario {
   readonly fates: Fates
   /** Mean time between two steps of moves, ms. */
   readonly stepMs: number
-  readonly features: number
 }
 
 type Outcome = 'ok' | 'not-done' | 'unknown'
@@ -37,14 +36,10 @@ interface ScenarioResult {
 }
 
 /** Runs operations of one client, each on a key of its own, and then waits until nothing of them is under way any more. */
-async function runScenario(
-  seed: number,
-  { trouble, fates, stepMs, features }: Scenario,
-): Promise<ScenarioResult> {
+async function runScenario(seed: number, { trouble, fates, stepMs }: Scenario): Promise<ScenarioResult> {
   const random = createSeededRandom(seed)
   const cluster = await createFakeCluster({ shards: 3 })
   const { time } = cluster
-  if (features === 0) cluster.features &= ~FEATURE_SLOT_MOVES
   for (const group of cluster.groups.values()) group.leader = cluster.node(group.group - 1).address
   const observed = tap(cluster.runtime.network)
   const ends: ScenarioResult['ends'] = new Map()
@@ -103,7 +98,6 @@ const stories = fc.record({
     sessionsLost: fc.constantFrom(0, 0, 0, 0.02),
   }),
   stepMs: fc.constantFrom(5, 50, 400),
-  features: fc.constantFrom(FEATURE_SLOT_MOVES, FEATURE_SLOT_MOVES, FEATURE_SLOT_MOVES, 0),
 })
 
 test('H2, H12, H13: under slot moves and lost messages, an operation applies at most once and its outcome is true', async () => {
@@ -119,7 +113,6 @@ test('H2, H12, H13: under slot moves and lost messages, an operation applies at 
       seen[outcome] += 1
     }
     const { attempts, settled, dials } = end.observed
-    expect(scenario.features === 0 && attempts.some(({ isMarked }) => isMarked)).toBe(false)
     seen.settled += settled.size
     seen.attempts += attempts.length
     seen.dials += dials()

@@ -81,20 +81,6 @@ describe('consistency', () => {
       })
     expect(cluster.received).toEqual([])
   })
-
-  test('at older nodes, lease and stale reads fall back to linearizable reads, and a stale read reports age 0', async () => {
-    const made = await createScripted()
-    const { cluster } = made
-    cluster.features = 0
-    for (const node of cluster.nodes) for (const connection of node.connections) connection.close()
-    await cluster.time.run(10)
-    await cluster.time.until(made.cache.set('key', 'value'))
-    cluster.received.length = 0
-    expect(await cluster.time.until(made.cache.get('key', { consistency: 'lease' }))).toBe('value')
-    const entry = await cluster.time.until(made.cache.getEntry('key', { ...stale, maxAge: 10 }))
-    expect(entry).toMatchObject({ value: 'value', age: 0 })
-    expect(reads(cluster).every((one) => one.endsWith('plain'))).toBe(true)
-  })
 })
 
 describe('lease reads', () => {

@@ -1,4 +1,4 @@
-import { FEATURE_RELAXED_READS, limits, slotOf } from '@quorate/protocol'
+import { limits, slotOf } from '@quorate/protocol'
 import { describe, expect, test } from 'vitest'
 import { type Cache, type OperationEvent, connect } from '../../src/index.ts'
 import { placeholder } from '../../src/values/placeholder.ts'
@@ -12,9 +12,8 @@ interface Opened {
   readonly run: <T>(promise: Promise<T>) => Promise<T>
 }
 
-async function open(count = 40, features?: number): Promise<Opened> {
+async function open(count = 40): Promise<Opened> {
   const cluster = await createFakeCluster({ shards: 3 })
-  if (features !== undefined) cluster.features = features
   const events: OperationEvent[] = []
   const options = { runtime: cluster.runtime, observer: (event: OperationEvent) => events.push(event) }
   const cache = await cluster.time.until(connect(cluster.addresses, options))
@@ -234,13 +233,6 @@ describe('scan', () => {
     expect(await run(all(users.scan('', { limit: Number.MAX_SAFE_INTEGER })))).toHaveLength(4)
     expect(await run(all(users.scan(Uint8Array.of(0x33))))).toMatchObject([{ key: Uint8Array.of(0x33) }])
     expect(() => users.scan('', { limit: 0 })).toThrow('limit')
-    await run(cache.close())
-  })
-
-  test('a scan fails with UNKNOWN_COMMAND without being sent if the nodes are too old for scans', async () => {
-    const { cluster, cache, run } = await open(2, FEATURE_RELAXED_READS)
-    expect(await run(ending(all(cache.scan())))).toEqual({ code: 'UNKNOWN_COMMAND', outcome: 'not-done' })
-    expect(cluster.received).toEqual([])
     await run(cache.close())
   })
 

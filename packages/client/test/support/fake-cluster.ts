@@ -116,10 +116,8 @@ export interface FakeCluster {
   script: Script
   /** Sees each frame first, and returns true if it has handled the frame. */
   intercept: (bytes: Uint8Array, connection: Connection) => boolean
-  /** The features that nodes report in their welcome. */
-  features: number
-  /** The features of a node that is of another version than the others. */
-  readonly featuresOf: Map<string, number>
+  /** The newest version of the protocol that the nodes speak. */
+  protocol: number
   /** How many entries a page of a scan has at most. */
   pageEntries: number
   /** The age that a node reports for stale reads, ms; null if it cannot tell. */
@@ -166,8 +164,7 @@ export async function createFakeCluster(options: FakeClusterOptions = {}): Promi
     received: [],
     script: () => 'serve',
     intercept: () => false,
-    features: NODE_FEATURES,
-    featuresOf: new Map(),
+    protocol: PROTOCOL_VERSION,
     pageEntries: 3,
     ageAt: () => 40,
     map: createMap(nodes, shards),
@@ -253,6 +250,11 @@ async function listen(cluster: FakeCluster, node: FakeNode): Promise<void> {
 function receive(cluster: FakeCluster, node: FakeNode, connection: Connection, frame: ClientFrame): void {
   if (frame.type === 'hello') {
     node.helloCount += 1
+    if (cluster.protocol < frame.protocolMin) {
+      const message = `this node supports protocol versions 1 to ${cluster.protocol}`
+      connection.send(encodeServerFrame({ type: 'unwelcome', code: 'PROTOCOL_VERSION', message }))
+      return connection.close()
+    }
     const greeting = cluster.greet(node)
     if (greeting === 'NOT_ALLOWED')
       connection.send(
@@ -262,11 +264,11 @@ function receive(cluster: FakeCluster, node: FakeNode, connection: Connection, f
     const { map } = cluster
     const welcome = {
       type: 'welcome',
-      protocol: PROTOCOL_VERSION,
+      protocol: cluster.protocol,
       clusterId: map.clusterId,
       node: node.name,
       boot: 1,
-      features: cluster.featuresOf.get(node.name) ?? cluster.features,
+      features: NODE_FEATURES,
       map,
     } as const
     return connection.send(encodeServerFrame(welcome))

@@ -223,7 +223,6 @@ test('a watch with a cursor of another cluster reports a gap', async () => {
 
 test.each([
   ['full', 'OVERLOADED'],
-  ['MIXED_VERSIONS', 'MIXED_VERSIONS'],
   ['NOT_ALLOWED', 'NOT_ALLOWED'],
 ] as const)('a new watch that the node refuses with the reason %s fails with %s', async (why, code) => {
   const scene = new Scene({ key: 'k' })

@@ -147,7 +147,7 @@ export interface RawClient {
   ): AsyncGenerator<ListedPage>
   /**
    * Counts the data keys of the databases whose keys all begin with the prefix, and omits empty databases. Resolves with null if a shard is
-   * still counting its stored keys, and rejects with `MIXED_VERSIONS` if a node is too old. `timeout` applies to each request.
+   * still counting its stored keys. `timeout` applies to each request.
    */
   countKeys(range: KeyRange, timeout?: number): Promise<CountPage['databases']>
   /**

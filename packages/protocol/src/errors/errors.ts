@@ -107,7 +107,7 @@ export const errorCodes = [
    */
   'ARGUMENT_INVALID',
   /**
-   * The nodes are too old for this command, or for `admin`.
+   * The node does not know this command, or finds its arguments invalid.
    * @outcome not-done
    * @do Upgrade all nodes.
    */
@@ -198,8 +198,7 @@ export const errorCodes = [
    */
   'UNSAFE',
   /**
-   * Some nodes are too old for this `admin` change, or for a feature such as `transact`, `limit`, `lock`, `watch` or Redis collections.
-   * Or an upgrade lacks a step that `database` needs.
+   * The operation needs a finalized upgrade, or a node is too old for it. Or an upgrade lacks a step that `database` needs.
    * @outcome not-done
    * @do Upgrade all nodes, finalize the upgrade, or run the command that the error names.
    */

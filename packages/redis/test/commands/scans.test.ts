@@ -1,14 +1,6 @@
 // Commands that list or flush a whole database, on real nodes in virtual time.
-import {
-  FEATURE_KEY_SCANS,
-  FEATURE_SCAN_PATTERNS,
-  type KeyRange,
-  type RawClient,
-  slotOf,
-} from '@quorate/protocol'
+import { type KeyRange, type RawClient, slotOf } from '@quorate/protocol'
 import { expect, it } from 'vitest'
-import { createFakeCluster } from '../../../client/test/support/fake-cluster.ts'
-import { connectFake } from '../support/fake-port.ts'
 import { startNodes } from '../support/node-ports.ts'
 
 const namesTo = (count: number, prefix = 'key:'): string[] =>
@@ -85,16 +77,6 @@ it('a shard with all keys in memory sends KEYS and SCAN only the keys that match
   expect(sent).toBe(6)
 })
 
-it('a node of 0.8.0 gets key scans without their pattern', async () => {
-  const cluster = await createFakeCluster({ shards: 1 })
-  cluster.features &= ~FEATURE_SCAN_PATTERNS
-  const { send, answers } = await connectFake(cluster)
-  send(['KEYS *7'])
-  expect(await answers()).toEqual(['*0'])
-  const scans = cluster.received.flatMap(({ request }) => (request.type === 'scan' ? request.section : []))
-  expect([scans[0]?.returns, scans[0]?.pattern]).toEqual(['keys', undefined])
-})
-
 it('KEYS and SCAN list a collection by its type, and FLUSHDB deletes placeholders but spares locks and other databases', async () => {
   const port = await startPort(['plain'])
   const { cluster, cache, ask } = port
@@ -113,20 +95,4 @@ it('KEYS and SCAN list a collection by its type, and FLUSHDB deletes placeholder
   }
   await cluster.wait(list())
   expect(left.toSorted()).toEqual(['lock job', 'string \0db1\0other'])
-})
-
-it('the port lists and flushes with plain scans at nodes that are too old for key scans', async () => {
-  const cluster = await createFakeCluster({ shards: 3 })
-  cluster.features &= ~FEATURE_KEY_SCANS
-  const { cache, send, answers } = await connectFake(cluster)
-  const lock = { quorateLock: 'a'.repeat(32), ttl: 5_000, holder: 'host' }
-  await cluster.time.until(cache.setMany([['job', lock], ...namesTo(12).map((name) => [name, 1] as const)]))
-  send(['KEYS key:1?', 'FLUSHDB', 'KEYS *'])
-  expect((await answers()).toSorted()).toEqual(['*2', 'key:10', 'key:11', '+OK', '*0'].toSorted())
-  expect(await cluster.time.until(cache.has('job'))).toBe(true)
-  expect(
-    cluster.received.filter(
-      ({ request }) => request.type === 'scan' && request.section.returns !== undefined,
-    ),
-  ).toEqual([])
 })

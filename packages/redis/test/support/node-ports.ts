@@ -24,8 +24,8 @@ function presentTokens(hub: TestCluster['hub']): Map<string, string | undefined>
   return tokens
 }
 
-/** A client on the returned network does not see these feature bits or a higher protocol, and so treats the nodes as older ones. */
-function hideFeatures(network: Network, hidden: number, protocol: number): Network {
+/** A client on the returned network does not see a higher protocol, and so treats the nodes as older ones. */
+function withProtocol(network: Network, protocol: number): Network {
   return {
     listen: (address, accept) => network.listen(address, accept),
     dial: (address, handlers) => {
@@ -34,7 +34,7 @@ function hideFeatures(network: Network, hidden: number, protocol: number): Netwo
         const first = isWelcomed ? null : decodeServerFrame(bytes)
         isWelcomed = true
         if (first?.type !== 'welcome') handlers.frame(bytes)
-        else handlers.frame(encodeServerFrame({ ...first, protocol, features: first.features & ~hidden }))
+        else handlers.frame(encodeServerFrame({ ...first, protocol }))
       }
       return network.dial(address, { ...handlers, frame })
     },
@@ -43,7 +43,6 @@ function hideFeatures(network: Network, hidden: number, protocol: number): Netwo
 
 export interface NodePortOptions extends FakePortOptions {
   readonly token?: string
-  readonly hiddenFeatures?: number
   readonly protocol?: number
 }
 
@@ -55,20 +54,12 @@ export async function startNodes(names: readonly string[], shards = 1, options: 
   let ports = 0
   const liveNode = () => cluster.machines.find(({ process }) => process.alive)?.node ?? expect.unreachable()
   /** Without `cache`, a connection has a client of its own, as if it went to another node's port. */
-  const open = async ({
-    token,
-    hiddenFeatures = 0,
-    protocol = PROTOCOL_VERSION,
-    ...deps
-  }: NodePortOptions = {}) => {
+  const open = async ({ token, protocol = PROTOCOL_VERSION, ...deps }: NodePortOptions = {}) => {
     ports += 1
     const host = `client-port${ports}`
     tokens.set(host, token)
     const plain = hub.networkFor(host)
-    const network =
-      hiddenFeatures === 0 && protocol === PROTOCOL_VERSION
-        ? plain
-        : hideFeatures(plain, hiddenFeatures, protocol)
+    const network = protocol === PROTOCOL_VERSION ? plain : withProtocol(plain, protocol)
     const runtime = { clock: time.clock, timers: time.timers, random: createSeededRandom(ports), network }
     const port = await connectFake(
       { time, runtime, addresses: names.map(clientAddress) },

@@ -1,5 +1,5 @@
 // NOLOOP spares a change only if it is known to be the connection's own (docs/correctness.md, rule 45).
-import { FEATURE_CLIENT_TRACKING, type RawClient } from '@quorate/protocol'
+import type { RawClient } from '@quorate/protocol'
 import { describe, expect, it, vi } from 'vitest'
 import { startTrackingNodes } from '../support/tracking-ports.ts'
 
@@ -113,17 +113,4 @@ it('a script that has run in another slot than that of its declared key is not s
   const port = await track('NOLOOP')
   await port.ask('GET declared')
   expect(await port.ask(`EVAL "return redis.call('incr', 'elsewhere')" 1 declared`)).toBe(':1 >declared')
-})
-
-it('a script is not spared if its leader is of an earlier release', async () => {
-  const [port, writer] = [await track('NOLOOP', { hiddenFeatures: FEATURE_CLIENT_TRACKING }), await open()]
-  await writer.ask('SET old me')
-  await port.heard()
-  await port.ask('GET old')
-  // The script also reads the key, so the watch reports the change once more.
-  expect(await port.ask(`${RENEW} old`)).toBe(':1 >old >old')
-  expect(await port.heard()).toBe('')
-  await port.ask('GET old')
-  await writer.ask('SET old thief')
-  expect(await port.heard()).toBe('>old')
 })

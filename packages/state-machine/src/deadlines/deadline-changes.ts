@@ -26,7 +26,8 @@ export class DeadlineChanges {
   #sweptBytes = 0
   /** These two heaps form the *queue*: the added sort keys that lie beyond the window. Some may have been removed again. */
   readonly #queuedRecords = new TinyQueue<number>([], (left, right) => this.#compare(left, right))
-  readonly #queuedTexts = new TinyQueue<string>()
+  /** Equal texts are interchangeable, so one comparison is enough. The default order makes two. */
+  readonly #queuedTexts = new TinyQueue<string>([], (left, right) => (left < right ? -1 : 1))
   /** The record that `peek` converted last. */
   #peeked = { ref: 0, text: '' }
 

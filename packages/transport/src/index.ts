@@ -7,7 +7,7 @@ export { AUTHORITY_WARN_DAYS, CERTIFICATE_WARN_DAYS } from './tls/chain.ts'
 export { Credentials, type CredentialsUse } from './tls/credentials.ts'
 export { NODE_URI } from './tls/node-names.ts'
 export { PeerSockets } from './tls/peer-sockets.ts'
-export { mayBeKey } from './tls/pem.ts'
+export { mayBeKey, readPem } from './tls/pem.ts'
 export { type HttpListener, createHttpListener, createHttpsListener } from './websocket/http-listener.ts'
 export { bearerOf, canBeBearer, createWebSocketNetwork } from './websocket/network.ts'
 export type {

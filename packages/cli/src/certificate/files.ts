@@ -1,11 +1,11 @@
 // Creates certificate and key files in a directory.
-import { X509Certificate } from 'node:crypto'
+import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import path from 'node:path'
 import { chownToParent, writeSecret } from '@quorate/runtime'
 import { createAuthority, createCertificate, type KeyPair } from '@quorate/certificates'
-import { NODE_URI } from '@quorate/transport'
+import { NODE_URI, readPem } from '@quorate/transport'
 import { UsageError } from '../exit-code.ts'
 import { AUTHORITY, certificateFile, keyFile } from './names.ts'
 
@@ -109,7 +109,13 @@ function readAuthority(directory: string): KeyPair {
   for (const file of [cert, key])
     if (!existsSync(file))
       throw new UsageError(`${file} does not exist`, 'create a CA first: quorate certificate authority')
-  return { cert: readFileSync(cert, 'utf8'), key: readFileSync(key, 'utf8') }
+  // OpenSSL writes both again, because the library that signs refuses some PEM that a node accepts, such as lines with trailing spaces.
+  return {
+    cert: new X509Certificate(readPem(cert, 'certificate').text).toString(),
+    key: createPrivateKey(readPem(key, 'private key').text)
+      .export({ type: 'pkcs8', format: 'pem' })
+      .toString(),
+  }
 }
 
 /**

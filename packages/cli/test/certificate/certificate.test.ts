@@ -41,6 +41,15 @@ test('a node certificate expires no later than its certificate authority', async
   expect(daysOf('n1')).toBe(30)
 })
 
+test('an authority whose files an editor has saved as UTF-16 with trailing spaces still signs', async () => {
+  await make('authority')
+  const { publicKey } = new X509Certificate(readFileSync(path.join(certs, 'ca.pem')))
+  for (const file of ['ca.pem', 'ca-key.pem'].map((name) => path.join(certs, name)))
+    writeFileSync(file, `\uFEFF${readFileSync(file, 'utf8').replaceAll('\n', ' \r\n')}`, 'utf16le')
+  await make('node', 'n1')
+  expect(new X509Certificate(readFileSync(path.join(certs, 'n1.pem'))).verify(publicKey)).toBe(true)
+})
+
 test('renewing a certificate keeps its hosts, and --hosts replaces them with a warning', async () => {
   const file = path.join(certs, 'n1.pem')
   const names = () => new X509Certificate(readFileSync(file)).subjectAltName

@@ -1,8 +1,8 @@
 // `quorate set KEY VALUE`
 //
 // Values such as `007`, `1e3` and unsafe integers stay strings. Standard input is stored as text without its last newline if it is UTF-8
-// without a NUL byte, or UTF-16 with a byte-order mark. Any other input is stored as bytes. `set` refuses empty input, because a pipe is
-// empty when its first command fails. To store `-` itself, write `--json '"-"'`.
+// without a NUL byte, or UTF-16 with a byte-order mark. Any other input is stored as bytes, or refused with `--json`. `set` refuses empty
+// input, because a pipe is empty when its first command fails. To store `-` itself, write `--json '"-"'`.
 import { messageOf } from '@quorate/runtime'
 import type { ConditionalResult } from '@quorate/client'
 import { Option } from 'commander'
@@ -73,7 +73,7 @@ export const addSet: AddCommand = (program, context, finish) => {
       finish(
         await reportFailure(context, options, async () => {
           const given = text === '-' ? await readInputValue(context) : text
-          const value = typeof given === 'string' ? valueOf(context, given, options) : given
+          const value = valueOf(context, given, options)
           return withCache(context, options, async (cache, call) =>
             report(context, options, key, await cache.set(key, value, { ...call, ...writeOptions })),
           )
@@ -82,10 +82,15 @@ export const addSet: AddCommand = (program, context, finish) => {
     })
 }
 
-function valueOf({ err }: CliContext, text: string, { json }: SetFlags): unknown {
-  if (!json) return parseValue(text)
-  const value = parseJson(text)
-  const [rounded] = roundedNumbersIn(text)
+function valueOf({ err }: CliContext, given: string | Uint8Array, { json }: SetFlags): unknown {
+  if (!json) return typeof given === 'string' ? parseValue(given) : given
+  if (typeof given !== 'string')
+    throw new UsageError(
+      'standard input is not JSON: it is neither UTF-8 text nor UTF-16 with a byte-order mark',
+      'save it as UTF-8, or omit --json to store the bytes',
+    )
+  const value = parseJson(given)
+  const [rounded] = roundedNumbersIn(given)
   if (rounded !== undefined)
     err(
       `warning: the number ${quoted(rounded)} is rounded to ${Number(rounded)}; write it as a string to keep its digits\n`,

@@ -27,6 +27,15 @@ test('set KEY - decodes UTF-8 and UTF-16 input as text, and stores other input a
     expect((await setFrom(bytes)).value).toEqual(bytes)
 })
 
+test('set KEY - --json refuses input that is not Unicode text, and keeps the old value', async () => {
+  for (const encoding of ['latin1', 'utf16le'] as const)
+    expect(await setFrom(Buffer.from('{"name":"Zoë"}', encoding), '--json')).toEqual({
+      code: 2,
+      err: expect.stringContaining('neither UTF-8 text nor UTF-16 with a byte-order mark'),
+      value: 'old',
+    })
+})
+
 test('set KEY - refuses empty or oversized input, and keeps the old value', async () => {
   expect(await setFrom('')).toMatchObject({ code: 2, value: 'old' })
   const tooLong = await setFrom(Buffer.alloc(2 * STORED_VALUE_BYTES_MAX + 9, 97))

@@ -155,7 +155,7 @@ export class CallDispatcher
     const settles = call.openAttempts > 0 && (group !== wanted || call.lastFailure?.code === 'MOVED')
     const link = this.links.to(address)
     if (link.state !== 'ready') this.elections.awaitsHandshake(call, group, now)
-    const request = link.enqueue(call, group, settles, now)
+    const request = link.calls.enqueue(call, group, settles, now)
     const attemptMs = link.state === 'overdue' ? Math.min(call.attemptMs, WELCOME_TIMEOUT_MS) : call.attemptMs
     this.deadlines.awaitAttempt(call, request, Math.min(now + attemptMs, call.deadlineAt))
     this.order.advanced(call)

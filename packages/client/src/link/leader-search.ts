@@ -89,7 +89,7 @@ export class LeaderSearch {
     const keys = new Map<GroupId, Uint8Array | null>()
     for (const { group, filter } of silent.watches.specs) keys.set(group, probeKeyFrom(filter.key))
     for (const group of silent.locks.groups) keys.set(group, null)
-    for (const request of silent.requests) {
+    for (const request of silent.calls.requests) {
       const [call] = keys.has(request.group) ? [] : this.#waitingForLeader(request)
       if (call !== undefined) keys.set(request.group, keyFor(call))
     }
@@ -151,7 +151,7 @@ export class LeaderSearch {
     const { runtime, topology, calls, events } = this.#deps
     // The node owes a frame even after its requests have ended elsewhere, or its link would count as connected until TCP gives up.
     if (lastContactAt !== null) silent.silence.sent(runtime.clock.monotonicMs(), false)
-    const waiting = silent.requests
+    const waiting = silent.calls.requests
       .filter((request) => request.group === group)
       .map((request) => [request, this.#waitingForLeader(request)] as const)
     const isNew = topology.recordLeader(group, leader)

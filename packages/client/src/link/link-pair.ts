@@ -6,9 +6,10 @@
 // to service, its near cache leases and lock requests begin anew.
 import assert from 'node:assert/strict'
 import type { ErrorCode } from '@quorate/protocol'
-import type { NodeLink, StandbyOwner } from './node-link.ts'
+import type { StandbyOwner } from './link-events.ts'
+import type { NodeLink } from './node-link.ts'
 
-export class LinkPair implements StandbyOwner {
+export class LinkPair implements StandbyOwner<NodeLink> {
   /** The link that takes new work. Null between the end of one link and the next dial. */
   current: NodeLink | null = null
   readonly #dial: (owner: LinkPair, roundTripMs?: number) => NodeLink
@@ -61,10 +62,7 @@ export class LinkPair implements StandbyOwner {
 
   /** Lets a link that has completed its handshake take over from the earlier ones. */
   succeed(successor: NodeLink): void {
-    for (const old of this.#retired) {
-      successor.release(old.takeFormerHolders())
-      old.handOver()
-    }
+    for (const old of this.#retired) old.handOver(successor)
   }
 
   close(code: ErrorCode, reason: string): void {

@@ -77,7 +77,7 @@ export class Links implements LinkEvents<NodeLink> {
   }
 
   flushEarly(): void {
-    for (const { current } of this.#pairs.values()) current?.flushEarly()
+    for (const { current } of this.#pairs.values()) current?.calls.flushEarly()
   }
 
   /** The average number of failed connections per known node since the last successful handshake; 0 while any node is ready. */

@@ -151,10 +151,7 @@ export function trailerOf({ type, seed, length, trailer }: Head): Trailer {
   }
 }
 
-/**
- * Encodes the trailer of a stream with consumer groups: `countersLength u8 | counters | indexLength u48 | root`. Release 0.4.0 fails on such
- * a stream and cannot rewrite it without its groups, because it accepts only a trailer of the counters' length.
- */
+/** Encodes the trailer of a stream with consumer groups: `countersLength u8 | counters | indexLength u48 | root`. */
 export function encodeGroupsTrailer({ counters, index }: Trailer): Buffer {
   const length = Buffer.allocUnsafe(INDEX_LENGTH_BYTES)
   length.writeUIntLE(index.length, 0, INDEX_LENGTH_BYTES)

@@ -1,8 +1,5 @@
 // The keys and values in the tree of a stream's consumer groups (docs/internals/collections.md, "Consumer groups"). A key is
 // `group u48 | kind u8 | rest`, so the records of one group, and those of one kind in it, are neighbours.
-//
-// The head of a stream with groups has a mark in place of the seed, so nodes of 0.4.0 take it for damaged after a restore. Only a new
-// backup format could make them refuse such a file.
 import { idBytesOf, idIn, type StreamId } from '../stream.ts'
 import { NO_BYTES, UNREADABLE_PAGE } from '../../formats/page.ts'
 

@@ -246,6 +246,7 @@ export const longSystemTests: readonly string[] = [
   'server/test/dashboard/data.system.test.ts',
   'server/test/hostile-sockets.system.test.ts',
   'server/test/process/memory.system.test.ts',
+  'harness/test/compatibility/upgrade-from-level-12.system.test.ts',
   'harness/test/real/redis-comparison/redis-answers.system.test.ts',
   'harness/test/real/command-line/first-run.system.test.ts',
   'harness/test/real/command-line/harness-faults.system.test.ts',

@@ -24,6 +24,8 @@ export interface Scenario extends ClusterOptions {
   readonly clients: number
   /** The names of each machine's ports in addition to `client` and `peer`. */
   readonly extraPorts?: readonly string[]
+  /** Fills the machines' disks before their first start. */
+  prepare?(machines: readonly Machine[]): void
   /** Starts the clients. Called once all bootstrap nodes respond and every shard is served. */
   start(context: ScriptContext, cluster: QuorateCluster): Promise<ScriptedLoad>
 }
@@ -53,6 +55,7 @@ export function scriptedRun<Table extends FlagTable>(scripted: Scripted<Table>):
         script: {
           name,
           bootstrapNodes,
+          prepare: (machines) => scenario.prepare?.(machines),
           start: async (context) => {
             const cluster = new QuorateCluster(context.machines, scenario)
             await cluster.waitUntilServed(SERVED_TIMEOUT_MS)

@@ -3,12 +3,16 @@
 // upgraded, the slots of these keys are then moved to another shard, and the upgrade is finalized. The release must then refuse to start
 // if the level has risen, and must still run otherwise. Redis clients run scripts and transactions throughout.
 //
+// With `--data`, the nodes begin with the directories of a cluster that an older release made, and so at that cluster's level. While the
+// steps keep a node stopped, the restart of another takes the majority away, and only then may operations fail.
+//
 // With `--full-mib`, the cache is at its limit and evicts throughout. The history allows no eviction of its own keys: they are in constant
 // use, so the cache must prefer the entries that nobody reads.
 import { connect } from '@quorate/client'
-import { LEVEL } from '@quorate/protocol'
+import { areServed, LEVEL } from '@quorate/protocol'
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
+import { cpSync, mkdirSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { count, location, optional, text, toggle } from '../../shared/command-line/flags.ts'
@@ -22,6 +26,7 @@ import {
   lastRelease,
   type ReleasedBuild,
   releaseIn,
+  unpackArchive,
   unpackLastRelease,
 } from '../releases/released-build.ts'
 import { type ReleasedLoad, startReleasedLoad } from '../releases/released-load.ts'
@@ -29,7 +34,9 @@ import { printLine } from '../../shared/command-line/output.ts'
 import { outputOf } from '../../shared/os/restartable-process.ts'
 import { makeWorkDirectory, removeWorkDirectory } from '../processes/work-directory.ts'
 import type { QuorateCluster } from '../store/quorate-cluster.ts'
+import { dataDirectoryOf } from '../store/quorate-serve.ts'
 import { makeStandalone } from '../store/redis-port-cluster.ts'
+import { Outages } from '../trial/outages.ts'
 import type { ScriptContext, ScriptedLoad, ScriptSteps } from '../trial/script.ts'
 import type { Operation } from '../../shared/history/history.ts'
 import { slotsOf } from '../../shared/history/key-slots.ts'
@@ -55,14 +62,20 @@ export const upgrade: NamedRun = scriptedRun({
       lastRelease,
     ),
     checkout: optional(location('a checkout in which that version is already built')),
+    data: optional(
+      location('a .tar.br with the data directories n1 to n3 of a cluster with --shards shards'),
+    ),
     // By default, n2 switches back and forth while the cluster has mixed versions.
-    steps: text('the nodes that change to the other version, in this order', 'n1,n2,n2,n2,n3,n1,n2,n3'),
+    steps: text(
+      'in this order, the nodes that change to the other version, and stop:NODE or start:NODE',
+      'n1,n2,n2,n2,n3,n1,n2,n3',
+    ),
     shards: count('number of shards', 4),
     clients: count('total number of clients of both versions', 16),
     fullMib: optional(count('keep the cache full and evicting, at this limit in MiB', 64)),
     largeCalls: toggle('let the Redis clients also send calls with up to 30,000 members or 3 MB'),
   },
-  scenario: ({ from, checkout, steps, shards, clients, fullMib, largeCalls }) => {
+  scenario: ({ from, checkout, data, steps, shards, clients, fullMib, largeCalls }) => {
     const directory = makeWorkDirectory('releases')
     process.once('exit', () => removeWorkDirectory(directory))
     const unpackOrBuild = (place: string): ReleasedBuild =>
@@ -83,6 +96,9 @@ export const upgrade: NamedRun = scriptedRun({
         ...(machine.name !== 'n3' && { advertise: machine.address('client').listen }),
       }),
       clients: Math.ceil(clients / 2),
+      prepare: (machines) => {
+        if (data !== undefined) copyData(path.resolve(data), path.join(directory, 'data'), machines)
+      },
       start: (context, cluster) =>
         start(context, cluster, {
           released,
@@ -97,7 +113,7 @@ export const upgrade: NamedRun = scriptedRun({
 interface Plan {
   /** The version that the nodes run initially. */
   readonly released: ReleasedBuild
-  /** The nodes to switch to the other version, in order. */
+  /** A node's name switches that node to the other version. `stop:NAME` and `start:NAME` keep its version. */
   readonly order: readonly string[]
   readonly isFull: boolean
   readonly hasLargeCalls: boolean
@@ -107,14 +123,24 @@ interface Clients {
   readonly loads: readonly ReleasedLoad[]
   readonly redis: RedisCounters
   readonly filler: CacheFiller | null
+  readonly outages: Outages
+}
+
+function copyData(archive: string, unpacked: string, machines: readonly Machine[]): void {
+  mkdirSync(unpacked)
+  unpackArchive(archive, unpacked)
+  for (const node of machines)
+    cpSync(path.join(unpacked, node.name), dataDirectoryOf(node), { recursive: true })
 }
 
 async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan): Promise<ScriptedLoad> {
   await makeStandalone(cluster)
   const filler = plan.isFull ? await CacheFiller.start(cluster) : null
   const history: Operation[] = []
+  const outages = new Outages()
   const record = (operation: Operation): void => {
     history.push(operation)
+    outages.record(operation)
     context.record(operation)
   }
   // The keyed workload runs no clients of its own. It only does the final reads, and checks the combined history of both builds' clients.
@@ -133,7 +159,7 @@ async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan
   for (const node of cluster.machines) redis.connect(node)
   const stopRedis = (): Promise<unknown> =>
     Promise.all(cluster.machines.map(async (node) => redis.disconnect(node)))
-  const clients = { loads, redis, filler }
+  const clients = { loads, redis, filler, outages }
   return {
     play: async (steps) => {
       const releasedLevel = await supportedLevelOf(cluster)
@@ -146,6 +172,7 @@ async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan
       await stopRedis()
       printLine(`${redis.verify()} Redis scripts and transactions, each applied once`)
     },
+    allowsFailure: (operation) => outages.failed.has(operation),
     stop: async () =>
       void (await Promise.all([stopRedis(), filler?.stop(), ...loads.map((load) => load.stop())])),
     judge: () => keyed.judge(),
@@ -166,23 +193,66 @@ async function changeVersions(
   { released, order }: Plan,
 ): Promise<number> {
   const upgraded = new Set<string>()
-  for (const name of order) {
+  const stopped = new Set<Machine>()
+  for (const step of order) {
     await waitForWork(cluster, clients)
-    const isBack = upgraded.delete(name)
-    if (!isBack) upgraded.add(name)
-    const [from, to] = isBack ? [currentBuild, released] : [released, currentBuild]
+    await printLevels(cluster)
+    const [, action, name = ''] = /^(?:(stop|start):)?(.*)$/.exec(step) ?? []
     const node = cluster.machine(name)
+    const [build, other] = upgraded.has(name) ? [currentBuild, released] : [released, currentBuild]
     await clients.redis.disconnect(node)
-    await steps.run(`${name} restarts as ${to.name}`, [name], async () => {
-      await restartAs(cluster, node, to)
-      await waitUntilHealthy(cluster, node, from, to)
-    })
+    if (action === 'stop') {
+      stopped.add(node)
+      await steps.run(`${name} stops`, [name], () => node.stop())
+      continue
+    }
+    if (action === 'start') {
+      stopped.delete(node)
+      await steps.run(`${name} starts as ${build.name}`, [name], async () => {
+        node.start()
+        await waitUntilHealthy(cluster, node, other, build)
+      })
+    } else {
+      if (!upgraded.delete(name)) upgraded.add(name)
+      await steps.run(`${name} restarts as ${other.name}`, [name], async () => {
+        if (stopped.size > 0) return restartWithOutage(cluster, clients, node, other)
+        await restartAs(cluster, node, other)
+        await waitUntilHealthy(cluster, node, build, other)
+      })
+    }
     clients.redis.connect(node)
   }
   await waitForWork(cluster, clients)
-  printLine(`${order.length} restarts with another version`)
+  await printLevels(cluster)
   printLine(`upgraded nodes at the end: ${[...upgraded].toSorted().join(', ') || 'none'}`)
   return upgraded.size
+}
+
+async function printLevels(cluster: QuorateCluster): Promise<void> {
+  const levels = (await cluster.statuses()).map(({ id, level }) => `${id} ${level?.cluster}`)
+  printLine(`levels: ${levels.toSorted().join(', ')}`)
+}
+
+/** Restarts a node while another one is stopped, and waits until the two running nodes serve all clients again. */
+async function restartWithOutage(
+  cluster: QuorateCluster,
+  { redis, outages }: Clients,
+  node: Machine,
+  build: ReleasedBuild,
+): Promise<void> {
+  const others = cluster.machines.filter((one) => one.running && one !== node)
+  for (const other of others) await redis.disconnect(other)
+  outages.begin()
+  await restartAs(cluster, node, build)
+  const groups = Array.from({ length: cluster.shards + 1 }, (_, group) => group)
+  await cluster.waitFor(
+    'the running nodes serve every shard',
+    SERVED_TIMEOUT_MS,
+    (all) => all.length > others.length && areServed(all, groups),
+  )
+  const servedMs = performance.now()
+  await waitUntil(() => outages.endIfRecovered(servedMs), 'a client has not recovered from the outage')
+  for (const other of others) redis.connect(other)
 }
 
 /** Finalizes the upgrade, and checks that a node can go back only if the release has the level of the current build. */
@@ -246,6 +316,8 @@ async function moveSlotsToOneShard(
 ): Promise<void> {
   const admin = await connect(endpoints)
   const slots = slotsOf(keys)
+  // The operators of a stored cluster may have paused its moves.
+  await admin.admin.apply({ paused: false })
   const owners = admin.shardMap().slots
   const moved = slots.filter((slot) => owners[slot] !== 1).length
   await steps.run(`${moved} slots move`, [], () => applyShardChange(admin, { do: 'move', to: 1, slots }))
@@ -256,7 +328,9 @@ async function moveSlotsToOneShard(
 async function waitForWork({ machines }: QuorateCluster, { loads, redis, filler }: Clients): Promise<void> {
   const goals = [
     ...loads.map((load) => goalOf(() => load.completed(), OPERATIONS_BETWEEN)),
-    ...machines.map((node) => goalOf(() => redis.completed(node), INCREMENTS_BETWEEN)),
+    ...machines
+      .filter(({ running }) => running)
+      .map((node) => goalOf(() => redis.completed(node), INCREMENTS_BETWEEN)),
   ]
   await waitUntil(() => goals.every((isReached) => isReached()), 'the clients are making no progress')
   await filler?.fill()

@@ -12,6 +12,8 @@ export interface Script {
   readonly name: string
   /** The trial starts the first `bootstrapNodes` machines. The script starts the others. */
   readonly bootstrapNodes: number
+  /** Fills the machines' disks before their first start. */
+  prepare?(machines: readonly Machine[]): void
   /** Starts the clients. Called once the store is available. */
   start(context: ScriptContext): Promise<ScriptedLoad>
 }

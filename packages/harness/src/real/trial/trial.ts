@@ -83,6 +83,7 @@ export async function runTrial(plan: TrialPlan): Promise<TrialOutput> {
   const faults = new TrialFaultRunner({ ...plan, now, untilServed: untilRecovered })
   for (const machine of machines) machine.install(store.command(machine, machines))
   faults.prepare()
+  script?.prepare?.(machines)
   const bootstrapNodes = machines.slice(0, script?.bootstrapNodes)
   await startNodes(bootstrapNodes, async () => (await untilServed()) < SERVED_TIMEOUT_MS)
   if (script === undefined) progress(`the store is up; clients run for about ${lengthMs / 1_000} s`)

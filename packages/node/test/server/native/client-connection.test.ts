@@ -163,7 +163,6 @@ function connected(value?: Uint8Array): {
       slotsMovedWith: (slot) => [slot],
       statusJson: () => '{}',
       historyJson: () => '{}',
-      hasLevel: () => true,
       operate: async () => '{}',
       copyShard: () => expect.fail('nobody makes a backup'),
       raiseVersions: () => expect.fail('nobody restores one'),

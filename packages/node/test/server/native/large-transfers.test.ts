@@ -68,7 +68,6 @@ function startNode() {
       leaderTime: group === 1 ? 1 : null,
       runLargeProgram,
     }),
-    hasLevel: () => true,
     leaderHint: () => null,
     now: () => time.nowMs,
   }

@@ -30,7 +30,7 @@ const acquire = (number: number): LockRequest => ({
 })
 
 /** Returns a handler that allows two waiters, for a lock whose reads never end. */
-function openHandler(hasLevel = true): {
+function openHandler(): {
   handler: LockRequests
   keeper: LockArbiter
   answers: LockAnswer[]
@@ -45,7 +45,7 @@ function openHandler(hasLevel = true): {
     handle: (request, reply) => (request.type === 'acquire' ? keeper.acquire(request, reply) : undefined),
   }
   const deps = {
-    service: { hasLevel: () => hasLevel, leaderHint: () => null, shard: () => ({ locks: { table } }) },
+    service: { leaderHint: () => null, shard: () => ({ locks: { table } }) },
     turn: { at: (_: string, work: () => void) => work() },
     waiterBudget: new RequestBudget({ requests: 2, bytes: 100_000 }),
   } as unknown as LockRequestsDeps
@@ -91,10 +91,4 @@ test('lock waiters are limited, a repeated request counts once, and closing a co
   ])
   handler.closed()
   expect(keeper.waiters).toBe(0)
-})
-
-test("a lock request is refused for a retry until the cluster's level is raised", () => {
-  const { handler, keeper, answers } = openHandler(false)
-  handler.receive([acquire(1)], writer('jobs/'))
-  expect([keeper.waiters, answers]).toMatchObject([0, [{ type: 'refused', code: 'OVERLOADED' }]])
 })

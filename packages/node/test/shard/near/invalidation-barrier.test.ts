@@ -236,15 +236,14 @@ describe('holders', () => {
     expect(world.write(keys.slice(0, 1)).is).toBe('waiting')
   })
 
-  test('a near-cache renewal waits for a read of its shard, and no key is tracked below the required cluster level', () => {
+  test('a near-cache renewal waits for a read of its shard', () => {
     const { world } = remembering()
     const reads: ReadRequest[] = []
     const shard = { leaderTime: 7, relaxedRead: (read: ReadRequest) => reads.push(read) }
-    const service = { shard: () => shard, hasLevel: () => false }
+    const service = { shard: () => shard }
     const near = world.near()
     const deps = { service, nearClients: world.clients } as unknown as NearRequestsDeps
     const requests = new NearRequests(near.client.connection, deps)
-    expect(requests.caller(true).wantsTracking).toBe(false)
     const { grant } = world.read('k', Object.assign(near, { client: requests.client }))
     requests.receive({ type: 'renew', renewal: 1, reads: 0 })
     reads[0]?.refused('NOT_LEADER')

@@ -34,7 +34,6 @@ const reader = (prefix: string): Caller => ({
 
 /** A leader that commits at once, and one client's connection to it. */
 class Leader {
-  hasLevel = true
   readonly time = new VirtualTime()
   readonly state = createShardState(group, {})
   readonly overloads = new OverloadCounts()
@@ -82,7 +81,7 @@ class Leader {
       watches: this.watches,
     } as unknown as ShardWatchDeps)
     const shard = { isLeader: true, watch: this.watch, read: ({ answers }: ReadRequest) => answers([]) }
-    const service = { shard: () => shard, leaderHint: () => null, hasLevel: () => this.hasLevel }
+    const service = { shard: () => shard, leaderHint: () => null }
     const outbox = new ReplyOutbox(this.wire, { map: { epoch: 1 }, close: this.wire.close }, { now })
     const deps = {
       service,
@@ -266,15 +265,6 @@ test("a watched change waits for the node's pause, and is then sent in a timed w
   expect(counts.changes).toBe(0)
   wave.mock.calls[0]?.[0]()
   expect(counts.changes).toBe(1)
-})
-
-test("a watch is refused for a retry, and logs nothing, until the cluster's level is raised", async () => {
-  const leader = new Leader()
-  const { appliedIndex } = leader.state
-  leader.hasLevel = false
-  expect(await leader.sendRequest()).toEqual(['OVERLOADED'])
-  expect(await leader.sendRequest()).toEqual(['OVERLOADED'])
-  expect(leader.state.appliedIndex).toBe(appliedIndex)
 })
 
 test("an older client's stream omits long keys, live and in a replay, beside a stream that gets them", async () => {

@@ -19,7 +19,7 @@ import type { LogTime } from '../time/not-after.ts'
 import { type FlushOwner, FlushScheduler } from './flush-scheduler.ts'
 import { FragmentLink } from './fragment-link.ts'
 import type { NodeLinkDeps } from './link-events.ts'
-import type { LinkFault, LinkState, Service } from './link-state.ts'
+import type { LinkFault, LinkState, ServicePeriod } from './link-state.ts'
 import { frameOf, packFrames } from './pack.ts'
 import { RequestBatcher } from './request-batcher.ts'
 import { mayBlock } from './request-kinds.ts'
@@ -30,7 +30,7 @@ import { validateReply } from './validate-reply.ts'
 export interface CallChannelOwner extends Destination {
   readonly state: LinkState['name']
   /** Null unless the link is ready or paused. */
-  readonly service: Service | null
+  readonly service: ServicePeriod | null
   readonly silence: SilenceDetector
   readonly near: NearLink | null
   lastRequestId: number

@@ -20,7 +20,7 @@ export const BLOCKED: LinkFault = {
 }
 
 /** One period in which a link is in service. It begins with the welcome, or when a suspended link returns. */
-export interface Service {
+export interface ServicePeriod {
   readonly node: WelcomingNode
   /** The last request id before the period. The near cache leases that earlier requests were granted may have been released. */
   readonly afterId: number
@@ -35,9 +35,9 @@ export interface Retirement extends LinkFault {
 export type LinkState =
   /** Calls no longer wait for a handshake that is `overdue`. A failure counts only if the application's work has waited for the link. */
   | { readonly name: 'opening' | 'overdue'; isNeeded: boolean; readonly timer: Timer }
-  | { readonly name: 'ready'; readonly service: Service }
+  | { readonly name: 'ready'; readonly service: ServicePeriod }
   /** A `paused` link holds its calls back while a standby dials the node. */
-  | { readonly name: 'paused'; readonly service: Service; readonly fault: LinkFault }
+  | { readonly name: 'paused'; readonly service: ServicePeriod; readonly fault: LinkFault }
   /** A `suspended` link has no successor yet, and may return to service. */
   | { readonly name: 'suspended'; readonly node: WelcomingNode; readonly retirement: Retirement }
   /** A `draining` link closes when its sent requests have ended. */

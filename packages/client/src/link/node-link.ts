@@ -31,7 +31,7 @@ import {
   type LinkFault,
   type LinkState,
   type Retirement,
-  type Service,
+  type ServicePeriod,
   SILENT,
 } from './link-state.ts'
 import { LockChannel } from './lock-channel.ts'
@@ -104,7 +104,7 @@ export class NodeLink implements CallChannelOwner, FrameChannel, LinkParts {
     return this.#state.name
   }
 
-  get service(): Service | null {
+  get service(): ServicePeriod | null {
     const state = this.#state
     return state.name === 'ready' || state.name === 'paused' ? state.service : null
   }

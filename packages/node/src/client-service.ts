@@ -4,6 +4,7 @@ import { BASE_LEVEL, type DirId, type GroupId } from '@quorate/protocol'
 import type { ClientAcceptorDeps } from './server/native/client-acceptor.ts'
 import { LargeTransferMemory } from './server/native/large-transfers.ts'
 import type { Service } from './server/service.ts'
+import type { Shard } from './shard/shard.ts'
 import { slotsMovedWith } from './shard/slots-moved-with.ts'
 import { VersionBumps } from './shard/version-bumps.ts'
 import type { NodeDeps } from './lifecycle/node-deps.ts'
@@ -29,11 +30,13 @@ export function sharedByClients(
 export function clientService(deps: NodeDeps, { status, tokenUses }: Reports): Service {
   let hints = 0
   const raises = new VersionBumps()
+  // Below the base level, a client's request could log something in a directory that a release without that level still opens (rule 46).
+  const servedShard = (group: GroupId): Shard | null =>
+    deps.level.has(BASE_LEVEL) ? (deps.replicas.get(group)?.shard ?? null) : null
   return {
     identity: () => ({ ...deps.identity(), name: deps.options.name }),
     map: () => deps.map.map,
-    // Below the base level, a client's request could log something in a directory that a release without that level still opens (rule 46).
-    shard: (group) => (deps.level.has(BASE_LEVEL) ? (deps.replicas.get(group)?.shard ?? null) : null),
+    shard: servedShard,
     isMapped: (group) => deps.map.group(group) !== null,
     leaderHint: (group) => leaderAddress(deps, group, (hints += 1)),
     newOwnerOf: (slot, former) => newOwnerOf(deps, slot, former),
@@ -53,9 +56,9 @@ export function clientService(deps: NodeDeps, { status, tokenUses }: Reports): S
     operate: async (json) => JSON.stringify(await deps.router.operateJson(json)),
     copyShard: (group, slots) => deps.shardCopies.open(group, slots),
     raiseVersions: async (group, ahead) => {
-      const shard = deps.replicas.get(group)?.shard
+      const shard = servedShard(group)
       const { map } = deps.map
-      return shard == null || map === null
+      return shard === null || map === null
         ? 'NOT_LEADER'
         : raises.raise(group, shard, { ahead, slots: map.slots })
     },

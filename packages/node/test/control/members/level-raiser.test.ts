@@ -50,7 +50,7 @@ class World extends TestCluster {
     onTestFinished(() => {
       for (const spy of spies) spy.mockRestore()
     })
-    await world.formed()
+    await world.formed({ allowAdmin: true })
     // The plan and the format reach the disks.
     await world.run(500)
     return world
@@ -155,6 +155,8 @@ it('below the base level, a leader serves no client', async () => {
   const lastIndex = leader.shard(1)?.lastIndex
   expect(codeOf(await world.wait(client.get('key')))).toBe('refused NOT_LEADER')
   expect(codeOf(await world.wait(client.open()))).toBe('refused NOT_LEADER')
+  const raised = await world.wait(client.copy({ type: 'raise', group: 1, ahead: 0 }))
+  expect(raised).toMatchObject({ type: 'refused', code: 'NOT_LEADER' })
   expect(leader.shard(1)?.lastIndex).toBe(lastIndex)
   await world.operate(leader, { do: 'change', change: { level: LEVEL_MIN } })
   await world.raised()

@@ -184,7 +184,7 @@ export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
     id: info.name,
     version: buildVersion,
     features: NODE_FEATURES,
-    level: { cluster: deps.plan.record.plan.level, supported: deps.settings.supportedLevel },
+    level: { cluster: deps.plan.record.plan.level, supported: deps.level.supported },
     dirId,
     boot,
     uptimeMs: Math.round(now - deps.startedAt),

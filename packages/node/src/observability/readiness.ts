@@ -54,7 +54,7 @@ export type ReadinessReplica = Pick<Replica, 'group' | 'condition' | 'reason'> &
 export function readinessInfoOf(deps: NodeDeps, hasRedisPort: boolean): ReadinessInfo {
   const { dirId, clusterId } = deps.identity()
   const { map } = deps.map
-  const { levelMin } = deps.settings
+  const { level } = deps
   return {
     lowOnSpace: deps.memory.admission === 'diskFull',
     mayLead: deps.eligibility.mayLead,
@@ -62,7 +62,7 @@ export function readinessInfoOf(deps: NodeDeps, hasRedisPort: boolean): Readines
     clusterId,
     dirId,
     map,
-    tooOld: map === null || deps.level.has(levelMin) ? null : deps.levelRaiser.membersBelow(levelMin, map),
+    tooOld: map === null || level.has(level.min) ? null : deps.levelRaiser.membersBelow(level.min, map),
     isRedisClosed: hasRedisPort && !deps.plan.record.plan.redis.standalone,
     isReachable: (node) => deps.peerHealth.isActive(node),
     replicaOf: (group) => deps.replicas.get(group)?.replica,

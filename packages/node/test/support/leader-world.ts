@@ -132,7 +132,6 @@ export class LeaderWorld {
         busyMs: () => this.#busyMs[node] ?? 0,
         freeCpus: () => (sharedCpus === undefined ? 2 : sharedCpus - this.#usedCpus),
       },
-      levelRaiser: { membersBelow: () => [] },
       map: {
         map: null,
         node: (dirId) => ({

@@ -1,7 +1,7 @@
 // What this node knows of its cluster's level, and all that follows from it (docs/correctness.md, rule 46).
 //
-// A node has three levels. Its release *supports* one, the cluster is *known* to have had one, and the format of its directory allows a
-// *stored* one. The stored level follows the known level, and never exceeds the supported level.
+// The release works with the levels from `min` to `supported`. Two levels change while the node runs: the cluster is *known* to have had
+// one, and the format of the directory allows a *stored* one. The stored level follows the known level, and never exceeds `supported`.
 //
 // The plan is not the only source of the known level, because the meta group's leader may not reach this node. The directory's format, a
 // member's hello, and replicated data of a level each prove that the cluster has had the level.
@@ -29,6 +29,10 @@ export interface ClusterLevelDeps extends Pick<NodeContext, 'halt'> {
 export class ClusterLevel {
   /** True while peers may send data that the directory's format does not allow. Only then do their frames need `admits`. */
   checksFrames: boolean
+  /** The level that this node demands of every peer, and raises its cluster to. */
+  readonly min: number
+  /** The highest level that this node can decode. */
+  readonly supported: number
   readonly #deps: ClusterLevelDeps
   readonly #listeners: (() => void)[] = []
   /** The highest level that the cluster is known to have had. Invariant: it never decreases, not even if a recovery brings an older plan. */
@@ -38,11 +42,13 @@ export class ClusterLevel {
 
   constructor(deps: ClusterLevelDeps) {
     this.#deps = deps
+    this.min = deps.settings.levelMin
+    this.supported = deps.settings.supportedLevel
     const [proved, allowed] = levelsOfFormat(deps.storage.identity.format)
     // The low formats prove nothing, because a new directory begins with one of them.
     this.#known = proved > BASE_LEVEL ? proved : 0
     this.#stored = allowed
-    this.checksFrames = allowed < Math.min(deps.settings.supportedLevel, FRAME_LEVEL_MAX)
+    this.checksFrames = allowed < Math.min(this.supported, FRAME_LEVEL_MAX)
   }
 
   /** The listener is called when the known level or the directory's format has risen. */
@@ -56,14 +62,13 @@ export class ClusterLevel {
 
   /** The level that the cluster has, or is about to get. A peer below it would skip log entries that the other nodes apply. */
   get needed(): number {
-    return Math.max(this.#deps.settings.levelMin, this.#known)
+    return Math.max(this.min, this.#known)
   }
 
   /** Why this node must apply nothing, or null if its release supports the cluster's level. */
   get outdatedReason(): string | null {
-    const { supportedLevel } = this.#deps.settings
-    if (this.#known <= supportedLevel) return null
-    return `the cluster has level ${this.#known}, but this release supports only ${supportedLevel}: upgrade this node`
+    if (this.#known <= this.supported) return null
+    return `the cluster has level ${this.#known}, but this release supports only ${this.supported}: upgrade this node`
   }
 
   /** Returns true if this node may propose what needs the level. A format rises only after a plan with its level has committed. */
@@ -94,9 +99,9 @@ export class ClusterLevel {
   #learn(level: number): void {
     if (level <= this.#known) return
     this.#known = level
-    const { settings, storage, halt } = this.#deps
+    const { storage, halt } = this.#deps
     // An outdated node keeps a format that its own release opens.
-    const format = directoryFormatOf(Math.min(level, settings.supportedLevel))
+    const format = directoryFormatOf(Math.min(level, this.supported))
     storage
       .raiseFormat(format)
       .then(() => this.#formatRaised())
@@ -109,7 +114,7 @@ export class ClusterLevel {
     assert(allowed >= this.#stored, `the directory's level fell from ${this.#stored} to ${allowed}`)
     if (allowed === this.#stored) return
     this.#stored = allowed
-    this.checksFrames = allowed < Math.min(this.#deps.settings.supportedLevel, FRAME_LEVEL_MAX)
+    this.checksFrames = allowed < Math.min(this.supported, FRAME_LEVEL_MAX)
     this.#notify()
   }
 

@@ -22,9 +22,8 @@ import type { PlanHolder } from './plan-holder.ts'
 
 export interface LevelRaiserDeps extends Pick<NodeContext, 'self' | 'event'> {
   readonly map: { readonly map: ShardMap | null }
-  readonly settings: Pick<NodeContext['settings'], 'supportedLevel' | 'levelMin'>
   readonly plan: Pick<PlanHolder, 'record'>
-  readonly level: Pick<ClusterLevel, 'needed'>
+  readonly level: Pick<ClusterLevel, 'min' | 'needed' | 'supported'>
   readonly meta: { readonly leaderState: object | null }
   readonly nodes: Pick<NodeViews, 'isActive'>
   readonly pairs: { readonly acceptor: Pick<PeerAcceptor, 'levelOf'>; reaches(peer: DirId): boolean }
@@ -49,10 +48,10 @@ export class LevelRaiser {
   tick(): void {
     this.#ticks += 1
     if (this.#ticks < this.#dueAt) return
-    const { meta, settings } = this.#deps
+    const { meta, level } = this.#deps
     // Any node but the leader may know more than its plan only because the newest plan has not reached it.
-    const level = meta.leaderState === null ? settings.levelMin : this.#deps.level.needed
-    if (this.#isDue(level)) void this.#raise(level)
+    const wanted = meta.leaderState === null ? level.min : level.needed
+    if (this.#isDue(wanted)) void this.#raise(wanted)
   }
 
   /** Returns the names of the members that are known to lack the level. They are connected, or this node has refused them. */
@@ -100,8 +99,8 @@ export class LevelRaiser {
   }
 
   #levelOf(node: DirId): number | null {
-    const { self, settings, pairs } = this.#deps
-    return node === self ? settings.supportedLevel : pairs.acceptor.levelOf(node)
+    const { self, level, pairs } = this.#deps
+    return node === self ? level.supported : pairs.acceptor.levelOf(node)
   }
 }
 

@@ -14,8 +14,8 @@ import type { LocalIdentity } from './peer-acceptor.ts'
 /** Number of possible run ids, large enough to rule out accidental collisions. */
 const RUN_ID_RANGE = 2 ** 52
 
-export interface PeerHandshakeDeps extends Pick<NodeContext, 'storage' | 'random' | 'settings'> {
-  readonly level: { readonly known: number }
+export interface PeerHandshakeDeps extends Pick<NodeContext, 'storage' | 'random'> {
+  readonly level: { readonly supported: number; readonly known: number }
   identity(): LocalIdentity
   ownNode(): MapNode
 }
@@ -54,7 +54,7 @@ export class PeerHandshake {
       type: 'hello',
       protocolMin: PROTOCOL_VERSION_MIN,
       protocolMax: PROTOCOL_VERSION_MAX,
-      features: peerFeatures(this.#deps.settings.supportedLevel, this.#deps.level.known),
+      features: peerFeatures(this.#deps.level.supported, this.#deps.level.known),
       ...this.#deps.identity(),
       ...this.#deps.ownNode(),
       recoveredLog: this.#deps.storage.recoveredPosition,

@@ -49,7 +49,6 @@ async function course(answer: (voter: number, at: number) => { leadsFrom: number
     now: () => now,
     map: { map: null, nodeOf: (_, voter) => `n${voter}`, changeOf: () => null },
     plan: { record: noPlan, isDrained: () => false },
-    levelRaiser: { membersBelow: () => [] },
     peerHealth: healthyPeers,
     eligibility: { hasExpiredCertificate: false },
     loads: { isSteady: () => true, isCold: () => false },

@@ -37,7 +37,6 @@ function secondsUntilTransfer(situation: Situation): number | null {
     random: { next: () => 0.5 },
     effort: { busyMs: () => (nowMs * busyPercent) / 100, freeCpus: () => 1 },
     starvation: { graceMs },
-    levelRaiser: { membersBelow: () => [] },
     map: {
       map: null,
       node: () => null,

@@ -23,7 +23,6 @@ it('a node that is behind with applying does not announce its leader count, so i
     random: { next: () => 0.5 },
     effort: undefined,
     starvation: { graceMs: 0 },
-    levelRaiser: { membersBelow: () => [] },
     map: { map: null, node: () => null, nodeOf: () => null, changeOf: () => null, incarnationAt: () => null },
     plan: { record: noPlan, isDrained: () => false },
     replicas: {

@@ -231,7 +231,7 @@ it('a member that answers this node but has not connected in return blocks the r
   const map = { nodes: [{ dirId: 'other', name: 'n2' }] }
   const blockerIf = (reaches: boolean) => {
     const raiser = new LevelRaiser({
-      settings: { levelMin: LEVEL_MIN },
+      level: { min: LEVEL_MIN },
       meta: { leaderState: null },
       nodes: { isActive: () => false },
       plan: { record: { plan: { level: LEVEL } } },

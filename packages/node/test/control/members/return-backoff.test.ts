@@ -45,7 +45,6 @@ class Pair {
       random: { next: () => 0.5 },
       effort: undefined,
       starvation: { graceMs: 0 },
-      levelRaiser: { membersBelow: () => [] },
       map: {
         map: emptyShardMap('c'),
         node: () => null,

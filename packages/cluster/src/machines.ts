@@ -54,7 +54,7 @@ export function sharedMachines(
  * Selects the initial nodes of a cluster from the bootstrap list: the first node on each machine. The rest join later and get their
  * replicas from the planner.
  *
- * This is needed because the `open` command ignores machines when it places shards, and must stay compatible with older versions. With
+ * This is needed because the `open` command ignores machines when it places shards, and stored logs must replay alike. With
  * fewer machines than `copies`, replicas have to share machines anyway, so all nodes are selected.
  */
 export function selectBootstrapNodes<Listed extends { readonly address: string }>(

@@ -26,10 +26,7 @@ export type MetaCommand =
   | { readonly type: 'open' }
   /** Adds an empty node that has requested to join. For an existing `dirId`, it only updates the addresses. */
   | { readonly type: 'addNode'; readonly node: MapNode }
-  /**
-   * Replaces the plan. It is not proposed until all nodes support this command, because older nodes would skip it
-   * (docs/internals/shards.md, "Mixed versions").
-   */
+  /** Replaces the plan. */
   | { readonly type: 'plan'; readonly text: string }
   | MembershipCommand
   | MembershipReport

@@ -121,7 +121,7 @@ function planReturn(view: LeaderView, isPreferred: (node: DirId) => boolean): Pl
 function planBalancing(view: LeaderView): PlannedTransfer | null {
   const { own, others, rule } = view
   const lessLoaded = fewestFirst([...others]).filter(([, { leads }]) => leads <= own.leads - DIFFERENCE_MIN)
-  // Also balance evenly if an older node is present, because it always evens out leaders and would hand back any surplus.
+  // A node that cannot measure its utilization always evens out leaders, and would hand back any surplus.
   if (rule === 'even' || [own, ...others.values()].some(({ time }) => time === null))
     return pickTransfer(view, lessLoaded, 'spread')
   const relief = rule === 'auto' && shouldShed(view) ? planShedding(view) : null

@@ -16,7 +16,7 @@ export type Refusal =
   | 'LAST_NODE'
   /** Fewer than a quorum of the new voters were in contact recently (rule 9). */
   | 'NO_LIVE_QUORUM'
-  /** There is no plan yet, so the cluster may include an older node that would skip the command. */
+  /** A command about slots came before the first plan. Stored logs may hold such a command, and must replay with the same result. */
   | 'NO_PLAN'
   | 'TOO_MANY_SHARDS'
   | 'OWNS_SLOTS'

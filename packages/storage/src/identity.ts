@@ -15,7 +15,7 @@ import { directoryFormats, type DirectoryIdentity } from './storage.ts'
 const LONG_LOG_FORMAT = 10
 /** The newest directory format that this release supports. */
 const FORMAT = Math.max(...directoryFormats)
-/** A new directory stays readable by the previous release until its node uses a feature that requires a higher format. */
+/** A new directory begins with this format, and then follows the level of the cluster that its node joins. */
 export const NEW_DIRECTORY_FORMAT = 2
 
 /** The contents of `node.json`: the directory's identity, and how far its log has come. */

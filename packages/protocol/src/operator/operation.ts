@@ -62,7 +62,7 @@ export interface PlanChange {
   readonly shards?: ShardChange
   /** How long a slot may be unavailable while it moves, in ms. */
   readonly maxPauseMs?: number
-  /** Raises the cluster's feature level, which cannot be undone. Nodes raise it to 12 without being asked. */
+  /** Raises the cluster's feature level, which cannot be undone. Nodes raise it to 15 without being asked. */
   readonly level?: number
   /** Has no effect of its own, because every cluster supports transactions. */
   readonly transactions?: true

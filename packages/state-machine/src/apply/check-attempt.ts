@@ -4,7 +4,7 @@
 // client tries again. A delayed request thus cannot open a session long afterwards.
 //
 // When a slot has moved, `MOVED` proves nothing about earlier attempts, unless the attempt had the flag `settles` and went through the old
-// shard's log. The client sets the flag only after it learns of a move, and only for nodes with `FEATURE_SLOT_MOVES`.
+// shard's log. The client sets the flag only after it learns of a move.
 import { type Answer, limits, type Position, type ProgramAttempt, type RefusalCode } from '@quorate/protocol'
 import type { StoredSession } from '../sessions/session.ts'
 import type { MovedAnswer } from '../sessions/stored-answer.ts'

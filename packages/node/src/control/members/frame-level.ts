@@ -1,7 +1,7 @@
 // Finds the level that the contents of a peer's frame need on disk.
 //
-// A level in each frame would spare this inspection, but leaders of the previous release would not send it. A node inspects nothing once its directory has
-// the format of every level that adds to logs, as in a new or finalized cluster.
+// A level in each frame would spare this inspection, but leaders of the previous release would not send it. A node inspects nothing once
+// its directory has the format of every level that adds to logs, as in a new or finalized cluster.
 import {
   ENTRY_CLASSES_LEVEL,
   levelOfKeys,

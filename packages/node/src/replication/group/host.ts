@@ -140,7 +140,7 @@ export interface ReplicaHost {
   readonly observer?: ProgramObserver | undefined
   /** Returns true if the cluster has this feature level. Until then, nothing that requires the level may enter a log. */
   hasLevel(level: number): boolean
-  /** Returns null if the cluster has the level. Otherwise asks for a raise, and returns the refusal for the write that needs it. */
+  /** Returns null if the cluster has the level. Otherwise returns the refusal for the write that needs it. */
   requireLevel(level: number): Rejection | null
   /** Returns the plan's settings of the Redis port. The object is the same until the plan changes. */
   redisSettings(): RedisSettings

@@ -253,8 +253,8 @@ export class ClientConnection {
 
   /**
    * Sends a keepalive if nothing was sent since `before`, and the client waits for an answer or its frame is still arriving. The client
-   * would otherwise take a busy node or a slow uplink for a dead connection, and send its requests again on a new one. An older client resends on
-   * the same connection, and only its closing of a silent connection ends that backlog.
+   * would otherwise take a busy node or a slow uplink for a dead connection, and send its requests again on a new one. A client of protocol 1
+   * may resend on the same connection, and only its closing of a silent connection ends that backlog.
    */
   sendKeepalive(before: number, isReceiving: boolean = false): void {
     const isAwaited = isReceiving ? this.#protocol >= PROTOCOL_UPLOAD_KEEPALIVES : !this.#budget.idle

@@ -1,4 +1,4 @@
-// Fits scans to the clients of older releases, which close the connection if a page holds something that they cannot decode.
+// Fits scans to the features that a client has announced. A client closes the connection if a page holds something that it cannot decode.
 import {
   type Answer,
   FEATURE_LONG_KEYS,

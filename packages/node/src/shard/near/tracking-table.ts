@@ -3,7 +3,7 @@
 //
 // A `lease` read gets no grant if its answer has to wait, or a write of the key is in flight; if the tracking flag is not set yet, or
 // leadership or a slot is being transferred; if the client has too much unread, or has let an invalidation time out without confirming it;
-// if the token's right to read has changed since the read arrived; or if the cluster's level is below 12.
+// or if the token's right to read has changed since the read arrived.
 import { asKeyMap, type ScanSection, slotOf, UNHASHED_LENGTH } from '@quorate/protocol'
 import { keyName } from '@quorate/state-machine'
 import type { Holder } from './holder.ts'

@@ -262,8 +262,8 @@ export class ProgramBatch {
   }
 
   /**
-   * Logs the effects of each program as those of a program without a session, so a bundle needs no kind of section of its own. A last logged program has
-   * the bundle's name and all the replies. The section applies whole or not at all, so no effect lacks its stored reply.
+   * Logs the effects of each program as those of a program without a session, so a bundle needs no kind of section of its own. A last
+   * logged program has the bundle's name and all the replies. The section applies whole or not at all, so no effect lacks its reply.
    */
   *#runBundle(
     program: SessionProgram,

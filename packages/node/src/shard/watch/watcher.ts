@@ -13,7 +13,7 @@ export type WatchEnd = Exclude<StreamEnd, 'OVERLOADED'> | OverloadReason
 
 export interface Watcher {
   readonly filter: WatchFilter
-  /** False for the client of an older release, whose stream omits the changes of long keys. */
+  /** False for a client without `FEATURE_LONG_KEYS`, whose stream omits the changes of long keys. */
   readonly readsLongKeys: boolean
   readonly origin: WatchOrigin
   /** Remaining flow control credit, in bytes. */

@@ -68,12 +68,10 @@ export function clientService(deps: NodeDeps, { status, tokenUses }: Reports): S
 
 /** Removes the names of tokens and clients, which only clients with the `admin` right may see. */
 function withoutTokenNames(status: NodeStatus): NodeStatus {
-  const { near, heldClients = [], busiestClients = [] } = status
+  const { near, heldClients, busiestClients } = status
   return {
     ...status,
-    ...(near !== undefined && {
-      near: { ...near, delays: near.delays.map((delay) => ({ ...delay, token: null })) },
-    }),
+    near: { ...near, delays: near.delays.map((delay) => ({ ...delay, token: null })) },
     busiestClients: busiestClients.map((group) => ({ ...group, token: null, name: null })),
     heldClients: heldClients.map((client) => ({ ...client, token: null })),
   }

@@ -33,7 +33,7 @@ it('a node that is behind with applying does not announce its leader count, so i
       },
     },
     idleness,
-    pairs: { broadcastLater: (frameFor) => said.push(frameFor(0)) },
+    pairs: { broadcastLater: (frame) => said.push(frame) },
   })
   const poll = (): number => {
     now += 200

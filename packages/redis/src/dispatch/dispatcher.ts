@@ -3,6 +3,7 @@ import { type Cache, QuorateError } from '@quorate/client'
 import {
   CommandError,
   EMPTY_BUFFER,
+  crossDatabase,
   ErrorReply,
   type LimitName,
   limitOf,
@@ -15,7 +16,7 @@ import type { SlotHistory } from '../cluster/slot-history.ts'
 import type { SlotRange, PortTopology } from '../cluster/topology.ts'
 import type { Context, PortRequest } from '../context.ts'
 import { sparingPlaceholders } from '../multi/own-removals.ts'
-import { ScriptError } from '../protocol/error-causes.ts'
+import { causeOf, ScriptError } from '../protocol/error-causes.ts'
 import { errorReplyOf, failureOf, internalError, isIndeterminate, isOutage } from '../protocol/failure-of.ts'
 import { Confirmations, NO_REPLY, type PortReply } from '../protocol/reply.ts'
 import type { Subscriber } from '../pubsub/subscriber.ts'
@@ -27,7 +28,6 @@ import { SLOW_MS, type SlowLog } from '../state/slow-log.ts'
 import type { ClientTracking } from '../tracking/client-tracking.ts'
 import type { Abandonment } from './abandonment.ts'
 import { ConnectionAccess, isRefusedRight } from './connection-access.ts'
-import { withoutCrossSlot } from './cross-database.ts'
 import type { JobOwner } from './end-call.ts'
 import { executeCommand, QUEUED, runCommand } from './execute-command.ts'
 import { type Job, preparedOf } from './job.ts'
@@ -296,7 +296,9 @@ export class Dispatcher implements JobOwner {
         commandStats.count(commandStats.counterOf(queued), one, estimatedUs(queued))
         if (one instanceof ErrorReply) this.#failed(job, one, true)
       }
-    const sent = this.#owner.client.settings.isStandalone ? withoutCrossSlot(request, reply) : reply
+    // At the plain port, only the keys of different databases are in different slots, so the advice of `crossSlot` would mislead.
+    const isCrossDatabase = this.#owner.client.settings.isStandalone && causeOf(reply) === 'crossSlot'
+    const sent = isCrossDatabase ? crossDatabase : reply
     if (job.counter !== null && sent !== QUEUED) commandStats.count(job.counter, sent, estimatedUs(request))
     this.#owner.finish(job, isSilent && !(sent instanceof Confirmations) ? NO_REPLY : sent)
   }

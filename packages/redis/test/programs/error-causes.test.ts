@@ -1,5 +1,5 @@
 // The words in a script's error or in a value choose no route.
-import { crossSlot, ErrorReply, limitError } from '@quorate/redis-commands'
+import { crossSlot, limitError } from '@quorate/redis-commands'
 import type { Program } from '@quorate/protocol'
 import { describe, expect, it, vi } from 'vitest'
 import { replied, scriptedPort, tooLarge } from '../support/scripted-port.ts'
@@ -34,7 +34,10 @@ describe('at one node', async () => {
     const { ask } = await open({ port: 'plain' })
     const crossing = `"redis.call('get', 'a') redis.call('select', 1) redis.call('get', 'b')"`
     expect(await ask(`EVAL ${failing(crossSlot.text)} 0`)).toEqual([`-${crossSlot.text}`])
-    expect(await ask(`EVAL ${crossing} 0`)).toEqual([expect.stringMatching(/^-ERR .* only one database$/)])
+    const named = expect.stringMatching(/^-ERR .* only one database$/)
+    expect(await ask(`EVAL ${crossing} 0`)).toEqual([named])
+    for (const command of ['MULTI', 'SET a 1', `EVAL ${crossing} 0`]) await ask(command)
+    expect(await ask('EXEC')).toEqual(['*2', '+OK', named])
   })
 
   it('only a script that declares keys of two slots fails its whole EXEC', async () => {
@@ -83,11 +86,4 @@ it("only the limit that the leader has appended to a refusal chooses the program
   const runProgram = async ({ isLarge }: Program) =>
     isLarge === true ? replied(5) : tooLarge(limitError('keys', 'ERR about "(limit: pattern_work)"'))
   expect(await scriptedPort({ runProgram }).connect().send('append a x\r\n')).toBe(':5\r\n')
-})
-
-it("at the plain port, a command's CROSSSLOT from a leader of 0.6.0 names the databases", async () => {
-  const { open } = await startNodes(['n1'])
-  const { cache, ask } = await open({ port: 'plain' })
-  vi.spyOn(cache, 'runProgram').mockResolvedValue(replied(new ErrorReply(crossSlot.text)))
-  expect(await ask('APPEND a x')).toEqual([expect.stringMatching(/^-ERR .* only one database$/)])
 })

@@ -240,7 +240,7 @@ export class Dispatcher implements JobOwner {
     const { client } = context
     const { clock } = this.#deps.runtime
     const startedAt = order === 'atOnce' ? null : clock.monotonicMs()
-    if (startedAt !== null) job.work = new CommandWork(this.work, startedAt)
+    if (startedAt !== null) job.work = new CommandWork(this.work)
     // Only a barrier's handler reaches a leader, and it runs alone.
     if (order === 'barrier') client.work = job.work
     const end = (reply: PortReply): void =>
@@ -254,9 +254,8 @@ export class Dispatcher implements JobOwner {
   }
 
   startClock(jobs: readonly Job[]): void {
-    const now = this.#deps.runtime.clock.monotonicMs()
     for (const job of jobs) {
-      job.work ??= new CommandWork(this.work, now)
+      job.work ??= new CommandWork(this.work)
       for (const command of preparedOf(job)) if (!(command instanceof ErrorReply)) command.work = job.work
     }
   }
@@ -269,7 +268,7 @@ export class Dispatcher implements JobOwner {
     const leastUs = estimatedUs(request)
     // Each call that is counted adds its estimate.
     if (counter !== null) counter.workUs += Math.max(0, work.us - leastUs)
-    const durationMs = Math.max(work.durationMs(this.#deps.runtime.clock), leastUs / 1_000)
+    const durationMs = Math.max(work.us, leastUs) / 1_000
     if (durationMs >= SLOW_MS)
       this.#deps.slowLog.add(job.request, this.#owner.client, {
         token: this.#token,

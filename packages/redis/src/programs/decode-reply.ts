@@ -50,7 +50,9 @@ export function decodeResult(
   client: ClientState,
 ): PortProgramReply | Promise<PortProgramReply> {
   const report = (reply: PortProgramReply): PortProgramReply => {
-    reportProgram(commands, client.work, result.workUs?.[0], reply.type === 'ran' ? reply.replies.length : 0)
+    // A program that the client itself has refused has cost the leader nothing.
+    const workUs = result.workUs?.[0] ?? 0
+    reportProgram(commands, client.work, workUs, reply.type === 'ran' ? reply.replies.length : 0)
     return reply
   }
   const reply = replyIn(result, commands, client)

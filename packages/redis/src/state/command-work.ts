@@ -11,7 +11,6 @@ import {
   redisCommandCost,
   type ConnectionMeter,
 } from '@quorate/protocol'
-import type { Clock } from '@quorate/runtime'
 
 /** A program that is no transaction begins no further command after this much work. */
 const SHARED_US_MAX = 5_000
@@ -20,8 +19,8 @@ const LISTED_KEY_US = 1
 
 /** The work of one connection. */
 export class ConnectionWork {
-  /** The measured work of the last command that a leader answered. Null if that leader is too old to report it. */
-  lastUs: number | null = 0
+  /** The measured work of the last command that a leader answered. */
+  lastUs = 0
   readonly #open: () => ConnectionMeter | null
   /** Null until the node has started. */
   #meter: ConnectionMeter | null
@@ -51,18 +50,9 @@ export class ConnectionWork {
 export class CommandWork {
   us = 0
   readonly #connection: ConnectionWork
-  readonly #startedAt: number
-  #isUnreported = false
 
-  /** `startedAt` is in monotonic ms. */
-  constructor(connection: ConnectionWork, startedAt: number) {
+  constructor(connection: ConnectionWork) {
     this.#connection = connection
-    this.#startedAt = startedAt
-  }
-
-  /** The time for the slow log. If a leader has not reported its work, that is all the time since the start. */
-  durationMs(clock: Clock): number {
-    return this.#isUnreported ? clock.monotonicMs() - this.#startedAt : this.us / 1_000
   }
 
   /** Adds work of the port. The connection is charged at once, because a command can take many seconds. */
@@ -71,16 +61,15 @@ export class CommandWork {
     this.#connection.charge(us)
   }
 
-  /** Adds work of a leader. `us` is undefined if the leader is too old to report it. */
-  reported(us: number | undefined): void {
-    if (us === undefined) this.#isUnreported = true
-    else this.add(us)
-    this.#connection.lastUs = us ?? null
+  /** Adds work of a leader. */
+  reported(us: number): void {
+    this.add(us)
+    this.#connection.lastUs = us
   }
 
   /** Adds the work of a page of keys, at the leader and at the port. */
   scanned(workUs: KeyPage['workUs'], keys: number): void {
-    this.reported(workUs?.[0])
+    this.reported(workUs?.[0] ?? 0)
     this.add(keys * LISTED_KEY_US)
   }
 
@@ -89,9 +78,7 @@ export class CommandWork {
    * its load makes its own calls time out. The guess stays out of SLOWLOG and INFO.
    */
   unanswered(): void {
-    const { lastUs } = this.#connection
-    if (lastUs === null) this.#isUnreported = true
-    else this.#connection.charge(lastUs)
+    this.#connection.charge(this.#connection.lastUs)
   }
 }
 
@@ -112,16 +99,14 @@ export const estimatedUs = ({
 export function reportProgram(
   commands: readonly { readonly work?: CommandWork }[],
   ofHandler: CommandWork | null,
-  workUs: number | undefined,
+  workUs: number,
   ran: number,
 ): void {
   const count = ran === 0 ? commands.length : ran
-  const excess = ran === 0 ? 0 : Math.max(0, (workUs ?? 0) - SHARED_US_MAX)
+  const excess = ran === 0 ? 0 : Math.max(0, workUs - SHARED_US_MAX)
   for (let at = 0; at < count; at += 1) {
     const work = commands[at]?.work ?? ofHandler
-    work?.reported(
-      workUs === undefined ? undefined : (workUs - excess) / count + (at === count - 1 ? excess : 0),
-    )
+    work?.reported((workUs - excess) / count + (at === count - 1 ? excess : 0))
   }
 }
 

@@ -5,7 +5,10 @@ import { type Program, QuorateError } from '@quorate/protocol'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { replied, scriptedPort, tooLarge } from '../support/scripted-port.ts'
 
-/** The last argument of a command is its work in ms. The key `{a}large` needs a large program, and `{a}late` gets no answer. */
+/**
+ * The last argument of a command is its work in ms. The key `{a}large` needs a large program, and so does `{a}unsent`, which the client
+ * itself refuses. `{a}late` gets no answer.
+ */
 function open() {
   let nowMs = 0
   const spy = vi.spyOn(performance, 'now').mockImplementation(() => nowMs)
@@ -14,6 +17,7 @@ function open() {
   const runProgram = async ({ key, body, isLarge }: Program) => {
     await wait()
     if (String(key) === '{a}late') throw new QuorateError('TIMEOUT', 'not-done', 'the deadline passed')
+    if (String(key) === '{a}unsent' && !isLarge) return tooLarge(programLimitError('keys'))
     const { commands } = decodeProgram(body)
     const workUs = [commands.reduce((sum, { argv }) => sum + 1_000 * Number(String(argv.at(-1))), 0)]
     const isRefused = String(key) === '{a}large' && !isLarge
@@ -57,6 +61,7 @@ it.each([
   ['the last command of a shared program', 'hdel a 0\r\nsrem a 400', 'srem 397.5'],
   ['a transaction as its EXEC', 'multi\r\nhdel a 60\r\nsrem a 60\r\nexec', 'exec 120'],
   ['a discarded run together with the next', 'srem {a}large 60', 'srem 120'],
+  ['no waiting for a program that the client has refused', 'srem {a}unsent 110', 'srem 110'],
   ['all pages of a scan', 'keys *', 'keys 120'],
 ])('SLOWLOG shows %s', async (_, commands, entry) => {
   const { connect, slow } = open()

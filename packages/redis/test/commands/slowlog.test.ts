@@ -1,4 +1,4 @@
-// SLOWLOG, with a clock that only the leader advances. Like a leader of 0.8.0, it reports no work.
+// SLOWLOG, with a leader that reports the work of its programs.
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { decodeProgram, NULL_ARRAY } from '@quorate/redis-commands'
 import type { Program } from '@quorate/protocol'
@@ -17,8 +17,8 @@ function open() {
     await nextTurn()
     const { commands, blocksIfEmpty } = decodeProgram(body)
     if (blocksIfEmpty) return new Promise<never>(() => undefined)
-    clock.ms += Number(String(key))
-    return replied(...commands.map(({ argv }) => (String(argv[0]) === 'blpop' ? NULL_ARRAY : 1)))
+    const replies = commands.map(({ argv }) => (String(argv[0]) === 'blpop' ? NULL_ARRAY : 1))
+    return { ...replied(...replies), workUs: [1_000 * Number(String(key))] }
   }
   return { ...scriptedPort({ runProgram, readRaw: async () => [null] }), clock, spy }
 }

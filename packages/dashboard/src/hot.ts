@@ -3,7 +3,6 @@ import {
   type Accesses,
   type HotResponse,
   isBinaryName,
-  olderNodesNote,
   prefixAccesses,
   prefixSizes,
   splitDatabase,
@@ -32,7 +31,6 @@ export interface HotSummary {
   readonly largestKeys: readonly HotRow[]
   readonly largestPrefixes: readonly HotRow[]
   readonly unsampledBytes: number
-  readonly olderNodesNote: string | null
 }
 
 export interface HotRow {
@@ -75,7 +73,6 @@ export function summarizeHot(reports: readonly HotResponse[]): HotSummary {
       .slice(0, ROWS_MAX)
       .map(({ name, bytes }) => ({ name, amount: bytes })),
     unsampledBytes: unsampledBytes(reports),
-    olderNodesNote: olderNodesNote(reports),
   }
 }
 

@@ -1,18 +1,12 @@
 import { expect, test } from 'vitest'
 import { searchFor, summarizeHot } from '../src/hot.ts'
 import type { HotResponse } from '../../inspection/src/reports.ts'
+import { nothingHot } from './support/scenes.ts'
 
 const report = (node: string, fields: Partial<HotResponse>): HotResponse => ({
+  ...nothingHot,
   node,
-  seconds: 5,
   shards: [1],
-  operations: 0,
-  busiestKeys: [],
-  busiestPrefixes: [],
-  entries: 0,
-  entriesSeen: 0,
-  largestKeys: [],
-  largestPrefixes: [],
   ...fields,
 })
 
@@ -24,7 +18,7 @@ test('the counts of several nodes become cluster-wide rates, and a prefix is sum
       busiestPrefixes: [{ prefix: 'user:', operations: 100 }],
       entries: 300,
       entriesSeen: 100,
-      largestPrefixes: [{ prefix: 'user:', bytes: 10 }],
+      largestPrefixes: [{ prefix: 'user:', bytes: 10, standardError: 0 }],
     }),
     report('n2', {
       seconds: 10,
@@ -33,7 +27,7 @@ test('the counts of several nodes become cluster-wide rates, and a prefix is sum
       busiestPrefixes: [{ prefix: 'user:', operations: 100 }],
       entries: 100,
       entriesSeen: 100,
-      largestPrefixes: [{ prefix: 'user:', bytes: 5 }],
+      largestPrefixes: [{ prefix: 'user:', bytes: 5, standardError: 0 }],
     }),
   ])
   expect(seen).toMatchObject({

@@ -3,7 +3,7 @@ export type { CacheActivity, CacheCounts, CacheTotals } from './cluster/cache-co
 export { type DiskOverview, diskUsageCategories, usedBytesOf } from './cluster/disk.ts'
 export { hitRateOf } from './cluster/hit-rate.ts'
 export { listUsages, totalSize, usageText } from './cluster/total-size.ts'
-export { olderNodesNote, prefixAccesses, prefixSizes, unsampledBytes } from './entries/hot-prefixes.ts'
+export { prefixAccesses, prefixSizes, unsampledBytes } from './entries/hot-prefixes.ts'
 export {
   databaseLabel,
   FIRST_PINNED,

@@ -18,24 +18,24 @@ export interface LoggedEvent {
 
 export interface HotResponse {
   readonly node: string
-  /** The prefix that was asked for. Nodes up to 0.10.0 ignore it, and omit it, `accesses`, `standardError` and `unsampledBytes`. */
-  readonly prefix?: string
+  /** The prefix that was asked for, or empty. */
+  readonly prefix: string
   readonly seconds: number
   /** The shards that the node leads. */
   readonly shards: readonly number[]
   readonly operations: number
   readonly busiestKeys: readonly { readonly key: string; readonly operations: number }[]
   readonly busiestPrefixes: readonly { readonly prefix: string; readonly operations: number }[]
-  readonly accesses?: readonly ({ readonly prefix: string } & Accesses)[]
+  readonly accesses: readonly ({ readonly prefix: string } & Accesses)[]
   readonly entries: number
   readonly entriesSeen: number
   readonly largestKeys: readonly { readonly key: string; readonly bytes: number }[]
   readonly largestPrefixes: readonly {
     readonly prefix: string
     readonly bytes: number
-    readonly standardError?: number
+    readonly standardError: number
   }[]
-  readonly unsampledBytes?: number
+  readonly unsampledBytes: number
 }
 
 export interface Accesses {
@@ -55,6 +55,6 @@ export interface ClientsReport {
     readonly connectedMsAgo: number
     readonly underWay: number
     readonly done: number
-    readonly heldMs?: number
+    readonly heldMs: number
   }[]
 }

@@ -1,17 +1,15 @@
 // `quorate hot`
 import { Option } from 'commander'
 import {
-  escapeLine,
   type HotResponse,
   humanBytes,
   labelledKey,
-  olderNodesNote,
   pluralize,
   prefixAccesses,
   prefixSizes,
   unsampledBytes,
 } from '@quorate/inspection'
-import { KeyMap, QuorateError } from '@quorate/protocol'
+import { KeyMap } from '@quorate/protocol'
 import { secondsMax } from '@quorate/server'
 import { integerBetween } from '../usage/arguments.ts'
 import { useStdoutColor, reportFailure } from '../connection/client-options.ts'
@@ -54,11 +52,6 @@ export const addHot: AddCommand = (program, context, finish) => {
       finish(
         await reportFailure(context, options, async () => {
           const reports = await sampleHotKeys(context, options)
-          const older = options.prefix ? olderNodesNote(reports) : null
-          if (older !== null)
-            throw new QuorateError('MIXED_VERSIONS', 'not-done', older, {
-              hint: 'leave out --prefix until all nodes are upgraded',
-            })
           /** @json hot, GET /hot */
           await printList(context, options, {
             records: reports,
@@ -107,18 +100,16 @@ function tables(reports: readonly HotResponse[], color: boolean): string {
     reports.flatMap((one) => one.busiestPrefixes.map((of) => [of.prefix, of.operations] as const)),
   )
   const largest = summed(reports.flatMap((one) => one.largestKeys.map((of) => [of.key, of.bytes] as const)))
-  const older = olderNodesNote(reports)
   const accesses = prefixAccesses(reports)
-  const accessHeads = older === null ? ['READS', 'MISSES', 'WRITES'] : []
+  const accessHeads = ['READS', 'MISSES', 'WRITES']
   const accessCells = (prefix: string): string[] => {
     const { reads = 0, misses = 0, writes = 0 } = accesses.get(prefix) ?? {}
-    return older === null ? [reads, misses, writes].map(String) : []
+    return [reads, misses, writes].map(String)
   }
   const unsampled = unsampledBytes(reports)
   const seconds = Math.max(...reports.map((report) => report.seconds))
   return [
     `${reports.map(({ node }) => node).join(', ')}: ${pluralize(operations, 'key')} read or written in ${seconds} s\n`,
-    older === null ? '' : `${escapeLine(older)}\n`,
     table(
       ['BUSIEST KEYS', 'OPERATIONS', 'SHARE'],
       keys.map(([key, count]) => [key, String(count), percentOf(count)]),

@@ -34,7 +34,7 @@ const columns: readonly Column<Client>[] = [
   {
     title: 'Throttled',
     kind: 'number',
-    cell: ({ heldMs = 0 }) => (heldMs < 1000 ? '–' : badge(formatDuration(heldMs), 'warn')),
+    cell: ({ heldMs }) => (heldMs < 1000 ? '–' : badge(formatDuration(heldMs), 'warn')),
   },
   { title: 'Age', kind: 'number', cell: ({ connectedMsAgo }) => formatDuration(connectedMsAgo) },
 ]

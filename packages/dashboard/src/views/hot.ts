@@ -44,7 +44,7 @@ export function Hot({ picture, query: { prefix = '' } }: ViewProps): Markup {
       ${ranking('Busiest prefixes', data?.busiestPrefixes, perSecond, prefixLink)}
       ${ranking('Largest keys', data?.largestKeys, humanBytes, keyLink)}
       ${ranking('Largest prefixes', data?.largestPrefixes, sizeOf, prefixLink)}
-      ${data?.olderNodesNote == null && ranking('Most missed prefixes', data?.missedPrefixes, perSecond, prefixLink)}
+      ${ranking('Most missed prefixes', data?.missedPrefixes, perSecond, prefixLink)}
     </div>`
 }
 
@@ -52,21 +52,12 @@ async function count(
   prefix: string,
 ): Promise<HotSummary & { readonly prefix: string; readonly reports: readonly HotResponse[] }> {
   const reports = await fetchHot(SECONDS, prefix)
-  const summary = summarizeHot(reports)
-  if (prefix !== '' && summary.olderNodesNote !== null) throw new Error(summary.olderNodesNote)
-  return { ...summary, prefix, reports }
+  return { ...summarizeHot(reports), prefix, reports }
 }
 
 const perSecond = (amount: number): string => `${formatCount(amount)}/s`
 
-function describeCount({
-  nodes,
-  shards,
-  operationsPerSecond,
-  seen,
-  unsampledBytes,
-  olderNodesNote,
-}: HotSummary): string {
+function describeCount({ nodes, shards, operationsPerSecond, seen, unsampledBytes }: HotSummary): string {
   if (shards === 0)
     return 'Nothing was counted, because only the leader of a shard counts its keys. "quorate hot" asks all nodes.'
   return (
@@ -74,8 +65,7 @@ function describeCount({
     `Sizes come from ${percent(seen)} of the entries, and include the key and 64 bytes.` +
     (unsampledBytes === 0
       ? ''
-      : ` The sample did not reach ${humanBytes(unsampledBytes)}, so any prefix may be larger.`) +
-    (olderNodesNote === null ? '' : ` ${olderNodesNote}`)
+      : ` The sample did not reach ${humanBytes(unsampledBytes)}, so any prefix may be larger.`)
   )
 }
 

@@ -208,6 +208,7 @@ export const details = (fields: Partial<EntryDetails> = {}): EntryDetails => ({
 
 export const nothingHot: HotResponse = {
   node: 'n1',
+  prefix: '',
   seconds: 5,
   shards: [1, 2],
   operations: 0,
@@ -218,6 +219,7 @@ export const nothingHot: HotResponse = {
   entriesSeen: 0,
   largestKeys: [],
   largestPrefixes: [],
+  unsampledBytes: 0,
 }
 
 const client = {
@@ -227,6 +229,7 @@ const client = {
   connectedMsAgo: 45_000,
   underWay: 2,
   done: 1_500,
+  heldMs: 0,
 }
 
 const failure = (): Response => new Response('shard 2 has no leader', { status: 503 })
@@ -255,7 +258,7 @@ export const scenes: Readonly<Record<'healthy' | 'degraded' | 'unreachable' | 'e
           entries: 12_000,
           entriesSeen: 6_000,
           largestKeys: [{ key: 'report', bytes: MIB }],
-          largestPrefixes: [{ prefix: 'page:', bytes: 20 * MIB }],
+          largestPrefixes: [{ prefix: 'page:', bytes: 20 * MIB, standardError: 0 }],
         },
       ],
       clients: [

@@ -219,11 +219,6 @@ test('the totals are lower bounds while a shard has no reachable copy, and its r
   expect(texts('[aria-label=Shards] tbody tr')[1]).toBe('2 | none | n2 | 8,192 | – | – | – | –')
 })
 
-test('the hot keys view says 100 % if a node has seen more entries than it has left', async () => {
-  await show('#/hot', answering({ hot: [{ ...nothingHot, entries: 1_000, entriesSeen: 1_002 }] }))
-  expectContent({ '.caption p': [expect.stringContaining('from 100 % of the entries')] })
-})
-
 test('the hot keys view groups below a prefix, which stays text, and marks the sizes that the sample cannot support', async () => {
   const prefix = '<b>:'
   const accesses = [{ prefix: `${prefix}a:`, reads: 50, misses: 25, writes: 5 }]

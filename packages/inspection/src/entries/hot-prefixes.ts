@@ -17,7 +17,7 @@ export interface MergedPrefixSize {
 /** Returns the largest prefixes first. */
 export function prefixSizes(reports: readonly HotResponse[]): MergedPrefixSize[] {
   const sums = new Map<string, { bytes: number; variance: number }>()
-  for (const { prefix, bytes, standardError = 0 } of reports.flatMap((one) => one.largestPrefixes)) {
+  for (const { prefix, bytes, standardError } of reports.flatMap((one) => one.largestPrefixes)) {
     const sum = sums.get(prefix) ?? { bytes: 0, variance: 0 }
     sums.set(prefix, { bytes: sum.bytes + bytes, variance: sum.variance + standardError ** 2 })
   }
@@ -36,15 +36,14 @@ const unlistedBytesMax = (reports: readonly HotResponse[], name: string): number
     .filter(({ largestPrefixes }) => !largestPrefixes.some(({ prefix }) => prefix === name))
     .reduce((sum, { largestPrefixes }) => sum + (largestPrefixes[LISTED_MAX - 1]?.bytes ?? 0), 0)
 
-/** Returns the prefixes with the most misses first. Returns none if a node does not count accesses, because the sums would be too low. */
+/** Returns the prefixes with the most misses first. */
 export function prefixAccesses(
   reports: readonly HotResponse[],
   scaleOf: (report: HotResponse) => number = () => 1,
 ): Map<string, Accesses> {
-  if (reports.some(isOlder)) return new Map()
   const sums = new Map<string, Accesses>()
   for (const report of reports)
-    for (const row of report.accesses ?? []) {
+    for (const row of report.accesses) {
       const add = (name: keyof Accesses): number =>
         (sums.get(row.prefix)?.[name] ?? 0) + row[name] * scaleOf(report)
       sums.set(row.prefix, { reads: add('reads'), misses: add('misses'), writes: add('writes') })
@@ -53,14 +52,4 @@ export function prefixAccesses(
 }
 
 export const unsampledBytes = (reports: readonly HotResponse[]): number =>
-  reports.reduce((sum, one) => sum + (one.unsampledBytes ?? 0), 0)
-
-/** Returns a sentence on what the nodes of older releases cannot report, or null if there are none. */
-export function olderNodesNote(reports: readonly HotResponse[]): string | null {
-  const names = reports.filter(isOlder).map(({ node }) => node)
-  if (names.length === 0) return null
-  const lacks = 'It cannot group below a prefix or count misses, and may misjudge the sizes in a large slot.'
-  return `An older release runs on ${names.join(', ')}. ${lacks}`
-}
-
-const isOlder = ({ accesses }: HotResponse): boolean => accesses === undefined
+  reports.reduce((sum, one) => sum + one.unsampledBytes, 0)

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { linkBelow } from '../../../dashboard/src/hot.ts'
-import { olderNodesNote, prefixAccesses, prefixSizes } from '../../src/entries/hot-prefixes.ts'
+import { prefixAccesses, prefixSizes } from '../../src/entries/hot-prefixes.ts'
 import { nothingHot } from '../../../dashboard/test/support/scenes.ts'
 
 test('a prefix has a size only if the samples of all nodes together support it', () => {
@@ -17,7 +17,7 @@ test('a prefix has a size only if the samples of all nodes together support it',
   ])
 })
 
-test('accesses are summed over the nodes, unless an older node has not counted its own', () => {
+test('accesses are summed over the nodes', () => {
   const accesses = [
     { prefix: 'a:', reads: 9, misses: 1, writes: 2 },
     { prefix: 'b:', reads: 4, misses: 3, writes: 0 },
@@ -27,9 +27,6 @@ test('accesses are summed over the nodes, unless an older node has not counted i
     ['b:', { reads: 8, misses: 6, writes: 0 }],
     ['a:', { reads: 18, misses: 2, writes: 4 }],
   ])
-  const { accesses: _, ...older } = { ...report, node: 'n2' }
-  expect(prefixAccesses([report, older]).size).toBe(0)
-  expect(olderNodesNote([report, older])).toMatch(/^An older release runs on n2\./)
 })
 
 test('a prefix links to the groups below it, or to its keys if it is shown already or is not text', () => {

@@ -38,7 +38,7 @@ export class HotReports {
         escapeJson(
           JSON.stringify({
             node: name,
-            /** The prefix that was asked for, or empty. A node that omits this field has ignored the prefix. */
+            /** The prefix that was asked for, or empty. */
             prefix,
             ...report,
           }),

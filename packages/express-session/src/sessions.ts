@@ -65,8 +65,7 @@ export class Sessions {
   /** The same entries as `#entries`, without decoding. */
   readonly #bytes: Keyspace<Uint8Array>
   /**
-   * The tombstones of ended sessions, by id. They use a separate prefix, because this and older versions treat every key under the main
-   * prefix as a session.
+   * The tombstones of ended sessions, by id. They use a separate prefix, because every key under the main prefix counts as a session.
    */
   readonly #tombstones: Keyspace<number>
   /** The longest id whose tombstone has a short key. */

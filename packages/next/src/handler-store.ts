@@ -14,7 +14,7 @@ import { StaleDeadlines } from './stale-deadlines.ts'
 import { StaleReads } from './stale-reads.ts'
 import { ALL_TAG, clientTag, hashOf, oldestMoment, withoutMoments } from './tags.ts'
 
-/** Keeps a key within 1,024 bytes, which nodes of every release take. A character has up to three bytes. */
+/** Keeps a key within 1,024 bytes, at up to three bytes per character. Stored entries are found only with this number. */
 const ROUTE_LENGTH_MAX = 128
 
 /** A witness must outlive the pages that replace the build's page, and each of their renders restarts the `ttl`. */

@@ -1,8 +1,7 @@
 // `quorate events`
 //
 // `events`, `clients` and `hot` learn the operator ports from the nodes at `--endpoints` or `QUORATE_ENDPOINTS`, and name each node that
-// they cannot ask. Nodes that are too old to report their ports need `--node`. Where `QUORATE_HTTP` is set, as in a node's container, the
-// commands ask only that node unless `--endpoints` is given.
+// they cannot ask. Where `QUORATE_HTTP` is set, as in a node's container, the commands ask only that node unless `--endpoints` is given.
 import { Option } from 'commander'
 import type { EventsReport, LoggedEvent } from '@quorate/inspection'
 import { type LogLevel, logLevels } from '@quorate/server'

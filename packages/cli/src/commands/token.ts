@@ -1,7 +1,7 @@
 // `quorate token create | list | revoke`
 //
 // In `token list`, `not in the last 2 h` means that the most recently started node has run for two hours, and no node has seen the token.
-// `unknown` means that a node is down, is too old, or does not know your token as `admin`.
+// `unknown` means that a node is down, or does not know your token as `admin`.
 import type { ClusterView, Right } from '@quorate/client'
 import { escapeLine, humanDuration, type ListedNode, listNodes } from '@quorate/inspection'
 import { rights } from '@quorate/protocol'

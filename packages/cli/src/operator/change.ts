@@ -161,7 +161,7 @@ export async function printPlan(
 /** Adds the evictions, the skipped nodes and the warnings here, so that no command can leave them out. */
 const formatEffects = (after: OperatorOverview, change: PlanChange, sentences: readonly string[]): string =>
   [
-    ...explainEvictions(after.view, change),
+    ...explainEvictions(after.view),
     ...sentences,
     ...explainSkips(after.view).map(escapeLine),
     ...diskWarnings(after, change).map((warning) => `warning: ${escapeLine(warning)}`),

@@ -1,5 +1,5 @@
 // Explains how much a change of the size limit or of the slots will evict.
-import type { ClusterView, PlanChange } from '@quorate/client'
+import type { ClusterView } from '@quorate/client'
 import { humanBytes, humanDuration, pluralize } from '@quorate/inspection'
 
 /** A peak within this factor of the final excess is covered by the word "about". */
@@ -9,15 +9,9 @@ const PEAK_FACTOR = 1.1
  * Only the byte counts are reliable: the forecast's entry count and duration assume average-sized entries, but the least used entries may
  * be much smaller or larger.
  */
-export function explainEvictions(
-  { forecast, maxBytes = 0, slots }: ClusterView,
-  change: PlanChange,
-): string[] {
+export function explainEvictions({ forecast, maxBytes = 0, slots }: ClusterView): string[] {
+  if (forecast === undefined) return []
   const movesSlots = maxBytes > 0 && (slots?.left ?? 0) > 0
-  if (forecast === undefined)
-    return movesSlots && change.shards !== undefined
-      ? ["entries may be evicted: the meta group's leader is too old to estimate how many"]
-      : []
   const { bytes, peakBytes = bytes, ms, unknownShards = [] } = forecast
   const sentences: string[] = []
   if (bytes > 0)
@@ -31,7 +25,7 @@ export function explainEvictions(
   // Without slot moves, only a raise of the limit can lack answers, and a raise evicts nothing.
   if (movesSlots && unknownShards.length > 0)
     sentences.push(
-      `an unknown amount may be evicted: ${pluralize(unknownShards.length, 'shard')} gave no sizes, because a leader is missing, slow or too old`,
+      `an unknown amount may be evicted: ${pluralize(unknownShards.length, 'shard')} gave no sizes, because a leader is missing or slow`,
     )
   return sentences.length === 0 ? ['nothing will be evicted'] : sentences
 }

@@ -5,8 +5,8 @@
 // value's version. A placeholder would hide that value or change its version, which may serve as an ETag.
 //
 // A value that cannot be stored leaves a special placeholder for 10 s. It tells all clients to load at once, instead of queueing for a
-// value that nobody can share. Older clients see an expired lease. If a placeholder is evicted, a second loader runs and the first result
-// is discarded. It is not pinned, because a shard full of pinned entries could then load nothing.
+// value that nobody can share. If a placeholder is evicted, a second loader runs and the first result is discarded. It is not pinned,
+// because a shard full of pinned entries could then load nothing.
 import { FILL_LEASE_PREFIX, isLongKey, limits } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { FillTimes } from '../api/get-or-set-options.ts'

@@ -3,7 +3,7 @@ import { isPlaceholder, PLACEHOLDER_BYTES, PLACEHOLDER_MARK, type Value } from '
 
 /**
  * A special lease expiry time, which marks a key whose loaded value could not be stored. A caller that finds it runs its own loader without
- * waiting for others. Older clients treat it as an expired lease.
+ * waiting for others.
  */
 export const UNCACHEABLE = -1
 

@@ -111,7 +111,7 @@ const limitFor = (bytes: number): string => `${Math.ceil((2 * bytes) / PINNED_DA
 /** Every replica counts each eviction that it applies, so a shard's count is the highest of its replicas. */
 export const evictedQueues: Check = ({ nodes }) => {
   const counts = new Map<number, number>()
-  for (const { group, queueEvictions = 0 } of nodes.flatMap((node): readonly ShardStatus[] => node.shards))
+  for (const { group, queueEvictions } of nodes.flatMap((node): readonly ShardStatus[] => node.shards))
     if (queueEvictions > (counts.get(group) ?? 0)) counts.set(group, queueEvictions)
   const total = [...counts.values()].reduce((sum, count) => sum + count, 0)
   if (total === 0) return []

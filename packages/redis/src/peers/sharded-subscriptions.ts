@@ -21,7 +21,7 @@ export class ShardedSubscriptions {
     })
   }
 
-  /** A node that is out of reach, or too old to know the request, counts no subscription. */
+  /** A node that is out of reach counts no subscription. */
   async count(origin: string, channels: readonly string[]): Promise<number[]> {
     const responses = await this.#peers.askAll(
       'countSubscriptions',

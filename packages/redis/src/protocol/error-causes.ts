@@ -16,7 +16,7 @@ export class ErrorWithCause extends ErrorReply {
 /** An error that a script has returned or raised. Its text may hold keys and values, so it must stay out of the log. */
 export class ScriptError extends ErrorReply {}
 
-/** Leaders of all releases send an error as its text, which begins with Redis's code. */
+/** Leaders send an error as its text, which begins with Redis's code. */
 const causesByCode: ReadonlyMap<string | undefined, ErrorCause> = new Map([
   ['NOPERM', 'notAllowed'],
   ['CROSSSLOT', 'crossSlot'],

@@ -191,7 +191,7 @@ export function estimateClusterStats(
   ledRemovals?: LedRemovals,
 ): KeyspaceStats {
   const shards = (measures?.shards ?? []).filter(({ group }) => group !== META_GROUP)
-  const sum = (name: Counter): number => shards.reduce((all, shard) => all + (shard[name] ?? 0), 0)
+  const sum = (name: Counter): number => shards.reduce((all, shard) => all + shard[name], 0)
   const { redisHits = 0, redisMisses = 0 } = measures?.clients ?? {}
   const fraction = sum('slots') / limits.slots
   const extrapolate = (count: number): number => (fraction === 0 ? 0 : Math.round(count / fraction))

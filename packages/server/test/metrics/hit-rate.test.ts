@@ -16,9 +16,8 @@ import { startNodes } from '../../../redis/test/support/node-ports.ts'
 import { quorateDriver } from '../../../unstorage/src/quorate-driver.ts'
 import { cacheTotals } from '../../../inspection/src/cluster/cache-totals.ts'
 import { totalsTable } from '../../../cli/src/operator/cluster-tables.ts'
-import { type EntryClient, openEntry } from '../../src/dashboard/entries.ts'
+import { type EntryClient, listEntries, openEntry } from '../../src/dashboard/entries.ts'
 import { mergeHistories } from '../../src/dashboard/history.ts'
-import { inspectKey, searchKeys } from '../../src/dashboard/keys.ts'
 import { LedRemovals } from '../../src/redis-port/led-removals.ts'
 import { metricDefinitions } from '../../src/metrics/node-metrics.ts'
 import { estimateClusterStats } from '../../src/redis-port/redis-port.ts'
@@ -340,8 +339,12 @@ test('browsing keys and the members of a collection does not count', async () =>
   const browse = async () => {
     const entry = await openEntry(cache as Client & EntryClient, limited, Buffer.from('h'), '0')
     expect(entry?.members?.rows).toEqual([['f', '1']])
-    await inspectKey(cache, limited, 'k')
-    await searchKeys(cache, limited, { prefix: 'absent', slot: 0 })
+    await openEntry(cache as Client & EntryClient, limited, Buffer.from('k'), '0')
+    await listEntries(cache as Client & EntryClient, limited, {
+      database: null,
+      pattern: 'absent',
+      cursor: null,
+    })
     await cache.get('absent')
   }
   await expectShown(() => cluster.wait(browse()), 0, 1)

@@ -5,13 +5,31 @@ import { featureLevelsOf } from '../cluster/feature-level.ts'
 import { type Check, type Finding, withPlan } from './finding.ts'
 import { answering } from './load-checks.ts'
 import { isRefusingClients } from './port-checks.ts'
-import { isAbsent, isFormerDirectory, openNetworkTo, startAgain, upgrade } from './repair-steps.ts'
+import {
+  isAbsent,
+  isFormerDirectory,
+  matchReleases,
+  openNetworkTo,
+  startAgain,
+  upgrade,
+} from './repair-steps.ts'
 
 /** Reports nodes that this client cannot reach. Nodes that their peers cannot reach either are reported by `absentNodes`. */
 export const unreachableNodes: Check = (info) =>
   info.nodes.flatMap((node): Finding[] => {
     const { view } = info
     if (node.state !== 'unreachable' || isRefusingClients(node)) return []
+    const match = matchReleases([node.id], info)
+    if (match !== null)
+      return [
+        {
+          level: 'wrong',
+          node: node.id,
+          what: `${node.id} runs another release`,
+          means: node.error,
+          do: match,
+        },
+      ]
     const seen = typeof view === 'string' ? undefined : view.nodes.find(({ name }) => name === node.id)
     if (seen !== undefined && (isAbsent(seen) || isFormerDirectory(seen))) return []
     const repair =

@@ -8,6 +8,7 @@ import {
   isAbsent,
   isFormerDirectory,
   isMostlyQuarantined,
+  matchReleases,
   receiversOf,
   startAgain,
   startNewNodes,
@@ -34,7 +35,8 @@ export const unreadablePlan: Check = (info) => {
       means: `the plan checks were skipped: ${view}`,
       do: hasMetaLeader
         ? "use an admin token; if tokens are disabled, run this on a node's machine with its address in --endpoints"
-        : `${missing.length === 0 ? repair : `${startAgain(missing)}, and leave the others running`}: the plan can be read once the meta group has a leader`,
+        : (matchReleases(missing, info) ??
+          `${missing.length === 0 ? repair : `${startAgain(missing)}, and leave the others running`}: the plan can be read once the meta group has a leader`),
     },
   ]
 }

@@ -19,6 +19,16 @@ export function placeCopies({ paused }: ClusterView, areOrdered: boolean): strin
 export const startAgain = (names: readonly string[]): string =>
   `start ${names.join(', ')} with ${names.length === 1 ? 'its data directory' : 'their data directories'}`
 
+/** Returns the step for unreachable nodes if one of them runs but has no protocol version in common with this client, and otherwise null. */
+export function matchReleases(names: readonly string[], { nodes }: ClusterInfo): string | null {
+  const others = nodes
+    .filter((node) => node.state === 'unreachable' && node.error.startsWith('PROTOCOL_VERSION:'))
+    .map(({ id }) => id)
+    .filter((id) => names.includes(id))
+  if (others.length === 0) return null
+  return `this command does not support the release of ${others.join(', ')}: see docs/operations/upgrade.md, "Upgrade from an older release"`
+}
+
 /** Returns the step for unreachable nodes if their peers can reach them all, and otherwise null. */
 export function openNetworkTo(names: readonly string[], { nodes, view }: ClusterInfo): string | null {
   const isHeard = (name: string): boolean =>

@@ -10,6 +10,7 @@ import { selectedNumber } from '../entries/key-label.ts'
 import { type Check, type ClusterInfo, formatShards, withPlan } from './finding.ts'
 import {
   BUILD_NEW_CLUSTER,
+  matchReleases,
   openNetworkTo,
   placeCopies,
   hostsWith,
@@ -45,7 +46,8 @@ export const unservedShards: Check = (info) => {
       do:
         missing.length === 0
           ? repairOfAnswering(unserved, hosts, info)
-          : (openNetworkTo(missing, info) ??
+          : (matchReleases(missing, info) ??
+            openNetworkTo(missing, info) ??
             `${startAgain(missing)}; if a majority is gone for good, see docs/operations/tasks.md, "When most copies are lost"`),
     },
   ]

@@ -68,8 +68,7 @@ function writeRequest(frame: RequestsWriter, request: Request, topology: Topolog
   frame.remainingMs = first?.kind === 'read' ? remainingMsOf(request) : undefined
   if (first instanceof ProgramCall) {
     const { sequence } = first
-    const { key, isReadOnly, isLarge = false, reportsVersions = false } = first.program
-    const raisesLevel = !isReadOnly
+    const { key, isLarge = false, reportsVersions = false } = first.program
     const attempt = session && {
       session: session.id,
       sequence,
@@ -82,7 +81,6 @@ function writeRequest(frame: RequestsWriter, request: Request, topology: Topolog
       attempt,
       key,
       body: first.framedBody,
-      raisesLevel,
       isLarge,
       reportsVersions,
       entryClass: removesClasses ? undefined : first.program.entryClass,

@@ -203,7 +203,7 @@ export class ProgramWorld {
     reportsVersions = false,
   ) {
     const body = typeof program === 'function' ? this.#bodyOf(program) : program
-    const section = { group: 1, raisesLevel: false, attempt, key: bytes(key), body, isLarge, reportsVersions }
+    const section = { group: 1, attempt, key: bytes(key), body, isLarge, reportsVersions }
     const remainingMs = attempt === null ? this.remainingMs : undefined
     return this.client.request((requestId) => ({ type: 'program', requestId, section, remainingMs }))
   }

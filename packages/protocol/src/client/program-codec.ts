@@ -7,7 +7,8 @@ import { attemptBytes, readAttempt, writeAttempt } from '../section/effects-sect
 import { readKey, writeKey } from '../section/key-codec.ts'
 import { CLASS_MASK, classFlags, classOfFlags, hasValidClass } from '../section/command-flags.ts'
 
-const RAISES_LEVEL = 1
+/** The previous release sets this flag, and no node reads it. */
+const IGNORED = 1
 const LARGE = 2
 const REPORTS_VERSIONS = 4
 
@@ -16,13 +17,12 @@ export const programSectionBytes = ({ attempt, key, body }: ProgramSection): num
 
 export function writeProgramSection(
   writer: ByteWriter,
-  { group, raisesLevel, isLarge, reportsVersions, entryClass, attempt, key, body }: ProgramSection,
+  { group, isLarge, reportsVersions, entryClass, attempt, key, body }: ProgramSection,
 ): void {
   if (body.length > programLimits.bodyBytes) assert.fail(`program too large: ${body.length} bytes`)
   writer.u32(group, 'group')
   writer.u8(
-    (raisesLevel ? RAISES_LEVEL : 0) |
-      (isLarge === true ? LARGE : 0) |
+    (isLarge === true ? LARGE : 0) |
       (reportsVersions === true ? REPORTS_VERSIONS : 0) |
       classFlags(entryClass),
     'flags',
@@ -36,19 +36,13 @@ export function writeProgramSection(
 /** The key and the body are copies, because a program always outlives its frame. */
 export function readProgramSection(reader: ByteReader): ProgramSection {
   const group = reader.u32()
-  const flags = reader.flags(RAISES_LEVEL | LARGE | REPORTS_VERSIONS | CLASS_MASK)
+  const flags = reader.flags(IGNORED | LARGE | REPORTS_VERSIONS | CLASS_MASK)
   if (!hasValidClass(flags, (flags & LARGE) !== 0)) reader.fail('unknown flag')
   const attempt = readAttempt(reader)
   const key = readKey(reader).slice()
   const length = reader.u32()
   if (length > programLimits.bodyBytes) reader.fail('program too large')
-  const section = {
-    group,
-    raisesLevel: (flags & RAISES_LEVEL) !== 0,
-    attempt,
-    key,
-    body: reader.pooledCopy(length),
-  }
+  const section = { group, attempt, key, body: reader.pooledCopy(length) }
   const sized =
     (flags & LARGE) === 0 ? section : { ...section, isLarge: true, entryClass: classOfFlags(flags) }
   return (flags & REPORTS_VERSIONS) === 0 ? sized : { ...sized, reportsVersions: true }

@@ -106,7 +106,7 @@ export interface ProgramResult {
   readonly reply: Uint8Array
   /**
    * The shard's changes with these versions are exactly those of this program. It is neither logged nor stored, so the answer to a retry
-   * lacks it, as does that of a node without `FEATURE_CLIENT_TRACKING`.
+   * lacks it.
    */
   readonly versions?: VersionRange
   /**
@@ -158,8 +158,6 @@ export interface ProgramAttempt {
 
 /** A program as a client sends it. It never enters a log. */
 export interface ProgramSection extends Pick<Program, 'key' | 'body' | 'entryClass'> {
-  /** No node reads this flag. It is decoded because the previous release sends it. */
-  readonly raisesLevel: boolean
   readonly group: GroupId
   /** Null for a read-only program. */
   readonly attempt: ProgramAttempt | null

@@ -89,7 +89,7 @@ export function encodeBundleReply(results: BundleResults): Uint8Array {
 }
 
 /**
- * Returns views of the reply, or null if it comes from a leader that knows no bundles. Each result gets its own number of `workUs`.
+ * Returns views of the reply, or null if it is not the reply to a bundle. Each result gets its own number of `workUs`.
  * @throws BadFrameError
  */
 export function decodeBundleReply(reply: Uint8Array, workUs?: ProgramResult['workUs']): BundleResults | null {

@@ -74,7 +74,7 @@ it('an effects section survives encoding and decoding, and is refused from a cli
 })
 
 it('a program and its answer survive encoding and decoding', () => {
-  const sections = fc.record({ group, raisesLevel: fc.boolean(), attempt, key, body: bytes(50) })
+  const sections = fc.record({ group, attempt, key, body: bytes(50) })
   fc.assert(
     fc.property(sections, result, (section, given) => {
       const request = { type: 'program', requestId: 1, section }
@@ -87,8 +87,18 @@ it('a program and its answer survive encoding and decoding', () => {
   )
 })
 
+it('a program of the previous release decodes, although it has the flag 1', () => {
+  const section = { group: 1, attempt: null, key: new Uint8Array([107]), body: new Uint8Array([1]) }
+  const requests = [{ type: 'program', requestId: 1, section }]
+  const frame = encodeClientFrame({ type: 'requests', mapEpoch: 0, requests })
+  // The flags precede an attempt of 1 byte, a key of 3 and a body of 5.
+  expect(frame[frame.length - 10]).toBe(0)
+  frame[frame.length - 10] = 1
+  expect(decodeClientFrame(frame).requests).toEqual(requests)
+})
+
 it('a program that reports its versions, and its answer, survive encoding and decoding', () => {
-  const sections = fc.record({ group, raisesLevel: fc.boolean(), attempt, key, body: bytes(50) })
+  const sections = fc.record({ group, attempt, key, body: bytes(50) })
   fc.assert(
     fc.property(
       sections,

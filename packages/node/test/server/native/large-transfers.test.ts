@@ -35,7 +35,6 @@ function framesOf(requestId: number, bytes: number, change: Partial<ProgramSecti
     group: 1,
     key: Uint8Array.of(1),
     body: patterned(0),
-    raisesLevel: false,
     isLarge: true,
     attempt: null,
     ...change,

@@ -44,10 +44,14 @@ export function clientService(deps: NodeDeps, { status, tokenUses }: Reports): S
       const state = deps.replicas.get(group)?.shard?.state
       return state === undefined ? [slot] : slotsMovedWith(slot, state, deps.map.map?.slots)
     },
-    statusJson: (withTokens) => {
+    statusJson: (withTokens, asker) => {
       const shown = withTokens ? status() : withoutTokenNames(status())
       const tokens = withTokens ? tokenUses() : undefined
-      return statusText(tokens === undefined ? shown : { ...shown, tokens }, STATUS_TEXT_BYTES)
+      const othersCalledMsAgo = deps.fairQueuing.meters.othersCalledMsAgo(asker)
+      return statusText(
+        { ...shown, othersCalledMsAgo, ...(tokens !== undefined && { tokens }) },
+        STATUS_TEXT_BYTES,
+      )
     },
     historyJson: (first) => JSON.stringify(deps.history.read(first)),
     *countReceivers(message) {

@@ -129,6 +129,11 @@ export interface NodeStatus {
     /** Time from a request's arrival to its reply; `scan` is measured per page. */
     readonly durations: RequestDurations & { readonly boundsMs: readonly number[] }
   }
+  /**
+   * Time since a client other than the one that asks has read, written or published here, on any port; null if none has. Only in a status
+   * that a client asks for, and absent from a node of the previous release.
+   */
+  readonly othersCalledMsAgo?: number | null
   /** Only for callers with the right `admin`. */
   readonly tokens?: {
     /** How long this node has been recording token use. */

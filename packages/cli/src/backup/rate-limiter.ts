@@ -14,13 +14,15 @@ export const chargeOf = (bytes: number): number => Math.max(bytes, ENTRY_BYTES_M
 export class EntryRateLimiter {
   readonly #bytesPerMs: number
   readonly #now: () => number
+  readonly #isLifted: () => boolean
   /** The time at which all bytes consumed so far would have been sent at the configured rate. */
   #nextFreeAt: number
 
-  /** A `bytesPerSecond` of 0 means no limit. `now` returns the time in ms. */
-  constructor(bytesPerSecond: number, now: () => number) {
+  /** A `bytesPerSecond` of 0 means no limit. `now` returns the time in ms. Nothing is charged while `isLifted` returns true. */
+  constructor(bytesPerSecond: number, now: () => number, isLifted: () => boolean = () => false) {
     this.#bytesPerMs = bytesPerSecond / 1_000
     this.#now = now
+    this.#isLifted = isLifted
     this.#nextFreeAt = now()
   }
 
@@ -44,7 +46,7 @@ export class EntryRateLimiter {
   }
 
   #consumeBytes(bytes: number): number {
-    if (this.#bytesPerMs === 0) return 0
+    if (this.#bytesPerMs === 0 || this.#isLifted()) return 0
     const now = this.#now()
     const burstMs = BURST_BYTES / this.#bytesPerMs
     this.#nextFreeAt = Math.max(this.#nextFreeAt, now - burstMs) + bytes / this.#bytesPerMs

@@ -14,8 +14,7 @@ import { parseRate } from '../usage/arguments.ts'
 import { warnOfCompressedName } from '../backup/compression.ts'
 import { openDestination } from '../backup/destination.ts'
 import { FORMAT_VERSION } from '../backup/format.ts'
-import { hintAtReadRate, type RateFlags } from '../backup/rate-hint.ts'
-import { EntryRateLimiter } from '../backup/rate-limiter.ts'
+import { chargeOfAllShards, openRateLimiter, type RateFlags } from '../backup/default-rate.ts'
 import { fetchRedisSettings } from '../backup/redis-settings.ts'
 import { type SelectionFlags, selectionOf } from '../backup/selection.ts'
 import { addSelection } from '../backup/selection-options.ts'
@@ -51,7 +50,7 @@ export const addBackup: AddCommand = (program, context, finish) => {
       new Option('--rate <bytes>', 'bytes to read per second; 0: no limit')
         .argParser(parseBackupRate)
         .implies({ isRateGiven: true })
-        .default(parseRate(RATE), RATE),
+        .default(parseRate(RATE), `${RATE} while other clients call`),
     )
     .option('--force', 'replace an existing file once the new backup is complete')
     .addHelpText(
@@ -75,7 +74,7 @@ async function backup(
   cache: CliCache,
   { signal, timeout }: CallOptions,
 ): Promise<ExitCode> {
-  const { prefix, except, rate, force = false } = options
+  const { prefix, except, force = false } = options
   const call = { signal, timeout }
   const [redis, clockLeads] = await Promise.all([
     fetchRedisSettings(cache, call),
@@ -83,7 +82,11 @@ async function backup(
   ])
   const destination = await openDestination(context, file, force)
   warnOfCompressedName(context, file, 'quorate backup -')
-  await hintAtReadRate(context, options, cache, call)
+  const rateLimiter = await openRateLimiter(context, options, {
+    cache,
+    call,
+    chargedBytes: chargeOfAllShards,
+  })
   const counts = emptyBackupCounts()
   const startedAt = performance.now()
   const shards = cache.shardMap().groups.length - 1
@@ -106,7 +109,7 @@ async function backup(
             ...(redis === null || isDefaultRedisSettings(redis) ? {} : { redis }),
           },
           select: selectionOf(options),
-          rateLimiter: new EntryRateLimiter(rate, () => performance.now()),
+          rateLimiter,
         },
         counts,
       ),

@@ -11,8 +11,7 @@ import {
 } from '@quorate/inspection'
 import { warnOfCompressedName } from '../backup/compression.ts'
 import { type BackupSink, openFileDestination, outputDestination } from '../backup/destination.ts'
-import { hintAtReadRate } from '../backup/rate-hint.ts'
-import { EntryRateLimiter } from '../backup/rate-limiter.ts'
+import { chargeOfAllShards, openRateLimiter } from '../backup/default-rate.ts'
 import { reportProgress } from '../backup/report-progress.ts'
 import { withCache } from '../connection/client-options.ts'
 import type { AddCommand, CliCache, CliContext } from '../context.ts'
@@ -68,14 +67,14 @@ async function exportTo(
   call: CallOptions,
 ): Promise<ExitCode> {
   const { delimiter = extensionOf(file) === '.tsv' ? '\t' : ',', decimal } = options
-  const rateLimiter = new EntryRateLimiter(options.rate, () => performance.now())
   const names = await fetchKeyNames(cache, options, call)
-  const source = { cache, call, selection: options, names, rateLimiter }
-  const [mayHavePinned, clockLeadOf] = await Promise.all([
+  const chargedBytes = options.prefix === undefined ? chargeOfAllShards : () => 0
+  const [mayHavePinned, clockLeadOf, rateLimiter] = await Promise.all([
     mayHavePinnedEntries(cache, call),
     fetchKeyClockLeads(cache, call),
+    openRateLimiter(context, options, { cache, call, chargedBytes }),
   ])
-  if (options.prefix === undefined) await hintAtReadRate(context, options, cache, call)
+  const source = { cache, call, selection: options, names, rateLimiter }
   const format =
     formatOf(file, options) === 'csv'
       ? csvFormat({ delimiter, decimal }, mayHavePinned && (await hasPinnedEntry(source)))

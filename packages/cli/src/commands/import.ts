@@ -9,8 +9,7 @@ import {
 } from '@quorate/inspection'
 import { choiceOption, integerBetween, parseTtl } from '../usage/arguments.ts'
 import { WRITE_TIMEOUT_MS } from '../backup/bulk-writer.ts'
-import { hintAtRate } from '../backup/rate-hint.ts'
-import { EntryRateLimiter } from '../backup/rate-limiter.ts'
+import { openRateLimiter } from '../backup/default-rate.ts'
 import { SavedGenerations } from '../backup/saved-generations.ts'
 import { includesSessions, selectionOf } from '../backup/selection.ts'
 import { openRereadable } from '../backup/source.ts'
@@ -191,13 +190,12 @@ async function write(
   const { counts, last } = indexed
   const { replace = false, evict, ttl } = options
   await requireDatabase(cache, options, { signal, timeout })
-  hintAtRate(context, options, indexed.chargedBytes)
   const call = { signal, timeout: Math.max(WRITE_TIMEOUT_MS, timeout) }
-  const [evictions, clockLeadOf] = await Promise.all([
+  const [evictions, clockLeadOf, rateLimiter] = await Promise.all([
     countEvictions(cache, call),
     fetchKeyClockLeads(cache, call),
+    openRateLimiter(context, options, { cache, call, chargedBytes: () => indexed.chargedBytes }),
   ])
-  const rateLimiter = new EntryRateLimiter(options.rate, () => performance.now())
   const startedAt = performance.now()
   const progress = reportProgress(context, () => progressOf(counts, performance.now() - startedAt))
   const target = { cache, call, rateLimiter, replace, evict, ttl, clockLeadOf }

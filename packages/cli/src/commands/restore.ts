@@ -19,8 +19,7 @@ import { WRITE_TIMEOUT_MS } from '../backup/bulk-writer.ts'
 import { fetchSizeLimit } from '../backup/size-limit.ts'
 import type { BackupHeader } from '../backup/format.ts'
 import { parseRate } from '../usage/arguments.ts'
-import { hintAtRate, type RateFlags } from '../backup/rate-hint.ts'
-import { EntryRateLimiter } from '../backup/rate-limiter.ts'
+import { openRateLimiter, type RateFlags } from '../backup/default-rate.ts'
 import {
   checkBackup,
   type CheckedBackup,
@@ -69,7 +68,7 @@ export const addRestore: AddCommand = (program, context, finish) => {
       new Option('--rate <bytes>', 'bytes to write per second; 0: no limit')
         .argParser(parseRate)
         .implies({ isRateGiven: true })
-        .default(parseRate(RATE), RATE),
+        .default(parseRate(RATE), `${RATE} while other clients call`),
     )
     .option('--check', 'only verify the file and count its entries; needs no cluster')
     .addHelpText(
@@ -178,17 +177,19 @@ async function restore(
   for (const { number } of target.occupied)
     context.err(`warning: database ${selectedNumber(number)} is not empty, so nothing is restored into it\n`)
   warnIfOverLimit(context, checked, bytesMax)
-  warnOfRedisSettings(context, checked, await fetchRedisSettings(cache, { signal, timeout }))
-  hintAtRate(context, options, checked.chargedBytes)
+  const call = { signal, timeout: Math.max(WRITE_TIMEOUT_MS, timeout) }
+  const [redis, rateLimiter] = await Promise.all([
+    fetchRedisSettings(cache, { signal, timeout }),
+    openRateLimiter(context, options, { cache, call, chargedBytes: () => checked.chargedBytes }),
+  ])
+  warnOfRedisSettings(context, checked, redis)
   const counts = emptyRestoreCounts()
   const progress = reportProgress(context, () => progressOf(counts, checked))
   try {
     await withClusterRpc(context, options, cache, async (cluster, timeoutMs) => {
       const clockLeadMs = await fetchSmallestClockLead(cache, { signal, timeout })
       const clocks = { clock: await raiseVersions(cluster, checked, timeoutMs), clockLeadMs }
-      const call = { signal, timeout: Math.max(WRITE_TIMEOUT_MS, timeout) }
       if (checked.content.hasLongKeys) await enableLongKeys(cache, call)
-      const rateLimiter = new EntryRateLimiter(options.rate, () => performance.now())
       const { sleep } = cluster
       const replaces = options.replace === true
       const work = { cache, call, source, checked, select, target, replaces, rateLimiter, sleep, ...clocks }

@@ -2,7 +2,7 @@
 import path from 'node:path'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { choiceOption, parseRate } from '../usage/arguments.ts'
-import type { RateFlags } from '../backup/rate-hint.ts'
+import type { RateFlags } from '../backup/default-rate.ts'
 import { ENTRY_BYTES_MIN } from '../backup/rate-limiter.ts'
 import type { SelectionFlags } from '../backup/selection.ts'
 import { addSelection } from '../backup/selection-options.ts'
@@ -27,7 +27,7 @@ export const addFileOptions = (command: Command, rate: number): Command =>
       new Option('--rate <entries>', 'entries per second; a large entry counts once per kB; 0: no limit')
         .argParser(parseEntryRate)
         .implies({ isRateGiven: true })
-        .default(rate * ENTRY_BYTES_MIN, String(rate)),
+        .default(rate * ENTRY_BYTES_MIN, `${rate} while other clients call`),
     )
     .addOption(
       choiceOption('--format <name>', 'file format, if the extension does not indicate it', formatNames),

@@ -44,7 +44,11 @@ export function unanswered(name: string): NodeReport {
 
 const noDurations = { counts: [0], sumMs: 0 }
 
-export function nodeStatus(id: string, shards: readonly ShardStatus[]): NodeStatus {
+export function nodeStatus(
+  id: string,
+  shards: readonly ShardStatus[],
+  fields: Partial<NodeStatus> = {},
+): NodeStatus {
   return {
     id,
     version: '0.11.0',
@@ -87,6 +91,7 @@ export function nodeStatus(id: string, shards: readonly ShardStatus[]): NodeStat
     nodes: [],
     shards,
     changes: [],
+    ...fields,
   }
 }
 

@@ -54,13 +54,40 @@ class RecentWork {
   }
 }
 
+/** The time of the last call, and of the last call of any other connection than that one. */
+class LastCalls {
+  readonly #time: TickTime
+  #caller: ConnectionMeter | null = null
+  #at: number | null = null
+  #otherAt: number | null = null
+
+  constructor(time: TickTime) {
+    this.#time = time
+  }
+
+  record(caller: ConnectionMeter): void {
+    if (caller !== this.#caller) {
+      this.#otherAt = this.#at
+      this.#caller = caller
+    }
+    this.#at = this.#time.now
+  }
+
+  msAgoExcept(own: ConnectionMeter): number | null {
+    const at = own === this.#caller ? this.#otherAt : this.#at
+    return at === null ? null : Math.round(this.#time.now - at)
+  }
+}
+
 class Meter implements ConnectionMeter {
   /** Once the connection has closed, this is the work of all closed connections of its group. */
   work: RecentWork
+  readonly #calls: LastCalls
   readonly #closed: (meter: Meter) => void
 
-  constructor(work: RecentWork, closed: (meter: Meter) => void) {
+  constructor(work: RecentWork, calls: LastCalls, closed: (meter: Meter) => void) {
     this.work = work
+    this.#calls = calls
     this.#closed = closed
   }
 
@@ -72,6 +99,10 @@ class Meter implements ConnectionMeter {
     this.work.add(workUs)
   }
 
+  recordCall(): void {
+    this.#calls.record(this)
+  }
+
   close(): void {
     this.#closed(this)
   }
@@ -79,6 +110,7 @@ class Meter implements ConnectionMeter {
 
 export class ClientMeters {
   readonly #time: TickTime
+  readonly #calls: LastCalls
   readonly #open = new Map<Meter, () => ClientIdentity>()
   /** By the key of their group. */
   #closed = new Map<
@@ -89,6 +121,7 @@ export class ClientMeters {
 
   constructor(now: number) {
     this.#time = { now }
+    this.#calls = new LastCalls(this.#time)
   }
 
   /** The recent work of all clients. */
@@ -110,10 +143,15 @@ export class ClientMeters {
   }
 
   open(identify: () => ClientIdentity): ConnectionMeter {
-    const meter = new Meter(new RecentWork(this.#time), this.#close)
+    const meter = new Meter(new RecentWork(this.#time), this.#calls, this.#close)
     meter.charge(CONNECT_US)
     this.#open.set(meter, identify)
     return meter
+  }
+
+  /** Returns the time since any connection but `own` made a call, even one that has closed since. Null if none has. */
+  othersCalledMsAgo(own: ConnectionMeter): number | null {
+    return this.#calls.msAgoExcept(own)
   }
 
   /** Returns the groups that have connections or recent work, the busiest first. */

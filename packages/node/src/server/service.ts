@@ -2,6 +2,7 @@
 // protocol-independent.
 import type {
   ChannelMessage,
+  ConnectionMeter,
   ProgramAttempt,
   StartedCopy,
   CopiedEntry,
@@ -34,8 +35,8 @@ export interface Service {
   newOwnerOf(slot: number, former: number): number | null
   /** Returns the slots that moved out of the group together with `slot`, as far as the local replica knows. Always includes `slot`. */
   slotsMovedWith(slot: number, group: number): readonly number[]
-  /** Returns the status document, truncated to fit one frame. Set `withTokens` only for callers that may manage tokens. */
-  statusJson(withTokens: boolean): string
+  /** Returns the status document, truncated to fit one frame. Set `withTokens` only for an `asker` that may manage tokens. */
+  statusJson(withTokens: boolean, asker: ConnectionMeter): string
   /** Returns the node's `NodeHistory` from the sample with the number `first` on. */
   historyJson(first: number): string
   /** Counts the subscribers in the cluster that would receive the message. Yields after each pattern. */

@@ -38,6 +38,8 @@ export interface ConnectionMeter {
   readonly workMsPerSecond: number
   /** Reads no clock and allocates nothing. It may be called after `close`. */
   charge(workUs: number): void
+  /** Notes that the client reads, writes or publishes, and does not merely check the node or keep its connection open. */
+  recordCall(): void
   close(): void
 }
 

@@ -176,6 +176,8 @@ export class Dispatcher implements JobOwner {
     const { client, tracking } = this.#owner
     job.counter = counter
     this.work.charge(estimatedUs(job.request))
+    // A command with keys also counts at its leader, as a call of the port's link. PING and INFO count nowhere.
+    if (job.order === 'key' || job.messageBytes > 0) this.work.recordCall()
     if (tracking.tracker !== null) tracking.added(job.number, job.request, job.database)
     if (client.replies === 'skip') client.replies = 'on'
     if (job.order === 'atOnce') this.start(job)

@@ -40,6 +40,10 @@ export class ConnectionWork {
     this.#meter?.charge(us)
   }
 
+  recordCall(): void {
+    this.#meter?.recordCall()
+  }
+
   close(): void {
     this.#isClosed = true
     this.#meter?.close()

@@ -33,7 +33,11 @@ function open() {
   }
   const { connect, deps } = scriptedPort({ runProgram, scanKeys })
   const charged = { us: 0 }
-  deps.openMeter = () => ({ charge: (us: number) => (charged.us += us), close: () => undefined })
+  deps.openMeter = () => ({
+    charge: (us: number) => (charged.us += us),
+    recordCall: () => undefined,
+    close: () => undefined,
+  })
   const slow = (): string[] =>
     deps
       .serverInfoFor('root')

@@ -226,7 +226,7 @@ export class ClientConnection {
       return this.#outbox.send({
         type: 'status',
         requestId: frame.requestId,
-        json: this.#deps.service.statusJson(caller.rights.has('admin')),
+        json: this.#deps.service.statusJson(caller.rights.has('admin'), this.meter),
       })
     if (frame.type === 'history')
       return this.#outbox.send({
@@ -380,12 +380,14 @@ export class ClientConnection {
   }
 
   #lock(requests: readonly LockRequest[], caller: Caller): void {
+    this.meter.recordCall()
     this.#count(requests.length)
     this.#locks ??= new LockRequests(this.#outbox, this.#budget, this.#refusals, this.#deps)
     if (!this.#locks.receive(requests, caller)) this.#denied(caller, 'write')
   }
 
   #copy({ requestId, request }: CopyFrame, caller: Caller): void {
+    this.meter.recordCall()
     const { service, audit, overloads } = this.#deps
     const { remote, listensAt } = this.#connection
     this.#copies ??= new CopyRequests({
@@ -443,6 +445,7 @@ export class ClientConnection {
   }
 
   #request(request: ClientRequest, bytes: number): void {
+    this.meter.recordCall()
     if (!this.#budget.take(bytes)) return this.#overloaded(request, this.#budget.reasonFor(bytes))
     const remainingMs = request.type === 'write' ? undefined : request.remainingMs
     const arrivedAt = this.#lastReceivedAt

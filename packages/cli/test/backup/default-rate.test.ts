@@ -1,8 +1,9 @@
-// A command says at its start that its default rate will hold it back for over a minute.
+// The default rate applies unless the cluster is idle, and a command says at its start if that will hold it back for over a minute.
 import { type CopiedEntry, limits } from '@quorate/protocol'
 import { Option } from 'commander'
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { BackupWriter } from '../../src/backup/backup-writer.ts'
+import { EntryRateLimiter } from '../../src/backup/rate-limiter.ts'
 import { checkBackup } from '../../src/backup/restore-entries.ts'
 import { restoredSelectionOf } from '../../src/backup/selection.ts'
 import { openSource } from '../../src/backup/source.ts'
@@ -10,8 +11,8 @@ import type { CliContext } from '../../src/context.ts'
 import { answered, nodeStatus, shardStatus } from '../../../inspection/test/support/reports.ts'
 import { openStored } from '../support/stored-cache.ts'
 
-const hint = (time: string): string =>
-  `hint: this takes about ${time} at the default rate, which spares other clients; use --rate 0 for no limit`
+const hint = (time: string, reason = 'a node is unreachable or not upgraded'): string =>
+  `hint: this takes about ${time} at the default rate, which applies while ${reason}; use --rate 0 for no limit`
 const hintsIn = ({ err }: { err: string }): string[] =>
   err.split('\n').filter((line) => line.includes('--rate 0'))
 
@@ -36,6 +37,18 @@ test.each([
   // Stop before the first request for entries, because these shards exist only in the status.
   terminal.interruption.abort()
   expect(hintsIn(await terminal.type(command, '-', ...flags))).toEqual(hints)
+})
+
+test.each([
+  [0, [hint('2 min', 'other clients call')]],
+  [60_000, []],
+  [null, []],
+])('if another client has called %j ms ago, a backup prints %j', async (othersCalledMsAgo, hints) => {
+  const terminal = openStored()
+  const shards = [shardStatus(1, 'leader', { keys: 1_200_000 })]
+  terminal.cache.reports = [answered(nodeStatus('n1', shards, { othersCalledMsAgo }))]
+  terminal.interruption.abort()
+  expect(hintsIn(await terminal.type('backup', '-'))).toEqual(hints)
 })
 
 /** Makes the default of `--rate` a hundredth of what it is, so that 3,050 entries take as long as 305,000. */
@@ -114,4 +127,30 @@ test('an import names --rate 0, and counts neither repeated, expired nor exclude
     rows(50, (at) => `other${at},a,`),
   ].join('')
   expect(await hintsOf('import', file, '--except', 'other')).toEqual([hint('61 s')])
+})
+
+describe.each([
+  ['import', 'key,value\na,1\nb,2\n'],
+  ['restore', backupOf([[entry('{k}a'), entry('{k}b')]])],
+  ['export', ''],
+])('%s', (command, input) => {
+  /** Runs the command, and returns how long its rate limiter would then make 100 MB wait. */
+  async function waitAfter(othersCalledMsAgo: number, ...flags: string[]): Promise<number> {
+    const consume = vi.spyOn(EntryRateLimiter.prototype, 'consumeOne')
+    onTestFinished(() => consume.mockRestore())
+    const terminal = openStored([
+      ['x', { stored: 1 }],
+      ['y', { stored: 2 }],
+    ])
+    terminal.input = input
+    terminal.cache.reports = [answered(nodeStatus('n1', [], { othersCalledMsAgo }))]
+    expect(await terminal.type(command, '-', ...flags)).toMatchObject({ code: 0 })
+    const [limiter] = consume.mock.contexts
+    return limiter.consumeOne(100_000_000)
+  }
+
+  test('has no limit in an idle cluster', async () => expect(await waitAfter(5_000)).toBe(0))
+  test('has its default rate beside other clients', async () => expect(await waitAfter(0)).toBeGreaterThan(0))
+  test('has a given rate in an idle cluster too', async () =>
+    expect(await waitAfter(5_000, '--rate', '1MB')).toBeGreaterThan(0))
 })

@@ -1,0 +1,93 @@
+// When a command that moves data may run at full speed, on real nodes in virtual time.
+import { connect } from '@quorate/client'
+import { type ListedNode, listNodes } from '@quorate/inspection'
+import { createSeededRandom } from '@quorate/runtime'
+import { expect, test } from 'vitest'
+import { nodeStatus } from '../../../inspection/test/support/reports.ts'
+import { clientAddress } from '../../../node/test/support/machine.ts'
+import { startNodes } from '../../../redis/test/support/node-ports.ts'
+import { IdleMonitor } from '../../src/backup/idle-monitor.ts'
+
+async function start() {
+  const { cluster, open } = await startNodes(['n1', 'n2', 'n3'], 2)
+  const { clock, timers } = cluster.time
+  const connectAs = (host: string) => {
+    const runtime = {
+      clock,
+      timers,
+      random: createSeededRandom(host.length),
+      network: cluster.hub.networkFor(host),
+    }
+    return cluster.wait(connect([clientAddress('n1')], { runtime }))
+  }
+  const [own, other] = [await connectAs('client-own'), await connectAs('client-other')]
+  const redis = await open({ openMeter: cluster.machine('n1').node.meters.open })
+  const monitor = new IdleMonitor(
+    async () => listNodes(await own.status({ timeout: 2_000 })),
+    () => clock.monotonicMs(),
+  )
+  await cluster.wait(monitor.poll())
+  /** Writes with the command's own client, and returns the monitor's answers: one for each 100 ms, `+` if the cluster is idle. */
+  const during = async (ms: number, beside: () => unknown = () => null): Promise<string> => {
+    let answers = ''
+    for (let step = 0; step < ms / 100; step += 1) {
+      own.set(`own:${step}`, step).catch(() => null)
+      void beside()
+      await cluster.run(100)
+      answers += monitor.isIdle() ? '+' : '-'
+    }
+    return answers
+  }
+  return { cluster, other, redis, during }
+}
+
+type World = Awaited<ReturnType<typeof start>>
+
+test.each<[string, (world: World) => unknown]>([
+  ['a read', ({ other }) => other.get('k')],
+  ['a stale read', ({ other }) => other.get('k', { consistency: 'stale' })],
+  ['a write', ({ other }) => other.set('k', 1)],
+  ['a lock', ({ other }) => other.lock('k', {}, () => 1)],
+  ['a scan', ({ other }) => other.scan('{k}').next()],
+  ['GET', ({ redis }) => redis.send(['GET k'])],
+  ['PUBLISH', ({ redis }) => redis.send(['PUBLISH news 1'])],
+])(
+  '%s of another client ends the full speed within half a second, until it has paused for two',
+  async (_, call) => {
+    const world = await start()
+    expect(await world.during(500)).toMatch(/^\++$/)
+    expect(await world.during(2_500, () => call(world))).toMatch(/^\+{0,5}-+$/)
+    expect(await world.during(3_000)).toMatch(/^-{18,25}\++$/)
+  },
+)
+
+test('idle connections, a watch and health checks do not end the full speed', async () => {
+  const { cluster, other, redis, during } = await start()
+  await cluster.wait(other.set('k', 1))
+  void other.watch({ key: 'k' }).next()
+  await redis.ask('SET k 1')
+  await during(3_000)
+  const check = () => [other.health(), redis.send(['PING', 'INFO server'])]
+  expect(await during(6_000, check)).toMatch(/^\++$/)
+})
+
+test('a node that stops answering ends the full speed within two seconds', async () => {
+  const { cluster, during } = await start()
+  cluster.hub.partition((from, to) => [from, to].includes('n3') && [from, to].includes('client-own'))
+  expect(await during(5_000)).toMatch(/^\+{0,19}-+$/)
+})
+
+test.each<[string, ListedNode[]]>([
+  ['no node answers', []],
+  [
+    'a node is of the previous release',
+    [nodeStatus('n1', [], { othersCalledMsAgo: null }), nodeStatus('n2', [])],
+  ],
+])('the cluster does not count as idle if %s', async (_, nodes) => {
+  const monitor = new IdleMonitor(
+    async () => nodes,
+    () => 0,
+  )
+  await monitor.poll()
+  expect(monitor.isIdle()).toBe(false)
+})

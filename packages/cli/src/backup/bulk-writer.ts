@@ -120,19 +120,21 @@ function entryWriter<Entry extends SavedEntry>(
   call: CallOptions,
 ): (entry: Entry) => Promise<Outcome | null> {
   const keyv = new KeyvWriter(cache, replace)
+  const { timeout, signal } = call
   return async (entry) => {
     for (let attempt = 1; ; attempt += 1) {
       try {
         const { ttl, evict, entryClass, keepExisting = false } = await optionsOf(entry, call)
         if (ttl !== undefined && ttl <= 0) return 'expired'
-        const options = { ...call, ttl, evict, [ENTRY_CLASS]: entryClass }
+        const options = { timeout, signal, ttl, evict, [ENTRY_CLASS]: entryClass }
         // A Keyv generation key must not expire, so `--ttl` does not apply to it. The exception is an entry without a version, which may
         // be an ordinary application key.
-        const role = generations.roleOf(entry.version === undefined ? { ...entry, ttl } : entry)
+        const { key, stored, version, expiresAt } = entry
+        const role = generations.roleOf(version === undefined ? { key, stored, expiresAt, ttl } : entry)
         if (role !== null) return await keyv.write(entry, role, options)
         const { applied } = await (replace && !keepExisting
-          ? cache.set(entry.key, entry.stored, options)
-          : setIfMissing(cache, entry.key, entry.stored, options))
+          ? cache.set(key, stored, options)
+          : setIfMissing(cache, key, stored, options))
         return applied ? 'written' : 'present'
       } catch (error) {
         if (!(error instanceof QuorateError)) throw error

@@ -24,10 +24,8 @@ export async function setIfMissing(
 ): Promise<ConditionalResult> {
   let version = 0
   for (let attempt = 1; ; attempt += 1) {
-    let result = await cache.set(key, value, {
-      ...options,
-      ...(version === 0 ? { ifAbsent: true } : { ifVersion: version }),
-    })
+    const conditional = version === 0 ? { ifAbsent: true, ...options } : { ifVersion: version, ...options }
+    let result = await cache.set(key, value, conditional)
     // The result of a retry may omit the value that it found.
     if (!result.applied && result.valueOmitted === true) result = await inspect(cache, key, options)
     if (hasValue(result) || attempt === PLACEHOLDER_ATTEMPTS_MAX) return result

@@ -203,7 +203,16 @@ async function restore(
   } finally {
     progress.end()
   }
-  const seconds = (performance.now() - startedAt) / 1_000
+  return printSummary(context, options, checked, counts, (performance.now() - startedAt) / 1_000)
+}
+
+async function printSummary(
+  context: CliContext,
+  options: RestoreFlags,
+  checked: CheckedBackup,
+  counts: RestoreCounts,
+  seconds: number,
+): Promise<ExitCode> {
   const isComplete = Object.values({ ...counts.refused, ...counts.unrestorable }).every(
     (count) => count === 0,
   )

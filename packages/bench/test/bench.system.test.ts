@@ -1,9 +1,12 @@
 // The benchmark runs and says what it should. No test asks how fast anything is.
-import { spawn } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { promisify } from 'node:util'
+import { redis } from '@quorate/harness'
 import { afterAll, describe, expect, it } from 'vitest'
+import { INSTALL_MS_MAX, skipWithout } from '../../harness/test/support/skip.ts'
 
 const program = path.resolve(import.meta.dirname, '../dist/main-bench.js')
 const directory = mkdtempSync(path.join(tmpdir(), 'quorate-bench-test-'))
@@ -179,3 +182,20 @@ describe('the benchmark', () => {
     expect(Math.floor(Number(line?.['readBytes']) / 10_000)).toBe(1)
   }, 180_000)
 })
+
+it(
+  'run breadth times the chosen jobs and their yardsticks, beside Redis and another build',
+  async (context) => {
+    skipWithout(context, redis.packages)
+    const only = '^(update|HGET|keyv set|quorate del)$'
+    const checkout = path.resolve(import.meta.dirname, '../../..')
+    const flags = ['--only', only, '--beside', checkout, '--rounds', '1', '--seconds', '0.02']
+    const { stdout } = await promisify(execFile)(process.execPath, [program, 'run', 'breadth', ...flags])
+    const table = stdout.replaceAll(/\d[\d,.]*(?<!,)/g, 'N')
+    expect(table).toContain('| update | get + set | N (N) | N (N) | N (N) | N, N | N, N, N |')
+    expect(table).toContain('| HGET | GET | N (N) | N (N) |  | N, N | N, N |')
+    expect(table).toContain('| keyv set | set | N (N) | N (N) |  |  | N, N |')
+    expect(table).toContain('| quorate del | quorate get + getMany + setMany | N (N) | N (N) |  |  | N, N |')
+  },
+  INSTALL_MS_MAX + 240_000,
+)

@@ -1,5 +1,6 @@
 // The table of named runs: `npm run bench -- run NAME`.
 import type { NamedRun } from '@quorate/harness'
+import { breadth } from './breadth/breadth.ts'
 import { operationCounts } from './counts/counts.ts'
 import { fairnessBenchmark } from './fairness/fairness.ts'
 import { firstGet } from './first-get.ts'
@@ -21,6 +22,7 @@ import { transactionBenchmark } from './transactions/transactions.ts'
 import { watchBenchmark } from './watch/watch.ts'
 
 export const namedRuns: readonly NamedRun[] = [
+  breadth,
   operationCounts,
   firstGet,
   fleet,

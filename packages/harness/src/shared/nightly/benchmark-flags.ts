@@ -4,6 +4,7 @@
 /** The arguments of `npm run bench -- run NAME`. A test of the `bench` package demands exactly one valid row for each of its runs. */
 export const benchmarkFlags: Readonly<Record<string, string>> = {
   'all-keys': '--keys 5000 --rest 1',
+  breadth: '--rounds 1 --seconds 0.02',
   churn: '--mebibytes 64 --rate 300 --ttl 2 --minutes 4 --minute-seconds 2',
   counts: '--only set,GET --operations 32 --shards 1',
   'first-get': '',

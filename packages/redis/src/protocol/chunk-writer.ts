@@ -1,5 +1,6 @@
 // Writes RESP of unknown length into chunks, so that growing never copies what is already written.
 import { EMPTY_BUFFER } from '@quorate/redis-commands'
+import { BULK, CR, LF, writeHeader } from './header-line.ts'
 import { UNCOPIED_BYTES_MIN } from './reply.ts'
 
 const CHUNK_BYTES = 262_144
@@ -7,7 +8,6 @@ const CHUNK_BYTES = 262_144
 const HEADER_BYTES_MAX = 13
 /** Up to this many bytes, copying in a loop is faster than calling `Buffer.copy`. */
 export const SHORT_BYTES = 48
-const [CR, LF, BULK, ZERO] = [0x0d, 0x0a, 0x24, 0x30]
 
 export class ChunkWriter {
   readonly #parts: Buffer[] = []
@@ -81,15 +81,4 @@ export class ChunkWriter {
     if (this.#to > this.#from) this.#parts.push(this.#chunk.subarray(this.#from, this.#to))
     this.#from = this.#to
   }
-}
-
-/** Returns the offset after the line. */
-function writeHeader(chunk: Buffer, from: number, type: number, count: number): number {
-  let last = from + 1
-  for (let limit = 10; count >= limit; limit *= 10) last += 1
-  chunk[from] = type
-  for (let at = last, rest = count; at > from; at -= 1, rest = (rest / 10) | 0) chunk[at] = ZERO + (rest % 10)
-  chunk[last + 1] = CR
-  chunk[last + 2] = LF
-  return last + 3
 }

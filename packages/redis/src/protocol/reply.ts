@@ -19,6 +19,7 @@ import {
   VerbatimReply,
 } from '@quorate/redis-commands'
 import { fillsItsBuffer } from '@quorate/protocol'
+import { BULK, CR, headerBytes, LF, writeHeader } from './header-line.ts'
 
 export type RespVersion = 2 | 3
 
@@ -77,7 +78,6 @@ export class EncodedReply {
 export const NO_REPLY: unique symbol = Symbol('no reply')
 
 const ENCODED_OK = Buffer.from('+OK\r\n')
-const [CR, LF, BULK, ZERO] = [0x0d, 0x0a, 0x24, 0x30]
 
 /** The returned buffer may be shared, so the caller must not modify it. */
 export function encodeReply(reply: PortReply, version: RespVersion): Buffer {
@@ -131,16 +131,12 @@ export function encodeForSocket(reply: PortReply, version: RespVersion): Buffer 
  */
 export function encodeBulk(source: Uint8Array, start: number): Buffer {
   const length = source.length - start
-  let digits = 1
-  for (let limit = 10; length >= limit; limit *= 10) digits += 1
-  const textAt = digits + 3
+  const textAt = headerBytes(length)
   const bytes = Buffer.allocUnsafe(textAt + length + 2)
   bytes.set(source, textAt - start)
-  bytes[0] = BULK
-  for (let at = digits, rest = length; at > 0; at -= 1, rest = Math.floor(rest / 10))
-    bytes[at] = ZERO + (rest % 10)
-  bytes[textAt - 2] = bytes[textAt + length] = CR
-  bytes[textAt - 1] = bytes[textAt + length + 1] = LF
+  writeHeader(bytes, 0, BULK, length)
+  bytes[textAt + length] = CR
+  bytes[textAt + length + 1] = LF
   return bytes
 }
 
@@ -224,7 +220,27 @@ function writeList(
   pieces: (string | Buffer)[],
 ): void {
   pieces.push(`${type}${list.length}\r\n`)
-  for (const each of list) write(each, version, pieces)
+  if (list.every(isShortBulk)) pieces.push(encodeShortBulks(list))
+  else for (const each of list) write(each, version, pieces)
+}
+
+const isShortBulk = (reply: CommandReply): reply is Buffer =>
+  reply instanceof Buffer && reply.length < UNCOPIED_BYTES_MIN
+
+/** Writes the strings straight into one buffer, because three pieces for each string would cost more than reading them. */
+function encodeShortBulks(list: readonly Buffer[]): Buffer {
+  let size = 0
+  for (const { length } of list) size += headerBytes(length) + length + 2
+  const bytes = Buffer.allocUnsafe(size)
+  let at = 0
+  for (const text of list) {
+    at = writeHeader(bytes, at, BULK, text.length)
+    bytes.set(text, at)
+    at += text.length + 2
+    bytes[at - 2] = CR
+    bytes[at - 1] = LF
+  }
+  return bytes
 }
 
 function writeBulkString(text: Buffer, pieces: (string | Buffer)[]): void {

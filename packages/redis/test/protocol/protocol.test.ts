@@ -236,6 +236,17 @@ describe('replies', () => {
   })
 })
 
+it.each([[[]], [[0, 9, 10, 99, 100, 65_535]], [[1, 65_536, 1]]])(
+  'a list of strings with the lengths %j is sent as RESP defines it',
+  (lengths: number[]) => {
+    const texts = lengths.map((length) => 'x'.repeat(length))
+    const list = texts.map((text) => Buffer.from(text))
+    const bulks = texts.map((text) => `$${text.length}\r\n${text}\r\n`)
+    const sent = Buffer.concat([encodeForSocket(list, 2)].flat())
+    expect(String(sent)).toBe(`*${list.length}\r\n${bulks.join('')}`)
+  },
+)
+
 it('a command may have 70,000 arguments', () => {
   const names = Array.from({ length: 70_000 }, (_, at) => `page:${at}`)
   const sent = ['DEL', ...names].map((text) => `$${text.length}\r\n${text}\r\n`)

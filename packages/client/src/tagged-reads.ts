@@ -82,7 +82,8 @@ const shapes = {
   } satisfies ResultShape<Entry | undefined>,
   seen: {
     decoder: 'seen',
-    hit: (seen, _tagged, freshness) => ({ ...seen, freshness }),
+    // The spread comes last, because V8 is slow to add a property to a copy.
+    hit: (seen, _tagged, freshness) => ({ freshness, ...seen }),
     miss: (answer) => ({ ...seenWithoutValue(answer), freshness: 'dead' }),
   } satisfies ResultShape<KeyState>,
 }

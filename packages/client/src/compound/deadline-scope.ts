@@ -128,13 +128,13 @@ export class DeadlineScopes {
   }
 
   async run<T>(
-    options: Omit<DeadlineScopeOptions, 'runtime'>,
+    { timeoutMs, signal, cause }: Omit<DeadlineScopeOptions, 'runtime'>,
     work: (scope: DeadlineScope) => Promise<T>,
   ): Promise<T> {
-    const scope = new DeadlineScope({ ...options, runtime: this.#runtime })
+    const scope = new DeadlineScope({ runtime: this.#runtime, timeoutMs, signal })
     if (this.#isClosed) scope.end('CLOSED', CLOSED)
     this.#scopes.add(scope)
-    const generation = this.#work.begin(options.cause)
+    const generation = this.#work.begin(cause)
     try {
       return await work(scope)
     } finally {

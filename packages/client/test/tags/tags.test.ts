@@ -283,6 +283,24 @@ test('while the tag state is unavailable, get fails by its deadline and getOrSet
     expect(await cache.getMany(['a', 'b'])).toEqual(new Map([['a', 'old']]))
   }))
 
+test('a hit that waits for its tag state ends at its deadline, and when its signal aborts', () =>
+  inVirtualTime(async ({ cluster, cache }) => {
+    await cache.set('a', 'old', { tags })
+    cluster.script = (request) => (readsState(request) ? refused('OVERLOADED') : 'serve')
+    const hit = (options: { timeout: number; signal?: AbortSignal }): Promise<unknown> =>
+      ending(cache.getOrSet('a', () => new Promise(() => {}), { tags, ...options }))
+    // The two calls share one lookup, which has the longer timeout.
+    const startedAt = cluster.time.nowMs
+    const caller = new AbortController()
+    const patient = hit({ timeout: 60_000, signal: caller.signal })
+    const read = ending(cache.get('a', { tags, timeout: 100 }))
+    expect(await hit({ timeout: 100 })).toMatchObject({ code: 'TIMEOUT' })
+    expect(await read).toMatchObject({ code: 'TIMEOUT' })
+    caller.abort()
+    expect(await patient).toMatchObject({ code: 'ABORTED' })
+    expect(cluster.time.nowMs - startedAt).toBeLessThanOrEqual(101)
+  }))
+
 test('the raw codec strips the tag header only if the read names tags, and a tagged set copies its input', () =>
   inVirtualTime(async ({ cache }) => {
     const raw = cache.keyspace<Uint8Array>('r:', { codec: 'raw' })

@@ -273,6 +273,7 @@ export {
   encodeLockValue,
   isDecodedLock,
   isLockTtl,
+  lockValueBytes,
   type LockAnswer,
   type LockAcquisitionInfo,
   decodeLockValue,

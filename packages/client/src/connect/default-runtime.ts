@@ -47,8 +47,10 @@ export function createDefaultRuntime(
   })
 }
 
+let knownName: string | undefined
+
 /** Returns `host:pid`, short enough to name the holder of a lock. Only a lock calls it, because Deno needs a permission for the host. */
-export const processName = (): string => `${hostname().slice(0, 64)}:${process.pid}`
+export const processName = (): string => (knownName ??= `${hostname().slice(0, 64)}:${process.pid}`)
 
 function credentialsOf(tls: TlsOptions): Credentials {
   try {

@@ -1,8 +1,8 @@
 // An `AbortSignal` that re-evaluates its state on every access. After a process pause, user code can run before overdue timers fire, so a
 // timer alone would abort too late.
 
-/** Returns the controller's signal, patched to call `check` before it reports whether it is aborted. `check` may abort the signal. */
-export function checkedSignal({ signal }: AbortController, check: () => void): AbortSignal {
+/** Patches the signal to call `check` before it reports whether it is aborted. `check` may abort the signal. */
+export function checkOnAccess(signal: AbortSignal, check: () => void): void {
   const checked = (name: 'aborted' | 'reason'): PropertyDescriptor => ({
     get: (): unknown => {
       check()
@@ -12,7 +12,7 @@ export function checkedSignal({ signal }: AbortController, check: () => void): A
   const throwIfAborted = (): void => {
     if (signal.aborted) throw signal.reason
   }
-  return Object.defineProperties(signal, {
+  Object.defineProperties(signal, {
     aborted: checked('aborted'),
     reason: checked('reason'),
     throwIfAborted: { value: throwIfAborted },

@@ -4,7 +4,7 @@ import type { Timer } from '@quorate/runtime'
 import { LOCK_RENEWALS, LOCK_SILENCE_MS } from '../limits.ts'
 import type { SendTime } from '../near/near-lease.ts'
 import { onAbort } from '../time/abort-listeners.ts'
-import { checkedSignal } from './checked-signal.ts'
+import { checkOnAccess } from './checked-signal.ts'
 import {
   type LockRequestOwner,
   LockRequester,
@@ -32,12 +32,10 @@ export interface Granted {
 export class HeldLock implements LockRequestOwner {
   readonly key: Uint8Array
   readonly token: number
-  readonly signal: AbortSignal
   readonly attemptTimeoutMs: number
   /** Resolves when the lock is not renewed any more. */
   readonly ended: Promise<void>
   readonly #deps: HeldLockDeps
-  readonly #controller = new AbortController()
   readonly #requester: LockRequester
   readonly #validityMs: number
   readonly #stopRenewing: () => void
@@ -46,6 +44,8 @@ export class HeldLock implements LockRequestOwner {
    * arbitrarily.
    */
   #confirmed: SendTime
+  /** Null until it is needed, because a signal and its abort reason cost more than the rest of a short lock. */
+  #createdController: AbortController | null = null
   #timer: Timer | null = null
   /** The caller's signal. It is polled, because it may be another lock's signal, which can abort on access before any timer fires. */
   #outer: AbortSignal | null = null
@@ -60,10 +60,6 @@ export class HeldLock implements LockRequestOwner {
     this.#confirmed = sent
     this.#validityMs = validityMsOf(ttl)
     this.ended = new Promise((resolve) => (this.#resolveEnded = resolve))
-    this.signal = checkedSignal(this.#controller, () => {
-      this.#check()
-      this.#checkOuter()
-    })
     this.attemptTimeoutMs = Math.min(LOCK_SILENCE_MS, this.#validityMs * ATTEMPT_TIMEOUT_FRACTION)
     this.#requester = new LockRequester(deps, this)
     this.#stopRenewing = deps.renewals.add(this.#validityMs / LOCK_RENEWALS, () => {
@@ -72,6 +68,10 @@ export class HeldLock implements LockRequestOwner {
     })
     this.#armExpiryTimer()
     this.#renewIfLate()
+  }
+
+  get signal(): AbortSignal {
+    return this.#controller.signal
   }
 
   /** Why the lock was lost; null while it is held, and if it was released in time. */
@@ -110,22 +110,37 @@ export class HeldLock implements LockRequestOwner {
   lose(why: string): void {
     if (this.#isOver) return
     this.#loss = new QuorateError('LOCK_LOST', 'unknown', `the lock is lost: ${why}`)
-    this.#end(this.#loss)
+    this.#end()
   }
 
   /** Stops renewing and aborts the signal. Called before the release request is sent. */
   release(): void {
     this.#check()
-    if (!this.#isOver) this.#end(new QuorateError('ABORTED', 'not-done', 'the lock was released'))
+    if (!this.#isOver) this.#end()
   }
 
-  #end(reason: QuorateError): void {
+  #end(): void {
     this.#isOver = true
     this.#timer?.cancel()
     this.#stopRenewing()
     this.#requester.stop()
     this.#resolveEnded()
-    this.#controller.abort(reason)
+    this.#createdController?.abort(this.#endReason())
+  }
+
+  #endReason(): QuorateError {
+    return this.#loss ?? new QuorateError('ABORTED', 'not-done', 'the lock was released')
+  }
+
+  get #controller(): AbortController {
+    if (this.#createdController !== null) return this.#createdController
+    const controller = (this.#createdController = new AbortController())
+    if (this.#isOver) controller.abort(this.#endReason())
+    checkOnAccess(controller.signal, () => {
+      this.#check()
+      this.#checkOuter()
+    })
+    return controller
   }
 
   /**

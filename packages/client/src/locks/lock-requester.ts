@@ -78,7 +78,7 @@ export class LockRequester {
   }
 
   send(): void {
-    const { runtime, topology, links } = this.#deps
+    const { topology, links } = this.#deps
     if (links.replaced !== null) return this.#fail(links.replaced)
     const { key } = this.#owner
     const group = topology.groupOf(slotOf(key))
@@ -90,14 +90,15 @@ export class LockRequester {
     }
     const number = this.#deps.nextNumber()
     const link = links.to(address)
-    const attempt = { number, group, address, link, ...this.#now() }
+    const { sentAt, sentAtWall } = this.#now()
+    const attempt = { number, group, address, link, sentAt, sentAtWall }
     this.#newest = attempt
     this.#attempts.push(attempt)
     this.#forgetAllBut(OPEN_ATTEMPTS_MAX)
-    link.locks.submit({ ...this.#owner.buildRequest(), number, group, key }, (outcome) =>
+    link.locks.submit({ number, group, key, ...this.#owner.buildRequest() }, (outcome) =>
       this.#answered(attempt, outcome),
     )
-    this.#await(attempt, runtime.clock.monotonicMs(), TIMEOUT_ROUNDS)
+    this.#await(attempt, sentAt, TIMEOUT_ROUNDS)
   }
 
   stop(): void {

@@ -102,7 +102,9 @@ export class Locks implements LockAcquisitionDeps {
     const release = (): Promise<void> => acquisition.release()
     return {
       token: heldLock.token,
-      signal: heldLock.signal,
+      get signal() {
+        return heldLock.signal
+      },
       release,
       [Symbol.asyncDispose]: release,
     } satisfies Lock
@@ -186,8 +188,14 @@ async function callWork<Result>(
 ): Promise<Result> {
   const stopListening = signal && heldLock.follow(signal)
   try {
-    heldLock.signal.throwIfAborted()
-    return await work({ token: heldLock.token, signal: heldLock.signal })
+    // The first access creates the lock's signal, so only `work` or an abort may cause it.
+    if (heldLock.loss !== null || signal?.aborted === true) heldLock.signal.throwIfAborted()
+    return await work({
+      token: heldLock.token,
+      get signal() {
+        return heldLock.signal
+      },
+    })
   } catch (error) {
     throw error === heldLock.loss ? error : callbackError(error)
   } finally {

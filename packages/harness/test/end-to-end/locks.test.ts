@@ -74,6 +74,47 @@ describe('lock holders', () => {
     await near.wait(lock.release())
   })
 
+  test('a signal that is first read after a renewal aborts as soon as the lock is lost', async () => {
+    const { near, holder, lock } = await holding()
+    await near.pass(TTL)
+    const aborted = untilAborted(lock)
+    expect(lock.signal.aborted).toBe(false)
+    holder.process.skew({ rate: 1, wallOffsetMs: TTL })
+    expect(await near.time(aborted)).toBeLessThan(TTL / 4)
+    expect(lock.signal.reason).toMatchObject({ code: 'LOCK_LOST' })
+  })
+
+  test('a signal that is first read after the loss or the release has the reason that came first', async () => {
+    const { near, other, lock } = await holding()
+    await near.wait(other.cache.del(NAME))
+    await near.pass(TTL / 4)
+    await near.wait(lock.release())
+    expect(lock.signal.reason).toMatchObject({ code: 'LOCK_LOST' })
+
+    const released = await near.wait(other.cache.lock(NAME, (context) => context))
+    expect(released.signal.reason).toMatchObject({ code: 'ABORTED' })
+    expect({ ...released }.signal).toBe(released.signal)
+
+    const caller = new AbortController()
+    const abort = (context: LockContext): LockContext => {
+      caller.abort('enough')
+      return context
+    }
+    const aborted = await near.wait(other.cache.lock(NAME, { signal: caller.signal }, abort))
+    expect(aborted.signal.reason).toBe('enough')
+  })
+
+  test('each acquisition has an id of its own', async () => {
+    const { near, holder, other, lock } = await holding()
+    await near.wait(lock.release())
+    const ids = new Set<unknown>()
+    for (const { cache } of [holder, holder, other, other]) {
+      const value = await near.wait(cache.lock(NAME, () => cache.get(NAME)))
+      ids.add((value as { quorateLock: string }).quorateLock)
+    }
+    expect([...ids]).toEqual(Array.from({ length: 4 }, () => expect.stringMatching(/^[\da-f]{32}$/)))
+  })
+
   test.each(['del', 'set'] as const)(
     "a manual %s of the lock's key takes the lock from its holder, whose call rejects",
     async (op) => {

@@ -47,8 +47,10 @@ export function encodeLockRequests({ requests }: LockRequestsFrame): Uint8Array 
 export function decodeLockRequests(bytes: Uint8Array): LockRequestsFrame {
   const requests = readList(bytes, (reader): LockRequest => {
     const type = requestTypes[reader.u8() - 1] ?? reader.fail('unknown lock request type')
-    const head = { number: reader.positive(), group: reader.u32(), key: new Uint8Array(readKey(reader)) }
-    return { ...head, ...readRequestBody(reader, type) }
+    const number = reader.positive()
+    const group = reader.u32()
+    const key = new Uint8Array(readKey(reader))
+    return { number, group, key, ...readRequestBody(reader, type) }
   })
   return { type: 'locks', requests }
 }

@@ -1,8 +1,9 @@
 // The lock messages between clients and leaders, and the value stored at a lock's key (docs/internals/locks.md).
+import assert from 'node:assert/strict'
 import { isIdentity, decodeUtf8, utf8 } from '../bytes/text.ts'
 import type { GroupId } from '../identity.ts'
 import { limits } from '../limits.ts'
-import { startsWith } from '../bytes/starts-with.ts'
+import { hasAt } from '../bytes/starts-with.ts'
 import type { CodeWithReason } from '../errors/overload.ts'
 
 /** Describes a single acquisition of a lock by a client. */
@@ -67,30 +68,34 @@ const HOLDER_AT = TTL_AT + 4 + BEFORE_HOLDER.length + 1
 export const isLockTtl = (ttl: number): boolean =>
   Number.isInteger(ttl) && ttl >= limits.lockTtlMsMin && ttl <= limits.lockTtlMsMax
 
-export function encodeLockValue({ id, ttl, holder }: LockAcquisitionInfo): Uint8Array {
-  const name = utf8(holder)
-  const ttlBytes = [ttl >>> 24, ttl >>> 16, ttl >>> 8, ttl]
-  return Uint8Array.of(
-    ...BEFORE_ID,
-    ...utf8(id),
-    ...BEFORE_TTL,
-    ...ttlBytes,
-    ...BEFORE_HOLDER,
-    name.length,
-    ...name,
-  )
+/** Returns the length of `encodeLockValue(claim)`. */
+export const lockValueBytes = ({ holder }: LockAcquisitionInfo): number =>
+  HOLDER_AT + Buffer.byteLength(holder)
+
+export function encodeLockValue(claim: LockAcquisitionInfo): Uint8Array {
+  const bytes = Buffer.allocUnsafe(lockValueBytes(claim))
+  bytes.set(BEFORE_ID)
+  assert(bytes.write(claim.id, BEFORE_ID.length) === 32, 'a lock id has 32 digits')
+  bytes.set(BEFORE_TTL, ID_END)
+  bytes.writeUInt32BE(claim.ttl, TTL_AT)
+  bytes.set(BEFORE_HOLDER, TTL_AT + 4)
+  bytes[HOLDER_AT - 1] = bytes.write(claim.holder, HOLDER_AT)
+  return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length)
 }
+
+/** Returns true if the bytes have the fixed form of a lock's value. It does not validate the fields. */
+export const hasLockForm = (bytes: Uint8Array): boolean =>
+  bytes.length === HOLDER_AT + (bytes[HOLDER_AT - 1] ?? 0) &&
+  hasAt(bytes, 0, BEFORE_ID) &&
+  hasAt(bytes, ID_END, BEFORE_TTL) &&
+  hasAt(bytes, TTL_AT + 4, BEFORE_HOLDER)
 
 /** Returns the acquisition stored in a lock's value, or null if the bytes are not a lock value. */
 export function decodeLockValue(bytes: Uint8Array): LockAcquisitionInfo | null {
-  if (bytes[0] !== BEFORE_ID[0] || bytes.length !== HOLDER_AT + (bytes[HOLDER_AT - 1] ?? 0)) return null
-  const isWellFormed =
-    startsWith(bytes, BEFORE_ID) &&
-    startsWith(bytes.subarray(ID_END), BEFORE_TTL) &&
-    startsWith(bytes.subarray(TTL_AT + 4), BEFORE_HOLDER)
-  if (!isWellFormed) return null
-  const id = decodeUtf8(bytes.subarray(BEFORE_ID.length, ID_END))
-  const ttl = new DataView(bytes.buffer, bytes.byteOffset).getUint32(TTL_AT)
+  if (!hasLockForm(bytes)) return null
+  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+  const id = buffer.toString('latin1', BEFORE_ID.length, ID_END)
+  const ttl = buffer.readUInt32BE(TTL_AT)
   const holder = decodeUtf8(bytes.subarray(HOLDER_AT))
   return isIdentity(id) && isLockTtl(ttl) && holder !== null ? { id, ttl, holder } : null
 }

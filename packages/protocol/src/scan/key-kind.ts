@@ -1,5 +1,6 @@
 // Classifies entries for the Redis commands that list, count or flush a database (docs/internals/redis-port.md, "Whole databases").
 import { utf8 } from '../bytes/text.ts'
+import { hasLockForm } from '../command/lock.ts'
 import { type CollectionType, decodeCollectionHeader } from '../values/collection.ts'
 import type { KeyKind } from './key-scan.ts'
 import { isLargeValueHead } from '../values/large-value.ts'
@@ -69,6 +70,8 @@ export function mayBeLockOrPlaceholder(
  * cached data. If FLUSHDB, or SCAN with DEL, deleted a held lock, the next waiter would start while the holder is still working.
  */
 function isLockRecord(key: Uint8Array, bytes: Uint8Array): boolean {
+  // A leader writes every lock in this form, so only a record that a client has written needs parsing.
+  if (hasLockForm(bytes)) return true
   const shape = shapeOf(bytes)
   if (shape === 'quorateLock:string ttl:number holder:string') return true
   return shape === 'startedAt:number keptMs:number' && hasAt(key, key.length - ONCE.length, ONCE)

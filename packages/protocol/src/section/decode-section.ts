@@ -275,7 +275,7 @@ function readBody(
     case 'raise':
       return { kind, group, versions: reader.positive() }
     case 'lock':
-      return { kind, group, ...readLock(reader) }
+      return readLock(reader, group)
     case 'effects':
       return { kind, group, ...readEffects(reader, form) }
     case 'watched':

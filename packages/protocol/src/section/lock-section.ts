@@ -2,20 +2,18 @@
 import type { ByteReader } from '../bytes/byte-reader.ts'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
 import type { LockSection } from '../command/command.ts'
-import { encodeLockValue, decodeLockValue } from '../command/lock.ts'
+import { decodeLockValue, encodeLockValue, lockValueBytes } from '../command/lock.ts'
+import type { GroupId } from '../identity.ts'
 import { readKey, writeKey } from './key-codec.ts'
 
 /** `epoch f64 | version f64 | hasExpired u8 | keyLength u16 | valueLength u16`. */
 const FIXED_BYTES = 21
 
-const valueOf = ({ claim }: LockSection): Uint8Array =>
-  claim === null ? new Uint8Array(0) : encodeLockValue(claim)
-
-export const lockBodyBytes = (section: LockSection): number =>
-  FIXED_BYTES + section.key.length + valueOf(section).length
+export const lockBodyBytes = ({ key, claim }: LockSection): number =>
+  FIXED_BYTES + key.length + (claim === null ? 0 : lockValueBytes(claim))
 
 export function writeLock(writer: ByteWriter, section: LockSection): void {
-  const value = valueOf(section)
+  const value = section.claim === null ? new Uint8Array(0) : encodeLockValue(section.claim)
   writer.natural(section.epoch, 'epoch')
   writer.natural(section.version, 'version')
   writer.flag(section.hasExpired)
@@ -24,14 +22,12 @@ export function writeLock(writer: ByteWriter, section: LockSection): void {
   writer.raw(value)
 }
 
-export function readLock(reader: ByteReader): Omit<LockSection, 'kind' | 'group'> {
-  const head = {
-    epoch: reader.natural(),
-    version: reader.natural(),
-    hasExpired: reader.flag(),
-    key: readKey(reader),
-  }
+export function readLock(reader: ByteReader, group: GroupId): LockSection {
+  const epoch = reader.natural()
+  const version = reader.natural()
+  const hasExpired = reader.flag()
+  const key = readKey(reader)
   const value = reader.view(reader.u16())
-  if (value.length === 0) return { ...head, claim: null }
-  return { ...head, claim: decodeLockValue(value) ?? reader.fail('malformed lock value') }
+  const claim = value.length === 0 ? null : (decodeLockValue(value) ?? reader.fail('malformed lock value'))
+  return { kind: 'lock', group, epoch, version, hasExpired, key, claim }
 }

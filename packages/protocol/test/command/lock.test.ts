@@ -11,6 +11,7 @@ import {
   type LockAnswer,
   decodeLockValue,
   type LockRequest,
+  lockValueBytes,
 } from '../../src/index.ts'
 import { lockClaim } from '../support/arbitraries.ts'
 
@@ -51,4 +52,11 @@ test('a lock value decodes to its claim, and a longer or shorter value decodes t
       expect(decodeLockValue(Uint8Array.of(...value, 0))).toBeNull()
     }),
   )
+})
+
+test('a lock value has the bytes that earlier releases stored', () => {
+  const given = { id: claim.id, ttl: 0x01_02_03_04, holder: 'é:1' }
+  const stored = `\x83\xABquorateLock\xD9\x20${claim.id}\xA3ttl\xCE\x01\x02\x03\x04\xA6holder\xD9\x04\xC3\xA9:1`
+  expect(Buffer.from(encodeLockValue(given)).toString('latin1')).toBe(stored)
+  expect(lockValueBytes(given)).toBe(stored.length)
 })

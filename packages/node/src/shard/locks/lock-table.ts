@@ -9,7 +9,7 @@
 // A renewal needs the leader's lease when it is evaluated, not when its answer leaves. The holder counts from the sending of its request,
 // so a late answer only shortens its time.
 import {
-  encodeLockValue,
+  lockValueBytes,
   encodeSection,
   type LockAcquisitionInfo,
   type LockRequest,
@@ -220,7 +220,7 @@ export class LockTable implements ArbiterTable {
     const { names, shard } = this.#deps
     if (names.size >= SHARD_LOCKS_MAX)
       return { reason: 'lock_limit', message: `the shard has reached its limit of ${SHARD_LOCKS_MAX} locks` }
-    if (shard.hasCapacityForLock(key.length + encodeLockValue(claim).length)) return null
+    if (shard.hasCapacityForLock(key.length + lockValueBytes(claim))) return null
     const message = `locks and entries with evict: false have reached their limit (10% of the shard's share of maxBytes), and the shard's ${names.size} locks have used up the space reserved for locks`
     return { reason: 'protected_entries', message }
   }

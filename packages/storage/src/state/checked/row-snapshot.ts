@@ -14,8 +14,13 @@ export interface StoredRow extends Omit<StateRow, 'value'> {
 
 /** The number of rows requested per read. The engine may return fewer because of its own byte limit. */
 const READ_ROWS = 256
-/** The first read after a seek requests only this many rows, because another seek may follow soon. */
+/** The first read after a seek requests as few as this many rows, because another seek may follow soon. */
 const FIRST_ROWS = 16
+/**
+ * Each seek since the last read adds this many rows to the next read. Reads therefore grow while the sought rows are closer together than
+ * this, which is when reading the rows between them costs less than seeking in LevelDB.
+ */
+const ROWS_PER_SEEK = 8
 
 export class RowSnapshot implements StateSnapshot {
   readonly #view: RowView
@@ -27,6 +32,7 @@ export class RowSnapshot implements StateSnapshot {
   /** Rows that were read from the view and not yet returned. */
   #buffered: StoredRow[] = []
   #rowsToRead = READ_ROWS
+  #seeksSinceRead = 0
   #previous: Uint8Array | null = null
   #ended = false
   #closed = false
@@ -126,11 +132,12 @@ export class RowSnapshot implements StateSnapshot {
 
   /** Moves forward to the first row at or after the given key. Seeking backwards is not supported. */
   seek(place: Pick<StateRow, 'kind' | 'slot' | 'key'>): void {
+    this.#seeksSinceRead += 1
     const near = this.#buffered.findIndex((row) => compareRowKeys(row, place) >= 0)
     this.#buffered = near < 0 ? [] : this.#buffered.slice(near)
     if (near >= 0 || this.#ended) return
     this.#view.seek(rowKey(this.#group, this.#generation, place))
-    this.#rowsToRead = FIRST_ROWS
+    this.#rowsToRead = Math.min(Math.max(FIRST_ROWS, ROWS_PER_SEEK * this.#seeksSinceRead), READ_ROWS)
   }
 
   close(): Promise<void> {
@@ -152,6 +159,7 @@ export class RowSnapshot implements StateSnapshot {
     }
     this.#ended = rows.length === 0
     this.#rowsToRead = READ_ROWS
+    this.#seeksSinceRead = 0
     this.#buffered = rows.map((row) => this.#check(row))
   }
 

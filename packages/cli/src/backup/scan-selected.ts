@@ -6,8 +6,12 @@ import {
   ENDED_SESSION_PREFIX,
   exceedsKeyLimit,
   KeyMap,
+  type KeyRange,
   keyvCompanionOf,
+  limits,
+  pinnedDatabases,
   QuorateError,
+  type RawClient,
   startsWith,
 } from '@quorate/protocol'
 import type { CliCache } from '../context.ts'
@@ -17,6 +21,16 @@ import { selectionOf } from './selection.ts'
 
 export type ScannedCache = Pick<CliCache, 'scan' | 'getEntry'>
 
+type SlotRanges = KeyRange['slots']
+
+const ALL_SLOTS: SlotRanges = [{ first: 0, last: limits.slots - 1 }]
+const pinnedSlots = pinnedDatabases.map(({ slot }) => slot).toSorted((left, right) => left - right)
+/** The slots of the Redis databases 16 to 31, which lie in one slot each. */
+const PINNED_SLOTS: SlotRanges = pinnedSlots.map((slot) => ({ first: slot, last: slot }))
+const OTHER_SLOTS: SlotRanges = [-1, ...pinnedSlots].map((before, at) => ({
+  first: before + 1,
+  last: (pinnedSlots[at] ?? limits.slots) - 1,
+}))
 const ANY_DATABASE = Buffer.from('\0db')
 /**
  * With more namespaces than this, one scan covers all of an adapter's namespaces, if the token permits it. Separate scans would be slow,
@@ -36,12 +50,19 @@ export async function* scanSelected(
   const select = selectionOf({ prefix: prefixStrings })
   const isNew = ({ key }: InspectedEntry): boolean =>
     select({ key }) === null && !prefixes.some((prefix) => startsWith(key, prefix))
-  const heads = [ENDED_SESSION_PREFIX, ...((await mayHaveDatabases(cache, call)) ? DATABASE_PREFIXES : [])]
-  const companions = prefixes.flatMap((prefix) => heads.map((head) => Buffer.concat([head, prefix])))
+  const databaseSlots = await slotsOfDatabases(cache, call)
   const generations = await generationsOf(cache, prefixStrings, call)
   yield* generations.filter(isNew)
-  for (const prefix of [...companions, ...(await apartPrefixesOf(cache, generations, call))])
-    for await (const entry of scanCompanions(cache, prefix, call)) if (isNew(entry)) yield entry
+  const scans = [
+    ...prefixes.flatMap((prefix) => [
+      scanCompanions(cache, Buffer.concat([ENDED_SESSION_PREFIX, prefix]), call),
+      ...DATABASE_PREFIXES.map((head) =>
+        scanCompanions(cache, Buffer.concat([head, prefix]), call, databaseSlots),
+      ),
+    ]),
+    ...(await apartPrefixesOf(cache, generations, call)).map((prefix) => scanCompanions(cache, prefix, call)),
+  ]
+  for (const scan of scans) for await (const entry of scan) if (isNew(entry)) yield entry
 }
 
 /** Resolves with false only if the prefixes certainly select no key. A token may lack the right to read. */
@@ -59,17 +80,30 @@ export async function mayHaveKeys(
   }
 }
 
-/** Most clusters have no keys in Redis databases 1 to 31, so this single probe usually saves 31 scans per prefix. */
-const mayHaveDatabases = async (cache: ScannedCache, call: CallOptions): Promise<boolean> =>
-  (await probe(cache, ANY_DATABASE, call)) !== 'empty'
+/**
+ * Returns the slots that may have keys of the Redis databases 1 to 31. Most clusters use only the databases 16 to 31, and then need no
+ * visit of all slots for each of the other 15. A key of those 15 can hash to any slot, so the result applies to all databases alike.
+ */
+async function slotsOfDatabases(cache: ScannedCache, call: CallOptions): Promise<SlotRanges> {
+  if ((await probe(cache, ANY_DATABASE, call, OTHER_SLOTS)) !== 'empty') return ALL_SLOTS
+  const found = await Promise.all(PINNED_SLOTS.map((slot) => probe(cache, ANY_DATABASE, call, [slot])))
+  return PINNED_SLOTS.filter((_, at) => found[at] !== 'empty')
+}
 
+/**
+ * Looks for one key with the prefix. A key scan lists every key that a scan would return, including the locks that counts omit. If no key
+ * matches, it is much faster than a scan, because a shard can search the keys in its memory instead of reading all its slots from disk.
+ */
 async function probe(
   cache: ScannedCache,
   prefix: Uint8Array,
   call: CallOptions,
+  slots = ALL_SLOTS,
 ): Promise<'found' | 'empty' | 'refused'> {
   try {
-    for await (const _ of cache.scan(prefix, { ...call, limit: 1 })) return 'found'
+    // Every client that `connect` returns has the low-level methods, although its public type hides them.
+    for await (const { keys } of (cache as ScannedCache & RawClient).scanKeys({ prefix, slots }, 1, call))
+      if (keys.length > 0) return 'found'
     return 'empty'
   } catch (error) {
     ignoreRefusal(error)
@@ -129,14 +163,16 @@ async function* scanCompanions(
   cache: ScannedCache,
   prefix: Uint8Array,
   call: CallOptions,
+  slots = ALL_SLOTS,
 ): AsyncGenerator<InspectedEntry> {
-  if (exceedsKeyLimit(prefix)) return
+  if (exceedsKeyLimit(prefix) || (await probe(cache, prefix, call, slots)) === 'empty') return
   let hasStarted = false
   try {
-    for await (const entry of cache.scan(prefix, call)) {
-      hasStarted = true
-      yield entry
-    }
+    for (const { first, last } of slots)
+      for await (const entry of cache.scan(prefix, { ...call, slots: [first, last] })) {
+        hasStarted = true
+        yield entry
+      }
   } catch (error) {
     if (hasStarted) throw error
     ignoreRefusal(error)

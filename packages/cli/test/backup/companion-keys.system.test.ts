@@ -5,7 +5,7 @@ import path from 'node:path'
 import process from 'node:process'
 import { promisify } from 'node:util'
 import { type Cache, type CodecName, connect } from '@quorate/client'
-import { tagStatePrefix, VACANT } from '@quorate/protocol'
+import { type RawClient, tagStatePrefix, VACANT } from '@quorate/protocol'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { QuorateSessionStore } from '../../../express-session/src/index.ts'
 import { QuorateKeyv } from '../../../keyv/src/index.ts'
@@ -246,6 +246,10 @@ test('the number of scans in an export does not grow with the number of namespac
   let scans = 0
   const counting = {
     getEntry: raw.getEntry.bind(raw),
+    scanKeys: (...args: Parameters<RawClient['scanKeys']>) => {
+      if (args[0].slots.some(({ first, last }) => first < last)) scans += 1
+      return (raw as Cache & RawClient).scanKeys(...args)
+    },
     scan: (...args: Parameters<Cache['scan']>) => {
       scans += 1
       return raw.scan(...args)
@@ -263,6 +267,15 @@ test('the number of scans in an export does not grow with the number of namespac
   const { code, err } = await typedAs('many', 'export', file('many.jsonl'), '--prefix', 'keyv:user')
   expect(code, err).toBe(0)
   expect(readFileSync(file('many.jsonl'), 'utf8').trim().split('\n')).toHaveLength(80)
+})
+
+test('an export finds the keys of one Redis database in the slot of another, and counts a lock that is alone in its database', async () => {
+  const keys = ['\0db17\0{17}a:1', '\0db3\0a:{17}']
+  await cache.setMany(keys.map((key) => [key, 2]))
+  const summary = await cache.lock('\0db20\0{20}a:lock', {}, () =>
+    typed('export', file('slots.jsonl'), '--prefix', 'a:'),
+  )
+  expect(summary).toMatchObject({ entries: 2, locks: 1 })
 })
 
 describe('tokens with a prefix', () => {

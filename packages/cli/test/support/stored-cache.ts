@@ -1,5 +1,6 @@
 // A terminal whose cache keeps stored values and deadlines, as a client with the codec `raw` sees a cluster.
 import { type OperationEvent, resolveCodec } from '@quorate/client'
+import { slotOf } from '@quorate/protocol'
 import type { CliCache } from '../../src/context.ts'
 import type { StoredValue } from '../../src/files/entry.ts'
 import { openTerminal, type Terminal } from './fake-cache.ts'
@@ -53,9 +54,11 @@ export function openStored(
     kept.set(name, { stored, expiresAt: ttl === undefined ? undefined : CLOCK + ttl, evict })
     return { applied: true, version: 1 }
   }
-  cache.scan = async function* (prefix) {
+  cache.scan = async function* (prefix, { slots: [first, last] = [0, Infinity] }) {
     for (const [name, { stored, expiresAt, evict }] of kept) {
       if (!name.startsWith(Buffer.from(prefix).toString('latin1'))) continue
+      const slot = slotOf(Buffer.from(name, 'latin1'))
+      if (slot < first || slot > last) continue
       await terminal.before(name)
       yield {
         key: Buffer.from(name, 'latin1'),
@@ -65,6 +68,19 @@ export function openStored(
         ...(evict === false && { evict }),
       }
     }
+  }
+  cache.scanKeys = async function* ({ prefix, slots }) {
+    const keys = [...kept]
+      .filter(([name]) => name.startsWith(Buffer.from(prefix).toString('latin1')))
+      .map(([name, { expiresAt }]) => {
+        return {
+          key: Buffer.from(name, 'latin1'),
+          kind: 'string',
+          isExpiring: expiresAt !== undefined,
+        } as const
+      })
+      .filter(({ key }) => slots.some(({ first, last }) => slotOf(key) >= first && slotOf(key) <= last))
+    yield { keys, examined: keys.length, next: null }
   }
   return terminal
 }

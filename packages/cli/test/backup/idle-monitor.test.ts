@@ -1,27 +1,32 @@
 // When a command that moves data may run at full speed, on real nodes in virtual time.
-import { connect } from '@quorate/client'
+import { connect, type ConnectOptions } from '@quorate/client'
 import { type ListedNode, listNodes } from '@quorate/inspection'
 import { createSeededRandom } from '@quorate/runtime'
 import { expect, test } from 'vitest'
 import { nodeStatus } from '../../../inspection/test/support/reports.ts'
 import { clientAddress } from '../../../node/test/support/machine.ts'
+import { redisCodec } from '../../../redis/src/keyspace/codec.ts'
 import { startNodes } from '../../../redis/test/support/node-ports.ts'
+import { withNodeLinks } from '../../../server/src/internal-client/node-links.ts'
 import { IdleMonitor } from '../../src/backup/idle-monitor.ts'
 
 async function start() {
   const { cluster, open } = await startNodes(['n1', 'n2', 'n3'], 2)
   const { clock, timers } = cluster.time
-  const connectAs = (host: string) => {
-    const runtime = {
-      clock,
-      timers,
-      random: createSeededRandom(host.length),
-      network: cluster.hub.networkFor(host),
-    }
-    return cluster.wait(connect([clientAddress('n1')], { runtime }))
-  }
-  const [own, other] = [await connectAs('client-own'), await connectAs('client-other')]
-  const redis = await open({ openMeter: cluster.machine('n1').node.meters.open })
+  const runtimeOf = (host: string, network = cluster.hub.networkFor(host)) => ({
+    clock,
+    timers,
+    random: createSeededRandom(host.length),
+    network,
+  })
+  const connectWith = (options: ConnectOptions) => cluster.wait(connect([clientAddress('n1')], options))
+  const own = await connectWith({ runtime: runtimeOf('client-own') })
+  const other = await connectWith({ runtime: runtimeOf('client-other') })
+  const links = withNodeLinks(cluster.hub.networkFor('client-port'), () => 'n1')
+  const redis = await open({
+    cache: await connectWith({ runtime: runtimeOf('client-port', links), codec: redisCodec }),
+    openMeter: cluster.machine('n1').node.meters.open,
+  })
   const monitor = new IdleMonitor(
     async () => listNodes(await own.status({ timeout: 2_000 })),
     () => clock.monotonicMs(),
@@ -38,7 +43,7 @@ async function start() {
     }
     return answers
   }
-  return { cluster, other, redis, during }
+  return { cluster, own, other, redis, during }
 }
 
 type World = Awaited<ReturnType<typeof start>>
@@ -50,6 +55,11 @@ test.each<[string, (world: World) => unknown]>([
   ['a lock', ({ other }) => other.lock('k', {}, () => 1)],
   ['a scan', ({ other }) => other.scan('{k}').next()],
   ['GET', ({ redis }) => redis.send(['GET k'])],
+  ['LRANGE', ({ redis }) => redis.send(['LRANGE k 0 -1'])],
+  ['MGET of several slots', ({ redis }) => redis.send(['MGET a b c'])],
+  ['SCAN', ({ redis }) => redis.send(['SCAN 0'])],
+  ['a script without keys', ({ redis }) => redis.send(['EVAL "return 1" 0'])],
+  ['a transaction that publishes', ({ redis }) => redis.send(['MULTI', 'PUBLISH news 1', 'EXEC'])],
   ['PUBLISH', ({ redis }) => redis.send(['PUBLISH news 1'])],
 ])(
   '%s of another client ends the full speed within half a second, until it has paused for two',
@@ -67,8 +77,21 @@ test('idle connections, a watch and health checks do not end the full speed', as
   void other.watch({ key: 'k' }).next()
   await redis.ask('SET k 1')
   await during(3_000)
-  const check = () => [other.health(), redis.send(['PING', 'INFO server'])]
+  const check = () => [other.health(), redis.send(['PING', 'INFO', 'DBSIZE'])]
   expect(await during(6_000, check)).toMatch(/^\++$/)
+})
+
+test('a Redis client that waits for an element does not end the full speed', async () => {
+  const { redis, during } = await start()
+  redis.send(['BLPOP jobs 0'])
+  expect(await during(6_000)).toMatch(/^\+{0,5}-{15,25}\++$/)
+})
+
+test('a client that waits for a lock does not end the full speed', async () => {
+  const { cluster, own, other, during } = await start()
+  await cluster.wait(own.lock('k', { ttl: '1m' }))
+  void other.lock('k', {}, () => 1)
+  expect(await during(8_000)).toMatch(/^\+{0,5}-{15,25}\++$/)
 })
 
 test('a node that stops answering ends the full speed within two seconds', async () => {

@@ -176,8 +176,7 @@ export class Dispatcher implements JobOwner {
     const { client, tracking } = this.#owner
     job.counter = counter
     this.work.charge(estimatedUs(job.request))
-    // A command with keys also counts at its leader, as a call of the port's link. PING and INFO count nowhere.
-    if (job.order === 'key' || job.messageBytes > 0) this.work.recordCall()
+    if (isCall(job)) this.work.recordCall()
     if (tracking.tracker !== null) tracking.added(job.number, job.request, job.database)
     if (client.replies === 'skip') client.replies = 'on'
     if (job.order === 'atOnce') this.start(job)
@@ -424,6 +423,10 @@ export class Dispatcher implements JobOwner {
     return this.#context?.clusterClient ?? new ClusterClient({ history, isMapReader }, now())
   }
 }
+
+/** PING and INFO are no calls. A command that lists keys counts at the leaders. */
+const isCall = ({ order, request: { keys, definition } }: Job): boolean =>
+  order === 'key' || keys.length > 0 || definition?.script !== undefined || definition?.pubsub !== undefined
 
 /** Returns MOVED if the client's slot map is outdated. */
 function redirection(

@@ -380,7 +380,8 @@ export class ClientConnection {
   }
 
   #lock(requests: readonly LockRequest[], caller: Caller): void {
-    this.meter.recordCall()
+    // An empty list is a ping.
+    if (requests.length > 0) this.meter.recordCall()
     this.#count(requests.length)
     this.#locks ??= new LockRequests(this.#outbox, this.#budget, this.#refusals, this.#deps)
     if (!this.#locks.receive(requests, caller)) this.#denied(caller, 'write')
@@ -445,7 +446,7 @@ export class ClientConnection {
   }
 
   #request(request: ClientRequest, bytes: number): void {
-    this.meter.recordCall()
+    if (isCall(request, this.#throttle.flow.link !== null)) this.meter.recordCall()
     if (!this.#budget.take(bytes)) return this.#overloaded(request, this.#budget.reasonFor(bytes))
     const remainingMs = request.type === 'write' ? undefined : request.remainingMs
     const arrivedAt = this.#lastReceivedAt
@@ -732,6 +733,15 @@ const kindOf = (request: ClientRequest): RequestKind =>
   request.type === 'write' || (request.type === 'program' && request.section.attempt !== null)
     ? 'write'
     : 'read'
+
+/**
+ * A count of keys is no call, because monitors ask for it with every INFO. Nor is a read-only program of a Redis port, which repeats one
+ * each second for a blocked client. The port records the commands themselves.
+ */
+const isCall = (request: ClientRequest, isOfLink: boolean): boolean =>
+  request.type === 'program'
+    ? !isOfLink || request.section.attempt !== null
+    : request.type === 'write' || !isCount(request)
 
 /** Suggests 127.0.0.1 only if the port listens on all addresses, because a port bound to a specific address is not reachable there. */
 const localOnlyMessage = (listensAt: string | undefined): string =>

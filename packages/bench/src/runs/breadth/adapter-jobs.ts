@@ -131,7 +131,18 @@ const sessionRows = named<Sessions>('express-session', [
   {
     name: 'set',
     ...creates,
+    // The store has not read this session. It tries to replace it, and looks for a tombstone before and after it creates it.
+    yardstick: ['set', 'get', 'set', 'get'],
     call: (send, { key, value }) => send('set', key, sessionOf(value)).then(checkedLater),
+  },
+  {
+    name: 'get and save',
+    yardstick: ['get', 'set'],
+    call: async (send, { key }) => {
+      const session = (await send('get', key)) as object
+      await send('set', key, Object.assign(session, { seenAt: performance.now() }))
+      return 'cart' in session
+    },
   },
   {
     name: 'get and touch',
@@ -142,14 +153,25 @@ const sessionRows = named<Sessions>('express-session', [
       return Boolean(session)
     },
   },
-  { name: 'destroy', ...removes, call: (send, { key }) => send('destroy', key).then(checkedLater) },
+  {
+    name: 'destroy',
+    ...removes,
+    // The store reads the session, writes its tombstone, and deletes it.
+    yardstick: ['get', 'set', 'set'],
+    call: (send, { key }) => send('destroy', key).then(checkedLater),
+  },
   {
     name: 'all',
     ...readsAll,
     call: async (send, { keys }) => Object.keys((await send('all')) as object).length === keys.length,
   },
   { name: 'length', ...readsAll, call: async (send, { keys }) => (await send('length')) === keys.length },
-  { name: 'clear', ...removesAll, call: (send) => send('clear').then(checkedLater) },
+  {
+    name: 'clear',
+    ...removesAll,
+    yardstick: ['getMany', 'setMany', 'setMany'],
+    call: (send) => send('clear').then(checkedLater),
+  },
 ])
 
 interface Driver {

@@ -70,6 +70,8 @@ export interface Row<Api> extends Pick<Job, 'name' | 'yardstick'> {
 export type OpenStore<Api> = (subject: Subject, prefix: string) => Store<Api> | Promise<Store<Api>>
 
 const KEYS_AT_ONCE = 500
+/** A hundred large collections at once would keep the nodes of a busy machine from their heartbeats. */
+const PRODUCTS_AT_ONCE = 1_000
 
 /** Rows with the same `storeName` and input share their keys. */
 export function jobsOf<Api>(storeName: string, open: OpenStore<Api>, rows: readonly Row<Api>[]): Job[] {
@@ -138,8 +140,9 @@ async function forEachKey(
   call: (key: string, value: Products) => Promise<unknown>,
 ): Promise<void> {
   const entries = batches.flatMap(({ keys, value }) => keys.map((key) => ({ key, value })))
+  const atOnce = Math.min(KEYS_AT_ONCE, PRODUCTS_AT_ONCE / (entries[0]?.value.length ?? 1))
   while (entries.length > 0)
-    await Promise.all(entries.splice(0, KEYS_AT_ONCE).map(({ key, value }) => call(key, value)))
+    await Promise.all(entries.splice(0, atOnce).map(({ key, value }) => call(key, value)))
 }
 
 /** Compares only the lengths, because a deep comparison would take longer than the call. */

@@ -274,13 +274,10 @@ export {
   isDecodedLock,
   isLockTtl,
   lockValueBytes,
-  type LockAnswer,
   type LockAcquisitionInfo,
   decodeLockValue,
-  type LockOutcome,
-  type LockRequest,
-  type LockRequestBody,
-} from './command/lock.ts'
+} from './values/lock-value.ts'
+export { type LockAnswer, type LockOutcome, type LockRequest, type LockRequestBody } from './command/lock.ts'
 export {
   decodeLimitValue,
   encodeLimitValue,

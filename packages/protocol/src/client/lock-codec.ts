@@ -5,15 +5,15 @@ import { ByteWriter } from '../bytes/byte-writer.ts'
 import { checkedFrame } from '../frame/length.ts'
 import { clientFrameTypes, serverFrameTypes } from '../frame/types.ts'
 import { limits } from '../limits.ts'
-import {
-  isLockTtl,
-  type LockAnswer,
-  type LockAnswersFrame,
-  type LockOutcome,
-  type LockRequest,
-  type LockRequestsFrame,
-  type LockRequestBody,
+import type {
+  LockAnswer,
+  LockAnswersFrame,
+  LockOutcome,
+  LockRequest,
+  LockRequestsFrame,
+  LockRequestBody,
 } from '../command/lock.ts'
+import { isLockTtl } from '../values/lock-value.ts'
 import { readKey, writeKey } from '../section/key-codec.ts'
 import { readCode, writeCode } from '../errors/overload.ts'
 

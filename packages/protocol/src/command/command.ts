@@ -1,6 +1,6 @@
 import type { GroupId, SessionId } from '../identity.ts'
 import { BASE_LEVEL } from '../levels.ts'
-import type { LockAcquisitionInfo } from './lock.ts'
+import type { LockAcquisitionInfo } from '../values/lock-value.ts'
 import type { EffectsSection, ProgramResult } from './program.ts'
 import { limitValueBytes } from '../values/rate-limit.ts'
 import type { CountPage, KeyPage } from '../scan/key-scan.ts'

@@ -1,6 +1,6 @@
 // Classifies entries for the Redis commands that list, count or flush a database (docs/internals/redis-port.md, "Whole databases").
 import { utf8 } from '../bytes/text.ts'
-import { hasLockForm } from '../command/lock.ts'
+import { hasLockForm } from '../values/lock-value.ts'
 import { type CollectionType, decodeCollectionHeader } from '../values/collection.ts'
 import type { KeyKind } from './key-scan.ts'
 import { isLargeValueHead } from '../values/large-value.ts'

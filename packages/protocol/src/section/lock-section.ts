@@ -2,7 +2,7 @@
 import type { ByteReader } from '../bytes/byte-reader.ts'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
 import type { LockSection } from '../command/command.ts'
-import { decodeLockValue, encodeLockValue, lockValueBytes } from '../command/lock.ts'
+import { decodeLockValue, encodeLockValue, lockValueBytes } from '../values/lock-value.ts'
 import type { GroupId } from '../identity.ts'
 import { readKey, writeKey } from './key-codec.ts'
 

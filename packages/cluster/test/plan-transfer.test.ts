@@ -22,9 +22,13 @@ const CROWDED: NodeUtilization = { busyPercent: 95, freeCpuPercent: 0 }
 const name = (node: number): string => `n${node}`
 const count = ({ leader }: World, node: number): number => leader.filter((one) => one === node).length
 
+/** Every shard has a work of 1. */
+const timeOf = (time: NodeUtilization | null | undefined, leads: number): NodeUtilization | null =>
+  time ? { ...time, work: leads } : null
+
 const loadOf = (world: World, node: number): NodeLoad => ({
   leads: count(world, node),
-  time: world.times[node] ?? null,
+  time: timeOf(world.times[node], count(world, node)),
   host: world.machines[node] ?? name(node),
 })
 
@@ -198,10 +202,10 @@ describe('the planner of leadership transfers', () => {
     const world = { hosts: [[0, 1]], leader: [0], rule: 'auto', machines: [] } as const
     const young = (times: readonly NodeUtilization[], leads: number): LeaderView => {
       const view = viewOf({ ...world, leader: [0], times }, 2, 0)
-      const others = new Map([['n1', { leads, time: times[1] ?? null, host: 'n1' }]])
+      const others = new Map([['n1', { leads, time: timeOf(times[1], leads), host: 'n1' }]])
       return {
         ...view,
-        own: { ...view.own, leads: 3 },
+        own: { ...view.own, leads: 3, time: timeOf(times[0], 3) },
         others,
         shards: () => [...view.shards()].map((shard) => ({ ...shard, isSettled: false })),
       }

@@ -145,6 +145,8 @@ function patternOf(text: string): RegExp {
 test.each(blocks)(
   'the example at $name runs, and gives the documented output',
   async ({ language, text }) => {
+    // A restore refuses a Redis database that the examples of other pages have filled.
+    if (text.includes('$ quorate restore')) await cluster.cache.database(0).clear()
     const check = async (): Promise<void> => {
       if (language === 'console') return checkConsole(text)
       await runProgram(await programFile(language, text))

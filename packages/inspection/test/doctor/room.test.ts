@@ -137,13 +137,10 @@ test('slot moves without a complete forecast do not promise that nothing is evic
   const view = { ...soundView, maxBytes, slots: { left: 5 } } as ClusterView
   const none = { maxBytesLeast: 0, bytes: 0, entries: 0, ms: 0 }
   for (const known of [
-    {},
     { forecast: { ...none, unknownShards: [1] } },
     { forecast: { ...none, peakBytes: MIB } },
   ])
-    expect(explainEvictions({ ...view, ...known }, { shards: { do: 'add' } })).toEqual([
-      expect.stringContaining('may be evicted'),
-    ])
+    expect(explainEvictions({ ...view, ...known })).toEqual([expect.stringContaining('may be evicted')])
 })
 
 test('the totals say what the cache and each database in use may hold', () => {

@@ -146,10 +146,12 @@ export class Side {
     }
   }
 
+  isPeerActive = true
+
   host(traffic: SnapshotThrottle): ReplicaHost {
     const host: Partial<ReplicaHost> = {
       followerSpace: { declinesEntries: () => false },
-      peerHealth: { eligibilityOf: () => 'fit' } as Partial<
+      peerHealth: { eligibilityOf: () => 'fit', isActive: () => this.isPeerActive } as Partial<
         ReplicaHost['peerHealth']
       > as ReplicaHost['peerHealth'],
       timers: this.process.timers,

@@ -181,7 +181,11 @@ export class SnapshotSender {
       ended: false,
     }
     this.#outgoing.set(peer, outgoing)
+    let hasWaited = false
     outgoing.releasePermit = this.#host.snapshotThrottle.acquire(() => {
+      // The peer may have died during the wait. Each of its snapshots would then hold a permit until it times out, and keep the snapshots
+      // for live peers waiting, although their groups may need them for a quorum. The core asks again once the peer responds.
+      if (hasWaited && !this.#isActive(peer)) return queueMicrotask(() => this.#end(outgoing, false))
       outgoing.started = this.#retention.begin()
       this.#retention.forget(peer)
       this.#open(outgoing).then(
@@ -189,6 +193,12 @@ export class SnapshotSender {
         (error: unknown) => this.#failed(outgoing, error),
       )
     })
+    hasWaited = true
+  }
+
+  #isActive(peer: number): boolean {
+    const node = this.#host.map.nodeOf(this.#replica.group, peer)
+    return node !== null && this.#host.peerHealth.isActive(node)
   }
 
   #failed(outgoing: OutgoingSnapshot, error: unknown): void {

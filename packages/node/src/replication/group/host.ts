@@ -87,7 +87,7 @@ export interface ReplicaHost {
     readonly events: number
     notify(message: ChannelMessage): void
   }
-  readonly peerHealth: Pick<PeerHealth, 'clockOf' | 'eligibilityOf'>
+  readonly peerHealth: Pick<PeerHealth, 'clockOf' | 'eligibilityOf' | 'isActive'>
   readonly rounds: Pick<ReadRounds, 'next' | 'wait' | 'ended'>
   readonly quiet: Pick<
     Quiescence<NodeReplica>,

@@ -51,6 +51,24 @@ describe('a snapshot', () => {
     expect(seen.size).toBe(1)
   })
 
+  it.each([
+    [true, 'snapshotSent'],
+    [false, 'snapshotFailed'],
+  ])(
+    'a snapshot that has waited for a permit starts only if its peer is still active: %s',
+    async (isActive, report) => {
+      const world = new SnapshotWorld(ROWS)
+      const [release] = Array.from({ length: 4 }, () => world.traffic.acquire(() => {}))
+      world.want()
+      let hasNextStarted = false
+      world.traffic.acquire(() => (hasNextStarted = true))
+      world.leader.isPeerActive = isActive
+      release()
+      await world.until(() => hasNextStarted)
+      expect([world.reports, world.chunks.length > 0]).toEqual([[report], isActive])
+    },
+  )
+
   it('an interrupted snapshot resumes after the last chunk that the receiver has', async () => {
     const world = new SnapshotWorld(ROWS)
     world.want()

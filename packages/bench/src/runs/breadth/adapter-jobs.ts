@@ -1,6 +1,5 @@
 // The adapters, called as their frameworks call them. They come from each build's bundle, so this file declares the members that it uses.
 import assert from 'node:assert/strict'
-import { buffer } from 'node:stream/consumers'
 import type { Client } from '@quorate/client'
 import { HOUR_MS } from './client-jobs.ts'
 import { BATCHES, type Products, WHOLE_STORE } from './inputs.ts'
@@ -276,7 +275,9 @@ const nextRows = named<NextHandler>('next', [
     ...reads,
     call: async (handler, { key, value }) => {
       const entry = (await handler.get(key, [])) ?? assert.fail('the entry is missing')
-      return isLike(await buffer(entry.value), textOf(value))
+      // The handler gives one chunk. Node's `buffer()` would copy it through a Blob, which takes longer than the call.
+      const { value: chunk } = await entry.value.getReader().read()
+      return isLike(chunk, textOf(value))
     },
   },
   {

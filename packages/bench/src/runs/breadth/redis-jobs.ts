@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import type { Redis } from 'ioredis'
 import { HOUR_MS } from './client-jobs.ts'
-import { type Products, UNSIZED, VALUES_AND_COLD } from './inputs.ts'
+import { BATCHES, type Products, UNSIZED, VALUES_AND_COLD } from './inputs.ts'
 import { type Job, jobsOf, type OpenStore, type Row } from './job.ts'
 
 type Words = readonly (string | number)[]
@@ -61,12 +61,6 @@ const SCRIPT = `redis.call('SET', KEYS[1], ARGV[1]) return redis.call('STRLEN', 
 const stringRows: readonly CommandRow[] = [
   { name: 'GET', ...wholeRead, words: (key) => [key], isDone: isText },
   { name: 'SET', ...wholeWrite, words: (key, { text }) => [key, text], isDone: isOk },
-  {
-    name: 'MSET',
-    ...wholeWrite,
-    words: (_, { elements }) => elements.flatMap((element, at) => [`many:${at}`, element]),
-    isDone: isOk,
-  },
   { name: 'GETRANGE', ...read, words: (key) => [key, 10, 19], isDone: (reply) => lengthOf(reply) === 10 },
   { name: 'INCR', ...write, inputs: UNSIZED, keys: 'own', words: (key) => [key], isDone: isPositive },
   { name: 'EXISTS', ...read, words: (key) => [key], isDone: isOne },
@@ -85,15 +79,6 @@ const stringRows: readonly CommandRow[] = [
     isDone: (reply) => reply === 'PONG',
   },
 ]
-
-const partsOf = (key: string, { elements }: Content): string[] => elements.map((_, at) => `${key}:${at}`)
-
-const mget: CommandRow = {
-  name: 'MGET',
-  yardstick: ['GET'],
-  words: (_, content) => partsOf('part', content),
-  isDone: (reply, content) => hasAll(reply, content) && (reply as unknown[]).every(isFound),
-}
 
 const hashRows: readonly CommandRow[] = [
   { name: 'HGET', ...read, words: (key, { element }) => [key, element], isDone: isFound },
@@ -195,13 +180,25 @@ const publish: Row<Redis[]> = {
   prepare: async (_store, _batches, subject) => (await subject.redis('subscriber')).subscribe('channel'),
 }
 
-const manyStrings: Row<Redis[]> = {
-  ...rowOf({ ...mget, keys: 'own' }),
-  prepare: ({ api }, [batch]) => {
-    const content = contentOf(batch?.value ?? [])
-    return connectionOf(api, 0).mset(partsOf('part', content).flatMap((key) => [key, content.element]))
+/** Their cost is in the number of keys, so they get the keys and the single caller of `getMany` and `setMany`. */
+const manyStrings: readonly Row<Redis[]>[] = [
+  {
+    name: 'MGET',
+    covers: ['mget'],
+    yardstick: ['getMany'],
+    inputs: BATCHES,
+    call: async (all, { keys }, caller) =>
+      (await connectionOf(all, caller).mget([...keys])).filter(isFound).length === keys.length,
   },
-}
+  {
+    name: 'MSET',
+    covers: ['mset'],
+    yardstick: ['setMany'],
+    inputs: BATCHES,
+    call: async (all, { keys, value }, caller) =>
+      isOk(await connectionOf(all, caller).mset(keys.flatMap((key) => [key, contentOf(value).text]))),
+  },
+]
 
 const addAndRemove: Row<Redis[]> = {
   name: 'SADD and SREM',
@@ -217,7 +214,7 @@ const addAndRemove: Row<Redis[]> = {
 export const redisJobs: readonly Job[] = [
   ...jobsOfType('string', (key, { text }) => ['SET', key, text], [
     ...stringRows.map(rowOf),
-    manyStrings,
+    ...manyStrings,
     multi,
     publish,
   ]),

@@ -28,7 +28,7 @@ export function slotsView(
   const shards = allocationsOf(map, plan, now, later)
   const ordered = plan.orders.reduce((sum, { slots }) => sum + slots.length, 0)
   let left = 0
-  for (const [slot, owner] of owners.entries()) if (owner !== map.slots[slot]) left += 1
+  for (let slot = 0; slot < owners.length; slot++) if (owners[slot] !== map.slots[slot]) left += 1
   return {
     shards,
     underWay: moves.map(({ id, from, to, slots, back }) => ({
@@ -83,8 +83,12 @@ function spreadOf(shards: readonly ShardAllocation[]): [number, number] {
   return [Math.min(...ratios), Math.max(...ratios)]
 }
 
+/** Counts in an array, because a map takes several times as long for the thousands of slots. */
 function countsOf(owners: Uint32Array): Map<GroupId, number> {
-  const counts = new Map<GroupId, number>()
-  for (const owner of owners) counts.set(owner, (counts.get(owner) ?? 0) + 1)
-  return counts
+  const counts: number[] = []
+  for (let slot = 0; slot < owners.length; slot++) {
+    const owner = owners[slot] ?? META_GROUP
+    counts[owner] = (counts[owner] ?? 0) + 1
+  }
+  return new Map(counts.flatMap((count, shard) => [[shard, count]]))
 }

@@ -6,7 +6,7 @@ import { durationBoundsMs, type LogStats, type RecoveredReplica } from '@quorate
 import type { MapHolder } from '../control/members/map-holder.ts'
 import type { HostedReplica } from '../control/hosting/host-replica.ts'
 import type { NodeDeps } from '../lifecycle/node-deps.ts'
-import { slotSizesWithoutDatabases, statsWithoutFlushed } from '../shard/database-quotas.ts'
+import { largestSlotWithoutDatabases, statsWithoutFlushed } from '../shard/database-quotas.ts'
 import type { ClientCounts } from './metrics.ts'
 import { databaseStatus } from './database-status.ts'
 import { memoryStatus } from './memory-status.ts'
@@ -21,6 +21,7 @@ export function shardStatus(hosted: HostedReplica, map: MapHolder, durableIndex:
     [...incarnations].map((one) => map.node(map.nodeOf(replica.group, one) ?? '')?.name ?? `?${one}`)
   const leader = raft.leader === null ? null : map.nodeOf(replica.group, raft.leader)
   const databases = databaseStatus(hosted, map.bytesMax)
+  const largestSlot = shard !== null && replica.isLeader ? largestSlotWithoutDatabases(shard.state) : null
   const bytesMaxAtEviction = shard?.bytesMaxAtEviction ?? 0
   const clockLeadMs = replica.clockLeadMs()
   return {
@@ -45,20 +46,13 @@ export function shardStatus(hosted: HostedReplica, map: MapHolder, durableIndex:
     keys: shard?.state.stats.keys ?? 0,
     ...(shard === null ? noContent : contentStatus(shard)),
     ...(databases.length > 0 && { databases }),
-    ...(shard !== null && replica.isLeader && largestSlotOf(shard)),
+    ...(largestSlot !== null && { largestSlot }),
     ...(bytesMaxAtEviction > 0 && { bytesMaxAtEviction }),
     snapshotsInstalled: replica.snapshotsInstalled,
     stateHash: state.stateHash(),
     servesReads: raft.servesReads,
     ...(clockLeadMs > 0 && { clockLeadMs }),
   }
-}
-
-function largestSlotOf({ state }: NonNullable<HostedReplica['shard']>): Pick<ShardStatus, 'largestSlot'> {
-  const sizes = slotSizesWithoutDatabases(state)
-  return sizes.length === 0
-    ? {}
-    : { largestSlot: sizes.reduce((one, other) => (other.bytes > one.bytes ? other : one)) }
 }
 
 const noContent = {

@@ -61,14 +61,28 @@ const withoutPinned = (stats: ShardStats, bytes: number): ShardStats =>
 
 const databaseSlots = new Set(pinnedDatabases.map(({ slot }) => slot))
 
+const ownBytesIn = (state: PinnedState, slot: number, all: number): number =>
+  databaseSlots.has(slot) ? all - state.pinnedBytesIn(slot) : all
+
 /** Returns the sizes of the slots that hold entries which count against the shard's own limit. */
 export function slotSizesWithoutDatabases(state: ShardState): SlotSize[] {
   const sizes: SlotSize[] = []
   state.forEachSlotSize((slot, all) => {
-    const bytes = databaseSlots.has(slot) ? all - state.pinnedBytesIn(slot) : all
+    const bytes = ownBytesIn(state, slot, all)
     if (bytes > 0) sizes.push({ slot, bytes })
   })
   return sizes
+}
+
+/** Returns the largest of `slotSizesWithoutDatabases`, or null if there is none. Each status asks for it, so it builds no list. */
+export function largestSlotWithoutDatabases(state: ShardState): SlotSize | null {
+  let largest = { slot: 0, bytes: 0 }
+  state.forEachSlotSize((slot, all) => {
+    if (all <= largest.bytes) return
+    const bytes = ownBytesIn(state, slot, all)
+    if (bytes > largest.bytes) largest = { slot, bytes }
+  })
+  return largest.bytes === 0 ? null : largest
 }
 
 /** Returns the lowest size limit of the cluster with which the shard's databases are within their quotas. */

@@ -5,16 +5,23 @@ import type { ProcessMemory } from '../process-memory.ts'
 import { findCgroupLimit } from './cgroup-limit.ts'
 import { createGarbageCollection } from './collect-garbage.ts'
 
+/** A running container can be resized, but each status asks for its limit, and reading the limit opens several files. */
+const LIMIT_REUSED_MS = 1_000
+
 /** Queries the operating system lazily, because clients create this runtime too and do not need the memory statistics. */
 export function createRealProcessMemory(): ProcessMemory {
   let cgroupLimit: (() => number) | undefined
+  let last: { readonly at: number; readonly bytes: number | null } | undefined
   return {
     get containerBytes() {
+      const at = performance.now()
+      if (last !== undefined && at - last.at < LIMIT_REUSED_MS) return last.bytes
       // If there is no limit, Node returns 0 or a number larger than the machine's memory.
       const own = process.constrainedMemory() || Infinity
       cgroupLimit ??= findCgroupLimit()
       const limit = Math.min(own, cgroupLimit())
-      return limit < totalmem() ? limit : null
+      last = { at, bytes: limit < totalmem() ? limit : null }
+      return last.bytes
     },
     get machineBytes() {
       return totalmem()

@@ -1,5 +1,6 @@
-// Finds a page of a key scan among the entries in memory, and leaves out the keys that do not match the pattern. The store lists keys in
-// order, but it must read and check their values too. Both ways have the same order and cursors, so the shard chooses anew for each page.
+// Finds a page of a scan among the entries in memory. For a key scan, it leaves out the keys that do not match the pattern. The store
+// lists keys in order, but it must seek in every slot, and read and check the values too. Both ways have the same order and cursors, so
+// the shard chooses anew for each page.
 //
 // The store serves the page if the shard has cold keys or gets one meanwhile, if it has too many records for the caller's budget, or if a
 // sample says that the store is cheaper. Each search visits all records, so the store is cheaper for tens of thousands of matches, for a
@@ -17,6 +18,7 @@ import {
   keyKindAt,
   type KeyPage,
   limits,
+  type ScanCursor,
   type ScannedKey,
   type ScanSection,
   slotAt,
@@ -26,7 +28,7 @@ import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
 import { HASHES } from '../entries/record-index.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
 import { FirstKeys } from './first-keys.ts'
-import { cursorAt, firstSlot, PAGE_BYTES } from './page-reader.ts'
+import { cursorAt, entryIn, firstSlot, type FoundEntry, PAGE_BYTES, type Take } from './page-reader.ts'
 import type { SearchBudget } from './shard-scan.ts'
 
 /** The costs of both ways are estimated from about this many records. */
@@ -62,7 +64,7 @@ export class KeySearch {
     this.#entries = entries
     this.#section = section
     this.#firstSlot = firstSlot(section.slots)
-    this.#glob = section.pattern === undefined ? null : new Glob(section.pattern)
+    this.#glob = section.returns === 'keys' && section.pattern ? new Glob(section.pattern) : null
     this.#found = new FirstKeys(section.limit)
   }
 
@@ -73,6 +75,8 @@ export class KeySearch {
     section: ScanSection,
     budget: SearchBudget,
   ): KeySearch | null {
+    // The sample can miss a few large values. After a full page, a search for each of the next ones could cost far more than estimated.
+    if (section.returns !== 'keys' && section.after.length > 0) return null
     const records = entries.tables.reduce((sum, { count }) => sum + count, 0)
     if (!entries.hot.cold.isEmpty || records > budget.workMax) return null
     // An ordinary SCAN asks for a few slots at a time, and should not pay for the sample.
@@ -91,7 +95,7 @@ export class KeySearch {
     return Math.max(SAMPLE_RECORDS, (this.#work * this.#stepHashes) / HASHES)
   }
 
-  /** After `done`, call `page` before the state changes. After `failed`, the store must list the keys. */
+  /** After `done`, call `page` or `entries` before the state changes. After `failed`, the store must list the keys. */
   step(): 'more' | 'done' | 'failed' {
     const { overlay, hot } = this.#entries
     const knowsAdded = this.#nextHash === 0 || overlay.stopCollecting(this.#added)
@@ -116,27 +120,38 @@ export class KeySearch {
     this.#entries.overlay.stopCollecting(this.#added)
   }
 
-  /** Returns the page for the slots below `end`, or null if one of its entries expires between the log clock and `t`. */
+  /** Returns copies of the found entries of the slots below `end`, which are made on demand, and the cursor after them. */
+  entries(end: number): { readonly found: Iterable<FoundEntry>; readonly next: ScanCursor | null } {
+    const { positions, next } = this.#found.page()
+    return { found: this.#lookUp(positions, end, 'copy'), next: cursorBelow(next, end) }
+  }
+
+  /** Returns the keys of the slots below `end`, or null if one of their entries expires between the log clock and `t`. */
   page(end: number, t: number, clock: number): KeyPage | null {
     const { positions, next } = this.#found.page()
     const keys: ScannedKey[] = []
-    for (const { slot, after: key } of positions) {
-      if (slot >= end) break
-      const { table, ref } = this.#entries.locate(key, 0, key.length, this.#entries.hash(key))
-      this.#entries.clearLastResult()
-      if (ref === 0 || table.records.isAbsent(ref)) continue
-      const entry = table.view(ref)
+    for (const { key, entry } of this.#lookUp(positions, end, 'view')) {
       const { value, deadline } = entry
       if (isExpired(deadline, clock) || this.#slots.flushes.hides(key, entry)) continue
       if (isExpired(deadline, t)) return null
       keys.push({ key, kind: keyKindAt(key, decodeValue(value), deadline, t), isExpiring: deadline !== 0 })
     }
-    const cursor = next !== null && next.slot < end ? next : cursorAt(end)
+    const cursor = cursorBelow(next, end)
     const slots = this.#slots.nonEmptyIn(this.#section.slots, cursor?.slot ?? end, limits.slots).length
     return {
       keys,
       examined: slots + Math.max(positions.length, Math.ceil(this.#work / ROW_WORK)),
       next: cursor,
+    }
+  }
+
+  *#lookUp(positions: readonly ScanCursor[], end: number, take: Take): Generator<FoundEntry> {
+    for (const { slot, after: key } of positions) {
+      if (slot >= end) return
+      const { table, ref } = this.#entries.locate(key, 0, key.length, this.#entries.hash(key))
+      this.#entries.clearLastResult()
+      const entry = ref === 0 ? null : entryIn(table, ref, take)
+      if (entry !== null) yield { slot, key, entry }
     }
   }
 
@@ -158,7 +173,8 @@ export class KeySearch {
         rowsInRange += weight
         if (!this.#mayMatch(bytes, at, length)) continue
         work += weight * MATCH_WORK
-        pages += weight * Math.max(1 / this.#section.limit, length / PAGE_BYTES)
+        const pageBytes = length + (this.#section.returns === 'keys' ? 0 : records.valueLength(ref))
+        pages += weight * Math.max(1 / this.#section.limit, pageBytes / PAGE_BYTES)
       }
     const seeks = this.#slots.nonEmptyIn(
       this.#section.slots,
@@ -195,6 +211,9 @@ export class KeySearch {
     return slot === this.#firstSlot && compare(bytes, at, length, after) <= 0 ? -1 : slot
   }
 }
+
+const cursorBelow = (next: ScanCursor | null, end: number): ScanCursor | null =>
+  next !== null && next.slot < end ? next : cursorAt(end)
 
 /** Returns true if the store reads all rows of the scan's slots with less than this work. */
 function isWalkedWithin(work: number, slots: SlotTable, section: ScanSection): boolean {

@@ -41,7 +41,13 @@ export interface PagePlan {
 type PagedEntry = Pick<ShardEntry, 'value' | 'version' | 'deadline' | 'pinned' | 'entryClass'>
 
 /** A `view` of a value is valid only until the next write. */
-type Take = 'copy' | 'view'
+export type Take = 'copy' | 'view'
+
+export interface FoundEntry {
+  readonly slot: number
+  readonly key: Uint8Array
+  readonly entry: PagedEntry
+}
 
 interface Candidate {
   readonly key: Uint8Array
@@ -84,12 +90,23 @@ export class PageReader {
   /** Builds the page. Returns null if an entry expires between the log clock and `t`, in which case the log clock must advance first. */
   read(
     { section, end, t }: Pick<ScanTicket, 'section' | 'end' | 't'>,
-    { rows, isWhole }: WalkedEntries,
+    walked: WalkedEntries,
+    clock: number,
+  ): Page | null {
+    const found = this.#walk(section, end, walked)
+    return this.pageOf({ section, t }, found, cursorAfterPage(section, end, walked), clock)
+  }
+
+  /** Like `read`, for copies of entries in the order of a scan. `next` is the cursor after the last of them. */
+  pageOf(
+    { section, t }: Pick<ScanTicket, 'section' | 't'>,
+    found: Iterable<FoundEntry>,
+    next: ScanCursor | null,
     clock: number,
   ): Page | null {
     const entries: ScannedEntry[] = []
     let bytes = 0
-    for (const { slot, key, entry } of this.#walk(section, end, { rows, isWhole })) {
+    for (const { slot, key, entry } of found) {
       if (isCollectionKey(key) || this.#slots.flushes.hides(key, entry)) continue
       if (isExpired(entry.deadline, clock)) continue
       if (isExpired(entry.deadline, t)) return null
@@ -99,7 +116,7 @@ export class PageReader {
       if (entries.length === section.limit || bytes >= PAGE_BYTES)
         return { entries, next: { slot, after: key } }
     }
-    return { entries, next: cursorAfterPage(section, end, { rows, isWhole }) }
+    return { entries, next }
   }
 
   /** Like `read`, but copies no values. */
@@ -167,7 +184,7 @@ export class PageReader {
     end: number,
     { rows, isWhole }: WalkedEntries,
     take: Take = 'copy',
-  ): Generator<{ readonly slot: number; readonly key: Uint8Array; readonly entry: PagedEntry }> {
+  ): Generator<FoundEntry> {
     const first = firstSlot(section.slots)
     const last = isWhole ? undefined : rows.at(-1)
     let at = 0
@@ -203,7 +220,7 @@ export class PageReader {
     for (const ref of recordsInOrder(table.records, this.#recordsOf(table).of(slot), range))
       yield {
         key: table.key(ref),
-        entry: (take) => (take === 'copy' ? table.known(ref) : viewOf(table, ref)),
+        entry: (take) => entryIn(table, ref, take),
       }
   }
 
@@ -255,8 +272,10 @@ function stored({ key, value }: WalkedEntries['rows'][number]): Candidate {
   return { key, entry: (take) => (take === 'copy' ? decodeEntryRow(key, value) : viewEntryRow(value)) }
 }
 
-const viewOf = (table: EntryTable, ref: number): PagedEntry | null =>
-  table.records.isAbsent(ref) ? null : table.view(ref)
+export function entryIn(table: EntryTable, ref: number, take: Take): PagedEntry | null {
+  if (take === 'copy') return table.known(ref)
+  return table.records.isAbsent(ref) ? null : table.view(ref)
+}
 
 /** Merges two lists in key order. If a key is in both lists, `newer` wins. */
 function* merged(older: Iterator<Candidate>, newer: Iterable<Candidate>): Generator<Candidate> {

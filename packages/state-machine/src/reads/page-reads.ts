@@ -35,7 +35,7 @@ export class PageReads {
       return { type: 'answers', answers: [{ type: 'refused', code: 'MOVED', position }] }
     }
     if (section.returns === 'counts') return this.#count(section, Math.max(t, this.#now.clock))
-    if (section.returns === 'keys' && plan.walk !== null && budget !== undefined) {
+    if (plan.walk !== null && budget !== undefined) {
       const search = KeySearch.plan(this.#entries, this.#slots, section, budget)
       if (search !== null) return this.#nextStep(search, section, t)
     }
@@ -77,8 +77,13 @@ export class PageReads {
     const end = this.#slots.firstUnserved(section.slots)
     if (progress === 'failed' || end === firstSlot(section.slots)) return this.beginScan(section, wanted)
     const t = Math.max(wanted, this.#now.clock)
-    const page = search.page(end, t, this.#now.clock)
-    return page === null ? { type: 'tick', t } : this.#answer(section, t, { type: 'keys', ...page })
+    if (section.returns === 'keys') {
+      const keys = search.page(end, t, this.#now.clock)
+      return keys === null ? { type: 'tick', t } : this.#answer(section, t, { type: 'keys', ...keys })
+    }
+    const { found, next } = search.entries(end)
+    const page = this.#pages.pageOf({ section, t }, found, next, this.#now.clock)
+    return page === null ? { type: 'tick', t } : this.#answer(section, t, { type: 'page', ...page })
   }
 
   #count(section: ScanSection, t: number): ScanStep {

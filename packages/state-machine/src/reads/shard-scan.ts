@@ -23,7 +23,7 @@ export type ScanStep =
       readonly cancel: () => void
     }
 
-/** The work that a key scan may spend on searching the entries in memory for one page. Visiting a record with a short key is one unit. */
+/** The work that a scan may spend on searching the entries in memory for one page. Visiting a record with a short key is one unit. */
 export interface SearchBudget {
   readonly workMax: number
   readonly stepWork: number

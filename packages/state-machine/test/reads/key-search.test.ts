@@ -1,6 +1,14 @@
-// Pages of keys that a shard finds in memory, compared with those that it reads from its store.
+// Pages that a shard finds in memory, compared with those that it reads from its store.
 import assert from 'node:assert/strict'
-import { Glob, type KeyPage, limits, type ScanSection, slotOf, startsWith } from '@quorate/protocol'
+import {
+  Glob,
+  type KeyPage,
+  limits,
+  type Page,
+  type ScanSection,
+  slotOf,
+  startsWith,
+} from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { Overlay } from '../../src/entries/overlay.ts'
@@ -34,60 +42,74 @@ const sections = fc
     return { ...everything, ...rest, slots, after: startsWith(after, rest.prefix) ? after : text('') }
   })
 
+const forEntries = ({ group, slots, prefix, limit }: ScanSection): ScanSection => ({
+  group,
+  slots,
+  prefix,
+  limit,
+  after: text(''),
+})
+
 /** Returns null for a refusal. */
-function pageOf(replica: StateTestReplica, first: ScanStep): KeyPage | null {
+function pageOf(replica: StateTestReplica, first: ScanStep): (KeyPage & Partial<Page>) | null {
   let step = first
   while (step.type === 'search') step = step.next()
   while (step.type === 'fetch') step = replica.state.completeScan(step.ticket, replica.walk(step.walk))
   const [answer] = step.type === 'answers' ? step.answers : assert.fail(step.type)
-  return answer.type === 'applied' && answer.result.type === 'keys' ? answer.result : null
+  if (answer.type !== 'applied') return null
+  // The entries of a page are compared like the keys of a key scan.
+  return answer.result.type === 'page' ? { ...answer.result, keys: answer.result.entries } : answer.result
 }
 
-test('a search gives the matching keys that the store would give at its end, whatever happens between its steps', () => {
-  let compared = 0
-  const histories = fc.oneof(allSteps, withMoves(allSteps, [...allKeys, unservedKey]))
-  fc.assert(
-    fc.property(histories, fc.array(sections, { minLength: 3, maxLength: 3 }), (steps, wanted) => {
-      const run = new ShardScenarioRun(1_000_000)
-      const { replica } = run
-      const running = new Map<ScanSection, ScanStep>()
-      for (const change of steps) {
-        run.step(change)
-        if (change.do === 'restart') {
-          running.clear()
-          replica.settle()
+test.each(['keys', 'entries'])(
+  'a search gives the matching %s that the store would give at its end, whatever happens between its steps',
+  (kind) => {
+    let compared = 0
+    const ofKind = kind === 'keys' ? sections : sections.map(forEntries)
+    const histories = fc.oneof(allSteps, withMoves(allSteps, [...allKeys, unservedKey]))
+    fc.assert(
+      fc.property(histories, fc.array(ofKind, { minLength: 3, maxLength: 3 }), (steps, wanted) => {
+        const run = new ShardScenarioRun(1_000_000)
+        const { replica } = run
+        const running = new Map<ScanSection, ScanStep>()
+        for (const change of steps) {
+          run.step(change)
+          if (change.do === 'restart') {
+            running.clear()
+            replica.settle()
+          }
+          for (const section of wanted) {
+            const before = running.get(section)
+            const step =
+              before?.type === 'search'
+                ? before.next()
+                : replica.state.beginScan(section, 0, { ...budget, stepWork: 10 })
+            running.set(section, step)
+            if (before?.type !== 'search' || step.type !== 'answers') continue
+            const page = pageOf(replica, step)
+            const whole = pageOf(replica, replica.state.beginScan({ ...section, limit: 1_000 }, 0))
+            expect(page === null).toBe(whole === null)
+            if (page === null || whole === null) continue
+            const { slot, after } = page.next ?? { slot: limits.slots, after: text('') }
+            const glob = new Glob(section.pattern ?? text('*'))
+            expect(page.keys).toEqual(
+              whole.keys
+                .filter(({ key }) => glob.matches(key.subarray(section.prefix.length)))
+                .filter(({ key }) => (slotOf(key) - slot || Buffer.compare(key, after)) <= 0),
+            )
+            expect(page.keys.length).toBeLessThanOrEqual(section.limit)
+            if (after.length === 0) assert.deepEqual(page.next, whole.next)
+            else
+              assert(slot < (whole.next?.slot ?? limits.slots), 'the cursor passes a slot that is not served')
+            compared += page.keys.length
+          }
         }
-        for (const section of wanted) {
-          const before = running.get(section)
-          const step =
-            before?.type === 'search'
-              ? before.next()
-              : replica.state.beginScan(section, 0, { ...budget, stepWork: 10 })
-          running.set(section, step)
-          if (before?.type !== 'search' || step.type !== 'answers') continue
-          const page = pageOf(replica, step)
-          const whole = pageOf(replica, replica.state.beginScan({ ...section, limit: 1_000 }, 0))
-          expect(page === null).toBe(whole === null)
-          if (page === null || whole === null) continue
-          const { slot, after } = page.next ?? { slot: limits.slots, after: text('') }
-          const glob = new Glob(section.pattern ?? text('*'))
-          expect(page.keys).toEqual(
-            whole.keys
-              .filter(({ key }) => glob.matches(key.subarray(section.prefix.length)))
-              .filter(({ key }) => (slotOf(key) - slot || Buffer.compare(key, after)) <= 0),
-          )
-          expect(page.keys.length).toBeLessThanOrEqual(section.limit)
-          if (after.length === 0) assert.deepEqual(page.next, whole.next)
-          else
-            assert(slot < (whole.next?.slot ?? limits.slots), 'the cursor passes a slot that is not served')
-          compared += page.keys.length
-        }
-      }
-    }),
-    { numRuns: 25 },
-  )
-  expect(compared).toBeGreaterThan(5)
-})
+      }),
+      { numRuns: 25 },
+    )
+    expect(compared).toBeGreaterThan(5)
+  },
+)
 
 let sequence = 0
 function write(
@@ -96,13 +118,14 @@ function write(
   to: number,
   op: 'set' | 'del' = 'set',
   ttl = 0,
+  prefix = '{a}',
 ): void {
   const ackedUpTo = sequence
   const commands = Array.from({ length: to - from }, (_, at) => ({
     op,
     sequence: (sequence += 1),
     notAfter: 1e9,
-    key: text(`{a}${from + at}`),
+    key: text(`${prefix}${from + at}`),
     value: { type: 'integer', integer: 1 } as const,
     condition: { type: 'always' } as const,
     ttl,
@@ -138,6 +161,19 @@ test('a search finds the keys that are created between its steps, also after a c
   write(replica, 600, 700)
   replica.settle()
   expect(pageOf(replica, step)?.keys).toHaveLength(70)
+})
+
+test('a scan of a rare prefix searches memory, but a scan of many pages and a continued page read the store', () => {
+  const replica = filled()
+  for (let from = 0; from < 2_000; from += 500) write(replica, from, from + 500, 'set', 0, 'k')
+  replica.checkpoint()
+  const stepOf = (fields: Partial<ScanSection>): ScanStep =>
+    replica.state.beginScan({ ...forEntries(everything), ...fields }, 0, budget)
+  const rare = stepOf({ prefix: text('k199') })
+  expect(rare.type).toBe('search')
+  expect(pageOf(replica, rare)).toMatchObject({ entries: { length: 11 }, next: null })
+  expect(stepOf({ limit: 10 }).type).toBe('fetch')
+  expect(stepOf({ prefix: text('k199'), after: text('k1990') }).type).toBe('fetch')
 })
 
 test('a cancelled search no longer copies the keys that are created', () => {

@@ -31,6 +31,8 @@ const OTHER_SLOTS: SlotRanges = [-1, ...pinnedSlots].map((before, at) => ({
   first: before + 1,
   last: (pinnedSlots[at] ?? limits.slots) - 1,
 }))
+/** A probe needs only one key, but deleted and expired rows that are still stored use up a page too. */
+const PROBE_KEYS = 250
 const ANY_DATABASE = Buffer.from('\0db')
 /**
  * With more namespaces than this, one scan covers all of an adapter's namespaces, if the token permits it. Separate scans would be slow,
@@ -102,7 +104,11 @@ async function probe(
 ): Promise<'found' | 'empty' | 'refused'> {
   try {
     // Every client that `connect` returns has the low-level methods, although its public type hides them.
-    for await (const { keys } of (cache as ScannedCache & RawClient).scanKeys({ prefix, slots }, 1, call))
+    for await (const { keys } of (cache as ScannedCache & RawClient).scanKeys(
+      { prefix, slots },
+      PROBE_KEYS,
+      call,
+    ))
       if (keys.length > 0) return 'found'
     return 'empty'
   } catch (error) {

@@ -75,16 +75,19 @@ export class KeySearch {
     section: ScanSection,
     budget: SearchBudget,
   ): KeySearch | null {
-    // The sample can miss a few large values. After a full page, a search for each of the next ones could cost far more than estimated.
+    // The sample can miss a few large values, which fill one page after another. So the store continues after a full page of entries.
     if (section.returns !== 'keys' && section.after.length > 0) return null
     const records = entries.tables.reduce((sum, { count }) => sum + count, 0)
     if (!entries.hot.cold.isEmpty || records > budget.workMax) return null
     // An ordinary SCAN asks for a few slots at a time, and should not pay for the sample.
     if (isWalkedWithin(GAIN_MIN * records, slots, section)) return null
     const search = new KeySearch(entries, slots, section)
-    const { work, pages, storeWork } = search.#estimate(Math.max(1, records / SAMPLE_RECORDS))
+    const weight = Math.max(1, records / SAMPLE_RECORDS)
+    const { work, pages, storeWork } = search.#estimate(weight)
+    // The sample can miss about `weight` matches. The store would stop at the first few of them, and the caller may want no more.
+    const storeFraction = section.returns === 'keys' ? 1 : Math.min(1, section.limit / weight)
     // Each page visits all records again. Without this comparison, listing all keys would take quadratic time.
-    if (work > budget.workMax || GAIN_MIN * work * pages > storeWork) return null
+    if (work > budget.workMax || GAIN_MIN * work * pages > storeFraction * storeWork) return null
     search.#work = work
     search.#stepHashes = Math.ceil(HASHES * Math.min(1, budget.stepWork / work))
     return search

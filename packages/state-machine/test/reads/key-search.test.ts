@@ -165,15 +165,17 @@ test('a search finds the keys that are created between its steps, also after a c
 
 test('a scan of a rare prefix searches memory, but a scan of many pages and a continued page read the store', () => {
   const replica = filled()
-  for (let from = 0; from < 2_000; from += 500) write(replica, from, from + 500, 'set', 0, 'k')
+  for (let from = 0; from < 8_000; from += 500) write(replica, from, from + 500, 'set', 0, 'k')
   replica.checkpoint()
   const stepOf = (fields: Partial<ScanSection>): ScanStep =>
     replica.state.beginScan({ ...forEntries(everything), ...fields }, 0, budget)
-  const rare = stepOf({ prefix: text('k199') })
+  const rare = stepOf({ prefix: text('k799') })
   expect(rare.type).toBe('search')
   expect(pageOf(replica, rare)).toMatchObject({ entries: { length: 11 }, next: null })
+  expect(stepOf({ prefix: text('none') }).type).toBe('search')
+  expect(stepOf({ prefix: text('none'), limit: 1 }).type).toBe('fetch')
   expect(stepOf({ limit: 10 }).type).toBe('fetch')
-  expect(stepOf({ prefix: text('k199'), after: text('k1990') }).type).toBe('fetch')
+  expect(stepOf({ prefix: text('k799'), after: text('k7990') }).type).toBe('fetch')
 })
 
 test('a cancelled search no longer copies the keys that are created', () => {

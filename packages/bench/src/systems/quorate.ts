@@ -237,6 +237,16 @@ export class QuorateSystem extends QuorateCluster implements CacheSystem {
     }
   }
 
+  /** Resolves when no node has changes that wait for a checkpoint. It needs the port `http`. */
+  async checkpointed(): Promise<void> {
+    const isClean = async (): Promise<true | null> => {
+      const metrics = (await Promise.all(this.machines.map(metricsOf))).join('\n')
+      const overlays = samplesOf('quorate_overlay_bytes', metrics)
+      return overlays.length === this.machines.length && sum(overlays) === 0 ? true : null
+    }
+    if ((await waitFor(isClean, READY_TIMEOUT_MS)) === null) throw new Error('the nodes take no checkpoint')
+  }
+
   override async kill(): Promise<void> {
     await killAndDelete({ machines: this.machines, kill: () => super.kill() })
     for (const machine of this.machines) rmSync(this.#copyOf(machine), { recursive: true, force: true })

@@ -1,8 +1,10 @@
 // The adapters, called as their frameworks call them. They come from each build's bundle, so this file declares the members that it uses.
 import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import path from 'node:path'
 import type { Client } from '@quorate/client'
 import { HOUR_MS } from './client-jobs.ts'
-import { BATCHES, type Products, WHOLE_STORE } from './inputs.ts'
+import { BATCHES, type Products, VALUES_AND_COLD, WHOLE_STORE } from './inputs.ts'
 import { countOf, isLike, type Job, jobsOf, type OpenStore, type Row } from './job.ts'
 import { CALL_TIMEOUT_MS } from './subject.ts'
 
@@ -21,7 +23,7 @@ function textOf(value: Products): string {
 const named = <Api>(adapter: string, rows: readonly Row<Api>[]): Row<Api>[] =>
   rows.map((row) => ({ ...row, name: `${adapter} ${row.name}`, covers: [`quorate/${adapter}`] }))
 
-const reads = { yardstick: ['get'] } as const
+const reads = { yardstick: ['get'], inputs: VALUES_AND_COLD } as const
 const creates = { yardstick: ['set'], keys: 'created' } as const
 const removes = { yardstick: ['set'], keys: 'removed', isLight: true } as const
 const readsMany = { yardstick: ['getMany'], inputs: BATCHES } as const
@@ -80,7 +82,14 @@ const keyvRows = named<Keyv>('keyv', [
     ...readsAll,
     call: async (keyv, { keys }) => (await countOf(keyv.iterator())) === keys.length,
   },
-  { name: 'clear', ...removesAll, call: (keyv) => keyv.clear().then(checkedLater) },
+  {
+    name: 'clear',
+    ...removesAll,
+    // The adapter deletes only the key of the namespace's generation.
+    yardstick: ['setMany'],
+    isLight: true,
+    call: (keyv) => keyv.clear().then(checkedLater),
+  },
 ])
 
 type SessionMethod = 'get' | 'set' | 'touch' | 'destroy' | 'all' | 'length' | 'clear'
@@ -293,9 +302,52 @@ const nextRows = named<NextHandler>('next', [
   },
 ])
 
+/** The handler of pages, which Next.js constructs for each request. */
+interface PageHandler {
+  get(key: string, context: object): Promise<{ value: { html: string } } | null>
+  set(key: string, value: object, context: object): Promise<void>
+}
+
+const PAGE = { kind: 'PAGES' }
+
+/** Next.js asks for a page before it renders one. */
+async function renderPage(handler: PageHandler, key: string, value: Products): Promise<void> {
+  await handler.get(`/${key}`, PAGE)
+  const cacheControl = { revalidate: HOUR_MS / 1_000 }
+  await handler.set(`/${key}`, { ...PAGE, html: textOf(value), pageData: {} }, { cacheControl })
+}
+
+const openPages: OpenStore<() => PageHandler> = async (subject, prefix) => {
+  const { createCacheHandler } = await subject.load<{
+    createCacheHandler: (cache: Client, options: object) => new (context: object) => PageHandler
+  }>('next')
+  // The handler caches pages only for a finished build, which it knows by this file. It warns that the build has no Next.js beside it.
+  writeFileSync(path.join(subject.directory, 'BUILD_ID'), 'breadth')
+  const options = { prefix, timeout: CALL_TIMEOUT_MS, onError: () => undefined }
+  const Handler = createCacheHandler(await subject.client(), options)
+  const context = { serverDistDir: path.join(subject.directory, 'server') }
+  const api = (): PageHandler => new Handler(context)
+  return {
+    api,
+    has: async (key) => (await api().get(`/${key}`, PAGE)) !== null,
+    put: (key, value) => renderPage(api(), key, value),
+    remove: () => assert.fail('no row removes pages'),
+  }
+}
+
+const pageRows = named<() => PageHandler>('next', [
+  {
+    name: 'get of a page',
+    ...reads,
+    call: async (handler, { key, value }) =>
+      isLike((await handler().get(`/${key}`, PAGE))?.value.html, textOf(value)),
+  },
+])
+
 export const adapterJobs: readonly Job[] = [
   ...jobsOf('keyv', openKeyv, keyvRows),
   ...jobsOf('session', openSessions, sessionRows),
   ...jobsOf('unstorage', openDriver, driverRows),
   ...jobsOf('next', openNext, nextRows),
+  ...jobsOf('page', openPages, pageRows),
 ]

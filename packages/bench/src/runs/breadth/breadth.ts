@@ -48,6 +48,8 @@ interface Side {
   readonly warm: Subject
   /** Absent for Redis, which never reads its disk, and if no job has a cold input. */
   readonly cold?: Subject | undefined
+  /** The cluster for a job that needs one of its own. */
+  readonly alone?: Subject | undefined
 }
 
 export const breadth: NamedRun = checkRun({
@@ -124,10 +126,11 @@ async function startSides(
   const sides: Side[] = [{ name: 'Redis', warm: add(server) }]
   const hasCold = cells.some(({ input }) => input === 'cold')
   for (const [name, build] of builds) {
-    const plan = { build, directory, shards: DEFAULT_SHARDS, ports: ['redis'] } as const
+    const plan = { build, directory, shards: DEFAULT_SHARDS, ports: ['redis', 'http'] } as const
     const warm = add(await startCluster(plan))
     const cold = hasCold ? add(await startCluster({ ...plan, flags: { memory: COLD_MEMORY } })) : undefined
-    sides.push({ name, warm, cold })
+    const alone = cells.some(({ job }) => job.isAlone) ? add(await startCluster(plan)) : undefined
+    sides.push({ name, warm, cold, alone })
   }
   return sides
 }
@@ -136,11 +139,15 @@ async function startSides(
 async function takeTurn(cell: Cell, side: Side, round: number, turnMs: number): Promise<string[]> {
   const { job, input, costs } = cell
   const start = side.name === 'Redis' ? job.onRedis : job.start
-  const subject = input === 'cold' ? side.cold : side.warm
+  const subject = input === 'cold' ? side.cold : job.isAlone ? side.alone : side.warm
   const earlier = round === 0 ? [] : costs.get(side.name)
   if (start === undefined || subject === undefined || earlier === undefined) return []
   try {
-    const cost = await timeTurn(start, subject, job.inputs[input] ?? assert.fail('no such input'), turnMs)
+    const given = job.inputs[input] ?? assert.fail('no such input')
+    const turn = await start(subject, given)
+    // A changed entry stays in memory until its checkpoint, however little memory the node has for entries.
+    if (input === 'cold' && round > 0) await subject.cluster.checkpointed()
+    const cost = await timeTurn(turn, subject, given, turnMs)
     costs.set(side.name, round === 0 ? [] : [...earlier, cost])
     return []
   } catch (error) {

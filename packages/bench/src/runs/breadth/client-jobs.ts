@@ -43,6 +43,19 @@ const set: Row<View> = {
   yardstick: ['set'],
   call: async (view, { key, value }) => (await view.set(key, value)).applied,
 }
+const getMany: Row<View> = {
+  name: 'getMany',
+  yardstick: ['getMany'],
+  inputs: BATCHES_AND_COLD,
+  call: async (view, { keys }) => (await view.getMany(keys)).size === keys.length,
+}
+const setMany: Row<View> = {
+  name: 'setMany',
+  yardstick: ['setMany'],
+  inputs: BATCHES,
+  call: async (view, { keys, value }) =>
+    (await view.setMany(keys.map((key) => [key, value]))).size === keys.length,
+}
 const update: Row<View> = {
   name: 'update',
   yardstick: ['get', 'set'],
@@ -65,19 +78,8 @@ const getOrSet: Row<View> = {
 const methodRows: readonly Row<View>[] = [
   get,
   set,
-  {
-    name: 'getMany',
-    yardstick: ['getMany'],
-    inputs: BATCHES_AND_COLD,
-    call: async (view, { keys }) => (await view.getMany(keys)).size === keys.length,
-  },
-  {
-    name: 'setMany',
-    yardstick: ['setMany'],
-    inputs: BATCHES,
-    call: async (view, { keys, value }) =>
-      (await view.setMany(keys.map((key) => [key, value]))).size === keys.length,
-  },
+  getMany,
+  setMany,
   {
     name: 'getEntry',
     yardstick: ['get'],
@@ -97,7 +99,13 @@ const methodRows: readonly Row<View>[] = [
     inputs: VALUES_AND_COLD,
     call: (view, { key }) => view.touch(key, HOUR_MS),
   },
-  { name: 'persist', yardstick: ['set'], isLight: true, call: (view, { key }) => view.persist(key) },
+  {
+    name: 'persist',
+    // Each call first gives the key a deadline to remove.
+    yardstick: ['set', 'set'],
+    isLight: true,
+    call: async (view, { key }) => (await view.touch(key, HOUR_MS)) && view.persist(key),
+  },
   { name: 'del', yardstick: ['set'], isLight: true, keys: 'removed', call: (view, { key }) => view.del(key) },
   {
     name: 'delMany',
@@ -109,7 +117,7 @@ const methodRows: readonly Row<View>[] = [
   update,
   {
     name: 'transact',
-    yardstick: ['setMany'],
+    yardstick: ['setMany, up to 100'],
     inputs: SHORT_BATCHES,
     keys: 'own',
     call: async (view, { prefix, keys, value }) =>
@@ -129,6 +137,8 @@ const loading = (name: string, options: (key: string) => GetOrSetOptions): Row<V
 
 const cacheRows: readonly Row<Client>[] = [
   ...methodRows.map((row) => ({ ...row, covers: [`Cache.${row.name}`] })),
+  { ...getMany, name: 'getMany, up to 100', yardstick: ['getMany, up to 100'], inputs: SHORT_BATCHES },
+  { ...setMany, name: 'setMany, up to 100', yardstick: ['setMany, up to 100'], inputs: SHORT_BATCHES },
   loading('getOrSet, miss', () => ({ ttl: HOUR_MS })),
   {
     name: 'get, miss',
@@ -207,7 +217,7 @@ const databaseRows: readonly Row<RedisDatabase>[] = [
   ...[get, set, update, scan].map((row) => ({ ...through('database', row), covers: ['Cache.database'] })),
   {
     name: 'database transaction of many keys',
-    yardstick: ['getMany', 'setMany'],
+    yardstick: ['getMany, up to 100', 'setMany, up to 100'],
     inputs: SHORT_BATCHES,
     call: (database, { keys, value }) =>
       database.transaction(async (tx) => {
@@ -222,6 +232,7 @@ const clearDatabase: Row<RedisDatabase> = {
   name: 'database clear',
   covers: ['RedisDatabase.clear'],
   yardstick: ['setMany'],
+  isLight: true,
   inputs: WHOLE_STORE,
   keys: 'removed',
   call: async (database, { keys }) => (await database.clear()) === keys.length,

@@ -1,4 +1,4 @@
-// The commands that move data, with their default rates. A call is a whole process, so each yardstick includes `quorate get`.
+// The commands that move data. A call is a whole process, so each yardstick includes `quorate get`.
 import { statSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
@@ -22,13 +22,16 @@ const quorate = ({ cluster }: Subject, ...words: string[]): Promise<string> =>
     },
   })
 
+/** The calls of the other jobs would hold a command at its default rate. */
+const UNLIMITED = ['--rate', '0']
+
 const fileOf = ({ directory }: Subject, { prefix }: Batch, extension: string): string =>
   path.join(directory, `${prefix.replaceAll(':', '-')}.${extension}`)
 
 const lineCount = (text: string): number => text.split('\n').length - 1
 
 const backUp = (subject: Subject, batch: Batch): Promise<string> =>
-  quorate(subject, 'backup', fileOf(subject, batch, 'bak'), '--prefix', batch.prefix, '--force')
+  quorate(subject, 'backup', fileOf(subject, batch, 'bak'), '--prefix', batch.prefix, '--force', ...UNLIMITED)
 
 const rows: readonly Row<Subject>[] = [
   {
@@ -46,17 +49,25 @@ const rows: readonly Row<Subject>[] = [
         writeFileSync(fileOf(subject, batch, 'jsonl'), lines.join('\n'))
       }
     },
-    call: (subject, batch) => quorate(subject, 'import', fileOf(subject, batch, 'jsonl')).then(() => true),
+    call: (subject, batch) =>
+      quorate(subject, 'import', fileOf(subject, batch, 'jsonl'), ...UNLIMITED).then(() => true),
   },
   {
     name: 'quorate export',
     ...reading,
     call: async (subject, { prefix, keys }) =>
-      lineCount(await quorate(subject, 'export', '-', '--prefix', prefix)) === keys.length,
+      lineCount(await quorate(subject, 'export', '-', '--prefix', prefix, ...UNLIMITED)) === keys.length,
   },
   {
     name: 'quorate backup',
     ...reading,
+    inputs: FILES,
+    isAlone: true,
+    keys: 'own',
+    prepare: async (store, batches, subject) => {
+      await (await subject.client()).keyspace('command-').clear()
+      await putAll(store, batches)
+    },
     call: async (subject, batch) => {
       await backUp(subject, batch)
       return statSync(fileOf(subject, batch, 'bak')).size > batch.keys.length * batch.key.length
@@ -71,7 +82,8 @@ const rows: readonly Row<Subject>[] = [
           putAll(store, [batch]).then(() => backUp(subject, batch)),
         )
     },
-    call: (subject, batch) => quorate(subject, 'restore', fileOf(subject, batch, 'bak')).then(() => true),
+    call: (subject, batch) =>
+      quorate(subject, 'restore', fileOf(subject, batch, 'bak'), ...UNLIMITED).then(() => true),
   },
   {
     name: 'quorate scan',

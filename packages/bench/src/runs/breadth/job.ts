@@ -4,7 +4,13 @@ import { type Input, type Inputs, type Products, VALUES } from './inputs.ts'
 import type { Subject } from './subject.ts'
 
 /** The names of the jobs that the others are measured against. */
-export type PlainCall = 'get' | 'set' | 'getMany' | 'setMany' | 'GET' | 'SET' | 'quorate get'
+export type PlainCall =
+  | 'get'
+  | 'set'
+  | `${'getMany' | 'setMany'}${'' | ', up to 100'}`
+  | 'GET'
+  | 'SET'
+  | 'quorate get'
 
 export interface Job {
   readonly name: string
@@ -12,8 +18,10 @@ export interface Job {
   readonly covers: readonly string[]
   /** The plain calls that together make as many commits and round trips. */
   readonly yardstick: readonly PlainCall[]
-  /** True if the call transfers no large value, so that its large input is also measured against the yardstick's small input. */
+  /** True if the call's messages do not grow with its input. Its large input then has the callers and the yardstick of the small one. */
   readonly isLight: boolean
+  /** True if the job reads all entries, so that it needs a cluster of its own. */
+  readonly isAlone?: true | undefined
   readonly inputs: Inputs
   readonly start: StartTurn
   /** Absent if Redis has no such job. */
@@ -50,7 +58,7 @@ export interface Store<Api> {
   remove(key: string): Promise<unknown>
 }
 
-export interface Row<Api> extends Pick<Job, 'name' | 'yardstick'> {
+export interface Row<Api> extends Pick<Job, 'name' | 'yardstick' | 'isAlone'> {
   /** Default: none, for a variant of a call that has another row. */
   readonly covers?: readonly string[]
   readonly isLight?: true
@@ -80,13 +88,19 @@ export function jobsOf<Api>(storeName: string, open: OpenStore<Api>, rows: reado
     covers: row.covers ?? [],
     yardstick: row.yardstick,
     isLight: row.isLight ?? false,
-    inputs: row.inputs ?? VALUES,
+    isAlone: row.isAlone,
+    inputs: inputsOf(row),
     start: (subject, input) => {
       const use = row.keys === 'own' ? row.name.replaceAll(/\W/g, '') : (row.keys ?? 'stored')
       const prefix = `${storeName}-${use}-${input.value.length}-${input.batch}-${input.keys}:`
       return startTurn(subject, input, prefix, open, row)
     },
   }))
+}
+
+function inputsOf({ inputs = VALUES, isLight }: Pick<Row<unknown>, 'inputs' | 'isLight'>): Inputs {
+  const { small, large } = inputs
+  return isLight && small && large ? { ...inputs, large: { ...large, callers: small.callers } } : inputs
 }
 
 async function startTurn<Api>(

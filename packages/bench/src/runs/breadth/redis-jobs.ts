@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict'
 import type { Redis } from 'ioredis'
 import { HOUR_MS } from './client-jobs.ts'
-import { BATCHES, type Products, UNSIZED, VALUES_AND_COLD } from './inputs.ts'
+import { BATCHES, BATCHES_AND_COLD, type Products, UNSIZED, VALUES_AND_COLD, WHOLE_STORE } from './inputs.ts'
 import { type Job, jobsOf, type OpenStore, type Row } from './job.ts'
+import { jsonStoreOf } from './redis-counterparts.ts'
 
 type Words = readonly (string | number)[]
 
@@ -24,6 +25,8 @@ interface CommandRow extends Pick<Row<unknown>, 'yardstick' | 'isLight' | 'input
 
 const ELEMENTS_PER_PRODUCT = 5
 const ELEMENT_BYTES = 26
+/** The client's jobs use the databases below this one. */
+const FIRST_FREE_DATABASE = 3
 const contents = new Map<Products, Content>()
 
 function contentOf(value: Products): Content {
@@ -94,6 +97,7 @@ const hashRows: readonly CommandRow[] = [
 const setRows: readonly CommandRow[] = [
   { name: 'SISMEMBER', ...read, words: (key, { element }) => [key, element], isDone: isOne },
   { name: 'SMEMBERS', ...wholeRead, words: (key) => [key], isDone: hasAll },
+  { name: 'SINTER', ...wholeRead, words: (key) => [key, key], isDone: hasAll },
 ]
 
 const sortedSetRows: readonly CommandRow[] = [
@@ -104,12 +108,13 @@ const sortedSetRows: readonly CommandRow[] = [
 
 const listRows: readonly CommandRow[] = [
   { name: 'LRANGE', ...wholeRead, words: (key) => [key, 0, -1], isDone: hasAll },
+  { name: 'SORT', ...wholeRead, words: (key) => [key, 'ALPHA'], isDone: hasAll },
   { name: 'LMOVE', ...write, words: (key) => [key, key, 'LEFT', 'RIGHT'], isDone: isFound },
   { name: 'BLMOVE', ...write, words: (key) => [key, key, 'LEFT', 'RIGHT', 1], isDone: isFound },
 ]
 
 const streamRows: readonly CommandRow[] = [
-  { name: 'XRANGE', yardstick: ['GET'], words: (key) => [key, '-', '+'], isDone: hasAll },
+  { name: 'XRANGE', ...wholeRead, words: (key) => [key, '-', '+'], isDone: hasAll },
   {
     name: 'XADD',
     ...write,
@@ -186,7 +191,7 @@ const manyStrings: readonly Row<Redis[]>[] = [
     name: 'MGET',
     covers: ['mget'],
     yardstick: ['getMany'],
-    inputs: BATCHES,
+    inputs: BATCHES_AND_COLD,
     call: async (all, { keys }, caller) =>
       (await connectionOf(all, caller).mget([...keys])).filter(isFound).length === keys.length,
   },
@@ -209,6 +214,26 @@ const addAndRemove: Row<Redis[]> = {
     const redis = connectionOf(all, caller)
     return (await redis.sadd(key, caller)) === 1 && (await redis.srem(key, caller)) === 1
   },
+}
+
+/** A scan lists a whole database, so each input gets a database of its own. */
+function scanJobs(): Job[] {
+  const databases = new Map<string, number>()
+  const open: OpenStore<Redis> = async (subject, prefix) => {
+    const redis = await subject.redis(prefix)
+    if (!databases.has(prefix)) databases.set(prefix, FIRST_FREE_DATABASE + databases.size)
+    await redis.select(databases.get(prefix) ?? 0)
+    return jsonStoreOf(redis)
+  }
+  const scan: Row<Redis> = {
+    name: 'SCAN',
+    covers: ['scan'],
+    yardstick: ['getMany'],
+    inputs: WHOLE_STORE,
+    call: async (redis, { keys }) =>
+      new Set((await redis.scanStream({ count: keys.length }).toArray()).flat()).size === keys.length,
+  }
+  return jobsOf('scanned', open, [scan]).map((job) => ({ ...job, onRedis: job.start }))
 }
 
 export const redisJobs: readonly Job[] = [
@@ -239,4 +264,5 @@ export const redisJobs: readonly Job[] = [
     streamRows.map(rowOf),
   ),
   ...jobsOfType('hll', (key, { elements }) => ['PFADD', key, ...elements], hyperLogLogRows.map(rowOf)),
+  ...scanJobs(),
 ]

@@ -37,7 +37,8 @@ export function ofYardstick(cell: Cell, cells: readonly Cell[], figure: Figure =
     const plain = find(name, job.isLight && input === 'large' ? 'small' : input) ?? find(name, 'small')
     const plainBatch = plain?.job.inputs[plain.input]?.batch ?? 1
     const batch = job.inputs[input]?.batch ?? 1
-    return { rounds: roundsOf(plain, figure), times: plainBatch > 1 && batch > 1 ? batch / plainBatch : 1 }
+    const isScaled = !job.isLight && plainBatch > 1 && batch > 1
+    return { rounds: roundsOf(plain, figure), times: isScaled ? batch / plainBatch : 1 }
   })
   const yardstickIn = (round: number): number =>
     sum(parts.map(({ rounds, times }) => times * (rounds[round] ?? Number.NaN)))

@@ -5,7 +5,7 @@ import process from 'node:process'
 import { sum } from '../../measurement.ts'
 import { pidsOf } from '../../systems/system.ts'
 import type { Input } from './inputs.ts'
-import type { StartTurn } from './job.ts'
+import type { Turn } from './job.ts'
 import type { Subject } from './subject.ts'
 
 /** What one call costs. The CPU times are NaN outside Linux. */
@@ -24,12 +24,11 @@ const hasProc = existsSync('/proc/self/schedstat')
 
 /** Rejects if a call fails or has not done its work, once all callers have stopped. */
 export async function timeTurn(
-  start: StartTurn,
+  turn: Turn,
   subject: Subject,
   input: Input,
   turnMs: number,
 ): Promise<CallCost> {
-  const turn = await start(subject, input)
   const pids = pidsOf(subject.system)
   const [serversBeforeUs, clientBeforeUs, startedAtMs] = [serverCpuUs(pids), clientCpuUs(), performance.now()]
   let calls = 0

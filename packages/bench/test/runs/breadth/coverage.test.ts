@@ -44,6 +44,21 @@ test.each(Object.entries(commandsByCategory))('a row times a Redis command of th
   expect(names.filter((name) => covered.has(name))).not.toEqual([])
 })
 
+test('rows time the Redis commands that have no data type of their own', () => {
+  expect([...covered]).toEqual(expect.arrayContaining(['publish', 'eval', 'multi', 'blmove', 'scan']))
+})
+
+test('each command has a row, unless it moves no data or only one key', () => {
+  const names = readdirSync(path.join(checkout, 'packages/cli/src/commands')).map(
+    (file) => path.parse(file).name,
+  )
+  const others = `bench certificate clients completion config dev doctor events finalize-upgrade health hot incr invalidate locate lock moves
+    node nodes rebalance recover replay ring serve set shard shard-slots shards status token top touch watch`
+  // `quorate redis` copies keys only once, and needs a cluster of the previous release for that.
+  const exempted = [...others.split(/\s+/), 'redis']
+  expect(names.filter((name) => !covered.has(`quorate ${name}`)).toSorted()).toEqual(exempted.toSorted())
+})
+
 test('each adapter has a row', () => {
   const { exports } = JSON.parse(read('package.json')) as { exports: object }
   const untimed = Object.keys(exports).filter((entry) => !covered.has(path.posix.join('quorate', entry)))

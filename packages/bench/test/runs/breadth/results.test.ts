@@ -23,6 +23,10 @@ test('a call that transfers no value is measured against the small input of its 
   expect(ofYardstick(cellOf('getEntry', 'large', 500), plain)).toBe(1)
 })
 
+test('a call that clears 1,000 keys with one commit is measured against one small call', () => {
+  expect(ofYardstick(cellOf('database clear', 'large', 20), [cellOf('setMany', 'small', 10)])).toBe(0.5)
+})
+
 test('a command of 10,000 entries is measured against one start and ten calls of 1,000', () => {
   const plain = [cellOf('quorate get', 'small', 200), cellOf('setMany', 'large', 30)]
   expect(ofYardstick(cellOf('quorate import', 'large', 2_000), plain)).toBe(0.25)

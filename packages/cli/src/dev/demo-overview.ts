@@ -1,14 +1,15 @@
 // Marks stopped nodes in the cluster overview. Only `quorate dev` knows which processes are not running; `quorate doctor` has to guess why
 // a node is unreachable.
 import type { FindingOverview, NodeOverview, ProcessOverview } from '@quorate/dashboard'
-import { type SharedOverview, unreachableNode } from '@quorate/server'
+import { type SharedOverview, unreachableNode, unreachableOverview } from '@quorate/server'
 
-export function withProcesses(
-  overview: SharedOverview,
-  processes: readonly ProcessOverview[],
-): SharedOverview {
+export function withProcesses(polled: SharedOverview, processes: readonly ProcessOverview[]): SharedOverview {
   const stopped = processes.filter(({ order }) => order === 'start').map(({ name }) => name)
-  if (stopped.length === 0) return overview
+  if (stopped.length === 0) return polled
+  // The poll may be a second older than the kill of the last node.
+  const names = polled.nodes.map(({ name }) => name)
+  const isOutdated = polled.totals !== null && names.every((name) => stopped.includes(name))
+  const overview = isOutdated ? unreachableOverview(names, 'all nodes are stopped') : polled
   const finding: FindingOverview = {
     level: 'wrong',
     what: `${stopped.join(', ')} ${stopped.length === 1 ? 'is' : 'are'} stopped`,

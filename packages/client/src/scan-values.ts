@@ -1,4 +1,5 @@
 // Implements `scan`: hides the entries that a read would miss, fetches large values, and decodes (docs/guide/consistency.md, "Scans").
+import { READ_AHEAD, type ReadAheadOption } from '@quorate/protocol'
 import type { Duration } from './api/duration.ts'
 import { keyText, prefixBytes } from './api/key.ts'
 import { namedError } from './api/named-error.ts'
@@ -17,7 +18,7 @@ export function scanValues(
   { operations, topology, timeoutMs }: QuorateCacheOptions,
   reads: TaggedReads,
   prefix: Key,
-  options: ScanOptions<Duration>,
+  options: ScanOptions<Duration> & ReadAheadOption,
 ): AsyncGenerator<Scanned<unknown, Key>, void, undefined> {
   checkedTimeout(options.timeout, timeoutMs)
   const onUnreadable = checkedOnUnreadable(options)
@@ -27,6 +28,7 @@ export function scanValues(
     prefix: prefixBytes(prefix),
     limit: checkedLimit(options.limit),
     slots: checkedSlots(options.slots),
+    readAhead: options[READ_AHEAD],
     topology,
     fetchPage: async (request) => {
       try {

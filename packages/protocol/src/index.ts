@@ -87,6 +87,7 @@ export {
 export { stagedEntryBytes } from './section/slot-sections.ts'
 
 // Reads of many keys: pages of a scan, and copies of a shard.
+export * from './scan/read-ahead.ts'
 export type * from './scan/scan.ts'
 export { nextSlotIn } from './keys/slot-bitmap.ts'
 export type { CountPage, DatabaseCount, KeyPage, ScannedKey } from './scan/key-scan.ts'

@@ -6,7 +6,7 @@
 // A scan shows no single moment, as a backup does. In return, an export reads only one prefix, and works with a token for that prefix.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { CallOptions } from '@quorate/inspection'
-import { QuorateError } from '@quorate/protocol'
+import { QuorateError, READ_AHEAD } from '@quorate/protocol'
 import type { BackupSink } from '../backup/destination.ts'
 import type { EntryRateLimiter } from '../backup/rate-limiter.ts'
 import { type ScannedCache, scanSelected } from '../backup/scan-selected.ts'
@@ -118,7 +118,8 @@ async function* entriesOf({
   rateLimiter,
 }: ExportSource): AsyncGenerator<ExportedEntry> {
   try {
-    const scanned = scanSelected(cache, (selection.prefix ?? ['']).map(names.storedKey), call)
+    const options = { ...call, [READ_AHEAD]: true }
+    const scanned = scanSelected(cache, (selection.prefix ?? ['']).map(names.storedKey), options)
     for await (const { key, value, version, expiresAt, evict } of scanned) {
       const stored = value as StoredValue
       const waitMs = rateLimiter.consumeOne(sizeOf(key, stored))

@@ -29,6 +29,7 @@ export interface ScanSpec<Item> {
   readonly slots?: SlotSpan | undefined
   /** The maximum number of entries to yield. */
   readonly limit: number
+  readonly readAhead?: boolean | undefined
   readonly topology: Topology
   readonly fetchPage: (request: ScanPageRequest) => Promise<FetchedPage>
   /** Reads the entry of a large value again, with that value. Resolves with null if the scan must skip it. */
@@ -39,11 +40,15 @@ export interface ScanSpec<Item> {
   readonly toItem: (entry: ScannedEntry, t: number) => Item | undefined
 }
 
-/** Yields the entries. A page is fetched only after the previous page has been consumed, so stopping early causes no extra requests. */
+/**
+ * Yields the entries. Without `readAhead`, a page is fetched only after the previous page has been consumed, so stopping early causes no
+ * extra requests.
+ */
 export async function* scanEntries<Item>({
   prefix,
   slots,
   limit: entriesMax,
+  readAhead = false,
   topology,
   fetchPage,
   fetchLarge,
@@ -51,14 +56,22 @@ export async function* scanEntries<Item>({
 }: ScanSpec<Item>): AsyncGenerator<Item, void, undefined> {
   const progress = ScanProgress.within(prefix, slots)
   let wanted = entriesMax
-  for (let { position } = progress; position !== null && wanted > 0; { position } = progress) {
-    const { slot, after } = position
+  const fetchNext = (): Promise<FetchedPage> | null => {
+    if (progress.position === null || wanted <= 0) return null
+    const { slot, after } = progress.position
     const limit = Math.min(wanted, limits.scanEntries)
     const sectionFor = (group: number): ScanSection => {
       return { group, slots: progress.of(group, topology), after, prefix, limit }
     }
-    const { page, section, t } = await fetchPage({ prefix, slot, sectionFor })
+    return fetchPage({ prefix, slot, sectionFor })
+  }
+  let fetching = fetchNext()
+  while (fetching !== null) {
+    const { page, section, t } = await fetching
     progress.advance(section.slots, page.next)
+    const ahead = readAhead && wanted === Infinity ? fetchNext() : null
+    // A failure is thrown when the page has its turn, which never comes if the caller stops.
+    ahead?.catch(() => undefined)
     for (const entry of page.entries) {
       // Large values are fetched one at a time, because a page can have a thousand heads.
       const large = isLargeHead(entry.value) ? await fetchLarge?.(entry) : undefined
@@ -68,6 +81,7 @@ export async function* scanEntries<Item>({
       wanted -= 1
       yield item
     }
+    fetching = ahead ?? fetchNext()
   }
 }
 

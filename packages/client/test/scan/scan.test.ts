@@ -1,4 +1,4 @@
-import { limits, slotOf } from '@quorate/protocol'
+import { limits, READ_AHEAD, slotOf } from '@quorate/protocol'
 import { describe, expect, test } from 'vitest'
 import { type Cache, type OperationEvent, connect } from '../../src/index.ts'
 import { placeholder } from '../../src/values/placeholder.ts'
@@ -46,6 +46,35 @@ describe('scan', () => {
     expect(failure).toMatchObject({ code: 'VALUE_INVALID', key: 'user:1' })
     const raw = cache.keyspace<Uint8Array>('user:', { codec: 'raw' })
     expect(keysOf(await run(all(raw.scan())))).toEqual(['1'])
+  })
+
+  test.each([
+    [false, 1],
+    [true, 2],
+  ])(
+    'with read-ahead %s, a scan has fetched %i pages while its caller holds the first entry',
+    async (isAhead, pages) => {
+      const { cluster, cache, run } = await open()
+      const expected = await run(all(cache.scan('user:')))
+      cluster.received.length = 0
+      const scan = cache.scan('user:', { timeout: 5_000, [READ_AHEAD]: isAhead })
+      const first = await run(scan.next())
+      await cluster.time.run(1_000)
+      expect(cluster.received).toHaveLength(pages)
+      expect([first.value, ...(await run(all(scan)))]).toEqual(expected)
+    },
+  )
+
+  test('a page that fails ahead of its turn fails the scan only after the earlier entries', async () => {
+    const { cluster, cache, run } = await open()
+    const abort = new AbortController()
+    const scan = cache.scan('user:', { signal: abort.signal, [READ_AHEAD]: true })
+    await run(scan.next())
+    abort.abort()
+    await cluster.time.run(1_000)
+    let later = 0
+    await expect(run(all(scan, (seen) => (later = seen)))).rejects.toMatchObject({ code: 'ABORTED' })
+    expect(later).toBeGreaterThan(0)
   })
 
   test('scans of separate slot ranges return only their own slots, and together return all entries', async () => {

@@ -1,4 +1,4 @@
-// Vitest 4 no longer reads this name by itself: every script passes `--config vitest.workspace.ts`.
+// Vitest does not read this name by itself: every script passes `--config vitest.workspace.ts`.
 import { readdirSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { defineConfig } from 'vitest/config'
@@ -39,12 +39,14 @@ const JOINED =
 // Properties compute for seconds, and in the background they get only the time that other tests leave.
 const UNIT_TIMEOUT_MS = part === 'background' ? 360_000 : 60_000
 
+// Node 26 can abort in a fast API call; `avoidFastApiCalls` in the server says why.
+const FLAGS = ['--no-turbo-fast-api-calls']
+
 const UNIT_FLAGS = [
+  ...FLAGS,
   // Clusters in memory allocate many short-lived objects. With a large semi-space, most die before the garbage collector copies them.
   '--min-semi-space-size=64',
   '--max-semi-space-size=64',
-  // Tests take ever new paths, so V8 would spend a third of the time on optimized code that it soon discards. Only Node 20 has this flag.
-  ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=500000'] : []),
 ]
 
 type Kind = 'unit' | 'system'
@@ -59,7 +61,13 @@ const optionsOf = (name: string, kind: Kind) =>
         execArgv: UNIT_FLAGS,
       }
     : // Real processes and clocks: one file at a time, after everything that only computes.
-      { fileParallelism: false, sequence: { groupOrder: 1 }, testTimeout: 120_000, hookTimeout: 90_000 }
+      {
+        execArgv: FLAGS,
+        fileParallelism: false,
+        sequence: { groupOrder: 1 },
+        testTimeout: 120_000,
+        hookTimeout: 90_000,
+      }
 
 // A project given as a glob string would not get the conditions, and would test whatever `dist` holds. `ssr.resolve` matters:
 // `resolve.conditions` has no effect on tests in the node environment.

@@ -16,7 +16,7 @@ import { otherPages, pageOf, pages } from './reference/pages.mjs'
 import { root } from './steps.mjs'
 
 /** TypeDoc needs the compiler API of TypeScript 5 or 6, which the workspace's TypeScript 7 lacks. So it gets a compiler of its own. */
-const TOOLS = { typedoc: '0.28.20', 'typedoc-plugin-markdown': '4.14.1', typescript: '5.9.3' }
+const TOOLS = { typedoc: '0.28.20', 'typedoc-plugin-markdown': '4.14.2', typescript: '6.0.3' }
 
 const tools = path.join(root, 'node_modules', '.quorate-api')
 const [fresh, reference] = [path.join(tools, 'pages'), path.join(root, 'docs', 'reference')]

@@ -2,7 +2,7 @@
 import process from 'node:process'
 import { runScript, runTool } from './steps.mjs'
 
-// Node 20 cannot run TypeScript, so the test of the tables writes them too.
+// The test of the tables writes them too.
 const tables = ['--config', 'vitest.workspace.ts', '--project', 'scripts:unit', 'test/tables.test.ts']
 const paths = process.argv.slice(2)
 const codes = [

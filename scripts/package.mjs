@@ -114,7 +114,7 @@ const included = new Map()
 // ws is CommonJS, and its `require('events')` would fail in a program that is bundled into an ES
 // module. This plugin makes ws import what Node has.
 const builtins = esmExternalRequirePlugin({ external: builtinModules, skipDuplicateCheck: true })
-const types = dts({ oxc: true, emitDtsOnly: true, tsconfig: false })
+const types = dts({ generator: 'oxc', dtsOnly: true, tsconfig: false })
 
 rmSync(dist, { recursive: true, force: true })
 await build(
@@ -168,7 +168,7 @@ async function build(input, plugins, output) {
     checks: { bundlerTimings: false },
     external: [/^node:/, ...installed.map((name) => new RegExp(`^${name}(?:/|$)`))],
     transform: {
-      target: 'es2023',
+      target: 'es2025',
       // Without these variables ws looks for packages that are not there. Node has what they would add.
       define: { 'process.env.WS_NO_BUFFER_UTIL': '"1"', 'process.env.WS_NO_UTF_8_VALIDATE': '"1"' },
       // The global `Buffer` is a getter, which V8 calls at each use. That makes `Buffer.allocUnsafe` take 130 ns instead of 80.
@@ -197,7 +197,7 @@ async function bundleWorker(input) {
     external: [/^node:/],
     // This entry of msgpackr loads no native module.
     resolve: { alias: { msgpackr: path.join(msgpackr, 'index.js') } },
-    transform: { target: 'es2023', inject: { Buffer: ['node:buffer', 'Buffer'] } },
+    transform: { target: 'es2025', inject: { Buffer: ['node:buffer', 'Buffer'] } },
   })
   const { output } = await bundle.generate({ format: 'cjs', codeSplitting: false, comments: false })
   await bundle.close()
@@ -214,7 +214,7 @@ async function buildEdge() {
     checks: { bundlerTimings: false },
     external: (id) => !id.startsWith('.') && !path.isAbsolute(id),
     treeshake: { moduleSideEffects: false },
-    transform: { target: 'es2023' },
+    transform: { target: 'es2025' },
   })
   const { output } = await bundle.write({ dir: dist, format: 'esm', comments: false })
   await bundle.close()

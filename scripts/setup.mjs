@@ -93,10 +93,9 @@ removeStalePackages(path.join(root, 'packages'))
 const key = installationKey()
 if (!existsSync(stamp) || readFileSync(stamp, 'utf8') !== key) {
   console.error('installing what the lock file names, and building: a minute or two')
-  // The installation runs no scripts. They would make the package `quorate`, and that may be what set-up is called for. Only its errors are
-  // shown: some tools warn that they want a newer Node, and work with this one.
+  // The installation runs no scripts. They would make the package `quorate`, and that may be what set-up is called for.
   const install = ['install', '--frozen-lockfile', '--ignore-scripts', '--loglevel=error']
-  // The package is named by a flag, because npx would otherwise inherit that of an outer `npx --package node@24`.
+  // The package is named by a flag, because npx would otherwise inherit that of an outer `npx --package node@26`.
   run('npx', ['--yes', `--package=${packageManager}`, '--', 'pnpm', ...install])
   writeFileSync(stamp, key)
 }

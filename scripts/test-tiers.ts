@@ -268,34 +268,10 @@ export const longSystemTests: readonly string[] = [
 ]
 
 /**
- * The files and folders that the long tier repeats on the Node that the manual recommends, whatever their own tier. Versions of Node differ
- * most in their garbage collector, their workers and their buffers.
- */
-export const recommendedNodeTests: readonly string[] = [
-  // Memory.
-  'runtime/test/',
-  'server/test/process/memory.system.test.ts',
-  'client/test/near/near-memory.system.test.ts',
-  'lua/test/limits.test.ts',
-  'node/test/replication/group/entry-source.test.ts',
-  // Workers.
-  'server/test/large-calls.system.test.ts',
-  'node/test/shard/programs/',
-  'node/test/server/native/large-transfers.test.ts',
-  // The Redis port.
-  'redis/test/',
-  'server/test/redis-port/redis-port.system.test.ts',
-  'harness/test/redis-port/redis-clients.system.test.ts',
-  'harness/test/redis-port/redis-guarantees.system.test.ts',
-  'harness/test/redis-port/redis-programs.system.test.ts',
-  'harness/test/redis-port/redis-values.system.test.ts',
-]
-
-/**
  * The slow tier has two parts. Unit tests and the simulator run in the `background`, at a lower priority, while the system tests on real
- * clocks run in the `foreground`. The long tier ends with the part `recommended-node`.
+ * clocks run in the `foreground`.
  */
-export type Part = 'background' | 'foreground' | 'recommended-node'
+export type Part = 'background' | 'foreground'
 
 /** Returns where a project or a listed file is, from the root. The checks of the repository are in `scripts`, which is not a package. */
 export const pathOf = (name: string): string => (name.startsWith('scripts') ? name : `packages/${name}`)
@@ -319,16 +295,6 @@ export function selectTests(name: string, kind: 'unit' | 'system', tier?: Tier, 
     exclude: own(...lists),
   })
   if (tier === undefined) return allBut()
-  if (part === 'recommended-node') {
-    const folders = recommendedNodeTests.filter((place) => place.endsWith('/'))
-    const files = recommendedNodeTests.filter(
-      (place) => place.endsWith('.ts') && place.includes('.system.') === (kind === 'system'),
-    )
-    return only(
-      files,
-      folders.map((folder) => `${folder}${pattern}`),
-    )
-  }
   if (tier === 'long') return only(kind === 'unit' ? longUnitTests : longSystemTests)
   if (tier === 'quick') return kind === 'unit' ? allBut(slowUnitTests, longUnitTests) : only(quickSystemTests)
   if (kind === 'unit') return part === 'foreground' ? only() : only(slowUnitTests)
@@ -344,7 +310,6 @@ export function parseTier(text: string | undefined): Tier | undefined {
 
 /** Reads the variable `TEST_PART`, which `scripts/test.mjs` sets. */
 export function parsePart(text: string | undefined): Part | undefined {
-  if (text === undefined || text === 'background' || text === 'foreground' || text === 'recommended-node')
-    return text
-  throw new Error(`TEST_PART must be background, foreground or recommended-node, not "${text}"`)
+  if (text === undefined || text === 'background' || text === 'foreground') return text
+  throw new Error(`TEST_PART must be background or foreground, not "${text}"`)
 }

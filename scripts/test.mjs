@@ -5,23 +5,13 @@
 // Some lint rules need the types of every file, which is slow. The quick tier therefore lints only the files that differ from the upstream
 // branch, or from the last commit without one. System tests on real clocks run one at a time, because several would starve each other's
 // nodes. The slow tier runs its unit tests and the simulator beside them, at a lower priority, and prints that output afterwards.
-import { spawnSync } from 'node:child_process'
 import { readdirSync, rmSync } from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
 import { affectedPackages, readDependencies } from './affected-packages.mjs'
 import { changedFiles } from './changed-files.mjs'
-import { binaryOf, environmentOf } from './node-binary.mjs'
 import { beginRecord } from './release-record.mjs'
-import {
-  packageNames,
-  programOf,
-  root,
-  runHarness,
-  runTool,
-  startScript,
-  startToolInBackground,
-} from './steps.mjs'
+import { packageNames, root, runHarness, runTool, startScript, startToolInBackground } from './steps.mjs'
 import {
   addReports,
   printFailures,
@@ -38,12 +28,10 @@ const VERIFY_STEPS = {
 const CONTENTS = {
   quick: '`npm test` has types, formatting and the quick test files',
   slow: '`npm run test:slow` has faults on real processes, a rolling upgrade, a seed of every simulated workload, released programs, the package, long properties, the lint of unchanged files, the search for unused code and the check of the API reference',
-  long: '`npm run test:long` has more faults on real processes, large clusters, the tests of the benchmark and the fuzzer, a few mutants, and tests on Node 24',
+  long: '`npm run test:long` has more faults on real processes, large clusters, the tests of the benchmark and the fuzzer, and a few mutants',
   nightly:
     '`npm run test:nightly` has fresh seeds, long properties at full length, fuzzing, a part of the mutants, the benchmarks and the named runs',
 }
-/** The version that the manual recommends, and the image uses. */
-const RECOMMENDED_NODE = '24'
 const REPORTERS = ['--reporter=default', '--reporter=./scripts/test-report.mjs']
 
 const [selection, ...args] = process.argv.slice(2)
@@ -68,17 +56,11 @@ const reportFile = reportFileOf(process.env.TEST_TIER)
 rmSync(reportFile, { force: true })
 const isLong = isWhole && tier === 'long'
 const endRecord = isLong ? beginRecord() : null
-// The registry may need the certificates that are removed below.
-const recommendedNode = isLong ? binaryOf(RECOMMENDED_NODE) : null
 // With this variable Node parses all root certificates at its start, which takes three times as long as the rest of the start. The tests start
 // thousands of processes, and only the test of the package reaches a server that it has not made.
 if (process.env.NODE_EXTRA_CA_CERTS !== undefined) {
   process.env.REGISTRY_CA_CERTS = process.env.NODE_EXTRA_CA_CERTS
   delete process.env.NODE_EXTRA_CA_CERTS
-}
-if (isWhole && !isLong) {
-  const preload = `--require ${JSON.stringify(path.join(root, 'scripts/optimize-later.cjs'))}`
-  process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} ${preload}`.trim()
 }
 
 // Every step runs, so that one run shows everything that is wrong.
@@ -90,9 +72,8 @@ const reports =
     ? await runSideBySide()
     : [checkedReport(runTool('vitest', ...vitestArgs), reportFile)]
 if ((await endVerify()) !== 0) failures.push('verify failed: see above; `npm run verify` repeats it alone')
-const leftOut = countTestFiles() - reports.reduce(addReports).files.length
-if (isLong) reports.push(runOnRecommendedNode())
 const report = reports.reduce(addReports)
+const leftOut = countTestFiles() - report.files.length
 delete process.env.TEST_TIER
 if (isLong && runHarness('main-mutants', '--short', '--jobs', '2') !== 0)
   failures.push('a mutant was not found: see above; `npm run mutants -- --short` repeats it alone')
@@ -125,23 +106,6 @@ async function runSideBySide() {
   const endBackground = inPart('background', startToolInBackground)
   const codes = { foreground: inPart('foreground', runTool), background: await endBackground() }
   return Object.entries(codes).map(([part, code]) => checkedReport(code, reportFileOf(part)))
-}
-
-/** Repeats some files of all tiers (test-tiers.ts). */
-function runOnRecommendedNode() {
-  if (recommendedNode === null) {
-    const lack = [
-      `Node ${RECOMMENDED_NODE}, which npx could not fetch`,
-      ['the tests of memory, workers and the Redis port'],
-    ]
-    return { passed: 0, failures: [], skipped: 1, files: [], lacks: [lack] }
-  }
-  const code = inPart('recommended-node', (tool, ...toolArgs) => {
-    const env = environmentOf(RECOMMENDED_NODE, recommendedNode)
-    return spawnSync(recommendedNode, [programOf(tool), ...toolArgs], { cwd: root, env, stdio: 'inherit' })
-      .status
-  })
-  return checkedReport(code, reportFileOf('recommended-node'))
 }
 
 function inPart(part, launch) {

@@ -7,21 +7,20 @@ permissions:
   contents: read
 jobs:
   test:
-    name: ${{ matrix.tier }}, Node ${{ matrix.node }}
+    name: ${{ matrix.tier }}
     strategy:
       # One run shows the failures of all tiers.
       fail-fast: false
       matrix:
         include:
-          - { tier: quick, node: 20, script: test }
-          - { tier: quick, node: 24, script: test }
-          - { tier: slow, node: 20, script: 'test:slow' }
-          - { tier: long, node: 20, script: 'test:long' }
+          - { tier: quick, script: test }
+          - { tier: slow, script: 'test:slow' }
+          - { tier: long, script: 'test:long' }
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     # The tests install Debian packages, and need root for network namespaces and disk images.
     container:
-      image: node:${{ matrix.node }}-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5

@@ -11,7 +11,7 @@ jobs:
     timeout-minutes: 300
     # The named runs install Debian packages, and need root for network namespaces and disk images.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5

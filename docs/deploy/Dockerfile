@@ -1,5 +1,5 @@
 # The image of a node, from the package that `npm pack` makes: see docs/operations/start.md. Its settings are QUORATE_ variables.
-FROM node:24-slim
+FROM node:26-slim
 COPY quorate-0.12.0-dev.tgz /tmp/quorate.tgz
 # npm goes on without an optional dependency that it cannot install, but a node needs LevelDB.
 RUN npm install --global /tmp/quorate.tgz && rm /tmp/quorate.tgz && \

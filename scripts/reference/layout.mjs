@@ -173,15 +173,13 @@ function describeSignatures(context, { signatures, comment: shared, parent }) {
 function propertiesTable(context, properties) {
   const duration = exportsOf(context).find(({ name }) => name === 'Duration')
   for (const property of properties) property.comment ??= property.getSignature?.comment
-  return (
-    context.partials
-      .propertiesTable(properties)
-      .replaceAll(/<a id="[^"]*"><\/a> /g, '')
-      // The row of an object already shows the types of its fields, so a field without a comment needs no row.
-      .replaceAll(/^\| `\w+\.[^`]+` .* \| - \|\n/gm, '')
-      // Every method sets the type parameter `Time` of its options to `Duration`.
-      .replaceAll('`Time`', linksTo(context, [duration]))
-  )
+  return context.partials
+    .propertiesTable(properties)
+    .replaceAll(/<a id="[^"]*"><\/a> /g, '')
+    // The row of an object already shows the types of its fields, so a field without a comment needs no row.
+    .replaceAll(/^\| `\w+\.[^`]+` .* \| - \|\n/gm, '')
+    // Every method sets the type parameter `Time` of its options to `Duration`.
+    .replaceAll('`Time`', linksTo(context, [duration]))
 }
 
 /** Links the exports that a block of code names, because the block can have no links. It skips those that most methods have. */

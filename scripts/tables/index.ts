@@ -1,6 +1,6 @@
 // Every table that the documents take from the code, by the name in its marker. scripts/test/tables.test.ts compares them with the
 // pages, and writes them for `npm run fix`.
-import type { Project } from 'typescript/unstable/sync'
+import type { Project } from 'typescript/sync'
 import { eventCodes } from '../../packages/server/src/log/event-codes.ts'
 import { metricDescriptions } from '../../packages/server/src/metrics/metrics.ts'
 import * as protocol from '../../packages/protocol/src/index.ts'

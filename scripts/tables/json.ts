@@ -1,8 +1,8 @@
 // The fields of `-o json` and of the reports over HTTP. They come from the types of the values that the code prints, and their words from
 // the doc comments of those fields.
 import path from 'node:path'
-import * as ast from 'typescript/unstable/ast'
-import { type Checker, type Project, type Type, TypeFlags } from 'typescript/unstable/sync'
+import * as ast from 'typescript/ast'
+import { type Checker, type Project, type Type, TypeFlags } from 'typescript/sync'
 import { reportPaths } from '../../packages/server/src/operator-port/reports.ts'
 import { code } from './markdown.ts'
 import { commentOf, nodesIn } from './sources.ts'

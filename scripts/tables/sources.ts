@@ -1,7 +1,7 @@
-// Reads types and comments of the product. TypeScript 7 calls its API unstable, so the workspace pins the version.
+// Reads types and comments of the product.
 import path from 'node:path'
-import * as ast from 'typescript/unstable/ast'
-import { API, type Project } from 'typescript/unstable/sync'
+import * as ast from 'typescript/ast'
+import { API, type Project } from 'typescript/sync'
 
 export const root = path.resolve(import.meta.dirname, '..', '..')
 
@@ -10,7 +10,7 @@ export function withSources<T>(use: (project: Project) => T): T {
   const config = path.join(root, 'packages/cli/tsconfig.json')
   const api = new API({ cwd: root })
   try {
-    const project = api.updateSnapshot({ openProjects: [config] }).getProject(config)
+    const project = api.createSnapshot({ openProjects: [config] }).getConfiguredProject(config)
     if (project === undefined) throw new Error(`TypeScript cannot open ${config}`)
     return use(project)
   } finally {

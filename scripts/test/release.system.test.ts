@@ -27,8 +27,6 @@ const tier = (args: string[], step = '') =>
       ...environment,
       CI: '',
       STEP: step,
-      PATH: `${path.join(checkout, 'node_modules/.bin')}${path.delimiter}${process.env['PATH']}`,
-      NODE_OPTIONS: '--require ./node_modules/claim.cjs',
     },
     encoding: 'utf8',
   })
@@ -45,24 +43,21 @@ const files = {
   'packages/harness/test/only.test.ts': '',
   'packages/harness/dist/main-mutants.js': '',
   'scripts/test/only.test.ts': '',
-  // These stand-ins take the place of Vitest, and of the registry's Node.
+  // This stand-in takes the place of Vitest.
   'node_modules/vitest/package.json': JSON.stringify({ bin: { vitest: 'vitest.mjs' } }),
   'node_modules/vitest/vitest.mjs': `import { execFileSync } from 'node:child_process'
     import { reportFileOf, writeReport } from '../../scripts/test-report.mjs'
-    const { STEP, TEST_PART, TEST_TIER } = process.env
-    const isStep = (step) => STEP === (TEST_PART === undefined ? step : step + ' on 24')
+    const { STEP, TEST_TIER } = process.env
+    const isStep = (step) => STEP === step
     if (isStep('crash')) process.exit(1)
     if (isStep('commit')) execFileSync('git', ['commit', '--allow-empty', '--message', 'meanwhile'])
-    if (isStep('child')) execFileSync(process.execPath, ['--eval', '0'], { env: { ...process.env, CLAIMED: '20.19.0' } })
-    writeReport(reportFileOf(TEST_PART ?? TEST_TIER), {
+    writeReport(reportFileOf(TEST_TIER), {
       passed: 1,
       failures: isStep('fail') ? ['a test'] : [],
       skipped: isStep('skip') ? 1 : 0,
-      files: TEST_PART === undefined ? Array.from({ length: 25 }, (_, at) => ['file-' + at, at * 1000]) : [],
+      files: Array.from({ length: 25 }, (_, at) => ['file-' + at, at * 1000]),
       lacks: [],
     })`,
-  'node_modules/claim.cjs': `Object.defineProperty(process.versions, 'node', { value: process.env.CLAIMED ?? '24.0.0' })`,
-  'node_modules/.bin/npx': `#!/bin/sh\n[ "$STEP" != offline ] && echo '${process.execPath}'\n`,
   'scripts/setup.mjs': `import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
     import { commitOf } from './commit.mjs'
     if (process.env.STEP === 'build') process.exit(3)
@@ -78,7 +73,7 @@ beforeAll(() => {
     writeFileSync(path.join(checkout, file), text, { mode: 0o755 })
   }
   for (const name of readdirSync(scripts).filter((file) =>
-    /^(?:release|steps|commit|node-|affected-|changed-|test.*\.mjs)/.test(file),
+    /^(?:release|steps|commit|affected-|changed-|test.*\.mjs)/.test(file),
   ))
     cpSync(path.join(scripts, name), path.join(checkout, 'scripts', name))
   git('init', '--quiet')
@@ -105,11 +100,8 @@ test('a release is refused until the whole long tier has passed for its commit',
 
 test.each([
   ['a test fails', 'fail', 1],
-  ['a test fails on Node 24', 'fail on 24', 1],
   ['Vitest crashes', 'crash', 1],
-  ['a test on Node 24 starts another Node', 'child on 24', 1],
   ['a test is skipped', 'skip', 0],
-  ['Node 24 cannot be fetched', 'offline', 0],
 ])('a release is refused again after a long tier in which %s', (_, step, code) => {
   expect(tier(['long']).stdout).toContain('\nRECORDED')
   expect(tier(['long'], step).status).toBe(code)

@@ -8,7 +8,6 @@ import {
   type Part,
   pathOf,
   quickSystemTests,
-  recommendedNodeTests,
   selectTests,
   slowUnitTests,
   type Tier,
@@ -21,9 +20,7 @@ const root = path.resolve(import.meta.dirname, '../..')
 test('the test tiers list only existing files of the right kind', () => {
   const system = [...quickSystemTests, ...virtualSystemTests, ...longSystemTests]
   const files = [...slowUnitTests, ...longUnitTests, ...system]
-  expect(
-    [...files, ...recommendedNodeTests].filter((file) => !existsSync(path.join(root, pathOf(file)))),
-  ).toEqual([])
+  expect(files.filter((file) => !existsSync(path.join(root, pathOf(file))))).toEqual([])
   expect(files.filter((file) => file.includes('.system.'))).toEqual(system)
 })
 

@@ -3,11 +3,9 @@
 // the pool reads its size once, when it first starts. File system, LevelDB and DNS share that pool. With its usual four threads a
 // few slow calls would hold up the sync of the log.
 //
-// Restarting with another environment would double start-up time and put a process between signals and the node, and `process.execve` is
-// missing in Node 20. The pool size can still come too late, on Node 20 with any `--import`. For the same reason, `serve` and `bench` set
-// V8's `--heap-growing-percent` at run time, unless the command line has it; NODE_OPTIONS does not accept it. On Node 20, `serve` sets
-// `--interrupt-budget` too. Node warns against changing V8 flags at run time, but V8 reads these two only to schedule collections and
-// optimization.
+// Restarting with another environment would double start-up time. For the same reason, `serve` and `bench` set V8's
+// `--heap-growing-percent` at run time, unless the command line has it; NODE_OPTIONS does not accept it. Node warns against changing V8
+// flags at run time, but V8 reads this one only to schedule collections. The pool size can still come too late, after an `--import`.
 'use strict'
 const refusal = require('./node-version.js').refusalOf(process.version)
 if (refusal !== null) {

@@ -47,14 +47,15 @@ test.runIf(process.platform === 'linux')(
 )
 
 // The agent sends the signal when the launcher has begun to import the program, or when it has handed the signals over to the program.
+// Node may finish the import before it delivers the first signal, and then the program's own handler ends the node.
 test.for([
-  ['the command loads', "process.nextTick(() => process.kill(process.pid, 'SIGTERM'))", 143],
+  ['the command loads', "process.nextTick(() => process.kill(process.pid, 'SIGTERM'))", [0, 143]],
   [
     'serve loads',
     "process.on('removeListener', (name) => name === 'SIGTERM' && !sent++ && process.kill(1, name))",
-    0,
+    [0],
   ],
-] as const)('as process 1, a node ends on a SIGTERM that arrives while %s', ([, signal, code], context) => {
+] as const)('as process 1, a node ends on a SIGTERM that arrives while %s', ([, signal, codes], context) => {
   const namespace = ['--map-root-user', '--pid', '--kill-child', '--mount-proc']
   if (spawnSync('unshare', [...namespace, 'true']).status !== 0) context.skip('cannot create a PID namespace')
   const directory = mkdtempSync(path.join(tmpdir(), 'quorate-launcher-'))
@@ -75,7 +76,7 @@ test.for([
       '127.0.0.1:0',
     ]
     const args = [...namespace, process.execPath, '--require', agent, binPath, ...serve]
-    expect(spawnSync('unshare', args, { timeout: 60_000, killSignal: 'SIGKILL' }).status).toBe(code)
+    expect(codes).toContain(spawnSync('unshare', args, { timeout: 60_000, killSignal: 'SIGKILL' }).status)
   } finally {
     rmSync(directory, { recursive: true })
   }

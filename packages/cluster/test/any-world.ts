@@ -1,6 +1,6 @@
 // Clusters in any state, for properties that have to hold in all of them.
 import type { ClusterPlan, Copies, Labels } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { dirId, mapOf, PlacementWorld } from './placement-world.ts'
 
 export const factors = fc.constantFrom<Copies>(1, 3, 5)

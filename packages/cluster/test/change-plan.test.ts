@@ -1,6 +1,6 @@
 // What operators ask for comes from outside: whatever it is, it becomes a plan that every node can read, or is refused.
 import { emptyPlan, LEVEL_MIN, limits, parsePlan, type PlanChange, serializePlan } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { changePlan, pendingMoves } from '../src/index.ts'
 import { dirId, mapOf, upTo } from './placement-world.ts'
@@ -88,7 +88,7 @@ describe('changes of the plan', () => {
     ])
   })
 
-  it('changePlan never throws, and every plan that it makes can be serialized and parsed', () => {
+  it('changePlan never throws, and every plan that it makes can be serialized and parsed', async () => {
     const field = fc.oneof(
       fc.constantFrom('copies', 'paused', 'movesAtOnce', 'drain', 'undrain', 'labels', 'moves', 'valueOf'),
       fc.string(),
@@ -97,7 +97,7 @@ describe('changes of the plan', () => {
     const labels = fc.dictionary(fc.constantFrom('n1', 'n2', 'x'), fc.dictionary(fc.string(), fc.jsonValue()))
     const move = fc.record({ group: fc.oneof(fc.nat(3), fc.jsonValue()), nodes: fc.array(name) })
     const value = fc.oneof(fc.jsonValue(), fc.nat(100), fc.array(name), labels, fc.array(move))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.dictionary(field, value), (given) => {
         const result = change(JSON.stringify(given))
         const plan = 'plan' in result ? result.plan : emptyPlan

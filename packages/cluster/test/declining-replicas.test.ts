@@ -1,5 +1,5 @@
 // What the planners do about replicas that decline entries (rule 52).
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
 import { movesToStart, planCancel, planPlacement } from '../src/index.ts'
@@ -14,9 +14,9 @@ function withFullNode(...rooms: readonly number[]): PlacementWorld {
   return world
 }
 
-it('in any cluster with full disks, moves end, and a declining replica is exchanged for one on a node with space', () => {
+it('in any cluster with full disks, moves end, and a declining replica is exchanged for one on a node with space', async () => {
   const rooms = fc.array(fc.integer({ min: -1, max: 4 }), { minLength: 12, maxLength: 12 })
-  fc.assert(
+  await fc.assert(
     fc.property(anyWorld, rooms, (world, room) => {
       for (const at of upTo(12))
         if (world.full.has(dirId(at))) world.fill(at)

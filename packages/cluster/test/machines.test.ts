@@ -1,6 +1,6 @@
 // Copies are spread over machines that only addresses tell: two are never on one where that can be, and nothing is held up for it.
 import type { ClusterPlan, DirId, Labels, MapNode } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { placeReplicas } from '../src/index.ts'
 import { selectBootstrapNodes, machinesOf } from '../src/machines.ts'
@@ -60,9 +60,9 @@ it('a machine with half of all nodes holds only one copy of each shard', () => {
   expect(maxCopiesPerMachine(world, machines)).toEqual(Array(SHARDS).fill(1))
 })
 
-it('copies share no machine if there are enough machines, and spreading them after an upgrade takes few moves', () => {
+it('copies share no machine if there are enough machines, and spreading them after an upgrade takes few moves', async () => {
   const any = fc.array(fc.nat(6), { minLength: 5, maxLength: 10 })
-  fc.assert(
+  await fc.assert(
     fc.property(any, fc.constantFrom(3 as const, 5 as const), (machines, copies) => {
       const world = founded(machines, { copies })
       const surplus = surplusCopies(world, machines)

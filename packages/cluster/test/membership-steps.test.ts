@@ -1,7 +1,7 @@
 // The steps of a change of members: what the meta group accepts, what a leader does next, when a learner counts.
 import { limits, META_GROUP, type MapNode, type ShardMap } from '@quorate/protocol'
 import type { Configuration } from '@quorate/raft'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
 import {
@@ -136,7 +136,7 @@ describe('the meta group', () => {
     expect(apply(settle)).toBe('UNKNOWN_CHANGE')
   })
 
-  it('F5 F7: each incarnation is issued once and each membership change raises the epoch, in any order of commands', () => {
+  it('F5 F7: each incarnation is issued once and each membership change raises the epoch, in any order of commands', async () => {
     const anyNodes = fc.uniqueArray(fc.integer({ min: 1, max: 7 }).map(dirId), { maxLength: 4 })
     const group = fc.integer({ min: 0, max: 3 })
     const change = fc.integer({ min: 0, max: 40 })
@@ -150,7 +150,7 @@ describe('the meta group', () => {
       fc.record({ type: fc.constant('claim' as const), group, change, term: fc.integer({ min: 1, max: 5 }) }),
       fc.constant('settle' as const),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(command, { maxLength: 40 }), (commands) => {
         const { state, apply } = opened()
         const ever = new Map<number, string>()
@@ -243,8 +243,8 @@ function take(model: Model, step: MembershipStep): void {
 }
 
 describe('membership changes', () => {
-  it('the next leader finishes or undoes a membership change, at whichever step its predecessor stopped (rule 26)', () => {
-    fc.assert(
+  it('the next leader finishes or undoes a membership change, at whichever step its predecessor stopped (rule 26)', async () => {
+    await fc.assert(
       fc.property(
         fc.uniqueArray(fc.integer({ min: 1, max: 5 }), { minLength: 1, maxLength: 5 }),
         fc.uniqueArray(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 5 }),
@@ -366,8 +366,8 @@ describe('learners', () => {
     expect(CATCH_UP_ROUND_MS).toBe(limits.electionTimeoutMsMin)
   })
 
-  it('a learner that always lags 400 ms behind never counts as caught up', () => {
-    fc.assert(
+  it('a learner that always lags 400 ms behind never counts as caught up', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 10, max: 200 }), { minLength: 1, maxLength: 50 }), (pauses) => {
         const learner = new CatchUpTracker()
         let now = 0

@@ -1,5 +1,5 @@
 import { BadFrameError, META_GROUP, type MapNode } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { encodeMetaCommand, type MetaCommand, MetaState, placeReplicas, placeSlots } from '../src/index.ts'
 
@@ -67,13 +67,13 @@ describe('the meta group', () => {
     expect(state.appliedIndex).toBe(2)
   })
 
-  it('the meta group reaches the same state after a restart from a checkpoint at any point', () => {
+  it('the meta group reaches the same state after a restart from a checkpoint at any point', async () => {
     const command = fc.oneof(
       fc.constant<MetaCommand>(form),
       fc.constant<MetaCommand>({ type: 'open' }),
       fc.integer({ min: 1, max: 9 }).map((at): MetaCommand => ({ type: 'addNode', node: node(at) })),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(command, { maxLength: 12 }), fc.nat(12), (commands, cut) => {
         const whole = applied(commands)
         const state = restored(applied(commands.slice(0, cut)))
@@ -116,8 +116,8 @@ describe('placement', () => {
     expect(moved).toBeLessThan((16_384 / 5) * 1.15)
   })
 
-  it('placeReplicas puts the replicas of a shard on distinct nodes, and gives no node more than its share', () => {
-    fc.assert(
+  it('placeReplicas puts the replicas of a shard on distinct nodes, and gives no node more than its share', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 64 }),
         fc.integer({ min: 1, max: 9 }),

@@ -1,6 +1,6 @@
 // Whether more copies of a group are on their way: what a new node waits for, and what keeps an old one that is to stop.
 import { type ClusterPlan, META_GROUP, type ShardMap } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   copiesToAwait,
@@ -149,8 +149,8 @@ describe('missing copies', () => {
     return { ...world.views, isLost: (node) => !world.views.isReachable(node) }
   }
 
-  it('no copy is reported as coming or awaited once the planner has nothing left to do', () => {
-    fc.assert(
+  it('no copy is reported as coming or awaited once the planner has nothing left to do', async () => {
+    await fc.assert(
       fc.property(anyWorld, (world) => {
         const views = laterOf(world)
         for (let move = planPlacement(world.map, world.plan, views, true).moves[0]; move !== undefined;) {
@@ -170,8 +170,8 @@ describe('missing copies', () => {
     )
   })
 
-  it('a missing copy is reported as coming whenever the planner would replace it', () => {
-    fc.assert(
+  it('a missing copy is reported as coming whenever the planner would replace it', async () => {
+    await fc.assert(
       fc.property(anyWorld, (world) => {
         const views = laterOf(world)
         const known = viewsOf(world, { isLost: views.isLost })

@@ -1,6 +1,6 @@
 // Moves that begin and end while nodes fail, come back and are drained: they stay safe, and all of them end once nothing more happens.
 import type { DirId } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
 import { movesToStart, placeReplicas } from '../src/index.ts'
@@ -54,8 +54,8 @@ function happen(world: PlacementWorld, what: string, at: number): void {
   else if (what === 'return') for (const one of [world.lost, world.silent]) one.clear()
 }
 
-it('replica moves stay safe while nodes fail and return, and end in an evenly loaded cluster', () => {
-  fc.assert(
+it('replica moves stay safe while nodes fail and return, and end in an evenly loaded cluster', async () => {
+  await fc.assert(
     fc.property(events, fc.integer({ min: 1, max: 12 }), (given, shards) => {
       const hosts = placeReplicas(upTo(shards), NODES - 1, 3).map((some) => some.map((at) => at + 1))
       const world = new PlacementWorld(mapOf(NODES, hosts))

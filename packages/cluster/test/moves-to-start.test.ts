@@ -1,6 +1,6 @@
 // Which planned moves may begin: few at a time, one copy to each node, and none ahead of its turn.
 import type { ClusterPlan } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
 import { movesToStart, type PlannedMove } from '../src/index.ts'
@@ -60,8 +60,8 @@ describe('starting moves', () => {
     expect(beginOf(world, [to(1, [2, 4, 5]), to(2, [2, 3, 5])], () => true)).toEqual([2])
   })
 
-  it('every planned replica move eventually starts, in any cluster', () => {
-    fc.assert(
+  it('every planned replica move eventually starts, in any cluster', async () => {
+    await fc.assert(
       fc.property(anyWorld, fc.integer({ min: 1, max: 5 }), (world, movesAtOnce) => {
         world.plan = { ...world.plan, movesAtOnce }
         for (let { moves } = world.next(); moves.length > 0; { moves } = world.next()) {

@@ -1,6 +1,6 @@
 // What single rules of the placement make of small clusters, and what people are told where nothing can move.
 import { type Labels, META_GROUP } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { spreadPenalty, type FailureDomain, failureDomainsOf } from '../src/spread.ts'
 import { dirId, hostsOf, mapOf, shardsOf, upTo, PlacementWorld } from './placement-world.ts'
@@ -181,7 +181,7 @@ const choices = (nodes: readonly number[], size: number): number[][] =>
     : nodes.flatMap((node, at) => choices(nodes.slice(at + 1), size - 1).map((rest) => [node, ...rest]))
 
 describe('the spread of copies', () => {
-  it('copies are spread over zones and hosts as well as any choice of nodes allows, if each host lies in one zone', () => {
+  it('copies are spread over zones and hosts as well as any choice of nodes allows, if each host lies in one zone', async () => {
     const given = fc.record({
       nodes: fc.integer({ min: 3, max: 8 }),
       shards: fc.array(fc.uniqueArray(fc.nat(7), { minLength: 3, maxLength: 3 }), {
@@ -192,7 +192,7 @@ describe('the spread of copies', () => {
       hostOf: fc.array(fc.nat(5), { minLength: 8, maxLength: 8 }),
       zoneOf: fc.array(fc.nat(3), { minLength: 6, maxLength: 6 }),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(given, ({ nodes, shards, copies, hostOf, zoneOf }) => {
         const labelsOf = (host: number): Labels => ({ host: `h${host}`, zone: `z${zoneOf[host]}` })
         const labels = Object.fromEntries(upTo(nodes).map((at) => [dirId(at), labelsOf(hostOf[at - 1] ?? 0)]))

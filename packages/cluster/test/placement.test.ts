@@ -1,6 +1,6 @@
 // Placement within the limits that a cluster may have: 8 to 1,024 shards on 1 to 9 nodes.
 import { decodeShardMap, encodeServerFrame, encodeShardMap, limits, type MapNode } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
 import { encodeMetaCommand, type MetaCommand, MetaState, placeReplicas, placeSlots } from '../src/index.ts'
@@ -9,8 +9,8 @@ const upTo = (count: number): number[] => Array.from({ length: count }, (_, at) 
 const shardCounts = fc.integer({ min: 8, max: 1_024 })
 
 describe('placement of 8 to 1,024 shards', () => {
-  it('placeSlots gives every shard its share of the slots, within five standard deviations', () => {
-    fc.assert(
+  it('placeSlots gives every shard its share of the slots, within five standard deviations', async () => {
+    await fc.assert(
       fc.property(shardCounts, (count) => {
         const allocations = new Map<number, number>()
         for (const shard of placeSlots(upTo(count))) allocations.set(shard, (allocations.get(shard) ?? 0) + 1)
@@ -25,8 +25,8 @@ describe('placement of 8 to 1,024 shards', () => {
     )
   }, 120_000)
 
-  it('adding the Nth shard moves about 1/N of the slots, all of them to the new shard', () => {
-    fc.assert(
+  it('adding the Nth shard moves about 1/N of the slots, all of them to the new shard', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 8, max: 1_023 }), (count) => {
         const before = placeSlots(upTo(count))
         const after = placeSlots(upTo(count + 1))
@@ -39,8 +39,8 @@ describe('placement of 8 to 1,024 shards', () => {
     )
   }, 120_000)
 
-  it('placeReplicas uses distinct nodes, and gives no node more than its share, rounded up', () => {
-    fc.assert(
+  it('placeReplicas uses distinct nodes, and gives no node more than its share, rounded up', async () => {
+    await fc.assert(
       fc.property(shardCounts, fc.integer({ min: 1, max: 9 }), (count, nodes) => {
         const each = Math.min(3, nodes)
         const load = Array.from({ length: nodes }, () => 0)

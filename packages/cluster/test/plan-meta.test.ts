@@ -1,6 +1,6 @@
 // Plans of who hosts the meta group, executed one after the other.
 import { META_GROUP } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { planMetaMembers } from '../src/index.ts'
 import { anyWorld } from './any-world.ts'
@@ -123,8 +123,8 @@ describe('the members of the meta group', () => {
     expect(planOf(world)).not.toContain(dirId(3))
   })
 
-  it('changes of the meta members are safe and terminate, in any cluster', () => {
-    fc.assert(
+  it('changes of the meta members are safe and terminate, in any cluster', async () => {
+    await fc.assert(
       fc.property(anyWorld, fc.option(fc.nat(11)), (world, leaving) => {
         const node = leaving === null ? undefined : world.map.nodes[leaving]
         const isEmpty = world.map.groups.every(

@@ -1,5 +1,5 @@
 // Plans of who hosts what, executed move by move: each step is safe, they end, and nothing is left to do.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
 import { placeReplicas } from '../src/index.ts'
@@ -16,8 +16,8 @@ const founded = (nodes: number, shards: number, copies: number, all = nodes): Pl
   )
 
 describe('the placement planner', () => {
-  it('every planned move is safe and the plan leaves nothing to do, in any cluster', () => {
-    fc.assert(
+  it('every planned move is safe and the plan leaves nothing to do, in any cluster', async () => {
+    await fc.assert(
       fc.property(anyWorld, fc.boolean(), (world, isAutomatic) => {
         const reasons = world.settle(isAutomatic).moves.map(({ why }) => why)
         const isOrdered = reasons.every((why) => why === 'drain' || why === 'ordered')
@@ -27,8 +27,8 @@ describe('the placement planner', () => {
     )
   })
 
-  it('placement terminates even if the plan is recomputed after each move', () => {
-    fc.assert(
+  it('placement terminates even if the plan is recomputed after each move', async () => {
+    await fc.assert(
       fc.property(anyWorld, (world) => {
         const most = world.next().moves.length * 2 + 5
         let moves = 0
@@ -58,9 +58,9 @@ describe('the placement planner', () => {
     }
   })
 
-  it('the placement plan does not depend on the order in which the nodes are listed', () => {
-    fc.assert(
-      fc.property(anyWorld, fc.infiniteStream(fc.nat()), (world, order) => {
+  it('the placement plan does not depend on the order in which the nodes are listed', async () => {
+    await fc.assert(
+      fc.property(anyWorld, fc.iterator(fc.nat(), { minLength: Infinity }), (world, order) => {
         const plan = world.next()
         const keys = new Map(world.map.nodes.map((node) => [node, order.next().value]))
         const nodes = world.map.nodes.toSorted((one, other) => (keys.get(one) ?? 0) - (keys.get(other) ?? 0))
@@ -71,8 +71,8 @@ describe('the placement planner', () => {
     )
   })
 
-  it('new nodes get their share of the replicas with the fewest possible moves', () => {
-    fc.assert(
+  it('new nodes get their share of the replicas with the fewest possible moves', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 3, max: 9 }),
         fc.integer({ min: 1, max: 64 }),
@@ -87,8 +87,8 @@ describe('the placement planner', () => {
     )
   })
 
-  it('drained nodes are emptied if other nodes can take their replicas', () => {
-    fc.assert(
+  it('drained nodes are emptied if other nodes can take their replicas', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 4, max: 12 }),
         fc.integer({ min: 1, max: 40 }),
@@ -109,8 +109,8 @@ describe('the placement planner', () => {
     )
   })
 
-  it("the number of copies follows the plan's setting up and down, and is never even", () => {
-    fc.assert(
+  it("the number of copies follows the plan's setting up and down, and is never even", async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 7 }),
         fc.integer({ min: 1, max: 20 }),
@@ -157,8 +157,8 @@ describe('placement of uneven shards', () => {
     expect(world.loads(upTo(6))).toEqual([4, 4, 4, 4, 4, 4])
   })
 
-  it('three nodes that join at once, and their drain, copy the fewest possible bytes', () => {
-    fc.assert(
+  it('three nodes that join at once, and their drain, copy the fewest possible bytes', async () => {
+    await fc.assert(
       fc.property(anySizes(8), (sizes) => {
         const world = founded(3, 8, 3, 6).reportSizes(sizes)
         const least = 3 * sumOfSmallest(sizes, 4)
@@ -168,8 +168,8 @@ describe('placement of uneven shards', () => {
     )
   })
 
-  it('three nodes that join in turn copy on average within 2 % of the fewest possible bytes', () => {
-    const ratios = fc.sample(anySizes(8), 100).map((sizes) => {
+  it('three nodes that join in turn copy on average within 2 % of the fewest possible bytes', async () => {
+    const ratios = (await fc.sample(anySizes(8), { numRuns: 100 })).map((sizes) => {
       const world = founded(3, 8, 3, 6).reportSizes(sizes)
       for (const absent of [[5, 6], [6], []]) settleWithout(world, absent)
       // The fourth node needs six different shards, and the next two nodes need four each.
@@ -178,9 +178,9 @@ describe('placement of uneven shards', () => {
     expect(ratios.reduce((sum, ratio) => sum + ratio) / ratios.length).toBeLessThan(1.02)
   })
 
-  it('placement terminates even if all sizes change after each move, and new sizes then start no move', () => {
-    fc.assert(
-      fc.property(anyWorld, fc.infiniteStream(anySizes(12)), (world, sizes) => {
+  it('placement terminates even if all sizes change after each move, and new sizes then start no move', async () => {
+    await fc.assert(
+      fc.property(anyWorld, fc.iterator(anySizes(12), { minLength: Infinity }), (world, sizes) => {
         const next = () => world.reportSizes(sizes.next().value).next().moves
         let left = next().length * 2 + 5
         for (let [move] = next(); move !== undefined; [move] = next()) {

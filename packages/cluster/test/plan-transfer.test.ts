@@ -1,6 +1,6 @@
 // Transfers converge and are never handed back, whatever the rule. Spread leaders end within one of each other if every node hosts every shard.
 import type { LeaderPolicy, NodeUtilization } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
 import { type LedShard, type LeaderView, type NodeLoad, planTransfer } from '../src/index.ts'
@@ -112,48 +112,56 @@ const even = fc.constant('even' as const)
 const any = fc.constantFrom('auto' as const, 'even', 'together')
 
 describe('the planner of leadership transfers', () => {
-  it('leader balancing converges in any order of nodes, to counts within one if every node hosts every shard', () => {
-    fc.assert(
-      fc.property(worldsWith(even), fc.infiniteStream(fc.nat(8)), ({ nodes, everywhere, world }, order) => {
-        let squares = Infinity
-        let still = 0
-        for (const pick of order) {
-          const self = pick % nodes
-          const move = act(world, nodes, self)
-          execute(world, move)
-          const now = Array.from({ length: nodes }, (_, node) => count(world, node) ** 2).reduce(
-            (a, b) => a + b,
-            0,
-          )
-          // Every transfer makes the sum smaller, so that there is no way back, and an end.
-          expect(now).toBeLessThanOrEqual(squares)
-          expect(move === null || now < squares).toBe(true)
-          squares = now
-          still = move === null ? still + 1 : 0
-          if (still > 0 && isStill(world, nodes)) break
-        }
-        const counts = Array.from({ length: nodes }, (_, node) => count(world, node))
-        expect(!everywhere || Math.max(...counts) - Math.min(...counts) <= 1).toBe(true)
-      }),
+  it('leader balancing converges in any order of nodes, to counts within one if every node hosts every shard', async () => {
+    await fc.assert(
+      fc.property(
+        worldsWith(even),
+        fc.iterator(fc.nat(8), { minLength: Infinity }),
+        ({ nodes, everywhere, world }, order) => {
+          let squares = Infinity
+          let still = 0
+          for (const pick of order) {
+            const self = pick % nodes
+            const move = act(world, nodes, self)
+            execute(world, move)
+            const now = Array.from({ length: nodes }, (_, node) => count(world, node) ** 2).reduce(
+              (a, b) => a + b,
+              0,
+            )
+            // Every transfer makes the sum smaller, so that there is no way back, and an end.
+            expect(now).toBeLessThanOrEqual(squares)
+            expect(move === null || now < squares).toBe(true)
+            squares = now
+            still = move === null ? still + 1 : 0
+            if (still > 0 && isStill(world, nodes)) break
+          }
+          const counts = Array.from({ length: nodes }, (_, node) => count(world, node))
+          expect(!everywhere || Math.max(...counts) - Math.min(...counts) <= 1).toBe(true)
+        },
+      ),
       { numRuns: runsOf(200) },
     )
   })
 
-  it('leader balancing settles even if several nodes act at once on outdated counts', () => {
-    fc.assert(
-      fc.property(worldsWith(any), fc.infiniteStream(fc.nat(511)), ({ nodes, world }, sets) => {
-        let rounds = 0
-        for (const set of sets) {
-          const moves = Array.from({ length: nodes }, (_, node) =>
-            // Each node takes part in some rounds only, as the pause between its checks is random.
-            ((set >> node) & 1) === 1 ? act(world, nodes, node) : null,
-          )
-          for (const move of moves) execute(world, move)
-          rounds += 1
-          if (isStill(world, nodes)) break
-          expect(rounds).toBeLessThan(2_000)
-        }
-      }),
+  it('leader balancing settles even if several nodes act at once on outdated counts', async () => {
+    await fc.assert(
+      fc.property(
+        worldsWith(any),
+        fc.iterator(fc.nat(511), { minLength: Infinity }),
+        ({ nodes, world }, sets) => {
+          let rounds = 0
+          for (const set of sets) {
+            const moves = Array.from({ length: nodes }, (_, node) =>
+              // Each node takes part in some rounds only, as the pause between its checks is random.
+              ((set >> node) & 1) === 1 ? act(world, nodes, node) : null,
+            )
+            for (const move of moves) execute(world, move)
+            rounds += 1
+            if (isStill(world, nodes)) break
+            expect(rounds).toBeLessThan(2_000)
+          }
+        },
+      ),
       { numRuns: runsOf(200) },
     )
   })

@@ -1,6 +1,6 @@
 // With a preference, leaders end on preferred nodes wherever one can lead, never leave them, and never go to a node that cannot lead.
 import { leaderPolicies } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
 import { type LeaderView, type NodeLoad, planTransfer, type PlannedTransfer } from '../src/index.ts'
@@ -98,10 +98,10 @@ class Cluster {
   }
 }
 
-const anyOrder = fc.noBias(fc.infiniteStream(fc.noBias(fc.nat(63))))
+const anyOrder = fc.noBias(fc.iterator(fc.noBias(fc.nat(63)), { minLength: Infinity }))
 
-it('leaders settle on a preferred node wherever one can lead, in any order of nodes and under any policy', () => {
-  fc.assert(
+it('leaders settle on a preferred node wherever one can lead, in any order of nodes and under any policy', async () => {
+  await fc.assert(
     fc.property(anyWorld, anyOrder, (world, order) => {
       const cluster = new Cluster(world)
       cluster.settle(order)
@@ -117,8 +117,8 @@ it('leaders settle on a preferred node wherever one can lead, in any order of no
   )
 })
 
-it('a leader goes only to a voter that can lead, and leaves the preferred nodes only if none of them can lead', () => {
-  fc.assert(
+it('a leader goes only to a voter that can lead, and leaves the preferred nodes only if none of them can lead', async () => {
+  await fc.assert(
     fc.property(anyWorld, anyOrder, (world, order) => {
       const cluster = new Cluster(world)
       const canLead = (node: number): boolean => cluster.stateOf(node) === 'up'

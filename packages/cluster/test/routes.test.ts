@@ -1,6 +1,6 @@
 // Which maps a client needs: those that change what it sees, and not each step of a change of members.
 import { limits, type MapNode, META_GROUP, type ShardMap } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { encodeMetaCommand, type MetaCommand, MetaState, isRoutingEquivalent } from '../src/index.ts'
 
@@ -122,13 +122,13 @@ describe('clients with an older map', () => {
     },
   )
 
-  it('with no change open, an old map is equivalent for routing exactly if it gives the same routes as the new map', () => {
+  it('with no change open, an old map is equivalent for routing exactly if it gives the same routes as the new map', async () => {
     const command = fc.record({
       group: fc.integer({ min: 1, max: SHARDS }),
       nodes: fc.uniqueArray(fc.integer({ min: 1, max: NODES }), { minLength: 1, maxLength: 3 }),
       step: fc.constantFrom('assign', 'claim', 'cancel', 'settle'),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(command, { minLength: 1, maxLength: 40 }), (commands) => {
         const meta = new Meta()
         const maps = [meta.map]

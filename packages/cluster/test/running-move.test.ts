@@ -1,6 +1,6 @@
 // A running move is described, and cancelled, from the map, the plan and the report of the shard's leader, whoever has started it.
 import type { ClusterView, MoveView } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { type ChangeReport, clusterView, planCancel } from '../src/index.ts'
 import { anyWorld } from './any-world.ts'
@@ -62,8 +62,8 @@ it.each<[string, (world: PlacementWorld) => unknown]>([
   expect(underWay(world, new Map())).toMatchObject([{ why }])
 })
 
-it('every move of the planner has a reason while it runs, and an ordered move stays ordered', () => {
-  fc.assert(
+it('every move of the planner has a reason while it runs, and an ordered move stays ordered', async () => {
+  await fc.assert(
     fc.property(anyWorld, (world) => {
       for (const move of world.next().moves) {
         world.open(move)

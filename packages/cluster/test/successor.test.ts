@@ -1,5 +1,5 @@
 // The rule for a leader's successor (docs/correctness.md, rule 51).
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import {
   objectionToSuccessor,
@@ -73,9 +73,9 @@ function causesOf({
   return (['failure', 'removal', 'expiry', 'balance'] as const).filter((cause) => holds[cause])
 }
 
-it('leadership never returns to a node while no node changes its state', () => {
+it('leadership never returns to a node while no node changes its state', async () => {
   const voter = fc.subarray([...flaws], { maxLength: 4 }).map(voterWith)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(voter, { minLength: 2, maxLength: 5 }), (voters) => {
       const follow = (leader: SuccessorCandidate, earlier: readonly SuccessorCandidate[]): void => {
         expect(earlier.includes(leader)).toBe(false)

@@ -1,6 +1,6 @@
 // The contract of `compareAndSet` in the README of @fastify/session. The long tier also runs the real plugin.
 import { promisify } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
 import { type VirtualCache, openVirtualCache } from '../../keyv/test/support/virtual-cache.ts'
@@ -95,7 +95,7 @@ test('no concurrent compareAndSet undoes a destroy or a regeneration', async () 
     expect(await storedUser()).toBe(how === 'destroy' ? undefined : 'guest')
   }
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.nat(10), { minLength: 1, maxLength: 4 }),
       fc.nat(10),
       fc.constantFrom('destroy', 'regenerate'),

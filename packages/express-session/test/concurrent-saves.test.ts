@@ -1,6 +1,6 @@
 // Requests that overlap save only what they have changed, in express-session and in the way of `@fastify/session`.
 import { promisify } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
 import { type VirtualCache, openVirtualCache } from '../../keyv/test/support/virtual-cache.ts'
@@ -73,7 +73,7 @@ describe.each<[string, Framework]>(Object.entries(frameworks))('%s', (_, { own, 
       pauses: fc.array(fc.nat(12), { minLength: 1, maxLength: 3 }),
     })
     const requests = fc.array(request, { minLength: 1, maxLength: 4 })
-    const check = fc.asyncProperty(requests, fc.nat(20), fc.boolean(), (slow, signOutAt, isNull) => {
+    const check = fc.property(requests, fc.nat(20), fc.boolean(), (slow, signOutAt, isNull) => {
       const run = async (): Promise<void> => {
         openShop()
         await begin({ user: { name: 'ada' }, cart: ['tea'] })

@@ -1,6 +1,6 @@
 // Requests of one browser overlap in any way, on two web servers, while it logs out or its session ends by itself.
 import { promisify } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
 import { type VirtualCache, openVirtualCache } from '../../keyv/test/support/virtual-cache.ts'
@@ -85,7 +85,7 @@ test('after a logout, no concurrent request brings the session back, even briefl
     expect(users.filter((user) => user !== undefined)).toEqual([])
   }
   await fc.assert(
-    fc.asyncProperty(requests, logout, (visits, out) => virtual.run(check(visits, out))),
+    fc.property(requests, logout, (visits, out) => virtual.run(check(visits, out))),
     { numRuns: runsOf(200) },
   )
 })
@@ -145,7 +145,7 @@ test('a session lives for its cookie’s maxAge after its last use, and is gone 
     expect(seen.filter((one) => one.isAlive !== one.expected)).toEqual([])
   }
   await fc.assert(
-    fc.asyncProperty(requests, (visits) => virtual.run(check(visits))),
+    fc.property(requests, (visits) => virtual.run(check(visits))),
     { numRuns: runsOf(100) },
   )
 })

@@ -29,8 +29,8 @@ export class CallOrder {
   take(key: string, kind: Kind): KeyTurn {
     const earlier = this.#last.get(key)
     const ready = earlier === undefined ? none : earlier.kind === kind ? earlier.sameKind : earlier.ended
-    const [whenWritten, written] = deferred()
-    const [whenEnded, ended] = deferred()
+    const { promise: whenWritten, resolve: written } = Promise.withResolvers<void>()
+    const { promise: whenEnded, resolve: ended } = Promise.withResolvers<void>()
     const own: LastCall = {
       kind,
       sameKind: kind === 'set' ? ready.then(() => whenWritten) : ready,
@@ -45,11 +45,4 @@ export class CallOrder {
     }
     return { ready, written, end }
   }
-}
-
-/** Node 20 has no `Promise.withResolvers`. */
-function deferred(): [Promise<void>, () => void] {
-  let resolve!: () => void
-  const promise = new Promise<void>((given) => (resolve = given))
-  return [promise, resolve]
 }

@@ -1,5 +1,5 @@
 // Calls that write one key take effect in their order, even if they are not awaited.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { QuorateKeyv } from '../src/index.ts'
 import { openVirtualCache } from './support/virtual-cache.ts'
@@ -10,7 +10,7 @@ test('a key ends with what its last un-awaited call wrote', async () => {
   const kinds = fc.constantFrom('set', 'setMany', 'expired', 'refused', 'delete', 'deleteMany')
   let run = 0
   await fc.assert(
-    fc.asyncProperty(fc.array(kinds, { minLength: 1, maxLength: 6 }), async (series) => {
+    fc.property(fc.array(kinds, { minLength: 1, maxLength: 6 }), async (series) => {
       // A new prefix has no generation yet, so the first set must create one.
       const store = new QuorateKeyv(virtual.cache, { prefix: `run${(run += 1)}` })
       const calls = series.map((kind, at) => {

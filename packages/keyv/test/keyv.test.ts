@@ -1,7 +1,7 @@
 // Keyv 5 keeps its promises to users over a fake cluster in virtual time. Keyv's own suite runs in suite.system.test.ts.
 import process from 'node:process'
 import { createCache } from 'cache-manager'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Keyv, type KeyvOptions } from 'keyv'
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest'
 import { QuorateKeyv } from '../src/index.ts'
@@ -262,7 +262,7 @@ describe('namespaces', () => {
         expect(await entriesOf(keyv)).toEqual(Object.fromEntries(expected))
       }
     }
-    const property = fc.asyncProperty(fc.array(operation, { maxLength: 25 }), (operations) =>
+    const property = fc.property(fc.array(operation, { maxLength: 25 }), (operations) =>
       run(() => check(operations)),
     )
     await fc.assert(property, { numRuns: 60 })

@@ -1,5 +1,5 @@
 // Compares the checker with the definition: of small histories it must say what trying every order says.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
 import { problemOf } from '../src/engines/problem.ts'
@@ -19,8 +19,8 @@ describe.each(names)('%s', (name) => {
     expect(illegal).toBeGreaterThan(20)
   })
 
-  test('the brute-force checker agrees with the definition of linearizability', () => {
-    fc.assert(
+  test('the brute-force checker agrees with the definition of linearizability', async () => {
+    await fc.assert(
       fc.property(fc.nat(), (seed) => {
         const made = randomHistory(namedModel(name), seed, 5)
         if (made === null) return
@@ -34,8 +34,8 @@ describe.each(names)('%s', (name) => {
     )
   })
 
-  test('an illegal history is also illegal without positions, and its minimised evidence is confirmed', () => {
-    fc.assert(
+  test('an illegal history is also illegal without positions, and its minimised evidence is confirmed', async () => {
+    await fc.assert(
       fc.property(fc.nat(), (seed) => {
         const made = randomHistory(namedModel(name), seed, 8)
         if (made === null) return

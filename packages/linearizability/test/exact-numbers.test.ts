@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, expect, test } from 'vitest'
 import { runCheck } from '../src/command/run-check.ts'
 import { checkHistory, History, type Model, modelNamed, parseRecord } from '../src/index.ts'
@@ -48,16 +48,16 @@ test.each([
   expect([areEqual(one, other), areEqual(one, one), areEqual(other, other)]).toEqual([false, true, true])
 })
 
-test('a fraction equals the same double as C prints it', () => {
+test('a fraction equals the same double as C prints it', async () => {
   expect(areEqual('0.1', '0.10000000000000001')).toBe(true)
   const fraction = fc.double({ noNaN: true, noDefaultInfinity: true }).filter((one) => !Number.isInteger(one))
-  fc.assert(fc.property(fraction, (one) => areEqual(String(one), one.toPrecision(17))))
+  await fc.assert(fc.property(fraction, (one) => areEqual(String(one), one.toPrecision(17))))
 })
 
-test('two integers or long decimals are equal exactly if their values are, however they are spelled', () => {
+test('two integers or long decimals are equal exactly if their values are, however they are spelled', async () => {
   const spell = (digits: bigint, exponent: number, zeros: number): string =>
     zeros === 0 ? `${digits}e${exponent}` : `${digits * 10n ** BigInt(zeros)}.0E${exponent - zeros}`
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.bigInt({ min: -(10n ** 30n), max: 10n ** 30n }),
       fc.constantFrom(0n, 1n),

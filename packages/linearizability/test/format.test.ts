@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, describe, expect, test } from 'vitest'
 import { HistoryError, LineSplitter, type Model, modelNamed, parseRecord, readHistory } from '../src/index.ts'
 
@@ -88,9 +88,9 @@ function lineOf(read: () => unknown): number {
   }
 }
 
-test('parseRecord returns a record or throws HistoryError for any field values', () => {
+test('parseRecord returns a record or throws HistoryError for any field values', async () => {
   const field = fc.oneof(fc.jsonValue(), fc.constantFrom('ok', 'info', 'fail', 1, null))
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.record({ process: field, type: field, f: field, key: field, call: field, return: field }),
       (fields) => {
@@ -100,8 +100,8 @@ test('parseRecord returns a record or throws HistoryError for any field values',
   )
 })
 
-test('LineSplitter yields the same lines however the bytes are chunked', () => {
-  fc.assert(
+test('LineSplitter yields the same lines however the bytes are chunked', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.string({ unit: 'grapheme', maxLength: 9 })),
       fc.integer({ min: 1, max: 7 }),

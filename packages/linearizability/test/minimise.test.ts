@@ -1,5 +1,5 @@
 // A minimised history proves something only if each step that made it keeps legal histories legal.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
 import { keyHistoryOf } from '../src/history/key-history.ts'
@@ -26,8 +26,8 @@ function legalSubHistories(
 
 test.each(names)(
   'every sub-history that the minimiser can make from a legal history of a %s is legal',
-  (name) => {
-    fc.assert(
+  async (name) => {
+    await fc.assert(
       fc.property(fc.nat(), fc.nat(), fc.nat(255), fc.nat(255), (seed, end, chosen, loose) => {
         const legal = legalSubHistories(name, seed)
         if (legal === null) return

@@ -1,5 +1,5 @@
 // Examples and round trips. The harness's run `lua-answers` compares far more cases with redis-server.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { formatDouble } from '../src/c-numbers.ts'
 import { errorWith, replyOf } from './support.ts'
@@ -28,14 +28,14 @@ it.each<[string, unknown]>([
   expect(replyOf(`return ${expression}`)).toEqual(expected)
 })
 
-it('numbers are printed as the C library prints them', () => {
+it('numbers are printed as the C library prints them', async () => {
   const halves = fc.tuple(fc.integer(), fc.nat(30)).map(([integer, places]) => integer / 2 ** places)
   const numbers = fc.oneof(
     fc.double({ noNaN: true }),
     halves,
     fc.integer({ min: -9_999, max: 9_999 }).map((cents) => cents / 100),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(numbers, fc.integer({ min: 1, max: 17 }), (value, precision) => {
       const bytes = Buffer.alloc(8)
       bytes.writeDoubleLE(value)
@@ -46,14 +46,14 @@ it('numbers are printed as the C library prints them', () => {
   )
 })
 
-it('a document is unchanged after a round trip through cjson and cmsgpack', () => {
+it('a document is unchanged after a round trip through cjson and cmsgpack', async () => {
   const scalars = fc.oneof(fc.integer(), fc.boolean(), fc.string({ unit: 'binary' }))
   const documents = fc.dictionary(
     fc.string(),
     fc.array(scalars, { minLength: 1, maxLength: 20, size: 'max' }),
   )
   const script = 'return cjson.encode(cmsgpack.unpack(cmsgpack.pack(cjson.decode(ARGV[1]))))'
-  fc.assert(
+  await fc.assert(
     fc.property(documents, (document) => {
       const reply = replyOf(script, { args: [Buffer.from(JSON.stringify(document))] }) as string
       expect(JSON.parse(Buffer.from(reply, 'latin1').toString())).toEqual(document)

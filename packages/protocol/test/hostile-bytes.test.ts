@@ -1,6 +1,6 @@
 // A decoder decodes any bytes or throws BadFrameError: never another error, never a wrong number inside.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
   BadFrameError,
@@ -119,7 +119,7 @@ function decodeOrBadFrame(decode: (bytes: Uint8Array) => unknown, bytes: Uint8Ar
 }
 
 describe.each(codecs)('$name', ({ valid, decode, again, cutsToOthers }) => {
-  test('20,000 damaged encodings either throw BadFrameError or decode to a value that encodes stably', () => {
+  test('20,000 damaged encodings either throw BadFrameError or decode to a value that encodes stably', async () => {
     let refused = 0
     let runs = 0
     const property = fc.property(valid, fc.integer(), (bytes, seed) => {
@@ -136,12 +136,12 @@ describe.each(codecs)('$name', ({ valid, decode, again, cutsToOthers }) => {
         assert.equal(Buffer.compare(encoded, twice), 0, 'an encoding that decodes to something else')
       }
     })
-    fc.assert(property, { numRuns: 100 })
+    await fc.assert(property, { numRuns: 100 })
     expect(runs).toBe(20_000)
     expect(refused).toBeGreaterThan(500)
   })
 
-  test('a valid encoding is refused if it is cut short at any byte or has an extra byte', () => {
+  test('a valid encoding is refused if it is cut short at any byte or has an extra byte', async () => {
     const property = fc.property(valid, (bytes) => {
       if (cutsToOthers(bytes)) return
       const step = Math.max(1, Math.floor(bytes.length / 300))
@@ -154,7 +154,7 @@ describe.each(codecs)('$name', ({ valid, decode, again, cutsToOthers }) => {
         'one byte more',
       )
     })
-    fc.assert(property, { numRuns: 60 })
+    await fc.assert(property, { numRuns: 60 })
   })
 })
 
@@ -164,7 +164,7 @@ test('empty input decodes only as a payload without sections, and every other de
   expect(decoded.filter(([, result]) => result !== undefined)).toEqual([['payloads of sections', []]])
 })
 
-test('validateSection accepts exactly the sections that decodeSections accepts, over 20,000 damaged sections', () => {
+test('validateSection accepts exactly the sections that decodeSections accepts, over 20,000 damaged sections', async () => {
   const property = fc.property(section.map(encodeSection), fc.integer(), (bytes, seed) => {
     const draw = generator(seed)
     for (let run = 0; run < 200; run += 1) {
@@ -176,5 +176,5 @@ test('validateSection accepts exactly the sections that decodeSections accepts, 
       assert.equal(header !== undefined, sections?.length === 1)
     }
   })
-  fc.assert(property, { numRuns: 100 })
+  await fc.assert(property, { numRuns: 100 })
 })

@@ -1,6 +1,6 @@
 // Random networks, disks, crashes, members and snapshots over real cores: the properties of Figure 3.2 and of leases hold at
 // every step (support/properties.ts, support/test-cluster.ts).
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
 import { heal } from './support/chaos.ts'
 import { describeWorld, numRuns, run, runsTimeoutMs, scenarios } from './support/scenario.ts'
@@ -8,9 +8,9 @@ import { describeWorld, numRuns, run, runsTimeoutMs, scenarios } from './support
 vi.setConfig({ testTimeout: runsTimeoutMs })
 
 describe('Figure 3.2, under message loss, duplication, reordering, crashes, transfers, snapshots and membership changes', () => {
-  test('the five safety properties of Raft hold, and no read is stale (A1 A3 A5 A18 B1 B3 B4 B6 B9 B11 B12 B13 B17 C8)', () => {
+  test('the five safety properties of Raft hold, and no read is stale (A1 A3 A5 A18 B1 B3 B4 B6 B9 B11 B12 B13 B17 C8)', async () => {
     const floor = { committed: 0, answered: 0, terms: 0, installations: 0, changes: 0, transfers: 0 }
-    fc.assert(
+    await fc.assert(
       fc.property(scenarios, (given) => {
         const world = run(given)
         floor.committed += world.properties.committed.size
@@ -31,8 +31,8 @@ describe('Figure 3.2, under message loss, duplication, reordering, crashes, tran
     expect(floor.transfers).toBeGreaterThan(numRuns / 2)
   })
 
-  test('after the faults end, one leader commits, all members converge and every read ends (A7 A13 A14 B7 B14 B15 E9 F2)', () => {
-    fc.assert(
+  test('after the faults end, one leader commits, all members converge and every read ends (A7 A13 A14 B7 B14 B15 E9 F2)', async () => {
+    await fc.assert(
       fc.property(scenarios, (given) => {
         const world = run(given)
         heal(world)

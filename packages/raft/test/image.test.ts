@@ -1,6 +1,6 @@
 // Recordings rest on this: from an image, the same inputs lead to the same effects and the same state.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Effects, type Input, type Raft, raftFromImage } from '../src/index.ts'
 import { heal } from './support/chaos.ts'
@@ -24,10 +24,10 @@ function watch(raft: Raft): Watched {
 }
 
 describe('the image of a replica', () => {
-  test('replaying later inputs on a replica restored from its image gives the same effects and the same state', () => {
+  test('replaying later inputs on a replica restored from its image gives the same effects and the same state', async () => {
     let replayed = 0
     const roles = new Set<string>()
-    fc.assert(
+    await fc.assert(
       fc.property(scenarios, (given) => {
         const world = run(given)
         const watched = [...world.hosts.values()].flatMap(({ raft }) => (raft === null ? [] : [watch(raft)]))
@@ -48,8 +48,8 @@ describe('the image of a replica', () => {
     expect(roles).toContain('follower')
   })
 
-  test('later steps of a replica do not change an image that was taken earlier', () => {
-    fc.assert(
+  test('later steps of a replica do not change an image that was taken earlier', async () => {
+    await fc.assert(
       fc.property(scenarios, (given) => {
         const world = run(given)
         const images = [...world.hosts.values()].flatMap(({ raft }) => (raft === null ? [] : [raft.image()]))

@@ -1,5 +1,5 @@
 // Reads on a lease (dissertation 6.4.1): when a lease exists, and that nobody else can commit while it lasts.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
 import type { Configuration } from '../src/index.ts'
 import { perform } from './support/chaos.ts'
@@ -253,9 +253,9 @@ function play(world: RaftTestCluster, { kind, a, b }: Step): void {
   else perform(world, { kind: kind as Operation['kind'], a, b })
 }
 
-test('during a lease, no other replica holds a lease or commits, and no read is stale (6.4, 6.4.1; D2, D5, D12)', () => {
+test('during a lease, no other replica holds a lease or commits, and no read is stale (6.4, 6.4.1; D2, D5, D12)', async () => {
   const floor = { leases: 0, contestedLeases: 0, changes: 0, transfers: 0 }
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.nat(),
       fc.integer({ min: 2, max: 5 }),

@@ -1,5 +1,5 @@
 // The log index against a plain array of entries.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { EntryMeta } from '../src/index.ts'
 import { LogIndex } from '../src/log-index.ts'
@@ -36,8 +36,8 @@ const action = fc.oneof(
 )
 
 describe('the log index', () => {
-  test('the log index matches a plain list through appends, truncations (B8, B9), compactions and resets (C2, F6)', () => {
-    fc.assert(
+  test('the log index matches a plain list through appends, truncations (B8, B9), compactions and resets (C2, F6)', async () => {
+    await fc.assert(
       fc.property(fc.array(action, { maxLength: 60 }), fc.nat(), fc.nat(4), (actions, probe, hintTerm) => {
         const log = emptyLog()
         let entries: EntryMeta[] = []

@@ -1,5 +1,5 @@
 // Membership as tables: the result of each request or the reason of its refusal; and sequences of changes whose leaders crash.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
 import type { Configuration, Effects } from '../src/index.ts'
 import { enterConfiguration, leaveConfiguration } from '../src/configuration-change.ts'
@@ -208,8 +208,8 @@ describe('refused membership changes', () => {
 describe('consecutive configurations', () => {
   const members = fc.uniqueArray(fc.integer({ min: 1, max: 6 }), { maxLength: 6 })
 
-  test('any two quorums of consecutive configurations (old, joint, new) share a voter (4.3)', () => {
-    fc.assert(
+  test('any two quorums of consecutive configurations (old, joint, new) share a voter (4.3)', async () => {
+    await fc.assert(
       fc.property(
         fc.uniqueArray(fc.integer({ min: 1, max: 6 }), { minLength: 1, maxLength: 6 }),
         fc.uniqueArray(fc.integer({ min: 1, max: 6 }), { minLength: 1, maxLength: 6 }),
@@ -264,7 +264,7 @@ describe('leader crashes during membership changes (F5, F6)', () => {
     return leader?.raft?.configuration ?? expect.fail('nobody leads')
   }
 
-  test('a membership change takes full effect or none if its leader crashes, and leaves no joint configuration behind', () => {
+  test('a membership change takes full effect or none if its leader crashes, and leaves no joint configuration behind', async () => {
     // Each change takes two elections, so that fewer runs have to do.
     const runs = Math.ceil(numRuns / 2)
     const floor = { whole: 0, none: 0, refused: 0 }
@@ -302,7 +302,8 @@ describe('leader crashes during membership changes (F5, F6)', () => {
       }
     })
     // By chance the first runs may have too few changes of one kind.
-    for (let round = 0; round === 0 || (round < 6 && !isFloor()); round++) fc.assert(all, { numRuns: runs })
+    for (let round = 0; round === 0 || (round < 6 && !isFloor()); round++)
+      await fc.assert(all, { numRuns: runs })
     expect(isFloor(), JSON.stringify(floor)).toBe(true)
   })
 })

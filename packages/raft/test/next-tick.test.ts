@@ -1,6 +1,6 @@
 // A tick that no replica asked for changes nothing, so that hosts may leave it out.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { Effects, Raft } from '../src/index.ts'
 import { perform, weights } from './support/chaos.ts'
@@ -65,9 +65,9 @@ function chance(seed: number): () => number {
 }
 
 describe('the time of the next tick', () => {
-  test('a tick before the time that the replica has asked for changes nothing, in any state that faults lead to', () => {
+  test('a tick before the time that the replica has asked for changes nothing, in any state that faults lead to', async () => {
     let idle = 0
-    fc.assert(
+    await fc.assert(
       fc.property(scenario, ({ seed, voters, operations }) => {
         const world = new Watched({ voters: [1, 2, 3, 4, 5].slice(0, voters), draw: chance(seed) })
         world.settle(1_000)

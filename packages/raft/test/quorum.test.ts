@@ -1,5 +1,5 @@
 // Quorums as tables, and against counting by hand over every case of up to seven voters.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { Configuration } from '../src/index.ts'
 import { isQuorum, majority, quorumValue, voteOutcome } from '../src/quorum.ts'
@@ -61,10 +61,10 @@ describe('D11: majorities', () => {
     expect(isQuorum(configuration, (voter) => voter > missing + 1)).toBe(false)
   })
 
-  test('any two quorums share a voter, even across the halves of a joint configuration', () => {
+  test('any two quorums share a voter, even across the halves of a joint configuration', async () => {
     const ids = fc.uniqueArray(fc.integer({ min: 1, max: 7 }), { minLength: 1, maxLength: 7 })
     const subset = fc.uniqueArray(fc.integer({ min: 1, max: 7 }))
-    fc.assert(
+    await fc.assert(
       fc.property(ids, ids, subset, subset, (voters, outgoing, one, other) => {
         const joint = jointOf(voters, outgoing)
         fc.pre(isQuorum(joint, (voter) => one.includes(voter)))
@@ -184,9 +184,9 @@ describe('the quorum value (commit index, confirmed round, start of a lease)', (
     },
   )
 
-  test('the quorum value of a joint configuration is the smaller of the values of its halves', () => {
+  test('the quorum value of a joint configuration is the smaller of the values of its halves', async () => {
     const ids = fc.uniqueArray(fc.integer({ min: 1, max: 7 }), { minLength: 1, maxLength: 7 })
-    fc.assert(
+    await fc.assert(
       fc.property(
         ids,
         ids,

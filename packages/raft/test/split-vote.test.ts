@@ -1,5 +1,5 @@
 // A19: busy nodes answer so late that their pre-votes cross. That must not cost the group a second election.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { RaftTestCluster } from './support/test-cluster.ts'
 
@@ -24,10 +24,10 @@ function afterCrashOf(leader: number, ahead: readonly number[]): RaftTestCluster
 const deliverFrom = (cluster: RaftTestCluster, id: number): void =>
   cluster.deliver(cluster.packets.findIndex(({ from }) => from === id))
 
-test('the two survivors of three voters elect a leader in one term, however their first campaigns interleave', () => {
+test('the two survivors of three voters elect a leader in one term, however their first campaigns interleave', async () => {
   const voter = fc.constantFrom(1, 2, 3)
   const step = fc.tuple(fc.constantFrom('tick', 'sync', 'deliver'), voter)
-  fc.assert(
+  await fc.assert(
     fc.property(voter, fc.subarray([1, 2, 3]), fc.array(step, { size: 'large' }), (leader, ahead, steps) => {
       const cluster = afterCrashOf(leader, ahead)
       for (const [action, id] of steps)

@@ -1,13 +1,13 @@
 // The numbers of INCRBYFLOAT.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { parseDecimal, formatDecimal } from '../src/arithmetic.ts'
 
 const read = (text: string): bigint => parseDecimal(Buffer.from(text))
 
-it('a decimal is rounded to 17 places, half away from zero', () => {
+it('a decimal is rounded to 17 places, half away from zero', async () => {
   const digits = fc.stringMatching(/^\d{1,25}$/)
-  fc.assert(
+  await fc.assert(
     fc.property(digits, digits, fc.integer({ min: -60, max: 30 }), (whole, part, exponent) => {
       const unit = 10n ** 100n
       const exact = BigInt(whole + part) * 10n ** BigInt(117 - part.length + exponent)

@@ -1,5 +1,5 @@
 // Generates commands for the property tests.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 /** Generates the arguments that replace a word of a template. */
 export type Placeholders = Readonly<Record<string, fc.Arbitrary<string | readonly string[]>>>

@@ -1,11 +1,11 @@
 // Compares the savepoints of a draft with a model that copies all entries at each savepoint.
 import { WorkBudget } from '@quorate/lua'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { Draft } from '../src/draft.ts'
 import { bytes, MemoryHost } from './memory-host.ts'
 
-it('a rollback restores each key to its state at the savepoint, however savepoints nest', () => {
+it('a rollback restores each key to its state at the savepoint, however savepoints nest', async () => {
   const step = fc.constantFrom('save', 'save', 'release', 'rollBack', '{a}1', '{a}2')
   const property = fc.property(fc.array(step, { size: 'medium' }), (steps) => {
     const draft = new Draft(new MemoryHost(), new WorkBudget())
@@ -29,5 +29,5 @@ it('a rollback restores each key to its state at the savepoint, however savepoin
       )
     }
   })
-  fc.assert(property, { numRuns: 200 })
+  await fc.assert(property, { numRuns: 200 })
 })

@@ -1,6 +1,6 @@
 // KEYS and SCAN in scripts.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
 import { isLiftedWhenLarge, limitOf, storedKey } from '../src/index.ts'
 import { bytes, MemoryHost } from './memory-host.ts'
@@ -96,9 +96,9 @@ it('a script never sees a listing that the host has guessed and retracted', () =
   expect(sorted(call(host, 'keys', '*'))).toEqual(range(3))
 })
 
-it('a scan over many scripts returns each remaining key once, whatever is deleted or added between them', () => {
+it('a scan over many scripts returns each remaining key once, whatever is deleted or added between them', async () => {
   const changes = fc.array(fc.array(fc.tuple(fc.boolean(), fc.nat(59)), { maxLength: 6 }))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 9 }), changes, (count, steps) => {
       const host = hostWith(range(40))
       const remaining = new Set(range(40))

@@ -1,8 +1,8 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { parseInteger } from '../src/values.ts'
 
-it('a string is parsed as an integer if and only if it is the canonical form of a safe integer', () => {
+it('a string is parsed as an integer if and only if it is the canonical form of a safe integer', async () => {
   const nearLimit = fc.bigInt(2n ** 53n - 20n, 2n ** 53n + 20n)
   const texts = fc.oneof(
     fc.string({ unit: fc.constantFrom(...'-0019+ ./:e'.split('')), maxLength: 4 }),
@@ -13,5 +13,5 @@ it('a string is parsed as an integer if and only if it is the canonical form of 
     const isInteger = Number.isSafeInteger(Number(text)) && String(Number(text)) === text
     expect(parseInteger(Buffer.from(text))).toBe(isInteger ? Number(text) : null)
   })
-  fc.assert(property, { numRuns: 2_000, examples: [[''], ['-'], ['0'], ['-0'], ['01']] })
+  await fc.assert(property, { numRuns: 2_000, examples: [[''], ['-'], ['0'], ['-0'], ['01']] })
 })

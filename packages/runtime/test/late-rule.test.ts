@@ -1,5 +1,5 @@
 // The rule for late requests, in a model of a queue that starts one request in each unit of time (docs/correctness.md, rule 54).
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { type LatePolicy, LateRule } from '../src/late-rule.ts'
 
@@ -36,16 +36,16 @@ const policies = fc.constantFrom<LatePolicy>('reorder', 'drop')
 const timeouts = fc.integer({ min: 20, max: 100 })
 const loads = fc.array(fc.array(fc.nat(40), { maxLength: 8 }), { size: 'medium' })
 
-it('no request starts after its deadline', () => {
-  fc.assert(
+it('no request starts after its deadline', async () => {
+  await fc.assert(
     fc.property(policies, loads, (policy, arrivals) => {
       expect(serve(policy, arrivals).filter(({ waited, timeout }) => waited > timeout)).toEqual([])
     }),
   )
 })
 
-it('a queue that drops starts its requests in the order of their arrival', () => {
-  fc.assert(
+it('a queue that drops starts its requests in the order of their arrival', async () => {
+  await fc.assert(
     fc.property(loads, (arrivals) => {
       const order = serve('drop', arrivals).map(({ arrivedAt }) => arrivedAt)
       expect(order).toEqual(order.toSorted((left, right) => left - right))
@@ -53,8 +53,8 @@ it('a queue that drops starts its requests in the order of their arrival', () =>
   )
 })
 
-it('a burst that just fits into its timeout is served whole, also after an overload', () => {
-  fc.assert(
+it('a burst that just fits into its timeout is served whole, also after an overload', async () => {
+  await fc.assert(
     fc.property(policies, timeouts, fc.nat(300), (policy, timeout, overload) => {
       const arrivals = [repeat(overload, timeout), ...repeat(timeout + 1, []), repeat(timeout + 1, timeout)]
       expect(serve(policy, arrivals).filter(({ arrivedAt }) => arrivedAt > 0)).toHaveLength(timeout + 1)
@@ -62,8 +62,8 @@ it('a burst that just fits into its timeout is served whole, also after an overl
   )
 })
 
-it('requests that miss a short timeout do not cost a burst with a longer timeout its end', () => {
-  fc.assert(
+it('requests that miss a short timeout do not cost a burst with a longer timeout its end', async () => {
+  await fc.assert(
     fc.property(policies, timeouts, fc.integer({ min: 1, max: 10 }), (policy, long, short) => {
       const arrivals = [[...repeat(short + 1, long), short, ...repeat(long - short, long)]]
       expect(serve(policy, arrivals).map(({ timeout }) => timeout)).toEqual(repeat(long + 1, long))
@@ -71,10 +71,10 @@ it('requests that miss a short timeout do not cost a burst with a longer timeout
   )
 })
 
-it('a lasting overload keeps the rate of the queue, and leaves each started request a fifth of its timeout', () => {
+it('a lasting overload keeps the rate of the queue, and leaves each started request a fifth of its timeout', async () => {
   // Timeouts differ a little, because a request carries the time that remains when it is sent.
   const extras = fc.array(fc.nat(5), { minLength: 2, maxLength: 5 })
-  fc.assert(
+  await fc.assert(
     fc.property(policies, timeouts, extras, (policy, shortest, extra) => {
       const arriving = extra.map((more) => shortest + more)
       const settled = serve(policy, repeat(10 * shortest, arriving)).filter(

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { DEBT_MS_MAX, IN_FLIGHT_MAX, OVERLAP_MS, Pacer, SHORT_FLIGHT_MS } from '../src/pacer.ts'
 import { VirtualTime } from '../src/memory/virtual-time.ts'
@@ -24,9 +24,9 @@ function sender() {
 
 const idleUpTo = (max: number) => fc.double({ min: 0, max, noNaN: true })
 
-it('a batch never waits for nothing, and each overlap needs idle time with a batch in flight', () => {
+it('a batch never waits for nothing, and each overlap needs idle time with a batch in flight', async () => {
   const step = fc.oneof(fc.constantFrom('send', 'send', 'end'), idleUpTo(5))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 300, size: 'max' }), (steps) => {
       const { state, trySend, end } = sender()
       let idleInFlightMs = 0
@@ -45,8 +45,8 @@ it('a batch never waits for nothing, and each overlap needs idle time with a bat
   )
 })
 
-it('short flights never add up to an overlap, however long the thread is idle between them', () => {
-  fc.assert(
+it('short flights never add up to an overlap, however long the thread is idle between them', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(idleUpTo(0.99 * SHORT_FLIGHT_MS), idleUpTo(1_000))), (flights) => {
       const { state, trySend, end } = sender()
       for (const [inFlightMs, betweenMs] of flights) {

@@ -27,8 +27,8 @@ test('a seed always gives the same first draws, so that recorded seeds can be re
   `)
 })
 
-test('equal seeds give equal draws, and different seeds give different draws', () => {
-  fc.assert(
+test('equal seeds give equal draws, and different seeds give different draws', async () => {
+  await fc.assert(
     fc.property(fc.maxSafeInteger(), fc.maxSafeInteger(), (one, other) => {
       expect(draws(one, 20)).toEqual(draws(one, 20))
       fc.pre(one !== other)

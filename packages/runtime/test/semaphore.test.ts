@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Semaphore } from '../src/semaphore.ts'
 
@@ -9,7 +9,7 @@ const tasks = fc.array(
 
 test('tasks start in order and stay within the maximum, and a heavier task runs alone', async () => {
   await fc.assert(
-    fc.asyncProperty(tasks, async (all) => {
+    fc.property(tasks, async (all) => {
       const semaphore = new Semaphore(WEIGHT_MAX)
       const started: { at: number; fits: boolean }[] = []
       let held = 0

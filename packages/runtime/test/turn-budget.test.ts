@@ -1,5 +1,5 @@
 // All lanes of a node share one budget for each turn (docs/correctness.md, rule 20).
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { BudgetQueue, TURN_BUDGET_US, TurnBudget } from '../src/turn-budget.ts'
 
@@ -15,7 +15,7 @@ function manualBudget() {
 const LANES = 4
 const piece = fc.record({ lane: fc.nat(LANES - 1), us: fc.integer({ min: 0, max: 2 * TURN_BUDGET_US }) })
 
-it('a turn exceeds its budget only by its last piece, and each lane goes on in order within one round of turns', () => {
+it('a turn exceeds its budget only by its last piece, and each lane goes on in order within one round of turns', async () => {
   const property = fc.property(fc.array(fc.array(piece)), (arrivals) => {
     const { budget, endTurn } = manualBudget()
     const lanes = Array.from({ length: LANES }, () => ({
@@ -44,7 +44,7 @@ it('a turn exceeds its budget only by its last piece, and each lane goes on in o
     }
     expect(lanes.map(({ begun }) => begun)).toEqual(lanes.map(({ added }) => added))
   })
-  fc.assert(property)
+  await fc.assert(property)
 })
 
 it('work within the budget begins at once, and an idle budget schedules nothing', () => {

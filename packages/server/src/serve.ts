@@ -15,11 +15,11 @@ import { hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type ServerExit, SetupError } from './process/server-exit.ts'
 import {
+  avoidFastApiCalls,
   enlargeBufferPool,
   isPoolSmall,
   letHeapGrow,
   limitYoungGeneration,
-  optimizeSooner,
 } from './process/tuning.ts'
 import { onStopSignals } from './process/stop-signals.ts'
 import { createInternalNetwork } from './internal-client/internal-network.ts'
@@ -89,10 +89,10 @@ export async function serve(flags: ServeFlags, host: ServerHost): Promise<Server
     log,
   })
   onRecordSignal(node, log)
+  avoidFastApiCalls()
   letHeapGrow()
   enlargeBufferPool()
   limitYoungGeneration()
-  optimizeSooner()
   if (await isPoolSmall()) log({ code: 'thread_pool_small', set: 'UV_THREADPOOL_SIZE=12' })
   const started = (): void => (flags.tokens === true ? adminToken.write() : undefined)
   const own = { ...processOf(host, flags, log), started }

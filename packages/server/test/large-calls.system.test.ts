@@ -61,7 +61,7 @@ test("a large call that fills the worker's heap names the flag that has limited 
   expect(await call('SCARD', 'set')).toBe(':1')
 }, 120_000)
 
-test('in a container, large calls grow the young generation of no thread beyond that of Node 20', async () => {
+test('in a container, large calls grow the young generation of no thread beyond its limit', async () => {
   const [container, sizes] = [path.join(directory, 'container.cjs'), path.join(directory, 'sizes')]
   // A container needs rights that a test may lack, so the node is only told of one.
   const preload = `process.constrainedMemory = () => ${512 * MIB}

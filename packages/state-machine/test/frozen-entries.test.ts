@@ -1,6 +1,6 @@
 // What a backup takes out of a checkpoint is what the shard served at that moment, whatever its history and the pages.
 import { limits, slotOf } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { BadStateError, type CheckpointRow, FrozenEntries, rowKind } from '../src/index.ts'
 import { commandsEntry, foundAll, foundFor, GROUP, StateTestReplica } from './support/replica.ts'
@@ -36,9 +36,9 @@ function copy({ storedRows, storedMachine }: StateTestReplica, wanted: Uint8Arra
   return { frozen, entries, read }
 }
 
-test('a backup copy of a shard holds exactly its live entries, with their versions, deadlines and pins', () => {
+test('a backup copy of a shard holds exactly its live entries, with their versions, deadlines and pins', async () => {
   const wantedKeys = fc.option(fc.subarray([...allKeys]), { nil: allKeys })
-  fc.assert(
+  await fc.assert(
     fc.property(allSteps, fc.integer({ min: 1, max: 9 }), wantedKeys, (steps, pageRows, keys) => {
       const run = new ShardScenarioRun(0)
       for (const step of steps) run.step(step)

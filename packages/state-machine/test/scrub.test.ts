@@ -1,6 +1,6 @@
 // A checkpoint read back row by row: it agrees with itself, and any later change of a row is found.
 import { type Section, slotOf } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
 import { type CheckpointRow, createScrub, rowKind } from '../src/index.ts'
@@ -64,8 +64,8 @@ const flip = (bytes: Uint8Array, at: number, bit: number): Uint8Array =>
   bytes.map((byte, place) => (place === at % bytes.length ? byte ^ (1 << bit) : byte))
 
 describe('scrubs', () => {
-  test('G2: a scrub finds no fault in any intact checkpoint, for any page size', () => {
-    fc.assert(
+  test('G2: a scrub finds no fault in any intact checkpoint, for any page size', async () => {
+    await fc.assert(
       fc.property(allSteps, fc.integer({ min: 1, max: 9 }), (steps, pageRows) => {
         const run = new ShardScenarioRun(0)
         for (const step of steps) {
@@ -177,14 +177,14 @@ describe('scrubs', () => {
     expect(() => scrub.rows(rows)).toThrow(/rows after finish/)
   })
 
-  test('a scrub of random bytes returns a description of the fault and never throws', () => {
+  test('a scrub of random bytes returns a description of the fault and never throws', async () => {
     const row = fc.record({
       kind: fc.integer({ min: 0, max: 5 }),
       slot: fc.nat(70_000),
       key: fc.uint8Array(),
       value: fc.uint8Array(),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 75 }), fc.array(row, { minLength: 1 }), (machine, rows) => {
         expect(scrubbed(inOrder(rows), machine)).not.toBeNull()
       }),

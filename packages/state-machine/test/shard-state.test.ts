@@ -1,6 +1,6 @@
 // Properties of the whole state machine, compared with the naive model.
 import type { Command } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
 import { ShardScenarioRun } from './support/run-scenario.ts'
@@ -12,8 +12,8 @@ const windows = fc.constantFrom(1, 2, 5, 1_000)
 const hotSizes = fc.constantFrom(0, 100, 400, 1_000_000)
 
 describe('the state of a shard', () => {
-  test('a shard answers every command and read as the reference model does', () => {
-    fc.assert(
+  test('a shard answers every command and read as the reference model does', async () => {
+    await fc.assert(
       fc.property(clientSteps, hotSizes, windows, (steps, hotBytesMax, window) => {
         const run = new ShardScenarioRun(hotBytesMax, window)
         for (const step of steps) run.step(step)
@@ -23,8 +23,8 @@ describe('the state of a shard', () => {
     )
   })
 
-  test('C11 E7 E8 rule 27: checkpoints, restarts, duplicates and delayed reads change neither answers nor state', () => {
-    fc.assert(
+  test('C11 E7 E8 rule 27: checkpoints, restarts, duplicates and delayed reads change neither answers nor state', async () => {
+    await fc.assert(
       fc.property(allSteps, hotSizes, windows, (steps, hotBytesMax, window) => {
         const run = new ShardScenarioRun(hotBytesMax, window)
         for (const step of steps) run.step(step)
@@ -34,10 +34,10 @@ describe('the state of a shard', () => {
     )
   })
 
-  test('two shards have the same hash if and only if they are in the same state', () => {
+  test('two shards have the same hash if and only if they are in the same state', async () => {
     const hashes = new Map<string, string>()
     const canonicals = new Map<string, string>()
-    fc.assert(
+    await fc.assert(
       fc.property(allSteps, hotSizes, windows, (steps, hotBytesMax, window) => {
         const run = new ShardScenarioRun(hotBytesMax, window)
         run.watchStates((canonical, hash) => {

@@ -1,6 +1,6 @@
 // A hit equals its miss: a `Buffer` comes back as a `Buffer`, and a `Uint8Array` as a `Uint8Array`.
 import { compressed, resolveCodec } from '@quorate/client'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
 import { createTestCache } from '../src/index.ts'
@@ -60,7 +60,7 @@ test('every way to read a value returns the types of its bytes', async () => {
     near.keyspace('frozen:', { frozen: true }),
   ]
   let runs = 0
-  const check = fc.asyncProperty(values, fc.constantFrom(...keyspaces), async (value, space) => {
+  const check = fc.property(values, fc.constantFrom(...keyspaces), async (value, space) => {
     const key = `${(runs += 1)}`
     const load = () => space.getOrSet(key, () => value, { ttl: '1h' })
     const found = [...(await Promise.all([load(), load()])), await load(), await space.get(key)]
@@ -96,7 +96,7 @@ test.each<[string, () => unknown]>([
 test('a decoder that does not know the mark reads the same bytes, and an unmarked value has no Buffer', async () => {
   const cache = await open()
   const [unaware, raw] = [resolveCodec('msgpack'), cache.keyspace<Uint8Array>('file:', { codec: 'raw' })]
-  const check = fc.asyncProperty(fc.oneof(values, fc.constant(Buffer.alloc(65_536))), async (value) => {
+  const check = fc.property(fc.oneof(values, fc.constant(Buffer.alloc(65_536))), async (value) => {
     await cache.set('file:new', value)
     const stored = (await raw.get('new')) ?? array
     expect(shown(unaware.decode(stored), false)).toBe(shown(value, false))

@@ -1,7 +1,7 @@
 // A copy that follows a watch hears of invalidations (docs/correctness.md, rule 29).
 import type { Watch, WatchEvent } from '@quorate/client'
 import { tagStatePrefix } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
 import { createTestCache } from '../src/index.ts'
@@ -54,7 +54,7 @@ test('after any writes, invalidations and losses of tag state, a copy has no ent
     pauses: fc.boolean(),
   })
   let runs = 0
-  const check = fc.asyncProperty(fc.array(step, { minLength: 4, maxLength: 12 }), async (steps) => {
+  const check = fc.property(fc.array(step, { minLength: 4, maxLength: 12 }), async (steps) => {
     const prefix = `run${(runs += 1)}:`
     const space = cache.keyspace(prefix, { tagScope: prefix })
     const since = await space.moment()

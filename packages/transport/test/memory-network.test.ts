@@ -290,7 +290,7 @@ describe('faults of the memory network', () => {
 
   test('two runs with the same seed and faults produce the same events', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.integer(),
         fc.array(
           fc.tuple(

@@ -112,9 +112,7 @@ function readAuthority(directory: string): KeyPair {
   // OpenSSL writes both again, because the library that signs refuses some PEM that a node accepts, such as lines with trailing spaces.
   return {
     cert: new X509Certificate(readPem(cert, 'certificate').text).toString(),
-    key: createPrivateKey(readPem(key, 'private key').text)
-      .export({ type: 'pkcs8', format: 'pem' })
-      .toString(),
+    key: createPrivateKey(readPem(key, 'private key').text).export({ type: 'pkcs8', format: 'pem' }),
   }
 }
 

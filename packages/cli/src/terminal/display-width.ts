@@ -24,7 +24,7 @@ export function displayWidth(text: string): number {
 /** Returns the text if it fits into `widthMax` columns, and otherwise its start with an ellipsis. */
 export function truncateToWidth(text: string, widthMax: number): string {
   if (ASCII.test(text)) return text.length <= widthMax ? text : `${text.slice(0, widthMax - 1)}…`
-  // Node 20 copies the segmenter's whole input for each segment, and a value may have a million characters.
+  // The segmenter copies its whole input, and a value may have a million characters.
   const start = text.slice(0, CODE_UNITS_PER_COLUMN_MAX * (widthMax + 1))
   let width = 0
   let end = 0

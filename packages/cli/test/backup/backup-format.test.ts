@@ -1,6 +1,6 @@
 // The file of a backup: what was written comes back, and anything else is refused as a whole.
 import { type CopiedEntry, encodeValue, limits, slotOf } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { BackupReader } from '../../src/backup/backup-reader.ts'
 import { BackupWriter } from '../../src/backup/backup-writer.ts'
@@ -73,8 +73,8 @@ const plain = (entries: readonly CopiedEntry[]) =>
     rest,
   ])
 
-test('the backup reader returns the written entries for any chunk size', () => {
-  fc.assert(
+test('the backup reader returns the written entries for any chunk size', async () => {
+  await fc.assert(
     fc.property(backup, fc.integer({ min: 1, max: 300 }), ({ records, kept }, chunk) => {
       const items = read(Buffer.concat(records), chunk)
       expect(items[0]).toEqual({ type: 'header', header })
@@ -92,8 +92,8 @@ test('the backup reader returns the written entries for any chunk size', () => {
   )
 })
 
-test('a backup is refused if it is truncated at any byte or has a trailing byte', () => {
-  fc.assert(
+test('a backup is refused if it is truncated at any byte or has a trailing byte', async () => {
+  await fc.assert(
     fc.property(backup, ({ records }) => {
       const bytes = Buffer.concat(records)
       for (let length = 0; length < bytes.length; length += 1)
@@ -104,8 +104,8 @@ test('a backup is refused if it is truncated at any byte or has a trailing byte'
   )
 })
 
-test('a backup with a flipped bit at any position is refused', () => {
-  fc.assert(
+test('a backup with a flipped bit at any position is refused', async () => {
+  await fc.assert(
     fc.property(backup, fc.integer({ min: 0, max: 7 }), ({ records }, bit) => {
       const bytes = Buffer.concat(records)
       for (let at = 0; at < bytes.length; at += 1) {
@@ -118,8 +118,8 @@ test('a backup with a flipped bit at any position is refused', () => {
   )
 })
 
-test('a backup with a missing, repeated or reordered record is refused', () => {
-  fc.assert(
+test('a backup with a missing, repeated or reordered record is refused', async () => {
+  await fc.assert(
     fc.property(backup, ({ records }) => {
       for (const [at, record] of records.entries()) {
         const others = records.toSpliced(at, 1)
@@ -179,8 +179,8 @@ test('a backup is refused if it lacks slots, repeats a slot, or has an entry in 
   expect(() => read(strange)).toThrow(/out of order/)
 })
 
-test('a set of slots survives encoding as intervals, and non-canonical intervals are refused', () => {
-  fc.assert(
+test('a set of slots survives encoding as intervals, and non-canonical intervals are refused', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ minLength: 2048, maxLength: 2048 }), (bits) => {
       expect(fromIntervals(toIntervals(bits))).toEqual(bits)
     }),

@@ -7,7 +7,7 @@ import {
   limits,
   slotOf,
 } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { BackupReader } from '../../src/backup/backup-reader.ts'
 import { BackupWriter } from '../../src/backup/backup-writer.ts'
@@ -149,7 +149,7 @@ test('a backup has each key exactly once, even if slots move, leaders change and
   const happenings = fc.array(fc.option(happening, { freq: 2 }), { maxLength: 40 })
   let whole = 0
   await fc.assert(
-    fc.asyncProperty(happenings, async (given) => {
+    fc.property(happenings, async (given) => {
       const made = await backupOf(new World(given)).catch(String)
       const wasCutOff = typeof made === 'string' && made.includes('was interrupted 5 times')
       if (!wasCutOff) whole += 1

@@ -1,6 +1,6 @@
 // Which entries of a file are Keyv's. A program's own entry that is taken for one would be changed or lost.
 import { compressed, resolveCodec } from '@quorate/client'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { parseKeyvValue, withGeneration } from '../../src/backup/keyv-entry.ts'
 import { SavedGenerations } from '../../src/backup/saved-generations.ts'
@@ -41,18 +41,18 @@ test('a file is refused if the names of its Keyv generations exceed 32 MiB', () 
   }).toThrow('their names exceed 32 MiB')
 })
 
-test('rewriting the generation of an entry gives the bytes that the Keyv adapter would write', () => {
+test('rewriting the generation of an entry gives the bytes that the Keyv adapter would write', async () => {
   const version = fc.oneof(fc.nat(300), fc.maxSafeNat())
   const codec = fc.constantFrom(msgpack, resolveCodec('json'), compressed(), compressed('json'))
-  fc.assert(
+  await fc.assert(
     fc.property(
       codec,
       version,
       version,
       fc.oneof(fc.string(), fc.constant('long'.repeat(300))),
       fc.array(fc.nat(9), { maxLength: 1 }),
-      (one, old, next, ...rest) => {
-        const encode = (generation: number) => Buffer.from(one.encode([generation, ...rest.flat()]))
+      (one, old, next, text, more) => {
+        const encode = (generation: number) => Buffer.from(one.encode([generation, text, ...more]))
         const value = parseKeyvValue(encode(old))
         expect(value && withGeneration(encode(old), value, next)).toEqual(encode(next))
       },

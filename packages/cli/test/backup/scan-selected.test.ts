@@ -9,7 +9,7 @@ import {
   slotOfPrefix,
   startsWith,
 } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type ScannedCache, scanSelected } from '../../src/backup/scan-selected.ts'
 
@@ -73,7 +73,7 @@ test('prefixes select the same keys as a scan of every Redis database, whichever
     )
     .map((parts) => parts.join(''))
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.uniqueArray(name, { maxLength: 60, size: 'max' }),
       fc.subarray(['a:', 'a:b', 'b:'], { minLength: 1 }),
       fc.boolean(),

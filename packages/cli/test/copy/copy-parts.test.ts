@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { limits, slotOf } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { batchesOf } from '../../src/copy/database.ts'
 import { resolveEnd } from '../../src/copy/end-flags.ts'
@@ -16,8 +16,8 @@ import { openTerminal } from '../support/fake-cache.ts'
 
 const binary = fc.string({ unit: fc.constantFrom('{', '}', 'a', '\r', '\n', '\0', '\xff', '$') })
 
-test('the parser returns the same replies wherever the chunks end', () => {
-  fc.assert(
+test('the parser returns the same replies wherever the chunks end', async () => {
+  await fc.assert(
     fc.property(fc.array(binary), fc.integer({ min: 1, max: 40 }), (words, size) => {
       const bytes = bytesOf(`*3\r\n${encodeCommand(words)}$-1\r\n:9007199254740993\r\n-ERR no\r\n+OK\r\n`)
       const parser = new ReplyParser()
@@ -29,8 +29,8 @@ test('the parser returns the same replies wherever the chunks end', () => {
   )
 })
 
-test('the parser discards exactly the replies that do not fit into its room', () => {
-  fc.assert(
+test('the parser discards exactly the replies that do not fit into its room', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.array(binary)),
       fc.nat(300),
@@ -88,8 +88,8 @@ test('the parser refuses the answer of an HTTP server', () => {
   )
 })
 
-test('a temporary key has the slot and the prefix of its key, and is never a long key', () => {
-  fc.assert(
+test('a temporary key has the slot and the prefix of its key, and is never a long key', async () => {
+  await fc.assert(
     fc.property(
       binary,
       fc.constantFrom(0, 920, 1_000, 16_000),

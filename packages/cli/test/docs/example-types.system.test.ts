@@ -15,7 +15,7 @@ const compilerOptions = {
   noEmit: true,
   types: ['node'],
   paths: {
-    '@opentelemetry/*': [`${root}/packages/harness/node_modules/@opentelemetry/*/build/src/index.d.ts`],
+    '@opentelemetry/*': [`${root}/packages/harness/node_modules/@opentelemetry/*/dist/index.d.mts`],
     'express-session': [`${root}/packages/express-session/node_modules/@types/express-session/index.d.ts`],
   },
 }

@@ -94,7 +94,7 @@ function programOf(text: string): string {
 
 /**
  * Writes a block into a file of the project that `npm init --yes` makes, and returns the file to run. A block may begin with the name that its
- * file needs. Types are checked, and what Node 20 does not know is compiled into what it does.
+ * file needs. Its types are checked.
  */
 async function programFile(language: string, text: string): Promise<string> {
   writeFileSync(path.join(directory, 'package.json'), '{ "name": "project", "type": "commonjs" }')

@@ -1,5 +1,5 @@
 // Files as PostgreSQL 15, MariaDB 10.11, SQLite 3.40 and Redis write them give the right entries, or a message that names the flag.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { readCsv } from '../../src/files/csv-reader.ts'
 import type { Line } from '../../src/files/entry.ts'
@@ -49,7 +49,7 @@ test.each<[string, string, ...string[]]>([
 test("an import decodes MySQL's escapes and reports the right line numbers for any chunk size", async () => {
   const text = fc.string({ unit: fc.constantFrom(...'\\\t\n\r",xN0a'.split('')), maxLength: 8 })
   await fc.assert(
-    fc.asyncProperty(fc.array(text), fc.integer({ min: 1, max: 5 }), async (values, size) => {
+    fc.property(fc.array(text), fc.integer({ min: 1, max: 5 }), async (values, size) => {
       const rows = values.map((value) => `k\t${value.replaceAll(/[\\\t\n]/g, '\\$&')}\ttext\n`)
       async function* pieces(): AsyncGenerator<string> {
         yield 'key\tvalue\ttype\n'

@@ -1,6 +1,6 @@
 // A file that is too wide, too long or too deep is refused with its line number, and never exhausts the heap or the stack.
 import { limits, STORED_VALUE_BYTES_MAX } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { parseValueCell } from '../../src/files/csv-cells.ts'
 import { LINE_CHARACTERS_MAX } from '../../src/files/entry.ts'
@@ -76,9 +76,9 @@ test('millions of escapes or digits do not overflow the stack of a regular expre
     expect(parseValueCell(cell, undefined, { delimiter: ';' }) === cell).toBe(true)
 })
 
-test('the line splitter returns the same lines for any chunking of a text', () => {
+test('the line splitter returns the same lines for any chunking of a text', async () => {
   const piece = fc.string({ unit: fc.constantFrom('a', '\r', '\n'), maxLength: 4 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece), (pieces) => {
       const splitter = new TextLineSplitter()
       const lines = pieces.flatMap((one) => splitter.push(one))

@@ -1,5 +1,5 @@
 // Which slots `quorate rebalance plan` would move: by bytes, and by what shards do.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type ShardLoad, suggestSlotMove } from '../../src/operator/imbalance.ts'
 
@@ -56,9 +56,9 @@ describe('suggested slot moves', () => {
     expect(suggestSlotMove(even.map((one) => ({ ...one, bytes: 0, work: 0 })))).toBe(null)
   })
 
-  test('load in single slots causes no move, however large it is', () => {
+  test('load in single slots causes no move, however large it is', async () => {
     const extra = fc.record({ bytes: fc.nat(2_000_000_000), work: fc.nat(100_000) })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(extra, { maxLength: 8 }), (extras) => {
         const shards = extras.map((indivisible, at) =>
           load(at + 1, { bytes: 1_000 + indivisible.bytes, work: 100 + indivisible.work, indivisible }),
@@ -75,7 +75,7 @@ describe('suggested slot moves', () => {
     })
   })
 
-  test('the suggested moves converge after a few steps for any load, and never empty a shard', () => {
+  test('the suggested moves converge after a few steps for any load, and never empty a shard', async () => {
     const shard = fc.record({
       slots: fc.integer({ min: 0, max: 4_000 }),
       weight: fc.constantFrom(0.5, 1, 1, 1, 2),
@@ -97,6 +97,6 @@ describe('suggested slot moves', () => {
         expect(count).toBeLessThan(40)
       }
     })
-    fc.assert(property, { numRuns: 500 })
+    await fc.assert(property, { numRuns: 500 })
   })
 })

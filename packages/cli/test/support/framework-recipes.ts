@@ -10,13 +10,6 @@ import { blocksOf, FRAMEWORKS_PAGE } from './doc-blocks.ts'
 import { freePort } from './shell.ts'
 
 const root = path.resolve(import.meta.dirname, '../../../..')
-const { binaryOf, environmentOf } = (await import(path.join(root, 'scripts/node-binary.mjs'))) as {
-  binaryOf: (version: string) => string | null
-  environmentOf: (version: string, binary: string) => NodeJS.ProcessEnv
-}
-
-/** The current releases of some frameworks need a newer Node than Quorate does. */
-const NODE_VERSION = '24'
 
 export interface Recipe {
   /** The packages that the page installs. */
@@ -43,17 +36,13 @@ export function readRecipes(): Recipe[] {
 /** A folder with the packed package and the current compiler, and the projects below it. */
 export class RecipeFolder {
   readonly #directory: string
-  readonly #environment: NodeJS.ProcessEnv
   #tarball = ''
 
   constructor(directory: string) {
     // scripts/test.mjs takes these certificates from all other tests. npm may need them to reach the registry.
     if (process.env['REGISTRY_CA_CERTS'] !== undefined)
       process.env['NODE_EXTRA_CA_CERTS'] = process.env['REGISTRY_CA_CERTS']
-    const binary = binaryOf(NODE_VERSION)
-    if (binary === null) throw new Error(`the registry has no Node ${NODE_VERSION}`)
     this.#directory = directory
-    this.#environment = environmentOf(NODE_VERSION, binary)
   }
 
   /** Resolves with the versions of Node and of the compiler. */
@@ -61,7 +50,7 @@ export class RecipeFolder {
     // Set-up has built the package already.
     const packed = await this.#run('', 'npm', 'pack', '--ignore-scripts', '--silent', root)
     this.#tarball = path.join(this.#directory, packed.trim())
-    const versions = await this.#install('', ['typescript', '@types/node@24'])
+    const versions = await this.#install('', ['typescript', '@types/node@26'])
     await this.#tsc('', '--init')
     return `Node ${(await this.#run('', 'node', '--version')).trim()}, ${versions}`
   }
@@ -89,7 +78,7 @@ export class RecipeFolder {
     const port = await freePort()
     const server = spawn('node', ['server.js'], {
       cwd: path.join(this.#directory, project),
-      env: { ...this.#environment, ...variables, PORT: String(port) },
+      env: { ...process.env, ...variables, PORT: String(port) },
       stdio: ['ignore', 'ignore', 'inherit'],
     })
     const closed = once(server, 'close')
@@ -133,7 +122,7 @@ export class RecipeFolder {
   }
 
   async #run(project: string, command: string, ...args: readonly string[]): Promise<string> {
-    const options = { cwd: path.join(this.#directory, project), env: this.#environment }
+    const options = { cwd: path.join(this.#directory, project), env: process.env }
     const { stdout } = await promisify(execFile)(command, args, options).catch(
       // The compiler prints its errors to stdout, which the message lacks.
       (error: Error & { stdout: string }) => Promise.reject(new Error(`${error.message}${error.stdout}`)),

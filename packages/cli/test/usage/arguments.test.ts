@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from 'commander'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   formatBytes,
@@ -20,8 +20,8 @@ import { shellCommand } from '../../src/bin-path.ts'
 import { formatTable } from '../../src/terminal/table.ts'
 import { execFileSync } from 'node:child_process'
 
-test('any value argument of set is printed back as it was typed', () => {
-  fc.assert(
+test('any value argument of set is printed back as it was typed', async () => {
+  await fc.assert(
     fc.property(fc.oneof(fc.string(), fc.bigInt().map(String), fc.double().map(String)), (text) => {
       expect(String(parseValue(text))).toBe(text)
     }),

@@ -40,8 +40,6 @@ export async function whileLoading<T>(
     // A loader that schedules its own refresh would otherwise retain all its earlier runs.
     while (loading.outer?.isOver === true) loading.outer = loading.outer.outer
     running -= 1
-    // Before Node 24, an enabled `AsyncLocalStorage` makes every promise in the process two to three times slower.
-    if (running === 0) storage.disable()
   }
 }
 

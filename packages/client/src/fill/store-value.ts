@@ -45,9 +45,10 @@ export async function storeValue(
     const isSlow = times.allowsLarge && isLarge(encodeUserValue(value, codec))
     // If the lease expired while a large value is on its way, the write would fail at every load.
     if (isSlow) await fence.prolong(times.timeoutMs)
+    const lease = await fence.end()
     // The write need not wait for the check, because readers do not see a dead value. It must not stay, or each would load in turn.
     const [stored, isDead] = await Promise.all([
-      access.replace(await fence.end(), value, {
+      access.replace(lease, value, {
         ...options,
         [ENTRY_CLASS]: 'loaded',
         timeout: isSlow ? times.timeoutMs : timeoutMs,

@@ -3,9 +3,9 @@ import { channel, type Channel, tracingChannel, type TracingChannel } from 'node
 import type { CallTrace, CommandTrace } from './traces.ts'
 
 /** Traces every call of the application, on `tracing:quorate:call:start` and the related channels. */
-export const callChannel: TracingChannel<string, CallTrace> = tracingChannel('quorate:call')
+export const callChannel: TracingChannel<CallTrace> = tracingChannel<CallTrace>('quorate:call')
 /** Traces every operation, on `tracing:quorate:command:start` and the related channels. */
-export const commandChannel: TracingChannel<string, CommandTrace> = tracingChannel('quorate:command')
+export const commandChannel: TracingChannel<CommandTrace> = tracingChannel<CommandTrace>('quorate:command')
 /** Publishes the `ready` and `reconnecting` events. */
 export const connectChannel: Channel = channel('quorate:connect')
 export const retryChannel: Channel = channel('quorate:retry')

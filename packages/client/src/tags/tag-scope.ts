@@ -118,7 +118,8 @@ export class TagScope {
       const early = options.prefetched?.get(tag)
       const state = early ?? this.#lookup('tag', tag, { ...options, allowStale: false })
       if (!options.allowStale) return [await state]
-      return Promise.all([state, this.#lookupHard(early && (await early), tag, options)])
+      const known = early && (await early)
+      return Promise.all([state, this.#lookupHard(known, tag, options)])
     }
     const isGiven = since !== undefined && this.owns(since.origin)
     const [stamp, refilled] = await Promise.all([

@@ -1,11 +1,11 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { lockSettings } from '../../src/api/lock.ts'
 import { relaxedReadOf } from '../../src/api/read-options.ts'
 import { type Cache, type Duration, durationMs } from '../../src/index.ts'
 import { createScripted, ending } from '../support/scripted.ts'
 
-test('a duration string is rounded up to whole milliseconds, without floating-point error', () => {
+test('a duration string is rounded up to whole milliseconds, without floating-point error', async () => {
   const units = [
     ['ms', 1],
     ['s', 1e3],
@@ -13,7 +13,7 @@ test('a duration string is rounded up to whole milliseconds, without floating-po
     ['h', 36e5],
     ['d', 864e5],
   ] as const
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(1e7), fc.constantFrom(...units), (count, [unit, unitMs]) => {
       expect(durationMs(`${count / 1e4}${unit}`, 'ttl')).toBe(Math.ceil((count * unitMs) / 1e4))
     }),

@@ -76,7 +76,7 @@ test('incr with a ttl never leaves a counter without a deadline, despite lost me
     afterMs: fc.nat(TTL),
     type: fc.constantFrom('evict', 'loseAnswer', 'loseRequest', 'cut', 'open', 'otherLeader'),
   })
-  const property = fc.asyncProperty(fc.array(mishap, { maxLength: 30 }), async (mishaps) => {
+  const property = fc.property(fc.array(mishap, { maxLength: 30 }), async (mishaps) => {
     const { cluster, cache, say } = await createScripted({ timeout: 900 })
     const { time } = cluster
     const group = cluster.group(1)

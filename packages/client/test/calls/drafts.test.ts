@@ -1,6 +1,6 @@
 // Drafts are kept in memory that is used again, but never while a draft in it is needed.
 import { type CommandBody, type DraftLocation, DraftChunk, commandDraftBytes } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
 import { type DraftOwner, Drafts, NO_DRAFT } from '../../src/calls/drafts.ts'
 import { DRAFT_CHUNK_BYTES_MAX } from '../../src/limits.ts'
@@ -17,7 +17,7 @@ const step = fc.oneof(
 )
 
 describe('drafts', () => {
-  test('the encoded bytes of a pending operation (its draft) do not change until they are released', () => {
+  test('the encoded bytes of a pending operation (its draft) do not change until they are released', async () => {
     const property = fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const drafts = new Drafts()
       const live = new Map<DraftOwner, Uint8Array>()
@@ -44,7 +44,7 @@ describe('drafts', () => {
       }
       for (const owner of released) expect(owner).toEqual(NO_DRAFT)
     })
-    fc.assert(property, { numRuns: 200 })
+    await fc.assert(property, { numRuns: 200 })
   })
 
   test('the memory for pending operations is reused once released, and grows with the number of concurrent operations', () => {

@@ -109,7 +109,7 @@ test.each([undefined, 60_000])(
   'E2 E3 E4 incr with ttl %s applies at most once and reports a true outcome, whatever happens to its attempts',
   async (ttl) => {
     await fc.assert(
-      fc.asyncProperty(fc.array(fates, { minLength: 1, maxLength: 8 }), fates, async (script, last) => {
+      fc.property(fc.array(fates, { minLength: 1, maxLength: 8 }), fates, async (script, last) => {
         const scripted = await createScripted({ timeout: 900 })
         const { cluster, cache } = scripted
         const seen: { readonly known: Seen; readonly at: number }[] = []

@@ -1,6 +1,6 @@
 // One client's writes of a key apply in the order of their calls. The simulator's workload write-order checks this against real shards.
 import { clientFrameTypes, type Command } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { connect } from '../../src/index.ts'
 import { OUTSTANDING_OPERATIONS_MAX } from '../../src/limits.ts'
@@ -49,7 +49,7 @@ const response = fc.constantFrom<ScriptedResponse | 'expire'>(
 test('un-awaited writes apply in order, whichever requests are refused or lost', async () => {
   const pauses = fc.array(fc.constantFrom(0, 0, 1, 10, 40), { minLength: 2, maxLength: 25 })
   await fc.assert(
-    fc.asyncProperty(pauses, fc.array(response, { maxLength: 8 }), async (pausesMs, responses) => {
+    fc.property(pauses, fc.array(response, { maxLength: 8 }), async (pausesMs, responses) => {
       const scripted = await createScripted({ latencyMs: LATENCY_MS, timeout: 30_000 })
       const { cache, cluster } = scripted
       const expire = (): ScriptedResponse => (cluster.group(1).sessions.clear(), 'serve')

@@ -1,11 +1,11 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { afterLease, renewedUntil, whileUnwatched } from '../../src/fill/load-id.ts'
 
-test('a renewal keeps its load, and the fraction that old clients compare, and shortens the lease by at most a quarter', () => {
+test('a renewal keeps its load, and the fraction that old clients compare, and shortens the lease by at most a quarter', async () => {
   const leaseMs = fc.integer({ min: 1, max: 3_000 })
   const passedMs = fc.integer({ min: 0, max: 60_000 })
-  fc.assert(
+  await fc.assert(
     fc.property(leaseMs, passedMs, fc.nat(4_095), (lease, passed, fraction) => {
       const t = 1_800_000_000_000
       const known = t + lease + fraction / 4_096

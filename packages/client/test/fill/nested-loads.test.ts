@@ -15,7 +15,7 @@ async function loadRows(cache: Cache, count: number, prefix = 'row'): Promise<vo
 
 test('a loader that needs half of the timeout ends in time, however its calls are nested', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.integer({ min: 26, max: 2_000 }), fc.boolean(), (roundTripMs, isParallel) =>
+    fc.property(fc.integer({ min: 26, max: 2_000 }), fc.boolean(), (roundTripMs, isParallel) =>
       inVirtualTime(async ({ cluster, cache, other }) => {
         setRoundTrip(cluster, roundTripMs)
         const part = (key: string) => other.getOrSet(key, () => loadRows(cache, 3, key).then(row))

@@ -73,7 +73,7 @@ function faultOf({ plan, fromMs, toMs, end }: Call): string[] {
 
 test('callers with any deadlines share one load, which ends when it has a value or its last caller gives up', async () => {
   await fc.assert(
-    fc.asyncProperty(callers, fc.integer({ min: 1, max: 6_000 }), async (plans, loadMs) => {
+    fc.property(callers, fc.integer({ min: 1, max: 6_000 }), async (plans, loadMs) => {
       const { cluster, cache, other, run } = await openTwo()
       const { time } = cluster
       // A call that may load by itself does so beside a load that has run for its whole timeout.

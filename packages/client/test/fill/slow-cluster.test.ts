@@ -11,7 +11,7 @@ const tags = ['user:1']
 test('a call gets its value by the deadline at any round-trip time', async () => {
   const options = fc.constantFrom({}, { tags }, { tags, ttl: 10, staleIfError: '1h' as const })
   await fc.assert(
-    fc.asyncProperty(fc.nat(2_000), options, fc.boolean(), (roundTripMs, given, wasInvalidated) =>
+    fc.property(fc.nat(2_000), options, fc.boolean(), (roundTripMs, given, wasInvalidated) =>
       inVirtualTime(async ({ cluster, cache }) => {
         if (wasInvalidated) await cache.getOrSet('key', () => 'old', { ...given, tags })
         await cache.invalidate(tags)

@@ -9,7 +9,7 @@ import {
   PROTOCOL_VERSION,
 } from '@quorate/protocol'
 import { createSeededRandom, type Random } from '@quorate/runtime'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { runsOf } from '../../../../scripts/property-runs.ts'
 import { connect } from '../../src/index.ts'
@@ -60,7 +60,7 @@ function harass(cluster: FakeCluster, random: Random): void {
 
 test('E5: every operation ends with its own answer or a typed error, whatever stray frames the nodes send', async () => {
   let answered = 0
-  const property = fc.asyncProperty(fc.integer(), async (seed) => {
+  const property = fc.property(fc.integer(), async (seed) => {
     const random = createSeededRandom(seed)
     const cluster = await createFakeCluster({ shards: 2 })
     const { time } = cluster

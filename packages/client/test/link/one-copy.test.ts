@@ -1,7 +1,7 @@
 // A connection carries at most one unanswered copy of a call (rule 56), and a silent connection is replaced without being closed.
 import { type ClientRequest, decodeClientFrame, encodeServerFrame } from '@quorate/protocol'
 import type { ConnectionHandlers, Network } from '@quorate/runtime'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { connect, isWriteRefused } from '../../src/index.ts'
 import { createFakeCluster, must } from '../support/fake-cluster.ts'
@@ -74,7 +74,7 @@ it('no connection carries a call twice, whichever connections are held up for ho
     timeout: fc.constantFrom(300, 1_000, 5_000, 20_000),
   })
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 12 }), async (steps) => {
+    fc.property(fc.array(step, { maxLength: 12 }), async (steps) => {
       const { time, cache, wires, toLeader } = await open()
       const calls: Promise<unknown>[] = []
       for (const [index, { afterMs, act, timeout }] of steps.entries()) {

@@ -1,7 +1,7 @@
 // How a client finds the successor of a leader that has fallen silent, and what it leaves alone while a leader is only slow.
 import type { RawClient } from '@quorate/protocol'
 import { createSeededRandom } from '@quorate/runtime'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { type Cache, connect } from '../../src/index.ts'
 import { type FakeCluster, must } from '../support/fake-cluster.ts'
@@ -57,7 +57,7 @@ it('every call ends within half a second of the election or of its start, whatev
     starts: fc.array(start, { minLength: 1, maxLength: 6 }),
   })
   await fc.assert(
-    fc.asyncProperty(cases, async ({ electionMs, namesNone, starts, ...options }) => {
+    fc.property(cases, async ({ electionMs, namesNone, starts, ...options }) => {
       const { cluster, cache } = await createScripted(options)
       const { time, groups } = cluster
       await time.run(1_000)

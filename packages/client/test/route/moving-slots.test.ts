@@ -2,7 +2,7 @@
 // what is known, and none floods the nodes (docs/internals/sessions.md, "Clients while slots move").
 import { encodeServerFrame, slotOf } from '@quorate/protocol'
 import { createSeededRandom } from '@quorate/runtime'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { runsOf } from '../../../../scripts/property-runs.ts'
 import { type Cache, connect } from '../../src/index.ts'
@@ -102,7 +102,7 @@ const stories = fc.record({
 
 test('H2, H12, H13: under slot moves and lost messages, an operation applies at most once and its outcome is true', async () => {
   const seen = { ok: 0, 'not-done': 0, unknown: 0, settled: 0, attempts: 0, dials: 0 }
-  const property = fc.asyncProperty(fc.integer(), stories, async (seed, scenario) => {
+  const property = fc.property(fc.integer(), stories, async (seed, scenario) => {
     const end = await runScenario(seed, scenario)
     expect(end.ends.size).toBe(OPERATIONS)
     for (const [key, count] of counts(end)) {

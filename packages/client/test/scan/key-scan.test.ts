@@ -1,6 +1,6 @@
 // Lists and counts keys while slots move between any two requests.
 import { limits, type ScanCursor, type ScanSection, slotOf } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Topology } from '../../src/route/topology.ts'
 import { countKeys, type KeyScanDeps, scanKeys } from '../../src/scan/key-scan.ts'
@@ -62,7 +62,7 @@ const keysBefore = ({ slot, after }: ScanCursor): string[] =>
 
 test('a listing returns each key once, and its position never passes a key that it has not returned', () =>
   fc.assert(
-    fc.asyncProperty(histories, async (history) => {
+    fc.property(histories, async (history) => {
       const listed: string[] = []
       for await (const { keys, listedUpTo } of scanKeys(range, PAGE_KEYS, depsOf(history))) {
         listed.push(...keys.map(({ key }) => String(key)))
@@ -75,7 +75,7 @@ test('a listing returns each key once, and its position never passes a key that 
 
 test('a count includes each key once', () =>
   fc.assert(
-    fc.asyncProperty(histories, async (history) => {
+    fc.property(histories, async (history) => {
       expect(await countKeys(range, depsOf(history))).toMatchObject([{ keys: stored.length }])
     }),
   ))

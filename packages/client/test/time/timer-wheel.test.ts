@@ -1,6 +1,6 @@
 // Compares the wheel with a model: every alarm that is set rings once, in time and in order, and a cancelled one never does.
 import { VirtualTime } from '@quorate/runtime'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { WHEEL_STEP_MS } from '../../src/limits.ts'
 import { type Alarm, type AlarmStep, TimerWheel } from '../../src/time/timer-wheel.ts'
@@ -25,7 +25,7 @@ type Action = typeof action extends fc.Arbitrary<infer One> ? One : never
 const moment = fc.record({ waitMs: fc.nat(20), actions: fc.array(action, { maxLength: 6 }) })
 
 test('the timer wheel behaves like a list of alarms, even if callbacks set, move or cancel alarms', async () => {
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(moment, { maxLength: 12 }),
     fc.array(fc.array(action, { maxLength: 3 }), { maxLength: 8 }),
     async (moments, insideRings) => {

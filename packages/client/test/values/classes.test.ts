@@ -1,5 +1,5 @@
 // Instances of registered classes come back as instances, and nothing else changes (docs/guide/values.md, "Classes").
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   type ConnectOptions,
@@ -46,14 +46,14 @@ const treesOf = (leaf: fc.Arbitrary<unknown>, asList: (items: unknown[]) => unkn
     ),
   })).tree
 
-test('a value with registered instances at any depth is read back with the same classes and contents', () => {
+test('a value with registered instances at any depth is read back with the same classes and contents', async () => {
   const leaf = fc.oneof(
     plainLeaf,
     fc.integer().map((cents) => new Money(cents)),
     fc.float32Array().map((floats) => floats.subarray(1)),
     fc.bigInt64Array(),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(
       treesOf(leaf, (items) => Rows.from(items)),
       (value) => {
@@ -63,9 +63,9 @@ test('a value with registered instances at any depth is read back with the same 
   )
 })
 
-test('a value without instances has the same bytes with and without registered classes', () => {
+test('a value without instances has the same bytes with and without registered classes', async () => {
   const plain = resolveCodec('msgpack')
-  fc.assert(
+  await fc.assert(
     fc.property(
       treesOf(plainLeaf, (items) => items),
       (value) => {

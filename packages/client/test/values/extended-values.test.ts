@@ -20,8 +20,8 @@ const values = fc
   .anything({ key, values: leaves, withMap: true, withSet: true, maxDepth: 3 })
   .map((value) => [value])
 
-test('any nesting of dates, maps, sets and plain values is decoded equal and in order', () => {
-  fc.assert(
+test('any nesting of dates, maps, sets and plain values is decoded equal and in order', async () => {
+  await fc.assert(
     fc.property(values, (value) => {
       expect(printed(roundTrip(value))).toBe(printed(value))
     }),
@@ -144,7 +144,7 @@ function objectsIn(value: unknown): object[] {
 
 test.each([false, true])(
   'a near cache decodes a value once, and its readers share no mutable object (frozen: %s)',
-  (isFrozen) => {
+  async (isFrozen) => {
     const isImmutable = (part: object): boolean =>
       isFrozen && ![Date, Map, Set].some((type) => part instanceof type)
     const property = fc.property(values, (value) => {
@@ -160,6 +160,6 @@ test.each([false, true])(
       expect(parts.filter((part) => earlier.includes(part) && !isImmutable(part))).toEqual([])
       expect(parts.map((part) => Object.isFrozen(part))).toEqual(parts.map(isImmutable))
     })
-    fc.assert(property)
+    await fc.assert(property)
   },
 )

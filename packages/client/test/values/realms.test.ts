@@ -10,15 +10,18 @@ const foreign = (code: string): unknown => runInNewContext(`(${code})`)
 const parseThere = foreign('JSON.parse') as typeof JSON.parse
 const bytesThere = foreign('Uint8Array') as typeof Uint8Array
 
-test.each(['msgpack', 'json'] as const)('plain data of another realm comes back equal through %s', (name) => {
-  const codec = resolveCodec(name)
-  const text = fc.json().filter((json) => !json.includes('__proto__'))
-  const property = fc.property(text, (json) => {
-    const back = decodeUserValue(encodeUserValue(parseThere(json), codec), codec)
-    expect(back).toStrictEqual(JSON.parse(json))
-  })
-  fc.assert(property)
-})
+test.each(['msgpack', 'json'] as const)(
+  'plain data of another realm comes back equal through %s',
+  async (name) => {
+    const codec = resolveCodec(name)
+    const text = fc.json().filter((json) => !json.includes('__proto__'))
+    const property = fc.property(text, (json) => {
+      const back = decodeUserValue(encodeUserValue(parseThere(json), codec), codec)
+      expect(back).toStrictEqual(JSON.parse(json))
+    })
+    await fc.assert(property)
+  },
+)
 
 test('every operation accepts a Uint8Array of another realm as a key, as a value, and inside a value', async () => {
   const { cluster, cache } = await createScripted()

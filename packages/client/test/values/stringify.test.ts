@@ -1,5 +1,5 @@
 // The codec `stringify` stores what `JSON.stringify` would send, and BigInts.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { connect, resolveCodec } from '../../src/index.ts'
 import { createScripted } from '../support/scripted.ts'
@@ -21,16 +21,16 @@ const anything = fc.anything({
   maxDepth: 2,
 })
 
-test('a value without BigInts is stored as the text of JSON.stringify', () => {
-  fc.assert(
+test('a value without BigInts is stored as the text of JSON.stringify', async () => {
+  await fc.assert(
     fc.property(anything, (part) => {
       expect(Buffer.from(codec.encode([part])).toString()).toBe(JSON.stringify([part]))
     }),
   )
 })
 
-test('BigInts of any size come back as BigInts, and the data beside them as JSON returns it', () => {
-  fc.assert(
+test('BigInts of any size come back as BigInts, and the data beside them as JSON returns it', async () => {
+  await fc.assert(
     fc.property(anything, fc.bigInt(), (part, id) => {
       expect(roundTrip({ id, rest: [part] })).toEqual({ id, rest: JSON.parse(JSON.stringify([part])) })
       expect(roundTrip(id)).toBe(id)

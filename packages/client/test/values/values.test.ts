@@ -182,15 +182,15 @@ describe('round trips', () => {
     ),
   })).value
 
-  test.each(['msgpack', 'json'] as const)('any plain data comes back equal through %s', (name) => {
-    fc.assert(
+  test.each(['msgpack', 'json'] as const)('any plain data comes back equal through %s', async (name) => {
+    await fc.assert(
       fc.property(plain, (value) => {
         expect(roundTrip(value, name)).toStrictEqual(value)
       }),
     )
   })
 
-  test('any JavaScript value either comes back equal through msgpack or is refused', () => {
+  test('any JavaScript value either comes back equal through msgpack or is refused', async () => {
     const anything = fc.anything({
       withBigInt: true,
       withDate: true,
@@ -200,10 +200,10 @@ describe('round trips', () => {
       withSet: true,
       withSparseArray: true,
       withTypedArray: true,
-      withUnicodeString: true,
+      stringUnit: 'binary',
       withBoxedValues: true,
     })
-    fc.assert(
+    await fc.assert(
       fc.property(anything, (value) => {
         // Only accepted values are compared: a refused one may be a sparse array with a length of four billion.
         const accepted = codeOf(value, 'msgpack') === 'accepted'

@@ -1,5 +1,5 @@
 import { limits, quotaOf } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { forecastSlotMoves } from '../../src/slots/slot-forecast.ts'
 
@@ -8,7 +8,7 @@ const SHARD_BYTES_MIN = 150
 const anyShard = fc.integer({ min: 1, max: 3 })
 const anySlot = fc.record({ from: anyShard, to: anyShard, bytes: fc.nat(400), turn: fc.nat() })
 
-test('the forecast is the excess after the last move, and no order of the transfers exceeds its peak', () => {
+test('the forecast is the excess after the last move, and no order of the transfers exceeds its peak', async () => {
   const property = fc.property(fc.array(anySlot, { minLength: 1, maxLength: 12 }), (slots) => {
     const owners = Uint32Array.from(slots, ({ from }) => from)
     const forecast = forecastSlotMoves({
@@ -29,7 +29,7 @@ test('the forecast is the excess after the last move, and no order of the transf
     }
     for (const shard of [1, 2, 3]) expect(forecast.get(shard)?.bytes ?? 0).toBe(excessOf(shard))
   })
-  fc.assert(property, { numRuns: 300 })
+  await fc.assert(property, { numRuns: 300 })
 })
 
 test.each([

@@ -1,6 +1,6 @@
 // Where slots are to be after a change of shards: the fewest that do it move, nothing else does, and it is executed to the end.
 import { limits, type MapNode, serializePlan, type ShardChange, type ShardMap } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runsOf } from '../../../../scripts/property-runs.ts'
 import {
@@ -129,8 +129,8 @@ const changed = (before: ShardMap, after: ShardMap): Changed[] =>
     .filter(({ from, to }) => from !== to)
 
 describe('slots', () => {
-  it('with equal weights, bestShards gives the same owners as the placement at bootstrap', () => {
-    fc.assert(
+  it('with equal weights, bestShards gives the same owners as the placement at bootstrap', async () => {
+    await fc.assert(
       fc.property(
         fc.uniqueArray(fc.integer({ min: 1, max: 2_000 }), { minLength: 1, maxLength: 20 }),
         (ids) => {
@@ -308,7 +308,7 @@ describe('slots', () => {
     expect(cluster.map.groups.map(({ group }) => group)).toEqual([0, 2, 3])
   })
 
-  it('slots end up with their planned owners, whatever is requested while they move', () => {
+  it('slots end up with their planned owners, whatever is requested while they move', async () => {
     const shard = fc.integer({ min: 1, max: 7 })
     const change: fc.Arbitrary<ShardChange | 'cancel'> = fc.oneof(
       fc.record({
@@ -329,7 +329,7 @@ describe('slots', () => {
       fc.record({ do: fc.constant('move' as const), to: shard, slots: fc.constant([1, 2, 3]) }),
       fc.constant('cancel' as const),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 4 }),
         fc.array(fc.record({ change, steps: fc.nat(6), accepted: fc.nat(300), returned: fc.nat(300) }), {

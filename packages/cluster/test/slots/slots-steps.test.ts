@@ -1,6 +1,6 @@
 // What the meta group makes of commands about shards and slots, in whatever order and however often they come.
 import { BadFrameError, limits, type MapNode, META_GROUP, type ShardMap } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runsOf } from '../../../../scripts/property-runs.ts'
 import {
@@ -263,7 +263,7 @@ describe('the meta group', () => {
     expect(cluster.state.freeze()).toMatchObject({ changeCount: 1 })
   })
 
-  it('late and repeated commands leave each slot with one live owner, each id unique, and no trace of ended moves', () => {
+  it('late and repeated commands leave each slot with one live owner, each id unique, and no trace of ended moves', async () => {
     const shard = fc.oneof(
       { weight: 4, arbitrary: fc.integer({ min: 1, max: 3 }) },
       { weight: 1, arbitrary: fc.integer({ min: 0, max: 7 }) },
@@ -298,7 +298,7 @@ describe('the meta group', () => {
       { weight: 6, arbitrary: fc.record({ do: fc.constant('again' as const), back: fc.nat(12) }) },
     )
     const reached = new Set<string>()
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 20, maxLength: 60 }), (steps) => {
         const cluster = new SlotStepsCluster()
         const { state } = cluster

@@ -6,22 +6,22 @@ import path from 'node:path'
 import process from 'node:process'
 import { inspect } from 'node:util'
 import { resolveCodec } from '@quorate/client'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { propertySeed } from '../../../../scripts/property-runs.ts'
 import { unpackLastRelease } from '../../src/real/releases/released-build.ts'
 
-const sample = (constraints: fc.ObjectConstraints): unknown[] =>
+const sample = (constraints: fc.ObjectConstraints): Promise<unknown[]> =>
   fc.sample(fc.tuple(fc.anything({ key: fc.constantFrom('a', 'b', '7'), maxDepth: 2, ...constraints })), {
     seed: propertySeed(1),
     numRuns: 100,
   })
 
 const values = [
-  ...sample({
+  ...(await sample({
     values: [fc.string(), fc.maxSafeInteger(), fc.uint8Array(), fc.constantFrom(null, 0.5, 5n)],
-  }),
-  ...sample({ values: [fc.date(), fc.constantFrom(undefined, -0)] }),
+  })),
+  ...(await sample({ values: [fc.date(), fc.constantFrom(undefined, -0)] })),
   // The seconds of this date begin like a byte order mark.
   new Date(0xef_bb_bf_00 * 1_000),
   new Map(),

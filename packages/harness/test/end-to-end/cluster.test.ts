@@ -1,6 +1,6 @@
 // Compares clients and a whole cluster in this process, under virtual time, with a sequential model. A failure prints seed, path
 // and `replayPath`: put all three into `replay` to run just that case again.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { judgeHistory } from '../../src/shared/check/judge.ts'
 import type { Outcome } from '../../src/shared/store/client.ts'
@@ -23,7 +23,7 @@ describe('a cluster under crashes and partitions', () => {
       ...(replayPath === undefined ? {} : { replayPath }),
     })
     await fc.assert(
-      fc.asyncProperty(fc.nat(1_000_000), commands, async (seed, chosen) => {
+      fc.property(fc.nat(1_000_000), commands, async (seed, chosen) => {
         const cluster = new Cluster(seed)
         const model = new ClusterModel()
         await cluster.start()
@@ -34,7 +34,7 @@ describe('a cluster under crashes and partitions', () => {
         expect(cluster.world.violations).toEqual([])
         expect(judgeHistory(cluster.history)).toEqual([])
       }),
-      { numRuns: RUNS, interruptAfterTimeLimit: TIME_LIMIT_MS, ...parameters },
+      { numRuns: RUNS, plugins: [fc.interruptAfterTimeLimit(TIME_LIMIT_MS)], ...parameters },
     )
   })
 })

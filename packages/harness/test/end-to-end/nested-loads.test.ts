@@ -103,7 +103,7 @@ async function read(cache: Cache, root: string, page: Call, queryMs: number): Pr
 test('a call whose loaders together need half of its timeout is served at any round-trip time', async () => {
   const roundTrips = fc.noBias(fc.oneof(fc.nat(60), fc.nat(350), fc.nat(1_200)))
   await fc.assert(
-    fc.asyncProperty(pages, roundTrips, fc.boolean(), (page, ms, isNear) =>
+    fc.property(pages, roundTrips, fc.boolean(), (page, ms, isNear) =>
       withClient(isNear, async (cache, root) => {
         await prepare(cache, root, page)
         roundTripMs = ms
@@ -118,7 +118,7 @@ test('a call whose loaders together need half of its timeout is served at any ro
 
 test('on a healthy cluster, the inner calls of a long loader hit and store', async () => {
   await fc.assert(
-    fc.asyncProperty(pages, fc.boolean(), (page, isNear) =>
+    fc.property(pages, fc.boolean(), (page, isNear) =>
       withClient(isNear, async (cache, root) => {
         await prepare(cache, root, page)
         const loaded = await read(cache, root, page, (0.75 * TIMEOUT_MS) / queriesInSeries(page))

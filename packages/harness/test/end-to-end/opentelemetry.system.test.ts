@@ -3,20 +3,20 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import path from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
-import { type ContextManager, SpanStatusCode, trace } from '@opentelemetry/api'
+import { context, type ContextManager, SpanStatusCode, trace } from '@opentelemetry/api'
 import {
   InMemorySpanExporter,
-  NodeTracerProvider,
+  TracerProvider,
   type ReadableSpan,
   SimpleSpanProcessor,
-} from '@opentelemetry/sdk-trace-node'
+} from '@opentelemetry/sdk-trace'
 import { slotOf } from '@quorate/protocol'
 import { createTestCache } from '@quorate/testing'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 
 const harness = path.resolve(import.meta.dirname, '../..')
 const exporter = new InMemorySpanExporter()
-const provider = new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] })
+const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] })
 
 beforeAll(async () => {
   const page = readFileSync(path.join(harness, '../../docs/guide/observing.md'), 'utf8')
@@ -31,7 +31,8 @@ beforeAll(async () => {
   rmSync(directory, { recursive: true })
   // The recipe must work with the SDKs before 2.11, which lack this method.
   Object.assign(contextManager, { attach: undefined })
-  provider.register({ contextManager })
+  context.setGlobalContextManager(contextManager.enable())
+  trace.setGlobalTracerProvider(provider)
 })
 afterAll(() => provider.shutdown())
 

@@ -21,7 +21,7 @@ test('a node sends keepalives while a frame arrives byte by byte', async () => {
   const held: number[] = []
   const far = connect(Number(node.endpoint.split(':').at(-1)), '127.0.0.1').setNoDelay()
   const proxy = createServer((near) => {
-    near.on('data', (chunk) => (heard.includes('welcome') ? held.push(...chunk) : far.write(chunk)))
+    near.on('data', (chunk: Buffer) => (heard.includes('welcome') ? held.push(...chunk) : far.write(chunk)))
     far.pipe(near)
     onTestFinished(() => {
       for (const socket of [near, far]) socket.destroy()

@@ -1,5 +1,5 @@
 // What a property may do to a small simulated cluster: operations of clients, some at the same time, and faults between them.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { across, bothWays, type FaultHandle } from '../../src/shared/lab/network.ts'
 import { SimulatedCluster } from '../../src/simulator/cluster/simulated-cluster.ts'
 import { createSimulatedClient, type SimulatedClient } from '../../src/simulator/seed/simulated-client.ts'

@@ -1,5 +1,5 @@
 // Checks `quorate copy --mirror` between any two servers against a model (docs/correctness.md, rule 44).
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Cluster, type Redis } from 'ioredis'
 import { expect } from 'vitest'
 import { propertySeed } from '../../../../scripts/property-runs.ts'
@@ -122,7 +122,7 @@ export async function checkMirror(
   numRuns: number,
   allowsMisfit = false,
 ): Promise<void> {
-  const property = fc.asyncProperty(cases(from, to, allowsMisfit), async (drawn) => {
+  const property = fc.property(cases(from, to, allowsMisfit), async (drawn) => {
     const misfit = drawn.hasMisfit ? { [MISFIT]: '1' } : {}
     const given = { ...drawn, source: { ...drawn.source, 0: { ...drawn.source[0], ...misfit } } }
     await Promise.all([write(from, given.source), write(to, given.target)])

@@ -1,6 +1,6 @@
 // `quorate doctor` names the slot moves that separate busy databases.
 import { pinnedDatabases } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { summariseShards } from '../../src/cluster/cluster-status.ts'
 import { runChecks } from '../../src/doctor/examine.ts'
@@ -50,12 +50,12 @@ test('the smaller of two busy databases moves to the quietest shard, and an idle
   expect(adviceFor([busy, { ...quiet, shard: 1 }])).toEqual([])
 })
 
-test('one round of advice gives busy databases as many shards as possible', () => {
+test('one round of advice gives busy databases as many shards as possible', async () => {
   const database = fc.record({
     shard: fc.constantFrom(...SHARDS),
     perSecond: fc.integer({ min: 200, max: 9_000 }),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(database, { maxLength: 8 }), (before) => {
       const targets = new Map(
         adviceFor(before).map(

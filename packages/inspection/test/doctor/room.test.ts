@@ -1,7 +1,7 @@
 // What the command line says about room: the advice of `doctor`, the warnings before a change, and the total size.
 import type { ClusterView } from '@quorate/client'
 import type { ShardStatus } from '@quorate/node'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { cacheTotals } from '../../src/cluster/cache-totals.ts'
 import { listNodes } from '../../src/cluster/cluster-status.ts'
@@ -78,8 +78,8 @@ test('doctor does not report a nearly full shard that has not evicted since its 
   expect(crowdedShards(cluster((group) => (group === 8 ? cured : {})))).toEqual([])
 })
 
-test('the advised weight doubles the room, however much the arriving slots hold', () => {
-  fc.assert(
+test('the advised weight doubles the room, however much the arriving slots hold', async () => {
+  await fc.assert(
     fc.property(fc.nat(24 * MIB), (bytes) => {
       const [finding] = crowdedShards(cluster((group) => (group === 8 ? tagged : { bytes })))
       const weight = Number(/weight 8 (.+)/.exec(finding?.do ?? '')?.[1])

@@ -15,9 +15,9 @@ const values = fc
 
 test.each<CodecName>(['msgpack', 'json'])(
   'the command line decodes any value that the %s codec wrote',
-  (name) => {
+  async (name) => {
     const codec = resolveCodec(name)
-    fc.assert(
+    await fc.assert(
       fc.property(values, (value) => {
         expect(anyCodec.decode(codec.encode(value))).toEqual(value)
       }),

@@ -1,5 +1,5 @@
-// Recovers the numbers that `JSON.parse` has rounded, because a stale read would pass if two values became one. Node 20 gives a reviver no
-// source text, so such a line is parsed again with those numbers in quotes.
+// Recovers the numbers that `JSON.parse` has rounded, because a stale read would pass if two values became one. Such a line is parsed again
+// with those numbers in quotes.
 import { ExactNumber, isList, type JsonValue } from './json-value.ts'
 
 /** The members that hold an operation's values, in both formats. The other members are ignored, or checked for their range. */

@@ -13,9 +13,7 @@ export interface RuntimeVersions {
 export function runtimeRefusal({ node, deno, bun }: RuntimeVersions): string | null {
   if (deno !== undefined) return isBefore(deno, '2.9') ? refusal('Deno 2.9 or newer', deno) : null
   if (bun !== undefined) return isBefore(bun, '1.5') ? refusal('Bun 1.5 or newer', bun) : null
-  // The versions between lack `zlib.crc32`.
-  const isSupported = !isBefore(node, isBefore(node, '21') ? '20.19' : '22.2')
-  return isSupported ? null : refusal('Node 20.19 or a newer 20, or 22.2 or newer', node)
+  return isBefore(node, '26') ? refusal('Node 26 or newer', node) : null
 }
 
 function isBefore(version: string, other: string): boolean {

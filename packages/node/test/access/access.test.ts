@@ -9,7 +9,7 @@ import {
   type SessionGrant,
   tokenHash,
 } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { AccessControl, type AccessOptions } from '../../src/access/access.ts'
 import { AuditLog } from '../../src/access/audit.ts'
@@ -112,9 +112,9 @@ it('only a known token with the right admin and no prefix is an admin at the Red
   }
 })
 
-it('a caller may write or read several keys only if its prefixes cover every key', () => {
+it('a caller may write or read several keys only if its prefixes cover every key', async () => {
   const key = fc.stringMatching(/^[ab]{1,3}$/)
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(key, { minLength: 1, maxLength: 4 }),
       fc.array(key, { maxLength: 2 }),

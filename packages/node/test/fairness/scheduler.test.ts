@@ -1,6 +1,6 @@
 // The fair queue of one port, without a node, for any requests and any order of answers.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { BACKLOG_BYTES, type RequestQueue, WAIT_MS_MAX } from '../../src/fairness/request-queue.ts'
 import { CAPACITY, CAPACITY_ALONE, QUANTUM } from '../../src/fairness/scheduler.ts'
@@ -91,8 +91,8 @@ const step = fc.oneof(
   fc.record({ do: fc.constant('reconnect'), who }),
 )
 
-it("each request begins or is refused exactly once, in its client's order, and none waits while the port is idle", () => {
-  fc.assert(
+it("each request begins or is refused exactly once, in its client's order, and none waits while the port is idle", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 150, size: 'max' }), (steps) => {
       const bench = new Bench()
       const clients = [null, null, 'a', 'a', 'b'].map((token) => bench.join(token))
@@ -125,9 +125,9 @@ it("each request begins or is refused exactly once, in its client's order, and n
   )
 })
 
-it('at most twice the capacity plus one request is in flight, however many connections send requests', () => {
+it('at most twice the capacity plus one request is in flight, however many connections send requests', async () => {
   const requests = fc.array(fc.tuple(fc.nat(39), anyCost, fc.boolean()), { maxLength: 300, size: 'max' })
-  fc.assert(
+  await fc.assert(
     fc.property(requests, (steps) => {
       const bench = new Bench()
       const clients = Array.from({ length: 40 }, (_, at) => bench.join(at < 3 ? `${at}` : null))
@@ -177,8 +177,8 @@ it('small requests bypass a full port, but a token cannot exceed its share by op
   expect(sum(bench.open) - before).toBe(CAPACITY / 2)
 })
 
-it('under overload, tokens get equal shares, and so do the clients of one token', () => {
-  fc.assert(
+it('under overload, tokens get equal shares, and so do the clients of one token', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom(QUANTUM, 100, 1_000), { minLength: 9, maxLength: 9 }), (costs) => {
       const bench = new Bench()
       const clients = costs.map((_, at) => bench.join(at === 0 ? 'one' : 'eight'))

@@ -2,7 +2,7 @@
 import { createRaft, type Input, type Raft, raftFromImage } from '@quorate/raft'
 import { DiskError } from '@quorate/runtime'
 import type { StateStore } from '@quorate/storage'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { SharedTapes, FlightRing } from '../../src/flight/flight-ring.ts'
 import { InputTape } from '../../src/flight/input-tape.ts'
@@ -258,8 +258,8 @@ describe('the flight recorder of the Raft core', () => {
     expect((await replayRecording(shorter)).same).toBe(false)
   })
 
-  it('a flight recording holds at most two tapes of inputs, and replaying it reaches the current state', () => {
-    fc.assert(
+  it('a flight recording holds at most two tapes of inputs, and replaying it reaches the current state', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 7, max: 50 }), fc.integer({ min: 1, max: 150 }), (tape, ticks) => {
         const { ring, raft } = flown(tape, ticks)
         const { image, inputs } = ring.flight
@@ -323,8 +323,8 @@ describe('a tape of inputs', () => {
     fc.record({ type: fc.constant('message' as const), from: whole, message, ...moment }),
   )
 
-  it("an InputTape returns each owner's inputs in order, and refuses an input only if it is full", () => {
-    fc.assert(
+  it("an InputTape returns each owner's inputs in order, and refuses an input only if it is full", async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(fc.integer({ min: 1, max: 3 }), anyInput), { maxLength: 60 }),
         fc.constantFrom(40, 300, 200_000),
@@ -356,7 +356,7 @@ describe('damaged recordings', () => {
     const [recording] = recordingsOf(leader)
     if (recording === undefined) throw new Error('a recording')
     const bytes = encodeRecording(recording)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(bytes.length - 1), fc.integer({ min: 1, max: 255 }), (at, change) => {
         const flipped = Uint8Array.from(bytes)
         flipped[at] = (flipped[at] ?? 0) ^ change

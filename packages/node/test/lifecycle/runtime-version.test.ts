@@ -3,13 +3,9 @@ import { expect, onTestFinished, test } from 'vitest'
 import { createNode } from '../../src/index.ts'
 import { runtimeRefusal } from '../../src/lifecycle/runtime-version.ts'
 
-const NODE = 'Node 20.19 or a newer 20, or 22.2 or newer'
-
 test.each([
-  [{ node: '18.20.8' }, `${NODE}: this is 18.20.8`],
-  [{ node: '20.18.3' }, `${NODE}: this is 20.18.3`],
-  [{ node: '21.7.3' }, `${NODE}: this is 21.7.3`],
-  [{ node: '22.1.0' }, `${NODE}: this is 22.1.0`],
+  [{ node: '20.20.2' }, 'Node 26 or newer: this is 20.20.2'],
+  [{ node: '25.9.0' }, 'Node 26 or newer: this is 25.9.0'],
   [{ node: '24.15.0', deno: '2.8.3' }, 'Deno 2.9 or newer: this is 2.8.3'],
   [{ node: '24.3.0', bun: '1.4.9' }, 'Bun 1.5 or newer: this is 1.4.9'],
 ])('a node refuses %j, and names the version that it needs', (versions, needed) => {
@@ -17,9 +13,8 @@ test.each([
 })
 
 test.each([
-  { node: '20.19.0' },
-  { node: '22.2.0' },
-  { node: '23.0.0' },
+  { node: '26.0.0' },
+  { node: '27.0.0' },
   { node: '26.3.0', deno: '2.9.0' },
   { node: '26.3.0', deno: '2.10.0' },
   { node: '26.3.0', deno: '3.0.0+1a2b3c4' },

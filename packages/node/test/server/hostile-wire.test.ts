@@ -7,7 +7,7 @@ import {
   encodeSection,
 } from '@quorate/protocol'
 import { createSeededRandom, type Random } from '@quorate/runtime'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
 import { runsOf } from '../../../../scripts/property-runs.ts'
 import { TestCluster } from '../support/cluster.ts'
@@ -292,7 +292,7 @@ it('E5 F4: hostile input on any port halts no node and disturbs no other client'
   const chains = createChains(world)
   const delivered = { 'client before hello': 0, 'client after hello': 0, 'peer before hello': 0 }
   let [batches, served] = [0, 0]
-  const property = fc.asyncProperty(fc.integer(), async (seed) => {
+  const property = fc.property(fc.integer(), async (seed) => {
     world.random = createSeededRandom(seed)
     const callers = running.flatMap((target) => attackAlone(world, target))
     for (const { chain, inputs: count } of chains) chain.attack(count)

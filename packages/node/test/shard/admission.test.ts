@@ -1,5 +1,5 @@
 // Admission to a bounded shard, with a real state and everything that may happen between a proposal and its application.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { type Body, BoundedShard, BYTES_MAX } from '../support/bounded-shard.ts'
 
@@ -45,7 +45,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 
 it('admission keeps a shard within 1.25 times its limit and pinned bytes within a tenth, across leader changes', async () => {
   let [refused, evicted] = [0, 0]
-  const property = fc.asyncProperty(fc.array(step, { maxLength: 120, size: 'max' }), async (steps) => {
+  const property = fc.property(fc.array(step, { maxLength: 120, size: 'max' }), async (steps) => {
     const world = new BoundedShard()
     for (const one of steps) {
       if (one.do === 'write') world.write(one.commands)
@@ -66,7 +66,7 @@ it('admission keeps a shard within 1.25 times its limit and pinned bytes within 
     evicted += world.state.counts.evictions
   })
   // A failing run takes long to shrink.
-  await fc.assert(property, { numRuns: 150, interruptAfterTimeLimit: SECONDS_MAX * 1_000 })
+  await fc.assert(property, { numRuns: 150, plugins: [fc.interruptAfterTimeLimit(SECONDS_MAX * 1_000)] })
   // The bounds above would also hold for a shard that takes nothing.
   expect(refused).toBeGreaterThan(100)
   expect(evicted).toBeGreaterThan(100)

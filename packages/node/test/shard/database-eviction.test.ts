@@ -12,7 +12,7 @@ import {
   writeCollectionHeader,
 } from '@quorate/protocol'
 import { ENTRY_OVERHEAD_BYTES } from '@quorate/state-machine'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
 import { bytes, ProgramWorld, put, read } from '../support/program-world.ts'
 
@@ -91,7 +91,7 @@ it.each(['volatile-lru', 'allkeys-lru'] as const)(
   'under %s, only reported evictions that the policy allows remove keys, and a write fails only if none is left',
   (policy) =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(anyWrite, { minLength: 70, maxLength: 70 }),
         fc.nat(70),
         async (writes, restartAt) => {

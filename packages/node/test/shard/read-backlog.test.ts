@@ -1,6 +1,6 @@
 // The order in which waiting reads start (rule 54). Time is a counter, and each read takes one unit of it.
 import { acceptPriority, TurnBudget } from '@quorate/runtime'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { CAPACITY_ALONE } from '../../src/fairness/scheduler.ts'
 import { RequestThrottle } from '../../src/server/native/request-throttle.ts'
@@ -9,7 +9,7 @@ import { ReadBacklog } from '../../src/shard/read-backlog.ts'
 import { bareFairQueuing } from '../support/bare-fair-queuing.ts'
 import type { ReadWaiter } from '../../src/base/read-waiter.ts'
 
-it('each read ends once, starts only while its client waits, and is refused only afterwards', () => {
+it('each read ends once, starts only while its client waits, and is refused only afterwards', async () => {
   const flow = fc.nat(2)
   const step = fc.record({
     action: fc.constantFrom('add', 'add', 'add', 'take', 'rotate', 'close'),
@@ -48,7 +48,7 @@ it('each read ends once, starts only while its client waits, and is refused only
     }
     while (open.size > 0) take()
   })
-  fc.assert(property)
+  await fc.assert(property)
 })
 
 /** A queue that starts one read in each step. */

@@ -6,7 +6,7 @@
  * takes ten times as long as a copy. A larger array takes 1 us or more to allocate separately, but only 0.2 us to slice from a pool.
  */
 export const ON_HEAP_BYTES_MAX = 64
-/** Largest allocation served from Node's buffer pool, whose slabs are 8 KiB, or 64 KiB in `quorate serve` and later versions of Node 24. */
+/** Largest allocation served from Node's buffer pool, whose slabs are 8 KiB, or 64 KiB in `quorate serve` and later versions of Node 26. */
 const POOLED_BYTES_MAX = 1_024
 /** Largest allocation served from this module's slabs. The unused end of a slab is shorter than this. */
 const SLICE_BYTES_MAX = 16_384

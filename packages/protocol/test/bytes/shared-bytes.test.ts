@@ -1,6 +1,6 @@
 // Large values cross the codecs without a copy, but only where their owner allows it (rule 55).
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ByteWriter } from '../../src/bytes/byte-writer.ts'
 import {
@@ -49,11 +49,11 @@ const replies: ClientReply[] = [
   },
 ]
 
-test('a writer returns the same bytes whether it copies or shares them, and no later writer changes them', () => {
+test('a writer returns the same bytes whether it copies or shares them, and no later writer changes them', async () => {
   const length = fc.constantFrom(0, 1, SHARED_BYTES_MIN - 1, SHARED_BYTES_MIN, 70_000)
   const fields = fc.array(fc.tuple(length, fc.constantFrom('raw', 'share')), { maxLength: 5 })
   const [memories, ends] = [fc.constantFrom('scratch', 'sized'), fc.constantFrom('finish', 'finishInParts')]
-  fc.assert(
+  await fc.assert(
     fc.property(fields, length, memories, ends, (given, capacity, memory, end) => {
       const writer = new ByteWriter(capacity, memory)
       const expected = given.map(([size, how], at) => {

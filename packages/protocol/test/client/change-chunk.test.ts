@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { changeBytes, ChangeChunk, type TaggedChange } from '../../src/client/change-chunk.ts'
 import { encodeWatchRecord } from '../../src/client/watch-codec.ts'
@@ -27,8 +27,8 @@ const change: fc.Arbitrary<WatchedChange> = fc.oneof(
 const tagged = (one: WatchedChange): TaggedChange =>
   one.type === 'set' ? { ...one, value: encodeValue(one.value) } : one
 
-it('a completely full ChangeChunk returns the record and the key of each change', () => {
-  fc.assert(
+it('a completely full ChangeChunk returns the record and the key of each change', async () => {
+  await fc.assert(
     fc.property(fc.array(change, { minLength: 1 }), (changes) => {
       const chunk = new ChangeChunk(changes.reduce((sum, one) => sum + changeBytes(tagged(one)), 0))
       const added = changes.map((one) => ({ one, start: chunk.add(tagged(one)) }))

@@ -1,5 +1,5 @@
 // The hot path of a client writes the same bytes from drafts as the codec does from objects.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { runsOf } from '../../../../scripts/property-runs.ts'
 import {
@@ -39,7 +39,7 @@ const request = fc.oneof(
     type: fc.constant('write' as const),
     section: unmarkedSection,
     how: fc.constant(null),
-    places: fc.infiniteStream(fc.nat(CHUNKS - 1)),
+    places: fc.iterator(fc.nat(CHUNKS - 1), { minLength: Infinity }),
   }),
   fc.record({
     type: fc.constant('read' as const),
@@ -50,12 +50,12 @@ const request = fc.oneof(
       { consistency: 'stale', maxAge: null },
       { consistency: 'stale', maxAge: 250 },
     ),
-    places: fc.infiniteStream(fc.nat(CHUNKS - 1)),
+    places: fc.iterator(fc.nat(CHUNKS - 1), { minLength: Infinity }),
   }),
 )
 
 describe('RequestsWriter', () => {
-  test('RequestsWriter produces the same bytes from drafts as the codec does from the same requests', () => {
+  test('RequestsWriter produces the same bytes from drafts as the codec does from the same requests', async () => {
     const property = fc.property(
       natural,
       fc.array(request, { maxLength: 4 }),
@@ -85,7 +85,7 @@ describe('RequestsWriter', () => {
         expect(writer.finish()).toEqual(encodeClientFrame({ type: 'requests', mapEpoch, requests: plain }))
       },
     )
-    fc.assert(property, { numRuns: runsOf(500) })
+    await fc.assert(property, { numRuns: runsOf(500) })
   })
 
   test('a frame may hold the same draft several times, each time with its own sequence number', () => {
@@ -152,7 +152,7 @@ describe('RequestsWriter', () => {
   })
 })
 
-test('a draft reports its true length, and keyOfDraft returns a copy of its key', () => {
+test('a draft reports its true length, and keyOfDraft returns a copy of its key', async () => {
   const property = fc.property(clientSection, key, (section, readKey) => {
     const chunk = new DraftChunk(4096)
     const drafts =
@@ -168,7 +168,7 @@ test('a draft reports its true length, and keyOfDraft returns a copy of its key'
     )
     expect(last).toEqual(new Uint8Array(readKey))
   })
-  fc.assert(property)
+  await fc.assert(property)
 })
 
 function commandDraft(chunk: DraftChunk, command: Command): CommandDraft {

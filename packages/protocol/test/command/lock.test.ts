@@ -1,5 +1,5 @@
 // The frames about locks, and the value of a lock's entry.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   BadFrameError,
@@ -43,8 +43,8 @@ test('lock requests and answers survive encoding and decoding, and truncated fra
     expect(() => decodeServerFrame(answered.slice(0, length))).toThrow(BadFrameError)
 })
 
-test('a lock value decodes to its claim, and a longer or shorter value decodes to null', () => {
-  fc.assert(
+test('a lock value decodes to its claim, and a longer or shorter value decodes to null', async () => {
+  await fc.assert(
     fc.property(lockClaim, (given) => {
       const value = encodeLockValue(given)
       expect(decodeLockValue(value)).toEqual(given)

@@ -1,5 +1,5 @@
 // The codecs of programs, and the keys of collections.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import {
   clientRequestBytes,
@@ -57,14 +57,14 @@ const logged = fc
   })
   .map((one) => (one.result === null ? { ...one, effects: [] } : one))
 
-it('an effects section survives encoding and decoding, and is refused from a client', () => {
+it('an effects section survives encoding and decoding, and is refused from a client', async () => {
   const sections = fc.record({
     kind: fc.constant('effects'),
     group,
     base: natural,
     programs: fc.array(logged, { minLength: 1, maxLength: 3 }),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(sections, (section) => {
       const encoded = encodeSection(section)
       expect(decodeSection(encoded).section).toEqual(section)
@@ -73,9 +73,9 @@ it('an effects section survives encoding and decoding, and is refused from a cli
   )
 })
 
-it('a program and its answer survive encoding and decoding', () => {
+it('a program and its answer survive encoding and decoding', async () => {
   const sections = fc.record({ group, attempt, key, body: bytes(50) })
-  fc.assert(
+  await fc.assert(
     fc.property(sections, result, (section, given) => {
       const request = { type: 'program', requestId: 1, section }
       const frame = encodeClientFrame({ type: 'requests', mapEpoch: 0, requests: [request] })
@@ -97,9 +97,9 @@ it('a program of the previous release decodes, although it has the flag 1', () =
   expect(decodeClientFrame(frame).requests).toEqual(requests)
 })
 
-it('a program that reports its versions, and its answer, survive encoding and decoding', () => {
+it('a program that reports its versions, and its answer, survive encoding and decoding', async () => {
   const sections = fc.record({ group, attempt, key, body: bytes(50) })
-  fc.assert(
+  await fc.assert(
     fc.property(
       sections,
       result,

@@ -1,5 +1,5 @@
 // Payloads that travel in fragments arrive whole, and no sequence of frames makes a receiver deliver other bytes.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { encodeFragment, type Fragment } from '../../src/fragment/fragment-codec.ts'
 import type { FragmentedBody } from '../../src/fragment/fragment-sender.ts'
@@ -41,9 +41,9 @@ const receiverOf = () => new FragmentReceiver(1_000, (head) => head[0] ?? null)
 const payloads = fc.array(fc.uint8Array({ minLength: 1, maxLength: 40 }), { minLength: 1, maxLength: 5 })
 const transferOf = (payload: Uint8Array, at: number): FragmentedBody => ({ head: Uint8Array.of(at), payload })
 
-it('every payload that is not abandoned arrives whole and in order, and every transfer ends once', () => {
+it('every payload that is not abandoned arrives whole and in order, and every transfer ends once', async () => {
   const patience = fc.array(fc.nat(8), { maxLength: 5 })
-  fc.assert(
+  await fc.assert(
     fc.property(payloads, fc.integer({ min: 1, max: 16 }), patience, (all, fragmentBytes, allowed) => {
       const { sender, finish } = senderOf(fragmentBytes)
       const ended: number[] = []
@@ -68,9 +68,9 @@ it('every payload that is not abandoned arrives whole and in order, and every tr
   )
 })
 
-it('lost, repeated and reordered fragments never make up a payload that was not sent', () => {
+it('lost, repeated and reordered fragments never make up a payload that was not sent', async () => {
   const equallyLong = fc.array(fc.uint8Array({ minLength: 6, maxLength: 6 }), { minLength: 2, maxLength: 3 })
-  fc.assert(
+  await fc.assert(
     fc.property(equallyLong, fc.array(fc.nat(5), { maxLength: 8 }), (all, order) => {
       const { sender, finish } = senderOf(3)
       for (const [at, payload] of all.entries()) sender.add(transferOf(payload, at))

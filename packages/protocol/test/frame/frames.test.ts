@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
   BadFrameError,
@@ -29,8 +29,8 @@ function asView(bytes: Uint8Array): Uint8Array {
   return Buffer.concat([Buffer.from('before'), bytes, Buffer.from('after')]).subarray(6, 6 + bytes.length)
 }
 
-test('every client frame survives encoding and decoding', () => {
-  fc.assert(
+test('every client frame survives encoding and decoding', async () => {
+  await fc.assert(
     fc.property(clientFrame, (frame) => {
       expect(comparable(decodeClientFrame(asView(encodeClientFrame(frame))))).toEqual(comparable(frame))
     }),
@@ -38,8 +38,8 @@ test('every client frame survives encoding and decoding', () => {
   )
 })
 
-test('every server frame survives encoding and decoding, and the result shares no memory with the frame', () => {
-  fc.assert(
+test('every server frame survives encoding and decoding, and the result shares no memory with the frame', async () => {
+  await fc.assert(
     fc.property(serverFrame, (frame) => {
       const bytes = asView(encodeServerFrame(frame))
       const decoded = decodeServerFrame(bytes)
@@ -50,8 +50,8 @@ test('every server frame survives encoding and decoding, and the result shares n
   )
 })
 
-test('every peer frame survives encoding and decoding, and the result shares no memory with the frame', () => {
-  fc.assert(
+test('every peer frame survives encoding and decoding, and the result shares no memory with the frame', async () => {
+  await fc.assert(
     fc.property(peerFrame, (frame) => {
       const bytes = asView(encodePeerFrame(frame))
       const decoded = decodePeerFrame(bytes)
@@ -62,10 +62,10 @@ test('every peer frame survives encoding and decoding, and the result shares no 
   )
 })
 
-test('E5 every reply keeps its requestId and its answers, however replies are ordered and batched into frames', () => {
+test('E5 every reply keeps its requestId and its answers, however replies are ordered and batched into frames', async () => {
   const replies = fc.uniqueArray(reply, { maxLength: 12, selector: ({ requestId }) => requestId })
-  fc.assert(
-    fc.property(replies, fc.infiniteStream(fc.nat(2)), (list, cuts) => {
+  await fc.assert(
+    fc.property(replies, fc.iterator(fc.nat(2), { minLength: Infinity }), (list, cuts) => {
       const received = new Map<number, unknown>()
       let batch: typeof list = []
       const flush = () => {
@@ -87,7 +87,7 @@ test('E5 every reply keeps its requestId and its answers, however replies are or
   )
 })
 
-test('a frame is never longer than the sum of the size estimates of its parts', () => {
+test('a frame is never longer than the sum of the size estimates of its parts', async () => {
   const write = clientSection.map((section) => ({
     type: 'write' as const,
     requestId: 1,
@@ -109,7 +109,7 @@ test('a frame is never longer than the sum of the size estimates of its parts', 
     fc.array(groupMessage, { maxLength: 4 }),
   )
   const sum = (lengths: readonly number[]) => lengths.reduce((total, length) => total + length, 0)
-  fc.assert(
+  await fc.assert(
     fc.property(lists, ([requests, replies, messages]) => {
       const requestsLength = REQUESTS_HEADER_BYTES + sum(requests.map(clientRequestBytes))
       expect(encodeClientFrame({ type: 'requests', mapEpoch: 3, requests })).toHaveLength(requestsLength)
@@ -261,7 +261,7 @@ test('the count of near reads is appended to a requests frame without changing t
   expect(() => decodeClientFrame(counted.subarray(0, -1))).toThrow(BadFrameError)
 })
 
-test('reads of every kind carry their remaining time, and writes cannot', () => {
+test('reads of every kind carry their remaining time, and writes cannot', async () => {
   const expectFrame = (bytes: Uint8Array, frame: object) => expect(decodeClientFrame(bytes)).toEqual(frame)
   const expectRefusal = (bytes: Uint8Array) =>
     expect(() => decodeClientFrame(bytes)).toThrow('a write has a remaining time')
@@ -275,5 +275,5 @@ test('reads of every kind carry their remaining time, and writes cannot', () => 
       else expectFrame(bytes, timed)
     }
   })
-  fc.assert(property)
+  await fc.assert(property)
 })

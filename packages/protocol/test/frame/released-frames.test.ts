@@ -6,7 +6,7 @@ import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { inspect, isDeepStrictEqual } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { unpackLastRelease } from '../../../harness/src/real/releases/released-build.ts'
 import { type PackableValue, packFrame, unpackFrame } from '../../src/bytes/msgpack-frame.ts'
@@ -175,7 +175,7 @@ describe.each(directions)('$name', ({ frames, encode, decode, kinds }) => {
     return before === null
   }
 
-  test('a frame has the bytes that it had in the last release, and damaged bytes are decoded or refused as they were', () => {
+  test('a frame has the bytes that it had in the last release, and damaged bytes are decoded or refused as they were', async () => {
     let refused = 0
     const property = fc.property(frames, fc.integer(), (frame, seed) => {
       const bytes = new Uint8Array(encode(current, frame as never))
@@ -184,14 +184,14 @@ describe.each(directions)('$name', ({ frames, encode, decode, kinds }) => {
       const draw = generator(seed)
       for (let run = 0; run < 10; run += 1) if (assertDecodedAlike(mutate(bytes, draw))) refused += 1
     })
-    fc.assert(property, { numRuns: 300 })
+    await fc.assert(property, { numRuns: 300 })
     expect(refused).toBeGreaterThan(600)
   })
 
-  test('each field of each MessagePack frame has the type and the bounds that it had in the last release', () => {
+  test('each field of each MessagePack frame has the type and the bounds that it had in the last release', async () => {
     // The frame with the most fields has no empty list and no nil, so it shows all the fields of its kind.
     const fullest = new Map<string, { type: number; fields: PackableValue[]; size: number }>()
-    for (const frame of fc.sample(frames, 2_500)) {
+    for (const frame of await fc.sample(frames, { numRuns: 2_500 })) {
       const bytes = encode(released, frame as never)
       const fields = unlessRefused(unpackFrame, bytes)
       if (!Array.isArray(fields)) continue
@@ -207,7 +207,7 @@ describe.each(directions)('$name', ({ frames, encode, decode, kinds }) => {
   })
 })
 
-test('a shard map with packed slots has the bytes that it had in the last release', () => {
+test('a shard map with packed slots has the bytes that it had in the last release', async () => {
   const property = fc.property(
     serverFrame.filter((frame) => 'map' in frame),
     (frame) => {
@@ -217,7 +217,7 @@ test('a shard map with packed slots has the bytes that it had in the last releas
       )
     },
   )
-  fc.assert(property, { numRuns: 30 })
+  await fc.assert(property, { numRuns: 30 })
 })
 
 test('the last release accepts a hello that offers later versions, and chooses its own (decision 118)', () => {

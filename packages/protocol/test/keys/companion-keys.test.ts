@@ -1,5 +1,5 @@
 // Which key a companion key belongs to. Tokens rely on this, so a wrong answer gives a token the keys of another.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { leasedNameOf, mainKeyOf, mainPrefixOf, quotedKey } from '../../src/index.ts'
 
@@ -31,7 +31,7 @@ test.each([
   expect(textOf(leasedNameOf(Buffer.from(key)))).toBe(name)
 })
 
-test("every key with a given prefix has a main key that starts with that prefix's main prefix", () => {
+test("every key with a given prefix has a main key that starts with that prefix's main prefix", async () => {
   const word = fc.constantFrom(
     'a',
     ':',
@@ -45,7 +45,7 @@ test("every key with a given prefix has a main key that starts with that prefix'
     '\0',
   )
   const text = fc.string({ unit: word, maxLength: 4 })
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, (prefix, rest) => {
       const main = textOf(mainPrefixOf(Buffer.from(prefix)))
       fc.pre(main !== null)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { KeyMap, KeySet } from '../../src/keys/key-map.ts'
 
@@ -9,8 +9,8 @@ const steps = fc.array(fc.tuple(fc.nat(20), fc.nat(keys.length - 1)), { maxLengt
 const numbered = (entries: Iterable<[string, unknown]>): unknown[] =>
   Array.from(entries, ([key, value]) => [keys.indexOf(key), value])
 
-test('a KeyMap and a KeySet behave like a Map, including its order', () => {
-  fc.assert(
+test('a KeyMap and a KeySet behave like a Map, including its order', async () => {
+  await fc.assert(
     fc.property(steps, (drawn) => {
       const [model, map, set] = [
         new Map<string, number>(),

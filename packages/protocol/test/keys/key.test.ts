@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { assertKey, borrowKey, encodeKey, QuorateError } from '../../src/index.ts'
 import { comparable } from '../support/comparable.ts'
@@ -17,14 +17,14 @@ function thrownBy(run: () => unknown): unknown {
   return undefined
 }
 
-test('a string key is encoded as UTF-8', () => {
+test('a string key is encoded as UTF-8', async () => {
   const strings = fc
     .array(codePoint, { minLength: 1, maxLength: 200 })
     .map((points) => String.fromCodePoint(...points))
   const property = fc.property(strings, (text) => {
     expect(comparable(encodeKey(text))).toBe(comparable(new TextEncoder().encode(text)))
   })
-  fc.assert(property)
+  await fc.assert(property)
   expect(Buffer.from(encodeKey('__proto__')).toString()).toBe('__proto__')
 })
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { crc16, slotOf } from '../../src/index.ts'
 
@@ -34,12 +34,12 @@ test.each(['foo{}{bar}', '{}foo', 'foo{bar', 'foo}bar', '{}', '{', '}'])(
   },
 )
 
-test('every key has a slot from 0 to 16383 that depends on nothing but its bytes', () => {
+test('every key has a slot from 0 to 16383 that depends on nothing but its bytes', async () => {
   const property = fc.property(fc.uint8Array({ minLength: 1, maxLength: 64 }), (key) => {
     const found = slotOf(key)
     expect(found).toBeGreaterThanOrEqual(0)
     expect(found).toBeLessThan(16384)
     expect(slotOf(Buffer.concat([Buffer.from('xx'), key]).subarray(2))).toBe(found)
   })
-  fc.assert(property)
+  await fc.assert(property)
 })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
   negotiateProtocol,
@@ -39,8 +39,8 @@ test('decoded maps with equal slots share one slots array, and other maps get th
   expect(() => encodeShardMap({ ...map, epoch: 5, slots })).toThrow('a slot is assigned to an unknown group')
 })
 
-test('a configuration survives encoding and decoding', () => {
-  fc.assert(
+test('a configuration survives encoding and decoding', async () => {
+  await fc.assert(
     fc.property(configuration, (original) => {
       expect(decodeConfiguration(encodeConfiguration(original))).toEqual(original)
     }),
@@ -90,8 +90,8 @@ describe('configurations', () => {
   })
 })
 
-test('a shard map survives encoding and decoding, in both the runs form and the packed form', () => {
-  fc.assert(
+test('a shard map survives encoding and decoding, in both the runs form and the packed form', async () => {
+  await fc.assert(
     fc.property(shardMap, fc.constantFrom('runs', 'packed'), (original, form) => {
       expect(comparable(decodeShardMap(encodeShardMap(original, form)))).toEqual(comparable(original))
     }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   BadFrameError,
@@ -55,8 +55,8 @@ const plan: fc.Arbitrary<ClusterPlan> = fc.record({
   ),
 })
 
-test('a plan survives serializing and parsing, including fields that this version does not know', () => {
-  fc.assert(
+test('a plan survives serializing and parsing, including fields that this version does not know', async () => {
+  await fc.assert(
     fc.property(plan, (one) => {
       expect(parsePlan(serializePlan(one))).toEqual(one)
       const later = { ...one, weights: [1, 2] }

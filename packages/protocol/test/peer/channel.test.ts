@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   BadFrameError,
@@ -44,8 +44,8 @@ const places: Record<PeerFrame['type'], readonly string[]> = {
   busAck: ['bulk'],
 }
 
-test('each peer frame is allowed on exactly one channel, except probes (all channels) and greetings (none)', () => {
-  fc.assert(
+test('each peer frame is allowed on exactly one channel, except probes (all channels) and greetings (none)', async () => {
+  await fc.assert(
     fc.property(peerFrame, (frame) => {
       const on = channels.filter((channel) => isAllowedOnChannel(frame, channel))
       const messages = frame.type === 'messages' ? frame.messages : []
@@ -60,8 +60,8 @@ test('each peer frame is allowed on exactly one channel, except probes (all chan
   )
 })
 
-test('messages share a frame only if they use the same channel, and only appends use the append channel', () => {
-  fc.assert(
+test('messages share a frame only if they use the same channel, and only appends use the append channel', async () => {
+  await fc.assert(
     fc.property(fc.array(groupMessage, { minLength: 1, maxLength: 5 }), (messages) => {
       for (const channel of channels) {
         const own = messages.filter((message) => channelOf(message) === channel)

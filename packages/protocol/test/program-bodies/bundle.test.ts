@@ -1,5 +1,5 @@
 // The codecs of bundles and their replies.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import {
   BadFrameError,
@@ -27,23 +27,23 @@ const results = fc.array(
 )
 const small = { key: Uint8Array.of(1), body: Uint8Array.of(7), followsPrevious: false }
 
-it('a bundle survives a round trip, and keeps its length when its programs are skipped', () => {
+it('a bundle survives a round trip, and keeps its length when its programs are skipped', async () => {
   const property = fc.property(bundle, (programs) => {
     const body = encodeBundle(programs)
     expect(comparable(decodeBundle(body))).toEqual(comparable(programs))
     expect(encodeBundle(programs.map((one) => ({ ...one, isSkipped: true })))).toHaveLength(body.length)
   })
-  fc.assert(property)
+  await fc.assert(property)
 })
 
-it("a bundle's reply survives a round trip, within the overhead that the leader reserves", () => {
+it("a bundle's reply survives a round trip, within the overhead that the leader reserves", async () => {
   const property = fc.property(results, (given) => {
     const reply = encodeBundleReply(given)
     expect(comparable(decodeBundleReply(reply))).toEqual(comparable(given))
     const replyBytes = given.reduce((sum, one) => sum + (one?.reply.length ?? 0), 0)
     expect(reply.length).toBeLessThanOrEqual(bundleReplyOverhead(given.length) + replyBytes)
   })
-  fc.assert(property)
+  await fc.assert(property)
 })
 
 it('the stored bytes of a reply and the bytes of a bundle stay as they are', () => {
@@ -55,7 +55,7 @@ it('the stored bytes of a reply and the bytes of a bundle stay as they are', () 
   ])
 })
 
-it('a bundle or a reply that is cut short or has a surplus byte is refused', () => {
+it('a bundle or a reply that is cut short or has a surplus byte is refused', async () => {
   const property = fc.property(bundle, results, fc.nat(), (programs, given, cut) => {
     const damaged = (whole: Uint8Array): Uint8Array[] => [
       whole.subarray(0, 1 + (cut % (whole.length - 1))),
@@ -65,7 +65,7 @@ it('a bundle or a reply that is cut short or has a surplus byte is refused', () 
     for (const reply of damaged(encodeBundleReply(given)))
       expect(() => decodeBundleReply(reply)).toThrow(BadFrameError)
   })
-  fc.assert(property)
+  await fc.assert(property)
 })
 
 it('a bundle has from 1 to 512 programs, and no unknown flag', () => {

@@ -1,5 +1,5 @@
 // The kinds of entries and the databases of keys, which lists, counts and flushes all go by.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   COLLECTION_HEADER_BYTES,
@@ -44,12 +44,12 @@ test.each([
   expect(keyKindOf(Buffer.from(key), { type: 'bytes', bytes })).toBe(kind)
 })
 
-test('a key belongs to the database of its prefix, to database 0 without one, and to none if the prefix only looks like one', () => {
+test('a key belongs to the database of its prefix, to database 0 without one, and to none if the prefix only looks like one', async () => {
   const start = fc.constantFrom('', '\0', '\0d', '\0db', '\0db', '\0db')
   const parts = fc.array(fc.constantFrom('\0', '\0', '0', '1', '6', '16', '31', '{16}', '{31}', 'x'), {
     maxLength: 6,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(start, parts, (first, rest) => {
       const name = first + rest.join('')
       const key = Buffer.from(name)
@@ -60,9 +60,9 @@ test('a key belongs to the database of its prefix, to database 0 without one, an
   )
 })
 
-test('nextSlotIn returns the lowest slot of a bitmap from any slot on', () => {
+test('nextSlotIn returns the lowest slot of a bitmap from any slot on', async () => {
   const slot = fc.nat(limits.slots - 1)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(slot), fc.nat(limits.slots), (slots, start) => {
       const bitmap = new Uint8Array(limits.slots / 8)
       for (const one of slots) bitmap[one >> 3] = (bitmap[one >> 3] ?? 0) | (1 << (one & 7))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   BadFrameError,
@@ -31,8 +31,8 @@ const encode = (section: ScanSection, remainingMs?: number): Uint8Array =>
 /** The offset of the only section's fields in the frame. */
 const SLOTS_AT = 13 + 9 + 4
 
-test('RequestsWriter encodes a scan as the codec does, within scanRequestBytes', () => {
-  fc.assert(
+test('RequestsWriter encodes a scan as the codec does, within scanRequestBytes', async () => {
+  await fc.assert(
     fc.property(natural, natural, scanSection, (mapEpoch, requestId, section) => {
       const writer = new RequestsWriter(mapEpoch, 1, 0)
       writer.scan(requestId, section)

@@ -1,5 +1,5 @@
 // The cursor's fields say what its commands say, and only the bytes of the section count.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   BadFrameError,
@@ -65,9 +65,9 @@ function walked(payload: Uint8Array, offset: number): { section: Section; end: n
   }
 }
 
-test('the command cursor agrees with the section decoder at any offset, for both valid and damaged sections', () => {
+test('the command cursor agrees with the section decoder at any offset, for both valid and damaged sections', async () => {
   let [taken, refused] = [0, 0]
-  fc.assert(
+  await fc.assert(
     fc.property(section, fc.nat(5), fc.integer(), fc.boolean(), (original, before, seed, isDamaged) => {
       const valid = encodeSection(original)
       const bytes = isDamaged ? mutate(valid, generator(seed)) : valid

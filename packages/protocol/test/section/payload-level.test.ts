@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   decodeSections,
@@ -62,8 +62,8 @@ test('a new level teaches `levelOfPayload`, `levelOfRow` and `levelOfFrame` what
       expect(levelOfPayload(payload, allowed)).toBe(SPLICE_RANGES_LEVEL)
 })
 
-test('an entry needs the level of long keys if and only if one of its keys is long', () => {
-  fc.assert(
+test('an entry needs the level of long keys if and only if one of its keys is long', async () => {
+  await fc.assert(
     fc.property(
       fc.array(
         section.filter((one) => encodeSection(one)[1] === 1),

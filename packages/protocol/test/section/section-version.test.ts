@@ -1,5 +1,5 @@
 // Sections of version 2: when a section has it, and what remains of it for an older node or level.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import {
   type Command,
@@ -70,8 +70,8 @@ it('only a change that may keep a pin counts against the quota of pinned entries
   expect(headers.map(({ keeps }) => keeps)).toEqual([false, false, true, true])
 })
 
-it('a section has version 2 exactly if it has a class or a predecessor or needs the level, and then a follower sees the level', () => {
-  fc.assert(
+it('a section has version 2 exactly if it has a class or a predecessor or needs the level, and then a follower sees the level', async () => {
+  await fc.assert(
     fc.property(anySection, (section) => {
       const needsLevel = section.kind === 'commands' && section.commands.some(needsClassesLevel)
       const isNewer = needsLevel || /"entryClass"|"predecessor"/.test(JSON.stringify(section))
@@ -81,8 +81,8 @@ it('a section has version 2 exactly if it has a class or a predecessor or needs 
   )
 })
 
-it('removing the classes and predecessors gives the bytes of the same commands without them', () => {
-  fc.assert(
+it('removing the classes and predecessors gives the bytes of the same commands without them', async () => {
+  await fc.assert(
     fc.property(anySection, (section) => {
       fc.pre(section.kind === 'commands' && !section.commands.some(needsClassesLevel))
       const plain = {

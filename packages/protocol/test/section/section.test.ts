@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
   BadFrameError,
@@ -36,16 +36,16 @@ const commands = (...list: Command[]): CommandSection => ({
   commands: list,
 })
 
-test('a section survives encoding and decoding', () => {
+test('a section survives encoding and decoding', async () => {
   const property = fc.property(section, (original) => {
     const bytes = encodeSection(original)
     expect(bytes).toHaveLength(sectionBytes(original))
     expect(comparable(decodeSection(bytes))).toEqual(comparable({ section: original, end: bytes.length }))
   })
-  fc.assert(property, { numRuns: 500 })
+  await fc.assert(property, { numRuns: 500 })
 })
 
-test('concatenated sections decode one by one, and each reports where it ends', () => {
+test('concatenated sections decode one by one, and each reports where it ends', async () => {
   const property = fc.property(fc.array(section, { maxLength: 5 }), (list) => {
     const encoded = list.map(encodeSection)
     const payload = Buffer.concat(encoded)
@@ -61,13 +61,13 @@ test('concatenated sections decode one by one, and each reports where it ends', 
     }
     expect(offset).toBe(payload.length)
   })
-  fc.assert(property, { numRuns: 100 })
+  await fc.assert(property, { numRuns: 100 })
 })
 
 const changesOf = (command: Command): readonly object[] =>
   command.op === 'transact' ? command.changes : [command]
 
-test('validateSection returns a header that summarizes the section for the leader', () => {
+test('validateSection returns a header that summarizes the section for the leader', async () => {
   const property = fc.property(clientSection, (original) => {
     const bytes = encodeSection(original)
     expect(validateSection(bytes, { origin: 'client' })).toEqual({
@@ -109,7 +109,7 @@ test('validateSection returns a header that summarizes the section for the leade
             : 0,
     })
   })
-  fc.assert(property)
+  await fc.assert(property)
 })
 
 test('a commands section has the expected layout, byte for byte', () => {

@@ -1,6 +1,6 @@
 // Random values of everything that the wire format carries.
 import type { Configuration } from '@quorate/raft'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type {
   Answer,
   TransactionChange,

@@ -1,5 +1,5 @@
 // Random frames of pub/sub.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type BusMessage, type BusFrame, topicKinds } from '../../src/index.ts'
 import { natural, positive } from './arbitraries.ts'
 

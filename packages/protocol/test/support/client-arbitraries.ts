@@ -1,5 +1,5 @@
 // Random frames between clients and nodes.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   type ClientFrame,
   type ClientReply,

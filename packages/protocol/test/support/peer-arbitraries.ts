@@ -1,6 +1,6 @@
 // Random values of every frame between nodes.
 import type { Message } from '@quorate/raft'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   channels,
   encodeConfiguration,

@@ -1,5 +1,5 @@
 // Random requests about slots between nodes, and their answers.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { limits, type PeerFrame, type SlotAnswer, type SlotRequest } from '../../src/index.ts'
 import {
   ascendingSlots,

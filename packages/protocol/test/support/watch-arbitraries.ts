@@ -1,5 +1,5 @@
 // Random frames of watches.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { errorCodes, limits, type WatchNotice, type WatchRecord, type WatchRequest } from '../../src/index.ts'
 import { group, key, name, natural, positive, value } from './arbitraries.ts'
 

@@ -14,14 +14,14 @@ function withLength(stored: Uint8Array, length: number): Buffer {
   return copy
 }
 
-test('any bytes come back, even if they look compressed, and only those can grow', () => {
+test('any bytes come back, even if they look compressed, and only those can grow', async () => {
   const length = fc.nat(3_000)
   const part = fc.oneof(
     length.map(text),
     length.map(noise),
     fc.constantFrom(MARK, compressValue(text(2_000))),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(part, { maxLength: 3 }), (parts) => {
       const bytes = Buffer.concat(parts)
       const stored = compressValue(bytes)

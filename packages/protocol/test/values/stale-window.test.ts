@@ -1,5 +1,5 @@
 // The stored form of an entry with a stale window.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   encodeWindowedValue,
@@ -28,8 +28,8 @@ const windows = fc
     value,
   }))
 
-test('a window survives its encoding, and a header read', () => {
-  fc.assert(
+test('a window survives its encoding, and a header read', async () => {
+  await fc.assert(
     fc.property(windows, (window) => {
       const stored: Value = { type: 'bytes', bytes: encodeWindowedValue(window) }
       expect(windowOf(stored)).toEqual(window)
@@ -43,8 +43,8 @@ test('a window survives its encoding, and a header read', () => {
   )
 })
 
-test('neither a later deadline nor an earlier log clock extends the time to live', () => {
-  fc.assert(
+test('neither a later deadline nor an earlier log clock extends the time to live', async () => {
+  await fc.assert(
     fc.property(windows, fc.integer({ min: 1 }), (window, shiftMs) => {
       const { freshUntil, windowMs } = window
       const value: Value = { type: 'bytes', bytes: encodeWindowedValue(window) }

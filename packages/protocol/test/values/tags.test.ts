@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { encodeKey } from '../../src/keys/key.ts'
 import { slotOf } from '../../src/keys/slot.ts'
@@ -16,8 +16,8 @@ const tagged = fc.record({
   ),
 })
 
-test('a tagged value survives encoding and decoding, and a truncated header is refused', () => {
-  fc.assert(
+test('a tagged value survives encoding and decoding, and a truncated header is refused', async () => {
+  await fc.assert(
     fc.property(tagged, fc.nat(), (one, cut) => {
       const bytes = encodeTaggedValue(one)
       expect(decodeTaggedValue(bytes)).toEqual(one)
@@ -35,9 +35,9 @@ test('a tagged value and the prefix of tag state keys have the expected stored b
   expect(tagStatePrefix('123456789')).toBe('123456789\0tags{31c3}')
 })
 
-test('the tag state keys of a scope are recognized as such, and share one slot', () => {
+test('the tag state keys of a scope are recognized as such, and share one slot', async () => {
   const scopes = text.filter((scope) => !scope.includes('{}'))
-  fc.assert(
+  await fc.assert(
     fc.property(scopes, text, (scope, tag) => {
       const key = encodeKey(`${tagStatePrefix(scope)}tag/${tag}`)
       expect(isTagStateKey(key)).toBe(true)

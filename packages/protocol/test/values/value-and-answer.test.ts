@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   type Answer,
@@ -13,16 +13,16 @@ import {
 import { answer, value } from '../support/arbitraries.ts'
 import { comparable } from '../support/comparable.ts'
 
-test('a value survives encoding and decoding', () => {
-  fc.assert(
+test('a value survives encoding and decoding', async () => {
+  await fc.assert(
     fc.property(value, (original) => {
       expect(comparable(decodeValue(encodeValue(original)))).toEqual(comparable(original))
     }),
   )
 })
 
-test('an answer survives encoding and decoding, and the result shares no memory with the encoded bytes', () => {
-  fc.assert(
+test('an answer survives encoding and decoding, and the result shares no memory with the encoded bytes', async () => {
+  await fc.assert(
     fc.property(answer, (original) => {
       const bytes = encodeAnswer(original)
       const decoded = decodeAnswer(bytes)

@@ -1,5 +1,5 @@
 // Random scenarios: a founded group and a schedule of operations over it.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { perform, weights } from './chaos.ts'
 import type { Operation } from './chaos.ts'
 import { RaftTestCluster } from './test-cluster.ts'

@@ -1,5 +1,5 @@
 // A draft keeps heads as objects. A command that runs in a program of its own decodes them from their bytes, and so serves as the model.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { commandsLike } from '../command-arbitrary.ts'
 import { MemoryHost } from '../memory-host.ts'
@@ -25,7 +25,7 @@ const undone = (words: readonly string[]): string[] => [
 const entriesOf = ({ entries }: MemoryHost) =>
   new Map([...entries].map(([key, { value, expiresAt, pinned }]) => [key, { value, expiresAt, pinned }]))
 
-it('commands give the same replies and entries in one program as in a program each, also after rollbacks', () => {
+it('commands give the same replies and entries in one program as in a program each, also after rollbacks', async () => {
   const program = fc.array(fc.oneof(command, command, command.map(undone)), { minLength: 10, maxLength: 40 })
   const property = fc.property(fc.array(program, { minLength: 4, maxLength: 8 }), (programs) => {
     const together = Object.assign(new MemoryHost(), { pageBytes: 64 })
@@ -36,5 +36,5 @@ it('commands give the same replies and entries in one program as in a program ea
       expect(entriesOf(together)).toStrictEqual(entriesOf(apart))
     }
   })
-  fc.assert(property, { numRuns: 20 })
+  await fc.assert(property, { numRuns: 20 })
 })

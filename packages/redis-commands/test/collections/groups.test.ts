@@ -1,6 +1,6 @@
 // What consumer groups store and read. Their replies are compared with those of Redis in packages/redis/suite/answers.
 import { hasConsumerGroups } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { decodeHead, trailerOf } from '../../src/formats/head.ts'
 import { MapReply, type Reply } from '../../src/index.ts'
@@ -112,8 +112,8 @@ function runStep(
   }
 }
 
-it('groups on tiny pages answer as a model does, and leave no record or page behind', () => {
-  fc.assert(
+it('groups on tiny pages answer as a model does, and leave no record or page behind', async () => {
+  await fc.assert(
     fc.property(
       fc.array(step, { minLength: 60, maxLength: 90 }),
       fc.constantFrom(64, 200),

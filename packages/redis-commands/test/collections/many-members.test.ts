@@ -1,5 +1,5 @@
 // Commands with many members against a model, and against the same members sent one at a time.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
 import { PrefixedItem, sortedByKey } from '../../src/formats/prefixed-item.ts'
 import { ProgramRunner } from '../../src/index.ts'
@@ -17,9 +17,9 @@ const name = fc
 const score = fc.constantFrom(-1e15, -2.5, -1, 0, 1, 2, 3.25, 1e15, 1e15 + 1)
 const pageSizes = fc.constantFrom(64, 300, 2_048)
 
-it('items are sorted by the bytes of their keys, and equal keys keep their order', () => {
+it('items are sorted by the bytes of their keys, and equal keys keep their order', async () => {
   const word = fc.constantFrom(0, 1, 255, 256, 2 ** 31 - 1, -(2 ** 31), -1)
-  fc.assert(
+  await fc.assert(
     fc.property(many(fc.tuple(word, word, fc.constantFrom('', 'a', 'ab'))), (keys) => {
       const items = keys.map(
         ([high, low, text], at) => new PrefixedItem(8, high, low, bytes(text), bytes(''), at),
@@ -32,9 +32,9 @@ it('items are sorted by the bytes of their keys, and equal keys keep their order
   )
 })
 
-it('HSET, HDEL and HMGET of many fields, with repeats, behave like a map', () => {
+it('HSET, HDEL and HMGET of many fields, with repeats, behave like a map', async () => {
   const step = fc.tuple(many(fc.tuple(name, name)), many(name), many(name))
-  fc.assert(
+  await fc.assert(
     fc.property(pageSizes, fc.array(step, { minLength: 3, maxLength: 4 }), (pageBytes, steps) => {
       const host = hostWith(pageBytes).enlarge()
       const model = new Map<string, string>()
@@ -51,10 +51,10 @@ it('HSET, HDEL and HMGET of many fields, with repeats, behave like a map', () =>
   )
 })
 
-it('ZADD and ZREM of many members, with repeats, behave like one command for each member', () => {
+it('ZADD and ZREM of many members, with repeats, behave like one command for each member', async () => {
   const flags = fc.constantFrom([], ['CH'], ['NX'], ['XX', 'CH'], ['GT', 'CH'], ['LT'])
   const step = fc.tuple(flags, many(fc.tuple(score, name)), many(name))
-  fc.assert(
+  await fc.assert(
     fc.property(pageSizes, fc.array(step, { minLength: 3, maxLength: 4 }), (pageBytes, steps) => {
       const host = hostWith(pageBytes)
       const model = new Map<string, number>()
@@ -95,9 +95,9 @@ it('a collection stays in its head if a long command only repeats a few members'
   expect(['h', 'z'].map((key) => host.send('OBJECT', 'ENCODING', key))).toEqual(['listpack', 'listpack'])
 })
 
-it('SORT with a LIMIT returns that part of the whole order', () => {
+it('SORT with a LIMIT returns that part of the whole order', async () => {
   const number = fc.tuple(score, fc.constantFrom('', 'e0')).map((parts) => parts.join(''))
-  fc.assert(
+  await fc.assert(
     fc.property(many(number), fc.nat(40), fc.nat(80), (elements, offset, count) => {
       const host = hostWith(300)
       host.send('RPUSH', 'l', ...elements)

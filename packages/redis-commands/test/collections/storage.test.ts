@@ -9,7 +9,7 @@ import {
   type ProgramEntry,
   writeCollectionHeader,
 } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { commandsLike, type Placeholders } from '../command-arbitrary.ts'
 import { bytes, MemoryHost } from '../memory-host.ts'
@@ -27,7 +27,7 @@ const entryOf = (value: Uint8Array): ProgramEntry => ({
 const hostWith = (settings: Partial<MemoryHost> = {}): MemoryHost =>
   Object.assign(new MemoryHost(), { pageBytes: 64 }, settings)
 
-it('the page size does not affect any reply, and every page belongs to a head', () => {
+it('the page size does not affect any reply, and every page belongs to a head', async () => {
   const name = fc.nat(59).map((number) => `m${number}`)
   const number = fc.integer({ min: -20, max: 20 }).map(String)
   const placeholders: Placeholders = {
@@ -45,7 +45,7 @@ it('the page size does not affect any reply, and every page belongs to a head', 
     'LRANGE l 0 -1|RENAMENX l k|LPOP k 40|XADD x * pairs|XTRIM x MAXLEN 2|XRANGE x - +',
   ]
   const command = commandsLike(commands, placeholders)
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(command, fc.constantFrom(64, 64, 200)), { minLength: 100, maxLength: 150 }),
       (steps) => {
@@ -67,7 +67,7 @@ describe('overflow rows', () => {
   const tinyRows = (): MemoryHost => hostWith({ rowBytes: 128 }).enlarge()
   const member = 'x'.repeat(500)
 
-  it('the row size does not affect any reply, and every overflow row belongs to a head', () => {
+  it('the row size does not affect any reply, and every overflow row belongs to a head', async () => {
     const text = fc.tuple(fc.nat(5), fc.constantFrom(1, 120, 125, 243, 244, 245, 600))
     const placeholders: Placeholders = {
       text: text.map(([number, length]) => String(number).padEnd(length, 'abc')),
@@ -79,7 +79,7 @@ describe('overflow rows', () => {
       'LRANGE l 0 -1|LPOP l 2|XADD x * text text|XTRIM x MAXLEN 2|XRANGE x - +',
     ]
     const command = commandsLike(commands, placeholders)
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(command, fc.constantFrom(128, 128, 300, 5_000)), { minLength: 80, maxLength: 100 }),
         (steps) => {

@@ -1,5 +1,5 @@
 // The B+tree against a sorted array, with pages so small that a few items make several levels.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import type { Edit } from '../../src/collections/tree/edit.ts'
 import type { PageStore } from '../../src/collections/tree/page-store.ts'
@@ -73,7 +73,7 @@ function checkShape(tree: Tree, store: MemoryPages): void {
 const pageSizes = fc.constantFrom(24, 64, 100, 300)
 const values = fc.constantFrom(0, 1, 2, 3, 5, 8, 20, 130).map((length) => 'v'.repeat(length))
 
-it('a collection tree with keys behaves like a sorted array, and leaks no page', () => {
+it('a collection tree with keys behaves like a sorted array, and leaks no page', async () => {
   const keys = fc.nat(299).map((number) => (number % 17 === 0 ? '5'.repeat(140) : '') + String(number))
   const changes = fc.uniqueArray(fc.tuple(keys, fc.option(values)), {
     selector: ([key]) => key,
@@ -81,7 +81,7 @@ it('a collection tree with keys behaves like a sorted array, and leaks no page',
     size: 'max',
   })
   const step = fc.record({ changes, from: fc.nat(), removed: fc.nat(25) })
-  fc.assert(
+  await fc.assert(
     fc.property(pageSizes, fc.array(step, { maxLength: 40, size: 'max' }), (pageBytes, steps) => {
       const { store, tree } = emptyTree(pageBytes)
       const model = new Map<string, string>()
@@ -115,12 +115,12 @@ it('a collection tree with keys behaves like a sorted array, and leaks no page',
   )
 })
 
-it('a search finds the rank of any key among keys that share their first bytes', () => {
+it('a search finds the rank of any key among keys that share their first bytes', async () => {
   const key = fc
     .array(fc.constantFrom('00', '00000000', '01', 'ff'), { maxLength: 6 })
     .map((parts) => parts.join(''))
   const keys = fc.uniqueArray(key, { maxLength: 60, size: 'max' })
-  fc.assert(
+  await fc.assert(
     fc.property(pageSizes, keys, keys, (pageBytes, stored, others) => {
       const { tree } = emptyTree(pageBytes)
       tree.insert(
@@ -138,9 +138,9 @@ it('a search finds the rank of any key among keys that share their first bytes',
   )
 })
 
-it('a collection tree without keys behaves like an array', () => {
+it('a collection tree without keys behaves like an array', async () => {
   const step = fc.tuple(fc.nat(), fc.array(values, { maxLength: 30, size: 'max' }), fc.nat(), fc.nat(25))
-  fc.assert(
+  await fc.assert(
     fc.property(pageSizes, fc.array(step, { maxLength: 40, size: 'max' }), (pageBytes, steps) => {
       const { store, tree } = emptyTree(pageBytes)
       const model: Item[] = []

@@ -1,7 +1,7 @@
 // What Redis's recorded answers cannot show about HyperLogLogs: their effects, pins and work, and arbitrary corrupt values.
 import assert from 'node:assert/strict'
 import { WorkBudget } from '@quorate/lua'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { Draft } from '../../src/draft.ts'
 import { murmurHash64A } from '../../src/hyperloglog/murmur-hash.ts'
@@ -36,8 +36,8 @@ function hashWithBigInts(input: Buffer, seed: number): bigint {
   return mix(times(mix(hash)))
 }
 
-it('the hash on halves of 32 bits equals the hash on whole words', () => {
-  fc.assert(
+it('the hash on halves of 32 bits equals the hash on whole words', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40, size: 'max' }), fc.nat(2 ** 32 - 1), (input, seed) => {
       const { high, low } = murmurHash64A(Buffer.from(input), seed)
       expect((BigInt(high >>> 0) << 32n) | BigInt(low >>> 0)).toBe(hashWithBigInts(Buffer.from(input), seed))
@@ -109,12 +109,12 @@ it.each([
   expect(() => call(100)).toThrow('(limit: command_work)')
 })
 
-it('a sparse value with arbitrary opcodes gets a reply or INVALIDOBJ from every command', () => {
+it('a sparse value with arbitrary opcodes gets a reply or INVALIDOBJ from every command', async () => {
   const opcodes = fc.string({
     unit: fc.constantFrom(...'\0\x3f\x40\x5f\x7e\x7f\x80\x83\xfe\xff'.split('')),
     maxLength: 8,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(opcodes, (body) => {
       const { replies } = new MemoryHost().run([
         ['SET', '{a}', SPARSE_HEADER + body],

@@ -1,5 +1,5 @@
 // Which limits end a program as too large, and what a large program does instead. Small pages and limits stand in for real sizes.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { largeProgramLimits } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { ErrorReply, isLiftedWhenLarge, limitOf, programLimitError } from '../../src/index.ts'
@@ -84,7 +84,7 @@ it('only a limit that a large program lifts is worth a second run', () => {
   expect(errors.map(limitOf).map(isLiftedWhenLarge)).toEqual([true, false, false])
 })
 
-it('a program has the same reply and effects as a large one, unless it is too large', () => {
+it('a program has the same reply and effects as a large one, unless it is too large', async () => {
   const key = fc.constantFrom('{a}1', '{a}2', '{a}3')
   const members = fc.integer({ min: 1, max: 40 }).map(range)
   const plain = fc.oneof(
@@ -104,7 +104,7 @@ it('a program has the same reply and effects as a large one, unless it is too la
     )
   const programs = fc.array(fc.array(command, { minLength: 1, maxLength: 4 }), { maxLength: 8, size: 'max' })
   const seen = new Set<string>()
-  fc.assert(
+  await fc.assert(
     fc.property(programs, (list) => {
       const [ordinary, large] = [hostWithLongList(), hostWithLongList().enlarge()]
       for (const commands of list) {

@@ -1,6 +1,6 @@
 // What a program does as a whole. The replies of single commands are compared with a real Redis in packages/redis/suite.
 import { limits } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { decodeProgram, encodeProgram, programBytes, shaOf } from '../../src/index.ts'
 import { bytes, MemoryHost } from '../memory-host.ts'
@@ -131,7 +131,7 @@ it('every entry of a pinned database is pinned', () => {
   expect(effects).toMatchObject([{ pinned: true }, { pinned: true }, { pinned: true }])
 })
 
-it('a program is decoded as it was encoded, and a truncated program fails', () => {
+it('a program is decoded as it was encoded, and a truncated program fails', async () => {
   const word = fc.uint8Array().map((array) => Buffer.from(array))
   const bodies = fc.record({
     commands: fc.array(fc.record({ database: fc.nat(31), argv: fc.array(word) })),
@@ -145,7 +145,7 @@ it('a program is decoded as it was encoded, and a truncated program fails', () =
     seed: fc.nat(),
     settings: fc.record({ isStandalone: fc.boolean(), lockPrefixes: fc.option(fc.array(word)) }),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(bodies, fc.nat(), (body, cut) => {
       const encoded = encodeProgram(body)
       expect([decodeProgram(encoded), programBytes(body)]).toEqual([body, encoded.length])

@@ -8,7 +8,7 @@ import {
   keyKindOf,
   limits,
 } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { commandsLike, type Placeholders } from '../command-arbitrary.ts'
 import { bytes, MemoryHost } from '../memory-host.ts'
@@ -35,7 +35,7 @@ function checkRows(host: MemoryHost): void {
   }
 }
 
-it('the row size does not affect the reply of any string command, and each head counts its pages', () => {
+it('the row size does not affect the reply of any string command, and each head counts its pages', async () => {
   const placeholders: Placeholders = {
     key: fc.constantFrom('{a}1', '{a}2'),
     text: fc
@@ -53,7 +53,7 @@ it('the row size does not affect the reply of any string command, and each head 
     'PTTL key|HGET key f|SUNION key|ZUNION 1 key|XLEN key',
   ]
   const command = commandsLike(commands, placeholders)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(command, { minLength: 80, maxLength: 100 }), (steps) => {
       const [paged, flat] = [hostWith(), new MemoryHost()]
       for (const words of steps) expect([words, paged.send(...words)]).toEqual([words, flat.send(...words)])

@@ -1,7 +1,7 @@
 // SETBIT, BITFIELD, SETRANGE and APPEND on long strings: their results, their undoing and their cost.
 import { isUtf8 } from 'node:buffer'
 import { decodeLargeValueHead, isCollectionKey, limits, pageKey } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { EditedValue } from '../../src/formats/edited-value.ts'
 import { headerBytesOf, isBinary } from '../../src/values.ts'
@@ -116,12 +116,12 @@ it.each([
   { rowBytes: 66_000, length: 68_000 },
 ])(
   'changes agree with a plain buffer, and are undone exactly, with rows of $rowBytes bytes',
-  ({ rowBytes, length }) => {
+  async ({ rowBytes, length }) => {
     const program = fc.record({
       commands: fc.array(commandsUpTo(length), { minLength: 1, maxLength: 12 }),
       kind: fc.constantFrom('multi', 'script', 'waiting', 'undone'),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(length), fc.array(program, { minLength: 6, maxLength: 10 }), (start, programs) => {
         const host = hostWith({ rowBytes })
         let text = Buffer.alloc(start + 1, 'x')
@@ -148,9 +148,9 @@ it.each([
   },
 )
 
-it('a text with pages stays a string for native clients exactly while it is valid UTF-8', () => {
+it('a text with pages stays a string for native clients exactly while it is valid UTF-8', async () => {
   const [unit, cuts] = [Buffer.from('a€é😀'), fc.array(fc.integer({ min: 1, max: 40 }), { maxLength: 12 })]
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(cuts, { minLength: 5 }),
       fc.nat(290),

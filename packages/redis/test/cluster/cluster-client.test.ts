@@ -1,5 +1,5 @@
 // Which clients of the port for cluster mode get a MOVED, and which slots they are told of. harness/test has the real libraries.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import type { ClusterClient } from '../../src/cluster/cluster-client.ts'
 import { SlotHistory } from '../../src/cluster/slot-history.ts'
@@ -74,7 +74,7 @@ const grown = layoutOf(true, true, true, true, true, true)
 /** The first of the slots that n1 loses when the cluster grows to six nodes. */
 const LOST = 2_730
 
-it('a node lists its slots in the map that a client holds, whatever changes follow and whenever the client reloads', () => {
+it('a node lists its slots in the map that a client holds, whatever changes follow and whenever the client reloads', async () => {
   const layouts = fc
     .tuple(fc.array(fc.boolean(), { minLength: 1, maxLength: 12 }), fc.nat(12))
     .map(([present, at]) => {
@@ -86,7 +86,7 @@ it('a node lists its slots in the map that a client holds, whatever changes foll
     reload: fc.nat(40),
     picks: fc.array(fc.nat(), { maxLength: 2 }),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(steps, { maxLength: 80, size: 'max' }), (changes) => {
       const history = new SlotHistory()
       history.observe(whole, 0)

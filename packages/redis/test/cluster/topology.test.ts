@@ -1,7 +1,7 @@
 // Clients in cluster mode are told little of the slots, the same by all nodes, and as seldom something new as possible.
 import { defaultCommandSettings } from '@quorate/redis-commands'
 import type { ShardMap } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { clusterCommands } from '../../src/commands/cluster.ts'
 import type { Context } from '../../src/context.ts'
@@ -114,8 +114,8 @@ describe('cluster mode', () => {
   })
 })
 
-it('each slot is assigned to one available node, and stays at its home node while that node is available', () => {
-  fc.assert(
+it('each slot is assigned to one available node, and stays at its home node while that node is available', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.boolean(), { minLength: 1, maxLength: 40 }), (present) => {
       const assignments = assignSlots(present)
       const all = assignments.flat().toSorted((one, other) => one.first - other.first)

@@ -1,5 +1,5 @@
 // Short commands that ask for much memory or time are refused, and leave the connection usable.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { modelClient } from '../support/model-client.ts'
 import { ModelStore } from '../support/model-store.ts'
@@ -66,7 +66,7 @@ it('BITFIELD reads and writes exactly the bits of its field', async () => {
   const bitsOf = (text: string): string =>
     [...Buffer.from(text, 'latin1')].map((byte) => byte.toString(2).padStart(8, '0')).join('')
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.uint8Array({ minLength: 12, maxLength: 12 }),
       ...field,
       async (bytes, width, at, value) => {
@@ -94,7 +94,7 @@ it('BITOP pads shorter sources with zeros', async () => {
   const names = fc.constantFrom('and', 'or', 'xor')
   const strings = fc.array(fc.uint8Array({ minLength: 1, maxLength: 4 }), { minLength: 1, maxLength: 4 })
   await fc.assert(
-    fc.asyncProperty(names, strings, async (name, sources) => {
+    fc.property(names, strings, async (name, sources) => {
       const { send } = open()
       for (const [at, text] of sources.entries())
         await send('set', `{a}${at}`, Buffer.from(text).toString('latin1'))

@@ -1,6 +1,6 @@
 // The commands on a whole database, while slots move between any two requests of a call.
 import { slotOf } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { createFakeCluster, type FakeCluster } from '../../../client/test/support/fake-cluster.ts'
 import { connectFake } from '../support/fake-port.ts'
@@ -42,7 +42,7 @@ type Ask = (command: string) => Promise<string[]>
 /** Checks a command on a new cluster for each history. All keys begin in one shard. */
 const withMoves = (numRuns: number, check: (ask: Ask) => Promise<void>): Promise<void> =>
   fc.assert(
-    fc.asyncProperty(histories, async (moves: readonly Move[]) => {
+    fc.property(histories, async (moves: readonly Move[]) => {
       const cluster = await createFakeCluster({ shards: 3 })
       for (const slot of KEYS_OF_SLOTS.keys()) moveSlot(cluster, slot, 1)
       const { cache, socket, send, answers } = await connectFake(cluster)

@@ -2,7 +2,7 @@
 // (docs/internals/redis-port.md, "Order").
 import type { RawClient } from '@quorate/protocol'
 import { createSeededRandom } from '@quorate/runtime'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { startNodes } from '../support/node-ports.ts'
 
@@ -42,7 +42,7 @@ test('a connection has one call in flight in database 16, and each GET sees exac
   const { time, send, answers, calls, inFlight } = await openDelayed(() => 20 * random.next())
   const model = new Map<string, number>()
   let value = 0
-  const property = fc.asyncProperty(fc.array(step, { minLength: 6, maxLength: 16 }), async (steps) => {
+  const property = fc.property(fc.array(step, { minLength: 6, maxLength: 16 }), async (steps) => {
     const expected: string[] = []
     for (const { name, key, pauseMs } of steps) {
       if (pauseMs > 0) await time.run(pauseMs)

@@ -1,7 +1,7 @@
 // Counters have 64 bits, although native operations end at 2^53 (docs/guide/values.md, "Large counters").
 import { connect } from '@quorate/client'
 import { createSeededRandom } from '@quorate/runtime'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
 import { propertySeed } from '../../../../scripts/property-runs.ts'
 import { clientAddress } from '../../../node/test/support/machine.ts'
@@ -60,7 +60,7 @@ it('pipelined counters answer as a model with BigInts does, around 2^53 and 2^63
   delayCalls(cache, cluster.time.timers, () => 5 * random.next())
   let keys = 0
   const steps = fc.array(step, { minLength: 4, maxLength: 16, size: 'max' })
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.constantFrom(0, 0, 1, 16),
     near(SAFE_MAX - 4n),
     steps,

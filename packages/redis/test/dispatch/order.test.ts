@@ -2,7 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { type Command, limits, slotOf } from '@quorate/protocol'
 import { createSeededRandom } from '@quorate/runtime'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { createFakeCluster, type FakeCluster } from '../../../client/test/support/fake-cluster.ts'
 import { fateful, MovingSlots } from '../../../client/test/support/moving-slots.ts'
@@ -51,7 +51,7 @@ const troubles = fc.record({
 test('the commands of a key keep their order despite lost messages, new leaders, refusals and slot moves', async () => {
   const seen = { failures: 0, series: 0, moves: 0 }
   const plans = fc.array(step, { minLength: 8, maxLength: 28 })
-  const property = fc.asyncProperty(fc.integer(), plans, troubles, async (seed, plan, trouble) => {
+  const property = fc.property(fc.integer(), plans, troubles, async (seed, plan, trouble) => {
     const random = createSeededRandom(seed)
     const cluster = await createFakeCluster({ shards: 3 })
     const { time } = cluster

@@ -1,5 +1,5 @@
 // Commands that a client sends without waiting happen in its order for each key, and are answered in its order.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { newClient } from '../../src/context.ts'
 import { requestOf } from '../../src/dispatch/execute-command.ts'
@@ -38,7 +38,7 @@ async function through(
 it('the pipeline keeps the order within each key and slot, and no command overtakes a command of wider scope', async () => {
   const command = fc.record({ key: fc.option(fc.constantFrom('a', 'b', 'c', 0, 0, 1)), turns: fc.nat(4) })
   await fc.assert(
-    fc.asyncProperty(fc.array(command, { maxLength: 12 }), async (commands) => {
+    fc.property(fc.array(command, { maxLength: 12 }), async (commands) => {
       const ended: number[] = []
       const before: (readonly number[])[] = []
       const answered = await through(

@@ -1,6 +1,6 @@
 // Random pipelines of several connections share batches on a real node, and keep every promised order (docs/correctness.md, rule 33).
 import { createSeededRandom } from '@quorate/runtime'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { delayCalls } from '../support/delayed-calls.ts'
 import { type NodePort, startNodes } from '../support/node-ports.ts'
@@ -136,7 +136,7 @@ it.each(['plain', 'cluster'])(
       minLength: 1,
       maxLength: 3,
     })
-    const property = fc.asyncProperty(fc.integer(), pipelines, async (seed, plans) => {
+    const property = fc.property(fc.integer(), pipelines, async (seed, plans) => {
       random = createSeededRandom(seed)
       const connections = []
       for (const steps of plans)

@@ -2,7 +2,7 @@
 import { QuorateError } from '@quorate/client'
 import { decodeBundle, limits, type RawClient } from '@quorate/protocol'
 import { createSeededRandom } from '@quorate/runtime'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
 import { propertySeed } from '../../../../scripts/property-runs.ts'
 import { TIMEOUT_MS } from '../support/fake-port.ts'
@@ -41,7 +41,7 @@ it('commands and transactions keep their order despite cut connections, new lead
   await cluster.wait(cache.admin.apply({ shards: { do: 'add' } }))
   let runs = 0
   const plans = fc.array(fc.array(step, { minLength: 8, maxLength: 20 }), { minLength: 3, maxLength: 3 })
-  const property = fc.asyncProperty(plans, async (all) => {
+  const property = fc.property(plans, async (all) => {
     const connections = []
     for (const plan of all) {
       runs += 1

@@ -1,6 +1,6 @@
 // A pipeline gives the replies, state and events of its commands sent one after the other (docs/correctness.md, rule 33).
 import { createSeededRandom } from '@quorate/runtime'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { delayCalls } from '../support/delayed-calls.ts'
 import { type NodePort, startNodes } from '../support/node-ports.ts'
@@ -102,7 +102,7 @@ it('a pipeline has the replies, state and events of single commands, despite del
 
   let eventCount = 0
   await cluster.wait(admin.apply({ shards: { do: 'add' } }))
-  const property = fc.asyncProperty(fc.integer(), pipeline, async (seed, lines) => {
+  const property = fc.property(fc.integer(), pipeline, async (seed, lines) => {
     random = createSeededRandom(seed)
     const actual = await run(delayed, [lines])
     const singly = lines.map((line) => [line])

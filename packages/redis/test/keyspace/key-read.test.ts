@@ -1,5 +1,5 @@
 // Looks that count as one moment were one.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { isConsistentSnapshot, type KeyRead } from '../../src/keyspace/key-read.ts'
 
@@ -49,10 +49,10 @@ const shown = ({ held }: State, name: string, t: number): number =>
 const canAnswer = ({ clock, held }: State, t: number): boolean =>
   t >= clock && [...held.values()].every((one) => isExpired(one, t) === isExpired(one, clock))
 
-it('reads that isConsistentSnapshot accepts match one real state, even if keys were created, deleted or expired', () => {
+it('reads that isConsistentSnapshot accepts match one real state, even if keys were created, deleted or expired', async () => {
   const keyRead = fc.record({ key, at: fc.nat(), ahead: fc.nat(3) })
   let proved = 0
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(step, { minLength: 1, maxLength: 10 }),
       fc.array(keyRead, { minLength: 2, maxLength: 4 }),

@@ -1,5 +1,5 @@
 // Values that texts are kept as, and the keys that a pattern means.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { resolveCodec } from '@quorate/client'
 import { markBuffers } from '@quorate/protocol'
 import { bufferOf, decodeStored, redisStringOf, storedValueOf, toRedisString } from '@quorate/redis-commands'
@@ -11,13 +11,13 @@ import { encodeReply } from '../../src/protocol/reply.ts'
 
 const valueOf = (text: Buffer): unknown => decodeStored(storedValueOf(text))
 
-it('any Redis string comes back with the same bytes', () => {
+it('any Redis string comes back with the same bytes', async () => {
   const text = fc.oneof(
     fc.uint8Array({ maxLength: 12 }).map((bytes) => Buffer.from(bytes)),
     fc.string({ unit: 'binary' }).map((one) => Buffer.from(one)),
     fc.stringMatching(/^[-+0]?[0-9]{0,18}(\.0)?$/).map((one) => Buffer.from(one)),
   )
-  fc.assert(fc.property(text, (one) => toRedisString(valueOf(one)).equals(one)))
+  await fc.assert(fc.property(text, (one) => toRedisString(valueOf(one)).equals(one)))
 })
 
 it('storedValueOf encodes a Redis string to the same bytes as the codec does', () => {
@@ -31,7 +31,7 @@ it('storedValueOf encodes a Redis string to the same bytes as the codec does', (
   expect(storedValueOf(Buffer.from('-5'))).toEqual({ type: 'integer', integer: -5 })
 })
 
-it('replyOfStored decodes any stored bytes to the same Redis string as the codec does', () => {
+it('replyOfStored decodes any stored bytes to the same Redis string as the codec does', async () => {
   const text = fc.oneof(
     fc.uint8Array({ maxLength: 40 }),
     fc.string({ unit: 'binary' }).map((one) => Buffer.from(one)),
@@ -59,7 +59,7 @@ it('replyOfStored decodes any stored bytes to the same Redis string as the codec
       expect(reply.toString('latin1')).toBe(`$${shown.length}\r\n${shown}\r\n`)
     }
   })
-  fc.assert(property, { numRuns: 300 })
+  await fc.assert(property, { numRuns: 300 })
 })
 
 it.each([

@@ -1,6 +1,6 @@
 // MULTI, scripts and commands about several keys, compared with a sequential model while others write and operations fail.
 import { isDeepStrictEqual } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { modelClient } from '../support/model-client.ts'
 import { type Fault, ModelStore, places, slotOfName, type State } from '../support/model-store.ts'
@@ -142,7 +142,7 @@ describe.each(places)('with reads at the %s', (place) => {
     '%s of one slot sees one snapshot, commits at most once and never denies a commit, and one of two slots is refused whole',
     async (_, sent, isMulti) => {
       await fc.assert(
-        fc.asyncProperty(start, sent, events, async (first, commands, happenings) => {
+        fc.property(start, sent, events, async (first, commands, happenings) => {
           const store = new ModelStore(place)
           store.write(first)
           const left = [...happenings]
@@ -179,7 +179,7 @@ describe.each(places)('with reads at the %s', (place) => {
   it('MULTI answers, writes and publishes as if its commands ran one after the other', async () => {
     const sent = transactionOf(['select', '0']).filter((commands) => !spansSlots(commands))
     await fc.assert(
-      fc.asyncProperty(start, sent, async (first, commands) => {
+      fc.property(start, sent, async (first, commands) => {
         const store = new ModelStore(place)
         store.write(first)
         const model = new Model(store.state)

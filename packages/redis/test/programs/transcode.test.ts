@@ -12,7 +12,7 @@ import {
   SetReply,
   VerbatimReply,
 } from '@quorate/redis-commands'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
 import { encodeProgramReply } from '../../../redis-commands/src/program/program-reply.ts'
 import { TimeSlice } from '../../src/state/time-slice.ts'
@@ -68,7 +68,7 @@ const transcoded = async (
 
 it('transcoding gives the bytes of decoding and encoding, for any replies in RESP2 and RESP3', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(reply, { maxLength: 4 }),
       fc.constantFrom<RespVersion>(2, 3),
       async (replies, version) => {

@@ -1,5 +1,5 @@
 // Commands are read as Redis clients meant them, however they are cut on their way, and the decoders of these clients read the answers.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { DoubleReply, ErrorReply, MapReply, OK, type Reply } from '@quorate/redis-commands'
 import { Command } from 'ioredis'
 import { Decoder, RESP_TYPES } from 'ioredis/built/resp/decoder.js'
@@ -50,7 +50,7 @@ const argument = fc.oneof(
 const cuts = fc.array(fc.nat(), { maxLength: 6 })
 
 describe('long strings', () => {
-  // The string has a buffer of its own. Node 24 would take one of this length from its pool.
+  // The string has a buffer of its own. Node would take one of this length from its pool.
   const text = Buffer.from(Uint8Array.from({ length: 20_000 }, (_, at) => at % 251).buffer)
   const bulk = encodeReply(text, 2)
   const command = Buffer.concat([Buffer.from('*1\r\n'), bulk])
@@ -78,9 +78,9 @@ describe('long strings', () => {
 })
 
 describe('commands', () => {
-  it('the parser returns the commands that a client wrote, for any chunking of the bytes', () => {
+  it('the parser returns the commands that a client wrote, for any chunking of the bytes', async () => {
     const commands = fc.array(fc.array(argument, { maxLength: 5 }), { maxLength: 5 })
-    fc.assert(
+    await fc.assert(
       fc.property(commands, cuts, (given, at) => {
         const written = given.map((one) => Buffer.from(new Command('set', one).toWritable({}) as Buffer))
         const expected = given.map((one) => ['set', ...one.map((each) => each.toString('latin1'))])
@@ -89,7 +89,7 @@ describe('commands', () => {
     )
   })
 
-  it('the parser gives the same result for any bytes, whether they arrive in one chunk or in many', () => {
+  it('the parser gives the same result for any bytes, whether they arrive in one chunk or in many', async () => {
     const piece = fc.constantFrom(
       '*',
       '$',
@@ -107,7 +107,7 @@ describe('commands', () => {
       'é',
       '0',
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece, { maxLength: 20 }), cuts, (pieces, at) => {
         const bytes = Buffer.from(pieces.join(''), 'latin1')
         expect(stringsOf(bytes, at)).toEqual(stringsOf(bytes))
@@ -156,9 +156,9 @@ describe('large commands', () => {
       ...words.flatMap((word) => [`$${word.length}\r\n`, word, '\r\n'].map((part) => Buffer.from(part))),
     ])
 
-  it('the parser skips exactly the commands beyond its limit, for any chunking of the bytes', () => {
+  it('the parser skips exactly the commands beyond its limit, for any chunking of the bytes', async () => {
     const sizes = fc.array(fc.array(fc.constantFrom(0, 3, 200), { maxLength: 3 }), { maxLength: 4 })
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, fc.array(fc.nat(), { maxLength: 40 }), (commands, at) => {
         const given = commands.map((one) => [
           Buffer.from('set'),
@@ -207,12 +207,12 @@ describe('replies', () => {
   const text = fc.uint8Array({ maxLength: 9 }).map((bytes) => Buffer.from(bytes))
   const plain = fc.oneof(text, fc.maxSafeInteger(), fc.constant(null))
 
-  it('a Redis client decodes encoded arrays, strings, integers and nulls in RESP2 and RESP3', () => {
+  it('a Redis client decodes encoded arrays, strings, integers and nulls in RESP2 and RESP3', async () => {
     const reply = fc.oneof(
       plain,
       fc.array(fc.oneof(plain, fc.array(plain, { maxLength: 3 })), { maxLength: 4 }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(reply, { maxLength: 4 }),
         fc.constantFrom<RespVersion>(2, 3),

@@ -1,5 +1,5 @@
 // The tables of tracked keys and prefixes, compared with plain lists.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { PrefixTable, TrackingTable } from '../../src/tracking/table.ts'
 
@@ -16,7 +16,7 @@ const steps = fc.array(
   { maxLength: 80, size: 'max' },
 )
 
-it('a reader stays in the table until it is deleted or reported as evicted, and the table stays within its limits', () => {
+it('a reader stays in the table until it is deleted or reported as evicted, and the table stays within its limits', async () => {
   let evictions = 0
   const property = fc.property(steps, fc.constantFrom(0, 1, 5), (all, keysMax) => {
     const table = new TrackingTable<number>(BYTES_MAX)
@@ -41,11 +41,11 @@ it('a reader stays in the table until it is deleted or reported as evicted, and 
     for (const reader of READERS) table.deleteReader(reader)
     expect([table.bytes, READERS.filter((reader) => table.hasReader(reader))]).toEqual([0, []])
   })
-  fc.assert(property, { numRuns: 30 })
+  await fc.assert(property, { numRuns: 30 })
   expect(evictions).toBeGreaterThan(0)
 })
 
-it('a name finds the readers of exactly its prefixes', () => {
+it('a name finds the readers of exactly its prefixes', async () => {
   const word = fc.string({ unit: fc.constantFrom('a', 'b'), maxLength: 3 })
   const property = fc.property(fc.uniqueArray(word), word, (prefixes, name) => {
     const table = new PrefixTable<string>()
@@ -54,5 +54,5 @@ it('a name finds the readers of exactly its prefixes', () => {
     expect(new Set(table.readersOf(name))).toEqual(new Set(prefixes.filter((one) => name.startsWith(one))))
     expect(table.size).toBe(prefixes.length)
   })
-  fc.assert(property, { numRuns: 100 })
+  await fc.assert(property, { numRuns: 100 })
 })

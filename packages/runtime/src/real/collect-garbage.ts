@@ -5,7 +5,7 @@ import process from 'node:process'
 import type v8 from 'node:v8'
 import type vm from 'node:vm'
 
-type Gc = (options?: { type: 'major'; execution: 'sync'; flavor: 'last-resort' }) => void
+type Gc = (options: { type: 'major'; execution: 'sync'; flavor: 'last-resort' }) => void
 
 /** After a collection, there is no other for this multiple of its duration. Failing scripts would otherwise delay heartbeats. */
 const REST_FACTOR = 4
@@ -19,13 +19,7 @@ export function createGarbageCollection(): () => void {
     gc ??= exposeGc()
     const startedAt = performance.now()
     // This flavor also shrinks the young generation, and releases the pages that V8 would keep for later.
-    if (Number.parseInt(process.versions.node, 10) >= 22)
-      gc({ type: 'major', execution: 'sync', flavor: 'last-resort' })
-    else {
-      // Other threads free what a collection has found, and the next collection waits for them.
-      gc()
-      gc()
-    }
+    gc({ type: 'major', execution: 'sync', flavor: 'last-resort' })
     restsUntil = performance.now() + REST_FACTOR * (performance.now() - startedAt)
   }
 }

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { SPARSE_PAGE_BYTES, sharedZeros, SparseBytes } from '../../src/memory/sparse-bytes.ts'
 
@@ -8,8 +8,8 @@ const place = fc
   .map(([pages, more]) => Math.max(0, pages * SPARSE_PAGE_BYTES + more))
 const step = fc.tuple(fc.constantFrom('write', 'zeros', 'truncate', 'copy', 'read'), place, place)
 
-test('sparse bytes read like a plain array after any writes, truncations and copies', () => {
-  fc.assert(
+test('sparse bytes read like a plain array after any writes, truncations and copies', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 10 }), (steps) => {
       const plain = Buffer.alloc(7 * SPARSE_PAGE_BYTES)
       let size = 0

@@ -35,7 +35,7 @@ function sizes(): number[] {
 }
 
 test('disk sizes are computed from `frsize` if Node reports it', () => {
-  vi.spyOn(fs, 'statfsSync').mockReturnValue({ ...virtiofs, frsize: 4096 } as fs.StatsFs)
+  vi.spyOn(fs, 'statfsSync').mockReturnValue({ ...virtiofs, frsize: 4096 })
   expect(sizes()).toEqual([FREE, TOTAL])
 })
 

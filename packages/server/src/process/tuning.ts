@@ -1,4 +1,4 @@
-// Tunes the thread pool size, heap growth, buffer pool and compiler of a process that handles heavy network traffic.
+// Tunes the thread pool size, heap growth and buffer pool of a process that handles heavy network traffic.
 import {
   createRealProcessMemory,
   POOL_THREADS_DEFAULT,
@@ -29,7 +29,7 @@ export function letHeapGrow(): void {
   if (!process.execArgv.some((flag) => flag.startsWith(heapFlag))) setFlagsFromString(`${heapFlag}=600`)
 }
 
-/** The slabs of Node's buffer pool in later versions of Node 24 (64 KiB). */
+/** The slabs of Node's buffer pool in later versions of Node 26 (64 KiB). */
 const BUFFER_POOL_BYTES = 65_536
 
 /** A command on a collection copies several pages. With slabs of 8 KiB, every fourth copy allocates a slab, which costs more than the copy. */
@@ -37,17 +37,16 @@ export function enlargeBufferPool(): void {
   Buffer.poolSize = Math.max(Buffer.poolSize, BUFFER_POOL_BYTES)
 }
 
-/** The largest semi-space of Node 20 and 22 (16 MiB), for which a node divides its memory. The young generation has two of them. */
+/** The largest semi-space (16 MiB) for which a node divides its memory. The young generation has two of them. */
 const SEMI_SPACE_MIB = 16
 
 /**
- * Keeps the young generation in a container at the size that it has up to Node 22. On Node 24 it can grow to 128 MiB, and the dead buffers
- * that wait for its collection grow with it. V8 reads `--max-semi-space-size` only at its start, so this turns growth off and on instead.
+ * Limits the young generation in a container. It could otherwise grow to 128 MiB, and the dead buffers that wait for its collection
+ * grow with it. V8 reads `--max-semi-space-size` only at its start, so this turns growth off and on instead.
  */
 export function limitYoungGeneration(): void {
   const flags = [...process.execArgv, process.env['NODE_OPTIONS'] ?? '']
-  if (Number.parseInt(process.versions.node, 10) <= 22 || flags.some((flag) => /semi[-_]space/.test(flag)))
-    return
+  if (flags.some((flag) => /semi[-_]space/.test(flag))) return
   if (createRealProcessMemory().containerBytes === null) return
   // The growth factor holds for all threads, so a worker must begin with its full size.
   setFlagsFromString(`--min-semi-space-size=${SEMI_SPACE_MIB}`)
@@ -61,13 +60,10 @@ export function limitYoungGeneration(): void {
   }).observe({ entryTypes: ['gc'] })
 }
 
-const budgetFlag = '--interrupt-budget'
-
 /**
- * Lets V8 optimize a function after a quarter of the usual work. A request passes through hundreds of functions that each do little, so
- * they would otherwise stay unoptimized for long. Only Node 20 has this flag; later versions would print an error.
+ * Node 26 allocates inside some of V8's fast API calls, such as that of `zlib.crc32` for an array of up to 64 bytes. If the collection
+ * that this starts discards the caller's optimized code, V8 aborts the process with "Lazy deopt after a fast API call".
  */
-export function optimizeSooner(): void {
-  const isGiven = process.execArgv.some((flag) => flag.startsWith(`${budgetFlag}=`))
-  if (process.versions.node.startsWith('20.') && !isGiven) setFlagsFromString(`${budgetFlag}=16000`)
+export function avoidFastApiCalls(): void {
+  if (!process.execArgv.includes('--turbo-fast-api-calls')) setFlagsFromString('--no-turbo-fast-api-calls')
 }

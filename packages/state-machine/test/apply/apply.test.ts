@@ -1,7 +1,7 @@
 // Apply with log entries that no correct leader makes, and with a host that breaks the contract.
 import type { KeyCommandBody, Section } from '@quorate/protocol'
 import { encodeSection } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { BadStateError, createShardState, rowKind } from '../../src/index.ts'
 import { commandsEntry, foundAll, foundFor, GROUP, payloadOf, StateTestReplica } from '../support/replica.ts'
@@ -64,12 +64,12 @@ test('small commands that rewrite large values merge a checkpoint faster than th
 })
 
 describe('apply', () => {
-  test('E8: apply gives the same result for arbitrary bytes on every replica, never throws, and continues afterwards', () => {
+  test('E8: apply gives the same result for arbitrary bytes on every replica, never throws, and continues afterwards', async () => {
     const good = payloadOf([incrSection(1), open])
     const damaged = fc
       .record({ at: fc.nat(good.length - 1), byte: fc.nat(255), cut: fc.nat(good.length) })
       .map(({ at, byte, cut }) => good.map((old, place) => (place === at ? byte : old)).slice(0, cut))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.oneof(damaged, fc.uint8Array()), { maxLength: 8 }), (payloads) => {
         const [one, other] = [started(0), started(1_000_000)]
         other.checkpoint()

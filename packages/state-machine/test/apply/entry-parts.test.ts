@@ -1,6 +1,6 @@
 // Compares a log entry that is applied in parts with the same effects in one section.
 import { encodeSection, joinParts, type LoggedEffect, slotOf } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { plain } from '../support/plain.ts'
 import { commandsEntry, foundAll, GROUP, StateTestReplica } from '../support/replica.ts'
@@ -46,8 +46,8 @@ const inParts = (base: number, effects: LoggedEffect[]) => ({
   payload: joinParts(effects.map((effect) => encodeSection(sectionOf(base, [effect])))),
 })
 
-it('a log entry in parts leaves the state and the reports of one section, and shows neither before its last part', () => {
-  fc.assert(
+it('a log entry in parts leaves the state and the reports of one section, and shows neither before its last part', async () => {
+  await fc.assert(
     fc.property(
       effectsOn,
       effectsOn,

@@ -1,6 +1,6 @@
 // `limit` against an exact log of all allowed calls (docs/correctness.md, rule 35).
 import { encodeLimitValue, encodeValue, limits } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import assert from 'node:assert/strict'
 import { expect, test } from 'vitest'
 import { execute, isUnknownCommand } from '../../src/apply/execute.ts'
@@ -57,8 +57,8 @@ const steps = fc.array(
   { maxLength: 150, size: 'max' },
 )
 
-test('a call counts against the limit for its window, and at most 1/32 longer if max is above 32', () => {
-  fc.assert(
+test('a call counts against the limit for its window, and at most 1/32 longer if max is above 32', async () => {
+  await fc.assert(
     fc.property(rule, steps, ({ max, windowMs }, calls) => {
       const limited = new LimitedKey()
       const extraMs = max <= 32 ? 0 : Math.floor(windowMs / 32)
@@ -72,8 +72,8 @@ test('a call counts against the limit for its window, and at most 1/32 longer if
   )
 })
 
-test('the rate limit holds and resetMs is exact while max and windowMs change', () => {
-  fc.assert(
+test('the rate limit holds and resetMs is exact while max and windowMs change', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(rule, steps), { maxLength: 3 }), (phases) => {
       const limited = new LimitedKey()
       for (const [{ max, windowMs }, calls] of phases)

@@ -1,7 +1,7 @@
 // A count within a window of time, as clients send it: `set` if absent with a ttl, then `incr`, in one section (protocol README,
 // Section).
 import type { Answer, Command, Section } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { plain } from '../support/plain.ts'
 import { commandsEntry, foundFor, GROUP, StateTestReplica } from '../support/replica.ts'
@@ -111,10 +111,10 @@ class Counter {
   }
 }
 
-test('a windowed count (set if absent, then incr) applies atomically and once under retries, and always has a deadline', () => {
+test('a windowed count (set if absent, then incr) applies atomically and once under retries, and always has a deadline', async () => {
   const property = fc.property(fc.array(step, { size: 'max', maxLength: 40 }), (steps) => {
     const counter = new Counter()
     expect(steps.map((now) => counter.take(now)).filter((wrong) => wrong !== null)).toEqual([])
   })
-  fc.assert(property, { numRuns: 40 })
+  await fc.assert(property, { numRuns: 40 })
 })

@@ -14,7 +14,7 @@ import {
   tagStatePrefix,
   type Value,
 } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { nameOf } from '../support/key-names.ts'
 import { GROUP } from '../support/replica.ts'
@@ -147,7 +147,7 @@ const loadPage: readonly Step[] = [{ do: 'load', halves: 2, rowsMax: 3 }]
 
 const everySlot = [...new Set([...allKeys, ...ownKeys].map(slotOf))].toSorted((left, right) => left - right)
 
-test('the counts of a shard equal a recount of its served slots, through restarts, loading, checkpoints and slot moves', () => {
+test('the counts of a shard equal a recount of its served slots, through restarts, loading, checkpoints and slot moves', async () => {
   const seen = { exact: 0, inexact: 0, loading: 0, loaded: 0, cut: 0 }
   const between = fc.record({
     writes: fc.array(write, { maxLength: 2 }),
@@ -155,10 +155,10 @@ test('the counts of a shard equal a recount of its served slots, through restart
     ahead: fc.constantFrom(0, 400),
     host: fc.constantFrom([], [], [], loadPage, loadPage, loadPage, loadPage, restart),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(
       withMoves(allSteps, [...allKeys, ...ownKeys]),
-      fc.infiniteStream(between),
+      fc.iterator(between, { minLength: Infinity }),
       (steps, stream) => {
         const run = new CountedRun()
         const compare = (slots: readonly number[], t: number): boolean => {

@@ -13,7 +13,7 @@ import {
   type SessionId,
   slotOf,
 } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   createScrub,
@@ -276,9 +276,9 @@ function scan(replica: StateTestReplica, returns: 'keys' | 'counts' | undefined)
   return next.answers[0].result
 }
 
-test('a flush is the deletion of its keys for every reader, and all replicas agree on hashes, counts and sizes', () => {
+test('a flush is the deletion of its keys for every reader, and all replicas agree on hashes, counts and sizes', async () => {
   const seen = { hidden: 0, loading: 0, restored: 0, ended: 0 }
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(step, fc.constantFrom(1, 2)), { minLength: 30, maxLength: 50 }),
       (steps) => {

@@ -1,5 +1,5 @@
 // The rows that the deadline index gives to checkpoints. deadlines.test.ts checks the index as a part of a shard.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { runsOf } from '../../../../scripts/property-runs.ts'
 import { DeadlineIndex } from '../../src/deadlines/deadline-index.ts'
@@ -47,8 +47,8 @@ const steps = fc.array(
   { minLength: 40, maxLength: 80 },
 )
 
-test('the stored rows and the front of the index match the deadlines, even if removed members return', () => {
-  fc.assert(
+test('the stored rows and the front of the index match the deadlines, even if removed members return', async () => {
+  await fc.assert(
     fc.property(steps, fc.constantFrom(1, 2, 100), (all, windowMax) => {
       const index = new DeadlineIndex(windowMax, new SlotTable(), hasher)
       const deadlines = new Map<string, number>()

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'vitest'
 import { runsOf } from '../../../../scripts/property-runs.ts'
 import { BLOCK_LENGTH_MAX, DeadlineWindow, totalWeight } from '../../src/deadlines/deadline-window.ts'
@@ -15,8 +15,8 @@ const step = fc.record({
   stride: fc.constantFrom(1, 2, 37, KEYS - 1),
 })
 
-test('a window equals a sorted array after any insertions, removals and truncations', () => {
-  fc.assert(
+test('a window equals a sorted array after any insertions, removals and truncations', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 4 }), (steps) => {
       const window = new DeadlineWindow()
       const model = new Set<string>()

@@ -1,6 +1,6 @@
 // Deadlines: what expires and when, and that every replica agrees, however much of its index it holds in memory (docs/internals/time.md).
 import { type Command, limits, type Result, type Section } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { runsOf } from '../../../../scripts/property-runs.ts'
 import { BadStateError, rowKind } from '../../src/index.ts'
@@ -84,8 +84,8 @@ function beforeSweep(window: number) {
 }
 
 describe('a shard whose keys expire', () => {
-  test('C12 H6 H8: expiry matches the model for any deadline window, checkpoints, restores and delayed scans', () => {
-    fc.assert(
+  test('C12 H6 H8: expiry matches the model for any deadline window, checkpoints, restores and delayed scans', async () => {
+    await fc.assert(
       fc.property(
         deadlineSteps,
         fc.constantFrom(1, 2, 5, 1_000),
@@ -100,8 +100,8 @@ describe('a shard whose keys expire', () => {
     )
   })
 
-  test('H6: replicas with the same log have the same state hash, whatever their memory limits and checkpoints', () => {
-    fc.assert(
+  test('H6: replicas with the same log have the same state hash, whatever their memory limits and checkpoints', async () => {
+    await fc.assert(
       fc.property(deadlineSteps, deadlineSteps, (steps, others) => {
         const [one, two] = [
           new ShardScenarioRun(0, 1, manyKeys),

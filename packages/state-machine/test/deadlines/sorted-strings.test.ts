@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { runsOf } from '../../../../scripts/property-runs.ts'
 import { SortedStrings } from '../../src/deadlines/sorted-strings.ts'
@@ -7,8 +7,8 @@ const texts = fc.array(
   fc.string({ unit: fc.constantFrom('\0', 'a', '\xff'), minLength: 1, maxLength: 60, size: 'medium' }),
 )
 
-test('a set of sorted strings holds exactly the strings that were greater than all before them', () => {
-  fc.assert(
+test('a set of sorted strings holds exactly the strings that were greater than all before them', async () => {
+  await fc.assert(
     fc.property(texts, texts, (ascending, others) => {
       const set = new SortedStrings()
       const model: string[] = []

@@ -1,5 +1,5 @@
 // An entry's hash is part of the state that replicas of different releases compare, so every fast path must equal this plain MurmurHash3.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { makeEntry } from '../../src/entries/entry.ts'
 import { byteSource, EntryTable } from '../../src/entries/entry-table.ts'
@@ -36,8 +36,8 @@ const entries = fc.record({
   entryClass: fc.constantFrom(undefined, 'loaded' as const, 'kept' as const),
 })
 
-test('every path gives an entry the same bytes and the plain hash, at any length and alignment', () => {
-  fc.assert(
+test('every path gives an entry the same bytes and the plain hash, at any length and alignment', async () => {
+  await fc.assert(
     fc.property(entries, fc.nat(7), ({ key, ...fields }, offset) => {
       const { value, version, deadline, pinned, entryClass } = fields
       const flags = Number(pinned) + 2 * [undefined, 'loaded', 'kept'].indexOf(entryClass)

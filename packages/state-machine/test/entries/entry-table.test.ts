@@ -1,7 +1,7 @@
 // Tables of records, compared with a map of entries: keys, values and bytes are the same after any puts, freezes, releases and evictions.
 import assert from 'node:assert/strict'
 import { entryFlagsOf } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { runsOf } from '../../../../scripts/property-runs.ts'
 import { type ShardEntry, entryBytes, type MaybeEntry, makeEntry } from '../../src/entries/entry.ts'
@@ -147,8 +147,8 @@ class Memory {
 }
 
 describe('the entry table', () => {
-  test('the entry table matches a plain map through freezes, releases, evictions and overwrites, and returns copies', () => {
-    fc.assert(
+  test('the entry table matches a plain map through freezes, releases, evictions and overwrites, and returns copies', async () => {
+    await fc.assert(
       fc.property(
         fc.array(step, { size: 'max', maxLength: 60 }),
         fc.constantFrom(0, 70, 500, 100_000, 4_000_000),
@@ -260,8 +260,8 @@ describe('the entry table', () => {
   })
 })
 
-test("the HalfSipHash-1-3 of a key depends on the seed, but not on the key's offset in its buffer", () => {
-  fc.assert(
+test("the HalfSipHash-1-3 of a key depends on the seed, but not on the key's offset in its buffer", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ minLength: 1, maxLength: 70 }), fc.nat(9), (key, at) => {
       const bytes = new Uint8Array(key.length + 20).fill(0x55)
       bytes.set(key, at)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { runsOf } from '../../../../scripts/property-runs.ts'
 import { HashMultiset } from '../../src/entries/hash-multiset.ts'
@@ -6,13 +6,13 @@ import { HashMultiset } from '../../src/entries/hash-multiset.ts'
 /** Hashes of one table, whose probe sequences overlap and wrap around. */
 const hashes = Array.from({ length: 40 }, (_, at) => ((at % 8) << 8) | (12 + (at >> 3)))
 
-test('a multiset has a hash until it has been removed as often as it was added', () => {
+test('a multiset has a hash until it has been removed as often as it was added', async () => {
   const step = fc.record({
     isAdd: fc.boolean(),
     hash: fc.constantFrom(...hashes, -1),
     times: fc.constantFrom(1, 1, 9),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 150, size: 'max' }), (steps) => {
       const set = new HashMultiset()
       const counts = new Map<number, number>()

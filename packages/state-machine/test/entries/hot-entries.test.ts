@@ -1,5 +1,5 @@
 // The cache of clean entries: it may forget, but must never tell anything wrong.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { runsOf } from '../../../../scripts/property-runs.ts'
 import { ChunkPool } from '../../src/entries/chunk-pool.ts'
@@ -81,8 +81,8 @@ const step = fc.oneof(
   },
 )
 
-test('rule 39: memory has the newest entry of a key or none, and the index has exactly the cold keys', () => {
-  fc.assert(
+test('rule 39: memory has the newest entry of a key or none, and the index has exactly the cold keys', async () => {
+  await fc.assert(
     fc.property(
       fc.array(step, { size: 'max', maxLength: 80 }),
       fc.boolean(),

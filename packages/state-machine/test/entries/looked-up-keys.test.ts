@@ -1,5 +1,5 @@
 // Looking up the keys of a log entry together gives the same records as a map, and changes nothing.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { runsOf } from '../../../../scripts/property-runs.ts'
 import { makeEntry } from '../../src/entries/entry.ts'
@@ -15,8 +15,8 @@ const someId = fc.nat(50)
 const somePut = fc.record({ id: someId, size: fc.constantFrom(1, 2, 9, 129, 1_000, 140_000) })
 const someLogEntry = fc.array(fc.array(someId, { minLength: 1, maxLength: 20 }), { maxLength: 3 })
 
-test("lookUp finds each key's own record and slot, despite colliding hashes, several sections and reused arrays", () => {
-  fc.assert(
+test("lookUp finds each key's own record and slot, despite colliding hashes, several sections and reused arrays", async () => {
+  await fc.assert(
     fc.property(
       fc.array(somePut, { size: 'max', maxLength: 40 }),
       fc.array(someLogEntry, { maxLength: 3 }),

@@ -1,6 +1,6 @@
 // Loading a restored shard while it serves. All keys here share two hashes, so a mistake in the index of cold keys hits another key.
 import { slotOf } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { assert, expect, test, vi } from 'vitest'
 import { runsOf } from '../../../../scripts/property-runs.ts'
 import { BadStateError } from '../../src/rows/bad-state-error.ts'
@@ -26,7 +26,7 @@ function restarted(hotBytesMax: number, written = names): EvictionTestShard {
 const needsStore = ({ replica }: EvictionTestShard, name: string): boolean =>
   replica.state.beginRead([bytesOf(name)], 1_000).type === 'fetch'
 
-test('rule 39: writes, reads, checkpoints and a changing quota between the pages of a load lose no key and revive none', () => {
+test('rule 39: writes, reads, checkpoints and a changing quota between the pages of a load lose no key and revive none', async () => {
   const step = fc.record({
     do: fc.constantFrom(
       'set',
@@ -44,7 +44,7 @@ test('rule 39: writes, reads, checkpoints and a changing quota between the pages
     rows: fc.constantFrom(1, 2, 3),
     quota: fc.constantFrom(20, 150, 300, 10_000),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(step, { maxLength: 60, size: 'max' }),
       fc.constantFrom(150, 10_000),

@@ -9,7 +9,7 @@ import {
   slotOf,
   startsWith,
 } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { Overlay } from '../../src/entries/overlay.ts'
 import type { ScanStep } from '../../src/index.ts'
@@ -63,11 +63,11 @@ function pageOf(replica: StateTestReplica, first: ScanStep): (KeyPage & Partial<
 
 test.each(['keys', 'entries'])(
   'a search gives the matching %s that the store would give at its end, whatever happens between its steps',
-  (kind) => {
+  async (kind) => {
     let compared = 0
     const ofKind = kind === 'keys' ? sections : sections.map(forEntries)
     const histories = fc.oneof(allSteps, withMoves(allSteps, [...allKeys, unservedKey]))
-    fc.assert(
+    await fc.assert(
       fc.property(histories, fc.array(ofKind, { minLength: 3, maxLength: 3 }), (steps, wanted) => {
         const run = new ShardScenarioRun(1_000_000)
         const { replica } = run

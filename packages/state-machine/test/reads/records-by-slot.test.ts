@@ -1,6 +1,6 @@
 // The index of a table by slot, compared with a walk through all of the table.
 import { slotOf } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { EntryTable } from '../../src/entries/entry-table.ts'
 import { RecordsBySlot } from '../../src/reads/records-by-slot.ts'
@@ -17,9 +17,9 @@ const step = fc.record({
   isQueried: fc.boolean(),
 })
 
-test('RecordsBySlot finds every record of a slot after any sequence of writes and queries', () => {
+test('RecordsBySlot finds every record of a slot after any sequence of writes and queries', async () => {
   let largeBeforeSmall = 0
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       const table = new EntryTable()
       const bySlot = new RecordsBySlot(table)

@@ -1,5 +1,5 @@
 // Sorting records lazily must give the same keys as filtering and sorting all of them.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { EntryTable } from '../../src/entries/entry-table.ts'
 import { recordsInOrder } from '../../src/reads/records-in-order.ts'
@@ -10,7 +10,7 @@ const nameOf = (number: number): string =>
 const bytes = (name: string): Buffer => Buffer.from(name, 'latin1')
 const names = (max: number) => fc.nat(max).map(nameOf)
 
-it('recordsInOrder yields exactly the keys of the range, in order, from a table of any size', () => {
+it('recordsInOrder yields exactly the keys of the range, in order, from a table of any size', async () => {
   let longest = 0
   const range = fc.record({ prefix: names(4), after: names(30), last: fc.option(names(300), { freq: 2 }) })
   const property = fc.property(
@@ -30,6 +30,9 @@ it('recordsInOrder yields exactly the keys of the range, in order, from a table 
     },
   )
   // The example covers a long range under every seed.
-  fc.assert(property, { numRuns: 30, examples: [[4_000, 7_919, { prefix: '', after: '', last: null }]] })
+  await fc.assert(property, {
+    numRuns: 30,
+    examples: [[4_000, 7_919, { prefix: '', after: '', last: null }]],
+  })
   expect(longest).toBeGreaterThan(2_000)
 })

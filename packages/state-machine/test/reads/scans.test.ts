@@ -1,6 +1,6 @@
 // Pages of scans, compared with a plain filter of the model's entries, whatever happens to the shard and its store meanwhile.
 import { limits, type ScanSection, slotOf, startsWith } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { ScanStep, ScanTicket, WalkedEntries } from '../../src/index.ts'
 import { plain } from '../support/plain.ts'
@@ -305,21 +305,25 @@ test.each([
   [', also while slots come and go', withMoves(allSteps, [...allKeys, unservedKey])],
 ])(
   'every scan page shows exactly the entries of its range as they are at the time of the page (rule 27)%s',
-  (_, history) => {
+  async (_, history) => {
     const requested = fc.oneof(
       { weight: 2, arbitrary: scan },
       fc.constantFrom<ScanAction>({ do: 'walk' }, { do: 'arrive' }),
     )
     let pages = 0
-    fc.assert(
-      fc.property(history, fc.infiniteStream(fc.array(requested, { maxLength: 1 })), (steps, between) => {
-        const run = new ScanRun(400)
-        for (const step of steps) {
-          run.step(step)
-          for (const each of between.next().value ?? []) run.request(each)
-        }
-        pages += run.pages
-      }),
+    await fc.assert(
+      fc.property(
+        history,
+        fc.iterator(fc.array(requested, { maxLength: 1 }), { minLength: Infinity }),
+        (steps, between) => {
+          const run = new ScanRun(400)
+          for (const step of steps) {
+            run.step(step)
+            for (const each of between.next().value ?? []) run.request(each)
+          }
+          pages += run.pages
+        },
+      ),
       { numRuns: 80 },
     )
     expect(pages).toBeGreaterThan(100)

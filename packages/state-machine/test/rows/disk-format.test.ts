@@ -1,6 +1,6 @@
 // What a checkpoint writes, and what a restore refuses.
 import type { Section } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
   BadStateError,
@@ -175,7 +175,7 @@ describe('the disk format', () => {
     expect(() => ownershipOf(row).restore(0, noKey, row)).toThrow(BadStateError)
   })
 
-  test('bootstrapping many slots at once gives each slot the same owner as bootstrapping it alone', () => {
+  test('bootstrapping many slots at once gives each slot the same owner as bootstrapping it alone', async () => {
     const bitmapOf = (slots: readonly number[]): Uint8Array => {
       const bitmap = new Uint8Array(2_048)
       for (const slot of slots) bitmap[slot >> 3] = (bitmap[slot >> 3] ?? 0) | (1 << (slot & 7))
@@ -183,7 +183,7 @@ describe('the disk format', () => {
     }
     // Neighbours are frequent, so that runs meet, split and join.
     const slots = fc.array(fc.oneof(fc.nat(20), fc.constant(16_383)), { minLength: 1 })
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(slots, fc.integer({ min: 0, max: 3 })), { maxLength: 6 }),
         (foundings) => {
@@ -216,7 +216,7 @@ describe('the disk format', () => {
     expect(restored.appliedTerm).toBe(1)
   })
 
-  test('C11: a restore refuses a missing row, a flipped bit and a row in a later format', () => {
+  test('C11: a restore refuses a missing row, a flipped bit and a row in a later format', async () => {
     const checkpoint = checkpointOf(small())
     const restore = (change: Partial<typeof checkpoint>): unknown =>
       restoreShardState(GROUP, { ...checkpoint, ...change })
@@ -228,7 +228,7 @@ describe('the disk format', () => {
     const entryRow = { kind: rowKind.entry, slot: 0, key: Uint8Array.of(1), value: Uint8Array.of(1) }
     expect(() => restore({ rows: [...checkpoint.rows, entryRow] })).toThrow(BadStateError)
     expect(() => restoreShardState(GROUP + 1, checkpoint)).toThrow(BadStateError)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(checkpoint.rows.length), fc.nat(), fc.nat(7), (which, at, bit) => {
         const flip = (bytes: Uint8Array): Uint8Array =>
           bytes.map((byte, place) => (place === at % bytes.length ? byte ^ (1 << bit) : byte))
@@ -246,14 +246,14 @@ describe('the disk format', () => {
     )
   })
 
-  test('a restore from random bytes throws BadStateError', () => {
+  test('a restore from random bytes throws BadStateError', async () => {
     const row = fc.record({
       kind: fc.integer({ min: 1, max: 4 }),
       slot: fc.nat(20_000),
       key: fc.uint8Array(),
       value: fc.uint8Array(),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 60, maxLength: 75 }), fc.array(row), (machine, rows) => {
         expect(() => restoreShardState(GROUP, { appliedIndex: 1, appliedTerm: 1, machine, rows })).toThrow(
           BadStateError,

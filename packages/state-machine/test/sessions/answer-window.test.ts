@@ -1,5 +1,5 @@
 // The stored answers of a session, compared with a map of objects.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { AnswerWindow } from '../../src/sessions/answer-window.ts'
 import { storeAnswer } from '../../src/sessions/session.ts'
@@ -58,8 +58,8 @@ function expectSame(window: AnswerWindow, truth: ReadonlyMap<number, ExecutedAns
   for (const sequence of window.sequences()) expect(window.get(sequence)).toEqual(truth.get(sequence))
 }
 
-test('E1: an AnswerWindow matches a plain map through any sequence of reservations, stores, acknowledgements and clones', () => {
-  fc.assert(
+test('E1: an AnswerWindow matches a plain map through any sequence of reservations, stores, acknowledgements and clones', async () => {
+  await fc.assert(
     fc.property(
       fc.array(step, { size: 'max', maxLength: 40 }),
       fc.constantFrom(0, 2 ** 31 - 500, 2 ** 33 + 7, 2 ** 52),

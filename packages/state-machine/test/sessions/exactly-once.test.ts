@@ -1,7 +1,7 @@
 // Retries in any order, without a model: the promise of docs/internals/sessions.md.
 import type { Answer, Command, Section } from '@quorate/protocol'
 import { limits } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { plain } from '../support/plain.ts'
 import { commandsEntry, foundFor, GROUP, StateTestReplica } from '../support/replica.ts'
@@ -62,13 +62,13 @@ describe('operations', () => {
     expect(counted(replica)).toBe(3)
   })
 
-  test('E1 E4 C11 H12: an operation is applied at most once and keeps its answer across retries, reordering and restarts', () => {
+  test('E1 E4 C11 H12: an operation is applied at most once and keeps its answer across retries, reordering and restarts', async () => {
     const attempt = fc.record({
       sequence: fc.integer({ min: 1, max: 12 }),
       acked: fc.nat(3),
       host: fc.constantFrom('nothing', 'nothing', 'checkpoint', 'freeze', 'restart'),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(attempt, { size: 'max', maxLength: 50 }),
         fc.constantFrom(0, 10_000),

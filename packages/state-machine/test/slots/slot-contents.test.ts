@@ -1,5 +1,5 @@
 // The contents of the slots, compared with a map of objects.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { addHash, emptySum, type Hash } from '../../src/hash.ts'
 import { hashContent, type SlotContent } from '../../src/slots/slot-content.ts'
@@ -27,8 +27,8 @@ function contentOf(slot: number, lows: readonly number[]): SlotContent {
   return { slot, count: lows.length, pinnedBytes: 0, bytes: 70 * lows.length, ...hash }
 }
 
-test('SlotContents matches a plain map, and its frozen part keeps the counts from the time of the freeze', () => {
-  fc.assert(
+test('SlotContents matches a plain map, and its frozen part keeps the counts from the time of the freeze', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { size: 'max', maxLength: 120 }), (steps) => {
       const hashes: [found: Hash, expected: Hash][] = []
       const contents = new SlotContents()

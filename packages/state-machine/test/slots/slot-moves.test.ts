@@ -1,7 +1,7 @@
 // Steps of moves in any order, with everything else that may happen to a shard, compared with the naive model. For a long run:
 // SLOT_RUNS=20000.
 import { slotOf } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { deadlineSteps, manyKeys } from '../support/deadline-steps.ts'
 import { GROUP } from '../support/replica.ts'
@@ -20,10 +20,10 @@ function count(run: ShardScenarioRun, seen: Map<string, number>): void {
 
 test(
   'late, repeated and unrelated steps of slot moves change the state exactly as the model does',
-  () => {
+  async () => {
     const keys = [...allKeys, unservedKey]
     const seen = new Map<string, number>()
-    fc.assert(
+    await fc.assert(
       fc.property(withMoves(allSteps, keys), hotSizes, windows, (steps, hotBytesMax, window) => {
         const run = new ShardScenarioRun(hotBytesMax, window)
         for (const step of steps) run.step(step)
@@ -40,9 +40,9 @@ test(
 
 test(
   'rule 22: sweeps remove all expired entries while slots move, however few deadlines fit in memory',
-  () => {
+  async () => {
     const seen = new Map<string, number>()
-    fc.assert(
+    await fc.assert(
       fc.property(withMoves(deadlineSteps, manyKeys), hotSizes, windows, (steps, hotBytesMax, window) => {
         const run = new ShardScenarioRun(hotBytesMax, window, manyKeys)
         for (const step of steps) run.step(step)

@@ -1,6 +1,6 @@
 // Many slots of one shard that move, as the shard keeps them.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { SlotOwnership } from '../../src/slots/slot-ownership.ts'
 import { type SlotStep, stepSlot } from '../../src/slots/slot-steps.ts'
@@ -17,8 +17,8 @@ const command = fc.record({
 })
 
 describe('the slots of a shard', () => {
-  it('a move step treats each of its slots independently, and the ownership survives a restart', () => {
-    fc.assert(
+  it('a move step treats each of its slots independently, and the ownership survives a restart', async () => {
+    await fc.assert(
       fc.property(fc.array(command, { maxLength: 60 }), (commands) => {
         const ownership = new SlotOwnership()
         ownership.bootstrap(bitmap, 1)

@@ -1,5 +1,5 @@
 // Whole moves between real state machines (docs/internals/shards.md, "Moving slots"). For a long run: SLOT_RUNS=20000.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { SlotWorld } from '../support/slot-world.ts'
 
@@ -11,9 +11,9 @@ test.each([
   [3, 1],
 ])(
   'rules 17, 18, 24, 25: each slot has one owner and applies every write exactly once (%d shards, %d old clients)',
-  (shards, oldClients) => {
+  async (shards, oldClients) => {
     const reached = new Set<string>()
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.nat(), { maxLength: 250, size: 'max' }), (numbers) => {
         const world = new SlotWorld(shards, oldClients)
         for (const number of numbers) world.step(number)

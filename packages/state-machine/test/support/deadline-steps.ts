@@ -1,6 +1,6 @@
 // Random histories in which nearly every entry has a deadline, over more keys than any window holds.
 import type { Command, Section } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { GROUP } from './replica.ts'
 import type { Step } from './scenario.ts'
 

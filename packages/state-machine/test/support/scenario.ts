@@ -8,7 +8,7 @@ import type {
   SessionId,
   Value,
 } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { foundFor, GROUP } from './replica.ts'
 
 export type Step =
@@ -374,7 +374,7 @@ export function withMoves(
   steps: fc.Arbitrary<Step[]>,
   of: readonly Uint8Array[],
 ): fc.Arbitrary<readonly Step[]> {
-  const moves = fc.infiniteStream(fc.array(slotSteps(of), { maxLength: 2 }))
+  const moves = fc.iterator(fc.array(slotSteps(of), { maxLength: 2 }), { minLength: Infinity })
   return fc
     .tuple(steps, moves)
     .map(([list, between]) => list.flatMap((step) => [step, ...(between.next().value ?? [])]))

@@ -1,6 +1,6 @@
 // Which parts of a batch are accepted when it is read back.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { BatchBuilder, readBatch, readHeader } from '../../src/log/batch.ts'
 import { BORROWED_BYTES_MIN } from '../../src/log/borrowed-payloads.ts'
@@ -33,13 +33,13 @@ test('G11: a batch is rejected if it contains a record that was written for anot
   expect(believed(here, place(1, BLOCK, 3).bytes)).toBe(false)
 })
 
-test('a batch refers to its large payloads instead of copying them, and reads back as it was given', () => {
+test('a batch refers to its large payloads instead of copying them, and reads back as it was given', async () => {
   const dirId = new Uint8Array(16).fill(7)
   const identity = { dirId, seed: seedOf(dirId) }
   const builder = new BatchBuilder(identity)
   const size = fc.constantFrom(0, 9, BORROWED_BYTES_MIN - 1, BORROWED_BYTES_MIN, 70_001)
   const sizesByGroup = fc.array(fc.array(size, { minLength: 1, maxLength: 3 }), { maxLength: 3 })
-  fc.assert(
+  await fc.assert(
     fc.property(sizesByGroup, fc.nat(), fc.boolean(), (groups, filling, hasVote) => {
       const payloads = groups.map((sizes) => sizes.map((bytes, at) => Buffer.alloc(bytes, `${filling + at}`)))
       const appends = payloads.map((ofGroup, group) => ({

@@ -1,5 +1,5 @@
 // Crashes at every write and sync boundary, with and without power loss, in the workload and in the recovery after it.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { runsOf } from '../../../../scripts/property-runs.ts'
 import type { LogRecord } from '../../src/log/record.ts'
@@ -193,7 +193,7 @@ test('A1, A2, C5, G1, G6: random workloads lose no acknowledged record in repeat
     retainBytes: fc.constantFrom(1, 64 * 1024, 256 * 1024),
   })
   await fc.assert(
-    fc.asyncProperty(options, fc.array(boot, { minLength: 1, maxLength: 4 }), async (rigOptions, boots) => {
+    fc.property(options, fc.array(boot, { minLength: 1, maxLength: 4 }), async (rigOptions, boots) => {
       const rig = new Rig(rigOptions)
       let records: readonly LogRecord[] = []
       for (const next of boots) {

@@ -1,5 +1,5 @@
 // Logs beyond segment 2^21, whose positions are no safe integers. crash.test.ts crashes them.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { NodeFileWriter, readNodeFile } from '../../src/identity.ts'
 import { isLogPosition, offsetOf, positionOf, SEGMENT_MAX, segmentOf } from '../../src/log/position.ts'
@@ -10,8 +10,8 @@ import { compacted, created, DIRECTORY, entries, logOf, Rig } from './rig.ts'
 const LONG = 2 ** 21
 const newestSegment = (rig: Rig): number => listSegments(rig.world.disk, `${DIRECTORY}/log`).at(-1) ?? 0
 
-test('each block boundary of each segment has an exact position, also in JSON', () => {
-  fc.assert(
+test('each block boundary of each segment has an exact position, also in JSON', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: SEGMENT_MAX }), fc.nat(2 ** 20 - 1), (segment, block) => {
       const offset = block * 4_096
       const position = JSON.parse(JSON.stringify(positionOf(segment, offset))) as number

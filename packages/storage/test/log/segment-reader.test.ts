@@ -1,6 +1,6 @@
 // Segments are read in pieces: the borders of pieces must make no difference.
 import { createMemoryDisk, type DiskFile } from '@quorate/runtime'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { BatchBuilder } from '../../src/log/batch.ts'
 import { seedOf } from '../../src/log/checksum.ts'
@@ -61,8 +61,8 @@ const payloads = fc.array(
   { minLength: 1, maxLength: 8 },
 )
 
-test('the reader returns every batch of a segment, including batches that span its reads', () => {
-  fc.assert(
+test('the reader returns every batch of a segment, including batches that span its reads', async () => {
+  await fc.assert(
     fc.property(payloads, (sizes) => {
       const { file, batches } = segmentOf(sizes)
       expect(readAll(file)).toEqual(batches.map(({ offset }, at) => [offset, sizes[at]]))
@@ -73,8 +73,8 @@ test('the reader returns every batch of a segment, including batches that span i
   )
 })
 
-test('a flipped byte anywhere in a batch is detected, and only that batch is lost', () => {
-  fc.assert(
+test('a flipped byte anywhere in a batch is detected, and only that batch is lost', async () => {
+  await fc.assert(
     fc.property(payloads, fc.nat(), fc.nat(), (sizes, which, where) => {
       const { file, batches } = segmentOf(sizes)
       const corrupted = batches[which % batches.length]

@@ -1,5 +1,5 @@
 // Workloads for the crash tests. Operations are data, so that a failing workload can be shrunk.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { LogRecord } from '../../src/log/record.ts'
 import type { Storage } from '../../src/storage.ts'
 import { compacted, created, entries, hardState, head, key, type Rig, settle } from './rig.ts'

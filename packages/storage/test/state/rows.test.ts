@@ -1,5 +1,5 @@
 // The parts of the state store: keys, seals, heads, chains, slices, CRC-32C.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { createSeededRandom, VirtualTime } from '@quorate/runtime'
 import { describe, expect, it } from 'vitest'
 import { createMemoryStateWorld } from '../../src/index.ts'
@@ -29,8 +29,8 @@ const place = fc.record({
 })
 
 describe('row keys', () => {
-  it('a row key parses back into its parts, and lies only in the range of its own generation', () => {
-    fc.assert(
+  it('a row key parses back into its parts, and lies only in the range of its own generation', async () => {
+    await fc.assert(
       fc.property(place, place, (one, other) => {
         const key = rowKey(one.group, one.generation, one)
         const { group, generation, kind, slot } = one
@@ -43,8 +43,8 @@ describe('row keys', () => {
     )
   })
 
-  it('row keys sort by kind, then slot, then user key', () => {
-    fc.assert(
+  it('row keys sort by kind, then slot, then user key', async () => {
+    await fc.assert(
       fc.property(place, place, (one, other) => {
         const expected = one.kind - other.kind || one.slot - other.slot || Buffer.compare(one.key, other.key)
         expect(Math.sign(Buffer.compare(rowKey(1, 2, one), rowKey(1, 2, other)))).toBe(Math.sign(expected))
@@ -54,8 +54,8 @@ describe('row keys', () => {
 })
 
 describe('row checksums', () => {
-  it('verifyChecksum returns the original value, and detects any flipped bit in the key or the value', () => {
-    fc.assert(
+  it('verifyChecksum returns the original value, and detects any flipped bit in the key or the value', async () => {
+    await fc.assert(
       fc.property(place, fc.uint8Array({ maxLength: 60 }), fc.nat(), (at, value, draw) => {
         const key = rowKey(at.group, at.generation, at)
         const sealed = appendChecksum(key, value)
@@ -79,11 +79,11 @@ function outcome(noise: Uint8Array): string {
 }
 
 describe('head rows', () => {
-  it('a head row survives encoding and decoding', () => {
+  it('a head row survives encoding and decoding', async () => {
     const number = fc.nat({ max: Number.MAX_SAFE_INTEGER })
     const list = fc.array(number, { maxLength: 5 })
     const configuration = fc.record({ voters: list, outgoing: list, learners: list, learnersNext: list })
-    fc.assert(
+    await fc.assert(
       fc.property(
         configuration,
         fc.array(number, { minLength: 5, maxLength: 5 }),
@@ -99,12 +99,12 @@ describe('head rows', () => {
     )
   })
 
-  it('decodeHead throws MalformedHeadError for truncated or malformed bytes', () => {
+  it('decodeHead throws MalformedHeadError for truncated or malformed bytes', async () => {
     const bytes = encodeHead({ ...head(1, 2, 3), machine: new Uint8Array(0) })
     for (let length = 0; length < bytes.length; length += 1) {
       expect(() => decodeHeadRow(bytes.subarray(0, length))).toThrow(MalformedHeadError)
     }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (noise) => {
         expect(outcome(noise)).toMatch(/^(?:a head|MalformedHeadError)$/)
       }),
@@ -113,13 +113,13 @@ describe('head rows', () => {
 })
 
 describe('ordered rows', () => {
-  it('OrderedRows matches a sorted map, and later writes do not change a range that was already returned', () => {
+  it('OrderedRows matches a sorted map, and later writes do not change a range that was already returned', async () => {
     const step = fc.tuple(
       fc.uint8Array({ maxLength: 2 }),
       fc.option(fc.uint8Array({ maxLength: 2 })),
       fc.boolean(),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), fc.uint8Array({ maxLength: 2 }), (steps, bound) => {
         const rows = new OrderedRows()
         const model = new Map<string, Uint8Array>()

@@ -13,7 +13,7 @@ import { printLine } from '../../shared/command-line/output.ts'
 
 /** An npm specifier for the commit that is currently checked out. */
 const FROM_GIT = `git+file://${checkout.replace(/\/$/, '')}`
-const PNPM = 'pnpm@12.21.0'
+const PNPM = 'pnpm@12.31.0'
 /** From version 6 on, TypeScript's node10 module resolution is either removed or requires `ignoreDeprecations`. */
 const COMPILERS = ['5.0', '5.2', '5.4', '5.9', '6.0', '7.0', '7.1']
 

@@ -10,7 +10,7 @@ export const plainPortsOf = (machines: readonly Machine[]): PlainPorts => ({
     const socket = connect({ ...portOf(machineNamed(machines, node), 'redis'), noDelay: true })
     // `close` follows every error.
     socket
-      .on('data', (chunk) => handlers.data(chunk))
+      .on('data', (chunk: Buffer) => handlers.data(chunk))
       .on('close', () => handlers.closed())
       .on('error', () => {})
     return {

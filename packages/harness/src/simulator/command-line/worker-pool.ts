@@ -65,7 +65,8 @@ export async function runSeeds(
 
 function startWorker(program: string, { environment, nodeFlags }: WorkerEnvironment): ChildProcess {
   return fork(program, [WORKER_FLAG], {
-    execArgv: [...nodeFlags],
+    // Node 26 can abort in a fast API call; `avoidFastApiCalls` in the server says why.
+    execArgv: ['--no-turbo-fast-api-calls', ...nodeFlags],
     env: { ...process.env, ...environment },
     serialization: 'json',
   })

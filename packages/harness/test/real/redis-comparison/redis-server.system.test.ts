@@ -2,7 +2,7 @@
 import { createRequire } from 'node:module'
 import process from 'node:process'
 import { type Cache, connect } from '@quorate/client'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Redis } from 'ioredis'
 import { RateLimiterRedis } from 'rate-limiter-flexible'
 import { RedisStore } from 'rate-limit-redis'
@@ -169,7 +169,7 @@ describe('Redis clients', () => {
       return seen
     }
     await fc.assert(
-      fc.asyncProperty(fc.array(command, { minLength: 1, maxLength: 12 }), async (commands) => {
+      fc.property(fc.array(command, { minLength: 1, maxLength: 12 }), async (commands) => {
         const startMs = performance.now()
         const [expected, seen] = await Promise.all([answers(theirs, commands), answers(ours, commands)])
         const tookMs = performance.now() - startMs

@@ -1,5 +1,5 @@
 // The shapes of partitions as the links that they cut (src/shared/nemesis/partitions.ts).
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { CLIENTS, type Link } from '../../../src/shared/lab/network.ts'
 import type { FaultContext } from '../../../src/shared/nemesis/fault.ts'
@@ -40,7 +40,7 @@ async function cutBy(
 describe('partition shapes', () => {
   test('every partition shape cuts at least one link, and names each link once, between existing endpoints', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.integer({ min: 1, max: 9 }), fc.nat(), async (count, seed) => {
+      fc.property(fc.integer({ min: 1, max: 9 }), fc.nat(), async (count, seed) => {
         const cuts = await Promise.all(shapes.map((shape) => cutBy(shape, count, {}, seed)))
         const possible = cuts.filter((links) => links !== null)
         expect(possible.length).toBeGreaterThan(0)

@@ -1,5 +1,5 @@
 // The language of fault schedules: a printed schedule is read back, and one that cannot be followed is refused with a reason.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { faultNamed, faults as table, whyNotSimulated } from '../../../src/shared/nemesis/faults.ts'
 import { flag, offset, rate, integer } from '../../../src/shared/nemesis/argument.ts'
@@ -130,8 +130,8 @@ function refusal(text: string): Pick<ScheduleError, 'code' | 'line'> | null {
 }
 
 describe('schedules', () => {
-  it('any schedule is parsed back as it was printed', () => {
-    fc.assert(
+  it('any schedule is parsed back as it was printed', async () => {
+    await fc.assert(
       fc.property(schedules, (faults) => {
         expect(parseSchedule(formatSchedule(faults))).toEqual(faults)
       }),
@@ -149,7 +149,7 @@ describe('schedules', () => {
     expect(formatSchedule(parseSchedule(text))).toBe(text)
   })
 
-  it('parsing any text either succeeds or throws a ScheduleError', () => {
+  it('parsing any text either succeeds or throws a ScheduleError', async () => {
     const word = fc.oneof(
       fc.constantFrom(
         ...allKinds,
@@ -164,7 +164,7 @@ describe('schedules', () => {
       ),
       fc.string({ maxLength: 8 }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(word, { maxLength: 30 }), (words) => {
         refusal(words.join(' '))
       }),

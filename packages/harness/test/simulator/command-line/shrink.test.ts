@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
@@ -15,7 +15,7 @@ const RUNS_MAX = 1_000
 describe('shrinking a failing run', () => {
   it('shrinking keeps exactly the faults that the failure needs', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.uniqueArray(fc.nat(40), { maxLength: 20 }), fc.nat(), async (numbers, mask) => {
+      fc.property(fc.uniqueArray(fc.nat(40), { maxLength: 20 }), fc.nat(), async (numbers, mask) => {
         const faults = numbers.toSorted((left, right) => left - right)
         const needed = faults.filter((_, at) => (mask & (1 << (at % 8))) !== 0).slice(0, 3)
         const fails = async (only: readonly number[]): Promise<boolean> =>

@@ -1,5 +1,5 @@
 // With `auto`, leaders follow the load within seconds and then stay (decision 29). The load of the model depends on where the leaders are.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { runsOf } from '../../../../../scripts/property-runs.ts'
 import { LeaderWorld, type LoadModel, steadyLoad, type WorldOptions } from '../../support/leader-world.ts'
@@ -59,10 +59,10 @@ const EQUAL = [1, 1, 1, 1, 1, 1, 1, 1]
 const ONE_HOT = [30, 1, 1, 1, 1, 1, 1, 1]
 
 /** Checks the leaders after 30 s of load, and that no leader swings in the next minute. */
-function assertAfter30s(
+async function assertAfter30s(
   weight: fc.Arbitrary<number>,
   check: (leaders: readonly number[], load: LoadModel, options: { nodes: number }) => void,
-): void {
+): Promise<void> {
   const situations = fc.record({
     nodes: fc.constantFrom(3, 6, 12),
     weights: fc.array(weight, { minLength: 8, maxLength: 24, size: 'max' }),
@@ -70,7 +70,7 @@ function assertAfter30s(
     reportDelayMs: fc.nat(300),
     seed: fc.nat(),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(situations, ({ weights, writeFraction, ...rest }) => {
       const load = closedLoop(rest.nodes, weights, writeFraction)
       const options = { ...rest, shards: weights.length }
@@ -86,8 +86,8 @@ function assertAfter30s(
 
 const rateOf = (load: LoadModel, leaders: readonly number[]): number => sum(load(leaders, 0).rates)
 
-it('with equal shards, auto reaches 0.9 of the rates of even and together', () => {
-  assertAfter30s(fc.constant(1), (leaders, load, options) => {
+it('with equal shards, auto reaches 0.9 of the rates of even and together', async () => {
+  await assertAfter30s(fc.constant(1), (leaders, load, options) => {
     for (const rule of ['even', 'together'] as const)
       expect(rateOf(load, leaders)).toBeGreaterThan(
         0.9 * rateOf(load, started(load, { ...options, rule }).leaders),
@@ -96,8 +96,8 @@ it('with equal shards, auto reaches 0.9 of the rates of even and together', () =
 }, 60_000)
 
 // The planner swaps no shards, so a placement by counts may be better by chance.
-it('with uneven shards, auto reaches 0.8 of the rate that any further transfer would give', () => {
-  assertAfter30s(fc.constantFrom(1, 1, 1, 1, 2, 3, 20), (leaders, load, { nodes }) => {
+it('with uneven shards, auto reaches 0.8 of the rate that any further transfer would give', async () => {
+  await assertAfter30s(fc.constantFrom(1, 1, 1, 1, 2, 3, 20), (leaders, load, { nodes }) => {
     const next = leaders.flatMap((_, shard) =>
       votersAmong(nodes)(shard).map((to) => rateOf(load, leaders.with(shard, to))),
     )

@@ -9,7 +9,7 @@ import {
   serializePlan,
   type SlotPlan,
 } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { SlotPlacement } from '../../../src/control/members/slot-placement.ts'
 
@@ -188,7 +188,7 @@ describe('the leader of the meta group', () => {
     expect(cluster.waits).toBe('slots cannot leave shard 2 until it has received those from shard 1')
   })
 
-  it('every slot reaches its ordered shard, at whichever steps the meta leader changes', () => {
+  it('every slot reaches its ordered shard, at whichever steps the meta leader changes', async () => {
     const turn = fc.record({
       dies: fc.boolean(),
       move: fc.nat(3),
@@ -196,7 +196,7 @@ describe('the leader of the meta group', () => {
       returned: fc.nat(3),
       ends: fc.boolean(),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.uniqueArray(fc.nat(limits.slots - 1), { minLength: 1, maxLength: 600 }),
         fc.array(turn, { maxLength: 40 }),

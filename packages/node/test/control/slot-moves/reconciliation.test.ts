@@ -1,7 +1,7 @@
 // After a recovery without a quorum (docs/internals/shards.md, "Slots after a recovery"). For a long run: RECONCILIATION_RUNS=100000.
 import { type GroupId, limits, type Section, type SlotRequest } from '@quorate/protocol'
 import { createSeededRandom } from '@quorate/runtime'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { answerReconciliation } from '../../../src/control/slot-moves/answer-reconciliation.ts'
 import { decidedSlots, SlotMoveProgress } from '../../../src/control/slot-moves/next-task.ts'
@@ -26,9 +26,9 @@ const fenceOf = (group: GroupId, move: number): Section => ({
 
 test.each([1, 3])(
   'rule 24: a slot never has two owners and ends with one, after %d recoveries from old states',
-  (recoveries) => {
+  async (recoveries) => {
     const reached = new Set<string>()
-    fc.assert(
+    await fc.assert(
       // Choices from one seed are spread evenly: a list of numbers would be mostly small ones, which are all faults.
       fc.property(fc.integer({ min: 1 }), (seed) => {
         const random = createSeededRandom(seed)

@@ -1,9 +1,9 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { FrequentItems } from '../../../src/observability/hot/frequent-items.ts'
 
-it('FrequentItems finds the heaviest names, never overcounts, and undercounts by at most 0.1% of the total weight', () => {
-  fc.assert(
+it('FrequentItems finds the heaviest names, never overcounts, and undercounts by at most 0.1% of the total weight', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 50 }), fc.integer({ min: 3000, max: 30_000 }), (weight, others) => {
       const items = new FrequentItems(() => undefined)
       const truth = new Map<string, number>()

@@ -2,7 +2,7 @@
 import type { SnapshotFrame } from '@quorate/protocol'
 import { limits } from '@quorate/protocol'
 import { DamagedRowError, type StateRow } from '@quorate/storage'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   SNAPSHOT_BYTES_PER_MS,
@@ -255,7 +255,7 @@ describe('a snapshot', () => {
 
   it('each snapshot ends exactly once, even if frames are lost, repeated, delayed and reordered', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.infiniteStream(fc.integer({ min: 0, max: 99 })), async (draws) => {
+      fc.property(fc.iterator(fc.integer({ min: 0, max: 99 }), { minLength: Infinity }), async (draws) => {
         const world = new SnapshotWorld(60)
         const draw = (): number => draws.next().value ?? 0
         world.conditions = (_frame: SnapshotFrame) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { CacheQuotas, type MachineMemory } from '../../../src/replication/group/cache-quotas.ts'
 import { memorySizes } from '../../../src/replication/group/memory-sizes.ts'
@@ -21,8 +21,8 @@ it('empty shards share the memory evenly, however many the node hosts', () => {
   expect(quotasOf(quotas, [0, 0])).toEqual([GIB / 2, GIB / 2])
 })
 
-it('the quotas add up to the memory, and a shard lacks memory only if no other shard has more', () => {
-  fc.assert(
+it('the quotas add up to the memory, and a shard lacks memory only if no other shard has more', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(GIB), { minLength: 1, maxLength: 8 }), (sizes) => {
       const shares = quotasOf(new CacheQuotas(memorySizes(16 * GIB, GIB)), sizes)
       const total = shares.reduce((sum, share) => sum + share, 0)

@@ -1,5 +1,5 @@
 // The entries of a node's groups leave together while writes keep arriving (docs/internals/node.md, "Group commit").
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { propertySeed } from '../../../../../scripts/property-runs.ts'
 import {
@@ -39,9 +39,9 @@ it('no entry waits unless another group has one in flight', () => {
   expect(decisions(turnsOf(true), { inFlight: 2, hasOwnInFlight: true })).toEqual([true])
 })
 
-it('no stream of writes delays an entry beyond the limits of turns and time', () => {
+it('no stream of writes delays an entry beyond the limits of turns and time', async () => {
   const turn = fc.record({ hasWrites: fc.nat(9).map(Boolean), ms: fc.constantFrom(0, 0, 0.5, 2, 30) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(turn, { minLength: 30 }), (turns) => {
       let waited = { turns: 0, ms: 0 }
       for (const [at, delays] of decisions(turns).entries()) {

@@ -1,7 +1,7 @@
 // How the memory of a container is divided.
 import type { ProcessMemory } from '@quorate/runtime'
 import type { Storage } from '@quorate/storage'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { MemoryBudget } from '../../../src/replication/group/memory-budget.ts'
 import { baseBytes, neededBytes } from '../../../src/replication/group/memory-sizes.ts'
@@ -33,8 +33,8 @@ describe('the memory of a node', () => {
     }
   })
 
-  it('the memory sizes fit into every container that has the minimum that a node needs', () => {
-    fc.assert(
+  it('the memory sizes fit into every container that has the minimum that a node needs', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: baseBytes(true) + neededBytes(), max: 16 * GIB - 1 }),
         fc.option(fc.integer({ min: MIB, max: 64 * GIB }), { nil: undefined }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { limits } from '@quorate/protocol'
 import type { Configuration } from '@quorate/raft'
@@ -163,7 +163,7 @@ describe('the log clock', () => {
     expect([Math.min(...steps), Math.max(...steps)]).toEqual([90, 90])
   })
 
-  it('the log clock and its stamps never go back, whatever the agreed clocks do', () => {
+  it('the log clock and its stamps never go back, whatever the agreed clocks do', async () => {
     const step = fc.record({
       elapsed: fc.integer({ min: 0, max: 5_000 }),
       agreed: fc.option(
@@ -172,7 +172,7 @@ describe('the log clock', () => {
           .map(([reached, more]) => ({ reached, atMost: reached + more })),
       ),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.integer({ min: 0, max: 1_000_000 }),
         fc.array(step, { maxLength: 50 }),

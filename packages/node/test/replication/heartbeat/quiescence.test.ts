@@ -1,5 +1,5 @@
 // Quiet groups are stepped less often. These tests check that nobody can tell the difference.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
 import { propertySeed } from '../../../../../scripts/property-runs.ts'
 import { type Fault, NODES, QuietWorld } from '../../support/quiet-world.ts'
@@ -68,9 +68,9 @@ function play({ seed, lossy, faults }: Scenario, lazy: boolean): QuietWorld {
 }
 
 describe('quiesced groups', () => {
-  test('quiesced groups vote, lead, commit, read and step down exactly as groups that process every heartbeat', () => {
+  test('quiesced groups vote, lead, commit, read and step down exactly as groups that process every heartbeat', async () => {
     const seen = { steps: [0, 0], elections: 0, reads: 0 }
-    fc.assert(
+    await fc.assert(
       fc.property(scenario, (given) => {
         const eager = play(given, false)
         const lazy = play(given, true)
@@ -89,9 +89,9 @@ describe('quiesced groups', () => {
     expect(seen.steps[0]).toBeLessThan((seen.steps[1] ?? 0) / 2)
   })
 
-  test('the age that a quiesced replica reports for stale reads is never contradicted by a commit elsewhere', () => {
+  test('the age that a quiesced replica reports for stale reads is never contradicted by a commit elsewhere', async () => {
     const ages: number[] = []
-    fc.assert(
+    await fc.assert(
       fc.property(scenario, (given) => {
         for (const age of play(given, true).ages) ages.push(age)
       }),
@@ -101,9 +101,9 @@ describe('quiesced groups', () => {
     expect(ages.toSorted((left, right) => left - right)[ages.length >> 1]).toBeLessThan(200)
   })
 
-  test('rule 6: the answer to a read round never confirms a read that misses a commit, and renews no lease', () => {
+  test('rule 6: the answer to a read round never confirms a read that misses a commit, and renews no lease', async () => {
     let reads = 0
-    fc.assert(
+    await fc.assert(
       fc.property(scenario, (given) => {
         const steady = Array.from({ length: RUN_MS / 20 }, (_, step) =>
           [0, 1, 2].map((node): Fault => {

@@ -1,5 +1,5 @@
 // The queue of appends that wait is bounded, keeps the order within a group, and lets no group drive others out.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { groupMessageBytesMax } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
 import { AppendQueue } from '../../../src/replication/links/append-queue.ts'
@@ -11,9 +11,9 @@ const indexOf = (queue: AppendQueue): [number, number] | null => {
 }
 
 describe('the queue of appends', () => {
-  it('the append queue never exceeds its byte limit, except for a single message of any size', () => {
+  it('the append queue never exceeds its byte limit, except for a single message of any size', async () => {
     const step = fc.oneof(fc.record({ group: fc.nat(5), bytes: fc.nat(600) }), fc.constant('take' as const))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
         const queue = new AppendQueue(1_000)
         const indexes = new Map<number, number>()

@@ -1,7 +1,7 @@
 // A read asks no more followers than it needs, and does not wait for one that is slow.
 import { decodePeerFrame, encodePeerFrame, limits, type PeerFrame } from '@quorate/protocol'
 import { DamagedRowError } from '@quorate/storage'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
 import { minimalQuorum, type VoterConfig } from '../../../src/replication/heartbeat/minimal-quorum.ts'
 import { TestCluster } from '../../support/cluster.ts'
@@ -11,7 +11,7 @@ import { type TestClient, valueIn, written } from '../../support/test-client.ts'
 // Virtual time costs real time, more of it on a busy machine.
 vi.setConfig({ testTimeout: 60_000 })
 
-it('minimalQuorum picks a minimal set of the preferred peers that gives a quorum wherever a quorum is possible', () => {
+it('minimalQuorum picks a minimal set of the preferred peers that gives a quorum wherever a quorum is possible', async () => {
   const node = fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f', null)
   const members = fc.uniqueArray(node, { maxLength: 5 })
   const voterConfigs = fc.array(fc.record({ voters: members, outgoing: members }), { maxLength: 6 })
@@ -20,7 +20,7 @@ it('minimalQuorum picks a minimal set of the preferred peers that gives a quorum
     of.length === 0 || 2 * of.filter((one) => one !== null && nodes.includes(one)).length > of.length
   const isServed = ({ voters, outgoing }: VoterConfig, nodes: readonly string[]): boolean =>
     holds(voters, nodes) && holds(outgoing, nodes)
-  fc.assert(
+  await fc.assert(
     fc.property(peers, voterConfigs, (ranked, all) => {
       const chosen = [...minimalQuorum(ranked, all, 'a')]
       const served = all.filter((voterConfig) => isServed(voterConfig, ['a', ...ranked]))

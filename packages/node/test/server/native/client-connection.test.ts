@@ -12,7 +12,7 @@ import {
 } from '@quorate/protocol'
 import type { Connection } from '@quorate/runtime'
 import { durationBoundsMs } from '@quorate/storage'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { ClientConnection } from '../../../src/server/native/client-connection.ts'
 import { RequestCounts } from '../../../src/observability/request-counts.ts'
@@ -224,7 +224,7 @@ const requested: fc.Arbitrary<ShardCall> = fc.record({
 
 type Reply = Omit<ClientReply, 'requestId'>
 
-it('E11: each request gets exactly one reply, which does not depend on earlier requests or on the rest of its frame', () => {
+it('E11: each request gets exactly one reply, which does not depend on earlier requests or on the rest of its frame', async () => {
   const known = new Map<string, readonly Reply[] | undefined>()
   const alone = (one: ShardCall): readonly Reply[] | undefined => {
     const name = JSON.stringify(one)
@@ -235,7 +235,7 @@ it('E11: each request gets exactly one reply, which does not depend on earlier r
     }
     return known.get(name)
   }
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.array(requested, { minLength: 1, maxLength: 6 }), { minLength: 1, maxLength: 12 }),
       fc.array(fc.nat(50), { maxLength: 40 }),

@@ -8,7 +8,7 @@ import {
   slotOf,
 } from '@quorate/protocol'
 import { createShardState, keyName } from '@quorate/state-machine'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { coalesce } from '../../../src/shard/programs/coalesce.ts'
 import { ProgramBatch } from '../../../src/shard/programs/program-batch.ts'
@@ -171,7 +171,7 @@ const kinds: Record<string, (tag: string) => Part['program']> = {
   beyondSection: (tag) => storing(tag, 4, 1_000_000).program,
 }
 
-it('a bundle gives the same replies and leaves the same entries as its programs sent one by one', () => {
+it('a bundle gives the same replies and leaves the same entries as its programs sent one by one', async () => {
   const names = Object.keys(kinds)
   const kind = fc.oneof(
     { weight: 5, arbitrary: fc.constantFrom(...names.slice(0, 5)) },
@@ -204,7 +204,7 @@ it('a bundle gives the same replies and leaves the same entries as its programs 
     expect(bundled.reserved).toBe(0)
     if (bundled.fetches > 0) seen.add('fetched')
   })
-  fc.assert(property, {
+  await fc.assert(property, {
     numRuns: 60,
     examples: [[names.flatMap((name) => [...TAGS, '{moved}'].map((tag) => [name, tag])), true]],
   })

@@ -10,7 +10,7 @@ import {
   writeCollectionHeader,
 } from '@quorate/protocol'
 import { createShardState } from '@quorate/state-machine'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { TurnBudget } from '@quorate/runtime'
 import { coalesce } from '../../../src/shard/programs/coalesce.ts'
@@ -81,7 +81,7 @@ function shard(programsOf = (runs) => coalesce(runs, cluster)) {
 
 const textOf = ({ code, result }) => code ?? (Buffer.from(result.reply).toString() || result.status)
 
-it('each program with a given session and sequence number runs at most once, and always gets the same reply', () => {
+it('each program with a given session and sequence number runs at most once, and always gets the same reply', async () => {
   const attempt = fc.record({
     version: fc.constantFrom(1, 1, 1, 2, 3),
     key: fc.constantFrom('n', 'n', 'n', 'elsewhere'),
@@ -108,7 +108,7 @@ it('each program with a given session and sequence number runs at most once, and
     expect(Number(Buffer.from(value()).toString())).toBe(replies.size)
     executed += replies.size
   })
-  fc.assert(property, { numRuns: 200 })
+  await fc.assert(property, { numRuns: 200 })
   expect(executed).toBeGreaterThan(100)
 })
 
@@ -156,7 +156,7 @@ it('a program that does not fit the current section starts the next batch, and f
   ])
 })
 
-it('the log holds only the changed part of a value, and apply rebuilds the whole value', () => {
+it('the log holds only the changed part of a value, and apply rebuilds the whole value', async () => {
   const { apply, plan, value } = shard()
   const edit = fc.tuple(fc.nat(2_000), fc.nat(300), fc.uint8Array({ max: 1, maxLength: 700, size: 'max' }))
   const property = fc.property(edit, ([offset, removed, inserted]) => {
@@ -166,7 +166,7 @@ it('the log holds only the changed part of a value, and apply rebuilds the whole
     apply(1, section)
     expect(next.equals(value())).toBe(true)
   })
-  fc.assert(property, { numRuns: 100 })
+  await fc.assert(property, { numRuns: 100 })
 })
 
 it("watchers get each program's changes as one transaction, without the rows of collections", () => {
@@ -201,7 +201,7 @@ function valueWith(at: number, isHead: boolean, length = 300): Uint8Array {
   return value
 }
 
-it('coalescing effects gives the same entries, and hides from watchers only standalone rewrites of a head', () => {
+it('coalescing effects gives the same entries, and hides from watchers only standalone rewrites of a head', async () => {
   const keys = [bytes('n'), bytes('{n}2'), pageKey(slotOf(bytes('n')), id, 0)]
   const kinds = fc.constantFrom('head', 'head', 'head', 'head', 'head', 'string', 'dated', 'expire', 'delete')
   const change = fc.record({ index: fc.constantFrom(0, 0, 0, 1, 2, 2), kind: kinds, at: fc.nat(299) })
@@ -234,7 +234,7 @@ it('coalescing effects gives the same entries, and hides from watchers only stan
     expect(outcomeOf(programs, coalesced)).toEqual(outcomeOf(programs, whole))
     saved += whole.state.lastVersion - coalesced.state.lastVersion
   })
-  fc.assert(property, { numRuns: 100 })
+  await fc.assert(property, { numRuns: 100 })
   expect(saved).toBeGreaterThan(100)
 })
 

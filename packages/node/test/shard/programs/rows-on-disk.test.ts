@@ -2,7 +2,7 @@
 import { decodeProgramReply, encodeProgram, ProgramRunner } from '@quorate/redis-commands'
 import { programLimits, valueLength } from '@quorate/protocol'
 import { keyName } from '@quorate/state-machine'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { bytes, MemoryHost, shown } from '../../../../redis-commands/test/memory-host.ts'
 import { ProgramBatch } from '../../../src/shard/programs/program-batch.ts'
@@ -78,7 +78,7 @@ function withChain(disk: MemoryHost, length: number): MemoryHost {
 
 const FOLLOW = `local at = '0' for _ = 1, ARGV[1] do at = redis.call('GET', '{a}' .. at) end return at`
 
-it('the replies, effects and keys of a program do not depend on which rows are in memory', () => {
+it('the replies, effects and keys of a program do not depend on which rows are in memory', async () => {
   const disk = withChain(Object.assign(new MemoryHost(), { pageBytes: 64 }), 20)
   disk.send('RPUSH', '{a}list', ...range(200))
   disk.send('SADD', '{a}set', ...range(200))
@@ -117,7 +117,7 @@ it('the replies, effects and keys of a program do not depend on which rows are i
       )
     },
   )
-  fc.assert(property, { numRuns: 60 })
+  await fc.assert(property, { numRuns: 60 })
 })
 
 it('a script that follows 2,000 keys on disk takes little more work than in memory', () => {

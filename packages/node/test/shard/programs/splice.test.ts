@@ -5,7 +5,7 @@ import {
   loggedProgramBytes,
   EFFECTS_HEADER_BYTES,
 } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { spliced } from '../../../src/shard/programs/splice.ts'
 
@@ -26,9 +26,9 @@ function logged(before: Buffer, after: Buffer, hasLevel: boolean): LoggedEffect 
   return section.kind === 'effects' ? section.programs[0]?.effects[0] : undefined
 }
 
-it('the ranges of a splice turn the old value into the new one, and there is only one below the level', () => {
+it('the ranges of a splice turn the old value into the new one, and there is only one below the level', async () => {
   const edit = fc.tuple(fc.nat(8_000), fc.nat(600), fc.nat(2))
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.nat(8_000),
       fc.integer({ min: -600, max: 600 }),

@@ -1,5 +1,5 @@
 import { encodeValue, encodeWatchRecord } from '@quorate/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ChunkAllocator, HistoryChange } from '../../../src/shard/watch/history-change.ts'
 
@@ -7,8 +7,8 @@ const facts = { move: 0, at: 0, isRenewal: false, transactionVersion: 0 }
 /** Lengths of values: tiny ones, those around the limit for shared chunks, and those beyond a whole chunk. */
 const valueLength = fc.oneof(fc.nat(100), fc.integer({ min: 1_980, max: 2_060 }), fc.nat(40_000))
 
-test("changes in the watch history keep their keys and records even if the log entry's bytes are overwritten", () => {
-  fc.assert(
+test("changes in the watch history keep their keys and records even if the log entry's bytes are overwritten", async () => {
+  await fc.assert(
     fc.property(fc.array(valueLength, { minLength: 60, maxLength: 100 }), (lengths) => {
       const chunks = new ChunkAllocator()
       const all = lengths.map((length, index) => {

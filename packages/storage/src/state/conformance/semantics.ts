@@ -1,5 +1,5 @@
 // The behaviour of a state store without faults.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import type { StateChange } from '../state-store.ts'
 import { contents, type CreateStateStoreWorld, deleted, head, inWorld, row, text, valueOf } from './world.ts'
@@ -205,7 +205,7 @@ export function abandonTests(create: CreateStateStoreWorld): void {
 export function randomTests(create: CreateStateStoreWorld): void {
   it('after any sequence of checkpoints, each group holds exactly its most recently written rows', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(changeList, { minLength: 1, maxLength: 5 }), fc.nat(), (steps, seed) =>
+      fc.property(fc.array(changeList, { minLength: 1, maxLength: 5 }), fc.nat(), (steps, seed) =>
         inWorld(create, seed, async (world) => {
           let store = await world.open()
           const generation = await store.nextGeneration()

@@ -1,5 +1,5 @@
 // Tests `walk` across several slots by comparing it with a simple filter over all rows.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import type { StateRow } from '../state-store.ts'
 import { type CreateStateStoreWorld, head, inWorld, row, text } from './world.ts'
@@ -22,7 +22,7 @@ export function walkTests(create: CreateStateStoreWorld): void {
       bytesMax: fc.constantFrom(1, 200, 100_000),
     })
     await fc.assert(
-      fc.asyncProperty(rows, fc.array(walk, { maxLength: 8 }), fc.nat(), (list, walks, seed) =>
+      fc.property(rows, fc.array(walk, { maxLength: 8 }), fc.nat(), (list, walks, seed) =>
         inWorld(create, seed, async (world) => {
           const store = await world.open()
           const generation = await store.nextGeneration()

@@ -1,5 +1,5 @@
 // The checksum of LevelDB's files, compared with its definition.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { crc32c } from '../../../src/state/leveldb/crc32c.ts'
 
@@ -11,8 +11,8 @@ describe('CRC-32C', () => {
     expect(crc32c(new Uint8Array(0))).toBe(0)
   })
 
-  it('crc32c does not depend on the offset of the bytes in their buffer', () => {
-    fc.assert(
+  it('crc32c does not depend on the offset of the bytes in their buffer', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), fc.nat({ max: 16 }), (bytes, from) => {
         const memory = new Uint8Array(from + bytes.length + 16).fill(0xa5)
         memory.set(bytes, from)

@@ -1,5 +1,5 @@
 import { Semaphore } from '@quorate/runtime'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { BATCH_KEYS_MAX, LookupBatcher } from '../../../src/state/leveldb/lookup-batcher.ts'
 
@@ -22,7 +22,7 @@ test('each look-up gets its own rows, and fails only if one of its own keys is d
     size: 'medium',
   })
   await fc.assert(
-    fc.asyncProperty(fc.integer({ min: 1, max: 4 }), lookups, async (inFlightMax, all) => {
+    fc.property(fc.integer({ min: 1, max: 4 }), lookups, async (inFlightMax, all) => {
       const { getMany } = batcherWith(inFlightMax)
       const results = await Promise.all(
         all.map((keys) =>

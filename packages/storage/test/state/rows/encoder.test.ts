@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { appendChecksum } from '../../../src/state/rows/checksum.ts'
 import { RowEncoder } from '../../../src/state/rows/encoder.ts'
@@ -21,8 +21,8 @@ const change = fc.record(
 )
 const hex = (...parts: Uint8Array[]): string[] => parts.map((part) => Buffer.from(part).toString('hex'))
 
-test('a row in reused memory has the same bytes as a row that is encoded alone', () => {
-  fc.assert(
+test('a row in reused memory has the same bytes as a row that is encoded alone', async () => {
+  await fc.assert(
     fc.property(fc.nat(), fc.nat(), fc.array(change, { minLength: 12 }), (group, generation, changes) => {
       const added: string[][] = []
       const add = (...parts: Uint8Array[]): void => void added.push(hex(...parts))

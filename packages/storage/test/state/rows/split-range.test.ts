@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { splitRange, type RowRange } from '../../../src/state/rows/split-range.ts'
 
@@ -9,7 +9,7 @@ const isIn = (key: Uint8Array, { from, to }: RowRange): boolean =>
 
 it('splitRange puts each row into exactly one part, and keeps the row limit however long a prefix the keys share', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.uniqueArray(anyKey, { selector: (key) => key.toString('hex'), maxLength: 50 }),
       fc.integer({ min: 1, max: 10 }),
       fc.constantFrom(0, 40, 1_000),

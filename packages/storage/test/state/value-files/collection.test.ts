@@ -1,5 +1,5 @@
 // Garbage collection of value files: it changes no row, and bounds the space (rule 57).
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { head, row, valueOf } from '../../../src/state/conformance/world.ts'
 import { chooseFiles, isCollectionDue } from '../../../src/state/value-files/collection-plan.ts'
@@ -9,7 +9,7 @@ const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString()
 
 it('checkpoints, collections, views and look-ups at the same time always show the rows of the model', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.nat(), async (seed) => {
+    fc.property(fc.nat(), async (seed) => {
       const rig = await Rig.start(seed)
       const keys = keysOf(30)
       const model = rig.models.get(1)

@@ -1,5 +1,5 @@
 // Value files under power losses, failed writes and damage (rules 11, 16 and 57).
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { DamagedRowError, StoreFailedError } from '../../../src/index.ts'
 import { flipped, head, row, valueOf } from '../../../src/state/conformance/world.ts'
@@ -268,9 +268,9 @@ it('a store that has lost an index or the number of its files is damaged, and re
     }
 })
 
-it('no value passes for a pointer, not even the bytes of one, and no pointer for a value', () => {
+it('no value passes for a pointer, not even the bytes of one, and no pointer for a value', async () => {
   const numbers = { file: fc.maxSafeNat(), offset: fc.nat(), length: fc.nat(), checksum: fc.nat() }
-  fc.assert(
+  await fc.assert(
     fc.property(fc.record({ key: fc.uint8Array({ minLength: 15 }), ...numbers }), (pointer) => {
       const sealed = encodePointer(pointer)
       expect(decodePointer(pointer.key, sealed)).toEqual({ ...pointer })

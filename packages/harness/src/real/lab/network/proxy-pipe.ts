@@ -27,7 +27,7 @@ export class Pipe {
     this.link = options.link
     this.#options = options
     const { source, target } = options
-    source.on('data', (chunk) => this.#send(chunk))
+    source.on('data', (chunk: Buffer) => this.#send(chunk))
     source.on('close', () => this.#send(null))
     // Errors need no handling, because a `close` event always follows.
     source.on('error', () => {})

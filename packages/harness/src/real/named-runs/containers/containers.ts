@@ -1,7 +1,7 @@
 // Follows "In containers" of docs/operations/start.md on a real engine. Inside its containers, the addresses for clients lead nowhere, or
 // to the wrong node.
 //
-// The engine is Podman 4.3 with Docker Compose, and the base image is Debian with Node, in place of `node:24-slim`. The run does not cover
+// The engine is Podman 4.3 with Docker Compose, and the base image is Debian with Node, in place of `node:26-slim`. The run does not cover
 // clients in the Compose network, Docker's own engine, rootless containers or `compose-cores.yaml`.
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -10,7 +10,7 @@ import { installFromCondaForge } from '../../processes/conda-forge.ts'
 import { progress } from '../../../shared/command-line/output.ts'
 
 /** The name under which the Dockerfile finds its base. */
-const BASE = 'localhost/node:24-slim'
+const BASE = 'localhost/node:26-slim'
 const CERTIFICATES = '/etc/ssl/certs/ca-certificates.crt'
 const START_MS_MAX = 60_000
 

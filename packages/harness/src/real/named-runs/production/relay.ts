@@ -41,9 +41,9 @@ export class Relay {
     const later = (deliver: () => unknown): void => {
       delivered = Promise.all([delivered, this.delayMs > 0 && sleep(this.delayMs)]).then(deliver)
     }
-    client.on('data', (chunk) => this.admits(chunk) && target.write(chunk))
+    client.on('data', (chunk: Buffer) => this.admits(chunk) && target.write(chunk))
     client.on('close', () => target.destroy())
-    target.on('data', (chunk) => later(() => client.write(chunk)))
+    target.on('data', (chunk: Buffer) => later(() => client.write(chunk)))
     target.on('close', () => later(() => client.destroySoon()))
     for (const socket of [client, target]) {
       this.#sockets.add(socket)

@@ -1,6 +1,6 @@
 // Slow links keep order, delay and rate (src/real/lab/network/queue.ts).
 import { createSeededRandom } from '@quorate/runtime'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { DelayQueue, type LinkShaping } from '../../../../src/real/lab/network/queue.ts'
 
@@ -40,8 +40,8 @@ const packets = fc.array(
   { minLength: 1, maxLength: 50 },
 )
 
-test('the delay queue delivers all packets in order, after the delay and within the jitter', () => {
-  fc.assert(
+test('the delay queue delivers all packets in order, after the delay and within the jitter', async () => {
+  await fc.assert(
     fc.property(
       packets,
       fc.nat({ max: 100 }),
@@ -59,8 +59,8 @@ test('the delay queue delivers all packets in order, after the delay and within 
   )
 })
 
-test('a link with limited bandwidth delivers no faster than its limit', () => {
-  fc.assert(
+test('a link with limited bandwidth delivers no faster than its limit', async () => {
+  await fc.assert(
     fc.property(packets, fc.integer({ min: 1, max: 100 }), (sent, bytesPerMs) => {
       const arrived = send({ bytesPerSecond: bytesPerMs * 1_000 }, 1, sent)
       const [first] = arrived

@@ -30,7 +30,7 @@ export class WorkerMemoryError extends Error {
   }
 }
 
-/** The default of Node 20. That of Node 24 is four times as much, which a small container cannot spare. */
+/** Node's default is four times as much, which a small container cannot spare. */
 const YOUNG_GENERATION_MIB = 48
 
 export function startThread(heapBytes: number, listener: WorkerListener): ProgramWorker {

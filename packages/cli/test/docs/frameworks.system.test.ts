@@ -291,7 +291,7 @@ test('Better Auth limits each address of a socket, whatever a header claims', as
   expect(await statusFrom('127.0.0.1', url, { 'x-forwarded-for': '192.0.2.1' })).toBe(429)
 })
 
-test('Better Auth starts in an outage, answers 503, and has its sessions afterwards', async () => {
+test('Better Auth starts in an outage, answers 500, and has its sessions afterwards', async () => {
   const old = `${await start('better-auth')}/api/auth`
   const email = 'grace@example.com'
   const grace = cookieOf(
@@ -303,7 +303,7 @@ test('Better Auth starts in an outage, answers 503, and has its sessions afterwa
       get(`${one}/get-session`, grace),
       send('POST', `${one}/sign-out`, {}, grace),
     ])
-    for (const response of await Promise.all(requests)) expect(await answerOf(response)).toEqual([503, ''])
+    for (const response of await Promise.all(requests)) expect(await answerOf(response)).toEqual([500, ''])
     return url
   })
   for (const url of [old, started])

@@ -123,7 +123,7 @@ test('a tier prints its twenty slowest files, and ends with its counts', () => {
   const { stdout } = tier(['long'])
   const slowest = Array.from({ length: 20 }, (_, at) => `${24 - at}.0  file-${24 - at}`)
   expect(stdout.match(/\d+\.\d {2}file-\d+/g)).toEqual(slowest)
-  expect(stdout).toMatch(/\n2 passed, 0 failed, 0 skipped\n$/)
+  expect(stdout).toMatch(/\n1 passed, 0 failed, 0 skipped\n$/)
 })
 
 test.each([

@@ -86,11 +86,7 @@ export function quorateDriver(
     },
     getMeta: async (key) => metaOf(await items.getEntry(key)),
     // `prefix` is optional because unstorage omits it when listing a whole mount, although unstorage's own types declare it as required.
-    getKeys: async (prefix?: string) => {
-      const keys: string[] = []
-      for await (const key of keysBelow(items, prefix)) keys.push(key)
-      return keys
-    },
+    getKeys: async (prefix?: string) => Array.fromAsync(keysBelow(items, prefix)),
     clear: async (prefix?: string) => {
       await cache.keyspace(items.prefix + baseOf(prefix)).clear()
     },

@@ -9,6 +9,7 @@ import {
 } from '@quorate/inspection'
 import { isDefaultRedisSettings } from '@quorate/protocol'
 import { buildVersion } from '@quorate/runtime'
+import { avoidFastApiCalls } from '@quorate/server'
 import { InvalidArgumentError, Option } from 'commander'
 import { parseRate } from '../usage/arguments.ts'
 import { warnOfCompressedName } from '../backup/compression.ts'
@@ -63,6 +64,7 @@ export const addBackup: AddCommand = (program, context, finish) => {
       ),
     )
     .action(async (file: string, options: BackupFlags) => {
+      avoidFastApiCalls()
       finish(await withCache(context, options, (cache, call) => backup(context, options, file, cache, call)))
     })
 }

@@ -14,6 +14,7 @@ import {
   selectedNumber,
 } from '@quorate/inspection'
 import { QuorateError, type RedisSettings } from '@quorate/protocol'
+import { avoidFastApiCalls } from '@quorate/server'
 import { Option } from 'commander'
 import { WRITE_TIMEOUT_MS } from '../backup/bulk-writer.ts'
 import { fetchSizeLimit } from '../backup/size-limit.ts'
@@ -87,6 +88,7 @@ export const addRestore: AddCommand = (program, context, finish) => {
       ),
     )
     .action(async (file: string, options: RestoreFlags) => {
+      avoidFastApiCalls()
       const work = (use: (source: Source) => Promise<ExitCode>): Promise<ExitCode> =>
         withSource(context, file, use)
       finish(

@@ -71,8 +71,7 @@ export class Receipts {
   }
 
   static async fetch(deps: CopyTargetDeps, database: PinnedDatabase): Promise<Receipts> {
-    const receipts: InspectedEntry[] = []
-    for await (const receipt of scanSlot(deps, database, prefixOf(database))) receipts.push(receipt)
+    const receipts = await Array.fromAsync(scanSlot(deps, database, prefixOf(database)))
     return new Receipts(deps, database, receipts)
   }
 

@@ -29,7 +29,7 @@ export function letHeapGrow(): void {
   if (!process.execArgv.some((flag) => flag.startsWith(heapFlag))) setFlagsFromString(`${heapFlag}=600`)
 }
 
-/** The slabs of Node's buffer pool in later versions of Node 26 (64 KiB). */
+/** The slabs of the buffer pool (64 KiB). Those of Node 26.0 have 8 KiB, and those of 26.15 this size. */
 const BUFFER_POOL_BYTES = 65_536
 
 /** A command on a collection copies several pages. With slabs of 8 KiB, every fourth copy allocates a slab, which costs more than the copy. */

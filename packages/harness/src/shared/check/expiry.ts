@@ -6,7 +6,7 @@
  * reappears. An operation with an unknown outcome may explain an otherwise impossible answer. Expiry sweeps need not be recorded, because
  * they only remove entries that have already expired. Evictions must be recorded (evictions.ts).
  */
-import { groupBy, type Operation } from '../history/history.ts'
+import type { Operation } from '../history/history.ts'
 import { answersOf, checkPositioned, checkRealTime, type Positioned, sortByPosition } from './positioned.ts'
 import { checkStaleness } from './staleness.ts'
 import { type Violation, violationsOf } from './violation.ts'
@@ -38,7 +38,7 @@ export function checkExpiry(operations: readonly Operation[]): Violation[] {
  * treated as the writer only if no other operation wrote that version, and no answer had returned the version before the call.
  */
 function writersOf(operations: readonly Positioned[]): Set<Positioned> {
-  const byVersion = groupBy(operations, ({ position }) => `${position.epoch}.${position.version}`)
+  const byVersion = Map.groupBy(operations, ({ position }) => `${position.epoch}.${position.version}`)
   const writers = new Set<Positioned>()
   for (const group of byVersion.values()) {
     const sets = group.filter(({ f }) => f === 'set' || f === 'evict')

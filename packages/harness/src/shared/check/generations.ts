@@ -1,6 +1,6 @@
 // Checks a group of keys that every write increments together. All keys then hold the same number, the generation, so the group must behave
 // like one counter, whichever of its keys is read.
-import { groupBy, type Operation } from '../history/history.ts'
+import type { Operation } from '../history/history.ts'
 import { isPositioned, type Positioned } from './positioned.ts'
 import { type Violation, violationsOf } from './violation.ts'
 
@@ -14,7 +14,7 @@ const returnMsOf = ({ returnMs }: Operation): number => returnMs ?? Infinity
 export function checkGenerations(history: readonly Operation[]): Violation[] {
   const answered = history.filter(({ type }) => type === 'ok')
   const increments = history.filter(({ f, type }) => f === 'incr' && type !== 'fail')
-  const epochs = groupBy(answered.filter(isPositioned), ({ position }) => position.epoch)
+  const epochs = Map.groupBy(answered.filter(isPositioned), ({ position }) => position.epoch)
   return [
     checkUnique(increments.filter(({ type }) => type === 'ok')),
     checkCount(answered, increments),
@@ -24,7 +24,7 @@ export function checkGenerations(history: readonly Operation[]): Violation[] {
 }
 
 function checkUnique(increments: readonly Operation[]): Violation[] {
-  return [...groupBy(increments, generationOf)]
+  return [...Map.groupBy(increments, generationOf)]
     .filter(([, writers]) => writers.length > 1)
     .map(([generation, writers]) => violation(`several programs wrote generation ${generation}`, ...writers))
 }
@@ -59,7 +59,7 @@ function checkOrder(operations: readonly Operation[]): Violation[] {
  * follower has answered from half a log entry. The reads must be of one slot epoch.
  */
 function checkPositions(reads: readonly Positioned[]): Violation[] {
-  const spans = [...groupBy(reads, generationOf).values()].map((same) => {
+  const spans = [...Map.groupBy(reads, generationOf).values()].map((same) => {
     const sorted = same.toSorted((left, right) => versionOf(left) - versionOf(right))
     return { first: sorted[0], last: sorted.at(-1) }
   })

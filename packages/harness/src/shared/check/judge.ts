@@ -1,6 +1,6 @@
 // Checks a complete client history, applying to each key the checks for its kind.
 import { placeMemoryReads } from '@quorate/linearizability'
-import { groupBy, type Operation } from '../history/history.ts'
+import type { Operation } from '../history/history.ts'
 import { isTtlKey } from '../history/plan.ts'
 import { checkEpochs, withoutPageEpochs } from './epochs.ts'
 import { checkExpiry } from './expiry.ts'
@@ -44,7 +44,7 @@ export function comparableByKey(history: readonly Operation[]): Map<string, read
 }
 
 export function operationsByKey(history: readonly Operation[]): Map<string, Operation[]> {
-  return groupBy(history, ({ key }) => key)
+  return Map.groupBy(history, ({ key }) => key)
 }
 
 /** Groups operations by key, and adjusts the positions of near cache reads so that they can be compared with real time. */

@@ -3,7 +3,7 @@
  * must not get a lower version, even for a different key. This exposes a deposed leader on its first answer (D3, D4), long before two
  * clients happen to use the same key.
  */
-import { groupBy, type Operation } from '../history/history.ts'
+import type { Operation } from '../history/history.ts'
 import { isPositioned, type Positioned } from './positioned.ts'
 import type { Violation } from './violation.ts'
 
@@ -13,7 +13,7 @@ export function checkShardOrder(operations: readonly Operation[]): Violation[] {
   const current = operations
     .filter(isPositioned)
     .filter(({ shard, how, f }) => shard !== null && how !== 'stale' && f !== 'evict')
-  return [...groupBy(current, ({ shard }) => shard).values()].flatMap(checkShard)
+  return [...Map.groupBy(current, ({ shard }) => shard).values()].flatMap(checkShard)
 }
 
 function checkShard(operations: readonly Positioned[]): Violation[] {

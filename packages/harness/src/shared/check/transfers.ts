@@ -3,7 +3,7 @@
  * a slot, whose versions only increase, and every transaction involves all accounts. So once any client has seen a version of any account,
  * every later read must reflect all transactions up to that version.
  */
-import { groupBy, type Operation } from '../history/history.ts'
+import type { Operation } from '../history/history.ts'
 import { type Violation, violationsOf } from './violation.ts'
 
 const violation = violationsOf('transfers')
@@ -78,7 +78,7 @@ function writesOf(reads: readonly Operation[], transfers: readonly Transfer[]): 
     const from = lastVersion - keys.length + 1
     return keys.map((key, at) => ({ key, version: from + at, from }))
   })
-  const shown = [...groupBy(reads, versionIn)].flatMap(([version, [read]]) =>
+  const shown = [...Map.groupBy(reads, versionIn)].flatMap(([version, [read]]) =>
     read === undefined ? [] : [{ key: read.key, version, from: version }],
   )
   return [...acknowledged, ...shown].toSorted((left, right) => left.from - right.from)

@@ -122,20 +122,6 @@ export function isWrite(operation: Operation): boolean {
   return operation.f !== 'get' && operation.applied
 }
 
-export function groupBy<One, Name>(
-  operations: readonly One[],
-  nameOf: (operation: One) => Name,
-): Map<Name, One[]> {
-  const groups = new Map<Name, One[]>()
-  for (const operation of operations) {
-    const name = nameOf(operation)
-    const group = groups.get(name)
-    if (group === undefined) groups.set(name, [operation])
-    else group.push(operation)
-  }
-  return groups
-}
-
 /** Returns the read of one key by a call that has read several. */
 export function readInPage(
   read: Pick<Operation, 'process' | 'key' | 'seen' | 'callMs' | 'returnMs' | 'position' | 'shard'>,

@@ -88,10 +88,17 @@ interface FileReport {
   readonly assertionResults: readonly { readonly status: string; readonly fullName: string }[]
 }
 
+/** Vitest reports the names of a suite and its test with a space between them, but matches them with " > ". */
+const patternOf = (name: string): string =>
+  `${name
+    .split(' ')
+    .map((word) => RegExp.escape(word))
+    .join(' (?:> )?')}$`
+
 async function runTests(copy: WorkspaceCopy, { files, names }: TestTrial): ReturnType<typeof runTrial> {
   const report = path.join(copy.directory, 'test-report.json')
   rmSync(report, { force: true })
-  const pattern = names?.map((name) => `${name.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&')}$`).join('|')
+  const pattern = names?.map(patternOf).join('|')
   const args = [
     'node_modules/vitest/vitest.mjs',
     'run',
@@ -99,8 +106,6 @@ async function runTests(copy: WorkspaceCopy, { files, names }: TestTrial): Retur
     '--bail=1',
     '--reporter=json',
     `--outputFile=${report}`,
-    // Cache transformed modules by content, so that the next trial only transforms the patched file.
-    '--experimental.fsModuleCache',
     ...new Set(
       files.map((file) => `--project=${packageOf(file)}:${file.includes('.system.') ? 'system' : 'unit'}`),
     ),

@@ -2,7 +2,6 @@
 //
 // The four places must agree, and the counter must be linearizable.
 import { checkLinearizable } from '../check/linearizable.ts'
-import { groupBy } from '../history/history.ts'
 import {
   callProgram,
   evalOf,
@@ -81,7 +80,7 @@ export const longStrings: Workload = {
         await clients.once(async (worker) => {
           for (const key of keys) await untilAnswered(worker, async () => (await read(worker, key)).reply)
         })
-        return checkLinearizable(groupBy(clients.history, ({ key }) => key))
+        return checkLinearizable(Map.groupBy(clients.history, ({ key }) => key))
       },
       lacks: () => requireCoverage(changes() > 0, 'long-strings', 'no string was changed'),
       tally: () => ({ 'long strings changed': changes() }),

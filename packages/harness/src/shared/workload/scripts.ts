@@ -14,7 +14,7 @@
 import { checkLinearizable } from '../check/linearizable.ts'
 import type { Violation } from '../check/violation.ts'
 import { checkLeaks } from './hidden-rows.ts'
-import { groupBy, type Operation } from '../history/history.ts'
+import type { Operation } from '../history/history.ts'
 import { GROUP_PREFIX, KeyGroup, startKeyGroup } from './key-group.ts'
 import {
   callInOrder,
@@ -92,7 +92,7 @@ export const scripts: Workload = {
           for (const key of new Set(counted().map((one) => one.key))) await run({ f: 'get', key })
         })
         const history = withEvictions(counted(), context).map(withoutPosition)
-        const counters = checkLinearizable(groupBy(history, ({ key }) => key))
+        const counters = checkLinearizable(Map.groupBy(history, ({ key }) => key))
         return [...steps.violations, ...counters, ...((await group?.judge()) ?? [])]
       },
       lacks: (during) => [

@@ -283,10 +283,7 @@ class LevelEngine implements RowEngine {
   /** During a reopening, the view gets its iterator later. It still shows the rows of this moment, because no write can come between. */
   openView(from: Uint8Array, to: Uint8Array): RowView {
     const options = { gte: from, lt: to, highWaterMarkBytes: VIEW_READ_BYTES, fillCache: false }
-    let resolveClosed: () => void
-    const closed = new Promise<void>((resolve) => {
-      resolveClosed = resolve
-    })
+    const { promise: closed, resolve: resolveClosed } = Promise.withResolvers<void>()
     this.#views.add(closed)
     let iterator: LevelIterator | null = null
     let soughtKey: Uint8Array | null = null

@@ -6,7 +6,7 @@
  * This relies on the workload: each `set` writes a unique value (a transaction writes it to all its keys), only counters hold numbers, and
  * each `touch` extends a TTL.
  */
-import { groupBy, type Operation } from '../../history/history.ts'
+import type { Operation } from '../../history/history.ts'
 import { slotsOf } from '../../history/key-slots.ts'
 import { type Violation, violationsOf } from '../violation.ts'
 import { describeChange, isChange, type Stream, type ChangeEvent, type GoneEvent } from './stream.ts'
@@ -43,14 +43,14 @@ export class Ledger {
 
   /** `history` must contain a `set` for each key of a transaction, and the evictions that the store reported. */
   constructor(keys: readonly string[], history: readonly Operation[], streams: readonly Stream[]) {
-    const operations = groupBy(history, ({ key }) => key)
+    const operations = Map.groupBy(history, ({ key }) => key)
     for (const key of keys) this.#keys.set(key, new KeyLedger(key, operations.get(key) ?? []))
     for (const observation of firstObservations(history, streams)) {
       const problem = this.#keys.get(observation.event.key)?.enter(observation) ?? null
       if (problem !== null) this.violations.push(problem)
     }
     for (const ledger of this.#keys.values()) ledger.sort()
-    for (const ledgers of groupBy([...this.#keys.values()], ({ slot }) => slot).values()) {
+    for (const ledgers of Map.groupBy([...this.#keys.values()], ({ slot }) => slot).values()) {
       let earliestMs = -Infinity
       for (const change of ledgers.flatMap(({ changes }) => changes).toSorted(byVersion))
         change.earliestMs = earliestMs = Math.max(earliestMs, change.earliestMs)

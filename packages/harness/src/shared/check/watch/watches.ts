@@ -1,5 +1,5 @@
 // Checks the events that watchers received against the writes and reads of the same run.
-import { groupBy, type Operation } from '../../history/history.ts'
+import type { Operation } from '../../history/history.ts'
 import { type Violation, violationsOf } from '../violation.ts'
 import { checkCompleteness } from './completeness.ts'
 import { Ledger } from './ledger.ts'
@@ -31,7 +31,7 @@ export function checkWatches({ keys, history, streams, finalReads }: WatchRecord
 }
 
 function transactionsOf(history: readonly Operation[]): Transactions {
-  const sets = groupBy(
+  const sets = Map.groupBy(
     history.filter(({ f }) => f === 'set'),
     ({ argument }) => argument,
   )
@@ -48,12 +48,12 @@ function checkReadsAfterEvents(
   streams: readonly Stream[],
   ledger: Ledger,
 ): Violation[] {
-  const events = groupBy(
+  const events = Map.groupBy(
     streams.flatMap(({ received }) => received.filter(isChange)),
     ({ event }) => event.key,
   )
   const reads = history.filter(({ type, f, how }) => type === 'ok' && f === 'get' && how !== 'stale')
-  return [...groupBy(reads, ({ key }) => key)].flatMap(([key, ofKey]) => {
+  return [...Map.groupBy(reads, ({ key }) => key)].flatMap(([key, ofKey]) => {
     const received = (events.get(key) ?? []).toSorted((left, right) => left.atMs - right.atMs)
     let next = 0
     let newest: ChangeEvent | undefined

@@ -1,4 +1,4 @@
-// Times every public call, each family of Redis commands, each adapter and each command that moves data, in turns with one Redis that
+// Times the public calls, each family of Redis commands, each adapter and each command that moves data, in turns with one Redis that
 // syncs each write and with another build (docs/contributing/performance.md, "Breadth").
 //
 // The run fails if a call of this build or of Redis fails, or has not done its work. The other build may lack a call, and then has no figure.

@@ -89,7 +89,7 @@ interface FileReport {
 }
 
 /** Vitest reports the names of a suite and its test with a space between them, but matches them with " > ". */
-const patternOf = (name: string): string =>
+export const patternOf = (name: string): string =>
   `${name
     .split(' ')
     .map((word) => RegExp.escape(word))

@@ -1,6 +1,6 @@
 # The image of a node, from the package that `npm pack` makes: see docs/operations/start.md. Its settings are QUORATE_ variables.
 FROM node:26-slim
-COPY quorate-0.12.0-dev.tgz /tmp/quorate.tgz
+COPY quorate-0.13.0-dev.tgz /tmp/quorate.tgz
 # npm goes on without an optional dependency that it cannot install, but a node needs LevelDB.
 RUN npm install --global /tmp/quorate.tgz && rm /tmp/quorate.tgz && \
     node --require "$(npm root --global)/quorate/node_modules/classic-level" --eval '' && \

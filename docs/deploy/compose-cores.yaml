@@ -2,7 +2,7 @@
 #   docker compose --file compose-cores.yaml --env-file quorate.env up --detach
 # For another node, copy a service and its volume with the next number.
 x-node: &node
-  image: quorate:0.12.0-dev
+  image: quorate:0.13.0-dev
   # You build this image yourself. An image of that name in a registry would be somebody else's.
   pull_policy: never
   restart: unless-stopped

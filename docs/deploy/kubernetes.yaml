@@ -89,7 +89,7 @@ spec:
             matchLabels: { app: quorate }
       containers:
         - name: quorate
-          image: quorate:0.12.0-dev
+          image: quorate:0.13.0-dev
           args: [serve]
           env:
             - name: QUORATE_ID

@@ -8,7 +8,7 @@ import type { Durations } from '@quorate/storage'
 export interface NodeStatus {
   /** The node's name. */
   readonly id: string
-  /** The release and its commit, for example `0.12.0-dev+1a2b3c4`. */
+  /** The release and its commit, for example `0.13.0-dev+1a2b3c4`. */
   readonly version: string
   /** The feature bits that the node announces to clients. */
   readonly features: number

@@ -72,37 +72,23 @@ describe('beside the client of the last release', () => {
   describe.each([[undefined], [['user:9']]])('an entry with a stale window and the tags %j', (tags) => {
     const options = { ttl: 1_000, staleIfError: ttl, tags }
 
-    it("is a miss for the released client if today's client has written it, and is replaced by its load", async () => {
-      const { released, today } = clients
-      const key = `window-today-${String(tags)}`
-      await near.wait(today.getOrSet(key, () => 'first', options))
-      expect(await near.wait(Promise.all([today.get(key), released.get(key), released.has(key)]))).toEqual([
-        'first',
-        undefined,
-        false,
-      ])
-      expect(await near.wait(released.scan(key).next())).toMatchObject({ done: true })
-      await expect(near.wait(released.update(key, () => 'updated'))).rejects.toMatchObject({
-        code: 'ARGUMENT_INVALID',
-      })
-      await near.pass(options.ttl)
-      await near.wait(released.touch(key, 2 * ttl))
-      expect(await near.wait(Promise.all([today.get(key), released.get(key)]))).toEqual([
-        undefined,
-        undefined,
-      ])
-      expect(await near.wait(released.getOrSet(key, () => 'second', options))).toBe('second')
-      expect(await near.wait(today.getOrSet(key, () => 'third', options))).toBe('second')
-    })
-
-    it("expires for today's getOrSet as before, if the released client has written it", async () => {
-      const { released, today } = clients
-      const key = `window-released-${String(tags)}`
-      await near.wait(released.getOrSet(key, () => 'first', options))
-      expect(await near.wait(today.getOrSet(key, () => 'second', options))).toBe('first')
-      await near.pass(options.ttl)
-      expect(await near.wait(today.getOrSet(key, () => 'second', options))).toBe('second')
-    })
+    it.each([
+      ['released', 'today'],
+      ['today', 'released'],
+    ] as const)(
+      'that the %s client has written is stale for the other after its ttl',
+      async (first, second) => {
+        const [writer, reader] = [clients[first], clients[second]]
+        const key = `window-${first}-${String(tags)}`
+        await near.wait(writer.getOrSet(key, () => 'first', options))
+        expect(await near.wait(reader.get(key))).toBe('first')
+        await near.pass(options.ttl)
+        expect(await near.wait(reader.get(key))).toBeUndefined()
+        const fail = (): Promise<never> => Promise.reject(new Error('the database is down'))
+        expect(await near.wait(reader.getOrSet(key, fail, options))).toBe('first')
+        expect(await near.wait(reader.getOrSet(key, () => 'second', options))).toBe('second')
+      },
+    )
   })
 
   it('no read returns an invalidated value, while both clients load, invalidate and lose tag state', async () => {

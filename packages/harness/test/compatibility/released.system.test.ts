@@ -42,8 +42,7 @@ interface Cluster {
 }
 
 async function startCluster(nodes: number): Promise<Cluster> {
-  // The flag changes nothing today. It gives 0.11.0 the same plain port.
-  const flags = ['--standalone', '--nodes', `${nodes}`, '--shards', '4', '--max-bytes', '256MiB']
+  const flags = ['--nodes', `${nodes}`, '--shards', '4', '--max-bytes', '256MiB']
   const child = spawn(process.execPath, [path.join(project, 'support/cluster.mjs'), ...flags], {
     env: environment,
     stdio: ['pipe', 'pipe', 'inherit'],

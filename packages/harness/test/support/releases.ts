@@ -1,7 +1,6 @@
 // The releases that `test/released` keeps.
 import { readdirSync } from 'node:fs'
 import path from 'node:path'
-import { VALUE_FILES_LEVEL } from '@quorate/protocol'
 
 export const released: string = path.join(import.meta.dirname, '../released')
 
@@ -9,4 +8,4 @@ export const released: string = path.join(import.meta.dirname, '../released')
 export const releases: readonly string[] = readdirSync(released).filter((name) => /^[\da-f]+$/.test(name))
 
 /** The highest level that the last release supports, and so the level of a cluster that it founds. */
-export const LAST_RELEASE_LEVEL: number = VALUE_FILES_LEVEL
+export const LAST_RELEASE_LEVEL: number = 16

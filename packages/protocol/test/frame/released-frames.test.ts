@@ -35,10 +35,6 @@ beforeAll(() => {
 
 afterAll(() => rmSync(directory, { recursive: true }))
 
-interface FrameWithEntries {
-  readonly answer?: { readonly entries?: readonly { readonly entryClass?: string }[] }
-}
-
 interface Direction {
   readonly name: string
   readonly frames: fc.Arbitrary<object>
@@ -48,32 +44,17 @@ interface Direction {
   readonly kinds: number
 }
 
-/** Returns the frame with plain entries, which are all that the last release knows. */
-function withoutClasses<Frame extends object>(frame: Frame): Frame {
-  const { answer } = frame as FrameWithEntries
-  if (answer?.entries === undefined) return frame
-  const entries = answer.entries.map(({ entryClass: _entryClass, ...plain }) => plain)
-  return { ...frame, answer: { ...answer, entries } }
-}
-
-const hasClasses = (frame: FrameWithEntries | null): boolean =>
-  frame?.answer?.entries?.some(({ entryClass }) => entryClass !== undefined) === true
-
 const directions: readonly Direction[] = [
   {
     name: 'client frames',
-    // The last release speaks version 2.
-    frames: clientFrame.filter(({ type }) => type !== 'history'),
+    frames: clientFrame,
     encode: (codecs, frame) => codecs.encodeClientFrame(frame),
     decode: 'decodeClientFrame',
-    kinds: 11,
+    kinds: 12,
   },
   {
     name: 'server frames',
-    // Only a command with a predecessor is refused as `OUT_OF_ORDER`, and the last release sends none.
-    frames: serverFrame
-      .filter((frame) => !JSON.stringify(frame).includes('OUT_OF_ORDER'))
-      .map(withoutClasses),
+    frames: serverFrame,
     encode: (codecs, frame) => codecs.encodeServerFrame(frame),
     decode: 'decodeServerFrame',
     kinds: 11,
@@ -81,7 +62,7 @@ const directions: readonly Direction[] = [
   {
     name: 'peer frames',
     // Some slot requests would otherwise be too rare to appear under every seed.
-    frames: fc.oneof(peerFrame, slotFrame).map(withoutClasses),
+    frames: fc.oneof(peerFrame, slotFrame),
     encode: (codecs, frame) => codecs.encodePeerFrame(frame),
     decode: 'decodePeerFrame',
     kinds: 37,
@@ -166,9 +147,7 @@ describe.each(directions)('$name', ({ frames, encode, decode, kinds }) => {
   /** Returns whether both decoders refused the bytes. */
   function assertDecodedAlike(bytes: Uint8Array): boolean {
     const before = unlessRefused<object>(released[decode], bytes)
-    const decoded = unlessRefused<object>(current[decode], bytes)
-    // The last release must refuse an entry with a class, and never take it for a plain one.
-    const now = decoded === null || hasClasses(decoded) ? null : withoutClasses(decoded)
+    const now = unlessRefused<object>(current[decode], bytes)
     // `assert.deepEqual` would take minutes to print the difference between two long frames.
     if (!isDeepStrictEqual(now, before))
       assert.fail(`the release read ${inspect(before, SHORT)}, and this build reads ${inspect(now, SHORT)}`)
@@ -223,5 +202,5 @@ test('a shard map with packed slots has the bytes that it had in the last releas
 test('the last release accepts a hello that offers later versions, and chooses its own (decision 118)', () => {
   const hello = { type: 'hello', protocolMin: 1, protocolMax: 1_000, clusterId: null, features: 0 } as const
   expect(released.decodeClientFrame(current.encodeClientFrame(hello))).toEqual(hello)
-  expect(released.negotiateProtocol(current.PROTOCOL_VERSION_MIN, hello.protocolMax)).toBe(2)
+  expect(released.negotiateProtocol(current.PROTOCOL_VERSION_MIN, hello.protocolMax)).toBe(3)
 })

@@ -7,8 +7,8 @@ import { checkout as root } from '../install/package.ts'
 import { UnsupportedEnvironmentError } from '../../shared/os/errors.ts'
 import { progress } from '../../shared/command-line/output.ts'
 
-/** The commit of 0.11.0. Only the last release has an archived build. */
-export const lastRelease = 'aa52b623c'
+/** The commit of 0.12.0. Only the last release has an archived build. */
+export const lastRelease = '9d1bb16e4'
 
 export interface ReleasedBuild {
   readonly name: string

@@ -1,7 +1,6 @@
 // All that can happen to data.
 import type { Column } from '../column.ts'
 import { filteredCopies, imported, restore } from './copies.ts'
-import { copyKeys } from './copy-keys.ts'
 import { evictionPolicy } from './eviction-policy.ts'
 import { flushDatabase, otherFlushes } from './flushes.ts'
 import { fullCluster } from './full-cluster.ts'
@@ -14,7 +13,6 @@ export const mainColumns: readonly Column[] = [
   restore,
   imported,
   flushDatabase,
-  copyKeys,
   token,
   fullCluster,
   slotMove,

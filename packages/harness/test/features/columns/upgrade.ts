@@ -21,14 +21,14 @@ export const upgrade: Column = {
   },
 }
 
-export async function startLastRelease(scenario: Scenario): Promise<QuorateCluster> {
+async function startLastRelease(scenario: Scenario): Promise<QuorateCluster> {
   const released = unpackLastRelease(scenario.file('release'))
   const cluster = await scenario.install({ launcher: released.launcher })
   await cluster.start(TIMEOUT_MS)
   return cluster
 }
 
-export async function upgradeNodes(cluster: QuorateCluster): Promise<void> {
+async function upgradeNodes(cluster: QuorateCluster): Promise<void> {
   for (const node of cluster.machines) {
     await node.stop()
     cluster.install(node, { launcher })

@@ -47,12 +47,11 @@ const exceptions: Readonly<Record<string, Selector | typeof none>> = {
   zrangestore: sources,
   memory: none,
   // Only the port and the native client send these. The client has been counted for the head of the large value that it fetches.
-  listkeys: none,
   xundelivered: none,
   getvalue: none,
 }
 
-const untouching = new Set('exists type ttl pttl expiretime pexpiretime object memory listkeys'.split(' '))
+const untouching = new Set('exists type ttl pttl expiretime pexpiretime object memory'.split(' '))
 
 export function withLookupRules(commands: KeyCommands): ReadonlyMap<string, CountedCommand> {
   return new Map(

@@ -7,7 +7,6 @@ import { hyperLogLogCommands } from './strings/hyperloglog.ts'
 import { keylessCommands } from './keyless.ts'
 import { type CountedCommand, withLookupRules } from './lookups.ts'
 import { copyCommands } from './keys/copy.ts'
-import { databaseWideCommands } from './keys/database-wide.ts'
 import { flushCommands } from './keys/flush.ts'
 import { inspectingCommands } from './keys/inspect.ts'
 import { genericCommands } from './keys/keys.ts'
@@ -48,7 +47,6 @@ export const commandsInScripts: ReadonlyMap<string, CountedCommand> = withLookup
 export const commandsInPrograms: ReadonlyMap<string, CountedCommand> = withLookupRules({
   ...keyCommands,
   ...keylessCommands,
-  ...databaseWideCommands,
   ...nativeValueCommands,
   ...groupPollCommands,
   ...flushCommands,

@@ -28,7 +28,7 @@ const exists: KeyCommand = {
   run: (names, context) => names.filter((name) => context.draft.get(keyOf(context, name)) !== null).length,
 }
 
-export function typeOf(context: CommandContext, name: Buffer): string {
+function typeOf(context: CommandContext, name: Buffer): string {
   const value = context.draft.get(keyOf(context, name))?.value
   if (value === undefined) return 'none'
   const sample = sampleOf(value)

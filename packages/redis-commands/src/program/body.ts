@@ -27,7 +27,7 @@ export interface ProgramBody {
    * this flag, a command may do 100 ms of work, and a read-only program ends at its first yield.
    */
   readonly hasMainThreadBudget?: boolean
-  /** Leaves the program's lookups out of the hit rate and the hot keys. Leaders up to 0.11.0 refuse this flag. */
+  /** Leaves the program's lookups out of the hit rate and the hot keys. */
   readonly isUncounted?: boolean
   /** The 31-bit seed for `math.random`. It is part of the program, so that a repeated run chooses the same keys. */
   readonly seed?: number

@@ -40,8 +40,7 @@ interface DirectoryOptions {
   readonly counterStart?: number
 }
 
-/** If a peer has not responded to `ALL_OWNERS`, a node of 0.11.0 asks again for each owner, with `isRepeated`. A response would count twice. */
-type PeerRequest = readonly [owner: string, query: ClientQuery, isRepeated?: true]
+type PeerRequest = readonly [owner: string, query: ClientQuery]
 
 export class ClientDirectory {
   readonly #cluster: DirectoryCluster
@@ -66,11 +65,9 @@ export class ClientDirectory {
     this.#peers = peers
     this.#now = now
     peers.serve('clients', async (body) => {
-      const [owner, query, isRepeated] = JSON.parse(body.toString()) as PeerRequest
-      if (isRepeated) return null
+      const [owner, query] = JSON.parse(body.toString()) as PeerRequest
       const lines = await this.#execute(query, this.#ports, owner)
-      // The empty line makes this a response even without a client, so that a node of 0.11.0 does not repeat its request.
-      const text = Buffer.from(`${owner === ALL_OWNERS ? '\n' : ''}${lines.join('')}`)
+      const text = Buffer.from(lines.join(''))
       return text.subarray(0, text.lastIndexOf('\n', limits.publishedBytes - 1) + 1)
     })
   }

@@ -5,7 +5,6 @@ import type { Cache } from '@quorate/client'
 import { tokenHash } from '@quorate/protocol'
 import { expect, it, onTestFinished } from 'vitest'
 import type { DirectoryCluster } from '../../src/peers/client-directory.ts'
-import { Peers } from '../../src/peers/peers.ts'
 import { openRedisServer } from '../../src/server/server.ts'
 import { createSharedState } from '../../src/server/shared-state.ts'
 import { PortMesh } from '../support/port-mesh.ts'
@@ -114,16 +113,6 @@ it('an admin lists each client of each token once, in one request', async () => 
     'a:app operator:root b:app c:app stranger:else',
   )
   expect(mesh.requests).toBe(1)
-})
-
-it('a node of 0.11.0 gets a response from every peer for all owners, and none for a repeated request', async () => {
-  const { mesh } = await startOperator()
-  const peers = new Peers(mesh.link(4))
-  const responses = async (...request: unknown[]): Promise<number> =>
-    (await peers.askAll('clients', Buffer.from(JSON.stringify(request)))).length
-  expect(await responses('*', { action: 'list', address: 'nowhere:1' })).toBe(3)
-  expect(await responses(tokenHash('app'), { action: 'list' })).toBe(3)
-  expect(await responses(tokenHash('app'), { action: 'list' }, true)).toBe(0)
 })
 
 it.each(['ID #', 'ADDR @', '@', 'USER app-name'])(

@@ -30,7 +30,6 @@ export class RedisPorts {
     reachesLeader: () => this.#deps !== null && reachesLeader(this.#deps),
     members: () => (this.#deps === null ? [] : membersOf(this.#deps)),
     shardMap: () => this.#deps?.map.map ?? null,
-    hasLevel: (level) => this.#deps?.level.has(level) ?? false,
     clockAheadMs: () => this.#deps?.peerHealth.clockAheadMs() ?? null,
     refusalOf: (token) => {
       const found = this.#access.callerOf({ remote: '', token })

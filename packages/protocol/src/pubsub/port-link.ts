@@ -40,8 +40,6 @@ export interface ClusterContact {
   members(): readonly ClusterMember[]
   /** Returns the node's shard map, or null until it has one. */
   shardMap(): ShardMap | null
-  /** Returns true if the cluster has this level, as far as the node knows. */
-  hasLevel(level: number): boolean
   /** Returns how far the node's wall clock is ahead of the majority's in ms, or null while no majority reports. */
   clockAheadMs(): number | null
 }

@@ -57,7 +57,7 @@ function alternates(jobs: CallJobs, { tracking }: Context): boolean {
   return calls >= ALTERNATIONS_MIN
 }
 
-/** A program announces only the last change of a key, and `incrby` only from level 16 on. */
+/** A program announces only the last change of a key, so the events of earlier increments would be lost. */
 const isNativeCount = (job: Job): boolean => isNativeWrite(job) && job.request.definition?.counts === true
 
 /** Returns the jobs before the first later one that begins a call of its own. */

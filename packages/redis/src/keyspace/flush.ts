@@ -1,12 +1,12 @@
 // Deletes the keys of one database or of all (docs/internals/redis-port.md, "Whole databases").
 //
 // A database that lies in one slot is flushed with one log entry (docs/internals/flush.md). The keys of other databases are listed
-// and deleted one by one, as are all keys until the upgrade is finalized. That takes time for each key, and sends each key over the network twice.
+// and deleted one by one, as are those of a token that may write only some keys. That takes time for each key, and sends each key
+// over the network twice.
 import { QuorateError } from '@quorate/client'
 import { bufferOf, isPinnedDatabase, OK, prefixOf, type Reply } from '@quorate/redis-commands'
 import {
   databaseOfKey,
-  FLUSH_LEVEL,
   flushAtOnce,
   type KeyRange,
   type PinnedDatabase,
@@ -25,7 +25,7 @@ const BATCHES_IN_FLIGHT = 2
 
 /** Returns true if this connection's flush of the stored database can be one log entry, and so a command of a program. */
 export const flushesAtOnce = ({ server }: Pick<Context, 'server'>, database: number): boolean =>
-  isPinnedDatabase(database) && server.hasLevel(FLUSH_LEVEL) && server.writesAllKeys()
+  isPinnedDatabase(database) && server.writesAllKeys()
 
 /**
  * Deletes the keys of all slots, even on the cluster port. A client may not know every node after a restart, and must not get OK while keys

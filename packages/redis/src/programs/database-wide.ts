@@ -1,8 +1,8 @@
 // Turns KEYS, SCAN, DBSIZE, RANDOMKEY and FLUSHDB into commands of a program, for a database that is one slot.
 //
-// They become scripts, because a script can list the keys of its slot, also at a leader of 0.11.0. Such a program is a large one: the
-// shard's writes wait for it, and it fails whole if the database has more keys than it may use. FLUSHDB needs the script only
-// until the upgrade is finalized (docs/internals/flush.md).
+// They become scripts, because a script can list the keys of its slot. Such a program is a large one: the shard's writes wait for it, and
+// it fails whole if the database has more keys than it may use. FLUSHDB needs the script only for a token that may not write all keys
+// (docs/internals/flush.md).
 import { areFlushOptions, ErrorReply, type Script, shaOf } from '@quorate/redis-commands'
 import type { Context, PortRequest } from '../context.ts'
 import { flushesAtOnce } from '../keyspace/flush.ts'

@@ -176,7 +176,6 @@ const alone: ClusterContact = {
   reachesLeader: () => true,
   members: () => [],
   shardMap: () => null,
-  hasLevel: () => false,
   clockAheadMs: () => 0,
 }
 
@@ -249,10 +248,10 @@ function statisticsFor(
   token: string | null,
   counters: PortCounters,
   { slowLog }: SharedState,
-  { mayResetStats = () => true, readsAllKeys = () => false, contact = alone }: RedisServerOptions,
+  { mayResetStats = () => true, readsAllKeys = () => false }: RedisServerOptions,
 ): Pick<
   ServerInfo,
-  'activity' | 'commandStats' | 'hasLevel' | 'numbers' | 'peakOf' | 'resetStats' | 'slowLog' | 'writesAllKeys'
+  'activity' | 'commandStats' | 'numbers' | 'peakOf' | 'resetStats' | 'slowLog' | 'writesAllKeys'
 > {
   return {
     activity: () => counters.activity,
@@ -265,7 +264,6 @@ function statisticsFor(
       () => mayResetStats(token),
     ),
     writesAllKeys: () => mayResetStats(token),
-    hasLevel: (level) => contact.hasLevel(level),
     resetStats: () => {
       const isAllowed = mayResetStats(token)
       if (isAllowed) counters.reset()

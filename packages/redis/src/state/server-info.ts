@@ -128,8 +128,6 @@ export interface ServerInfo {
   /** Resets the statistics of the port. Returns false if the caller's token may not. */
   readonly resetStats: () => boolean
   readonly writesAllKeys: () => boolean
-  /** Returns true if the cluster has this level. */
-  readonly hasLevel: (level: number) => boolean
   /** Returns the number of connections that the port accepts, or Infinity. */
   readonly connectionsMax: () => number
   /** Returns the highest value of `bytes` that it has been given for this measure, on any connection of the port. */

@@ -21,16 +21,20 @@ async function createToken(options: TokenOptions): Promise<string> {
   return cluster.wait(cache.admin.createToken(`token${(tokens += 1)}`, options))
 }
 
-async function openPlain(options?: TokenOptions, level = 16): Promise<NodePort> {
+async function openPlain(options?: TokenOptions, writesAllKeys?: false): Promise<NodePort> {
   everything ??= await createToken({ rights: ['read', 'write'] })
   const token = options === undefined ? everything : await createToken(options)
-  const port = await open({ port: 'plain', token, hasLevel: (wanted) => wanted <= level })
+  const port = await open({
+    port: 'plain',
+    token,
+    ...(writesAllKeys === false && { writesAllKeys: () => false }),
+  })
   await port.ask(`AUTH ${token}`)
   return port
 }
 
-async function openEmpty(level = 16): Promise<NodePort> {
-  const port = await openPlain(undefined, level)
+async function openEmpty(writesAllKeys?: false): Promise<NodePort> {
+  const port = await openPlain(undefined, writesAllKeys)
   await port.ask('FLUSHALL')
   return port
 }
@@ -94,10 +98,13 @@ it('a MULTI may select a database and then use only that one, under either of it
   expect(await port.ask('GET a', 'SELECT 3', 'GET a')).toEqual(['$-1', '+OK', '2'])
 })
 
-it.each([15, 16])(
-  'at level %i, KEYS, SCAN, DBSIZE, RANDOMKEY and FLUSHDB in a MULTI see their position in its one program',
-  async (level) => {
-    const port = await openEmpty(level)
+it.each([
+  ['as a script', false],
+  ['as one effect', undefined],
+] as const)(
+  'KEYS, SCAN, DBSIZE, RANDOMKEY and FLUSHDB (%s) in a MULTI see their position in its one program',
+  async (_, writesAllKeys) => {
+    const port = await openEmpty(writesAllKeys)
     await port.ask('SET old 1')
     const runProgram = vi.spyOn(port.cache, 'runProgram')
     const listing = ['KEYS *', 'KEYS x*', 'SCAN 0', 'DBSIZE', 'RANDOMKEY']

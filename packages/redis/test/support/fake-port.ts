@@ -27,8 +27,7 @@ export interface FakePortOptions extends Partial<ConnectionDeps> {
   readonly hotKeyCounts?: ServerInfo['hotKeyCounts']
   readonly countReads?: ServerInfo['countReads']
   readonly isIsolated?: () => boolean
-  /** By default, the cluster has no level, because the fake cluster runs no programs. */
-  readonly hasLevel?: ServerInfo['hasLevel']
+  /** False by default, so that a flush deletes key by key: the fake cluster runs no programs. */
   readonly writesAllKeys?: ServerInfo['writesAllKeys']
   /** The client of another connection. The two connections then share batches, as those of one port and token do. */
   readonly cache?: Cache
@@ -82,8 +81,7 @@ export async function connectFake(
         numbers: () => ({ ...emptyStats, keys: 7, largestDatabaseBytes }),
         activity: () => ({ connected: 1 }),
         commandStats,
-        hasLevel: deps.hasLevel ?? (() => false),
-        writesAllKeys: deps.writesAllKeys ?? (() => true),
+        writesAllKeys: deps.writesAllKeys ?? (() => false),
         hotKeyCounts: deps.hotKeyCounts,
         countReads: deps.countReads,
         connectionsMax: () => Infinity,

@@ -27,7 +27,7 @@ export function modelClient(store: ModelStore, deps: Partial<Context> = {}) {
     subscriber: { isInSubscriberMode: false, client: { countReceivers: async () => 0, publish } },
     batcher: new Batcher(store as unknown as BatchClient, { timers: createRealTimers(), idleMs: () => 0 }),
     ...createSharedState(undefined, { runtime: testRuntime }),
-    server: { isCluster: false, hasLevel: () => false },
+    server: { isCluster: false, writesAllKeys: () => false },
     tracking: { token: null, node: createSharedState().nodeTracking },
     now: () => 0,
     ...deps,

@@ -66,7 +66,6 @@ export async function startNodes(names: readonly string[], shards = 1, options: 
       {
         openMessages: (_, listener) =>
           (cluster.machines[0]?.node ?? expect.unreachable()).openMessages(_, listener),
-        hasLevel: (level) => liveNode().portLink().hasLevel(level),
         writesAllKeys: () => liveNode().admits(token, 'write'),
         ...deps,
       },

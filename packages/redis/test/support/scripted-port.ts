@@ -70,7 +70,7 @@ export function scriptedPort(
     serverInfoFor: (token: string | null) => ({
       isCluster: false,
       isIsolated: () => false,
-      hasLevel: () => false,
+      writesAllKeys: () => false,
       commandStats,
       slowLog: shared.slowLog.viewFor(
         token,

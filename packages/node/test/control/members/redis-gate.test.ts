@@ -12,7 +12,7 @@ async function formed(settings = {}) {
   other.addPort('redis-cluster', () => ({}))
   const failing = () => [plain, other].map((node) => node.readiness().filter(({ ok }) => !ok))
   await cluster.until('the level is raised', () =>
-    [plain, other].every((node) => node.portLink().hasLevel(LEVEL_MIN)),
+    [plain, other].every((node) => (node.status().level?.cluster ?? 0) >= LEVEL_MIN),
   )
   await cluster.until('the second node is ready', () => failing()[1].length === 0)
   return { cluster, plain, failing }

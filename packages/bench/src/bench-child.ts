@@ -1,7 +1,7 @@
 // The parent's handle on a child process of a benchmark, which runs main-child.ts.
 import { RpcChildProcess } from '@quorate/harness'
 
-export type ChildRole = 'counted' | 'greedy' | 'load' | 'near' | 'steady' | 'watchers'
+export type ChildRole = 'counted' | 'greedy' | 'load' | 'near' | 'steady'
 
 export class BenchChild<Command extends { readonly do: string }, Answer> extends RpcChildProcess<
   Command,

@@ -27,10 +27,6 @@ const roles: Readonly<Record<ChildRole, () => Promise<Execute>>> = {
     const clients = new (await import('./runs/machines/steady-clients.ts')).SteadyClients()
     return (command) => clients.execute(command)
   },
-  watchers: async () => {
-    const pool = new (await import('./runs/watch/watcher-pool.ts')).WatcherPool()
-    return (command) => pool.execute(command)
-  },
 }
 
 let loaded: Promise<Execute> | undefined

@@ -27,10 +27,10 @@ it('each npm script starts a run that exists', () => {
 })
 
 it('a benchmark run has its own help, and exits 2 at a wrong flag', () => {
-  expect(start('run', 'locks', '--help').stdout).toContain('--waiters')
-  expect(start('run', 'locks', '--waiters', '0')).toEqual({
+  expect(start('run', 'breadth', '--help').stdout).toContain('--only')
+  expect(start('run', 'breadth', '--only', 'no such job')).toEqual({
     status: 2,
     stdout: '',
-    stderr: '--waiters must be positive integers, such as 10,100\n',
+    stderr: '--only: no job matches no such job\n',
   })
 })

@@ -8,18 +8,14 @@ import { fleet } from './fleet.ts'
 import { allKeys } from './full/all-keys.ts'
 import { churn } from './full/churn.ts'
 import { fullCache } from './full/full-cache.ts'
-import { keyCost } from './full/key-cost.ts'
 import { hitRate } from './hit-rate/hit-rate.ts'
 import { largeCalls } from './large/large-calls.ts'
-import { lockBenchmark } from './locks.ts'
 import { moreMachines } from './machines/more-machines.ts'
 import { near } from './near/near.ts'
-import { inProcessClients } from './own-clients.ts'
 import { pageCost } from './page-cost.ts'
 import { production } from './production/production.ts'
 import { programBenchmark } from './programs.ts'
 import { transactionBenchmark } from './transactions/transactions.ts'
-import { watchBenchmark } from './watch/watch.ts'
 
 export const namedRuns: readonly NamedRun[] = [
   breadth,
@@ -28,18 +24,14 @@ export const namedRuns: readonly NamedRun[] = [
   fleet,
   fullCache,
   hitRate,
-  keyCost,
   allKeys,
   churn,
   largeCalls,
-  lockBenchmark,
   moreMachines,
   near,
-  inProcessClients,
   pageCost,
   production,
   programBenchmark,
   fairnessBenchmark,
   transactionBenchmark,
-  watchBenchmark,
 ]

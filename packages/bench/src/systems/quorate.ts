@@ -60,10 +60,7 @@ interface CachePlan extends Omit<Plan, 'shards' | 'flags'> {
 /** Resolves when every shard is available. */
 export async function startCluster(plan: Plan): Promise<QuorateSystem> {
   const system = await QuorateSystem.create(plan)
-  return prepared(system, async () => {
-    await system.startNodes()
-    if (plan.ports?.includes('redis') === true) await system.makeStandalone()
-  })
+  return prepared(system, () => system.startNodes())
 }
 
 export class QuorateSystem extends QuorateCluster implements CacheSystem {
@@ -167,15 +164,6 @@ export class QuorateSystem extends QuorateCluster implements CacheSystem {
     } finally {
       await cache.close()
     }
-  }
-
-  /** Gives the Redis port of 0.11.0 or older the databases of today's port, so that both builds do the same work. It must have no keys yet. */
-  async makeStandalone(): Promise<void> {
-    const isStandalone = (all: readonly NodeStatus[]): boolean =>
-      all.length === this.machines.length && all.every(({ redis }) => redis?.standalone === true)
-    if (isStandalone(await this.statuses())) return
-    await this.asOperator((cache) => cache.admin.apply({ redis: { standalone: true } }))
-    await this.waitFor('all nodes know that the cluster is standalone', READY_TIMEOUT_MS, isStandalone)
   }
 
   setLeaders(leaders: LeaderPolicy): Promise<void> {

@@ -7,10 +7,18 @@ import { BATCHES_AND_COLD, ONE_CALLER, UNSIZED, VALUES } from './inputs.ts'
 import { type Batch, type Job, jobsOf, type Row } from './job.ts'
 import { CALL_TIMEOUT_MS, type Subject } from './subject.ts'
 
+const WATCHERS = 100
+
 type Watching = Pick<Keyspace<unknown>, 'watch' | 'set'>
 
 /** These calls have no value, so their large input is a key of about 450 bytes. */
 export const nameOf = ({ key, value }: Batch): string => key + '--'.repeat(value.length)
+
+async function lockAndRelease(cache: Client, name: string): Promise<boolean> {
+  const lock = await cache.lock(name, { timeout: CALL_TIMEOUT_MS })
+  await lock.release()
+  return lock.token > 0
+}
 
 const namedRows: readonly Omit<Row<Client>, 'keys' | 'isLight'>[] = [
   {
@@ -29,11 +37,13 @@ const namedRows: readonly Omit<Row<Client>, 'keys' | 'isLight'>[] = [
     name: 'lock and release',
     covers: ['Locking.lock', 'Lock.release'],
     yardstick: ['set', 'set'],
-    call: async (cache, batch) => {
-      const lock = await cache.lock(nameOf(batch), { timeout: CALL_TIMEOUT_MS })
-      await lock.release()
-      return lock.token > 0
-    },
+    call: (cache, batch) => lockAndRelease(cache, nameOf(batch)),
+  },
+  {
+    name: 'lock and release, all callers on one lock',
+    yardstick: ['set'],
+    inputs: UNSIZED,
+    call: (cache) => lockAndRelease(cache, 'contended'),
   },
   {
     name: 'lead',
@@ -141,6 +151,30 @@ const watching = (name: string, covered: string, viewOf: (cache: Client) => Watc
   },
 })
 
+/** A call writes a key, and ends when every watcher has the change. Each watcher is a client with connections of its own. */
+const fanOut: Job = {
+  name: `set and its event at ${WATCHERS} watchers`,
+  covers: [],
+  yardstick: ['set'],
+  isLight: false,
+  inputs: ONE_CALLER,
+  start: async (subject, { value }) => {
+    const writer = await subject.client()
+    const watchers = await Promise.all(Array.from({ length: WATCHERS }, () => subject.connect()))
+    const watches = watchers.map((watcher) => watcher.watch({ prefix: 'announced:' }))
+    await Promise.all(watches.map(({ ready }) => ready))
+    return {
+      callsMax: Infinity,
+      call: async () => {
+        await writer.set('announced:news', value)
+        const events = await Promise.all(watches.map((watch) => watch.next()))
+        return events.every((event) => event.value?.type === 'set')
+      },
+      end: async () => void (await Promise.all(watchers.map((watcher) => watcher.close()))),
+    }
+  },
+}
+
 export const coordinationJobs: readonly Job[] = [
   ...jobsOf('cache', openClient, [
     ...namedRows.map((row): Row<Client> => ({ ...row, keys: 'own', isLight: true })),
@@ -149,6 +183,7 @@ export const coordinationJobs: readonly Job[] = [
   ]),
   watching('set and its watch event', 'Cache.watch', (cache) => cache),
   watching('keyspace set and its watch event', 'Keyspace.watch', (cache) => cache.keyspace('keyspace:')),
+  fanOut,
   ...jobsOf('connected', async (subject) => ({ ...storeOf(await subject.client()), api: subject }), [
     connecting,
   ]),

@@ -65,7 +65,6 @@ export const allKeys: NamedRun = checkRun({
     for (const build of builds) {
       const nodes = await QuorateSystem.createCache({ build, directory, nodes: values.nodes, maxBytes: 0 })
       await nodes.startNodes()
-      await nodes.makeStandalone()
       violations.push(...(await measure(build.name, nodes, plan)))
     }
     if (includesValkey)

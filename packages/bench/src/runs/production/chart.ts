@@ -78,7 +78,7 @@ export function drawChart(results: readonly Result[]): string {
 
 /** A median of a growing and a full cache would describe neither. */
 function requireOneState(group: Group): void {
-  const states = new Set(group.map(({ state = 'unknown' }) => state))
+  const states = new Set(group.map(({ state }) => state))
   if (states.size > 1)
     throw new HarnessUsageError(
       `row ${group[0].workload.row} of ${seriesOf(group[0])} was measured in different states (${[...states].join(', ')}); chart the results of one`,

@@ -29,8 +29,7 @@ export interface Figures extends Omit<Report, 'atMs' | 'completed'> {
 export interface Measured extends Figures {
   /** The whole time from the beginning of the load to the timed seconds. */
   readonly warmSeconds: number
-  /** Absent in files of earlier versions. */
-  readonly state?: CacheState
+  readonly state: CacheState
   /** The calls that ended in the first seconds, on real cores. `isCold` is false if the processes had served another row. */
   readonly first?: Figures & { readonly seconds: number; readonly isCold: boolean }
   /** The number of shards that each of Quorate's nodes led at the end. */
@@ -136,7 +135,7 @@ export function formatResults(results: readonly Result[]): string {
         (a, b) => a.workload.row - b.workload.row || SYSTEMS.indexOf(a.system) - SYSTEMS.indexOf(b.system),
       )
       return [
-        `${placeOf(place[0])}: medians of the rounds, and sums of failed and dropped calls\n${figuresTable(sorted, 'state', ({ state = '-' }) => state)}`,
+        `${placeOf(place[0])}: medians of the rounds, and sums of failed and dropped calls\n${figuresTable(sorted, 'state', ({ state }) => state)}`,
         ...firstSecondsTable(sorted),
         ...gainsTable(sorted),
       ]

@@ -1,5 +1,5 @@
 // The nightly tier starts each named benchmark briefly, so that none breaks unnoticed between two measurements. The figures of such a run
-// mean nothing. A size that a benchmark's checks depend on, such as the number of waiters or watchers, keeps its default.
+// mean nothing. A size that a benchmark's checks depend on keeps its default.
 
 /** The arguments of `npm run bench -- run NAME`. A test of the `bench` package demands exactly one valid row for each of its runs. */
 export const benchmarkFlags: Readonly<Record<string, string>> = {
@@ -12,17 +12,13 @@ export const benchmarkFlags: Readonly<Record<string, string>> = {
   'full-cache': '--mebibytes 64 --nodes 1 --memory default,16MiB --warm 1 --seconds 1',
   // The trace has 5,000 generated accesses to 2,000 keys, drawn by Zipf's law.
   'hit-rate': 'packages/bench/test/runs/hit-rate/zipf.txt.gz --entries 200',
-  'key-cost': '--keys 100000 --warm 1 --seconds 1',
   'large-calls': '--only write-1.8,reply-6,drain --jobs 500',
-  locks: '--seconds 1 --idle-seconds 2',
   'more-machines':
     '--parts policies --nodes 3 --loads mix --policies even --warm-seconds 1 --still-seconds 1 --watch-seconds 1 --rounds 2',
   near: '--rounds 1 --keys 200 --write-seconds 2',
-  'own-clients': '--rounds 1',
   'page-cost': '--runs 1 --keys 20000 --seconds 1',
   production: '--rows 50,37 --rounds 1 --settle 1 --warm 1 --short-ttl 1 --seconds 1',
   programs: '--requests 500 --rounds 1',
   shares: '--loads writes,redis --seconds 1 --rounds 1',
   transactions: '--settle 1 --rounds 1 --seconds 1',
-  watch: '--rates 10 --rounds 1 --pairs 2 --seconds 1',
 }

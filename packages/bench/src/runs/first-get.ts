@@ -1,10 +1,9 @@
 // Measures the time from an empty directory to the first answer, as a new user experiences it. The package is installed with npm outside
-// this repository. Then a dev cluster and a program with an embedded node are started without data, and their times are compared with the
-// performance page.
+// this repository. Then a dev cluster and a program with an embedded node are started without data.
 import { connect } from '@quorate/client'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import {
   checkout,
@@ -13,22 +12,13 @@ import {
   installInto,
   type NamedRun,
   packPackage,
-  percentile,
   printLine,
   progress,
   toggle,
 } from '@quorate/harness'
 
-/** The documented times are flagged if they are off by more than this factor. It is generous, because machines and their load vary. */
-const FACTOR = 5
-/** Each measurement is repeated this many times, and the median is used. */
 const RUNS = 3
 const TIMEOUT_MS = 60_000
-
-const PAGE = 'docs/guide/performance.md'
-/** Matches the cell of the page that states the startup times. */
-const CLAIM =
-  /(?<cluster>[\d.]+) s after `quorate dev` begins, or after (?<embedded>[\d.]+) s with an embedded/
 
 const PROGRAM = `import { connect } from 'quorate'
 import { createNode } from 'quorate/node'
@@ -43,36 +33,20 @@ await node.stop()
 
 export const firstGet: NamedRun = checkRun({
   name: 'first-get',
-  about: 'time the first get after a fresh install, and compare it with the manual',
+  about: 'time the first get after a fresh install',
   flags: { git: toggle('install from git, not from a packed file') },
   check: async ({ git }, directory) => {
-    const promised = promisedSeconds()
-    if (promised === null) return [`${PAGE} does not state the time to the first get`]
     const project = path.join(directory, 'project')
     await install(project, git ? `git+file://${checkout}` : await packed(directory))
     writeFileSync(path.join(project, 'program.mjs'), PROGRAM)
-    printTimes('quorate dev', promised.cluster, await repeated(() => timeDevCluster(project)))
-    printTimes('embedded', promised.embedded, await repeated((run) => timeEmbeddedNode(project, run)))
+    printTimes('quorate dev', await repeated(() => timeDevCluster(project)))
+    printTimes('embedded', await repeated((run) => timeEmbeddedNode(project, run)))
     return []
   },
 })
 
-/** Returns the times that the page states, or null if it states none. */
-export function promisedSeconds(): { readonly cluster: number; readonly embedded: number } | null {
-  const found = CLAIM.exec(readFileSync(path.join(checkout, PAGE), 'utf8'))?.groups
-  return found === undefined
-    ? null
-    : { cluster: Number(found['cluster']), embedded: Number(found['embedded']) }
-}
-
-/** The times depend on the machine, so a difference from the manual is printed but does not fail the run. */
-function printTimes(what: string, documentedSeconds: number, runs: readonly number[]): void {
-  const factor = percentile(runs, 0.5) / (documentedSeconds * 1_000)
-  const remark =
-    factor <= FACTOR && factor >= 1 / FACTOR ? '' : `, which is off by more than a factor of ${FACTOR}`
-  printLine(
-    `${what}: the first get after ${runs.map(seconds).join(', ')} s; the manual says ${documentedSeconds} s${remark}`,
-  )
+function printTimes(what: string, runs: readonly number[]): void {
+  printLine(`${what}: the first get after ${runs.map(seconds).join(', ')} s`)
 }
 
 async function packed(directory: string): Promise<string> {

@@ -1,4 +1,4 @@
-// Draws the chart of docs/operations/grow-and-shrink.md. Its colours are legible on both light and dark pages.
+// Draws the chart of `run more-machines --chart`. Its colours are legible on both light and dark pages.
 import { HarnessUsageError } from '@quorate/harness'
 import { median } from '../../measurement.ts'
 import { flawsOf, generatorCostOf, type Load, LOADS, rateOf, type Row } from './results.ts'
@@ -7,7 +7,7 @@ import { flawsOf, generatorCostOf, type Load, LOADS, rateOf, type Row } from './
 const SPEED_RATIO_MAX = 1.25
 
 const PLOT = { left: 44, right: 430, top: 60, bottom: 240 }
-export const GREY = '#768390'
+const GREY = '#768390'
 const STYLES = {
   mix: { label: '90 % reads', colour: '#2f81f7', dashes: 'none' },
   writes: { label: 'writes', colour: '#d1600f', dashes: '6 4' },
@@ -88,5 +88,5 @@ export function drawChart(points: readonly Point[]): string {
   ].join('\n')
 }
 
-export const text = (x: number, y: number, content: string, colour: string = GREY): string =>
+const text = (x: number, y: number, content: string, colour: string = GREY): string =>
   `<text x="${x}" y="${y}" fill="${colour}">${content}</text>`

@@ -27,7 +27,6 @@ import { choose, readJsonLines } from '../list-flags.ts'
 import { COPIES, parseSizes } from '../machines/emulated-cluster.ts'
 import { Emulation } from '../machines/emulation.ts'
 import { formatPercents } from '../machines/results.ts'
-import { drawChart } from './chart.ts'
 import { Contender } from './contender.ts'
 import type { Plan } from './measure.ts'
 import {
@@ -85,7 +84,6 @@ export const production: NamedRun = checkRun({
     ),
     install: toggle('install the Debian packages of Redis and etcd', process.env['CI'] === 'true'),
     json: optional(text('file to write, with a line of JSON for each result')),
-    chart: optional(text('SVG file to write')),
     from: optional(
       text(
         'comma-separated files of --json: report their --rows, --systems and --nodes, and measure nothing',
@@ -93,7 +91,7 @@ export const production: NamedRun = checkRun({
     ),
   },
   check: async (values, directory) => {
-    const { json, chart, from, emulated, leaders = emulated ? 'even' : 'auto' } = values
+    const { json, from, emulated, leaders = emulated ? 'even' : 'auto' } = values
     const rows = choose('--rows', values.rows, ROWS).map(Number)
     const systems = values.systems === undefined ? undefined : choose('--systems', values.systems, SYSTEMS)
     const sizes = values.nodes === undefined ? undefined : parseSizes(values.nodes)
@@ -103,7 +101,7 @@ export const production: NamedRun = checkRun({
     if (from !== undefined) {
       const isChosen = ({ workload, system, nodes }: Result): boolean =>
         rows.includes(workload.row) && (systems?.includes(system) ?? true) && (sizes?.includes(nodes) ?? true)
-      return report((readJsonLines(from) as Result[]).filter(isChosen), chart)
+      return report((readJsonLines(from) as Result[]).filter(isChosen))
     }
     if (process.platform !== 'linux') throw new UnsupportedEnvironmentError('the CPU times need Linux')
     const schedule: Schedule = {
@@ -123,7 +121,7 @@ export const production: NamedRun = checkRun({
       if (json !== undefined) appendFileSync(json, `${JSON.stringify(result)}\n`)
       progress(`${process.uptime().toFixed(0)} s, ${titleOf(result)}: ${formatResult(result)}`)
     })
-    return [...failures, ...report(results, chart)]
+    return [...failures, ...report(results)]
   },
 })
 
@@ -157,11 +155,10 @@ async function measureInTurns(schedule: Schedule, record: (result: Result) => vo
   return failures
 }
 
-/** Prints the tables, writes the chart, and returns the flaws of the results that both leave out. */
-function report(results: readonly Result[], chart: string | undefined): string[] {
+/** Prints the tables, and returns the flaws of the results that they leave out. */
+function report(results: readonly Result[]): string[] {
   if (results.some(({ cores }) => cores === 'emulated')) printLine(LEFT_OUT)
   printLine(`\n${formatResults(results)}\n`)
-  if (chart !== undefined) writeFileSync(chart, drawChart(results))
   return results.flatMap((result) => flawsOf(result).map((flaw) => `${titleOf(result)}: ${flaw}`))
 }
 

@@ -2,8 +2,7 @@
 //
 // `warmSeconds` is the whole time before the timed seconds. A second table, and the field `first`, report the calls that ended in the first
 // 15 s of each load, or in the whole warm-up if that is shorter. They do not decide whether a row is carried. That table says `cold` for
-// new processes, which have only received the popular keys. Tables and chart leave out invalid results, and `--chart` refuses rounds of one
-// row and system that differ in their state.
+// new processes, which have only received the popular keys. The tables leave out invalid results.
 import { formatTable } from '@quorate/harness'
 import type { LeaderPolicy } from '@quorate/protocol'
 import type { Report } from '../../load/loader.ts'
@@ -53,7 +52,7 @@ export interface Result extends Measured {
   readonly workload: Workload
 }
 
-export type Group = readonly [Result, ...Result[]]
+type Group = readonly [Result, ...Result[]]
 
 export const isCarried = ({ served, failed, dropped, p99Ms }: Figures): boolean =>
   served > 0 && failed + dropped === 0 && p99Ms < P99_MS_LIMIT
@@ -62,12 +61,11 @@ export const isCarried = ({ served, failed, dropped, p99Ms }: Figures): boolean 
 export const flawsOf = ({ cores, samples }: Result): string[] =>
   cores === 'emulated' ? emulationFlawsOf({ rounds: samples }) : []
 
-export const isValid = (result: Result): boolean => flawsOf(result).length === 0
+const isValid = (result: Result): boolean => flawsOf(result).length === 0
 
-export const medianOf = (group: Group, field: keyof Figures): number =>
-  median(group.map((result) => result[field]))
+const medianOf = (group: Group, field: keyof Figures): number => median(group.map((result) => result[field]))
 
-export function groupBy(results: readonly Result[], keyOf: (result: Result) => string | number): Group[] {
+function groupBy(results: readonly Result[], keyOf: (result: Result) => string | number): Group[] {
   const groups = new Map<string | number, Group>()
   for (const result of results) {
     const group = groups.get(keyOf(result))
@@ -79,7 +77,7 @@ export function groupBy(results: readonly Result[], keyOf: (result: Result) => s
 export const placeOf = ({ nodes, cores }: Pick<Result, 'nodes' | 'cores'>): string =>
   `${nodes} nodes on ${cores} cores`
 
-export const nameOf = ({ system, version, policy = 'auto' }: Result): string =>
+const nameOf = ({ system, version, policy = 'auto' }: Result): string =>
   `${system} ${version}${policy === 'auto' ? '' : `, ${policy}`}`
 
 /** Names a row by its number and its shape, such as `row 37 (20.1 kB, 37 % writes)`. */

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict'
 import { expect, it } from 'vitest'
 import { WORKLOADS } from '../../../src/load/workloads.ts'
 import type { Round } from '../../../src/runs/machines/results.ts'
-import { drawChart } from '../../../src/runs/production/chart.ts'
 import { flawsOf, formatResults, isCarried, type Result } from '../../../src/runs/production/results.ts'
 
 const sample: Round = {
@@ -52,7 +51,6 @@ it('busy real cores invalidate only an emulated result, and failed calls invalid
   expect(flawsOf({ ...invalid, cores: 'real' })).toEqual([])
   expect(flawsOf({ ...invalid, samples: [{ ...sample, failed: 1 }] })).toEqual([])
   expect(printed(invalid)).toBe('')
-  expect(() => drawChart([invalid])).toThrow('a chart needs valid results')
 })
 
 it('the table has the medians of the rounds, but hides no failure of a single round', () => {
@@ -79,23 +77,4 @@ it('the builds are compared within each round of each run, and the rows by their
   expect(text).toContain(
     '7 % writes) 2.00 1.00 1.00\nrow 8 (9.5 kB, 50 % writes) 8.00 4.00 9.00\ngeometric mean 4.00 2.00 3.00',
   )
-})
-
-it('the chart shows the served share, p99 and lost calls, and credits the table', () => {
-  const chart = drawChart([resultOf(), resultOf({ system: 'etcd', served: 2_630, dropped: 1, p99Ms: 100 })])
-  const xOf = (label: string): string | undefined => new RegExp(`x="(\\d+)"[^>]*>${label}<`).exec(chart)?.[1]
-  const marks = [...chart.matchAll(/H(\d+)"[^>]*><circle cx="(\d+)".*fill="(.*)"/g)]
-  expect(marks.map(([, served, p99, fill]) => [served, p99, fill === 'none'])).toEqual([
-    [xOf('100 %'), xOf('10 ms'), false],
-    [xOf('50 %'), xOf('100 ms'), true],
-  ])
-  expect(chart).toMatch(/generated .* Yang, Yue and Rashmi/)
-})
-
-it('a chart takes no median of different states of a cache', () => {
-  const growing = resultOf({ state: 'growing' })
-  expect(() => drawChart([resultOf(), growing])).toThrow(
-    /^row 4 of .* different states \(expiring, growing\)/,
-  )
-  expect(drawChart([resultOf({ system: 'etcd' }), growing])).toContain('row 4')
 })

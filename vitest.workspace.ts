@@ -1,5 +1,7 @@
 // Vitest does not read this name by itself: every script passes `--config vitest.workspace.ts`.
 import { readdirSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { defineConfig } from 'vitest/config'
 import { pathOf, parsePart, parseTier, selectTests } from './scripts/test-tiers.ts'
@@ -15,7 +17,7 @@ const script = (name: string): string => fileURLToPath(new URL(`scripts/${name}`
 // `runtime` replace functions of `node:fs`, and its modules remember what these have returned.
 const ISOLATED = 'runtime'
 // One of its tests loads a module twice, which only Vitest's own loader can do.
-const NEVER_COMPILED = 'transport'
+const ALWAYS_TRANSFORMED = 'transport'
 // These packages' tests run whole nodes. In a tier they share their processes too, so that V8 loads and optimizes a node's code only once.
 // `--project` needs a project for each package.
 const JOINED =
@@ -69,27 +71,23 @@ const optionsOf = (name: string, kind: Kind) =>
         hookTimeout: 90_000,
       }
 
-// A project given as a glob string would not get the conditions, and would test whatever `dist` holds. `ssr.resolve` matters:
-// `resolve.conditions` has no effect on tests in the node environment.
-// The condition `module` is for bundlers: with it, Node would load a build of the OpenTelemetry API that it cannot run.
-const CONDITIONS = ['node', 'development|production']
-const sources = { ssr: { resolve: { conditions: ['quorate-source', ...CONDITIONS] } } }
-// A tier runs right after a build. Node then loads the compiled modules itself, and Vite transforms only the tests.
-const compiled = {
-  ssr: { resolve: { conditions: CONDITIONS } },
-  resolve: { alias: [{ find: /^(\..*)\/src\/(.+)\.ts$/, replacement: '$1/dist/$2.js' }] },
-}
+// `ssr.resolve` matters: `resolve.conditions` has no effect on tests in the node environment. Vite's default has the condition `module`, which
+// is for bundlers: with it, Node would load a build of the OpenTelemetry API that it cannot run.
+const ssr = { resolve: { conditions: ['node', 'development|production'] } }
+// In a tier, Node loads the packages' sources itself, and Vite transforms only the tests. Watch mode and coverage need Vite's modules.
+const loadedByNode = { server: { deps: { external: [/\/packages\/[^/]+\/src\//] } } }
+// Node keeps there what it has stripped of types and compiled, for the workers and for the programs that tests start.
+process.env['NODE_COMPILE_CACHE'] ??= path.join(tmpdir(), 'node-compile-cache')
 
 function project(name: string, kind: Kind) {
-  const isCompiled = tier !== undefined && name !== NEVER_COMPILED
   return {
     root: pathOf(name),
-    ...(isCompiled ? compiled : sources),
+    ssr,
     test: {
       name: `${name}:${kind}`,
       ...selectTests(name, kind, tier, part),
       ...optionsOf(name, kind),
-      ...(isCompiled && { server: { deps: { external: [/\/packages\/[^/]+\/dist\//] } } }),
+      ...(tier !== undefined && name !== ALWAYS_TRANSFORMED && loadedByNode),
     },
   }
 }

@@ -214,7 +214,11 @@ function writeTsconfig() {
   const file = path.join(tools, 'tsconfig.json')
   const config = {
     extends: path.join(root, 'tsconfig.base.json'),
-    compilerOptions: { composite: false, typeRoots: [path.join(root, 'node_modules/@types')] },
+    compilerOptions: {
+      composite: false,
+      tsBuildInfoFile: null,
+      typeRoots: [path.join(root, 'node_modules/@types')],
+    },
     files: entryPoints,
   }
   writeFileSync(file, JSON.stringify(config))

@@ -12,6 +12,8 @@ const BUILD_INPUTS = [
   'packages/cli/bin/node-version.js',
   'packages/linearizability/bin/quorate-check.js',
 ]
+/** The package has nothing of these. */
+const TOOLS = ['bench', 'harness']
 
 /** Returns whether a source is newer than `dist`. A folder is newer too when a file in it was deleted. */
 export function isPackageOld() {
@@ -24,6 +26,8 @@ export function isPackageOld() {
     readdirSync(path.join(root, directory), { recursive: true, encoding: 'utf8' }).some((name) =>
       isNewer(path.join(directory, name)),
     )
-  const sources = packageNames.map((name) => path.join('packages', name, 'src'))
+  const sources = packageNames
+    .filter((name) => !TOOLS.includes(name))
+    .map((name) => path.join('packages', name, 'src'))
   return BUILD_INPUTS.some(isNewer) || sources.some(hasNewer)
 }

@@ -27,7 +27,7 @@ const { dependencies, optionalDependencies, peerDependencies } = JSON.parse(
 )
 const installed = Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies })
 
-/** Leads imports between the packages to their sources, as their manifests lead to what was last compiled. */
+/** Leads imports between the packages to their sources, because npm does not link them where it prepares a package from git. */
 const workspace = {
   name: 'workspace',
   transform: {
@@ -154,7 +154,11 @@ writeFileSync(
 )
 copyFileSync(path.join(bin, 'node-version.js'), path.join(dist, 'node-version.cjs'))
 const checkerText = readFileSync(path.join(root, 'packages/linearizability/bin/quorate-check.js'), 'utf8')
-writeFileSync(path.join(dist, 'quorate-check.cjs'), replaced(checkerText, '../dist/', './'), { mode: 0o755 })
+writeFileSync(
+  path.join(dist, 'quorate-check.cjs'),
+  replaced(checkerText, '../src/main-check.ts', './main-check.js'),
+  { mode: 0o755 },
+)
 writeFileSync(path.join(dist, 'LICENSES'), licenses())
 stampCommit(root, dist)
 rmSync(path.join(root, 'dist'), { recursive: true, force: true })
@@ -306,7 +310,7 @@ async function loadTools() {
   try {
     return await importTools()
   } catch (error) {
-    if (error.code !== 'ERR_MODULE_NOT_FOUND' || runScript('setup.mjs') !== 0) throw error
+    if (error.code !== 'ERR_MODULE_NOT_FOUND' || runScript('install.mjs') !== 0) throw error
     return importTools()
   }
 }

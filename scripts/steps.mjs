@@ -62,9 +62,9 @@ function startNode(args, nice) {
   }
 }
 
-/** Runs a built program of `packages/harness`. Returns the exit code. */
+/** Runs a program of `packages/harness`. Returns the exit code. */
 export function runHarness(program, ...args) {
-  return runNode(path.join(root, 'packages/harness/dist', `${program}.js`), ...args)
+  return runNode(path.join(root, 'packages/harness/src', `${program}.ts`), ...args)
 }
 
 /** Returns the JavaScript file that starts a tool. */

@@ -23,7 +23,7 @@ import {
 
 const VERIFY_STEPS = {
   quick: ['types', 'lint-changed', 'format', 'wrap'],
-  slow: ['declarations', 'lint', 'unused', 'catalogue', 'api', 'mutants'],
+  slow: ['types', 'lint', 'unused', 'catalogue', 'api', 'mutants'],
 }
 const CONTENTS = {
   quick: '`npm test` has types, formatting and the quick test files',

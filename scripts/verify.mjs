@@ -13,7 +13,6 @@ const lint = (...args) => runTool('oxlint', '--deny-warnings', '--report-unused-
 
 const steps = {
   types: () => tsc('-b') || tsc('-p', 'scripts'),
-  declarations: () => tsc('-p', 'tsconfig.declarations.json'),
   lint: () => lint(),
   format: () => runTool('oxfmt', '--check', '.'),
   wrap: () => runScript('wrap.mjs'),

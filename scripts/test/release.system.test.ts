@@ -41,7 +41,7 @@ const files = {
   'docs/internals/raft.md': 'Because.\n',
   'docs/deploy/Dockerfile': 'COPY quorate-*.tgz /tmp/\n',
   'packages/harness/test/only.test.ts': '',
-  'packages/harness/dist/main-mutants.js': '',
+  'packages/harness/src/main-mutants.ts': '',
   'scripts/test/only.test.ts': '',
   // This stand-in takes the place of Vitest.
   'node_modules/vitest/package.json': JSON.stringify({ bin: { vitest: 'vitest.mjs' } }),

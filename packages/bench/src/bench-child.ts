@@ -10,7 +10,7 @@ export class BenchChild<Command extends { readonly do: string }, Answer> extends
   readonly #role: ChildRole
 
   constructor(role: ChildRole, environment?: Readonly<Record<string, string>>) {
-    super(new URL('main-child.js', import.meta.url), environment)
+    super(new URL('main-child.ts', import.meta.url), environment)
     this.#role = role
   }
 

@@ -8,7 +8,7 @@ import { redis } from '@quorate/harness'
 import { afterAll, describe, expect, it } from 'vitest'
 import { INSTALL_MS_MAX, skipWithout } from '../../harness/test/support/skip.ts'
 
-const program = path.resolve(import.meta.dirname, '../dist/main-bench.js')
+const program = path.resolve(import.meta.dirname, '../src/main-bench.ts')
 const directory = mkdtempSync(path.join(tmpdir(), 'quorate-bench-test-'))
 afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
@@ -58,7 +58,7 @@ function makeCheckout(checkout: string, used: string): void {
   const files = {
     'packages/cli/bin/quorate.js': `require('node:fs').${logUse('node')}; require(${own('cli/bin/quorate.js')})`,
     'packages/client/package.json': '{ "type": "module" }',
-    'packages/client/dist/index.js': `import fs from 'node:fs'; fs.${logUse('client')}; export * from ${own('client/dist/index.js')}`,
+    'packages/client/src/index.ts': `import fs from 'node:fs'; fs.${logUse('client')}; export * from ${own('client/src/index.ts')}`,
     'dist/cli.js': '',
     'node_modules/.keep': '',
   }

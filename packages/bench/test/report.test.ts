@@ -252,10 +252,10 @@ test('the profile summary counts a recursive function once in the inclusive time
     { id: 1, callFrame: { ...callFrame, functionName: '(root)' }, children: [2, 4] },
     {
       id: 2,
-      callFrame: { functionName: 'walk', url: 'file:///packages/a/dist/b.js', lineNumber: 4 },
+      callFrame: { functionName: 'walk', url: 'file:///packages/a/src/b.ts', lineNumber: 4 },
       children: [3],
     },
-    { id: 3, callFrame: { functionName: 'walk', url: 'file:///packages/a/dist/b.js', lineNumber: 4 } },
+    { id: 3, callFrame: { functionName: 'walk', url: 'file:///packages/a/src/b.ts', lineNumber: 4 } },
     { id: 4, callFrame: { ...callFrame, functionName: '(idle)' } },
   ]
   const text = summarise({ nodes, samples: [2, 3, 3, 4] }, 5)

@@ -10,7 +10,7 @@ const names = namedRuns.map(({ name }) => name)
 const read = (file: string): string => readFileSync(path.join(checkout, file), 'utf8')
 
 function start(...args: string[]) {
-  const program = path.join(checkout, 'packages/bench/dist/main-bench.js')
+  const program = path.join(checkout, 'packages/bench/src/main-bench.ts')
   const { status, stdout, stderr } = spawnSync(process.execPath, [program, ...args], { encoding: 'utf8' })
   return { status, stdout, stderr }
 }
@@ -21,7 +21,7 @@ it('the help lists each named benchmark run', () => {
 })
 
 it('each npm script starts a run that exists', () => {
-  const started = [...read('package.json').matchAll(/bench\.js run ([\w-]+)/g)].map(([, name]) => name)
+  const started = [...read('package.json').matchAll(/bench\.ts run ([\w-]+)/g)].map(([, name]) => name)
   expect(started.length).toBeGreaterThan(0)
   expect(names).toEqual(expect.arrayContaining(started))
 })

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
-// The launcher of the harness. It is committed, because what it imports has to be built first.
+// The launcher of the harness.
 'use strict'
-import('../dist/main-harness.js').catch((error) => {
+import('../src/main-harness.ts').catch((error) => {
   process.stderr.write(`${error?.stack ?? error}\n`)
   process.exitCode = 2
 })

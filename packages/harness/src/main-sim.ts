@@ -1,4 +1,4 @@
-// `node packages/harness/dist/main-sim.js` runs seeds of the simulated cluster. It exits with 1 on any violation, and with 2 on a usage
+// `node packages/harness/src/main-sim.ts` runs seeds of the simulated cluster. It exits with 1 on any violation, and with 2 on a usage
 // error.
 import { messageOf } from '@quorate/runtime'
 import { mkdirSync, readFileSync } from 'node:fs'

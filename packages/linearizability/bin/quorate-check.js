@@ -1,7 +1,7 @@
 #!/usr/bin/env node
-// The launcher of the checker. It is committed, because what it imports has to be built first.
+// The launcher of the checker.
 'use strict'
-import('../dist/main-check.js').catch((error) => {
+import('../src/main-check.ts').catch((error) => {
   process.stderr.write(`${error?.stack ?? error}\n`)
   process.exitCode = 2
 })

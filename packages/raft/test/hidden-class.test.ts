@@ -43,12 +43,12 @@ it('all replicas share one V8 hidden class, and so do their images', () => {
 it('the index of a quorum stays a small integer after the sort has handled times', () => {
   // Optimized code may return any whole double as a small integer, and other tests of this process have optimized the sort.
   const program = `
-    import { quorumIndex, quorumValue } from '${new URL('../dist/quorum.js', import.meta.url).href}'
+    import { quorumIndex, quorumValue } from '${new URL('../src/quorum.ts', import.meta.url).href}'
     const configuration = { voters: [1, 2, 3], outgoing: [], learners: [], learnersNext: [] }
     for (let warm = 0; warm < 200; warm += 1) quorumValue(configuration, (voter) => voter + 0.5)
     const isSmallInteger = (quorum) => %IsSmi(quorum(configuration, (voter) => voter))
     console.log(JSON.stringify({ index: isSmallInteger(quorumIndex), value: isSmallInteger(quorumValue) }))`
-  const flags = ['--allow-natives-syntax', '--jitless', '--input-type=module']
+  const flags = ['--allow-natives-syntax', '--no-turbofan', '--no-maglev', '--input-type=module']
   const output = execFileSync(process.execPath, [...flags, '--eval', program], { stdio: 'pipe' })
   // The unrounded value proves that the check can fail.
   expect(JSON.parse(output.toString())).toEqual({ index: true, value: false })

@@ -84,6 +84,6 @@ function costsOf({ nodes, samples }: Profile): Map<string, Cost> {
 
 function nameOf({ functionName, url, lineNumber }: Profile['nodes'][number]['callFrame']): string {
   if (url === '') return functionName === '' ? '(anonymous)' : functionName
-  const file = url.replace(/^.*\/(?:packages|node_modules)\//, '').replace('/dist/', '/')
+  const file = url.replace(/^.*\/(?:packages|node_modules)\//, '').replace(/\/(?:src|dist)\//, '/')
   return `${functionName === '' ? '(anonymous)' : functionName} ${file}:${lineNumber + 1}`
 }

@@ -15,9 +15,9 @@ export interface Build {
 }
 
 const LAUNCHER = 'packages/cli/bin/quorate.js'
-const CLIENT = 'packages/client/dist/index.js'
+const CLIENT = 'packages/client/src/index.ts'
 /** The outputs of `npm run setup` that a node or a client needs. */
-const BUILT = ['node_modules', 'dist/cli.js', CLIENT]
+const BUILT = ['node_modules', 'dist/cli.js']
 
 const root = path.resolve(import.meta.dirname, '../../../..')
 

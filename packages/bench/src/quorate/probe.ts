@@ -1,4 +1,4 @@
-// A measurement probe that `node --import probe.js?listen=HOST:PORT` preloads into a server. It serves in-process statistics over HTTP:
+// A measurement probe that `node --import probe.ts?listen=HOST:PORT` preloads into a server. It serves in-process statistics over HTTP:
 // event loop, memory, sockets and garbage collection. The server's own code is unaware of the probe.
 import { subscribe } from 'node:diagnostics_channel'
 import { createServer } from 'node:http'
@@ -19,6 +19,7 @@ export interface ProbeSample {
   readonly loopActiveMs: number
   readonly gcMs: number
   readonly gcMaxMs: number
+  /** Includes about 15 MiB for Node's type stripper, which the probe makes it load. */
   readonly residentBytes: number
   /** Bytes sent and received on the connections that this server accepted, so that a sum over all servers includes each byte once. */
   readonly networkBytes: number

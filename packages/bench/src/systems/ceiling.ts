@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { type Server, startServers, type SteadyDelays } from '@quorate/harness'
 import { killAndDelete, newFolder, type System } from './system.ts'
 
-const program = fileURLToPath(new URL('../main-ceiling.js', import.meta.url))
+const program = fileURLToPath(new URL('../main-ceiling.ts', import.meta.url))
 
 /** The last machine to start is the leader, because the leader connects to its followers at start-up. */
 const ceiling: Server = {

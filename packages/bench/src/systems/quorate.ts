@@ -120,7 +120,7 @@ export class QuorateSystem extends QuorateCluster implements CacheSystem {
     const { credentials, ports = [], probe } = this.#plan
     for (const machine of this.machines) {
       const preload = new URL(
-        `../quorate/probe.js?listen=${machine.address('probe').listen}`,
+        `../quorate/probe.ts?listen=${machine.address('probe').listen}`,
         import.meta.url,
       )
       if (probe === 'counts') preload.search += '&count'

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 
-const declarations = fileURLToPath(new URL('../../dist/index.js', import.meta.url))
+const declarations = fileURLToPath(new URL('../../../../dist/index.js', import.meta.url))
 const compiler = join(dirname(createRequire(import.meta.url).resolve('typescript/package.json')), 'bin/tsc')
 
 const program = `

@@ -11,7 +11,7 @@ import type {
   Updated,
   WatchEvent,
   Written,
-} from '../../dist/index.js'
+} from '../../../../dist/index.js'
 
 interface User {
   readonly name: string

@@ -8,7 +8,7 @@ import { expect, test } from 'vitest'
 const SCRIPT = `
 import { isDeepStrictEqual } from 'node:util'
 import { isNativeAccelerationEnabled } from 'msgpackr'
-import { valueSettings } from './dist/values/settings.js'
+import { valueSettings } from './src/values/settings.ts'
 const { codec } = valueSettings({})
 const mark = '\\ufeff'
 const bytes = Uint8Array.of(0xef, 0xbb, 0xbf, ...new Uint8Array(80))

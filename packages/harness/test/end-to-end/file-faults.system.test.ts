@@ -11,7 +11,7 @@ import { ACCEPT_LOSS_FILE } from '@quorate/storage'
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest'
 
 // A worker thread would take some reads of value files, and `spoil` cannot reach those. Without the class, the pool makes all reads.
-// `vi.mock` would not reach the built packages, which Node loads itself.
+// `vi.mock` would not reach the packages' sources, which Node loads itself in a tier.
 const { Worker } = workerThreads
 Object.assign(workerThreads, { Worker: undefined })
 syncBuiltinESMExports()

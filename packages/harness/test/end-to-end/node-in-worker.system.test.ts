@@ -34,7 +34,7 @@ const program = `
     })
   })`
 
-const entry = new URL('../../../node/dist/index.js', import.meta.url).href
+const entry = new URL('../../../node/src/index.ts', import.meta.url).href
 const keys = Array.from({ length: 1_200 }, (_, at) => `{page}${at}`)
 const valueOf = (key: string): Buffer => Buffer.alloc(20_000, key)
 

@@ -1,4 +1,4 @@
-// Runs a built program of this package in a process of its own, as a person would.
+// Runs a program of this package in a process of its own, as a person would.
 import { spawn } from 'node:child_process'
 import path from 'node:path'
 
@@ -8,7 +8,7 @@ export interface Ended {
 }
 
 export function runBuilt(program: string, ...flags: string[]): Promise<Ended> {
-  const file = path.resolve(import.meta.dirname, '../../dist', `${program}.js`)
+  const file = path.resolve(import.meta.dirname, '../../src', `${program}.ts`)
   const child = spawn(process.execPath, [file, ...flags], { stdio: ['ignore', 'pipe', 'pipe'] })
   let output = ''
   child.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()))

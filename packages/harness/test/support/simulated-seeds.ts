@@ -5,7 +5,7 @@ import type { SeedJob } from '../../src/simulator/command-line/seed-job.ts'
 import { defaultEnvironment, runSeeds } from '../../src/simulator/command-line/worker-pool.ts'
 import type { SeedResult } from '../../src/simulator/seed/run-seed.ts'
 
-const program = path.resolve(import.meta.dirname, '../../dist/main-sim.js')
+const program = path.resolve(import.meta.dirname, '../../src/main-sim.ts')
 
 /**
  * Runs the jobs before the file's tests. One process runs them all, because compiling its code costs as much as a seed or two. Returns a

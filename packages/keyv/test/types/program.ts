@@ -2,7 +2,7 @@
 import type { EventEmitter } from 'node:events'
 import type { KeyvStoreAdapter } from 'keyv'
 import { expectTypeOf } from 'vitest'
-import type { QuorateKeyv } from '../../dist/index.js'
+import type { QuorateKeyv } from '../../../../dist/keyv.js'
 
 expectTypeOf<QuorateKeyv>().toExtend<KeyvStoreAdapter>()
 expectTypeOf<QuorateKeyv>().toExtend<EventEmitter>()

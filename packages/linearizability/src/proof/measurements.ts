@@ -103,7 +103,7 @@ export function checkLongHistory(operations: number, positions: boolean, runs: n
 }
 
 function runOnce(file: string): LongRun {
-  const program = path.join(import.meta.dirname, '..', 'main-measured.js')
+  const program = path.join(import.meta.dirname, '..', 'main-measured.ts')
   const started = performance.now()
   const { stdout, stderr } = spawnSync(process.execPath, [program, file, '--model', 'register', '--json'], {
     encoding: 'utf8',

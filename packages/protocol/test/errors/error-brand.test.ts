@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { QuorateError } from '../../src/errors/errors.ts'
 
 test('instanceof QuorateError recognizes errors from another copy of the module, but no other values', async () => {
-  // The query makes this a second copy of the module, whether the tests run on the sources or on the compiled modules.
+  // The query makes this a second copy of the module, whether Vite or Node loads it.
   const url = new URL('../../src/errors/errors.ts?copy', import.meta.url)
   const { QuorateError: Copy } = await import(url.href)
   expect(Copy).not.toBe(QuorateError)

@@ -4,13 +4,13 @@ import process from 'node:process'
 import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
 
-const compiled = (file: string): string => JSON.stringify(new URL(`../../dist/${file}`, import.meta.url).href)
+const runtime = JSON.stringify(new URL('../../src/index.ts', import.meta.url).href)
 
 /** Prints how many of 32 reads enter the pool if none of them ends. No worker takes any, as under the permission model. */
 const countReads = `
   const fs = require('node:fs')
   require('node:worker_threads').Worker = undefined
-  import(${compiled('index.js')}).then(async ({ createRealDisk, threadPoolSize }) => {
+  import(${runtime}).then(async ({ createRealDisk, threadPoolSize }) => {
     const file = await createRealDisk().openForReading(process.execPath)
     await file.read([new Uint8Array(1)], 0)
     let reads = 0

@@ -11,7 +11,6 @@ export interface HttpReply {
   readonly headers?: OutgoingHttpHeaders
 }
 
-/** This relative path works from both `src` and the compiled output. */
 const directory = new URL('../../../../dist/page/', import.meta.url)
 
 const types: Readonly<Record<string, string>> = {

@@ -12,7 +12,7 @@ import { promisify } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
 import { freePort } from '../../../cli/test/support/shell.ts'
 
-/** The processes run this package's compiled modules, because mutants do not reach the bundle. */
+/** The processes run this package's sources, because mutants do not reach the bundle. */
 const home = path.resolve(import.meta.dirname, '../../../cli')
 const ANY_PORT = '127.0.0.1:0'
 
@@ -33,7 +33,7 @@ async function forkNode(): Promise<string[]> {
     `n1=${peer}`,
   ]
   const exec = path.join(data, 'worker.mjs')
-  const index = JSON.stringify(pathToFileURL(path.join(home, 'dist/index.js')))
+  const index = JSON.stringify(pathToFileURL(path.join(home, 'src/index.ts')))
   writeFileSync(exec, `(await import(${index})).main(process.argv.slice(2), { environment: process.env })`)
   cluster.setupPrimary({
     exec,

@@ -57,7 +57,8 @@ export function layerOf(url: string, size: LayerSize): string | null {
   if (url.startsWith('node:')) return size === 'file' ? url : 'Node.js'
   const [, library, inLibrary] = /^.*\/node_modules\/((?:@[^/]+\/)?[^/]+)\/(.*)$/.exec(url) ?? []
   if (library !== undefined) return size === 'file' ? `${library}/${inLibrary}` : library
-  const [, name, file = ''] = /^.*\/packages\/([^/]+)\/dist\/(.*)\.js(?:\?.*)?$/.exec(url) ?? []
+  // A checkout of 0.12.0 runs compiled files.
+  const [, name, file = ''] = /^.*\/packages\/([^/]+)\/(?:src|dist)\/(.*)\.[jt]s(?:\?.*)?$/.exec(url) ?? []
   if (name === undefined) return url
   if (name === 'bench' || name === 'harness') return null
   if (size === 'file') return `${name}/${file}`

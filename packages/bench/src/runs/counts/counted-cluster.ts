@@ -10,7 +10,7 @@ import { type Cost, costOfOne, type Role, type Sample } from './costs.ts'
 import { type ClientAnswer, type ClientCommand, KEYS, type OperationName, type Steps } from './operations.ts'
 import { traceSystemCalls } from './system-calls.ts'
 
-const launcher = fileURLToPath(new URL('../../main-unbundled-node.js', import.meta.url))
+const launcher = fileURLToPath(new URL('../../main-unbundled-node.ts', import.meta.url))
 
 /** The control sends an operation in one step of this many. It is not idle, because an idle node does less work for each tick. */
 export const CONTROL_PERIOD = 8

@@ -4,7 +4,7 @@
 // show the client, the leader and the mean follower. A layer is a package, a library such as `ws`, or `Node.js` for Node's own modules.
 // - Background work is subtracted. The nodes' clocks run 20 times slower, so that ticks are rare and a pause starts no election. Each
 //   count of 128 operations is followed by a control of the same duration with 16, and the tables show the difference for one operation.
-// - Calls come from V8's precise coverage, which does not see built-in functions or native code. The nodes run from each package's `dist`,
+// - Calls come from V8's precise coverage, which does not see built-in functions or native code. The nodes run from the sources,
 //   because the bundle does not tell a function's package.
 // - Bytes come from V8's heap sampler, and exclude the contents of large buffers. Coverage turns the optimising compiler off, so a warm
 //   node allocates less.

@@ -15,7 +15,7 @@ import type { OperationCounts, SteadyCommand } from './steady-clients.ts'
 export const COPIES = 3
 const TIMEOUT_MS = 60_000
 const WARM_POLL_MS = 100
-const idleMachine = new URL('../../main-idle-machine.js', import.meta.url)
+const idleMachine = new URL('../../main-idle-machine.ts', import.meta.url)
 
 export interface ClusterSpec {
   readonly emulation: Emulation

@@ -5,8 +5,8 @@ import { type Cost, costOfOne, layerOf, type Role, type Sample } from '../../../
 import { parseSummary } from '../../../src/runs/counts/system-calls.ts'
 import { functionTables, layerTable, systemCallTable, totalsTable } from '../../../src/runs/counts/tables.ts'
 
-const RAFT = 'file:///checkout/packages/raft/dist/core/step.js'
-const TICKER = 'file:///checkout/packages/node/dist/lifecycle/ticker.js'
+const RAFT = 'file:///checkout/packages/raft/src/core/step.ts'
+const TICKER = 'file:///checkout/packages/node/src/lifecycle/ticker.ts'
 const WS = 'file:///checkout/node_modules/.pnpm/ws@8.0.0/node_modules/ws/lib/sender.js'
 
 /** Each process has the same background work, and `steps` calls of 100 bytes and one `write` for each operation. */
@@ -71,7 +71,7 @@ it.each([
   [WS, 'ws', 'ws', 'ws/lib/sender.js'],
   ['node:internal/timers', 'Node.js', 'Node.js', 'node:internal/timers'],
   ['', 'V8', 'V8', 'V8'],
-  ['file:///checkout/packages/bench/dist/quorate/probe.js?count', null, null, null],
+  ['file:///checkout/packages/bench/src/quorate/probe.ts?count', null, null, null],
 ])('the module "%s" belongs to the layer %s', (url, ...layers) => {
   expect([layerOf(url, 'package'), layerOf(url, 'folder'), layerOf(url, 'file')]).toEqual(layers)
 })

@@ -14,8 +14,8 @@ const SYNC_MS = 20
 const server = `
   import fs from 'node:fs'
   import { setTimeout as sleep } from 'node:timers/promises'
-  import './bench/dist/main-idle-machine.js'
-  import { createRealCpuLoad } from './runtime/dist/real/cpu-load.js'
+  import './bench/src/main-idle-machine.ts'
+  import { createRealCpuLoad } from './runtime/src/real/cpu-load.ts'
   const load = createRealCpuLoad()
   const firstNumber = (file) => parseFloat(fs.readFileSync(file, 'utf8'))
   const cpuMs = () => firstNumber('/proc/self/schedstat') / 1e6

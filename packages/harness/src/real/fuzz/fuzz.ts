@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url'
 import { MIB } from './caps.ts'
 import { type FuzzJob, type Report, REPORTS_FD } from './messages.ts'
 
-const CHILD = fileURLToPath(new URL('../../../dist/main-fuzz.js', import.meta.url))
+const CHILD = fileURLToPath(new URL('../../main-fuzz.ts', import.meta.url))
 /** Fuzzing a target stops after this many findings, because further findings usually have the same causes. */
 const FINDINGS_MAX = 10
 

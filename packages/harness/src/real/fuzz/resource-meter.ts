@@ -49,7 +49,7 @@ export class ResourceMeter {
 
   private constructor() {
     const workerData: WatchdogData = { peak: this.#peak }
-    this.#watchdog = new Worker(new URL('../../main-fuzz-watchdog.js', import.meta.url), { workerData })
+    this.#watchdog = new Worker(new URL('../../main-fuzz-watchdog.ts', import.meta.url), { workerData })
   }
 
   static async start(): Promise<ResourceMeter> {

@@ -16,7 +16,7 @@ import { HarnessUsageError } from '../../shared/os/errors.ts'
 import { printLine, progress } from '../../shared/command-line/output.ts'
 import { formatTable } from '../../shared/command-line/table.ts'
 
-const TARGETS = new URL('../fuzz/targets.js', import.meta.url).href
+const TARGETS = new URL('../fuzz/targets.ts', import.meta.url).href
 /** Large enough to exceed the highest size limit for a record or line, which is 16 MiB. */
 const INPUT_BYTES_MAX = 20 * MIB
 

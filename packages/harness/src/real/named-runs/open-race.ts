@@ -16,7 +16,7 @@ import { removeWorkDirectory } from '../processes/work-directory.ts'
 const ANSWER_WITHIN_MS = 60_000
 /** The open is scheduled this far ahead, so that both processes have time to read the command and can busy-wait for the same instant. */
 const AHEAD_MS = 20
-const OPENER = fileURLToPath(new URL('open-race-opener.js', import.meta.url))
+const OPENER = fileURLToPath(new URL('open-race-opener.ts', import.meta.url))
 
 export const openRace: NamedRun = checkRun({
   name: 'open-race',

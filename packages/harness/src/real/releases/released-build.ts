@@ -36,7 +36,7 @@ export function releaseIn(checkout: string, name: string): ReleasedBuild {
   return {
     name,
     launcher: path.join(checkout, 'packages/cli/bin/quorate.js'),
-    loadRun: path.join(checkout, 'packages/harness/dist/real/releases/load-run.js'),
+    loadRun: path.join(checkout, 'packages/harness/src/real/releases/load-run.ts'),
   }
 }
 

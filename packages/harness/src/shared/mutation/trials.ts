@@ -74,7 +74,7 @@ export function runTrial(copy: WorkspaceCopy, trial: Trial): Promise<Failure | '
 }
 
 async function runSeed(copy: WorkspaceCopy, seed: number): ReturnType<typeof runTrial> {
-  const { code, output, timedOut } = await copy.run(['packages/harness/dist/main-sim.js', `--seed=${seed}`])
+  const { code, output, timedOut } = await copy.run(['packages/harness/src/main-sim.ts', `--seed=${seed}`])
   if (timedOut) return 'timed out'
   if (code === 0) return 'passed'
   const violation = /^ *VIOLATION (.*)/m.exec(output)?.[1] ?? output.trim().split('\n').at(-1) ?? ''

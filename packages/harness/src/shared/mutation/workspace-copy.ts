@@ -1,5 +1,4 @@
-// A temporary copy of the built workspace, to which mutants are applied. Tests in the copy run the patched source, while child processes
-// and simulations run the patched build.
+// A temporary copy of the workspace, to which mutants are applied. Everything but the `quorate` command runs the patched source.
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import fs from 'node:fs'
@@ -15,6 +14,7 @@ const TIME_LIMIT_MS = 600_000
 const OUTPUT_CHARS_MAX = 1_000_000
 /** The copy omits the Git history, node_modules (which is symlinked instead), and the data of `quorate dev`. */
 const NOT_COPIED = new Set(['.git', 'node_modules', '.quorate'])
+const COMPILER = 'node_modules/typescript/bin/tsc'
 
 export interface ProcessResult {
   /** The exit code, or null if the process was killed by a signal. */
@@ -31,6 +31,8 @@ export class WorkspaceCopy {
 
   constructor(workspace: string) {
     this.#workspace = workspace
+    // `apply` checks the types of one package against the declarations of the others.
+    execFileSync(process.execPath, [COMPILER, '-b'], { cwd: workspace, stdio: ['ignore', 2, 2] })
     process.once('exit', () => fs.rmSync(this.directory, { recursive: true, force: true, maxRetries: 5 }))
     for (const name of fs.readdirSync(workspace)) if (!NOT_COPIED.has(name)) this.#copy(name)
     // Workspace packages are copied, because they link to each other by relative paths. External modules are symlinked.
@@ -41,24 +43,23 @@ export class WorkspaceCopy {
     }
   }
 
-  /** Patches and compiles one file. Throws if the patch does not apply or does not compile. */
+  /** Patches one file. Throws if the patch does not apply or does not compile, because any test would catch an undefined name. */
   async apply(mutant: Mutant): Promise<void> {
     const packages = path.join(this.directory, 'packages')
     const problem = whyNotApplicable(packages, mutant)
     if (problem !== null) throw new Error(problem)
     const file = path.join(packages, mutant.file)
     fs.writeFileSync(file, fs.readFileSync(file, 'utf8').split(mutant.original).join(mutant.replacement))
-    const project = ['-p', `packages/${packageOf(mutant.file)}`, '--skipLibCheck', '--singleThreaded']
+    const project = ['-p', `packages/${packageOf(mutant.file)}`, '--noEmit', '--singleThreaded']
     // The mutant may leave variables unused, which must not fail the compilation.
     const lenient = ['--noUnusedLocals', 'false', '--noUnusedParameters', 'false']
-    const { code, output } = await this.run(['node_modules/typescript/bin/tsc', ...project, ...lenient])
+    const { code, output } = await this.run([COMPILER, ...project, ...lenient])
     if (code !== 0) throw new Error(`"${mutant.name}" does not compile:\n${output}`)
   }
 
   /** Reverts a mutant. The compiler's incremental build info is kept, so that it only rechecks changed files for the next mutant. */
   restore({ file }: Mutant): void {
     this.#copy(`packages/${file}`)
-    this.#copy(`packages/${packageOf(file)}/dist`)
   }
 
   /** Rebuilds the packaged bundle, which is the code that the `quorate` command runs. */

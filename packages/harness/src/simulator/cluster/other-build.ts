@@ -9,10 +9,11 @@ export interface OtherBuild {
   readonly Machine: typeof SimulatedMachine
 }
 
-/** Rejects unless `npm run setup` has built the checkout. */
+/** Rejects unless `npm run setup` has run in the checkout. */
 export async function loadBuild(checkout: string): Promise<OtherBuild> {
-  const file = path.resolve(checkout, 'packages/harness/dist/simulator/cluster/simulated-machine.js')
-  if (!existsSync(file)) throw new Error(`${file} does not exist: run npm run setup in ${checkout}`)
+  const file = path.resolve(checkout, 'packages/harness/src/simulator/cluster/simulated-machine.ts')
+  const missing = [file, path.resolve(checkout, 'node_modules')].find((needed) => !existsSync(needed))
+  if (missing !== undefined) throw new Error(`${missing} does not exist: run npm run setup in ${checkout}`)
   const module = (await import(pathToFileURL(file).href)) as { SimulatedMachine: typeof SimulatedMachine }
   return { Machine: module.SimulatedMachine }
 }

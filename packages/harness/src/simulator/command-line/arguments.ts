@@ -148,7 +148,7 @@ export function replayCommand(job: SeedJob): string {
     job.workload !== undefined && `--workload ${job.workload}`,
     job.checkout !== undefined && `--checkout ${job.checkout}`,
   ]
-  return ['node packages/harness/dist/main-sim.js', ...flags.filter(Boolean), `--seed ${job.seed}`].join(' ')
+  return ['node packages/harness/src/main-sim.ts', ...flags.filter(Boolean), `--seed ${job.seed}`].join(' ')
 }
 
 /** Parses `1..300`, which includes both ends. */

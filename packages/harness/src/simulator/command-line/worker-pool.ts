@@ -1,5 +1,6 @@
 // Runs seeds in worker processes, which isolates a simulation from the test runner and from runs that use another time zone.
 import { type ChildProcess, fork } from 'node:child_process'
+import { flushCompileCache } from 'node:module'
 import type { SeedResult } from '../seed/run-seed.ts'
 import { runSeedJob, type SeedJob } from './seed-job.ts'
 
@@ -96,6 +97,8 @@ function runOne(worker: ChildProcess, job: SeedJob): Promise<SeedReport> {
 
 /** Turns this process into a worker that runs each job from its parent and sends back the result. */
 export function serveParent(): void {
+  // Node would write its compile cache at the exit, but the parent kills its workers.
+  flushCompileCache()
   // Exit with the parent, which is the only consumer of the results.
   process.on('disconnect', () => process.exit(1))
   process.on('message', (job: SeedJob) => void runSeedJob(job).then((result) => process.send?.(result)))

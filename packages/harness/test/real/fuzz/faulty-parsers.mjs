@@ -1,5 +1,5 @@
 // Controls for the fuzzer: parsers that fail at input 2 of seed 1, each in another way.
-import { FuzzRandom } from '../../../dist/real/fuzz/fuzz-random.js'
+import { FuzzRandom } from '../../../src/real/fuzz/fuzz-random.ts'
 
 const kept = []
 

@@ -29,7 +29,7 @@ it.each([
   ['jsonl', 25],
   ['csv', 25],
 ])('the %s parser accepts each of %d fuzzed inputs, or refuses it as documented', async (target, last) => {
-  const module = new URL('../../../dist/real/fuzz/targets.js', import.meta.url).href
+  const module = new URL('../../../src/real/fuzz/targets.ts', import.meta.url).href
   const { inputs, refused, findings } = await fuzz({ ...job, module, target, last })
   expect(findings).toEqual([])
   expect(inputs).toBe(last)

@@ -25,7 +25,7 @@ const cases = Object.entries(workloadWeights).flatMap(([workload, { flagSets }])
   }),
 )
 
-const program = path.resolve(import.meta.dirname, '../../../dist/main-sim.js')
+const program = path.resolve(import.meta.dirname, '../../../src/main-sim.ts')
 /** No two of the cases have the same seed. */
 const reports = new Map<number, SeedReport>()
 

@@ -125,7 +125,7 @@ describe('the flags of the simulator', () => {
     const flags =
       '--time 10 --shards 2 --cache --moves --plans --slot-moves --near --prefix-token on --database 0 --old on --faults disk-full,members --workload a,b --seed 7'
     const { common } = parseSimArguments(flags.split(' '))
-    expect(replayCommand({ ...common, seed: 7 })).toBe(`node packages/harness/dist/main-sim.js ${flags}`)
+    expect(replayCommand({ ...common, seed: 7 })).toBe(`node packages/harness/src/main-sim.ts ${flags}`)
   })
 
   it.each([

@@ -162,7 +162,7 @@ class Overloads {
     const termsBefore = await this.#cluster.sumOfTerms()
     const lengths = this.#loads.map(({ history }) => history.length)
     const since = (): Operation[][] => this.#loads.map(({ history }, at) => history.slice(lengths[at]))
-    const client: Client = new RpcChildProcess(new URL('./main-client.js', import.meta.url), {
+    const client: Client = new RpcChildProcess(new URL('./main-client.ts', import.meta.url), {
       LOCAL_ADDRESS: this.#host,
     })
     await client.request({ do: 'open', cause, target: this.#target })

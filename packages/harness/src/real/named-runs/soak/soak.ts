@@ -18,7 +18,7 @@ import { compareSamples, type Reading } from './growth.ts'
 import { readClients, readNodes } from './readings.ts'
 import { type LoadOutcome, SteadyLoad } from './steady-load.ts'
 
-const PROBE = new URL('memory-probe.js', import.meta.url).href
+const PROBE = new URL('memory-probe.ts', import.meta.url).href
 const MINUTE_MS = 60_000
 const QUEUE_DATABASE = 16
 

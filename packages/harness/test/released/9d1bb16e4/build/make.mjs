@@ -18,11 +18,13 @@ const dependencies = {
     onResolve({ filter: /^[^./]/ }, ({ path: name, kind }) =>
       kind === 'entry-point' || name.startsWith('@quorate/') ? null : { path: name, external: true },
     )
-    onLoad({ filter: /storage\/dist\/state\/leveldb\/database\.js$/ }, ({ path: file }) => ({
+    onLoad({ filter: /storage\/src\/state\/leveldb\/database\.ts$/ }, ({ path: file }) => ({
+      loader: 'ts',
       contents: replaced(file, "import('level')).Level", "import('classic-level')).ClassicLevel"),
     }))
-    onLoad({ filter: /large\/worker-file\.js$/ }, ({ path: file }) => ({
-      contents: replaced(file, '../../../../dist/shard/programs/large/main-worker.js', './main-worker.js'),
+    onLoad({ filter: /large\/worker-file\.ts$/ }, ({ path: file }) => ({
+      loader: 'ts',
+      contents: replaced(file, /'[^']*main-worker\.[jt]s'/, "'./main-worker.js'"),
     }))
   },
 }
@@ -34,9 +36,9 @@ writeFileSync(launcher, replaced(launcher, '../../../dist/cli.js', '../dist/inde
 await build({
   absWorkingDir: root,
   entryPoints: [
-    'packages/cli/dist/index.js',
-    'packages/harness/dist/real/releases/load-run.js',
-    'packages/node/dist/shard/programs/large/main-worker.js',
+    'packages/cli/src/index.ts',
+    'packages/harness/src/real/releases/load-run.ts',
+    'packages/node/src/shard/programs/large/main-worker.ts',
   ],
   entryNames: '[name]',
   outdir: path.join(work, 'dist'),
@@ -44,6 +46,8 @@ await build({
   splitting: true,
   format: 'esm',
   platform: 'node',
+  // Without it, the manifests of 0.12.0 lead to compiled files.
+  conditions: ['quorate-source'],
   // Names stay, as stack traces show them.
   minifySyntax: true,
   minifyWhitespace: true,

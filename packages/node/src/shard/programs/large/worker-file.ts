@@ -2,7 +2,6 @@
 // would leave a separate file behind.
 import { Worker, type WorkerOptions } from 'node:worker_threads'
 
-/** The compiled file, also if this module runs from its source. */
-const file = new URL('../../../../dist/shard/programs/large/main-worker.js', import.meta.url)
+const file = new URL('main-worker.ts', import.meta.url)
 
 export const startWorker = (options: WorkerOptions): Worker => new Worker(file, options)

@@ -1,11 +1,13 @@
 import dns from 'node:dns'
 import { once } from 'node:events'
 import http from 'node:http'
-import { type AddressInfo, createServer, type LookupFunction } from 'node:net'
+import { type AddressInfo, connect, createServer, type LookupFunction } from 'node:net'
+import { Worker } from 'node:worker_threads'
 import { gzipSync } from 'node:zlib'
 import { type Connection, NetworkError, openFilesMax, openSockets } from '@quorate/runtime'
-import { expect, test, vi } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { WebSocket } from 'ws'
+import { parseAddress } from '../src/address.ts'
 import { networkConformance } from '../src/conformance.ts'
 import { createWebSocketNetwork, type RefusedPage } from '../src/index.ts'
 
@@ -223,6 +225,49 @@ test('if no address of a host name has a listener, the reason lists every addres
   expect(reason).toBe('ECONNREFUSED: connect ECONNREFUSED 127.0.0.2:1; connect ECONNREFUSED 127.0.0.3:1')
 })
 
+/** Listens at `workerData`, and then blocks its thread, so that it accepts no connection. */
+const BLOCKED_LISTENERS = `
+  const { once } = require('node:events')
+  const { createServer } = require('node:net')
+  const { parentPort, workerData: { hosts, port } } = require('node:worker_threads')
+  Promise.all(hosts.map((host) => once(createServer().listen({ host, port, backlog: 1 }), 'listening'))).then(() => {
+    parentPort.postMessage('listening')
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)
+  })`
+
+/** Makes addresses as silent as those of machines that are off. Linux queues `backlog + 1` connections, and ignores further attempts. */
+async function silence(hosts: readonly string[], port: number): Promise<void> {
+  const worker = new Worker(BLOCKED_LISTENERS, { eval: true, workerData: { hosts, port } })
+  await once(worker, 'message')
+  const queued = [...hosts, ...hosts].map((host) => connect({ host, port }))
+  onTestFinished(async () => {
+    for (const socket of queued) socket.destroy()
+    await worker.terminate()
+  })
+  await Promise.all(queued.map((socket) => once(socket, 'connect')))
+}
+
+test('a dial gets past four silent addresses of a name in less than two seconds', async ({ skip }) => {
+  skip(process.platform !== 'linux', 'only Linux has all of 127.0.0.0/8 on its loopback interface')
+  const listener = await createWebSocketNetwork().listen('127.0.0.1:0', () => record(() => undefined))
+  onTestFinished(() => listener.close())
+  const { port } = parseAddress(listener.address)
+  const silent = ['127.0.0.2', '127.0.0.3', '127.0.0.4', '127.0.0.5']
+  await silence(silent, port)
+  const addresses = [...silent, '127.0.0.1'].map((address) => ({ address, family: 4 }))
+  const resolver = vi.spyOn(dns, 'lookup').mockImplementation(((_name, _options, found) => {
+    queueMicrotask(() => found(null, addresses))
+  }) as LookupFunction as typeof dns.lookup)
+  onTestFinished(() => resolver.mockRestore())
+  const outcome = await new Promise<string>((resolve) =>
+    createWebSocketNetwork({ handshakeTimeoutMs: 2_000 }).dial(`five.localhost:${port}`, {
+      ...record(resolve),
+      opened: () => resolve('opened'),
+    }),
+  )
+  expect(outcome).toBe('opened')
+})
+
 test('a peer that drops the socket without a close frame is reported as closed', async () => {
   let closed: (reason: string) => void = () => undefined
   const reason = new Promise<string>((resolve) => (closed = resolve))
@@ -244,7 +289,6 @@ test('frames between Quorate processes are masked with zeros', async () => {
   const listener = await createWebSocketNetwork().listen('127.0.0.1:0', () => record(() => undefined))
   // A relay that passes every byte on shows what is on the wire.
   const [host, targetPort] = listener.address.split(':')
-  const { connect } = await import('node:net')
   spy.on('connection', (socket) => {
     const onward = connect(Number(targetPort), host)
     socket.pipe(onward)

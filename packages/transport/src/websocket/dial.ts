@@ -22,6 +22,13 @@ import { Wire } from './wire.ts'
 const timers = createRealTimers()
 /** How much of an HTTP error body is read. The body is used only in an error message. */
 const REFUSAL_BYTES_MAX = 1_024
+/**
+ * How long a name's address may stay silent before the next one is tried, as RFC 8305 recommends. A client gives up a dial after 1.5 s, so
+ * with Node's default of 500 ms it would never get past three silent addresses.
+ */
+const ADDRESS_TIMEOUT_MS = 250
+/** `ws` passes these options on to `net.connect`, although its types do not name them all. */
+const TCP_OPTIONS = { lookup, autoSelectFamilyAttemptTimeout: ADDRESS_TIMEOUT_MS }
 
 const REFUSED = 'the peer may have rejected the certificate of this node: see handshake_refused in its log'
 
@@ -84,7 +91,7 @@ function dial(
     ...commonOptions(settings),
     ...(tls === null ? {} : secureOptions(tls, address)),
     headers: headersOf(settings, address),
-    lookup,
+    ...TCP_OPTIONS,
     generateMask: (mask) => void mask.fill(0),
     // Hook into the request to observe the TCP connect, because `ws` exposes the socket only after the peer has responded.
     finishRequest: (request) => {

@@ -22,7 +22,7 @@ const STOP_MS_MAX = 30_000
 export const containers: NamedRun = checkRun({
   name: 'containers',
   about: 'build the image, start the Compose files with Podman, and use the nodes from outside',
-  flags: { debian: location('a root file system from debootstrap, which saves making one') },
+  flags: { debian: location('a root file system from debootstrap with libatomic1, which saves making one') },
   packages: {
     podman: 'podman',
     buildah: 'buildah',

@@ -11,6 +11,8 @@ import { progress } from '../../../shared/command-line/output.ts'
 
 /** The name under which the Dockerfile finds its base. */
 const BASE = 'localhost/node:26-slim'
+/** Node 26 does not start without libatomic, which the official image has too. */
+const DEBIAN = ['--variant=minbase', '--include=libatomic1', 'bookworm']
 const CERTIFICATES = '/etc/ssl/certs/ca-certificates.crt'
 const START_MS_MAX = 60_000
 
@@ -69,7 +71,7 @@ export class Engine {
         'Docker Compose comes from conda-forge, so the PATH needs micromamba',
       )
     progress('making the base image')
-    if (debian === '') await outputOf('debootstrap', ['--variant=minbase', 'bookworm', root])
+    if (debian === '') await outputOf('debootstrap', [...DEBIAN, root])
     else await outputOf('cp', ['--archive', debian, root])
     await addNode(root)
     await outputOf('tar', ['--create', '--file', `${root}.tar`, '--directory', root, '.'])

@@ -1,6 +1,6 @@
 // The plan as the meta group stores it: a text that the state machine does not interpret, so that old logs replay correctly however the
 // plan format evolves.
-import { BadFrameError, type ClusterPlan, emptyPlan, limits, parsePlan } from '@quorate/protocol'
+import { BadFrameError, type ClusterPlan, emptyPlan, limits, offHeap, parsePlan } from '@quorate/protocol'
 
 export interface PlanRecord {
   /** The meta log index of the plan's last change; 0 if no plan was ever set. */
@@ -41,7 +41,7 @@ export function levelOfPlan({ plan, isReadable, text }: PlanRecord): number {
 const EPOCH_BYTES = 8
 
 export function encodePlanRecord({ epoch, text }: PlanRecord): Uint8Array {
-  const bytes = Buffer.alloc(EPOCH_BYTES + Buffer.byteLength(text))
+  const bytes = offHeap(Buffer.alloc(EPOCH_BYTES + Buffer.byteLength(text)))
   bytes.writeDoubleLE(epoch)
   bytes.write(text, EPOCH_BYTES)
   return bytes

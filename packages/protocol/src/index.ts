@@ -381,6 +381,7 @@ export {
 } from './bytes/msgpack-extension.ts'
 export { describeInstance } from './bytes/msgpack-instance.ts'
 export { createBoundedUnpacker, createValuePacker } from './bytes/msgpack-value.ts'
+export { compareBytes, offHeap } from './bytes/off-heap.ts'
 export { ByteReader } from './bytes/byte-reader.ts'
 export { ByteWriter } from './bytes/byte-writer.ts'
 export {

@@ -1,7 +1,7 @@
 // Checks a frozen view of a shard's rows for internal consistency, page by page, because LevelDB is not trusted
 // (docs/internals/storage.md). A checkpoint writes the header, slot rows, sessions and entries in one atomic batch, so they must always
 // agree.
-import { slotOf } from '@quorate/protocol'
+import { compareBytes, slotOf } from '@quorate/protocol'
 import { assert } from './assert.ts'
 import { BadStateError } from './rows/bad-state-error.ts'
 import { decodeDeadlineRow } from './deadlines/deadline-index.ts'
@@ -215,5 +215,5 @@ function describeContent(slot: SlotContent): string {
 function follows(before: CheckpointRow, row: CheckpointRow): boolean {
   if (before.kind !== row.kind) return before.kind < row.kind
   if (before.slot !== row.slot) return before.slot < row.slot
-  return Buffer.compare(before.key, row.key) < 0
+  return compareBytes(before.key, row.key) < 0
 }

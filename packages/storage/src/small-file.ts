@@ -4,6 +4,7 @@ import zlib from 'node:zlib'
 import type { Disk } from '@quorate/runtime'
 import { ACCEPT_LOSS_FILE } from './accept-loss.ts'
 import { DamageError } from './log/log.ts'
+import { offHeap } from './off-heap.ts'
 
 const TEMPORARY = '.new'
 /** File names in the data directory that are reserved for other purposes. */
@@ -61,9 +62,9 @@ export function smallFilePath(directory: string, name: string): string {
 
 /** Prefixes the content with a checksum that is seeded with the directory's id. */
 export function addFileChecksum(bytes: Uint8Array, dirId: string): Buffer {
-  const sealed = Buffer.alloc(CHECKSUM_BYTES + bytes.byteLength)
+  const sealed = offHeap(Buffer.alloc(CHECKSUM_BYTES + bytes.byteLength))
   sealed.set(bytes, CHECKSUM_BYTES)
-  sealed.writeUInt32LE(zlib.crc32(bytes, zlib.crc32(dirId)))
+  sealed.writeUInt32LE(zlib.crc32(offHeap(bytes), zlib.crc32(dirId)))
   return sealed
 }
 
@@ -75,7 +76,7 @@ export function verifyFileChecksum(
 ): Uint8Array | null {
   if (sealed === null) return null
   const bytes = sealed.slice(CHECKSUM_BYTES)
-  if (sealed.byteLength < CHECKSUM_BYTES || !addFileChecksum(bytes, dirId).equals(sealed)) {
+  if (sealed.byteLength < CHECKSUM_BYTES || !addFileChecksum(bytes, dirId).equals(offHeap(sealed))) {
     throw new DamageError(`the file ${name} fails its checksum`)
   }
   return bytes

@@ -1,6 +1,6 @@
 // Gives an error the `operation` and `key` of the call that failed (docs/guide/errors.md).
 import { isUtf8 } from 'node:buffer'
-import { QuorateError, withResults } from '@quorate/protocol'
+import { offHeap, QuorateError, withResults } from '@quorate/protocol'
 import { isBytes } from '../values/realm.ts'
 import { ownKey } from './key.ts'
 import type { Key } from './options.ts'
@@ -47,7 +47,7 @@ export function nameInPlace<Thrown>(error: Thrown, operation: string, key: Key |
 
 /** Like `nameInPlace`, where only the stored bytes of the key are left. */
 export const nameByStoredKey = (error: QuorateError, operation: string, key: Uint8Array): QuorateError =>
-  nameInPlace(error, operation, isUtf8(key) ? Buffer.from(key).toString() : key)
+  nameInPlace(error, operation, isUtf8(offHeap(key)) ? Buffer.from(key).toString() : key)
 
 /** Names the call in the rejection, if `result` is a promise. That costs another promise, so a single request names its own errors. */
 export function withNamedRejection<T>(result: T, operation: string, key: Key | undefined): T {

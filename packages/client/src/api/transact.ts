@@ -1,6 +1,7 @@
 // The changes of `transact`: their public types, their limits, and their conversion to the wire format.
 import {
   classOption,
+  compareBytes,
   type TransactionChange,
   limits,
   QuorateError,
@@ -89,7 +90,7 @@ export function wireChanges(changes: Iterable<Change<unknown, Duration>>, codec:
   const [first] = wanted
   for (const [at, { key }] of wanted.entries()) {
     const before = wanted[at - 1]
-    if (before !== undefined && Buffer.compare(before.key, key) === 0)
+    if (before !== undefined && compareBytes(before.key, key) === 0)
       throw nameByStoredKey(
         argumentInvalid(`a transaction cannot change the key ${quotedPrefix(key)} twice`),
         'transact',
@@ -108,7 +109,7 @@ export function inWireOrder(wanted: readonly TransactionChange[]): TransactionCh
     )
   const bytes = wanted.reduce((sum, change) => sum + bytesOf(change), 0)
   if (bytes > TRANSACTION_BYTES_MAX) throw tooManyBytes(bytes)
-  return wanted.toSorted((one, other) => Buffer.compare(one.key, other.key))
+  return wanted.toSorted((one, other) => compareBytes(one.key, other.key))
 }
 
 const copied = (change: TransactionChange): TransactionChange =>

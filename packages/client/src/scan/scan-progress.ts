@@ -1,5 +1,6 @@
 // Tracks a scan's progress: the slots that remain, and the position at which to resume.
 import {
+  compareBytes,
   type GroupId,
   type KeyRange,
   limits,
@@ -100,7 +101,7 @@ export class ScanProgress {
   #isAhead(requested: Uint8Array, { slot, after }: ScanCursor): boolean {
     const position = this.#position
     if (position === null || !hasSlot(requested, slot)) return false
-    return slot === position.slot ? Buffer.compare(after, position.after) > 0 : slot > position.slot
+    return slot === position.slot ? compareBytes(after, position.after) > 0 : slot > position.slot
   }
 
   #first(): ScanCursor | null {

@@ -4,6 +4,7 @@
 // The client takes records only between pages. After the last page, the client asks each leader for its position again, and emits
 // `current` when all streams have reached those positions. From then on a cursor no longer depends on the scan.
 import {
+  compareBytes,
   type GroupId,
   limits,
   type ScannedEntry,
@@ -98,7 +99,7 @@ export class CurrentEntries {
    */
   isNewerThanScan({ key, version }: WatchedChange): boolean {
     const slot = slotOf(key)
-    const end = this.#ends.get(slot)?.find(({ last }) => Buffer.compare(key, last) <= 0)
+    const end = this.#ends.get(slot)?.find(({ last }) => compareBytes(key, last) <= 0)
     return version > (end?.version ?? this.#finishedAt[this.#finishedAt.length === 1 ? 0 : slot] ?? Infinity)
   }
 }

@@ -1,6 +1,6 @@
 // The cursor of a watch: the position at which each shard's stream resumes. It is serialized lazily, when the program reads it.
 import { crc32 } from 'node:zlib'
-import type { ClusterId, GroupId, WatchFilter, WatchOrigin } from '@quorate/protocol'
+import { type ClusterId, type GroupId, offHeap, type WatchFilter, type WatchOrigin } from '@quorate/protocol'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 
 export interface ShardCursor {
@@ -25,7 +25,8 @@ const TAGGED = '-t'
 const RADIX = 36
 
 export const clusterHash = (clusterId: ClusterId | null): number => crc32(clusterId ?? '')
-const filterHash = ({ key, isPrefix }: WatchFilter): string => crc32(key, Number(isPrefix)).toString(RADIX)
+const filterHash = ({ key, isPrefix }: WatchFilter): string =>
+  crc32(offHeap(key), Number(isPrefix)).toString(RADIX)
 
 /**
  * Returns `w1_CLUSTER_FILTER_SHARD…_CHECKSUM`. Each SHARD has the group, `knownAt`, and then a position, a move number, or nothing if the

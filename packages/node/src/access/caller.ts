@@ -1,5 +1,6 @@
 // Checks a caller's permissions. Every server port uses these checks before admitting a request, and no other code makes that decision.
 import {
+  compareBytes,
   type TransactionChange,
   collectionIdOf,
   CommandCursor,
@@ -88,7 +89,7 @@ export function mayChangePages({ name, rights, prefixes }: Caller, bytes: Uint8A
 /** The changes are sorted by key, so an owner record comes before its pages. */
 function dependsOnOwner([owner, ...pages]: readonly TransactionChange[]): boolean {
   if (owner === undefined || !isOwnerKey(owner.key) || owner.condition.type === 'always') return false
-  return pages.every(({ key }) => Buffer.compare(collectionIdOf(key), collectionIdOf(owner.key)) === 0)
+  return pages.every(({ key }) => compareBytes(collectionIdOf(key), collectionIdOf(owner.key)) === 0)
 }
 
 /** Permission for a key also covers the auxiliary keys that features store on its behalf. */

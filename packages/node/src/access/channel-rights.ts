@@ -1,6 +1,13 @@
 // Permission checks for channels. A channel is treated like a key of the same name, and a keyspace notification like the key that it
 // describes.
-import { type ChannelMessage, DATABASE_PREFIXES, Glob, startsWith, type TopicKind } from '@quorate/protocol'
+import {
+  type ChannelMessage,
+  compareBytes,
+  DATABASE_PREFIXES,
+  Glob,
+  startsWith,
+  type TopicKind,
+} from '@quorate/protocol'
 import { type Caller, mayRead } from './caller.ts'
 
 /** Common prefix of all keyspace notification channels. */
@@ -34,7 +41,7 @@ export const mayReceive = (caller: Caller, { key, channel }: ChannelMessage): bo
 export function maySubscribe({ rights, prefixes }: Caller, kind: TopicKind, name: Uint8Array): boolean {
   if (!rights.has('read')) return false
   if (prefixes === null) return true
-  if (kind === 'channel' && PORT_CHANNELS.some((channel) => channel.equals(name))) return true
+  if (kind === 'channel' && PORT_CHANNELS.some((channel) => compareBytes(channel, name) === 0)) return true
   const head = kind === 'pattern' ? new Glob(name).literalPrefix : name
   const reaches = (text: Uint8Array, prefix: Uint8Array): boolean =>
     startsWith(text, prefix) || (kind === 'pattern' && startsWith(prefix, text))

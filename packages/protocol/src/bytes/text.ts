@@ -1,5 +1,6 @@
 // Encodes and validates strings and ids for the wire format.
 import { isUtf8 } from 'node:buffer'
+import { offHeap } from './off-heap.ts'
 
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 const encoder = new TextEncoder()
@@ -25,7 +26,7 @@ export function utf8(text: string): Uint8Array {
 
 /** Decodes UTF-8; null if the bytes are not well-formed. */
 export function decodeUtf8(bytes: Uint8Array): string | null {
-  return isUtf8(bytes) ? decoder.decode(bytes) : null
+  return isUtf8(offHeap(bytes)) ? decoder.decode(bytes) : null
 }
 
 /** Returns lower-case hex digits. */

@@ -8,6 +8,7 @@ import type { MapChange, MapGroup, MapNode, MapReplica, ShardMap } from './shard
 import { validateShardMap } from './check-shard-map.ts'
 import { packSlots, readPackedSlots } from './packed-slots.ts'
 import { encodeSlotRuns, readSlotRuns } from './slot-runs.ts'
+import { offHeap } from '../bytes/off-heap.ts'
 
 const SHARD_MAP_VERSION = 2
 /** Map format 3 is format 2 with `bytesMax` after the slots. Used only for clusters with a size limit. */
@@ -85,7 +86,7 @@ let last: { readonly bytes: Buffer; readonly map: ShardMap } | null = null
  * ...)
  */
 export function decodeShardMap(bytes: Uint8Array): ShardMap {
-  if (last?.bytes.equals(bytes) === true) return last.map
+  if (last?.bytes.equals(offHeap(bytes)) === true) return last.map
   const map = decode(bytes)
   last = { bytes: Buffer.from(bytes), map }
   return map

@@ -7,6 +7,7 @@ import type { ByteWriter } from '../bytes/byte-writer.ts'
 import { decodeConfiguration, encodeConfiguration } from './configuration.ts'
 import type { EntryPayload, GroupMessage } from './peer-frame.ts'
 import { unreachable } from '../unreachable.ts'
+import { compareBytes } from '../bytes/off-heap.ts'
 
 const VOTE_REQUEST = 1
 const VOTE_REPLY = 2
@@ -164,7 +165,7 @@ function writeEntry(writer: ByteWriter, meta: EntryMeta, { type, stamp, payload 
   if (meta.configuration !== undefined) {
     const encoded = encodeConfiguration(meta.configuration)
     assert.ok(
-      Buffer.compare(encoded, payload) === 0,
+      compareBytes(encoded, payload) === 0,
       'payload of a configuration entry does not match its configuration',
     )
   }

@@ -4,6 +4,7 @@ import { binary, integer, type Layout, record, u32 } from '../bytes/msgpack-layo
 import { U8_MAX } from '../bytes/numbers.ts'
 import { slot } from '../frame/fields.ts'
 import type { SnapshotRow } from './peer-frame.ts'
+import { offHeap } from '../bytes/off-heap.ts'
 
 /** `kind u8 | slot u16 | keyLen u32`. */
 const ROW_HEADER_BYTES = 7
@@ -27,7 +28,7 @@ export function rowChecksum(row: Pick<SnapshotRow, 'kind' | 'slot' | 'key' | 'va
   header.setUint8(0, row.kind)
   header.setUint16(1, row.slot, true)
   header.setUint32(3, row.key.length, true)
-  return zlib.crc32(row.value, zlib.crc32(row.key, zlib.crc32(header)))
+  return zlib.crc32(offHeap(row.value), zlib.crc32(offHeap(row.key), zlib.crc32(header)))
 }
 
 /** Returns an upper bound on the bytes that a row adds to a chunk. */

@@ -26,6 +26,7 @@ import {
   PINS,
   writeOptions,
 } from './command-flags.ts'
+import { compareBytes } from '../bytes/off-heap.ts'
 
 /** The changes follow their count. */
 export const FIRST_CHANGE_AT = 2
@@ -91,7 +92,7 @@ export function readChanges(
   for (let left = count; left > 0; left -= 1) {
     const change = readChange(reader, hasClasses)
     const before = changes.at(-1)?.key
-    const isInOrder = before === undefined ? isSame(change.key, key) : Buffer.compare(before, change.key) < 0
+    const isInOrder = before === undefined ? isSame(change.key, key) : compareBytes(before, change.key) < 0
     if (!isInOrder) reader.fail('transaction keys are not in ascending order')
     if (slotOf(change.key) !== slot) reader.fail('transaction keys are not all in one slot')
     changes.push(change)
@@ -100,7 +101,7 @@ export function readChanges(
   return changes
 }
 
-const isSame = (one: Uint8Array, other: Uint8Array): boolean => Buffer.compare(one, other) === 0
+const isSame = (one: Uint8Array, other: Uint8Array): boolean => compareBytes(one, other) === 0
 
 function readChange(reader: ByteReader, hasClasses: boolean): TransactionChange {
   const code = reader.u8()

@@ -6,7 +6,7 @@
 // head is written too.
 //
 // The leader compares each written row with the stored one, and logs the ranges that differ.
-import { limits } from '@quorate/protocol'
+import { limits, offHeap } from '@quorate/protocol'
 import { EMPTY_BUFFER } from '../arguments.ts'
 import type { CommandContext } from '../command.ts'
 import { type DraftEntry, draftEntry } from '../draft.ts'
@@ -53,7 +53,7 @@ export function editString(
   const editor = entry === null ? null : partialEditor(context, key, entry, planOf)
   if (editor !== null) return editor
   const before = entry === null ? EMPTY_BUFFER : stringOf(context, key, entry.value)
-  const text = Buffer.alloc(lengthAfter(before.length, planOf(before.length)))
+  const text = offHeap(Buffer.alloc(lengthAfter(before.length, planOf(before.length))))
   before.copy(text)
   return new WholeEditor(context, key, entry, text)
 }

@@ -4,6 +4,7 @@
 // the rest of the pages that it touches. `STRLEN` reads only the head. `GETRANGE`, `GETBIT`, `BITFIELD_RO`, `BITCOUNT` and `BITPOS` read
 // only the pages of their range, unless a native client has stored something other than a string or bytes.
 import {
+  compareBytes,
   decodeLargeValueHead,
   encodeLargeValueHead,
   type LargeValueHead,
@@ -139,7 +140,11 @@ const internalEntry = (bytes: Buffer, pinned: boolean): DraftEntry =>
 function putIfChanged({ draft }: CommandContext, key: Uint8Array, bytes: Buffer, pinned: boolean): void {
   const row = bufferOf(key)
   const before = draft.getInternal(row)
-  if (before?.pinned !== pinned || before.value.type !== 'bytes' || !bytes.equals(before.value.bytes))
+  if (
+    before?.pinned !== pinned ||
+    before.value.type !== 'bytes' ||
+    compareBytes(bytes, before.value.bytes) !== 0
+  )
     draft.setInternal(row, internalEntry(bytes, pinned))
 }
 

@@ -9,6 +9,7 @@ import {
   parseTimeout,
   storedKey,
 } from '@quorate/redis-commands'
+import { offHeap } from '@quorate/protocol'
 import { checkSlots } from '../cluster/slots.ts'
 import type { PortCommand, CommandHandler, Context } from '../context.ts'
 import { causeOf } from '../protocol/error-causes.ts'
@@ -27,7 +28,7 @@ const KEYS_MAX = 1_000
 
 /** A blocked client keeps its commands for any time, so none of their bytes may lie in Node's pool. */
 function word(text: string): Buffer {
-  const bytes = Buffer.allocUnsafeSlow(text.length)
+  const bytes = offHeap(Buffer.allocUnsafeSlow(text.length))
   bytes.write(text, 'latin1')
   return bytes
 }

@@ -12,7 +12,7 @@ import {
   type Reply,
   syntaxError,
 } from '@quorate/redis-commands'
-import { limits, type ScanCursor, slotOf, isLongKey } from '@quorate/protocol'
+import { compareBytes, limits, type ScanCursor, slotOf, isLongKey } from '@quorate/protocol'
 import { ALL_SLOTS, rangesWithin, type SlotRange } from '../cluster/topology.ts'
 import { type PortCommand, type Commands, type Context, keyOf } from '../context.ts'
 import { countDatabase } from '../keyspace/count-keys.ts'
@@ -135,7 +135,7 @@ async function pageFrom(
       const stop = page.listedUpTo
       const isEnough = names.length >= count + excess || examined >= examinedMax + excess
       // A cursor that has not moved would make the client loop for ever.
-      if (isEnough && stop !== null && (stop.slot > start || Buffer.compare(stop.after, position.after) > 0))
+      if (isEnough && stop !== null && (stop.slot > start || compareBytes(stop.after, position.after) > 0))
         return { cursor: context.cursors.cursorAt(stop), names: namesBefore(stop, names, context) }
     }
     if (end === limits.slots) return { cursor: '0', names }
@@ -151,7 +151,7 @@ async function pageFrom(
 const namesBefore = ({ slot, after }: ScanCursor, names: readonly Buffer[], context: Context): Buffer[] =>
   names.filter((name) => {
     const key = keyOf(context, name)
-    return (slotOf(key) - slot || Buffer.compare(key, after)) <= 0
+    return (slotOf(key) - slot || compareBytes(key, after)) <= 0
   })
 
 async function keys([pattern = EMPTY_BUFFER]: readonly Buffer[], context: Context): Promise<CommandReply> {

@@ -18,6 +18,7 @@ import {
 } from '@quorate/redis-commands'
 import {
   type CommandBody,
+  compareBytes,
   limits,
   outcomeOfValue,
   type RawWrite,
@@ -169,7 +170,7 @@ function seriesOf(jobs: CallJobs, first: RawWrite, context: Context): [RawWrite,
 const mayFollow = ({ key, command: last }: RawWrite, { key: nextKey, command: next }: RawWrite): boolean =>
   !isConditional(last) &&
   (last.op === 'incr'
-    ? next.op === 'incr' && Buffer.compare(key, nextKey) === 0
+    ? next.op === 'incr' && compareBytes(key, nextKey) === 0
     : (last.op === 'del') === (next.op === 'del'))
 
 const isConditional = (command: CommandBody): boolean =>

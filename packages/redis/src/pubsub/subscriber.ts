@@ -3,6 +3,7 @@ import type { Socket } from 'node:net'
 import type { Reply } from '@quorate/redis-commands'
 import {
   type ChannelMessage,
+  compareBytes,
   type PubSubClient,
   type PubSubListener,
   slotOf,
@@ -93,7 +94,7 @@ export class Subscriber implements PubSubListener {
 
   /** Delivers a message of the port itself if the client has subscribed to its very channel. An application's patterns must not see it. */
   announce(message: ChannelMessage): void {
-    if (this.#client?.names('channel').some((name) => Buffer.compare(name, message.channel) === 0))
+    if (this.#client?.names('channel').some((name) => compareBytes(name, message.channel) === 0))
       this.deliver(message, null)
   }
 

@@ -5,7 +5,7 @@
 // The watch asks for keys without values, because the values of one transaction may not fit into a frame.
 import { QuorateError } from '@quorate/client'
 import { bufferOf } from '@quorate/redis-commands'
-import { isTagStateKey, type KeyWatch, type RawClient, startsWith } from '@quorate/protocol'
+import { compareBytes, isTagStateKey, type KeyWatch, type RawClient, startsWith } from '@quorate/protocol'
 import type { ClientPool } from '../state/client-pool.ts'
 import type { ChangedKeys } from './changed-keys.ts'
 import { SeenChanges } from './seen-changes.ts'
@@ -203,12 +203,12 @@ export class ChangeFeed<Listener extends FeedListener> {
 const closed = (): QuorateError => new QuorateError('CLOSED', 'not-done', 'the node is stopping')
 
 const areEqual = (some: readonly Uint8Array[], others: readonly Uint8Array[]): boolean =>
-  some.length === others.length && some.every((one, at) => Buffer.compare(one, others[at] ?? one) === 0)
+  some.length === others.length && some.every((one, at) => compareBytes(one, others[at] ?? one) === 0)
 
 /** Leaves out each prefix that another covers, because its changes would arrive twice. */
 function withoutOverlap(prefixes: readonly Uint8Array[]): Uint8Array[] {
   const kept: Uint8Array[] = []
-  for (const prefix of prefixes.toSorted((one, other) => Buffer.compare(one, other))) {
+  for (const prefix of prefixes.toSorted((one, other) => compareBytes(one, other))) {
     const last = kept.at(-1)
     if (last === undefined || !startsWith(prefix, last)) kept.push(prefix)
   }

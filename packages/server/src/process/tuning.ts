@@ -61,8 +61,8 @@ export function limitYoungGeneration(): void {
 }
 
 /**
- * Node 26 allocates inside some of V8's fast API calls, such as that of `zlib.crc32` for an array of up to 64 bytes. If the collection
- * that this starts discards the caller's optimized code, V8 aborts the process with "Lazy deopt after a fast API call".
+ * Node can abort in a fast API call; packages/protocol/src/bytes/off-heap.ts says why. The client and the node guard their own calls, but
+ * no check proves that a library or a new call does. A process that is ours therefore makes no such calls at all.
  */
 export function avoidFastApiCalls(): void {
   if (!process.execArgv.includes('--turbo-fast-api-calls')) setFlagsFromString('--no-turbo-fast-api-calls')

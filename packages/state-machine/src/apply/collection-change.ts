@@ -1,5 +1,5 @@
 // Reports the collections whose pages may have become garbage (docs/internals/collections.md, "Garbage collection").
-import { collectionIdOf, decodeOwnerRecord, isOwnerKey } from '@quorate/protocol'
+import { collectionIdOf, compareBytes, decodeOwnerRecord, isOwnerKey } from '@quorate/protocol'
 import { collectionOf, type MaybeEntry } from '../entries/entry.ts'
 
 /** A collection that has lost a head, or whose owner record was written. It may still be alive, for example after RENAME. */
@@ -29,6 +29,6 @@ export function garbageCandidateOf(
   const lost = collectionOf(before.value)
   if (lost === null || lost.pageBytes === 0) return null
   const kept = after === null ? null : collectionOf(after.value)
-  if (kept !== null && Buffer.compare(kept.id, lost.id) === 0) return null
+  if (kept !== null && compareBytes(kept.id, lost.id) === 0) return null
   return { slot, id: Uint8Array.from(lost.id), bytes: lost.pageBytes, pinned: before.pinned }
 }

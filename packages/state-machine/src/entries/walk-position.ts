@@ -1,5 +1,5 @@
 // How far a walk over a shard's entries has come, in (slot, key) order.
-import { limits, slotAt } from '@quorate/protocol'
+import { compareBytes, limits, slotAt } from '@quorate/protocol'
 
 const noKey = new Uint8Array(0)
 
@@ -37,6 +37,6 @@ export class WalkPosition {
     if (this.isAtEnd) return true
     const slot = slotAt(bytes, at, length)
     if (slot !== this.slot) return slot < this.slot
-    return Buffer.compare(bytes.subarray(at, at + length), this.after) <= 0
+    return compareBytes(bytes.subarray(at, at + length), this.after) <= 0
   }
 }

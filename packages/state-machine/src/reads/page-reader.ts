@@ -1,5 +1,6 @@
 // Builds scan pages by merging rows from the store with newer entries in memory.
 import {
+  compareBytes,
   decodeValue,
   isCollectionKey,
   type KeyPage,
@@ -281,9 +282,9 @@ export function entryIn(table: EntryTable, ref: number, take: Take): PagedEntry 
 function* merged(older: Iterator<Candidate>, newer: Iterable<Candidate>): Generator<Candidate> {
   let next = older.next()
   for (const candidate of newer) {
-    for (; next.done !== true && Buffer.compare(next.value.key, candidate.key) < 0; next = older.next())
+    for (; next.done !== true && compareBytes(next.value.key, candidate.key) < 0; next = older.next())
       yield next.value
-    if (next.done !== true && Buffer.compare(next.value.key, candidate.key) === 0) next = older.next()
+    if (next.done !== true && compareBytes(next.value.key, candidate.key) === 0) next = older.next()
     yield candidate
   }
   for (; next.done !== true; next = older.next()) yield next.value

@@ -1,6 +1,6 @@
 // The ownership of a shard's slots (docs/internals/shards.md, "Moving slots"), stored as a single row of kind 1. A shard's slots are not
 // contiguous, but most have identical `SlotOwner` records, so each distinct record is stored once with a list of its slots.
-import { limits, nextSlotIn } from '@quorate/protocol'
+import { compareBytes, limits, nextSlotIn } from '@quorate/protocol'
 import { assert } from '../assert.ts'
 import { BadStateError } from '../rows/bad-state-error.ts'
 import { emptySum, type Hash, hashOf } from '../hash.ts'
@@ -225,7 +225,7 @@ export class SlotOwnership {
     }
     row.end()
     // The encoding is canonical, so re-encoding detects a wrong order, a duplicate ownership record, or a slot listed under two records.
-    if (Buffer.compare(this.encode(), bytes) !== 0) throw badRow('encoding is not canonical')
+    if (compareBytes(this.encode(), bytes) !== 0) throw badRow('encoding is not canonical')
     this.#hash = rowHash(bytes)
   }
 

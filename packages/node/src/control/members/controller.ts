@@ -9,7 +9,7 @@ import {
   planForSuccessor,
   sharedMachines,
 } from '@quorate/cluster'
-import { type GroupId, FIRST_LEVEL, type MapNode, serializePlan } from '@quorate/protocol'
+import { compareBytes, type GroupId, FIRST_LEVEL, type MapNode, serializePlan } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import type { Replica } from '../../replication/group/replica.ts'
 import type { ReplicaBehaviour } from '../../replication/group/replica-deps.ts'
@@ -277,7 +277,7 @@ const hasNoNodes = (command: Extract<MembershipCommand, { type: 'assign' }>): bo
   command.nodes.length === 0
 
 const isSame = (left: MetaReport, right: MetaReport): boolean =>
-  left.type === right.type && Buffer.compare(encodeMetaCommand(left), encodeMetaCommand(right)) === 0
+  left.type === right.type && compareBytes(encodeMetaCommand(left), encodeMetaCommand(right)) === 0
 
 const isKnownNode = (state: MetaState, node: MapNode): boolean =>
   state.map.removed.includes(node.dirId) ||

@@ -1,5 +1,5 @@
 // Synchronizes the rows of moving slots from the source shard to the target shard (docs/internals/shards.md, "Moving slots").
-import { KeyMap, slotOf, type StagedEntry } from '@quorate/protocol'
+import { compareBytes, KeyMap, slotOf, type StagedEntry } from '@quorate/protocol'
 import { keyName } from '@quorate/state-machine'
 import {
   type MovingShard,
@@ -139,7 +139,7 @@ async function versionsUpTo(
 ): Promise<Map<string, RowVersion> | null> {
   const rows = new KeyMap<string, RowVersion>()
   const isWithin = (slot: number, key: Uint8Array): boolean =>
-    end === null || slot < end.slot || (slot === end.slot && Buffer.compare(key, end.after) <= 0)
+    end === null || slot < end.slot || (slot === end.slot && compareBytes(key, end.after) <= 0)
   for (let from: Omit<SlotRows, 'limit'> | null = range; from !== null;) {
     const page: RowPage<RowVersion> | null = await target.versions({ ...from, limit: VERSIONS_PER_PAGE })
     if (page === null) return null

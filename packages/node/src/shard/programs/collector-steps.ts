@@ -1,6 +1,7 @@
 // The decisions of the garbage collector. Each runs as a program, so it is atomic with the programs of clients.
 import type { ProgramHost } from '@quorate/redis-commands'
 import {
+  compareBytes,
   decodeCollectionHeader,
   decodeOwnerRecord,
   type Effect,
@@ -42,7 +43,7 @@ export function markIfDead(
   if (owner.isDead) return { effects: [], finding: 'dead' }
   const head = slotOf(owner.key) === host.slot ? host.read(owner.key)?.value : undefined
   const header = head?.type === 'bytes' ? decodeCollectionHeader(head.bytes) : null
-  if (header !== null && Buffer.compare(header.id, id) === 0) return { effects: [], finding: 'keep' }
+  if (header !== null && compareBytes(header.id, id) === 0) return { effects: [], finding: 'keep' }
   if (owner.keepUntil > host.now && !replies.isDropped(host.slot, id))
     return { effects: [], finding: owner.keepUntil - host.now }
   const value = { type: 'bytes', bytes: encodeOwnerRecord({ ...owner, isDead: true }) } as const

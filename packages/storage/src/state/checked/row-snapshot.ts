@@ -6,6 +6,7 @@ import { verifyChecksum } from '../rows/checksum.ts'
 import { DamagedRowError, type StateRow, type StateSnapshot } from '../state-store.ts'
 import type { FilePin, ValueFiles } from '../value-files/value-files.ts'
 import { decodePointer, isPointer, type ValuePointer } from '../value-files/pointer.ts'
+import { offHeap } from '../../off-heap.ts'
 
 /** A row as LevelDB holds it. Only the rows that a caller gets are worth reading from value files. */
 export interface StoredRow extends Omit<StateRow, 'value'> {
@@ -166,7 +167,7 @@ export class RowSnapshot implements StateSnapshot {
   #check([key, sealed]: RawRow): StoredRow {
     const place = parseKeyPrefix(key)
     const value = verifyChecksum(key, sealed) ?? decodePointer(key, sealed)
-    const ordered = this.#previous === null || Buffer.compare(this.#previous, key) < 0
+    const ordered = this.#previous === null || Buffer.compare(offHeap(this.#previous), offHeap(key)) < 0
     this.#previous = key
     if (
       place === null ||
@@ -188,5 +189,7 @@ function compareRowKeys(
   left: Pick<StateRow, 'kind' | 'slot' | 'key'>,
   right: Pick<StateRow, 'kind' | 'slot' | 'key'>,
 ): number {
-  return left.kind - right.kind || left.slot - right.slot || Buffer.compare(left.key, right.key)
+  return (
+    left.kind - right.kind || left.slot - right.slot || Buffer.compare(offHeap(left.key), offHeap(right.key))
+  )
 }

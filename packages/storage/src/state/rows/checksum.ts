@@ -2,6 +2,7 @@
 // (docs/internals/storage.md).
 import zlib from 'node:zlib'
 import { readUint32 } from './key.ts'
+import { offHeap } from '../../off-heap.ts'
 
 export const ROW_CHECKSUM_BYTES = 4
 
@@ -27,5 +28,5 @@ export function verifyChecksum(key: Uint8Array, sealed: Uint8Array): Uint8Array 
 }
 
 export function checksumOf(key: Uint8Array, value: Uint8Array): number {
-  return zlib.crc32(value, zlib.crc32(key))
+  return zlib.crc32(offHeap(value), zlib.crc32(offHeap(key)))
 }

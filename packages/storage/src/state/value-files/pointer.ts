@@ -1,6 +1,7 @@
 // The row that LevelDB holds in place of a value that is in a value file (docs/internals/storage-formats.md, "Value files").
 import zlib from 'node:zlib'
 import { asBuffer, readUint64, writeUint53 } from '../rows/key.ts'
+import { offHeap } from '../../off-heap.ts'
 
 /** The place of a value. */
 export interface ValueLocation {
@@ -52,5 +53,5 @@ export function isPointer(value: Uint8Array | ValuePointer | undefined): value i
 
 /** A pointer ends with the complement of a row's usual checksum, so no value can pass for a pointer, whatever its bytes are. */
 function invertedChecksum(key: Uint8Array, row: Buffer): number {
-  return ~zlib.crc32(row.subarray(0, ROW_CHECKSUM_AT), zlib.crc32(key)) >>> 0
+  return ~zlib.crc32(row.subarray(0, ROW_CHECKSUM_AT), zlib.crc32(offHeap(key))) >>> 0
 }

@@ -1,6 +1,7 @@
 // Finds and measures the stored replies that an earlier leader or a slot move has left (docs/internals/programs.md, "Replies").
 import {
   collectionIdOf,
+  compareBytes,
   decodeOwnerRecord,
   isCollectionKey,
   isOwnerKey,
@@ -44,7 +45,7 @@ export async function* findReplies(
 
 /** Leaves a slot after its last possible reply. A database is one slot with any number of collections, and eviction waits for the search. */
 function skipCollections(next: RowCursor): RowCursor {
-  const isPastReplies = Buffer.compare(next.after, ownerKey(next.slot, REPLY_ID_MAX)) >= 0
+  const isPastReplies = compareBytes(next.after, ownerKey(next.slot, REPLY_ID_MAX)) >= 0
   return isPastReplies ? { slot: next.slot + 1, after: noKey } : next
 }
 

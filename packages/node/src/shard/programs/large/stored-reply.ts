@@ -8,6 +8,7 @@ import {
 } from '@quorate/redis-commands'
 import {
   COLLECTION_ID_BYTES,
+  compareBytes,
   decodeOwnerRecord,
   type Effect,
   encodeOwnerRecord,
@@ -99,7 +100,7 @@ export function pageCountOf(value: Value | undefined): number | null {
 }
 
 export const isDroppableMark = (value: Value): boolean =>
-  value.type === 'bytes' && DROPPABLE_MARK.equals(value.bytes)
+  value.type === 'bytes' && compareBytes(DROPPABLE_MARK, value.bytes) === 0
 
 /** Returns the rows of a reply. Only a caller that may write `owner` can read or release them. They last as long as an idle session. */
 export function replyRows(

@@ -1,4 +1,5 @@
-// Scans JSON text for facts that `JSON.parse` does not report: how many elements it has, and which numbers get rounded.
+// Scans JSON text for how many elements it has, and for the numbers that get rounded. A reviver of `JSON.parse` sees the text of each number
+// too, but takes nearly twice as long, and overflows the stack on deeply nested input.
 import { significantDigits } from './csv-cells.ts'
 
 /** Yields each number, comma and opening bracket that is outside of strings. The text need not be valid. */

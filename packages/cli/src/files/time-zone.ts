@@ -1,9 +1,7 @@
-// Converts timestamps without a UTC offset, such as those written by MySQL and SQLite. Time zone rules come from `Intl`.
+// Converts timestamps without a UTC offset, such as those written by MySQL and SQLite.
 
-/** Returns the zone's UTC offset in ms at the given instant. */
-export type TimeZone = (utcMs: number) => number
-
-const DAY_MS = 86_400_000
+/** A UTC offset, or the IANA name of a zone. */
+export type TimeZone = string
 
 /** Parses `Z`, `UTC`, `+01`, `+0530` or `-05:30` into an offset in ms. Returns null for other text. */
 export function parseUtcOffset(text: string): number | null {
@@ -15,22 +13,24 @@ export function parseUtcOffset(text: string): number | null {
 }
 
 /**
- * Accepts a UTC offset or a zone name such as `Europe/Berlin`.
+ * Accepts a UTC offset or a zone name such as `Europe/Berlin`. `Intl` also knows abbreviations such as `PST`, which `Temporal` refuses.
  * @throws RangeError if there is no such zone.
  */
-export function timeZoneNamed(name: string): TimeZone {
-  const fixed = parseUtcOffset(name)
-  if (fixed !== null) return () => fixed
-  const format = new Intl.DateTimeFormat('en', { timeZone: name, timeZoneName: 'longOffset' })
-  // The formatted date ends with an offset such as `GMT+01:00`, or with just `GMT`.
-  return (utcMs) => parseUtcOffset(/[+-]\d\d:\d\d/.exec(format.format(utcMs))?.[0] ?? 'Z') ?? 0
-}
+export const timeZoneNamed = (name: string): TimeZone =>
+  parseUtcOffset(name) === null
+    ? new Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions().timeZone
+    : name
 
 /**
  * Returns the UTC instants that correspond to a local time. Around a daylight saving change, a skipped time has none and a repeated time
  * has two.
  */
 export function utcTimesOf(localMs: number, zone: TimeZone): number[] {
-  const offsets = new Set([zone(localMs - DAY_MS), zone(localMs + DAY_MS)])
-  return [...offsets].filter((offset) => zone(localMs - offset) === offset).map((offset) => localMs - offset)
+  const fixed = parseUtcOffset(zone)
+  if (fixed !== null) return [localMs - fixed]
+  const local = Temporal.Instant.fromEpochMilliseconds(localMs).toZonedDateTimeISO('UTC').toPlainDateTime()
+  const earlier = local.toZonedDateTime(zone, { disambiguation: 'earlier' })
+  if (!local.equals(earlier.toPlainDateTime())) return []
+  const later = local.toZonedDateTime(zone, { disambiguation: 'later' })
+  return [...new Set([earlier.epochMilliseconds, later.epochMilliseconds])]
 }

@@ -4,7 +4,8 @@ import { booleanOf, isMissing, type RawFields, textOf } from './fields.ts'
 
 /**
  * Returns null unless the text is base64 with padding. It re-encodes to validate, because Node silently skips invalid characters. Newlines
- * are allowed, because PostgreSQL and MySQL wrap base64 at 76 characters.
+ * are allowed, because PostgreSQL and MySQL wrap base64 at 76 characters. `Uint8Array.fromBase64` also skips spaces, so it would take some
+ * sentences for base64, and it is several times slower on short values.
  */
 export function decodeBase64(text: string): Buffer | null {
   const bytes = Buffer.from(text, 'base64')

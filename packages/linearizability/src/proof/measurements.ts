@@ -1,6 +1,6 @@
 // The measurements that back the checker's correctness and performance claims.
 import { spawnSync } from 'node:child_process'
-import { closeSync, mkdtempSync, openSync, rmSync, writeSync } from 'node:fs'
+import { closeSync, mkdtempDisposableSync, openSync, writeSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
@@ -89,17 +89,13 @@ export interface LongRun {
 
 /** Writes a single-key register history to a file and checks it `runs` times, each time in a new process. */
 export function checkLongHistory(operations: number, positions: boolean, runs: number): LongRun[] {
-  const directory = mkdtempSync(path.join(tmpdir(), 'quorate-check-'))
-  const file = path.join(directory, 'history.jsonl')
-  try {
-    writeHistory(
-      file,
-      generateHistory({ ...plain, operations, unknown: 0.001, failed: 0.001, positions }, new Random(7)),
-    )
-    return Array.from({ length: runs }, () => runOnce(file))
-  } finally {
-    rmSync(directory, { recursive: true })
-  }
+  using directory = mkdtempDisposableSync(path.join(tmpdir(), 'quorate-check-'))
+  const file = path.join(directory.path, 'history.jsonl')
+  writeHistory(
+    file,
+    generateHistory({ ...plain, operations, unknown: 0.001, failed: 0.001, positions }, new Random(7)),
+  )
+  return Array.from({ length: runs }, () => runOnce(file))
 }
 
 function runOnce(file: string): LongRun {

@@ -3,7 +3,6 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { type AsyncDisk, DiskError, type DiskFile, type ReadableFile } from '../disk.ts'
 import { FileReadQueue } from './file-read-queue.ts'
-import { freeBytesOf, totalBytesOf } from './file-system-size.ts'
 import { checkLockCovering, takeLock } from './lock-file.ts'
 import { chownToParent } from './owner.ts'
 import { makePrivate, PRIVATE_DIRECTORY_MODE, PRIVATE_FILE_MODE } from './permissions.ts'
@@ -36,8 +35,8 @@ export function createRealDisk(): AsyncDisk {
     unlink: (file) => guarded('unlink', file, () => fs.unlinkSync(changeable(file))),
     remove: (file) => completed('unlink', file, (done) => fs.unlink(changeable(file), done)),
     syncDirectory,
-    freeBytes: (directory) => guarded('statfs', directory, () => freeBytesOf(directory)),
-    totalBytes: (directory) => guarded('statfs', directory, () => totalBytesOf(directory)),
+    freeBytes: (directory) => bytesOf(directory, 'bavail'),
+    totalBytes: (directory) => bytesOf(directory, 'blocks'),
     walk: walkDirectory,
     lock: (file) => guarded('lock', file, () => takeLock(file)),
   }
@@ -274,6 +273,12 @@ function completed(
     // On success Node passes null to the callback, but Deno passes nothing.
     start((error) => (error ? reject(diskError(what, file, error)) : resolve()))
   })
+}
+
+/** POSIX counts in blocks of `frsize`, while `bsize` may be the size of a transfer (1 MiB on virtiofs). Only Node 26.0 lacks `frsize`. */
+function bytesOf(directory: string, count: 'bavail' | 'blocks'): number {
+  const stats = guarded('statfs', directory, () => fs.statfsSync(directory))
+  return stats[count] * (stats.frsize || stats.bsize)
 }
 
 function guarded<Result>(what: string, file: string, run: () => Result): Result {

@@ -2,18 +2,15 @@
 import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
-import process from 'node:process'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { createRealDisk } from '../../src/index.ts'
 
 let directory = ''
-const { PATH } = process.env
 beforeEach(() => {
   directory = fs.mkdtempSync(path.join(os.tmpdir(), 'quorate-disk-'))
 })
 afterEach(() => {
   vi.restoreAllMocks()
-  process.env['PATH'] = PATH
   fs.rmSync(directory, { recursive: true, force: true })
 })
 
@@ -34,36 +31,15 @@ function sizes(): number[] {
   return [disk.freeBytes(directory), disk.totalBytes(directory)]
 }
 
-test('disk sizes are computed from `frsize` if Node reports it', () => {
+test('disk sizes are computed from `frsize`, not from the size of a transfer', () => {
   vi.spyOn(fs, 'statfsSync').mockReturnValue({ ...virtiofs, frsize: 4096 })
   expect(sizes()).toEqual([FREE, TOTAL])
 })
 
-test('if Node does not report `frsize`, the disk runs `stat` once to get the block size', () => {
-  vi.spyOn(fs, 'statfsSync').mockReturnValue(virtiofs)
-  const calls = path.join(directory, 'calls')
-  fs.writeFileSync(path.join(directory, 'stat'), `#!/bin/sh\necho "$@" >> ${calls}\necho 4096\n`, {
-    mode: 0o755,
-  })
-  process.env['PATH'] = `${directory}:${PATH}`
-  expect([...sizes(), ...sizes()]).toEqual([FREE, TOTAL, FREE, TOTAL])
-  expect(fs.readFileSync(calls, 'utf8')).toBe(`-f -c %S ${directory}\n`)
+test('on Node 26.0, which lacks `frsize`, disk sizes are computed from `bsize`', () => {
+  vi.spyOn(fs, 'statfsSync').mockReturnValue({ ...virtiofs, bsize: 4096 })
+  expect(sizes()).toEqual([FREE, TOTAL])
 })
-
-test('if neither Node nor `stat` reports the block size, the transfer size is used', () => {
-  vi.spyOn(fs, 'statfsSync').mockReturnValue(virtiofs)
-  process.env['PATH'] = directory
-  expect(sizes()).toEqual([FREE * 256, TOTAL * 256])
-})
-
-test.runIf(process.platform === 'linux')(
-  'on Linux, the block size from `stat -f -c %S` gives the true size of the disk',
-  () => {
-    const { blocks, bsize } = fs.statfsSync(directory)
-    vi.spyOn(fs, 'statfsSync').mockReturnValue({ ...virtiofs, blocks })
-    expect(createRealDisk().totalBytes(directory)).toBe(blocks * bsize)
-  },
-)
 
 test('exists throws if the lookup fails, instead of reporting the file as missing', () => {
   const loop = path.join(directory, 'loop')

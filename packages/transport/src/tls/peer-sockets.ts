@@ -16,7 +16,7 @@ export class PeerSockets {
     this.#credentials = credentials
   }
 
-  /** Call this before `getPeerX509Certificate`, which on Node 20 removes the certificates from the socket. Ignores plain sockets. */
+  /** Call this before `getPeerX509Certificate`, which on Node 26.0 removes the certificates from the socket. Ignores plain sockets. */
   add(socket: unknown): void {
     if (!(socket instanceof TLSSocket) || socket.destroyed) return
     this.#shown.set(socket, shownBy(socket))

@@ -1,7 +1,7 @@
 // Fuzzes one target in a series of child processes, so that a hang or crash only affects one input, which is reported by its number.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempDisposableSync } from 'node:fs'
 import path from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
@@ -34,12 +34,8 @@ export interface FuzzResult {
 export async function fuzz(job: FuzzJob): Promise<FuzzResult> {
   const result: FuzzResult = { inputs: 0, refused: 0, cpuMs: 0, blockedMs: 0, memoryBytes: 0, findings: [] }
   do {
-    const directory = mkdtempSync(path.join(job.directory, 'process-'))
-    try {
-      await runChild({ ...job, first: job.first + result.inputs }, directory, result)
-    } finally {
-      rmSync(directory, { recursive: true, force: true })
-    }
+    using directory = mkdtempDisposableSync(path.join(job.directory, 'process-'))
+    await runChild({ ...job, first: job.first + result.inputs }, directory.path, result)
   } while (
     job.first + result.inputs <= job.last &&
     Date.now() < job.endsAt &&

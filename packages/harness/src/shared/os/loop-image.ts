@@ -1,7 +1,7 @@
 // Keeps a node's data on its own loop-mounted ext4 file system. To simulate a power loss, the image file is copied without unmounting it,
 // and the copy is mounted. Unsynced data is then lost, and ext4 performs a real journal recovery.
 import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempDisposableSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { outputOf } from './restartable-process.ts'
@@ -34,15 +34,13 @@ function findBlocker(): string | null {
   for (const tool of ['mkfs.ext4', 'mount', 'losetup'])
     if (spawnSync('sh', ['-c', `command -v ${tool}`]).status !== 0) return `${tool} is not installed`
   // In a container, even root may lack mount permission or loop devices, and the only way to find out is to try.
-  const directory = mkdtempSync(path.join(tmpdir(), 'quorate-loop-'))
+  using directory = mkdtempDisposableSync(path.join(tmpdir(), 'quorate-loop-'))
   try {
-    new LoopImage(path.join(directory, 'try'), PROBE_MEBIBYTES).dispose()
+    new LoopImage(path.join(directory.path, 'try'), PROBE_MEBIBYTES).dispose()
     return null
   } catch (error) {
     // The system's error message, such as `Operation not permitted`, follows the last colon.
     return `loop mounts do not work: ${String(error).trim().split(': ').at(-1) ?? ''}`
-  } finally {
-    rmSync(directory, { recursive: true, force: true })
   }
 }
 

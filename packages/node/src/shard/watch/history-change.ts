@@ -5,7 +5,7 @@ import { changeBytes, ChangeChunk, encodeWatchRecord, type TaggedChange } from '
 /** Small records share chunks of this size, and larger ones have a chunk of their own. */
 const CHUNK_BYTES = 16_384
 const SHARED_BYTES_MAX = 2_048
-/** Heap size of a change object and of a chunk object on Node 20. */
+/** The approximate heap size of a change object and of a chunk object. */
 const CHANGE_OVERHEAD_BYTES = 190
 const CHUNK_OVERHEAD_BYTES = 500
 

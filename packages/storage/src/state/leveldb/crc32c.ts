@@ -1,5 +1,5 @@
-// CRC-32C (Castagnoli), which LevelDB's files use and node:zlib lacks. The implementation is table-driven and processes eight bytes per
-// step, because every startup checksums the entire state store.
+// CRC-32C (Castagnoli), which LevelDB's files use and which node:zlib lacks in Deno 2.9, Bun 1.5 and the first releases of Node 26. The
+// implementation is table-driven and processes eight bytes per step, because every startup checksums the entire state store.
 import { endianness } from 'node:os'
 
 const MASK_DELTA = 0xa282_ead8

@@ -1,5 +1,5 @@
 // The production state store: `CheckedStateStore` on top of LevelDB.
-import { copyFile, mkdtemp, readdir, rm, symlink } from 'node:fs/promises'
+import { copyFile, mkdtempDisposable, readdir, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { createRealDisk, createRealTimers, openFilesMax } from '@quorate/runtime'
@@ -109,8 +109,7 @@ async function openCopyOf<Opened extends { close(): Promise<void> }>(
   directory: string,
   openAt: (copy: string) => Promise<Opened>,
 ): Promise<Opened> {
-  const copy = await mkdtemp(path.join(tmpdir(), 'quorate-look-'))
-  const remove = (): Promise<void> => rm(copy, { recursive: true, force: true })
+  const { path: copy, remove } = await mkdtempDisposable(path.join(tmpdir(), 'quorate-look-'))
   try {
     for (const entry of (await nullIfMissing(readdir(directory, { withFileTypes: true }))) ?? []) {
       const { name } = entry

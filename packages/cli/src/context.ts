@@ -81,10 +81,7 @@ export interface CliCache extends InspectedClient, Pick<Tagging, 'invalidate' | 
       TtlOption &
       Pick<OperationOptions, 'observer'> & { readonly evict?: boolean },
   ): Promise<ConditionalResult>
-  del(
-    key: string | Uint8Array,
-    options: CallOptions & { readonly ifVersion: number },
-  ): Promise<ConditionalResult>
+  del(key: string, options: CallOptions & { readonly ifVersion: number }): Promise<ConditionalResult>
   del(key: string, options: CallOptions): Promise<boolean>
   delMany<K extends string | Uint8Array>(
     keys: Iterable<K>,

@@ -196,6 +196,7 @@ export {
   type RedisSettings,
   STANDALONE_COMMAND,
   STANDALONE_OFF_REFUSAL,
+  STANDALONE_STEPS,
 } from './operator/redis-settings.ts'
 export { noSlotPlan, type SlotOrder, type SlotPlan } from './operator/slot-plan.ts'
 export {

@@ -9,7 +9,7 @@
 //
 // A key that maps the old generation to the new one would avoid the rewrite, but released adapters would not read it, and new ones would
 // pay for it on reads. Values of a custom codec cannot be renumbered.
-import { AS_KEPT, isLongKey } from '@quorate/protocol'
+import { AS_KEPT } from '@quorate/protocol'
 import type { CliCache } from '../context.ts'
 import { NO_VERSION, setIfMissing } from '../connection/set-if-missing.ts'
 import { type KeyvValue, parseKeyvValue, withGeneration } from './keyv-entry.ts'
@@ -59,8 +59,6 @@ export class KeyvWriter {
         return 'cleared'
       case 'orphan':
         for (const key of role.generations) {
-          // `#find` is a write, so a long key would raise the cluster's level although the file may have no such key.
-          if (isLongKey(Buffer.from(key)) && !isLongKey(entry.key)) continue
           const version = await this.#find(key, options)
           if (version > 0 && version === role.value.generation)
             return this.#writeEntry(entry, role.value, version, options)

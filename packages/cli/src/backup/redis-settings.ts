@@ -7,7 +7,7 @@ import {
   META_GROUP,
   parseRedisSettings,
   type RedisSettings,
-  STANDALONE_COMMAND,
+  STANDALONE_STEPS,
 } from '@quorate/protocol'
 import { shellCommand } from '../bin-path.ts'
 import type { CliCache } from '../context.ts'
@@ -64,5 +64,5 @@ export function redisSettingsWarnings(header: Pick<BackupHeader, 'redis'>, here:
 /** Returns where the Redis keys of a backup of an older cluster are after its restore, or null if the plain port shows them. */
 export function oldKeysNote(header: Pick<BackupHeader, 'redis'>): string | null {
   if (parseRedisSettings(header.redis)?.standalone === true) return null
-  return `the backup is of a cluster that was not standalone: the keys that Redis clients had in the databases 0 to 15 are now those of the --redis-cluster port, and in database 0 also of the native client; to copy them to the --redis port, run: ${STANDALONE_COMMAND}`
+  return `the backup is of a cluster that was not standalone: the keys that Redis clients had in the databases 0 to 15 are now those of the --redis-cluster port, and in database 0 also of the native client; to copy them to the --redis port, see ${STANDALONE_STEPS}`
 }

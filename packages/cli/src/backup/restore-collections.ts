@@ -1,6 +1,6 @@
 // The last step of a restore: writes the collections that have pages (docs/operations/backup.md, "Collections and queues").
 import { type CopiedEntry, QuorateError } from '@quorate/protocol'
-import { type CollectionOutcome, CollectionWriter, type CollectionWriterDeps } from './collection-writer.ts'
+import { type CollectionOutcome, CollectionWriter } from './collection-writer.ts'
 import { sizeOf } from './format.ts'
 import {
   isInOccupiedDatabase,
@@ -17,11 +17,6 @@ const BATCH_BYTES = 262_144
 const CONCURRENT_COLLECTIONS = 128
 const CONCURRENT_BYTES = 1_048_576
 
-export interface CollectionsDeps extends Omit<RestoreDeps, 'cache'>, Pick<CollectionWriterDeps, 'cache'> {
-  /** Returns the head to write in the place of a saved one. Its key may be in another slot. */
-  readonly renamed?: (head: CopiedEntry) => CopiedEntry
-}
-
 /** The part of a collection that remains to be written: its head and its last pages. */
 interface Remainder {
   readonly writer: CollectionWriter
@@ -31,7 +26,7 @@ interface Remainder {
 }
 
 /** Updates `counts` as it progresses. A collection counts as one written entry. */
-export async function restoreCollections(work: CollectionsDeps, counts: RestoreCounts): Promise<void> {
+export async function restoreCollections(work: RestoreDeps, counts: RestoreCounts): Promise<void> {
   const { source, checked, select } = work
   if (!checked.content.hasPages) return
   const isWanted = (head: CopiedEntry): boolean => select(head) === null && !isInOccupiedDatabase(work, head)
@@ -51,7 +46,7 @@ export async function restoreCollections(work: CollectionsDeps, counts: RestoreC
 
 /** Resolves with null if the collection was skipped or refused. */
 async function writeFullBatches(
-  work: CollectionsDeps,
+  work: RestoreDeps,
   counts: RestoreCounts,
   { head, pages }: SavedCollection,
 ): Promise<Remainder | null> {
@@ -59,7 +54,7 @@ async function writeFullBatches(
     counts.unrestorable[pages === null ? 'incomplete' : 'tooLarge'] += 1
     return null
   }
-  const writer = new CollectionWriter(work, work.renamed?.(head) ?? head)
+  const writer = new CollectionWriter(work, head)
   const batch: CopiedEntry[] = []
   let [bytes, hasStarted] = [0, false]
   for await (const page of pages) {
@@ -78,7 +73,7 @@ async function writeFullBatches(
 }
 
 async function finishAll(
-  work: CollectionsDeps,
+  work: RestoreDeps,
   counts: RestoreCounts,
   remainders: readonly Remainder[],
 ): Promise<void> {
@@ -112,10 +107,7 @@ async function runStep(
   return true
 }
 
-async function throttle(
-  { rateLimiter, sleep }: CollectionsDeps,
-  pages: readonly CopiedEntry[],
-): Promise<void> {
+async function throttle({ rateLimiter, sleep }: RestoreDeps, pages: readonly CopiedEntry[]): Promise<void> {
   const waitMs = rateLimiter.consume(pages)
   if (waitMs > 0) await sleep(waitMs)
 }

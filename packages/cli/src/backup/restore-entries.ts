@@ -210,7 +210,7 @@ export interface RestoreDeps {
   readonly sleep: (ms: number) => Promise<void>
 }
 
-export function isInOccupiedDatabase({ target }: Pick<RestoreDeps, 'target'>, { key }: CopiedEntry): boolean {
+export function isInOccupiedDatabase({ target }: RestoreDeps, { key }: CopiedEntry): boolean {
   const database = pinnedDatabaseOf(key)
   return database !== undefined && target.occupied.has(database)
 }

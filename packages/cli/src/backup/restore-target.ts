@@ -1,4 +1,4 @@
-// Checks, before a restore writes anything, whether the cluster can take the backup's long keys, collections and pinned databases
+// Checks, before a restore writes anything, whether the cluster can take the backup's collections and pinned databases
 // (docs/operations/backup.md, "Collections and queues").
 import { type CallOptions, humanBytes, listDatabases, listNodes, selectedNumber } from '@quorate/inspection'
 import {
@@ -6,7 +6,6 @@ import {
   type CopiedEntry,
   encodeOwnerRecord,
   encodeValue,
-  isLongKey,
   limits,
   ownerKey,
   PINNED_DATABASE_FRACTION,
@@ -18,7 +17,6 @@ import {
 } from '@quorate/protocol'
 import type { CliCache } from '../context.ts'
 import { HintedError } from '../exit-code.ts'
-import { NO_VERSION } from '../connection/set-if-missing.ts'
 import { sizeOf } from './format.ts'
 import { needsPrograms, pageBytesOf } from './saved-collections.ts'
 import type { KeySelection } from './selection.ts'
@@ -29,7 +27,7 @@ const MARGIN_BYTES = 2_048
 const POLL_MS = 1_000
 
 /** Returns the size of an entry with its pages and their owner record. */
-export function restoredSizeOf(entry: CopiedEntry): number {
+function restoredSizeOf(entry: CopiedEntry): number {
   const pageBytes = pageBytesOf(entry)
   if (pageBytes === 0) return sizeOf(entry)
   const record = encodeOwnerRecord({ key: entry.key, isDead: false, keepUntil: 0 })
@@ -41,15 +39,13 @@ export function restoredSizeOf(entry: CopiedEntry): number {
   return sizeOf(entry) + pageBytes + sizeOf(owner)
 }
 
-/** Summarizes the selected long keys, collections and pinned databases of a backup, or of one of its parts. */
+/** Summarizes the selected collections and pinned databases of a backup, or of one of its parts. */
 export class RedisContent {
   hasPages = false
-  hasLongKeys = false
   readonly databaseBytes: Map<PinnedDatabase, number> = new Map()
 
   /** `entry` must not be a page or an owner record, because a head accounts for those. */
   add(entry: CopiedEntry): void {
-    this.hasLongKeys ||= isLongKey(entry.key)
     if (!needsPrograms(entry)) return
     this.hasPages ||= pageBytesOf(entry) > 0
     const database = pinnedDatabaseOf(entry.key)
@@ -60,7 +56,6 @@ export class RedisContent {
   /** A database is one slot, so it is in only one complete part. */
   addPart(part: RedisContent): void {
     this.hasPages ||= part.hasPages
-    this.hasLongKeys ||= part.hasLongKeys
     for (const [database, bytes] of part.databaseBytes) this.databaseBytes.set(database, bytes)
   }
 }
@@ -101,36 +96,20 @@ export async function inspectTarget(deps: TargetDeps, content: RedisContent): Pr
   return { occupied, hasRoomFor: bytesMax === 0 ? () => true : roomCheckOf(cache.shardMap(), bytesMax) }
 }
 
-/**
- * Makes the nodes raise the cluster's level, with a write of a long key whose condition never holds. The restore cannot leave that to its
- * own writes: an owner record has its collection's key only in its value, where a leader does not look, and is written before the head.
- */
-export async function enableLongKeys(cache: Pick<CliCache, 'set'>, call: CallOptions): Promise<void> {
-  try {
-    await cache.set(Buffer.alloc(limits.shortKeyBytes + 1, 'k'), 0, { ...call, ifVersion: NO_VERSION })
-  } catch (error) {
-    if (!(error instanceof QuorateError) || error.code === 'ABORTED') throw error
-    const message = `the backup has keys of over 1,024 bytes, and the cluster refused such a key: nothing was restored (${error.message})`
-    throw new QuorateError(error.code, 'not-done', message, {
-      hint: 'check that all nodes run, or leave these keys out with --except',
-    })
-  }
-}
-
 /** Returns the bytes that can be written into an empty database under this size limit. */
-export const roomOf = (bytesMax: number): number =>
+const roomOf = (bytesMax: number): number =>
   bytesMax === 0 ? Infinity : bytesMax * PINNED_DATABASE_FRACTION - MARGIN_BYTES
 
 /** Names a size limit at which a database of this size is at most 80 % full. */
-export const raiseLimitHint = (bytes: number): string =>
+const raiseLimitHint = (bytes: number): string =>
   `a database may have half of the size limit; raise it with: quorate rebalance set --max-bytes ${Math.ceil(bytes / PINNED_DATABASE_FRACTION / 0.8 / 2 ** 20)}MiB`
 
 /**
  * Returns the size of the keys that the restore does not select, and of pages that are not freed yet. While that exceeds `room`, it waits
  * for as long as the database shrinks, as it does just after FLUSHDB.
  */
-export async function usedBytes(
-  { cache, call, sleep }: Pick<TargetDeps, 'cache' | 'call' | 'sleep'>,
+async function usedBytes(
+  { cache, call, sleep }: TargetDeps,
   { number }: PinnedDatabase,
   room: number,
 ): Promise<number> {

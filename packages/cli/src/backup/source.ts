@@ -8,7 +8,6 @@ import type { CliContext } from '../context.ts'
 import { HintedError, UsageError } from '../exit-code.ts'
 import { BackupReader } from './backup-reader.ts'
 import { decompressed, MAGIC_BYTES } from './compression.ts'
-import type { BackupSink } from './destination.ts'
 import type { BackupItem } from './format.ts'
 
 const CHUNK_BYTES = 1_048_576
@@ -27,26 +26,7 @@ export async function openSource(
   context: Pick<CliContext, 'inputChunks' | 'screen'>,
   file: string,
 ): Promise<Source> {
-  return sourceOf(await openRereadable(context, file, 'restore'))
-}
-
-/** Returns the backup that `write` produces, in a temporary file. */
-export async function temporarySource(write: (destination: BackupSink) => Promise<void>): Promise<Source> {
-  const handle = await writeTempFile((file) =>
-    write({
-      write: (bytes) =>
-        file.writeFile(bytes).catch((error: unknown) => {
-          const hint = 'set TMPDIR to a directory that has room for the keys'
-          throw new HintedError(`cannot write to ${tmpdir()}: ${messageOf(error)}`, hint)
-        }),
-      finish: async () => undefined,
-      discard: async () => undefined,
-    }),
-  )
-  return sourceOf(handle)
-}
-
-async function sourceOf(handle: FileHandle): Promise<Source> {
+  const handle = await openRereadable(context, file, 'restore')
   const { size } = await handle.stat()
   return { bytes: size, close: () => handle.close(), items: () => readItems(handle) }
 }
@@ -76,18 +56,13 @@ async function openNamed(file: string): Promise<FileHandle> {
 }
 
 /** The whole input must be validated before anything is written, but a stream can only be read once. */
-const spoolToTempFile = (chunks: AsyncIterable<Uint8Array>): Promise<FileHandle> =>
-  writeTempFile(async (handle) => {
-    for await (const chunk of chunks) await handle.writeFile(chunk)
-  })
-
-async function writeTempFile(write: (handle: FileHandle) => Promise<void>): Promise<FileHandle> {
+async function spoolToTempFile(chunks: AsyncIterable<Uint8Array>): Promise<FileHandle> {
   const name = path.join(tmpdir(), `quorate-input-${randomBytes(8).toString('hex')}`)
   const handle = await open(name, 'wx+', 0o600)
   // Unlink the file now. It stays readable through the handle, and is cleaned up however the process exits.
   await rm(name)
   try {
-    await write(handle)
+    for await (const chunk of chunks) await handle.writeFile(chunk)
     return handle
   } catch (error) {
     await handle.close()

@@ -32,7 +32,7 @@ import {
 } from '../backup/restore-entries.ts'
 import { fetchRedisSettings, oldKeysNote, redisSettingsWarnings } from '../backup/redis-settings.ts'
 import { restoreCollections } from '../backup/restore-collections.ts'
-import { enableLongKeys, inspectTarget } from '../backup/restore-target.ts'
+import { inspectTarget } from '../backup/restore-target.ts'
 import { mayHaveKeys } from '../backup/scan-selected.ts'
 import { restoredSelectionOf, type SelectionFlags, selectionOf } from '../backup/selection.ts'
 import { openSource, type Source } from '../backup/source.ts'
@@ -191,7 +191,6 @@ async function restore(
     await withClusterRpc(context, options, cache, async (cluster, timeoutMs) => {
       const clockLeadMs = await fetchSmallestClockLead(cache, { signal, timeout })
       const clocks = { clock: await raiseVersions(cluster, checked, timeoutMs), clockLeadMs }
-      if (checked.content.hasLongKeys) await enableLongKeys(cache, call)
       const { sleep } = cluster
       const replaces = options.replace === true
       const work = { cache, call, source, checked, select, target, replaces, rateLimiter, sleep, ...clocks }

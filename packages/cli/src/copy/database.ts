@@ -151,7 +151,7 @@ export class Database {
     return this.isQuorate && !this.isSharded && !isPinnedDatabase(number) ? number + DATABASES / 2 : number
   }
 
-  /** True for a cluster, for Quorate's cluster port, and for the plain port of 0.11.0 unless its cluster is standalone. */
+  /** True for a Redis Cluster, and for Quorate's cluster port. */
   get isSharded(): boolean {
     return this.#isSharded
   }

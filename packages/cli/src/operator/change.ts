@@ -17,7 +17,7 @@ import {
   useStdoutColor,
   withCache,
 } from '../connection/client-options.ts'
-import type { CliCache, CliContext, CodecChoice } from '../context.ts'
+import type { CliCache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, PartlyDoneError } from '../exit-code.ts'
 import { printOne } from '../terminal/output.ts'
 import { addYes, type ConfirmOptions, confirmOrExitCode, requireAdmin } from './confirm.ts'
@@ -47,8 +47,6 @@ export interface ClusterChangeRequest {
   readonly skipsConfirmation?: boolean
   /** Makes the cluster standalone although its databases hold keys. */
   readonly force?: boolean
-  /** Work that belongs to the change, and runs even if the plan stays the same. It calls `apply` to change the plan. */
-  readonly run?: (apply: () => Promise<ClusterView>) => Promise<ClusterView>
   /** The text that `-o name` prints. */
   readonly name?: string
 }
@@ -71,9 +69,8 @@ export function changeCluster(
     cache: CliCache,
     call: CallOptions,
   ) => ClusterChangeRequest | Promise<ClusterChangeRequest>,
-  codec?: CodecChoice,
 ): Promise<ExitCode> {
-  const work = async (cache: CliCache, call: CallOptions): Promise<ExitCode> => {
+  return withCache(context, options, async (cache, call) => {
     const before = await fetchOverview(cache, call)
     const {
       change,
@@ -81,7 +78,6 @@ export function changeCluster(
       skipsConfirmation = false,
       name = null,
       force,
-      run,
       ...request
     } = await buildRequest(before, cache, call)
     const condition = basis === undefined ? {} : { basis }
@@ -91,7 +87,7 @@ export function changeCluster(
       throw new QuorateError('STALE', 'not-done', 'the cluster has changed since that plan was made', {
         hint: 'create a new plan with: quorate rebalance plan -o json',
       })
-    const isNew = run !== undefined || change.moves !== undefined || differs(before.view, after.view)
+    const isNew = change.moves !== undefined || differs(before.view, after.view)
     const preference = explainPreference(before.view, after.view)
     const explained = request.explain?.(after) ?? [
       ...preference,
@@ -108,9 +104,8 @@ export function changeCluster(
     if (options.output === 'table') context.err(formatEffects(after, change, sentences))
     const refused = isNew && !skipsConfirmation ? await confirmOrExitCode(context, options) : null
     if (refused !== null) return refused
-    const apply = (): Promise<ClusterView> => cache.admin.apply(change, { ...forced, ...condition })
     // If the change is already in effect, do not apply it again, but still honour `--wait`.
-    const changed = isNew ? await (run?.(apply) ?? apply()) : before.view
+    const changed = isNew ? await cache.admin.apply(change, { ...forced, ...condition }) : before.view
     const order = { change, view: changed, hosts: reportedHosts(before.nodes, cache.shardMap()) }
     const end = options.wait
       ? await waitForMoves(context, options, cache, call, { sizes: before.sizes, order }).catch(
@@ -128,8 +123,7 @@ export function changeCluster(
       ? printOne(context, options, { record, table, name })
       : printFinalState(context, options, end, { record, table, name }))
     return code
-  }
-  return withCache(context, options, work, codec)
+  })
 }
 
 /**

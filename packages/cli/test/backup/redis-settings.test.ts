@@ -17,6 +17,6 @@ test('a restore names each saved setting that the cluster lacks, with the comman
 test('only the backup of a cluster that was not standalone points to the copy of its keys', () => {
   expect(redisSettingsWarnings({}, saved)).toEqual([])
   for (const header of [{}, { redis: { ...saved, standalone: false } }])
-    expect(oldKeysNote(header)).toContain('--copy-keys')
+    expect(oldKeysNote(header)).toContain('Open the Redis port')
   expect(oldKeysNote({ redis: saved })).toBeNull()
 })

@@ -42,7 +42,7 @@ test('redis changes the settings only after a confirmation', async () => {
 })
 
 test('redis names the step while the cluster is not standalone', async () => {
-  expect((await openRedis().type('redis')).out).toMatch(/^standalone: off.* --copy-keys\n/)
+  expect((await openRedis().type('redis')).out).toMatch(/^standalone: off.* --standalone on\n/)
 })
 
 test.each([
@@ -62,15 +62,12 @@ test('redis --standalone on --force says that database 0 will reach the keys of 
   const databases = [{ database: 16, bytes: 100, bytesMax: 0 }]
   terminal.cache.reports = [answered(nodeStatus('n1', [shardStatus(1, 'leader', { databases })]))]
   const { err } = await terminal.type('redis', '--standalone', 'on', '--force', '--yes')
-  expect(err).toContain('database 16 is in use, and will also be database 0, whose FLUSHDB')
+  expect(err).toContain('database 16 is in use, and becomes database 0, whose FLUSHDB')
 })
 
 test.each([
   ['--eviction-policy', '32=allkeys-lru', 'There is no database 32'],
   ['--eviction-policy', 'allkeys-lfu', 'allkeys-lru'],
-  ['--copy-keys', '--dry-run', 'needs --standalone on'],
-  ['--copy-keys', '--force', 'cannot be used with'],
-  ['--prefix', 'user:', 'need --copy-keys'],
   ['--lock-prefixes', 'lock:,', 'An empty prefix'],
 ])('redis refuses %s %s', async (flag, value, message) => {
   const { code, err } = await openRedis().type('redis', flag, value, '--yes')

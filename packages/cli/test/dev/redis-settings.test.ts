@@ -29,6 +29,6 @@ test('dev says what the cache and each database may hold', async () => {
 test.each<RedisFlags>([{}, { standalone: true }, { evictionPolicy: [[0, 'allkeys-lru']] }])(
   'with %j, dev goes on in an older cluster that holds keys, and prints the step',
   async (flags) => {
-    expect(await printed(false, flags)).toContain('--copy-keys --endpoints 127.0.0.1:9000\n')
+    expect(await printed(false, flags)).toContain('--standalone on --endpoints 127.0.0.1:9000\n')
   },
 )

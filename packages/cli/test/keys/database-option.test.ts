@@ -68,7 +68,7 @@ test("--db deletes nothing unless the meta group's leader confirms that the clus
   terminal.cache.reports = [cutOff]
   expect((await terminal.type('del', 's:1', '--db', '0')).err).toContain('has not confirmed')
   terminal.cache.reports.push(answered(nodeStatus('n2', [shardStatus(0, 'leader')])))
-  expect((await terminal.type('del', 's:1', '--db', '0')).err).toContain('--copy-keys')
+  expect((await terminal.type('del', 's:1', '--db', '0')).err).toContain('--standalone on')
   expect((await terminal.type('del', 's:1', '--db', String(DATABASES))).code).toBe(2)
   expect([...terminal.cache.entries.keys()]).toEqual(keys)
 })

@@ -1,5 +1,5 @@
 // The check before an older cluster becomes standalone.
-import { limits, QuorateError, type RawClient, STANDALONE_COMMAND } from '@quorate/protocol'
+import { limits, QuorateError, type RawClient, STANDALONE_STEPS } from '@quorate/protocol'
 
 const ALL_KEYS = { prefix: new Uint8Array(), slots: [{ first: 0, last: limits.slots - 1 }] }
 
@@ -23,5 +23,5 @@ export async function requireEmptyDatabases(countKeys: RawClient['countKeys']): 
 
 const unsafe = (message: string): QuorateError =>
   new QuorateError('UNSAFE', 'not-done', message, {
-    hint: `run: ${STANDALONE_COMMAND}; if no Redis client needs the keys of the databases 0 to 15, use --force instead, or { force: true } in a program`,
+    hint: `if no Redis client needs the keys of the databases 0 to 15, add --force, or { force: true } in a program; otherwise follow ${STANDALONE_STEPS}`,
   })

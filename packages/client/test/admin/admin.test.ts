@@ -308,6 +308,6 @@ test.each<[string, RawClient['countKeys'], string]>([
   await expect(requireEmptyDatabases(countKeys)).rejects.toMatchObject({
     code: 'UNSAFE',
     message: expect.stringContaining(message),
-    hint: expect.stringContaining('--copy-keys'),
+    hint: expect.stringContaining('Open the Redis port'),
   })
 })

@@ -56,7 +56,7 @@ export const checks: Readonly<Record<string, Check>> = {
   'nodes answer': unreachableNodes,
   /** A node that is not serving, for example because it has halted. */
   'nodes serve': nonServingNodes,
-  /** A `--redis` port of a cluster that is not standalone. As advice while its nodes run 0.11.0, which still serve it. */
+  /** A `--redis` port of a cluster that is not standalone, and so refuses all commands. */
   'Redis port is open': closedRedisPorts,
   /** A node whose main thread or worker has been 80 % busy with clients' work for three seconds, and the client that causes most of it. */
   'threads keep up': fullThreads,

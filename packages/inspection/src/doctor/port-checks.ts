@@ -1,6 +1,6 @@
 // The `quorate doctor` checks for a closed Redis port, and for the limits of connections (docs/operations/settings.md, "Connection limits").
 import type { NodeStatus } from '@quorate/node'
-import { STANDALONE_COMMAND } from '@quorate/protocol'
+import { STANDALONE_COMMAND, STANDALONE_STEPS } from '@quorate/protocol'
 import type { UnreachableNode } from '../cluster/cluster-status.ts'
 import type { Check, Finding } from './finding.ts'
 
@@ -42,24 +42,21 @@ const fullPortsOf = ({ id, ports = [] }: NodeStatus): Finding[] =>
       }
     })
 
-/** The level of 0.11.0, whose plain port serves a cluster that is not standalone. */
-const UNGATED_LEVEL = 15
-
 export const closedRedisPorts: Check = ({ nodes }) => {
-  const waiting = nodes
+  const closed = nodes
     .flatMap((node) => (node.state === 'serving' ? [node] : []))
     .filter(
       ({ redis, ports = [] }) => redis?.standalone !== true && ports.some(({ port }) => port === 'redis'),
     )
-  if (waiting.length === 0) return []
-  const closed = waiting.filter(({ level }) => level.supported > UNGATED_LEVEL).map(({ id }) => id)
+    .map(({ id }) => id)
+  if (closed.length === 0) return []
   return [
     {
-      level: closed.length > 0 ? 'wrong' : 'advice',
-      what: `the cluster is not standalone, so the --redis port ${closed.length > 0 ? `of ${closed.join(', ')} refuses` : 'of an upgraded node will refuse'} all commands`,
+      level: 'wrong',
+      what: `the cluster is not standalone, so the --redis port of ${closed.join(', ')} refuses all commands`,
       means:
         'that port now has other databases 0 to 15 than in 0.11.0, and no key moves by itself; a node with a closed port is not ready',
-      do: `if Redis clients need the keys of the databases 0 to 15, stop these clients and run: ${STANDALONE_COMMAND}; if not, run: quorate redis --standalone on --force`,
+      do: `if Redis clients need the keys of the databases 0 to 15, follow ${STANDALONE_STEPS}; if not, run: ${STANDALONE_COMMAND} --force`,
     },
   ]
 }

@@ -1,4 +1,4 @@
-import { defaultRedisSettings, describeOverload, LEVEL } from '@quorate/protocol'
+import { defaultRedisSettings, describeOverload } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { runChecks } from '../../src/doctor/examine.ts'
 import { type Change, infoWith, withNode } from '../support/cluster-info.ts'
@@ -47,20 +47,15 @@ test.each([
 })
 
 test.each([
-  [false, LEVEL, 'redis', ['wrong']],
-  [false, 15, 'redis', ['advice']],
-  [false, LEVEL, 'redis-cluster', []],
-  [true, LEVEL, 'redis', []],
-])(
-  'with standalone %s, a node of level %s and its %s port, doctor names the step as %j',
-  (standalone, supported, port, levels) => {
-    const nodes = withNode(1, {
-      redis: { ...defaultRedisSettings, standalone },
-      level: { cluster: 15, supported },
-      ports: [{ port, connections: 0, connectionsMax: 100, isLimitedByFiles: false, dropped: 0, hosts: [] }],
-    })
-    expect(
-      runChecks(infoWith({ nodes })).filter(({ check }) => check === 'Redis port is open'),
-    ).toMatchObject(levels.map((level) => ({ level, do: expect.stringContaining('--copy-keys') as string })))
-  },
-)
+  [false, 'redis', ['wrong']],
+  [false, 'redis-cluster', []],
+  [true, 'redis', []],
+])('with standalone %s and a %s port, doctor names the step as %j', (standalone, port, levels) => {
+  const nodes = withNode(1, {
+    redis: { ...defaultRedisSettings, standalone },
+    ports: [{ port, connections: 0, connectionsMax: 100, isLimitedByFiles: false, dropped: 0, hosts: [] }],
+  })
+  expect(runChecks(infoWith({ nodes })).filter(({ check }) => check === 'Redis port is open')).toMatchObject(
+    levels.map((level) => ({ level, do: expect.stringContaining('Open the Redis port') as string })),
+  )
+})

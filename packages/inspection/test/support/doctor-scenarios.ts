@@ -376,7 +376,7 @@ export const withoutScenario: Readonly<Record<string, string>> = {
   'certificates hold': NEEDS_AUTHORITY,
   'one version': 'nodes in memory all run the same build',
   'Redis port is open':
-    'only an earlier release creates such a cluster; standalone-step.system.test.ts follows the advice',
+    'only an earlier release creates such a cluster; old-redis-keys.system.test.ts follows the advice',
   'queues are kept': IN_APPLICATION,
   'commands are within limits': IN_APPLICATION,
   'ports have room': IN_APPLICATION,

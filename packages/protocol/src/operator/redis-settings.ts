@@ -15,7 +15,7 @@ export type EvictionPolicy = (typeof evictionPolicies)[number]
 export interface RedisSettings {
   /**
    * True in every new cluster. While it is false, the plain Redis port refuses all commands, because its keys may still be where 0.11.0
-   * kept them. `quorate redis --standalone on --copy-keys` sets it.
+   * kept them. `quorate redis --standalone on` sets it.
    */
   readonly standalone: boolean
   /** The eviction policies of the databases 16 to 31, by number. A database that is not listed has `noeviction`. */
@@ -24,8 +24,9 @@ export interface RedisSettings {
   readonly lockPrefixes: readonly string[] | null
 }
 
-/** The command that opens the plain port if `standalone` is false (docs/operations/tasks.md, "Open the Redis port"). */
-export const STANDALONE_COMMAND = 'quorate redis --standalone on --copy-keys'
+/** Opens the plain port if `standalone` is false. It has no `--force`, so that a cluster with keys refuses it and names the steps. */
+export const STANDALONE_COMMAND = 'quorate redis --standalone on'
+export const STANDALONE_STEPS = 'docs/operations/tasks.md, "Open the Redis port"'
 export const STANDALONE_OFF_REFUSAL =
   'standalone cannot be turned off: the --redis port is always one Redis; to spread keys over all shards, start the nodes with --redis-cluster, and use clients in cluster mode'
 

@@ -19,7 +19,7 @@ async function startCluster(): Promise<QuorateCluster> {
     directory: folder.path,
     extraPorts: REDIS_PORTS,
   })
-  onTestFinished(() => cluster.kill().then(folder.remove))
+  onTestFinished(() => cluster.kill().then(() => folder.remove()))
   const advertised = cluster.machines
     .map((one) => `${one.name}=${one.address('redis-cluster').listen}`)
     .join()

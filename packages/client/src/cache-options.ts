@@ -1,13 +1,13 @@
 // The dependencies and settings of a `QuorateCache`. A keyspace or a database may have its own settings, but uses the same dependencies.
 import type { Admin } from './api/admin.ts'
 import type { Duration } from './api/duration.ts'
+import type { DatabaseAccess } from './api/in-database.ts'
 import type { KeyspaceOptions } from './api/keyspace.ts'
 import { checkedFlag, type Consistency, type RetryInvalidations } from './api/options.ts'
 import { checkedConsistency } from './api/read-options.ts'
 import { checkedRetryInvalidations, checkedTagScope, NO_TAGS, withTags } from './api/tags.ts'
 import type { PendingWork } from './calls/pending-work.ts'
 import type { DeadlineScopes } from './compound/deadline-scope.ts'
-import type { DatabaseGate } from './database/database-gate.ts'
 import type { CallDispatcher } from './dispatch/call-dispatcher.ts'
 import type { NearCacheReader } from './dispatch/near-cache-reader.ts'
 import type { KeyOperations, UserOperations } from './dispatch/user-operations.ts'
@@ -36,7 +36,7 @@ export interface QuorateCacheOptions extends ValueSettings {
   /** Runs the operations on the state of tags, batches and programs, which are the same in a database. */
   readonly clientOperations: UserOperations
   /** Undefined outside a database. */
-  readonly database: DatabaseGate | undefined
+  readonly database: DatabaseAccess | undefined
   readonly events: Events
   readonly work: PendingWork
   readonly scopes: DeadlineScopes

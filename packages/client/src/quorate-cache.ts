@@ -9,7 +9,7 @@ import type { Duration } from './api/duration.ts'
 import type { GetOrSetOptions, LoadContext, Loader } from './api/get-or-set-options.ts'
 import { keyBytes } from './api/key.ts'
 import type { Keyspace, KeyspaceOptions } from './api/keyspace.ts'
-import { distinctEntries, distinctKeys } from './api/lists.ts'
+import { distinctEntries } from './api/lists.ts'
 import type { LeadOptions, Lock, LockedWork, LockOptions } from './api/lock.ts'
 import { namedError, nameInPlace, tryCall, withNamedRejection } from './api/named-error.ts'
 import { checkOptions, checkSettings } from './api/option-rules.ts'
@@ -39,7 +39,6 @@ import { checkedTarget, type Watch, type WatchOptions, type WatchTarget } from '
 import { decodePolicyOf, keyspaceOptionsOf, type QuorateCacheOptions } from './cache-options.ts'
 import { clearKeys } from './clear-keys.ts'
 import { flushDatabase } from './database/flush.ts'
-import type { DatabaseGate } from './database/database-gate.ts'
 import { DatabaseOperations } from './database/database-operations.ts'
 import { Databases } from './database/databases.ts'
 import { writeMany } from './dispatch/run-many.ts'
@@ -126,12 +125,6 @@ export class QuorateCache extends RawCache implements Client {
       () => (checkOptions(options, method), start()),
       this.#options.database,
     )
-  }
-
-  /** Undefined unless calls must wait for a database. A batch starts its operations synchronously, so it waits as a whole. */
-  get #gate(): DatabaseGate | undefined {
-    const { database } = this.#options
-    return database?.isOpen === false ? database : undefined
   }
 
   // `get`, `set` and `getOrSet` leave the closure for `traceCall` to another method, because a function that contains a closure allocates
@@ -221,9 +214,7 @@ export class QuorateCache extends RawCache implements Client {
     return this.#compoundCall('getMany', undefined, options, () => {
       // Validate the options before starting any read.
       this.#keys.checkReadOptions(options)
-      const read = (rest: typeof options): Promise<Map<K, V>> =>
-        getMany(this.#operations, keys, rest, (key) => this.#keys.get<V>(key, rest))
-      return this.#gate?.pass(options, read) ?? read(options)
+      return getMany(this.#operations, keys, options, (key) => this.#keys.get<V>(key, options))
     })
   }
 
@@ -237,10 +228,7 @@ export class QuorateCache extends RawCache implements Client {
       const wanted = distinctEntries(entries)
       if (this.#tagged.applyTo(options))
         return this.#tagged.setMany([...wanted], options).then(requireAllKeys)
-      const write = (rest: typeof options): Promise<Map<K, Written | QuorateError>> =>
-        writeMany(this.#operations, [...wanted], (key, value) => this.#keys.set(key, value, rest))
-      const results = this.#gate?.passMany('setMany', [...wanted.keys()], options, write) ?? write(options)
-      return results.then(requireAllKeys)
+      return writeMany(this.#operations, [...wanted], (key, value) => this.#keys.set(key, value, options)).then(requireAllKeys)
     })
   }
 
@@ -248,14 +236,8 @@ export class QuorateCache extends RawCache implements Client {
     keys: Iterable<K>,
     options: OperationOptions<Duration> = {},
   ): Promise<Map<K, boolean>> {
-    return this.#compoundCall('delMany', undefined, options, () => {
-      const gate = this.#gate
-      const wanted = gate === undefined ? [] : distinctKeys(keys)
-      const results =
-        gate?.passMany('delMany', wanted, options, (rest) => this.#delMany(wanted, rest)) ??
-        this.#delMany(keys, options)
-      return results.then(this.#removals.keepFailed).then(requireAllKeys)
-    })
+    return this.#compoundCall('delMany', undefined, options, () =>
+ this.#delMany(keys, options).then(this.#removals.keepFailed).then(requireAllKeys))
   }
 
   readonly #delMany = <K extends Key>(
@@ -344,7 +326,7 @@ export class QuorateCache extends RawCache implements Client {
   ): Promise<unknown> {
     const options = typeof second === 'function' ? undefined : second
     return this.#call('lock', name, options, (trace) =>
-      this.#options.locks.lock(name, second, third, trace, this.#options.database).catch((error: unknown) => {
+      this.#options.locks.lock(name, second, third, trace).catch((error: unknown) => {
         // A copy would not be the `reason` of a lost lock's signal.
         throw nameInPlace(error, 'lock', name)
       }),
@@ -355,7 +337,7 @@ export class QuorateCache extends RawCache implements Client {
     return tryCall('lead', name, () => {
       checkOptions(options, 'lead')
       return withNamedRejection(
-        this.#options.locks.lead(name, work, options, this.#options.database),
+        this.#options.locks.lead(name, work, options),
         'lead',
         name,
       )
@@ -373,8 +355,8 @@ export class QuorateCache extends RawCache implements Client {
 
   database(number: number): RedisDatabase {
     const options = this.#options
-    this.#databases ??= new Databases({ ...options, links: options.calls.links }, (database) => {
-      const operations = new DatabaseOperations(options.operations, database, options.removals)
+    this.#databases ??= new Databases((database) => {
+      const operations = new DatabaseOperations(options.operations, database)
       const cache = new QuorateCache({ ...options, operations, database })
       const keyspace: RedisDatabase['keyspace'] = (prefix, own) => cache.keyspace(prefix, own)
       // A keyspace has the methods of a database, but fixes the type of their values.

@@ -69,7 +69,7 @@ export class TaggedWrites {
     entries: readonly (readonly [K, unknown])[],
     options: SetOptions<Duration>,
   ): Promise<Map<K, Written | QuorateError>> {
-    const { operations, clientOperations, codec, database } = this.#options
+    const { operations, clientOperations, codec } = this.#options
     const keys = entries.map(([key]) => key)
     const write = (tagger: Tagger, rest: SetOptions<Duration>): Promise<Map<K, Written | QuorateError>> =>
       writeMany(clientOperations, entries, (key, value) => {
@@ -81,12 +81,7 @@ export class TaggedWrites {
           this.#reads.conditional,
         ) as Promise<Written>
       })
-    // The moment is taken before the wait for the database, because a later invalidation would otherwise overtake it.
-    return this.#prepared(keys, options, (tagger, rest) =>
-      database?.isOpen === false
-        ? database.passWrites(keys, rest, (later) => write(tagger, later))
-        : write(tagger, rest),
-    ).catch((error: unknown) => {
+    return this.#prepared(keys, options, write).catch((error: unknown) => {
       const failure = failureOfKey(error)
       if (failure.code === 'ARGUMENT_INVALID') throw failure
       return new Map(entries.map(([key]) => [key, namedError(failure, 'setMany', key)]))

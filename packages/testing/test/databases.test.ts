@@ -10,7 +10,6 @@ import { createTestCache, type TestCacheOptions } from '../src/index.ts'
 async function open(options?: TestCacheOptions) {
   const cache = await createTestCache({ timeout: '60s', ...options })
   onTestFinished(() => cache.close())
-  await cache.admin.apply({ redis: { standalone: true } })
   return { cache, database: cache.database(1) }
 }
 
@@ -140,7 +139,7 @@ test('a database that is first used in an outage behaves as its client does, and
   expect((await watch.next()).value).toMatchObject({ key: 'key', value: 2 })
 })
 
-test('closing the client ends the calls that still wait for their database', async () => {
+test('closing the client ends a database’s calls that wait through an outage', async () => {
   const { cache, database } = await open()
   await cache.goAway()
   const [watch, lead] = [database.watch({ key: 'key' }), database.lead('name', () => undefined)]

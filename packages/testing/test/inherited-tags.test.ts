@@ -5,7 +5,6 @@ import { createTestCache } from '../src/index.ts'
 test.each(['the client', 'a database'])('a page ends with a tagged row of %s', async (place) => {
   const cache = await createTestCache()
   onTestFinished(() => cache.close())
-  await cache.admin.apply({ redis: { standalone: true } })
   const rows = place === 'a database' ? cache.database(1) : cache
   let price = 1
   const page = () => cache.getOrSet('page', () => rows.getOrSet('row', () => price, { tags: ['row:1'] }))

@@ -16,9 +16,8 @@ test('a large value neither overtakes a small one, nor is overtaken', async () =
   expect([await cache.has('a'), (await cache.get<string>('b'))?.length]).toEqual([false, LARGE.length])
 })
 
-test('the first writes of a database keep their order while the client asks whether it is open', async () => {
+test('the writes of a database keep their order, whatever their methods', async () => {
   const cache = await open()
-  await cache.admin.apply({ redis: { standalone: true } })
   const database = cache.database(1)
   await Promise.all([
     database.set('a', 1, { tags: ['tag'] }),
@@ -35,9 +34,8 @@ test('the first writes of a database keep their order while the client asks whet
   ])
 })
 
-test('an invalidation does not overtake the first tagged setMany of a database', async () => {
+test('an invalidation does not overtake a tagged setMany of a database', async () => {
   const cache = await open()
-  await cache.admin.apply({ redis: { standalone: true } })
   await cache.set('warm', 1, { tags: ['tag'] })
   const database = cache.database(1)
   await Promise.all([database.setMany([['a', 1]], { tags: ['tag'] }), database.invalidate('tag')])

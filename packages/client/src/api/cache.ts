@@ -202,8 +202,7 @@ export interface Cache extends AsyncDisposable, Counting, Locking, Tagging {
   keyspace<Value>(prefix: string, options?: KeyspaceOptions<Duration>): Keyspace<Value>
   /**
    * Returns the keys of a database of the Redis port, which Redis clients read and write too. `number` is 0 to 15; 16 to 31 name the same
-   * databases again. In a cluster that an earlier release created, the calls of 0 to 15 reject with `MIXED_VERSIONS` until an operator has
-   * run the command that the error names.
+   * databases again.
    * @throws QuorateError `ARGUMENT_INVALID`.
    */
   database(number: number): RedisDatabase
@@ -242,8 +241,7 @@ export interface Client extends Cache {
  * together in a `transaction`.
  *
  * Every write counts as `evict: false`, so only the database's own policy can evict an entry. In a full database, a write rejects with
- * `OVERLOADED` without waiting for its `timeout`. Until an upgrade to this release is finalized, `incr`, `limit`, the change `replace` and
- * the `update` of an existing entry reject with `MIXED_VERSIONS`. Tags belong to the client's `tagScope`, and not to the database.
+ * `OVERLOADED` without waiting for its `timeout`. Tags belong to the client's `tagScope`, and not to the database.
  */
 export interface RedisDatabase extends Omit<
   Cache,
@@ -253,8 +251,7 @@ export interface RedisDatabase extends Omit<
   readonly number: number
   /**
    * Deletes all entries of the database at one moment, as `FLUSHDB` does, and resolves with their number just before. Held locks stay, and
-   * watches emit `gap`. Until an upgrade to this release is finalized, it deletes key by key, like a keyspace's `clear`. The token must
-   * cover all keys; with a prefix, clear the keyspace of that prefix.
+   * watches emit `gap`. The token must cover all keys; with a prefix, clear the keyspace of that prefix.
    */
   clear(options?: OperationOptions<Duration>): Promise<number>
 }

@@ -1,18 +1,12 @@
-// What operations, locks and watches need to know of the database in which they run. The folder `database` implements it.
-import type { QuorateError } from '@quorate/protocol'
+// What operations and traces need to know of the database in which they run.
+import type { PinnedDatabase } from '@quorate/protocol'
 
 export interface DatabaseAccess {
-  /** The number that the user gave, which is 0 to 31. */
+  /** The number that the user gave. */
   readonly number: number
-  /** False until the client has seen that the cluster serves the database. It never becomes false again. */
-  readonly isOpen: boolean
-  /**
-   * Waits until `isOpen`, through outages of up to `timeout` ms, and resolves with the rest of that time. One attempt may take the client's
-   * timeout. Rejects as an operation would, or with the step that the cluster needs.
-   */
-  opened(options: { readonly timeout: number; readonly signal?: AbortSignal | undefined }): Promise<number>
-  /** Resolves with the error for a write that does not fit, by `deadlineAt` in monotonic ms. Never rejects. */
-  fullError(deadlineAt: number): Promise<QuorateError>
+  readonly stored: PinnedDatabase
+  /** The prefix of the stored keys. */
+  readonly prefix: string
 }
 
 /** The option that marks an operation of a database. */

@@ -150,3 +150,10 @@ const hints: ReadonlyMap<ErrorCode, string> = new Map([
   ['PROTOCOL_VERSION', PROTOCOL_HINT],
   ['DISK_FULL', 'free up disk space on the nodes; reads and deletes still work'],
 ])
+
+export function databaseFull(number: number): QuorateError {
+  const cause = `database ${number} has reached its limit (half of maxBytes), and its eviction policy cannot make room`
+  return new QuorateError('OVERLOADED', 'not-done', describeOverload('protected_entries', cause), {
+    hint: `delete keys, or raise maxBytes; if the database is a cache, run: quorate redis --eviction-policy ${number}=allkeys-lru`,
+  })
+}

@@ -1,20 +1,17 @@
-// The databases that one client has opened. A client that opens none creates nothing of this folder, and sends nothing for it.
+// The databases that one client has opened.
 import { pinnedDatabases } from '@quorate/protocol'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import type { RedisDatabase } from '../api/cache.ts'
-import { DatabaseGate, type DatabaseGateDeps } from './database-gate.ts'
-import { RedisSettingsReader } from './redis-settings-reader.ts'
+import type { DatabaseAccess } from '../api/in-database.ts'
 
 const NUMBERS = 2 * pinnedDatabases.length
 
 export class Databases {
-  readonly #deps: DatabaseGateDeps
-  readonly #create: (gate: DatabaseGate) => RedisDatabase
+  readonly #create: (database: DatabaseAccess) => RedisDatabase
   /** By the user's number, so that `cache.database(0).get(key)` costs no more than with a database in a variable. */
   readonly #opened = new Map<number, RedisDatabase>()
 
-  constructor(deps: Omit<DatabaseGateDeps, 'settings'>, create: (gate: DatabaseGate) => RedisDatabase) {
-    this.#deps = { ...deps, settings: new RedisSettingsReader(deps) }
+  constructor(create: (database: DatabaseAccess) => RedisDatabase) {
     this.#create = create
   }
 
@@ -30,7 +27,7 @@ export class Databases {
       throw argumentInvalid(
         `the number of a database must be an integer from 0 to ${NUMBERS - 1}, got ${typeof number === 'number' ? number : typeof number}`,
       )
-    const database = this.#create(new DatabaseGate(number, stored, this.#deps))
+    const database = this.#create({ number, stored, prefix: Buffer.from(stored.prefix).toString() })
     this.#opened.set(number, database)
     return database
   }

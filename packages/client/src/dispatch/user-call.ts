@@ -6,7 +6,7 @@ import { databaseIn } from '../api/in-database.ts'
 import { namedError, nameInPlace, withNamedRejection } from '../api/named-error.ts'
 import type { Key, OperationOptions } from '../api/options.ts'
 import { Call } from '../calls/call.ts'
-import { errorOf } from '../calls/failures.ts'
+import { databaseFull, errorOf } from '../calls/failures.ts'
 import type { Age, AppliedAnswer, Failure } from '../calls/outcome.ts'
 import { methodOf, type OperationBody, singleKeyOf } from '../calls/operation-body.ts'
 import type { Generation } from '../calls/pending-work.ts'
@@ -123,9 +123,8 @@ export class UserCall extends Call {
     if (failure.reason === 'read_too_large' && failure.code === 'VALUE_TOO_LARGE')
       return reject(tooManyBytes('more than one answer can hold'))
     const database = databaseIn(this.options)
-    if (database === undefined || failure.reason !== 'protected_entries' || outcome !== 'not-done')
-      reject(errorOf(failure, outcome))
-    else void database.fullError(this.deadlineAt).then(reject)
+    const isFull = database !== undefined && failure.reason === 'protected_entries' && outcome === 'not-done'
+    reject(isFull ? databaseFull(database.number) : errorOf(failure, outcome))
   }
 }
 

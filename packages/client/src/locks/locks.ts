@@ -2,7 +2,6 @@
 import { type ErrorCode, QuorateError } from '@quorate/protocol'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import type { Duration } from '../api/duration.ts'
-import type { DatabaseAccess } from '../api/in-database.ts'
 import { lockNameBytes } from '../api/key.ts'
 import {
   type LeadOptions,
@@ -80,7 +79,6 @@ export class Locks implements LockAcquisitionDeps {
     second: LockOptions<Duration> | LockedWork<unknown> | undefined,
     third: LockedWork<unknown> | undefined,
     trace: CallTrace | undefined,
-    database?: DatabaseAccess,
   ): Promise<unknown> {
     if (typeof second === 'function' && third !== undefined)
       throw argumentInvalid('the options of lock() must come before the callback')
@@ -90,9 +88,7 @@ export class Locks implements LockAcquisitionDeps {
     const key = lockNameBytes(name)
     const { clock } = this.runtime
     const askedAt = clock.monotonicMs()
-    const rest =
-      database?.isOpen === false ? { ...settings, timeout: await database.opened(settings) } : settings
-    const acquisition = this.#acquisition(key, rest)
+    const acquisition = this.#acquisition(key, settings)
     const heldLock = await acquisition.granted
     if (trace !== undefined) {
       trace['quorate.outcome'] = acquisition.wasQueued ? 'waited' : 'ok'
@@ -114,17 +110,12 @@ export class Locks implements LockAcquisitionDeps {
     name: Key,
     work: LockedWork<unknown>,
     options: LeadOptions<Duration> = {},
-    database?: DatabaseAccess,
   ): Promise<void> {
     const settings = { ...lockSettings(options, this.#holder), timeout: Infinity }
     checkWork(work)
     const key = lockNameBytes(name)
     const isOver = (): boolean => this.#closing.signal.aborted || settings.signal?.aborted === true
     if (this.#closing.signal.aborted) throw closed()
-    if (database?.isOpen === false)
-      await database.opened(settings).catch((error: unknown) => {
-        if (!isOver()) throw error
-      })
     while (!isOver()) {
       const acquisition = this.#acquisition(key, settings)
       const heldLock = await acquisition.granted.catch((error: QuorateError) => {

@@ -36,7 +36,7 @@ function statusOf(
 }
 
 /** Returns the replicas in a node's status document. The document comes from another process, so malformed items are skipped. */
-export function replicasIn({ status }: NodeReport): ReplicaStatus[] {
+function replicasIn({ status }: NodeReport): ReplicaStatus[] {
   const shards: unknown = status?.['shards']
   if (!Array.isArray(shards)) return []
   return shards.flatMap((shard: unknown): ReplicaStatus[] => {

@@ -48,7 +48,7 @@ export async function queryHistory(
   return JSON.parse(answer.json) as NodeHistory
 }
 
-export function queryNode(
+function queryNode(
   context: Pick<StatusContext, 'runtime' | 'requestStatus'>,
   address: string,
   timeoutMs: number,
@@ -72,7 +72,7 @@ export function queryNode(
   })
 }
 
-export function reportOf(name: string, clientAddress: string, answer: NodeAnswer): NodeReport {
+function reportOf(name: string, clientAddress: string, answer: NodeAnswer): NodeReport {
   if ('failure' in answer) return { name, clientAddress, status: null, error: answer.failure }
   const { features } = answer
   try {

@@ -78,22 +78,12 @@ export class WatchRegistry {
     if (this.#isClosed) run.failed(closed())
     else if (signal?.aborted === true) aborted()
     else {
-      const stops = signal === undefined ? [] : [onAbort(signal, aborted)]
+      const stops = [events.on('topology', run.poll), events.on('replaced', run.poll)]
+      if (signal !== undefined) stops.push(onAbort(signal, aborted))
       this.#runs.set(run, () => {
         for (const stop of stops) stop()
       })
-      const start = (): void => {
-        if (!this.#runs.has(run)) return
-        stops.push(events.on('topology', run.poll), events.on('replaced', run.poll))
-        run.poll()
-      }
-      if (database?.isOpen === false) {
-        const ended = new AbortController()
-        stops.push(() => ended.abort())
-        database
-          .opened({ timeout: Infinity, signal: ended.signal })
-          .then(start, (error: unknown) => run.failed(error))
-      } else start()
+      run.poll()
     }
     return run
   }

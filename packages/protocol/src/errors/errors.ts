@@ -198,9 +198,9 @@ export const errorCodes = [
    */
   'UNSAFE',
   /**
-   * The operation needs a finalized upgrade, or a node is too old for it. Or an upgrade lacks a step that `database` needs.
+   * The operation needs a finalized upgrade, or a node is too old for it.
    * @outcome not-done
-   * @do Upgrade all nodes, finalize the upgrade, or run the command that the error names.
+   * @do Upgrade all nodes, and finalize the upgrade.
    */
   'MIXED_VERSIONS',
   /**

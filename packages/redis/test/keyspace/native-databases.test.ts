@@ -1,6 +1,5 @@
 // `cache.database(n)` of the native client has the keys of the plain port's database n (docs/guide/client.md).
-import type { Cache, RedisDatabase, QuorateError } from '@quorate/client'
-import { ENTRY_CLASSES_LEVEL, STANDALONE_COMMAND } from '@quorate/protocol'
+import type { Cache, RedisDatabase } from '@quorate/client'
 import { describe, expect, it, vi } from 'vitest'
 import { startDatabases } from '../support/native-clients.ts'
 
@@ -139,22 +138,22 @@ describe('a full database', async () => {
   }
   const VALUE = 'x'.repeat(2_000)
 
-  it('refuses a write at once with its number and its policy, and no write to another database', async () => {
-    const { cluster, wait, admin, cache } = await start()
+  it('refuses a write at once with its number, and no write to another database', async () => {
+    const { cluster, wait, cache } = await start()
     const startedAt = cluster.time.nowMs
-    const calls = [3, 4, 19].map((number) => failureOf(cache.database(number).set('key', VALUE)))
-    const [full, other, alias] = await wait(Promise.all(calls))
+    const calls = [3, 4].map((number) => failureOf(cache.database(number).set('key', VALUE)))
+    const [full, other] = await wait(Promise.all(calls))
     expect(cluster.time.nowMs - startedAt).toBeLessThan(500)
-    expect(full).toMatchObject({ code: 'OVERLOADED', outcome: 'not-done', operation: 'set', key: 'key' })
-    expect(String(full)).toMatch(/database 3 .* policy noeviction/)
-    expect(String(alias)).toMatch(/database 19 .* policy noeviction/)
+    expect(full).toMatchObject({
+      code: 'OVERLOADED',
+      outcome: 'not-done',
+      operation: 'set',
+      key: 'key',
+      hint: expect.stringContaining('--eviction-policy 3=allkeys-lru'),
+    })
     expect(other).toBe('resolved')
-    await wait(admin.apply({ redis: { policies: { 19: 'volatile-lru' } } }))
-    await cluster.run(3_000)
-    for (const value of [VALUE, LARGE])
-      expect(String(await wait(failureOf(cache.database(3).set('key', value))))).toMatch(
-        /database 3 .* policy volatile-lru/,
-      )
+    for (const error of [full, await wait(failureOf(cache.database(3).set('key', LARGE)))])
+      expect(String(error)).toContain('database 3 has reached its limit')
   })
 
   it('still returns the value that getOrSet has loaded, and takes it after a deletion', async () => {
@@ -254,118 +253,11 @@ it('a token’s prefix applies to the keys within a database, also to the lease 
   expect(await wait(database.keyspace('app:').clear())).toBe(2)
 })
 
-it('until the upgrade is finalized, a write either pins its entry or rejects with MIXED_VERSIONS', async () => {
-  const { wait, connectBoth } = await startDatabases({ settings: { initialLevel: ENTRY_CLASSES_LEVEL - 1 } })
-  const { cache } = await connectBoth()
-  const refused: string[] = []
-  for (const [method, calls] of Object.entries(writes))
-    for (const [at, call] of calls.entries()) {
-      const end = await wait(failureOf(call(cache.database(0), `${method}${at}`)))
-      if (end !== 'resolved') refused.push(`${method}${at} ${(end as QuorateError).code}`)
-    }
-  const expected = ['update1', 'transact1', 'transaction1', 'incr0', 'incr1', 'limit0', 'keyspace2']
-  expect(refused).toEqual(expected.map((name) => `${name} MIXED_VERSIONS`))
-  const pins = Object.values(await wait(pinsIn(cache)))
-  expect(new Set(pins)).toEqual(new Set([false]))
-  // The locks stay.
-  expect(await wait(cache.database(0).clear())).toBe(pins.length - 2)
-})
-
-it.each([
-  { initialLevel: ENTRY_CLASSES_LEVEL, ends: [true, 11, 12, true, 21] },
-  {
-    initialLevel: ENTRY_CLASSES_LEVEL - 1,
-    ends: [true, 'MIXED_VERSIONS', 'MIXED_VERSIONS', true, 'MIXED_VERSIONS'],
-  },
-])(
-  'at level $initialLevel, the counters of one turn neither overtake nor fail its other writes',
-  async ({ initialLevel, ends }) => {
-    const { wait, connectBoth } = await startDatabases({ settings: { initialLevel } })
-    const database = (await connectBoth()).cache.database(16)
-    const set = async (value: number): Promise<boolean> => (await database.set('key', value)).applied
-    const incr = (): Promise<unknown> => database.incr('key').catch(({ code }: QuorateError) => code)
-    await wait(set(0))
-    expect(await wait(Promise.all([set(10), incr(), incr(), set(20), incr()]))).toEqual(ends)
-  },
-)
-
-describe('the gate', () => {
-  const firstCalls: Record<Exclude<Method, 'invalidate' | 'invalidateAll' | 'moment'>, Call> = {
-    ...(Object.fromEntries(Object.entries(writes).map(([method, [call]]) => [method, call])) as Record<
-      Method,
-      Call
-    >),
-    get: (db, key) => db.get(key),
-    getEntry: (db, key) => db.getEntry(key),
-    getMany: (db, key) => db.getMany([key]),
-    has: (db, key) => db.has(key),
-    del: (db, key) => db.del(key),
-    delMany: (db, key) => db.delMany([key]),
-    touch: (db, key) => db.touch(key, '1d'),
-    persist: (db, key) => db.persist(key),
-    lead: (db, key) => db.lead(key, () => Promise.reject(new Error('led'))),
-    scan: (db) => db.scan().next(),
-    watch: (db, key) => db.watch({ key }).ready,
-    clear: (db) => db.clear(),
-  }
-  const calls = Object.entries(firstCalls).filter(([, call]) => call !== undefined)
-
-  it('rejects each call of the databases 0 to 15 with the step, until the client has once seen the bit', async () => {
-    const { wait, connectBoth } = await startDatabases()
-    let [isOld, queries] = [true, 0]
-    const onStatus = (status: Record<string, unknown>): void => {
-      queries += 1
-      if (isOld) delete status['redis']
-    }
-    const { cache, ask } = await connectBoth({ onStatus })
-    await wait(Promise.all([cache.set('key', 1), cache.database(31).set('key', 1)]))
-    expect(queries).toBe(0)
-    for (const [method, call] of calls)
-      expect(await wait(failureOf(call(cache.database(0), 'key'))), method).toMatchObject({
-        code: 'MIXED_VERSIONS',
-        outcome: 'not-done',
-        operation: method === 'keyspace' ? 'set' : method,
-        message: expect.stringContaining(STANDALONE_COMMAND),
-      })
-    expect(await ask('DBSIZE')).toEqual([':0'])
-    ;[isOld, queries] = [false, 0]
-    await wait(Promise.all([cache.database(0).set('a', 1), cache.database(1).set('b', 1)]))
-    isOld = true
-    expect([await wait(cache.database(15).get('key')), queries]).toEqual([1, 1])
-  })
-
-  it('lets any call be the first, and keeps the bytes that it was given', async () => {
-    const { wait, connectBoth } = await startDatabases()
-    for (const [method, call] of calls) {
-      const { cache } = await connectBoth()
-      const end = await wait(failureOf(call(cache.database(0), method)))
-      expect(end, method).toEqual(method === 'lead' ? new Error('led') : 'resolved')
-    }
-    const { cache } = await connectBoth({ codec: 'raw' })
-    const [key, value] = [Uint8Array.of(1), Uint8Array.of(2)]
-    const written = cache.database(0).set(key, value)
-    for (const bytes of [key, value]) bytes.fill(0)
-    await wait(written)
-    expect(await wait(cache.database(0).get(Uint8Array.of(1)))).toEqual(Uint8Array.of(2))
-  })
-
-  it('believes no follower that lacks the bit, and waits for no silent node', async () => {
-    const { cluster, wait, connectBoth } = await startDatabases({}, ['n1', 'n2', 'n3'])
-    let isLeaderless = true
-    const onStatus = (status: Record<string, unknown>): void => {
-      if (isLeaderless) Object.assign(status, { redis: undefined, shards: [] })
-    }
-    const { cache } = await connectBoth({ onStatus })
-    const database = cache.database(0)
-    expect(await wait(failureOf(database.get('key')))).toMatchObject({ code: 'TIMEOUT', outcome: 'not-done' })
-    expect(await wait(database.getOrSet('key', () => 1))).toBe(1)
-    const lock = database.lock('lock')
-    await cluster.run(8_000)
-    const silent = cluster.followers()[0]?.name
-    cluster.hub.partition(
-      (from, to) => [from, to].some((host) => host.startsWith('client')) && [from, to].includes(silent ?? ''),
-    )
-    isLeaderless = false
-    await wait(lock, 4_000)
-  })
+it('the counters of one turn do not overtake its other writes', async () => {
+  const { wait, connectBoth } = await startDatabases()
+  const database = (await connectBoth()).cache.database(0)
+  const set = async (value: number): Promise<boolean> => (await database.set('key', value)).applied
+  const incr = (): Promise<unknown> => database.incr('key')
+  await wait(set(0))
+  expect(await wait(Promise.all([set(10), incr(), incr(), set(20), incr()]))).toEqual([true, 11, 12, true, 21])
 })

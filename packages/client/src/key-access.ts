@@ -4,6 +4,7 @@ import type { Cache } from './api/cache.ts'
 import { conditionOf } from './api/condition.ts'
 import type { Duration } from './api/duration.ts'
 import type { OperationOptions, SetOptions } from './api/options.ts'
+import { NEW_TTL } from './api/transact.ts'
 import { ttlOf } from './api/ttl.ts'
 import type { ReadBody } from './calls/operation-body.ts'
 import type { KeyState, KeyHandle } from './compound/key-handle.ts'
@@ -16,7 +17,7 @@ import { placeholder } from './values/placeholder.ts'
 const linearizable: ReadBody = { op: 'get', how: null, isNear: false }
 const keepsEntry: IfLargeOption = { [IF_LARGE]: 'keep' }
 
-type Writes = Pick<Cache, 'set' | 'transact' | 'touch'>
+type Writes = Pick<Cache, 'set' | 'transact'>
 
 export class KeyAccess {
   readonly #cache: Writes
@@ -50,16 +51,15 @@ export class KeyAccess {
         ),
       replace: ({ version }, value, options) =>
         cache.set(key, value, { ...options, ...observerOption, ...ifUnchanged(version) }),
-      replaceValue: ({ version }, value, options) =>
-        cache
-          .transact([{ op: 'replace', key, value, ifVersion: version }], { ...options, ...observerOption })
-          .catch((error: unknown) => {
-            if (!(error instanceof QuorateError) || error.code !== 'VALUE_TOO_LARGE') throw error
-            // A transaction takes no large value.
-            return cache.set(key, value, { ...options, ...observerOption, ...keepsEntry, ifVersion: version })
-          }),
-      touch: ({ version }, ttl, options) =>
-        cache.touch(key, ttl, { ...options, ...observerOption, ifVersion: version }),
+      replaceValue: ({ version }, value, ttl, options) => {
+        const change = { op: 'replace', key, value, ifVersion: version, [NEW_TTL]: ttl } as const
+        const observed = { ...options, ...observerOption }
+        return cache.transact([change], observed).catch((error: unknown) => {
+          if (!(error instanceof QuorateError) || error.code !== 'VALUE_TOO_LARGE') throw error
+          // A transaction takes no large value.
+          return cache.set(key, value, { ...observed, ...keepsEntry, ttl, ifVersion: version })
+        })
+      },
       writeLease: async ({ version }, { leaseMs, leaseUntil }, options) => {
         const condition = conditionOf(ifUnchanged(version))
         const body = {

@@ -220,10 +220,7 @@ export interface ScanOptions<Time extends Duration = number>
 
 /** Options of `update`. */
 export interface UpdateOptions<Time extends Duration = number> extends OperationOptions<Time> {
-  /**
-   * A new time to live in ms. Default: an existing entry keeps its time to live, and a new entry never expires. Without `evict`, the ttl of
-   * an existing entry takes a second write. If the old ttl ends between the two, a deletion in that moment is undone.
-   */
+  /** A new time to live in ms. Default: an existing entry keeps its time to live, and a new entry never expires. */
   readonly ttl?: Time | undefined
   /** As for `set`. Default: an existing entry keeps its setting. */
   readonly evict?: boolean | undefined

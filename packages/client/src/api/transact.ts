@@ -44,6 +44,14 @@ export type Change<Value = unknown, Time extends Duration = number> = {
 /** The key under which a keyspace adds its `ttl` to a `replace`. @internal */
 export const TTL_IF_CREATED: unique symbol = Symbol('ttlIfCreated')
 
+/** The key under which `update` gives a `replace` the time to live of the existing entry. @internal */
+export const NEW_TTL: unique symbol = Symbol('newTtl')
+
+interface ReplaceTtls {
+  readonly [TTL_IF_CREATED]?: number | undefined
+  readonly [NEW_TTL]?: number | undefined
+}
+
 /** The result of a transaction. */
 export interface Transacted {
   /** False if a condition did not hold: then nothing has changed. */
@@ -136,10 +144,10 @@ function wireChange(change: Change<unknown, Duration>, codec: Codec): Transactio
     case 'replace': {
       checkOptions(change, 'the change replace')
       const value = encodeUserValue(change.value, codec, limits.valueBytes)
-      const { [TTL_IF_CREATED]: ttl = 0 } = change as { readonly [TTL_IF_CREATED]?: number | undefined }
-      // Only `keeps` together with a ttl needs a finalized upgrade, and a condition makes one of the two needless.
-      if (common.condition.type === 'ifAbsent') return { op: 'set', ...common, value, ttl }
-      return { op: 'set', ...common, value, ttl: common.condition.type === 'always' ? ttl : 0, keeps: true }
+      const { [TTL_IF_CREATED]: ttl = 0, [NEW_TTL]: newTtl } = change as ReplaceTtls
+      return newTtl === undefined
+        ? { op: 'set', ...common, value, ttl, keeps: true }
+        : { op: 'set', ...common, value, ttl: newTtl, keeps: 'pin' }
     }
     case 'touch':
       checkOptions(change, 'the change touch')

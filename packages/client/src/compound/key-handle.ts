@@ -40,14 +40,13 @@ export interface KeyHandle<V = unknown> {
     value: unknown,
     options: OperationOptions & TtlOption & EvictOption & TagOptions & EntryClassOption,
   ): Promise<ConditionalResult>
-  /** Like `replace`, but preserves the entry's time to live and `evict` flag. */
+  /** Like `replace`, but preserves the entry's `evict` flag and class, and without `ttl` also its time to live. */
   replaceValue(
     seen: Pick<KeyState, 'version'>,
     value: unknown,
+    ttl: number | undefined,
     options: OperationOptions,
   ): Promise<Transacted>
-  /** Sets a new time to live if the key still has the version in `seen`. */
-  touch(seen: Pick<KeyState, 'version'>, ttl: number, options: OperationOptions): Promise<ConditionalResult>
   /** Writes a fill lease placeholder if the key still has the version in `seen`. */
   writeLease(
     seen: Pick<KeyState, 'version'>,

@@ -45,7 +45,7 @@ export async function updateKey<V>(update: Update<V>, scope: DeadlineScope): Pro
  * Writes the new value. An existing entry keeps its time to live and `evict` flag unless the options override them. Reads do not return the
  * `evict` flag, so only the shard can preserve it.
  */
-async function write(
+function write(
   access: KeyHandle,
   seen: KeyState,
   value: unknown,
@@ -54,7 +54,7 @@ async function write(
 ): Promise<Pick<ConditionalResult, 'applied' | 'version'>> {
   // Treat a key that is being loaded as new. Otherwise the value would inherit the short ttl of the fill lease.
   const isNew = seen.value === undefined
-  // Not every node leaves the stale window out of the time to live that it preserves.
+  // A shard leaves the stale window out of the time to live only for an entry of the class `loaded`, and older entries have no class.
   if (isNew || evict !== undefined || seen.hasWindow)
     return access.replace(seen, value, {
       ...scope.callOptions(),
@@ -62,41 +62,7 @@ async function write(
       evict,
       [ENTRY_CLASS]: entryClass,
     })
-  const written = await access.replaceValue(seen, value, scope.callOptions())
-  return written.applied && ttl !== undefined
-    ? applyTtl(access, { version: written.version, expiresAt: seen.expiresAt }, value, ttl, scope)
-    : written
-}
-
-/** Sets the new time to live on the entry that was just written. */
-async function applyTtl(
-  access: KeyHandle,
-  written: Pick<KeyState, 'version' | 'expiresAt'>,
-  value: unknown,
-  ttl: number,
-  scope: DeadlineScope,
-): Promise<Pick<ConditionalResult, 'applied' | 'version'>> {
-  try {
-    const touched = await access.touch(written, ttl, scope.callOptions())
-    // If the old ttl has expired between the write and the touch, write the entry again. Any other conflict is a later write or deletion,
-    // which supersedes this update.
-    const mayHaveExpired = !touched.applied && touched.version === 0 && written.expiresAt !== 0
-    if (mayHaveExpired && (await access.read(scope.callOptions())).t >= written.expiresAt)
-      return await access.replace({ version: 0 }, value, { ...scope.callOptions(), ttl })
-    return { applied: true, version: touched.applied ? touched.version : written.version }
-  } catch (error) {
-    if (!(error instanceof QuorateError)) throw error
-    const { code, message, hint } = error
-    throw new QuorateError(
-      code,
-      'unknown',
-      `the value was written, but its ttl may not have been set: ${message}`,
-      {
-        cause: error,
-        hint,
-      },
-    )
-  }
+  return access.replaceValue(seen, value, ttl, scope.callOptions())
 }
 
 /** Returns the entry's remaining time to live at the time of the read, in ms; undefined if it never expires. */

@@ -12,6 +12,6 @@ export const isLargeHead = (value: Value | null): boolean =>
 export const IF_LARGE: unique symbol = Symbol('ifLarge')
 
 export interface IfLargeOption {
-  /** `refuse` is for a `getOrSet` without `allowLarge`. With `keep`, the entry keeps its time to live and its `evict` flag. */
+  /** `refuse` is for a `getOrSet` without `allowLarge`. With `keep`, the entry keeps its `evict` flag, and without `ttl` its time to live. */
   readonly [IF_LARGE]?: 'refuse' | 'keep'
 }

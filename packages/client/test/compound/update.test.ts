@@ -55,19 +55,10 @@ test('update keeps the entry’s time to live and evict flag unless its options 
   await run(cache.close())
 })
 
-test('update with a ttl stores an entry that expires between its two writes, and never inherits a fill lease’s ttl', async () => {
+test('update never inherits a fill lease’s ttl', async () => {
   const scripted = await createScripted()
-  const { cluster, cache, say } = scripted
+  const { cluster, cache } = scripted
   const run = <T>(promise: Promise<T>) => cluster.time.until(promise)
-  await run(cache.set('cart', ['tea'], { ttl: 100 }))
-  // The client's pauses after these refusals outlast the old ttl.
-  say('serve', ...Array.from({ length: 8 }, () => refused('OVERLOADED')), () => {
-    cluster.group(1).entries.delete('cart')
-    return 'serve'
-  })
-  await run(cache.update<string[]>('cart', (cart = []) => [...cart, 'milk'], { ttl: 60_000 }))
-  expect(await run(cache.get('cart'))).toEqual(['tea', 'milk'])
-  expect(expiryOf(scripted, 'cart').ttl).toBe(60_000)
   const loading = cache.getOrSet('page', () => new Promise<string>(() => undefined)).catch(() => 'given up')
   await cluster.time.run(100)
   await run(cache.update('page', () => 'written'))
@@ -75,24 +66,6 @@ test('update with a ttl stores an entry that expires between its two writes, and
   await run(cache.close())
   expect(await loading).toBe('given up')
 })
-
-test.each([undefined, 60_000])(
-  'update with a ttl does not undo a deletion between its two writes (old ttl %s)',
-  async (ttl) => {
-    const { cluster, cache, say } = await createScripted()
-    const run = <T>(promise: Promise<T>) => cluster.time.until(promise)
-    await run(cache.set('cart', ['tea'], { ttl }))
-    say('serve', () => {
-      cluster.group(1).entries.delete('cart')
-      return 'serve'
-    })
-    const updated = await run(
-      cache.update<string[]>('cart', (cart = []) => [...cart, 'milk'], { ttl: 5_000 }),
-    )
-    expect([updated.applied, await run(cache.get('cart'))]).toEqual([true, undefined])
-    await run(cache.close())
-  },
-)
 
 test('a hundred concurrent updates of one client all apply in order, and a slow update blocks no other update', async () => {
   const { cluster, cache } = await createScripted()

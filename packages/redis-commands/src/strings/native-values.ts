@@ -17,6 +17,7 @@ import {
 import { EMPTY_BUFFER, integerOf, syntaxError } from '../arguments.ts'
 import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
 import { draftEntry } from '../draft.ts'
+import { CommandError, TransactionAbort } from '../errors.ts'
 import type { Reply } from '../reply.ts'
 import { bufferOf } from '../values.ts'
 import { largeHeadOf, readLargeRange, wholeValueOf, writeValue } from './large-value.ts'
@@ -71,7 +72,12 @@ function setValue(args: readonly Buffer[], context: CommandContext): Reply {
           pinned: mode === 'pinned',
         }
   // The head must be the last effect, because the client takes the answer's position as the entry's version.
-  writeValue(context, key, draftEntry({ type: 'bytes', bytes }, expiresAt, pinned))
+  try {
+    writeValue(context, key, draftEntry({ type: 'bytes', bytes }, expiresAt, pinned))
+  } catch (error) {
+    // The transaction of an `update` must not go on to give the old value the new time to live.
+    throw error instanceof CommandError ? new TransactionAbort(error.failure) : error
+  }
   const inherited = mode === 'keep' ? classAfterEdit(draft.storedClassOf(key)) : undefined
   draft.setClass(key, host.large?.entryClass ?? inherited)
   return [largeWriteOutcomes.written, version, null]

@@ -134,6 +134,32 @@ it('getOrSet writes loaded entries, and a change of the value leaves only the cl
   expect(await classes()).toEqual(['plain', 'plain', 'plain', 'kept', 'kept'])
 })
 
+it.each([
+  ['small', 'y'],
+  ['large', 'y'.repeat(1_100_000)],
+])('an update to a %s value with a ttl keeps the pin and the class kept', async (_size, value) => {
+  const { cache, wait, stored } = await start({}, 0)
+  const options = { plain: {}, pinned: { evict: false }, kept: AS_KEPT, loaded: AS_LOADED }
+  const found = []
+  for (const [key, given] of Object.entries(options)) {
+    await wait(cache.set(key, value.toUpperCase(), { ttl: '1h', ...given }))
+    const { version } = await wait(cache.update(key, () => value, { ttl: '1m' }))
+    const entry = await wait(cache.getEntry(key))
+    expect([entry?.value === value, entry?.version]).toEqual([true, version])
+    expect(entry?.ttl).toBeLessThanOrEqual(60_000)
+    found.push(await stored(key))
+  }
+  expect(found).toEqual(['plain', 'plain, pinned', 'kept', 'plain'])
+})
+
+it('an update whose large value does not fit leaves the time to live alone', async () => {
+  const { cache, wait } = await start()
+  await wait(cache.set('key', 1))
+  const updated = cache.update('key', () => 'y'.repeat(1_100_000), { ttl: '1m' })
+  await expect(wait(updated)).rejects.toMatchObject({ code: 'VALUE_TOO_LARGE', outcome: 'not-done' })
+  expect(await wait(cache.getEntry('key'))).toMatchObject({ value: 1, expiresAt: undefined })
+})
+
 const replace = (key: string, options: object): object => ({
   op: 'transact',
   changes: [

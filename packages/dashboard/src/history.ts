@@ -15,8 +15,8 @@ export interface ClusterHistory {
   readonly annotations: readonly Annotation[]
   /** The reads of the last `seconds`, which are 60 unless the earlier ones are unknown. Null if the last second is unknown. */
   readonly recentReads: { readonly seconds: number; readonly hits: number; readonly misses: number } | null
-  /** The nodes whose history lacks `seconds` in which they were not down. Null stands for a node whose version keeps no history. */
-  readonly missing: readonly { readonly node: string; readonly seconds: number | null }[]
+  /** The nodes whose history lacks `seconds` in which they were not down. */
+  readonly missing: readonly { readonly node: string; readonly seconds: number }[]
 }
 
 export type CacheMeasure =

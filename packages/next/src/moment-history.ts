@@ -40,7 +40,7 @@ export class MomentHistory {
   /** Resolves with the latest recorded moment that precedes the time. `current` identifies the cluster. */
   async before(timeMs: number, current: Moment): Promise<Moment | undefined> {
     const records = (await uncounted(this.#cache, this.#records.get(KEY))) ?? []
-    // A process of 0.11.0 records the first moment of an empty prefix with the time 0.
+    // A stored record of 0.11.0 may have the time 0, for the first moment of an empty prefix.
     return records.findLast(
       ({ moment, atMs }) => atMs > 0 && atMs <= timeMs - CLOCK_SKEW_MS && isSameOrigin(moment, current),
     )?.moment

@@ -89,8 +89,8 @@ test('a page from the build is not served after an invalidation that precedes th
 })
 
 test.each([false, true])(
-  'after the loss of all keys, a new process does not serve the page of the build (beside a process of 0.11.0: %s)',
-  async (hasOldProcess) => {
+  'after the loss of all keys, a new process does not serve the page of the build (with a stored record of 0.11.0: %s)',
+  async (hasOldRecord) => {
     const { cache, b, keys } = await openUsedSite()
     const server = deploy(cache)
     await b.handler.updateTags(['news'])
@@ -98,7 +98,7 @@ test.each([false, true])(
     await cache.advanceTime('1s')
     await cache.delMany([...(await keys('next:')), ...(await keys(tagStatePrefix('next:')))])
     const scope = cache.keyspace('next:', { codec: 'json', tagScope: 'next:' })
-    if (hasOldProcess) await scope.set('moments', [{ moment: await scope.moment(), atMs: 0 }])
+    if (hasOldRecord) await scope.set('moments', [{ moment: await scope.moment(), atMs: 0 }])
     expect(await server.restart().read(NEWS)).toBeNull()
   },
 )

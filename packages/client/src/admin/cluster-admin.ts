@@ -5,7 +5,6 @@ import {
   type Operation,
   type PlanChange,
   QuorateError,
-  STANDALONE_OFF_REFUSAL,
   tokenHash,
 } from '@quorate/protocol'
 import type { Admin, AdminOptions, ApplyOptions, Grant, SettledOptions } from '../api/admin.ts'
@@ -44,7 +43,7 @@ export class ClusterAdmin implements Admin {
     change: PlanChange = {},
     options: Omit<ApplyOptions<Duration>, 'basis'> = {},
   ): Promise<ClusterView> {
-    if (checkedChange(change).redis?.standalone !== undefined) await this.#checkStandalone(change, options)
+    if (checkedChange(change).redis?.standalone === true) await this.#checkStandalone(options)
     return this.#requestView({ do: 'view', change, onlyLooks: true }, options)
   }
 
@@ -56,7 +55,7 @@ export class ClusterAdmin implements Admin {
         `basis must be the basis string returned by view() or plan(), got ${String(basis)}`,
       )
     const condition = basis === undefined ? {} : { basis }
-    if (checkedChange(change).redis?.standalone !== undefined) await this.#checkStandalone(change, options)
+    if (checkedChange(change).redis?.standalone === true) await this.#checkStandalone(options)
     return this.#requestView({ do: 'change', change, ...condition }, options)
   }
 
@@ -144,10 +143,8 @@ export class ClusterAdmin implements Admin {
     return this.#context.scopes.run({ timeoutMs, signal }, (scope) => this.#untilSettled(scope, onProgress))
   }
 
-  /** The client refuses `false` too, because a leader of 0.11.0 would accept it. */
-  async #checkStandalone({ redis }: PlanChange, options: ApplyOptions<Duration>): Promise<void> {
+  async #checkStandalone(options: ApplyOptions<Duration>): Promise<void> {
     const { force, timeout, signal } = options
-    if (redis?.standalone === false) throw argumentInvalid(STANDALONE_OFF_REFUSAL)
     if (force === true || (await this.view(options)).redis?.standalone === true) return
     const { topology, timeoutMs } = this.#context
     const pageTimeout = checkedTimeout(timeout, timeoutMs)

@@ -132,8 +132,6 @@ export abstract class Call implements DraftOwner {
    * Whether the call is sent in its own request, because a node might refuse it, or be unable to answer it, when batched with other calls.
    */
   isUnbatched = false
-  /** Invariant: such a call shares a request only with calls like it, because an older node or level refuses the whole request. */
-  needsClassesLevel = false
   sectionVersion: number = SECTION_VERSION
   /** Addresses of the nodes that refused this stale read or did not answer it in time. Allocated on first use. */
   triedAddresses: Set<string> | null = null
@@ -205,15 +203,6 @@ export abstract class Call implements DraftOwner {
     if (this.older !== null) for (const request of this.older) request.forget(this)
     this.request = null
     this.older = null
-  }
-
-  /** A cluster that still lacks the level of long keys refuses the whole request until it has raised its level. */
-  noteLongKey(): void {
-    this.isUnbatched = true
-  }
-
-  noteClassesLevel(): void {
-    this.needsClassesLevel = true
   }
 
   /** Only the writes and programs of the Redis port have one. */
@@ -367,7 +356,6 @@ export class Request implements Alarm<CallAlarm> {
   canFit(call: Call): boolean {
     return (
       this.state === 'queued' &&
-      this.calls[0]?.needsClassesLevel === call.needsClassesLevel &&
       this.commands + call.commands <= limits.sectionCommands &&
       this.#changes + call.changes <= limits.sectionCommands &&
       this.draftBytes + call.length + REQUEST_HEAD_BYTES_MAX <= limits.entryBytes

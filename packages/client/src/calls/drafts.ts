@@ -6,10 +6,7 @@ import {
   type GroupId,
   commandDraftBytes,
   keyDraftBytes,
-  needsClassesLevel,
   type RawWrite,
-  isLongKey,
-  limits,
   releasedMemory,
   SECTION_VERSION,
   sectionVersionOf,
@@ -35,12 +32,8 @@ export interface DraftOwner {
    * many answers belong to the call, even if the answers arrive after the call has ended.
    */
   extraOffsets: readonly number[]
-  /** Called if the draft has a key above `limits.shortKeyBytes`. */
-  noteLongKey(): void
   /** The lowest version of a section that can hold the draft's commands. */
   sectionVersion: number
-  /** Called if the draft has a command that needs `ENTRY_CLASSES_LEVEL` for more than a class. */
-  noteClassesLevel(): void
 }
 
 /**
@@ -63,8 +56,6 @@ export class Drafts {
     if (before !== null) for (const command of before) append(owner, chunk, key, command)
     if (body.op === 'get') chunk.key(key)
     else append(owner, chunk, key, body)
-    if (key.length > limits.shortKeyBytes || (body.op === 'transact' && body.changes.some(hasLongKey)))
-      owner.noteLongKey()
     chunk.live += 1
     owner.chunk = chunk
     owner.offset = offset
@@ -81,7 +72,6 @@ export class Drafts {
       keys.map((key) => (length += keyDraftBytes(key))),
     )
     for (const key of keys) chunk.key(key)
-    if (keys.some(isLongKey)) owner.noteLongKey()
   }
 
   /** Like `write`, for commands on several keys. */
@@ -93,7 +83,6 @@ export class Drafts {
       writes.map(({ key, command }) => (length += commandDraftBytes(key, command))),
     )
     for (const { key, command } of writes) append(owner, chunk, key, command)
-    if (writes.some(hasLongKey)) owner.noteLongKey()
   }
 
   /** `ends` has the end offset of each key or command, which the caller must append to the returned chunk. */
@@ -145,12 +134,8 @@ export class Drafts {
 function append(owner: DraftOwner, chunk: DraftChunk, key: Uint8Array, command: CommandBody): void {
   chunk.command(key, command)
   const version = sectionVersionOf(command)
-  if (version === SECTION_VERSION) return
-  owner.sectionVersion = version
-  if (needsClassesLevel(command)) owner.noteClassesLevel()
+  if (version !== SECTION_VERSION) owner.sectionVersion = version
 }
-
-const hasLongKey = ({ key }: { readonly key: Uint8Array }): boolean => isLongKey(key)
 
 /** Returns the end offset of each command when the commands are encoded back to back. */
 function endsOf(key: Uint8Array, commands: readonly CommandBody[]): number[] {

@@ -52,7 +52,7 @@ export const REPLACED_HINT: string =
   'a client never switches to another cluster: if the cluster was rebuilt, restart the application or connect again; otherwise check the addresses'
 
 export const PROTOCOL_HINT: string =
-  "this client needs nodes of release 0.10.0 or later: upgrade the nodes first (docs/operations/upgrade.md), or use the client of the nodes' release"
+  "this client needs nodes of release 0.12.0 or later: upgrade the nodes first (docs/operations/upgrade.md), or use the client of the nodes' release"
 
 const invalidValueCodes = ['VALUE_INVALID', 'VALUE_TOO_LARGE'] as const
 

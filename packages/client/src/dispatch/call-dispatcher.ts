@@ -295,7 +295,6 @@ export class CallDispatcher
 
   unsent(call: Call, request: Request, code: ErrorCode, reason: string): void {
     const message = `${request.destination.address}: ${reason}`
-    if (code === 'MIXED_VERSIONS' && call.openAttempts === 0) return this.fail(call, { code, message })
     call.lastFailure = afterUnsent(call.lastFailure, { code, message })
     // Fail now if access is denied, because each retry would open a new connection only to be refused again.
     if (call.openAttempts === 0 && this.links.isAccessDenied) return this.fail(call, call.lastFailure)

@@ -7,7 +7,7 @@
 // A value that cannot be stored leaves a special placeholder for 10 s. It tells all clients to load at once, instead of queueing for a
 // value that nobody can share. If a placeholder is evicted, a second loader runs and the first result is discarded. It is not pinned,
 // because a shard full of pinned entries could then load nothing.
-import { FILL_LEASE_PREFIX, isLongKey, limits } from '@quorate/protocol'
+import { FILL_LEASE_PREFIX, limits } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { FillTimes } from '../api/get-or-set-options.ts'
 import type { KeyState, KeyHandle } from '../compound/key-handle.ts'
@@ -230,9 +230,7 @@ export async function acquireLease(
  * not reloaded in the background, and a caller that must reload it replaces it with a lease.
  */
 export function leaseKeyOf(key: Uint8Array): Uint8Array | null {
-  // The lease of a short key stays short, or it would raise the cluster's level.
-  const bytesMax = isLongKey(key) ? limits.keyBytes : limits.shortKeyBytes
-  if (FILL_LEASE_PREFIX.byteLength + key.byteLength > bytesMax) return null
+  if (FILL_LEASE_PREFIX.byteLength + key.byteLength > limits.keyBytes) return null
   const leaseKey = new Uint8Array(FILL_LEASE_PREFIX.byteLength + key.byteLength)
   leaseKey.set(FILL_LEASE_PREFIX)
   leaseKey.set(key, FILL_LEASE_PREFIX.byteLength)

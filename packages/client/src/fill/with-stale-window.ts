@@ -1,5 +1,4 @@
 // Makes the writes of one `getOrSet` store its stale window with the value.
-import { QuorateError } from '@quorate/protocol'
 import type { KeyState, KeyHandle } from '../compound/key-handle.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import { STALE_WINDOW, type StaleWindowOption } from '../values/stale-window.ts'
@@ -26,16 +25,7 @@ export function withStaleWindow<V>(
         Math.floor(offsetMs + clock.monotonicMs() + (options.ttl ?? 0) - windowMs),
       )
       const window: StaleWindowOption = { [STALE_WINDOW]: { freshUntil, windowMs } }
-      return access.replace(seen, value, { ...options, ...window }).catch((error: unknown) => {
-        // While an older node may run, an entry without tags keeps the form that this node's Redis port can read.
-        if (
-          !(error instanceof QuorateError) ||
-          error.code !== 'MIXED_VERSIONS' ||
-          error.outcome !== 'not-done'
-        )
-          throw error
-        return access.replace(seen, value, options)
-      })
+      return access.replace(seen, value, { ...options, ...window })
     },
   }
 }

@@ -2,7 +2,6 @@
 import {
   type CopyAnswer,
   type ErrorCode,
-  PROTOCOL_HISTORY,
   QuorateError,
   type ServerFrame,
   type ShardCopyRequest,
@@ -51,7 +50,7 @@ export class PendingAdminRequests {
     const requestId = (this.#wire.lastRequestId += 1)
     const pending = { request, answered: answered as PendingRequest['answered'], isSent: false }
     this.#pending.set(requestId, pending)
-    if (this.#node !== null) this.#transmit(requestId, pending, this.#node)
+    if (this.#node !== null) this.#transmit(requestId, pending)
     return () => {
       this.#pending.delete(requestId)
       return pending.isSent
@@ -61,7 +60,7 @@ export class PendingAdminRequests {
   welcomed(node: WelcomingNode): void {
     this.#node = node
     for (const [requestId, pending] of this.#pending)
-      if (!pending.isSent) this.#transmit(requestId, pending, node)
+      if (!pending.isSent) this.#transmit(requestId, pending)
   }
 
   answered(frame: Extract<ServerFrame, { type: 'status' | 'operated' | 'copied' }>): void {
@@ -84,14 +83,8 @@ export class PendingAdminRequests {
     }
   }
 
-  #transmit(requestId: number, pending: PendingRequest, node: WelcomingNode): void {
-    const { request, answered } = pending
-    if (request.type === 'history' && node.protocol < PROTOCOL_HISTORY) {
-      this.#pending.delete(requestId)
-      const message = `${this.#wire.address}: ${node.name} must be upgraded first: its version keeps no history`
-      return answered({ failure: new QuorateError('MIXED_VERSIONS', 'not-done', message) })
-    }
+  #transmit(requestId: number, pending: PendingRequest): void {
     pending.isSent = true
-    this.#wire.send(encodeClientFrame({ ...request, requestId }))
+    this.#wire.send(encodeClientFrame({ ...pending.request, requestId }))
   }
 }

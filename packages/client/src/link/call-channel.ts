@@ -1,11 +1,9 @@
 // Carries calls over one link: queues them, sends one frame per event loop turn, and matches replies to requests.
-import assert from 'node:assert/strict'
 import {
   type ClientReply,
   decodeServerFrame,
   type ErrorCode,
   type GroupId,
-  PROTOCOL_ENTRY_CLASSES,
   QuorateError,
   type ServerFrame,
   serverFrameTypes,
@@ -116,10 +114,8 @@ export class CallChannel implements FlushOwner {
   #flush(now: number): void {
     const link = this.#link
     const { runtime, topology } = this.#deps
-    const { protocol } = (link.service ?? assert.fail('a link that is out of service sends no calls')).node
     const mapEpoch = topology.epoch
-    const taken = this.#batcher.take()
-    const requests = protocol < PROTOCOL_ENTRY_CLASSES ? taken.filter(this.#keepUnlessItNeedsClasses) : taken
+    const requests = this.#batcher.take()
     let packed = requests
     for (const request of requests) {
       link.lastRequestId += 1
@@ -129,19 +125,11 @@ export class CallChannel implements FlushOwner {
       link.silence.sent(now, mayBlock(request))
       this.#pending.set(request.id, request)
       if (!(call instanceof ProgramCall) || !call.needsFragments) continue
-      this.#fragmentLink().send(request, frameOf([request], mapEpoch, topology, protocol), call.program.body)
+      this.#fragmentLink().send(request, frameOf([request], mapEpoch, topology), call.program.body)
       packed = packed.filter((other) => other !== request)
     }
     for (const frame of packFrames(packed))
-      this.#connection.send(frameOf(frame, mapEpoch, topology, protocol, link.near?.takeUnreportedReads()))
-  }
-
-  /** Ends a request that a node of 0.11.0 cannot decode, and then returns false. */
-  readonly #keepUnlessItNeedsClasses = (request: Request): boolean => {
-    if (request.calls[0]?.needsClassesLevel !== true) return true
-    const reason = 'the node is too old for the options of this write'
-    for (const call of this.end(request)) this.#deps.calls.unsent(call, request, 'MIXED_VERSIONS', reason)
-    return false
+      this.#connection.send(frameOf(frame, mapEpoch, topology, link.near?.takeUnreportedReads()))
   }
 
   #fragmentLink(): FragmentLink {

@@ -3,8 +3,6 @@
 /** What a node has said about itself in its welcome. */
 export interface WelcomingNode {
   readonly name: string
-  /** The negotiated version. */
-  readonly protocol: number
   /** The feature bits, which the client only passes on in a `NodeReport`. */
   readonly features: number
 }

@@ -1,6 +1,5 @@
 // Packs the requests queued for one node into as few frames as possible.
 import {
-  PROTOCOL_ENTRY_CLASSES,
   KNOWN_VERSION_BYTES,
   REQUEST_HEAD_BYTES_MAX,
   type ReadCorrection,
@@ -36,18 +35,17 @@ export function packFrames(requests: readonly Request[]): Request[][] {
   return frames
 }
 
-/** Encodes the requests as one frame, in this version of the protocol. */
+/** Encodes the requests as one frame. */
 export function frameOf(
   requests: readonly Request[],
   mapEpoch: number,
   topology: Topology,
-  protocol: number,
   nearReads = 0,
 ): Uint8Array {
   let bytes = 0
   for (const request of requests) bytes += bytesMaxOf(request)
   const frame = new RequestsWriter(mapEpoch, requests.length, bytes)
-  for (const request of requests) writeRequest(frame, request, topology, protocol)
+  for (const request of requests) writeRequest(frame, request, topology)
   return frame.finish(nearReads)
 }
 
@@ -57,8 +55,7 @@ export function bytesMaxOf({ calls, draftBytes, near, group }: Request): number 
   return REQUEST_HEAD_BYTES_MAX + draftBytes + (near === null ? 0 : calls.length * KNOWN_VERSION_BYTES)
 }
 
-function writeRequest(frame: RequestsWriter, request: Request, topology: Topology, protocol: number): void {
-  const removesClasses = protocol < PROTOCOL_ENTRY_CLASSES
+function writeRequest(frame: RequestsWriter, request: Request, topology: Topology): void {
   const { id: requestId, group, session, how, calls, draftBytes, sentAt, settles } = request
   const time = topology.timeOf(group) ?? session?.time ?? null
   // The log time is unknown only when the first session is opened. The leader then refuses the command as `LATE`, and returns its log time.
@@ -83,11 +80,11 @@ function writeRequest(frame: RequestsWriter, request: Request, topology: Topolog
       body: first.framedBody,
       isLarge,
       reportsVersions,
-      entryClass: removesClasses ? undefined : first.program.entryClass,
+      entryClass: first.program.entryClass,
     })
   } else if (session !== null) {
     const { id, ackedUpTo } = session
-    const header = { requestId, group, session: id, ackedUpTo, draftBytes, settles, removesClasses }
+    const header = { requestId, group, session: id, ackedUpTo, draftBytes, settles }
     frame.commands(header, calls, notAfter)
   } else if (first?.kind === 'open') {
     const section = encodeSection({ kind: 'openSession', group, notAfter: notAfter(first) })

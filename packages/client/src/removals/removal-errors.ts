@@ -26,7 +26,7 @@ export function removalOverflowError(): QuorateError {
 export function refusedRemovalError(cause: QuorateError): QuorateError {
   return new QuorateError(cause.code, 'not-done', `cannot repeat a failed removal: ${cause.message}`, {
     cause,
-    hint: 'the key may keep its old value, so delete it again; a repeat needs a finalized upgrade, and a token that may write the key',
+    hint: 'the key may keep its old value, so delete it again; a repeat needs a token that may write the key',
   })
 }
 

@@ -150,7 +150,7 @@ export class RemovalRetries {
     } catch (error) {
       if (!(error instanceof QuorateError)) throw error
       if (isUnavailable(error) || error.code === 'ABORTED' || error.code === 'CLOSED') return error
-      // The cluster has no classes yet, or the token may not write the key. Keeping the removal would keep the key unreadable.
+      // The token may not write the key, for example. Keeping the removal would keep the key unreadable.
       this.#report(() => refusedRemovalError(error), 'QUORATE_INVALIDATION_REFUSED')
     } finally {
       removal.repeats -= 1

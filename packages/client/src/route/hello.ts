@@ -16,7 +16,7 @@ import type { Topology } from './topology.ts'
  * The oldest version that this client speaks. A node of that version has every feature bit, so the client tests none. Nodes accept a lower
  * version, because clients in other languages may speak it.
  */
-const CLIENT_PROTOCOL_MIN = 2
+const CLIENT_PROTOCOL_MIN = 3
 
 /** Whether the hello offers this version. */
 export const isOfferedProtocol = (protocol: number): boolean =>

@@ -86,7 +86,7 @@ export class TagScope {
     return this.#knownOrigin
   }
 
-  /** The origin of entries with wildcards. A client of 0.11.0 would take a wildcard for a tag, but misses an entry of an unknown origin. */
+  /** The origin that entries with wildcards are stored with. */
   get wildcardOrigin(): string {
     if (this.origin === '') return ''
     this.#knownWildcardOrigin ??= originOf(`wildcards\0${this.origin}`)

@@ -60,10 +60,7 @@ export function afterWrite(stored: StoredEntry, write: BufferedWrite | null): St
 const ttlOfSet = ({ ttl, touchedTtl }: BufferedSet, stored: StoredEntry | null): number =>
   ttl || (stored?.value === null ? 0 : touchedTtl)
 
-/**
- * Returns the change for a key that was read, written or both. It has `asRead` and a partial `keeps` only where it must, because those need
- * a finalized upgrade.
- */
+/** Returns the change for a key that was read, written or both. */
 export function changeOf(
   key: Uint8Array,
   stored: StoredEntry | null,

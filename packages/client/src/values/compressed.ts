@@ -1,7 +1,7 @@
 // The codec that compresses the bytes of another codec (docs/guide/values.md, "Compression").
 //
 // A value that the client compresses is smaller on every link, in every log and in every replica's memory, and nodes need no new format. It
-// is not the default, because older clients and Redis clients cannot read it. It uses Brotli, which the previous release reads too, and
+// is not the default, because Redis clients cannot read it. It uses Brotli, which the previous release reads too, and
 // has no settings, so that no writer can exceed a reader's limit.
 import { compressValue, decompressValue } from '@quorate/protocol'
 import { type Codec, INNER_CODEC, innerCodecOf } from './codec.ts'

@@ -20,7 +20,7 @@ export interface Cursor {
 }
 
 const FORMAT = 'w1'
-/** Follows the cluster's number, where a client of 0.11.0 ignores it. */
+/** Follows the cluster's number. Applications store cursors, so the form must stay. */
 const TAGGED = '-t'
 const RADIX = 36
 

@@ -283,15 +283,6 @@ test('admin.settled does not wait for paused moves, and its timeout error lists 
   await until(cache.close())
 })
 
-test('standalone: false reaches no node, because a leader of the last release would accept it', async () => {
-  const { admin, received, until } = await createAdmin(() => answered)
-  for (const method of ['plan', 'apply'] as const)
-    await expect(until(admin[method]({ redis: { standalone: false } }, { force: true }))).rejects.toThrow(
-      '--redis-cluster',
-    )
-  expect(received).toEqual([])
-})
-
 test.each<[string, RawClient['countKeys'], string]>([
   [
     'a database holds keys',

@@ -8,7 +8,7 @@ import {
   SILENT,
 } from '../../src/link/link-state.ts'
 
-const node = { name: 'n1', protocol: 2, features: 0 }
+const node = { name: 'n1', features: 0 }
 const service = { node, afterId: 0 }
 const retirement = { ...BLOCKED, holders: [] }
 const ready: LinkState = { name: 'ready', service }

@@ -170,7 +170,7 @@ const troubled: ClusterOverview = {
     annotations: [{ at: START + 30, kind: 'down', text: 'n2 down' }],
     missing: [
       { node: 'n2', seconds: 29 },
-      { node: 'n3', seconds: null },
+      { node: 'n3', seconds: 4 },
     ],
   },
 }

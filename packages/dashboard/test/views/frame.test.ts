@@ -67,7 +67,7 @@ const contents: Readonly<Record<ViewName, Readonly<Record<SceneName, Content>>>>
       ],
       '.annotations b': ['n2 down'],
       '.missing': [
-        expect.stringMatching(/^History is missing from n2 \(29 s\), n3 \(its version keeps none\)\./),
+        expect.stringMatching(/^History is missing from n2 \(29 s\), n3 \(4 s\)\./),
       ],
     },
     unreachable: {

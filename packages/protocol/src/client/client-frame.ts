@@ -28,7 +28,7 @@ export type ClientFrame =
       readonly nearReads?: number
     }
   | { readonly type: 'status'; readonly requestId: number }
-  /** Asks for the samples of the node's `NodeHistory` from the number `first` on. Requires `PROTOCOL_HISTORY`. */
+  /** Asks for the samples of the node's `NodeHistory` from the number `first` on. Requires protocol version 3. */
   | { readonly type: 'history'; readonly requestId: number; readonly first: number }
   /** A membership change. A node executes it only if started with `--allow-test-admin`. */
   | { readonly type: 'admin'; readonly requestId: number; readonly request: AdminRequest }

@@ -42,7 +42,6 @@ import {
   writeRequestHead,
 } from './client-frame-codec.ts'
 import { writeProgramSection } from './program-codec.ts'
-import { removeClasses } from '../section/section-version.ts'
 import { sequenceField } from '../section/command-layout.ts'
 
 /**
@@ -80,8 +79,6 @@ export interface CommandsHeader {
   readonly draftBytes: number
   /** Sets the `Command.settles` flag on every command. */
   readonly settles?: boolean
-  /** Set it for a node below `PROTOCOL_ENTRY_CLASSES`. */
-  readonly removesClasses?: boolean
 }
 
 export class RequestsWriter {
@@ -148,8 +145,6 @@ export class RequestsWriter {
       at += draft.length
     }
     assert.ok(at === end && writer.length === end, 'section length does not match its header')
-    if (version !== SECTION_VERSION && header.removesClasses === true)
-      removeClasses(writer.written(end - length, end))
   }
 
   /** Writes an already encoded section. This is used for every kind of section except commands. */

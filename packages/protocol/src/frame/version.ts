@@ -13,8 +13,6 @@ export const PROTOCOL_VERSION = 3
 export const PROTOCOL_ENTRY_CLASSES = 3
 /** From this version on, a node also sends keepalives while a client's frame is arriving. */
 export const PROTOCOL_UPLOAD_KEEPALIVES = 2
-/** From this version on, a node answers the frame `history`. */
-export const PROTOCOL_HISTORY = 3
 export const PROTOCOL_VERSION_MIN = 1
 export const PROTOCOL_VERSION_MAX: number = PROTOCOL_VERSION
 

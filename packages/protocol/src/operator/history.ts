@@ -55,7 +55,7 @@ export const HISTORY_SAMPLES: number = HISTORY_SECONDS + 10
 
 /** The low-level client method behind the dashboard's charts. */
 export interface HistoryReader {
-  /** Resolves with the node's samples from the number `first` on. Rejects with `MIXED_VERSIONS` for a node of 0.11.0, which keeps none. */
+  /** Resolves with the node's samples from the number `first` on. */
   readHistory(
     address: string,
     first: number,

@@ -234,18 +234,6 @@ it('no class is stored before the upgrade is finalized, and a touch then gives a
   expect([await stored('session'), ...cluster.machines.map(formatOf)]).toEqual(['kept', '12', '12', '12'])
 })
 
-it('a client sends no class to a node of protocol 2, and no write that needs the level', async () => {
-  const { open, wait, stored } = await start({}, 0)
-  const { cache } = await open({ protocol: 2 })
-  await wait(cache.set('session', 1, AS_KEPT))
-  await wait(cache.set('large', 'x'.repeat(1_100_000), AS_KEPT))
-  expect([await stored('session'), await stored('large')]).toEqual(['plain', 'plain'])
-  const refused = (cache as unknown as RawClient).writeInOrder([
-    { key: Buffer.from('a'), command: pinningWrites.incr },
-  ])
-  await expect(wait(refused)).rejects.toMatchObject({ code: 'MIXED_VERSIONS', outcome: 'not-done' })
-})
-
 it.each([
   ['nearly filled it', 56_000, false],
   ['made some of them go', 62_000, true],

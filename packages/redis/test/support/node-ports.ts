@@ -1,5 +1,4 @@
 // Connections of the port to a cluster of real nodes in virtual time.
-import { decodeServerFrame, encodeServerFrame, PROTOCOL_VERSION } from '@quorate/protocol'
 import { createSeededRandom, type Network } from '@quorate/runtime'
 import { expect, onTestFinished } from 'vitest'
 import type { NodeOptions } from '../../../node/src/index.ts'
@@ -24,26 +23,8 @@ function presentTokens(hub: TestCluster['hub']): Map<string, string | undefined>
   return tokens
 }
 
-/** A client on the returned network does not see a higher protocol, and so treats the nodes as older ones. */
-function withProtocol(network: Network, protocol: number): Network {
-  return {
-    listen: (address, accept) => network.listen(address, accept),
-    dial: (address, handlers) => {
-      let isWelcomed = false
-      const frame = (bytes: Uint8Array): void => {
-        const first = isWelcomed ? null : decodeServerFrame(bytes)
-        isWelcomed = true
-        if (first?.type !== 'welcome') handlers.frame(bytes)
-        else handlers.frame(encodeServerFrame({ ...first, protocol }))
-      }
-      return network.dial(address, { ...handlers, frame })
-    },
-  }
-}
-
 export interface NodePortOptions extends FakePortOptions {
   readonly token?: string
-  readonly protocol?: number
 }
 
 export async function startNodes(names: readonly string[], shards = 1, options: Partial<NodeOptions> = {}) {
@@ -54,12 +35,11 @@ export async function startNodes(names: readonly string[], shards = 1, options: 
   let ports = 0
   const liveNode = () => cluster.machines.find(({ process }) => process.alive)?.node ?? expect.unreachable()
   /** Without `cache`, a connection has a client of its own, as if it went to another node's port. */
-  const open = async ({ token, protocol = PROTOCOL_VERSION, ...deps }: NodePortOptions = {}) => {
+  const open = async ({ token, ...deps }: NodePortOptions = {}) => {
     ports += 1
     const host = `client-port${ports}`
     tokens.set(host, token)
-    const plain = hub.networkFor(host)
-    const network = protocol === PROTOCOL_VERSION ? plain : withProtocol(plain, protocol)
+    const network = hub.networkFor(host)
     const runtime = { clock: time.clock, timers: time.timers, random: createSeededRandom(ports), network }
     const port = await connectFake(
       { time, runtime, addresses: names.map(clientAddress) },

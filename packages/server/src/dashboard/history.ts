@@ -35,7 +35,7 @@ export function mergeHistories(
       isMoving: seconds.map((one) => hasMove(one, 'movesReplicas') || hasMove(one, 'movesSlots')),
       annotations: annotationsOf(seconds),
       recentReads: recentReads(seconds),
-      missing: current.flatMap((named) => missingOf(named, seconds)),
+      missing: names.flatMap((node) => missingOf(node, seconds)),
     },
     activity: activities.at(-1) ?? null,
     figuresOf: (node) => nodeFigures(seconds.at(-1)?.samples.get(node)),
@@ -100,10 +100,9 @@ function recentReads(seconds: readonly ClusterSecond[]): ClusterHistory['recentR
 }
 
 function missingOf(
-  { node, history }: NamedHistory,
+  node: string,
   all: readonly ClusterSecond[],
 ): ClusterHistory['missing'] {
-  if (history === 'older') return [{ node, seconds: null }]
   const seconds = all.filter(
     ({ samples, down, isComplete }) => !isComplete && !samples.has(node) && !down.includes(node),
   ).length

@@ -1,7 +1,6 @@
 // Reads one page of a Redis collection, with a read-only program at its shard's leader.
 import assert from 'node:assert/strict'
 import { isUtf8 } from 'node:buffer'
-import { recountRead } from '@quorate/client'
 import {
   decodeProgramReply,
   DoubleReply,
@@ -128,17 +127,9 @@ async function runUncounted(
   target: { readonly key: Uint8Array; readonly isLarge: boolean },
   command: ProgramCommand,
 ): Promise<ProgramReply | null> {
-  const run = async (isUncounted: boolean): Promise<ProgramReply | null> => {
-    const body = encodeProgram({ commands: [command], isUncounted })
-    const result = await client.runProgram({ ...target, body, isReadOnly: true })
-    return result.status === 'replied' ? decodeProgramReply(result.reply) : null
-  }
-  const outcome = await run(true)
-  if (outcome?.type !== 'failed') return outcome
-  // A leader of 0.11.0 refuses the flag, so its hit is taken back afterwards.
-  const counted = await run(false)
-  if (counted?.type === 'ran') recountRead(client, 'hit', 'nothing')
-  return counted
+  const body = encodeProgram({ commands: [command], isUncounted: true })
+  const result = await client.runProgram({ ...target, body, isReadOnly: true })
+  return result.status === 'replied' ? decodeProgramReply(result.reply) : null
 }
 
 function ranked(

@@ -4,8 +4,7 @@ import { HISTORY_SAMPLES, type HistoryReader, type NodeHistory, QuorateError } f
 
 export interface NamedHistory {
   readonly node: string
-  /** `older` is a node of 0.11.0, which keeps no history. */
-  readonly history: NodeHistory | 'older' | 'unreachable'
+  readonly history: NodeHistory | 'unreachable'
 }
 
 /** Asks each node for the samples that `earlier` lacks. */
@@ -42,7 +41,7 @@ async function updateHistory(
     return { ...added, first: added.first + added.samples.length - samples.length, samples }
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error
-    return error.code === 'MIXED_VERSIONS' ? 'older' : 'unreachable'
+    return 'unreachable'
   }
 }
 

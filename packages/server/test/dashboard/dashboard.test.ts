@@ -26,8 +26,8 @@ const names = ['n1', 'n2', 'n3']
 
 beforeEach(() => {
   tokens = []
-  const keepsNone = new QuorateError('MIXED_VERSIONS', 'not-done', 'the node keeps no history')
-  cache = Object.assign(new FakeCache(), { readHistory: () => Promise.reject(keepsNone) })
+  const silent = new QuorateError('TIMEOUT', 'not-done', 'the node did not answer in time')
+  cache = Object.assign(new FakeCache(), { readHistory: () => Promise.reject(silent) })
   cache.map = shardMap([names], names)
   cache.reports = names.map((name) =>
     answered(

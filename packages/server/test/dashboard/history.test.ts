@@ -44,21 +44,6 @@ test('the samples of a node with a wrong clock line up with those of the others'
   expect(mergeHistories([ahead, ...followers(3)]).history.cache.reads).toEqual([10, 10, 10])
 })
 
-test('beside a node of 0.11.0, the figures are unknown while that node leads, and the history names it', () => {
-  const current = [
-    historyOf('n1', [leader, {}]),
-    historyOf('n2', times(2)),
-    { node: 'n3', history: 'older' } as const,
-  ]
-  const { history, activity, figuresOf } = mergeHistories(current)
-  expect(history).toMatchObject({
-    cache: { reads: [10, null], keys: [5, null] },
-    recentReads: null,
-    missing: [{ node: 'n3', seconds: null }],
-  })
-  expect([activity, figuresOf('n3').readsPerSecond]).toEqual([null, null])
-})
-
 /** n1 leads for two seconds and is killed. n2 takes over, and n1 returns in the fifth second. */
 const failover = [
   historyOf('n1', times(1), { boot: 2, first: START + 4 }),

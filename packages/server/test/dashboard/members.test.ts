@@ -1,7 +1,7 @@
 // The dashboard reads the members of a collection, however large they are.
-import { decodeProgram, encodeProgramReply, ErrorReply } from '@quorate/redis-commands'
+import { decodeProgram, encodeProgramReply } from '@quorate/redis-commands'
 import type { Program, ProgramResult } from '@quorate/protocol'
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { readMembers } from '../../src/dashboard/members.ts'
 
 test('the dashboard shows the beginning of a member that only a large program can read', async () => {
@@ -18,20 +18,4 @@ test('the dashboard shows the beginning of a member that only a large program ca
     next: '2',
   })
   expect(largeReads).toEqual(['LRANGE jobs 1 1'])
-})
-
-test('the dashboard reads members at a leader of 0.11.0, and takes the hit back', async () => {
-  const runProgram = async ({ body }: Program): Promise<ProgramResult> => ({
-    type: 'program',
-    status: 'replied',
-    reply: encodeProgramReply(
-      decodeProgram(body).isUncounted
-        ? { type: 'failed', error: new ErrorReply('ERR the leader could not run the command') }
-        : { type: 'ran', replies: [['job']], messages: [] },
-    ),
-  })
-  const client = { runProgram, recountRead: vi.fn<(counted: string, actual: string) => void>() }
-  const header = { type: 'list', id: new Uint8Array(8), length: 1, pageBytes: 0 } as const
-  expect((await readMembers(client, Buffer.from('jobs'), header, '0')).rows).toEqual([['0', 'job']])
-  expect(client.recountRead.mock.calls).toEqual([['hit', 'nothing']])
 })

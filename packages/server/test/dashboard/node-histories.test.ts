@@ -2,13 +2,11 @@
 import { type Client, connect } from '@quorate/client'
 import { listNodes } from '@quorate/inspection'
 import {
-  decodeServerFrame,
-  encodeServerFrame,
   HISTORY_SAMPLES,
   HISTORY_SECONDS,
   type HistoryReader,
 } from '@quorate/protocol'
-import { createSeededRandom, type Network } from '@quorate/runtime'
+import { createSeededRandom } from '@quorate/runtime'
 import { expect, test } from 'vitest'
 import { clientAddress } from '../../../node/test/support/machine.ts'
 import { startNodes } from '../../../redis/test/support/node-ports.ts'
@@ -17,14 +15,14 @@ import { type NamedHistory, updateHistories } from '../../src/dashboard/node-his
 
 const call = { timeout: 2000, signal: new AbortController().signal }
 
-async function start(names: readonly string[], wrap = (network: Network) => network) {
+async function start(names: readonly string[]) {
   const { cluster } = await startNodes(names)
   const { clock, timers } = cluster.time
   const runtime = {
     clock,
     timers,
     random: createSeededRandom(7),
-    network: wrap(cluster.hub.networkFor('client-app')),
+    network: cluster.hub.networkFor('client-app'),
   }
   const cache = (await cluster.wait(connect(names.map(clientAddress), { runtime }))) as Client & HistoryReader
   const update = async (earlier: readonly NamedHistory[] = []) =>
@@ -73,19 +71,4 @@ test('a failover is marked, and an expiry counts once although three replicas ap
       .toSorted(),
   ).toEqual(['1 election', `${id} down`, `${id} up`])
   expect(missing).toMatchObject([{ node: id }])
-})
-
-test('a node that speaks the protocol of 0.11.0 is not sent the frame, which it would answer by closing the connection', async () => {
-  const { update } = await start(['n1'], (network) => ({
-    listen: (address, accept) => network.listen(address, accept),
-    dial: (address, handlers) =>
-      network.dial(address, {
-        ...handlers,
-        frame: (bytes) => {
-          const frame = decodeServerFrame(bytes)
-          handlers.frame(frame.type === 'welcome' ? encodeServerFrame({ ...frame, protocol: 2 }) : bytes)
-        },
-      }),
-  }))
-  expect(await update()).toEqual([{ node: 'n1', history: 'older' }])
 })

@@ -1,5 +1,6 @@
 // Connects to a cluster and builds the client.
 import { limits, quotedKey, quotedPrefix, QUOTES_WHOLE_KEYS } from '@quorate/protocol'
+import { runtimeRefusal } from '@quorate/runtime'
 import { ClusterAdmin } from '../admin/cluster-admin.ts'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import type { Client } from '../api/cache.ts'
@@ -50,6 +51,7 @@ export function connect(
  * node is enough, as the client learns the others from it. Resolves when the client is ready, or at once with `lazy`. Call `close` when you
  * are done.
  * @throws QuorateError `ARGUMENT_INVALID`, `CANNOT_CONNECT`, `PROTOCOL_VERSION`; always `not-done`.
+ * @throws Error on a runtime older than Node 26, Deno 2.9 or Bun 1.5.
  */
 export function connect(
   target: string | readonly string[],
@@ -59,6 +61,9 @@ export async function connect(
   first?: string | readonly string[] | ConnectOptions<Duration>,
   second: ConnectOptions<Duration> = {},
 ): Promise<Client> {
+  const refusal = runtimeRefusal(process.versions)
+  // This is no QuorateError, which callers might take for an outage.
+  if (refusal !== null) throw new Error(refusal)
   if (first === undefined) return connectTo(...fromEnvironment(process.env, second))
   if (!isOptions(first)) return connectTo(parseTarget(first), second)
   // Ignoring an address would connect the program to another cluster than it names.

@@ -1,12 +1,11 @@
 // Fills in the defaults of an embedded node's options: the real disk, clock and network, and a single-node cluster.
 import process from 'node:process'
 import { parseKeyspaceEvents } from '@quorate/protocol'
-import { createRealRuntime, redactAddress } from '@quorate/runtime'
+import { createRealRuntime, redactAddress, runtimeRefusal } from '@quorate/runtime'
 import { openLevelStateStore } from '@quorate/storage'
 import { normalizeAddress } from '@quorate/transport'
 import type { NodeCertificate } from './certificate-monitor.ts'
 import { realNetworks } from './real-networks.ts'
-import { runtimeRefusal } from './runtime-version.ts'
 import type { NodeOptions, QuorateNode } from '../node.ts'
 
 const ANY_LOOPBACK_PORT = '127.0.0.1:0'

@@ -1,6 +1,7 @@
-// The versions of Node, Deno and Bun that may run a node (docs/operations/start.md, "Platforms and Node versions").
+// The versions of Node, Deno and Bun that may run a node or a client (docs/operations/start.md, "Platforms and Node versions").
 //
 // An older runtime may seem to work. On Deno 2.8, for example, `readv` returns wrong bytes, so a node would quarantine its healthy replicas.
+// On Node 20 the Keyv adapter throws a TypeError that Keyv swallows, so a deletion would report success and leave the value.
 
 /** The part of `process.versions` that names the runtime. Deno and Bun also report the version of Node that they imitate. */
 export interface RuntimeVersions {
@@ -9,7 +10,7 @@ export interface RuntimeVersions {
   readonly bun?: string | undefined
 }
 
-/** Returns why this runtime must not run a node, or null if it may. */
+/** Returns why this runtime must not run Quorate, or null if it may. */
 export function runtimeRefusal({ node, deno, bun }: RuntimeVersions): string | null {
   if (deno !== undefined) return isBefore(deno, '2.9') ? refusal('Deno 2.9 or newer', deno) : null
   if (bun !== undefined) return isBefore(bun, '1.5') ? refusal('Bun 1.5 or newer', bun) : null
@@ -23,4 +24,4 @@ function isBefore(version: string, other: string): boolean {
 }
 
 const refusal = (needed: string, version: string): string =>
-  `a Quorate node needs ${needed}: this is ${version}`
+  `Quorate needs ${needed}: this is ${version}`

@@ -117,6 +117,11 @@ while (attempts.at(-1) !== 0)
   assert.ok((await near.get(keyOf('visits'), { consistency: 'stale', maxAge: 50_000, observer })) <= 10)
 await near.close()
 
+// The writes of a key apply in the order of their calls, even if they are not awaited.
+const order = keyOf('order')
+await Promise.all([cache.set(order, 1), cache.del(order), cache.incr(order, 5), cache.incr(order)])
+assert.equal(await cache.get(order), 6)
+
 // Operations in flight may finish before the client closes.
 const last = cache.set(keyOf('last'), Object.assign(Object.create(null), { a: 1 }))
 await cache.close({ timeout: 60_000 })

@@ -57,4 +57,13 @@ expectShape(events, {
   back: [{ awayMs: 'number' }],
 })
 
+// After its ttl, only a `getOrSet` with a stale window gets a value.
+const report = (text) => cache.getOrSet('report', () => text, { ttl: '1m', staleWhileRevalidate: '10m' })
+await report('old')
+assert.ok((await cache.getEntry('report')).ttl <= 60_000)
+await cache.advanceTime('2m')
+assert.deepEqual([await cache.get('report'), await report('new')], [undefined, 'old'])
+await cache.settled()
+assert.equal(await cache.get('report'), 'new')
+
 await cache.close()

@@ -39,6 +39,13 @@ expectShape(soft, { tags: ['kitchen'], all: false, stale: true })
 assert.equal(await cache.get('tags:menu'), undefined)
 expectShape(await cache.getEntry('tags:menu', { allowStale: true }), { value: 'soup', stale: true })
 
+// An entry inherits the tags of the entries that its loader reads.
+const price = () => cache.getOrSet('tags:price', () => 5, { ttl: '10m', tags: ['lamp:1'] })
+await cache.getOrSet('tags:offer', async () => `costs ${await price()}`, { ttl: '10m' })
+assert.equal(await cache.get('tags:offer'), 'costs 5')
+await cache.invalidate('lamp:1')
+assert.equal(await cache.get('tags:offer'), undefined)
+
 // A keyspace tags all its entries, and a scope has its own tags.
 const products = cache.keyspace('shop:product:', { tags: ['products'], tagScope: 'shop:' })
 await products.set('1', 'lamp')

@@ -43,4 +43,21 @@ const orders = cache.keyspace('{released:orders}', { codec: 'json', ttl: 60_000 
 await orders.transact([{ op: 'set', key: '1', value: { lamp: 2 } }])
 assert.deepEqual(await orders.get('1'), { lamp: 2 })
 
+// A function over any keys of a database. Concurrent runs lose no write, and an exception writes nothing.
+const shop = cache.database(13)
+const accounts = shop.keyspace('account:', { ttl: '1h' })
+await accounts.set('ada', 10)
+const pay = () =>
+  shop.transaction(async (tx) => {
+    const left = (await tx.get(accounts, 'ada')) - 3
+    if (left < 0) throw new RangeError('too little money')
+    tx.set(accounts, 'ada', left)
+    tx.set('till', ((await tx.get('till')) ?? 0) + 3)
+    return left
+  })
+assert.deepEqual((await Promise.all([pay(), pay(), pay()])).toSorted(), [1, 4, 7])
+await assert.rejects(pay(), RangeError)
+assert.deepEqual([await accounts.get('ada'), await shop.incr('till'), await cache.has('till')], [1, 10, false])
+assert.deepEqual([shop.number, await shop.clear(), await shop.has('till')], [13, 2, false])
+
 await cache.close()

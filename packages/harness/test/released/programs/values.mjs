@@ -135,4 +135,9 @@ assert.deepEqual(scanned, [['client:report:loaded', true]])
 await answerOf(['del', '--prefix', 'client:report:'])
 assert.equal(await reports.has('loaded'), false)
 
+// A Buffer stays a Buffer, and a Uint8Array stays a Uint8Array.
+const binary = { buffer: Buffer.from([1, 2]), array: Uint8Array.of(3) }
+await cache.set(keyOf('binary'), binary)
+assert.deepEqual(await cache.get(keyOf('binary')), binary)
+
 await cache.close()

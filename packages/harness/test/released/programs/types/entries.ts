@@ -31,6 +31,7 @@ import {
   type OperationOptions,
   type QuorateError,
   type ReadOptions,
+  type RedisDatabase,
   type Scanned,
   type ScanOptions,
   type SetManyOptions,
@@ -38,6 +39,7 @@ import {
   type Tagging,
   type TagOptions,
   type Transacted,
+  type Transaction,
   type TtlOption,
   type UnconditionalOptions,
   type UnconditionalSetOptions,
@@ -205,4 +207,17 @@ export async function watches(cache: Cache, signal: AbortSignal): Promise<readon
     else if (change.type === 'gap' || change.type === 'current') break
   }
   return seen
+}
+
+export async function databases(cache: Cache): Promise<number> {
+  const shop: RedisDatabase = cache.database(0)
+  const accounts = shop.keyspace<{ balance: number }>('account:', { ttl: '1h' })
+  const pay = async (tx: Transaction): Promise<number> => {
+    const balance = ((await tx.get(accounts, 'ada'))?.balance ?? 0) - 3
+    tx.set(accounts, 'ada', { balance })
+    tx.del('cart')
+    return balance
+  }
+  await shop.setMany([['a', 1]]).catch((error: QuorateError) => error.results?.get('a'))
+  return (await shop.transaction(pay, { timeout: '5s' })) + shop.number + (await shop.clear())
 }

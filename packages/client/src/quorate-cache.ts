@@ -228,7 +228,9 @@ export class QuorateCache extends RawCache implements Client {
       const wanted = distinctEntries(entries)
       if (this.#tagged.applyTo(options))
         return this.#tagged.setMany([...wanted], options).then(requireAllKeys)
-      return writeMany(this.#operations, [...wanted], (key, value) => this.#keys.set(key, value, options)).then(requireAllKeys)
+      return writeMany(this.#operations, [...wanted], (key, value) =>
+        this.#keys.set(key, value, options),
+      ).then(requireAllKeys)
     })
   }
 
@@ -237,7 +239,8 @@ export class QuorateCache extends RawCache implements Client {
     options: OperationOptions<Duration> = {},
   ): Promise<Map<K, boolean>> {
     return this.#compoundCall('delMany', undefined, options, () =>
- this.#delMany(keys, options).then(this.#removals.keepFailed).then(requireAllKeys))
+      this.#delMany(keys, options).then(this.#removals.keepFailed).then(requireAllKeys),
+    )
   }
 
   readonly #delMany = <K extends Key>(
@@ -336,11 +339,7 @@ export class QuorateCache extends RawCache implements Client {
   lead(name: Key, work: LockedWork<unknown>, options?: LeadOptions<Duration>): Promise<void> {
     return tryCall('lead', name, () => {
       checkOptions(options, 'lead')
-      return withNamedRejection(
-        this.#options.locks.lead(name, work, options),
-        'lead',
-        name,
-      )
+      return withNamedRejection(this.#options.locks.lead(name, work, options), 'lead', name)
     })
   }
 

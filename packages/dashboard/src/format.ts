@@ -76,9 +76,7 @@ export const shortList = (items: readonly string[]): string =>
 /** Returns null if the history is complete. */
 export function describeMissingHistory({ missing }: ClusterHistory): string | null {
   if (missing.length === 0) return null
-  const nodes = missing.map(
-    ({ node, seconds }) => `${node} (${seconds} s)`,
-  )
+  const nodes = missing.map(({ node, seconds }) => `${node} (${seconds} s)`)
   return `History is missing from ${shortList(nodes)}. The cluster's figures are unknown while such a node leads a shard, and otherwise leave it out.`
 }
 

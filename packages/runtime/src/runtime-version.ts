@@ -23,5 +23,4 @@ function isBefore(version: string, other: string): boolean {
   return major === otherMajor ? minor < otherMinor : major < otherMajor
 }
 
-const refusal = (needed: string, version: string): string =>
-  `Quorate needs ${needed}: this is ${version}`
+const refusal = (needed: string, version: string): string => `Quorate needs ${needed}: this is ${version}`

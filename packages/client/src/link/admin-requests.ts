@@ -59,8 +59,7 @@ export class PendingAdminRequests {
 
   welcomed(node: WelcomingNode): void {
     this.#node = node
-    for (const [requestId, pending] of this.#pending)
-      if (!pending.isSent) this.#transmit(requestId, pending)
+    for (const [requestId, pending] of this.#pending) if (!pending.isSent) this.#transmit(requestId, pending)
   }
 
   answered(frame: Extract<ServerFrame, { type: 'status' | 'operated' | 'copied' }>): void {

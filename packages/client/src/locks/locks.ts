@@ -106,11 +106,7 @@ export class Locks implements LockAcquisitionDeps {
     } satisfies Lock
   }
 
-  async lead(
-    name: Key,
-    work: LockedWork<unknown>,
-    options: LeadOptions<Duration> = {},
-  ): Promise<void> {
+  async lead(name: Key, work: LockedWork<unknown>, options: LeadOptions<Duration> = {}): Promise<void> {
     const settings = { ...lockSettings(options, this.#holder), timeout: Infinity }
     checkWork(work)
     const key = lockNameBytes(name)

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { connect, type UpdateOptions } from '../../src/index.ts'
 import { must } from '../support/fake-cluster.ts'
-import { createScripted, ending, open, refused, type Scripted } from '../support/scripted.ts'
+import { createScripted, ending, open, type Scripted } from '../support/scripted.ts'
 
 test('update writes the result of its function, also for a missing key, and writes nothing for undefined', async () => {
   const { cluster, cache } = await createScripted()

@@ -35,7 +35,8 @@ function transact(group: Entries, changes: readonly TransactionChange[], clock: 
     const before = liveEntry(group, nameOf(change.key), clock)
     execute(group, { ...change, sequence: 0, notAfter: 0 }, clock)
     const after = group.entries.get(nameOf(change.key))
-    if (change.op !== 'set' || change.keeps === undefined || before === undefined || after === undefined) continue
+    if (change.op !== 'set' || change.keeps === undefined || before === undefined || after === undefined)
+      continue
     const { expiresAt = 0 } = change.keeps === 'pin' ? after : before
     const { pinned = false } = change.keeps === 'deadline' ? after : before
     group.entries.set(nameOf(change.key), { ...after, expiresAt, pinned })

@@ -66,9 +66,7 @@ const contents: Readonly<Record<ViewName, Readonly<Record<SceneName, Content>>>>
         'Advice n3 lags It is catching up. Fix: wait',
       ],
       '.annotations b': ['n2 down'],
-      '.missing': [
-        expect.stringMatching(/^History is missing from n2 \(29 s\), n3 \(4 s\)\./),
-      ],
+      '.missing': [expect.stringMatching(/^History is missing from n2 \(29 s\), n3 \(4 s\)\./)],
     },
     unreachable: {
       '.tile .value': ['–', '–', '–', '–', '–', '–'],

@@ -61,10 +61,15 @@ function encodeBody(
   database: number,
   watched: { readonly key: Uint8Array; readonly version: number } | null,
 ): Uint8Array {
-  const lists = commands.map((argv) => argv.map((word) => (typeof word === 'string' ? Buffer.from(word) : word)))
+  const lists = commands.map((argv) =>
+    argv.map((word) => (typeof word === 'string' ? Buffer.from(word) : word)),
+  )
   // The exact size spares a large value a second copy.
   const wordBytes = lists.flat().reduce((sum, { length }) => sum + 4 + length, 0)
-  const writer = new ByteWriter(18 + 5 * lists.length + wordBytes + (watched === null ? 0 : 12 + watched.key.length), 'sized')
+  const writer = new ByteWriter(
+    18 + 5 * lists.length + wordBytes + (watched === null ? 0 : 12 + watched.key.length),
+    'sized',
+  )
   const writeBytes = (bytes: Uint8Array): void => {
     writer.u32(bytes.length, 'length')
     writer.raw(bytes)

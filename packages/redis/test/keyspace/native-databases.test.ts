@@ -259,5 +259,11 @@ it('the counters of one turn do not overtake its other writes', async () => {
   const set = async (value: number): Promise<boolean> => (await database.set('key', value)).applied
   const incr = (): Promise<unknown> => database.incr('key')
   await wait(set(0))
-  expect(await wait(Promise.all([set(10), incr(), incr(), set(20), incr()]))).toEqual([true, 11, 12, true, 21])
+  expect(await wait(Promise.all([set(10), incr(), incr(), set(20), incr()]))).toEqual([
+    true,
+    11,
+    12,
+    true,
+    21,
+  ])
 })

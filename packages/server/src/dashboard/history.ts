@@ -99,10 +99,7 @@ function recentReads(seconds: readonly ClusterSecond[]): ClusterHistory['recentR
   return { seconds: known.length, hits: total('hits'), misses: total('misses') }
 }
 
-function missingOf(
-  node: string,
-  all: readonly ClusterSecond[],
-): ClusterHistory['missing'] {
+function missingOf(node: string, all: readonly ClusterSecond[]): ClusterHistory['missing'] {
   const seconds = all.filter(
     ({ samples, down, isComplete }) => !isComplete && !samples.has(node) && !down.includes(node),
   ).length

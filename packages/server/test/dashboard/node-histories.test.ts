@@ -1,11 +1,7 @@
 // Real nodes in virtual time keep their histories, and a real client fetches them.
 import { type Client, connect } from '@quorate/client'
 import { listNodes } from '@quorate/inspection'
-import {
-  HISTORY_SAMPLES,
-  HISTORY_SECONDS,
-  type HistoryReader,
-} from '@quorate/protocol'
+import { HISTORY_SAMPLES, HISTORY_SECONDS, type HistoryReader } from '@quorate/protocol'
 import { createSeededRandom } from '@quorate/runtime'
 import { expect, test } from 'vitest'
 import { clientAddress } from '../../../node/test/support/machine.ts'

@@ -135,6 +135,9 @@ await lock.release()
 // A key that fails rejects the call, whose error has the results of all keys.
 const mixed = Object.entries({ 'released:many:good': 1, 'released:many:bad': () => 1 })
 const { results } = await cache.setMany(mixed).then(assert.fail, (error) => error)
-assert.deepEqual([results.get('released:many:good').version > 0, results.get('released:many:bad').code], [true, 'VALUE_INVALID'])
+assert.deepEqual(
+  [results.get('released:many:good').version > 0, results.get('released:many:bad').code],
+  [true, 'VALUE_INVALID'],
+)
 
 await cache.close()

@@ -55,9 +55,12 @@ const pay = () =>
     tx.set('till', ((await tx.get('till')) ?? 0) + 3)
     return left
   })
-assert.deepEqual((await Promise.all([pay(), pay(), pay()])).toSorted(), [1, 4, 7])
+assert.deepEqual(new Set(await Promise.all([pay(), pay(), pay()])), new Set([7, 4, 1]))
 await assert.rejects(pay(), RangeError)
-assert.deepEqual([await accounts.get('ada'), await shop.incr('till'), await cache.has('till')], [1, 10, false])
+assert.deepEqual(
+  [await accounts.get('ada'), await shop.incr('till'), await cache.has('till')],
+  [1, 10, false],
+)
 assert.deepEqual([shop.number, await shop.clear(), await shop.has('till')], [13, 2, false])
 
 await cache.close()

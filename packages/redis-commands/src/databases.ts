@@ -33,12 +33,12 @@ export function storedKey(database: number, name: Buffer): Buffer {
 }
 
 /** Returns the database that a client means by a number. At the plain port, 16 to 31 still mean themselves, so that URLs with them work. */
-export const storedDatabase = (number: number, { isStandalone }: CommandSettings): number =>
-  isStandalone && !isPinnedDatabase(number) ? number + EVICTABLE_DATABASES : number
+export const storedDatabase = (number: number, { isCluster }: CommandSettings): number =>
+  !isCluster && !isPinnedDatabase(number) ? number + EVICTABLE_DATABASES : number
 
 /** Returns the number under which a client knows a database, or null if the client cannot select it. */
-export function shownDatabase(database: number, { isStandalone }: CommandSettings): number | null {
-  if (!isStandalone) return database
+export function shownDatabase(database: number, { isCluster }: CommandSettings): number | null {
+  if (isCluster) return database
   return isPinnedDatabase(database) ? database - EVICTABLE_DATABASES : null
 }
 

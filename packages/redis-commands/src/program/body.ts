@@ -34,7 +34,7 @@ export interface ProgramBody {
   readonly settings?: CommandSettings
 }
 
-const [IS_TRANSACTION, MAY_CHANGE_SLOT, BLOCKS_IF_EMPTY, IS_STANDALONE, HAS_LOCK_PREFIXES] = [1, 2, 4, 8, 16]
+const [IS_TRANSACTION, MAY_CHANGE_SLOT, BLOCKS_IF_EMPTY, IS_PLAIN_PORT, HAS_LOCK_PREFIXES] = [1, 2, 4, 8, 16]
 const IS_UNCOUNTED = 32
 /** This flag is the top bit of the seed. */
 const HAS_MAIN_THREAD_BUDGET = 2 ** 31
@@ -56,7 +56,7 @@ export function encodeProgram(
     blocksIfEmpty = false,
     isUncounted = false,
     seed = 0,
-    settings: { isStandalone, lockPrefixes } = defaultCommandSettings,
+    settings: { isCluster, lockPrefixes } = defaultCommandSettings,
   } = body
   const writer = new ByteWriter(0)
   writer.u8(FORMAT, 'format')
@@ -65,7 +65,7 @@ export function encodeProgram(
       (mayChangeSlot ? MAY_CHANGE_SLOT : 0) |
       (blocksIfEmpty ? BLOCKS_IF_EMPTY : 0) |
       (isUncounted ? IS_UNCOUNTED : 0) |
-      (isStandalone ? IS_STANDALONE : 0) |
+      (isCluster ? 0 : IS_PLAIN_PORT) |
       (lockPrefixes === null ? 0 : HAS_LOCK_PREFIXES),
     'flags',
   )
@@ -104,7 +104,7 @@ export function programBytes({
 export function decodeProgram(bytes: Uint8Array): Required<ProgramBody> {
   const reader = new ProgramReader(bytes)
   const flags = reader.flags(
-    IS_TRANSACTION | MAY_CHANGE_SLOT | BLOCKS_IF_EMPTY | IS_STANDALONE | HAS_LOCK_PREFIXES | IS_UNCOUNTED,
+    IS_TRANSACTION | MAY_CHANGE_SLOT | BLOCKS_IF_EMPTY | IS_PLAIN_PORT | HAS_LOCK_PREFIXES | IS_UNCOUNTED,
   )
   const seed = reader.u32()
   const body = {
@@ -118,7 +118,7 @@ export function decodeProgram(bytes: Uint8Array): Required<ProgramBody> {
     watched: readList(reader, () => ({ key: readBytes(reader), version: reader.natural() })),
     scripts: readList(reader, readBytes),
     settings: {
-      isStandalone: (flags & IS_STANDALONE) !== 0,
+      isCluster: (flags & IS_PLAIN_PORT) === 0,
       lockPrefixes: (flags & HAS_LOCK_PREFIXES) === 0 ? null : readList(reader, readBytes),
     },
   }

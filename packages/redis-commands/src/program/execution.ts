@@ -213,7 +213,7 @@ export class ProgramExecution {
         throw error
       this.#hasRefusedWrite ||= error instanceof TransactionAbort && this.#host.isReadOnly
       // The port could not tell this error from one that a script has made.
-      const isCrossDatabase = error instanceof CrossSlotError && this.#body.settings?.isStandalone === true
+      const isCrossDatabase = error instanceof CrossSlotError && this.#body.settings?.isCluster === false
       reply = isCrossDatabase ? crossDatabase : error.failure
     }
     for (const message of draft.messages.slice(this.#messages.length))

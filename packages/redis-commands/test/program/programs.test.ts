@@ -143,7 +143,7 @@ it('a program is decoded as it was encoded, and a truncated program fails', asyn
     isUncounted: fc.boolean(),
     hasMainThreadBudget: fc.boolean(),
     seed: fc.nat(),
-    settings: fc.record({ isStandalone: fc.boolean(), lockPrefixes: fc.option(fc.array(word)) }),
+    settings: fc.record({ isCluster: fc.boolean(), lockPrefixes: fc.option(fc.array(word)) }),
   })
   await fc.assert(
     fc.property(bodies, fc.nat(), (body, cut) => {

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { bytes, MemoryHost } from '../memory-host.ts'
 
-const settings = { isStandalone: false, lockPrefixes: [bytes('lock:'), bytes('mutex:')] }
+const settings = { isCluster: true, lockPrefixes: [bytes('lock:'), bytes('mutex:')] }
 
 const writes = (key: string): string[][] => [
   ['set', key, 'owner'],

@@ -32,7 +32,7 @@ const settings: Readonly<Record<string, (context: Context) => string | null | Pr
   maxmemory: (context) => String(maxMemoryOf(context)),
   port: ({ server }) => String(server.port),
   timeout: () => '0',
-  databases: ({ client }) => String(client.settings.isStandalone ? pinnedDatabases.length : DATABASES),
+  databases: ({ client }) => String(client.settings.isCluster ? DATABASES : pinnedDatabases.length),
   'maxmemory-policy': evictionPolicyOf,
   'latency-monitor-threshold': () => '0',
   'latency-tracking': () => 'no',

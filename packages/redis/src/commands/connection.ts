@@ -137,7 +137,7 @@ function ping([text]: readonly Buffer[], { subscriber, server }: Context): Reply
 /** The plain port keeps the order of a pipeline. Each database is a slot of its own, so a change of database must be a barrier. */
 function orderOfSelect([given]: readonly Buffer[], { client }: OrderSetting): 'atOnce' | undefined {
   const { database, settings } = client
-  return !settings.isStandalone || given?.toString('latin1') === String(shownDatabase(database, settings))
+  return settings.isCluster || given?.toString('latin1') === String(shownDatabase(database, settings))
     ? 'atOnce'
     : undefined
 }

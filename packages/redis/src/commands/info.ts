@@ -193,7 +193,7 @@ const sharedTexts = new WeakMap<Measurement, Map<string, Promise<readonly (strin
 async function plainInfo(context: Context): Promise<string> {
   const measured = sharedMeasurement(context)
   const byClient = sharedTexts.get(measured) ?? new Map<string, Promise<readonly (string | null)[]>>()
-  const key = `${context.client.settings.isStandalone} ${context.client.database}`
+  const key = `${context.client.settings.isCluster} ${context.client.database}`
   const shared =
     byClient.get(key) ??
     Promise.all(

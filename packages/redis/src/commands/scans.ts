@@ -158,7 +158,7 @@ async function keys([pattern = EMPTY_BUFFER]: readonly Buffer[], context: Contex
   await context.listingStarts.take(LISTING_START_US)
   const matches = matcherOf(pattern)
   const filter = filterOf(pattern)
-  if (context.client.settings.isStandalone) {
+  if (!context.client.settings.isCluster) {
     const snapshot =
       (await namesAtOneMoment(context, filter, (names) => matching(context, names, matches))) ??
       (await namesFromProgram(pattern, context))

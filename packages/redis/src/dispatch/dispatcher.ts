@@ -297,7 +297,7 @@ export class Dispatcher implements JobOwner {
         if (one instanceof ErrorReply) this.#failed(job, one, true)
       }
     // At the plain port, only the keys of different databases are in different slots, so the advice of `crossSlot` would mislead.
-    const isCrossDatabase = this.#owner.client.settings.isStandalone && causeOf(reply) === 'crossSlot'
+    const isCrossDatabase = !this.#owner.client.settings.isCluster && causeOf(reply) === 'crossSlot'
     const sent = isCrossDatabase ? crossDatabase : reply
     if (job.counter !== null && sent !== QUEUED) commandStats.count(job.counter, sent, estimatedUs(request))
     this.#owner.finish(job, isSilent && !(sent instanceof Confirmations) ? NO_REPLY : sent)

@@ -96,7 +96,7 @@ function rangesOf(
   flushed: ReadonlySet<number>,
 ): KeyRange[] {
   if (!isAll && flushed.has(database)) return []
-  if (isAll && settings.isStandalone)
+  if (isAll && !settings.isCluster)
     return pinnedDatabases
       .filter(({ number }) => !flushed.has(number))
       .map(({ prefix, slot }) => ({ prefix, slots: [{ first: slot, last: slot }] }))

@@ -89,8 +89,8 @@ function copiedKeysOf(args: readonly Buffer[], database: number, settings: Comma
   }
 }
 
-function checkDatabaseWide({ name }: PortRequest, isAlone: boolean, { isStandalone }: CommandSettings): void {
-  if (name === 'flushall' ? isAlone : isStandalone) return
+function checkDatabaseWide({ name }: PortRequest, isAlone: boolean, { isCluster }: CommandSettings): void {
+  if (name === 'flushall' ? isAlone : !isCluster) return
   throw new CommandError(
     name === 'flushall'
       ? 'EXECABORT Transaction discarded because FLUSHALL cannot be atomic with other commands or WATCH; use FLUSHDB, or send FLUSHALL by itself'

@@ -7,15 +7,15 @@ import { databaseOfKey } from '@quorate/protocol'
 const NUMBER_AT = 10
 
 export function seesNotification(
-  isStandalone: boolean,
+  isCluster: boolean,
   { key, channel }: { readonly key: Uint8Array; readonly channel: Uint8Array },
   pattern: Uint8Array | null,
 ): boolean {
   const database = databaseOfKey(key)
-  if (!isPinnedDatabase(database)) return !isStandalone
+  if (!isPinnedDatabase(database)) return isCluster
   const number = `@${database}__`
   const isStoredNumber = bufferOf(channel).toString('latin1', NUMBER_AT, NUMBER_AT + number.length) === number
-  if (!isStandalone) return isStoredNumber
+  if (isCluster) return isStoredNumber
   // A pattern for all databases would get each change twice, so the stored number counts only for a client that names it.
   return !isStoredNumber || pattern === null || bufferOf(pattern).includes(number)
 }

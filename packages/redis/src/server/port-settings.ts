@@ -35,7 +35,7 @@ const closed = new ErrorReply(
 )
 
 export class PortSettings {
-  /** Invariant: `isStandalone` never changes. */
+  /** Invariant: `isCluster` never changes. */
   #current: CommandSettings
   #redis = defaultRedisSettings
   /** Invariant: it is `unknown` only while `whenKnown` holds back the commands that need the cluster. */
@@ -47,7 +47,7 @@ export class PortSettings {
 
   constructor({ isCluster, watch, changed, gateChanged, after }: PortSettingsDeps) {
     const hasGate = !isCluster && watch !== undefined
-    this.#current = { isStandalone: !isCluster, lockPrefixes: null }
+    this.#current = { isCluster, lockPrefixes: null }
     this.#gate = hasGate ? 'unknown' : 'open'
     this.#after = after
     this.#isWaitOver = !hasGate

@@ -259,7 +259,7 @@ it('a change that pins takes no deadline from a placeholder', async () => {
 it('a collection that fills the quota of locks can be trimmed, and a lock fits once it is deleted', async () => {
   const { open } = await start({}, 2_000_000)
   const { ask } = await open({
-    settings: () => ({ isStandalone: false, lockPrefixes: [Buffer.from('lock:')] }),
+    settings: () => ({ isCluster: true, lockPrefixes: [Buffer.from('lock:')] }),
   })
   const fill = async (): Promise<void> => {
     let reply = ':'

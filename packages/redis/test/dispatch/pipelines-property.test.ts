@@ -114,7 +114,7 @@ it.each(['plain', 'cluster'])(
   'at the %s port, pipelines answer as a sequential model does, and their writes and messages keep the promised order',
   async (name) => {
     const isPlain = name === 'plain'
-    const settings = () => ({ isStandalone: isPlain, lockPrefixes: null })
+    const settings = () => ({ isCluster: !isPlain, lockPrefixes: null })
     const { cluster, open } = await startNodes(['n1'], 2, { redisNotify: 'En' })
     const subscriber = await open({ settings })
     await subscriber.ask('SUBSCRIBE news lost', 'PSUBSCRIBE __keyevent@*__:new')

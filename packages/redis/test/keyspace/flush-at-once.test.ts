@@ -292,7 +292,7 @@ describe('a program', () => {
   it('of a MULTI flushes at once, and its later commands count and list from nothing', async () => {
     const { open, shard } = await start()
     holdCollector()
-    const { ask } = await open({ settings: () => ({ isStandalone: true, lockPrefixes: null }) })
+    const { ask } = await open({ settings: () => ({ isCluster: false, lockPrefixes: null }) })
     await ask('MSET a 1 b 2 c 3')
     const replies = await ask('MULTI', 'SET a 4', 'FLUSHDB', 'SET b 5', 'GET a', 'DBSIZE', 'KEYS *', 'EXEC')
     expect(replies.slice(7)).toEqual(['*6', '+OK', '+OK', '+OK', '$-1', ':1', '*1', 'b'])
@@ -460,7 +460,7 @@ describe('key by key', () => {
   it('FLUSHALL flushes each one-slot database at once, and deletes only the other keys', async () => {
     const { open, shard } = await start()
     holdCollector()
-    const { ask } = await open({ settings: () => ({ isStandalone: false, lockPrefixes: null }) })
+    const { ask } = await open({ settings: () => ({ isCluster: true, lockPrefixes: null }) })
     await ask('SET a 1', 'SELECT 31', 'SET a 1', 'SELECT 1', 'SET a 1')
     expect(await ask('FLUSHALL', 'GET a', 'SELECT 31', 'GET a', 'SELECT 16', 'GET a')).toEqual([
       '+OK',

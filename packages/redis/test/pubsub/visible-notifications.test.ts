@@ -20,7 +20,7 @@ it.each([
       channel: Buffer.from(`__keyspace@${number}__:k`),
     }
     expect(
-      seesNotification(mode === 'standalone', message, pattern === null ? null : Buffer.from(pattern)),
+      seesNotification(mode !== 'standalone', message, pattern === null ? null : Buffer.from(pattern)),
     ).toBe(sees)
   },
 )

@@ -107,9 +107,9 @@ it.each([true, false])(
           after: () => undefined,
         }),
     )
-    expect(plain?.current.isStandalone).toBe(true)
+    expect(plain?.current.isCluster).toBe(false)
     expect([cluster?.current, cluster?.refusal]).toEqual([
-      { isStandalone: false, lockPrefixes: [Buffer.from('lock:')] },
+      { isCluster: true, lockPrefixes: [Buffer.from('lock:')] },
       null,
     ])
   },

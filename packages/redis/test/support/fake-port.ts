@@ -58,7 +58,7 @@ export async function connectFake(
     },
   })
   const { commandStats = new CommandStats() } = deps
-  const settings = { ...defaultCommandSettings, isStandalone: port === 'plain' }
+  const settings = { ...defaultCommandSettings, isCluster: port !== 'plain' }
   const portRuntime = {
     clock: time.clock,
     timers: time.timers,

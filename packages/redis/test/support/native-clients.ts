@@ -11,7 +11,7 @@ export const ADMIN = 'first-admin-token'
 export async function startDatabases(options: Partial<NodeOptions> = {}, names = ['n1']) {
   const { cluster, open } = await startNodes(names, 1, { tokens: { admin: ADMIN }, ...options })
   const wait = cluster.wait.bind(cluster)
-  const settings = () => ({ ...defaultCommandSettings, isStandalone: true })
+  const settings = () => ({ ...defaultCommandSettings, isCluster: false })
   const { admin } = (await open({ token: ADMIN })).cache
   await wait(admin.apply({ redis: { standalone: true } }))
   let tokens = 0

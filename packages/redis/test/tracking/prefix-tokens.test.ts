@@ -8,12 +8,12 @@ const ADMIN = 'first-admin-token'
 describe('a token with prefixes', async () => {
   const { cluster, open, track } = await startTrackingNodes(['n1'], 2, { tokens: { admin: ADMIN } })
   let tokens = 0
-  const connectAll = async (isStandalone: boolean) => {
+  const connectAll = async (isCluster: boolean) => {
     const { admin } = (await open({ token: ADMIN })).cache
     const create = (prefixes: string[]) =>
       cluster.wait(admin.createToken(`t${(tokens += 1)}`, { rights: ['read', 'write'], prefixes }))
     const token = await create(['web:', 'app:'])
-    const settings = () => ({ ...defaultCommandSettings, isStandalone })
+    const settings = () => ({ ...defaultCommandSettings, isCluster })
     const readablePrefixes = () => cluster.machine('n1').node?.readablePrefixes(token) ?? []
     return {
       writer: await open({ token: await create([]), settings }),
@@ -23,12 +23,12 @@ describe('a token with prefixes', async () => {
   }
 
   it.each([
-    { isStandalone: false, databases: [0, 1, 15, 16, 31] },
-    { isStandalone: true, databases: [0, 15] },
+    { isCluster: true, databases: [0, 1, 15, 16, 31] },
+    { isCluster: false, databases: [0, 15] },
   ])('tracks its keys in the databases $databases, and hears of no others', async (mode) => {
-    const { writer, listener, reader } = await connectAll(mode.isStandalone)
+    const { writer, listener, reader } = await connectAll(mode.isCluster)
     for (const database of mode.databases) {
-      const key = `${database % 2 === 0 ? 'web' : 'app'}:${mode.isStandalone}`
+      const key = `${database % 2 === 0 ? 'web' : 'app'}:${mode.isCluster}`
       expect(await reader.ask(`SELECT ${database}`, `GET ${key}`)).toBe('+OK _')
       await writer.ask(`SELECT ${database}`, 'SET secret 1', `SET ${key} 1`)
       expect([database, await listener.heard(), await reader.heard()]).toEqual([

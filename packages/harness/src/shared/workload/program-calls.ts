@@ -207,7 +207,7 @@ export function programOf(
   const body = encodeProgram({
     commands: commands.map((argv) => ({ database, argv: argv.map((one) => Buffer.from(String(one))) })),
     isTransaction: commands.length > 1,
-    settings: { ...defaultCommandSettings, isStandalone: portKindOf(database) === 'plain' },
+    settings: { ...defaultCommandSettings, isCluster: portKindOf(database) === 'cluster' },
     watched: watchedVersion === undefined ? [] : [{ key, version: watchedVersion }],
   })
   return { key, body, isReadOnly }

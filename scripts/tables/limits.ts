@@ -204,7 +204,7 @@ const sizesAndCounts: readonly Row[] = [
     `${count('redis-commands/arithmetic', 'DIGITS_MAX')} digits before the point, and ${count('redis-commands/arithmetic', 'PLACES')} after it`,
     '`ERR`; further places are rounded',
   ],
-  ['databases', count('redis-commands/databases', 'DATABASES'), '`ERR`'],
+  ['databases of each port', count('redis-commands/databases', 'DATABASES_PER_PORT'), '`ERR`'],
   [
     'size of a [database](docs/operations/settings.md#redis-databases)',
     'half of `maxBytes`',

@@ -31,7 +31,9 @@ function applyPolicyChange(input: unknown, settings: RedisSettings): RedisSettin
   for (const [name, wanted] of Object.entries(requireObject(input, 'policies'))) {
     const { number } =
       pinnedDatabases.find((database) => String(database.number) === name) ??
-      badRequest(`only the databases 16 to 31 have an eviction policy, got ${formatInput(name)}`)
+      badRequest(
+        `policies takes the stored numbers 16 to 31, which are those of the --redis port plus 16, got ${formatInput(name)}`,
+      )
     const policy =
       evictionPolicies.find((known) => known === wanted) ??
       badRequest(`an eviction policy must be one of ${evictionPolicies.join(', ')}`)

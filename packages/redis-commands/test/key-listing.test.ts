@@ -23,12 +23,13 @@ it.each([['keys *'], ['scan 0']])('%s in a script needs a large program and a pi
     ['eval', 'pcall(redis.pcall, unpack(ARGV))', '0', ...line.split(' ')],
   ])
   expect(reply.type === 'tooLarge' && isLiftedWhenLarge(limitOf(reply.error))).toBe(true)
-  expect(call(hostOfDatabase(15), ...line.split(' '))).toMatch(/^-ERR .* databases 16 to 31/)
+  expect(call(hostOfDatabase(15), ...line.split(' '))).toMatch(/^-ERR .* at the --redis port/)
 })
 
 it('a script that selects a pinned database and lists its keys moves to its slot', () => {
-  const commands = [['eval', "redis.call('select', 17) return redis.call('keys', '*')", '0']]
-  expect(hostOfDatabase(0).run(commands, { mayChangeSlot: true }).reply).toEqual({
+  const settings = { isCluster: false, lockPrefixes: null }
+  const commands = [['eval', "redis.call('select', 1) return redis.call('keys', '*')", '0']]
+  expect(hostOfDatabase().run(commands, { mayChangeSlot: true, settings }).reply).toEqual({
     type: 'otherSlot',
     key: storedKey(17, bytes('')),
   })

@@ -36,6 +36,11 @@ export interface ClientState extends KnownClient {
   libraryMajor: number
   /** The stored number of the selected database, which is 16 to 31 at the plain port. */
   database: number
+  /**
+   * The number from 16 to 31 that the last SELECT has asked for in vain, or null. While it is set, the connection has no database: ioredis
+   * goes on sending after a failed SELECT, and its commands must not reach the keys of database 0.
+   */
+  refusedDatabase: number | null
   settings: CommandSettings
   /** The CLIENT REPLY mode: `off` suppresses all replies, and `skip` suppresses the reply to the next command. */
   replies: 'on' | 'off' | 'skip'
@@ -78,6 +83,7 @@ export const newClient = (
   library: '',
   libraryMajor: 0,
   database: storedDatabase(0, settings),
+  refusedDatabase: null,
   settings,
   queue: null,
   watched: new Map(),

@@ -25,7 +25,7 @@ afterEach(async () => {
 /** Sends a command whose reply is one line. */
 type Call = (...command: readonly string[]) => Promise<string>
 
-/** Starts a node, and connects to its database 16. */
+/** Starts a node, and connects to its Redis port. */
 async function serve(nodeOptions: string): Promise<Call> {
   const [listen, peer, redis] = [await freePort(), await freePort(), await freePort()]
   const place = ['--id', 'n1', '--data', path.join(directory, 'data'), '--listen', `127.0.0.1:${listen}`]
@@ -46,7 +46,7 @@ async function serve(nodeOptions: string): Promise<Call> {
     // On a busy machine, a call can miss its deadline before it is found to be large. All calls here may be repeated.
     return reply.startsWith('-ERR TIMEOUT') ? call(...command) : reply
   }
-  expect(await call('SELECT', '16')).toBe('+OK')
+  expect(await call('SELECT', '0')).toBe('+OK')
   return call
 }
 

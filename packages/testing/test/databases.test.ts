@@ -26,13 +26,14 @@ async function keysOf<K>(entries: AsyncIterable<{ readonly key: K }>): Promise<K
   return keys
 }
 
-test('the number of a database is an integer from 0 to 31', async () => {
+test('the number of a database is an integer from 0 to 15', async () => {
   const { cache } = await open()
-  for (const number of [-1, 32, 0.5, Number.NaN, '0', undefined])
+  for (const number of [-1, 16, 32, 0.5, Number.NaN, '0', undefined])
     expect(() => cache.database(number as number)).toThrow(
       expect.objectContaining({ code: 'ARGUMENT_INVALID' }),
     )
-  expect([cache.database(0).number, cache.database(31).number]).toEqual([0, 31])
+  expect([cache.database(0).number, cache.database(15).number]).toEqual([0, 15])
+  expect(() => cache.database(20)).toThrow('subtract 16: database(4) has the same keys')
 })
 
 test('any keys of a database change together, and results have the keys that the user wrote', async () => {
@@ -113,7 +114,7 @@ test('a database shares the tags and the near cache of its client', async () => 
   for (let read = 0; read < 20 && attempts.at(-1) !== 0; read += 1)
     expect([await cache.get('key'), await database.get('key', { observer })]).toEqual(['cache', 'database'])
   expect(attempts.at(-1)).toBe(0)
-  await (await cache.connect()).database(17).set('key', 'changed')
+  await (await cache.connect()).database(1).set('key', 'changed')
   expect(await database.get('key')).toBe('changed')
 })
 

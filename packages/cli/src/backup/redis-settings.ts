@@ -17,13 +17,11 @@ import type { BackupHeader } from './format.ts'
 export const FIRST_TIMEOUT_MS = 1_000
 
 /**
- * Asks for the nodes' status, because a token that may only read cannot view the plan. Resolves with null if no serving node answers, or
- * if `from` is `leader` and the leader of the meta group does not answer.
+ * Asks for the nodes' status, because a token that may only read cannot view the plan. Resolves with null if no serving node answers.
  */
 export async function fetchRedisSettings(
   cache: Pick<CliCache, 'status'>,
   call: CallOptions,
-  from: 'any' | 'leader' = 'any',
 ): Promise<RedisSettings | null> {
   for (const timeout of [Math.min(FIRST_TIMEOUT_MS, call.timeout), call.timeout]) {
     const nodes = listNodes(await cache.status({ ...call, timeout })).flatMap((node) =>
@@ -33,7 +31,7 @@ export async function fetchRedisSettings(
     const node =
       nodes.find(({ shards }) =>
         shards.some(({ group, servesReads }) => group === META_GROUP && servesReads),
-      ) ?? (from === 'any' ? nodes[0] : undefined)
+      ) ?? nodes[0]
     if (node !== undefined) return node.redis ?? defaultRedisSettings
   }
   return null

@@ -59,10 +59,10 @@ export const addCopy: AddCommand = (program, context, finish) => {
           'bring the changes since the first copy, including deletions',
         ],
         [
-          'quorate copy redis://old:6379/0 redis://cache1:7450/16 --prefix bull:',
-          'copy queues into database 16',
+          'quorate copy redis://old:6379/0 redis://cache1:7450/1 --prefix bull:',
+          'copy queues into database 1',
         ],
-        ['quorate copy rediss://cache1:7450 redis://old:6379 --db 16:0 --mirror', 'copy them back'],
+        ['quorate copy rediss://cache1:7450 redis://old:6379 --db 1:0 --mirror', 'copy them back'],
       ),
     )
     .action(async (from: string, to: string, flags: CopyFlags) => {
@@ -74,6 +74,6 @@ export const addCopy: AddCommand = (program, context, finish) => {
 
 function addMapping(text: string, before: readonly Mapping[] = []): Mapping[] {
   const [, from, to = from] = /^(\d{1,9})(?::(\d{1,9}))?$/.exec(text) ?? []
-  if (from === undefined) throw new InvalidArgumentError('Expected two numbers such as 0:16, or one number.')
+  if (from === undefined) throw new InvalidArgumentError('Expected two numbers such as 0:1, or one number.')
   return [...before, { from: Number(from), to: Number(to) }]
 }

@@ -7,7 +7,7 @@ import {
   type DatabaseFlags,
   databaseOption,
   databaseWords,
-  fetchKeyNames,
+  keyNamesOf,
   hintAtDatabases,
 } from '../keys/database-option.ts'
 import { type ExitCode, exitCodes, PartlyDoneError, UsageError } from '../exit-code.ts'
@@ -78,7 +78,7 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
   const { prefix, output } = options
   const [key] = keys
   const work = async (cache: CliCache, call: CallOptions): Promise<ExitCode> => {
-    const names = await fetchKeyNames(cache, options, call)
+    const names = keyNamesOf(options)
     if (key !== undefined && keys.length === 1) {
       const deleted = await cache.del(names.storedKey(key), call)
       await printOne(context, options, { record: { deleted }, table: '', name: deleted ? key : null })

@@ -22,7 +22,7 @@ import { type ExportCounts, exportEntries, hasPinnedEntry } from '../files/expor
 import { addFileOptions, extensionOf, type FileFlags, formatOf } from '../files/format-options.ts'
 import { jsonLines } from '../files/json-lines.ts'
 import { RefusalReporter } from '../files/refusal-reporter.ts'
-import { fetchKeyNames } from '../keys/database-option.ts'
+import { keyNamesOf } from '../keys/database-option.ts'
 import { examples } from '../usage/help.ts'
 import { formatCounts, perSecond } from '../operator/sizes.ts'
 import { printOne } from '../terminal/output.ts'
@@ -67,7 +67,7 @@ async function exportTo(
   call: CallOptions,
 ): Promise<ExitCode> {
   const { delimiter = extensionOf(file) === '.tsv' ? '\t' : ',', decimal } = options
-  const names = await fetchKeyNames(cache, options, call)
+  const names = keyNamesOf(options)
   const chargedBytes = options.prefix === undefined ? chargeOfAllShards : () => 0
   const [mayHavePinned, clockLeadOf, rateLimiter] = await Promise.all([
     mayHavePinnedEntries(cache, call),

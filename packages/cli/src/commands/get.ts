@@ -4,12 +4,7 @@ import { escapeText, formatValue } from '@quorate/inspection'
 import { choiceOption, parseDurationOrZero } from '../usage/arguments.ts'
 import type { AddCommand } from '../context.ts'
 import { addClientOptions, tagScopeOption, withCache } from '../connection/client-options.ts'
-import {
-  type DatabaseFlags,
-  databaseOption,
-  fetchKeyNames,
-  hintAtDatabases,
-} from '../keys/database-option.ts'
+import { type DatabaseFlags, databaseOption, keyNamesOf, hintAtDatabases } from '../keys/database-option.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
 import { printOne, reportMiss } from '../terminal/output.ts'
@@ -53,7 +48,7 @@ export const addGet: AddCommand = (program, context, finish) => {
       const { consistency, maxAge } = options
       finish(
         await withCache(context, options, async (cache, call) => {
-          const { storedKey } = await fetchKeyNames(cache, options, call)
+          const { storedKey } = keyNamesOf(options)
           const entry = await cache.getEntry(storedKey(key), { ...call, consistency, maxAge })
           if (entry === undefined) {
             reportMiss(context, options, key)

@@ -35,7 +35,7 @@ import { RefusalReporter } from '../files/refusal-reporter.ts'
 import { type FileCodec, codecNames } from '../files/stored-value.ts'
 import { type TimeZone, timeZoneNamed } from '../files/time-zone.ts'
 import { Warnings } from '../files/warnings.ts'
-import { databaseNamed, requireDatabase } from '../keys/database-option.ts'
+import { databaseNamed } from '../keys/database-option.ts'
 import { examples } from '../usage/help.ts'
 import { formatCounts, perSecond } from '../operator/sizes.ts'
 import { printOne } from '../terminal/output.ts'
@@ -189,7 +189,6 @@ async function write(
 ): Promise<ExitCode> {
   const { counts, last } = indexed
   const { replace = false, evict, ttl } = options
-  await requireDatabase(cache, options, { signal, timeout })
   const call = { signal, timeout: Math.max(WRITE_TIMEOUT_MS, timeout) }
   const [evictions, clockLeadOf, rateLimiter] = await Promise.all([
     countEvictions(cache, call),

@@ -22,7 +22,7 @@ import {
   type DatabaseFlags,
   databaseOption,
   databaseWords,
-  fetchKeyNames,
+  keyNamesOf,
   hintAtDatabases,
   keyCell,
   type KeyNames,
@@ -59,7 +59,7 @@ export const addScan: AddCommand = (program, context, finish) => {
     .action(async (prefix: string | undefined, options: ScanFlags) => {
       finish(
         await withCache(context, options, async (cache, call) => {
-          const names = await fetchKeyNames(cache, options, call)
+          const names = keyNamesOf(options)
           const stored = names.storedKey(prefix ?? '')
           const found = cache.scan(new TextEncoder().encode(stored), { ...call, limit: options.limit })
           const count = await printEntries(context, options, named(found, names))

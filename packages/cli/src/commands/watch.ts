@@ -8,7 +8,7 @@ import type { AddCommand, CliContext } from '../context.ts'
 import {
   type DatabaseFlags,
   databaseOption,
-  fetchKeyNames,
+  keyNamesOf,
   hintAtDatabases,
   keyCell,
   type KeyNames,
@@ -56,7 +56,7 @@ export const addWatch: AddCommand = (program, context, finish) => {
         await withCache(context, options, async (cache, call) => {
           const { timeout, signal } = call
           const { current, cursor, renewals } = options
-          const names = await fetchKeyNames(cache, options, call)
+          const names = keyNamesOf(options)
           const name = new TextEncoder().encode(names.storedKey(prefix ?? ''))
           const watch = cache.watch(options.key ? { key: name } : { prefix: name }, {
             current,

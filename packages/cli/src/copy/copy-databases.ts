@@ -85,7 +85,6 @@ export class DatabaseCopy {
     })
     this.mappings = named ?? this.mappings
     await this.#forEachPair(async (pair) => {
-      this.#refuseMerge(pair.target)
       this.#warnOfNativeEntries(pair)
       this.#sourceKeys += await pair.source.size()
     })
@@ -108,10 +107,7 @@ export class DatabaseCopy {
     const inTarget = await findDatabases(target, selection).catch((error: unknown) =>
       this.#nullIfUnlisted(error),
     )
-    const written = new Set(withKeys.map((number) => target.storedNumberOf(number)))
-    this.#onlyInTarget = (inTarget?.withKeys ?? [])
-      .filter((number) => empty.includes(number) && !written.has(target.storedNumberOf(number)))
-      .map(sameNumber)
+    this.#onlyInTarget = (inTarget?.withKeys ?? []).filter((number) => empty.includes(number)).map(sameNumber)
   }
 
   async #warnOfOtherDatabases(source: Database, named: readonly Mapping[]): Promise<void> {
@@ -121,7 +117,7 @@ export class DatabaseCopy {
       throw error
     })
     for (const number of found?.withKeys ?? [])
-      if (!named.some(({ from }) => source.storedNumberOf(from) === source.storedNumberOf(number)))
+      if (!named.some(({ from }) => from === number))
         this.warnings.push(`database ${number} of the source has keys, and is left out`)
   }
 
@@ -151,16 +147,6 @@ export class DatabaseCopy {
     if (!source.hasFullInfo) this.warnings.push('the source refuses INFO, so the copy cannot see its state')
     if (await hasFunctions(source))
       this.warnings.push('the source has functions, which are not copied; Quorate runs only Lua scripts')
-  }
-
-  #refuseMerge(target: Database): void {
-    const { number } = target
-    const alias = target.storedNumberOf(number)
-    if (alias !== number && this.mappings.some(({ to }) => to === alias))
-      throw new HintedError(
-        `${number} and ${alias} are the same database of the target`,
-        'give each database its own number below 16 with --db',
-      )
   }
 
   /** The comparison cannot find this change, because it reads both ends as Redis clients do. */

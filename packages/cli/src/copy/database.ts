@@ -1,7 +1,7 @@
 // One database of a single server or of a Redis Cluster, with a connection to each primary.
 import assert from 'node:assert/strict'
 import type { CallOptions } from '@quorate/inspection'
-import { DATABASES, isPinnedDatabase, prefixOf } from '@quorate/redis-commands'
+import { DATABASES, DATABASES_PER_PORT, prefixOf, storedNumberAdvice } from '@quorate/redis-commands'
 import { limits, slotOf } from '@quorate/protocol'
 import { HintedError } from '../exit-code.ts'
 import { hashOf } from './key-filter.ts'
@@ -101,6 +101,8 @@ export class Database {
     }
     // In another database than 0, Quorate does not say that it is a cluster.
     this.#isSharded = this.field('cluster_enabled') === '1'
+    // A port of 0.12.0 would accept 16 to 31, and two numbers could then name one database, in which a mirror would delete.
+    if (this.isQuorate && this.number >= DATABASES_PER_PORT) throw noSuchDatabase(this.name, this.number, url)
     if (this.number !== 0) await this.sendToAll(['SELECT', String(this.number)])
     if (!this.isQuorate) return
     if (this.number !== 0) this.#slotPrefix = prefixOf(this.number).toString('latin1')
@@ -144,11 +146,6 @@ export class Database {
   /** Quorate hashes the prefix of a database together with the key, so the same name has a different slot in each database. */
   get slotPrefix(): string {
     return this.#slotPrefix
-  }
-
-  /** At Quorate's plain port, the numbers 0 and 16 name one database, and so do 1 and 17. */
-  storedNumberOf(number: number): number {
-    return this.isQuorate && !this.isSharded && !isPinnedDatabase(number) ? number + DATABASES / 2 : number
   }
 
   /** True for a Redis Cluster, and for Quorate's cluster port. */
@@ -325,6 +322,14 @@ export function batchesOf(keys: readonly string[]): string[][] {
     ;[start, bytes] = [at + 1, 0]
   }
   return batches
+}
+
+function noSuchDatabase(name: string, number: number, { end }: RedisUrl): HintedError {
+  const steps = [
+    ...(number < DATABASES ? [storedNumberAdvice(number)] : []),
+    ...(end === 'to' ? [`map the databases, as in --db ${number}:0`] : []),
+  ]
+  return new HintedError(`${name}: Quorate has the databases 0 to 15`, steps.join(', or ') || undefined)
 }
 
 function openingHint(error: KeyError, { end }: RedisUrl, number: number): string | undefined {

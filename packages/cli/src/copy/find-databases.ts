@@ -1,6 +1,6 @@
 // Finds the databases that hold keys. It asks SCAN, because some servers omit the keyspace from INFO, and Kvrocks counts 0 keys in INFO
 // and DBSIZE before DBSIZE SCAN has run.
-import { DATABASES } from '@quorate/redis-commands'
+import { DATABASES_PER_PORT } from '@quorate/redis-commands'
 import { type Database, ScanError } from './database.ts'
 import type { PrefixSelection } from './key-selection.ts'
 import { nullForKeyError } from './resp.ts'
@@ -57,8 +57,8 @@ async function isEmptyQuorate(server: Database): Promise<boolean> {
 }
 
 async function databasesToAsk(server: Database): Promise<number> {
-  // At the plain port, the upper half of the numbers names the same databases again.
-  if (server.isQuorate) return server.isSharded ? DATABASES : DATABASES / 2
+  // A port of 0.12.0 accepts 16 to 31 too, as other names of the plain port's databases.
+  if (server.isQuorate) return DATABASES_PER_PORT
   // Kvrocks answers OK to any SELECT, and ignores it. Its keys would be copied into every database.
   return (await server.select(IMPOSSIBLE_DATABASE)) === null ? 1 : ASKED_DATABASES_MAX
 }

@@ -1,6 +1,5 @@
 // Finds the commands and the memory that the target lacks, and the commands that may fail there.
 import { humanBytes } from '@quorate/inspection'
-import { isPinnedDatabase } from '@quorate/redis-commands'
 import type { Database } from './database.ts'
 import { listOf, nullForKeyError } from './resp.ts'
 import { numberIn } from './server-info.ts'
@@ -60,11 +59,8 @@ export async function missingCommands(
 
 /** Returns true if commands that work at the source may fail with CROSSSLOT in this database of the target. */
 export function mayCrossSlots(used: readonly UsedCommand[], source: Database, target: Database): boolean {
-  return !hasSlots(source) && hasSlots(target) && used.some(({ name }) => MULTI_KEY.test(name))
+  return !source.isSharded && target.isSharded && used.some(({ name }) => MULTI_KEY.test(name))
 }
-
-const hasSlots = (database: Database): boolean =>
-  database.isSharded && !(database.isQuorate && isPinnedDatabase(database.number))
 
 export const bytesNeeded = (keys: number, bytes: number): number => bytes + keys * KEY_OVERHEAD_BYTES
 
@@ -80,9 +76,8 @@ export function lackOfMemory(target: Database, needed: number): string | null {
   return `the keys need at least ${humanBytes(needed)}, and the target has ${humanBytes(free)} free`
 }
 
-/** Each of Quorate's databases 16 to 31 has a quota of its own. All other databases of a server share one limit. */
-export const hasQuota = (target: Database): boolean =>
-  target.isQuorate && isPinnedDatabase(target.storedNumberOf(target.number))
+/** Each database of Quorate's plain port has a quota of its own. All other databases of a server share one limit. */
+export const hasQuota = (target: Database): boolean => target.isQuorate && !target.isSharded
 
 /** Describes the lack of memory if the keys exceed the quota of a database that has one. */
 export function lackOfQuota(target: Database, needed: number): string | null {

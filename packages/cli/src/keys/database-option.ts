@@ -1,28 +1,29 @@
 // The option `--db`, which lets `get`, `scan`, `del`, `watch`, `export` and `import` name keys as a client of the `--redis` port does.
 import assert from 'node:assert/strict'
 import { type CallOptions, displayKey, labelledKey, listDatabases, listNodes } from '@quorate/inspection'
-import {
-  databaseOfKey,
-  type PinnedDatabase,
-  pinnedDatabases,
-  QuorateError,
-  STANDALONE_COMMAND,
-} from '@quorate/protocol'
-import { Option } from 'commander'
+import { databaseOfKey, type PinnedDatabase, pinnedDatabases } from '@quorate/protocol'
+import { InvalidArgumentError, Option } from 'commander'
 import { integerBetween } from '../usage/arguments.ts'
-import { fetchRedisSettings, FIRST_TIMEOUT_MS } from '../backup/redis-settings.ts'
+import { FIRST_TIMEOUT_MS } from '../backup/redis-settings.ts'
 import type { ClientOptions } from '../connection/client-options.ts'
 import type { CliCache, CliContext } from '../context.ts'
-import { HintedError } from '../exit-code.ts'
 
 export interface DatabaseFlags extends ClientOptions {
   readonly db?: number
 }
 
 export const databaseOption = (): Option =>
-  new Option('--db <n>', 'use the keys of this database of the --redis port').argParser(
-    integerBetween(0, Math.max(...pinnedDatabases.map(({ number }) => number))),
-  )
+  new Option('--db <n>', 'use the keys of this database of the --redis port').argParser(parseDatabaseNumber)
+
+/** Metrics and JSON show the stored numbers, so a user may well type one. */
+export function parseDatabaseNumber(text: string): number {
+  const meant = pinnedDatabases.findIndex(({ number }) => String(number) === text)
+  if (meant >= 0)
+    throw new InvalidArgumentError(
+      `The databases are 0 to 15. Subtract 16: database ${meant} has the same keys.`,
+    )
+  return integerBetween(0, pinnedDatabases.length - 1)(text)
+}
 
 /** Translates between the names that the user types and reads, and the stored keys. */
 export interface KeyNames {
@@ -30,19 +31,13 @@ export interface KeyNames {
   readonly nameOf: (key: Uint8Array) => Uint8Array
 }
 
-/** The numbers 16 to 31 name the same databases again, and mean the same in every cluster. */
 export const databaseNamed = (db: number): PinnedDatabase =>
-  pinnedDatabases[db % pinnedDatabases.length] ?? assert.fail(`no database ${db}`)
+  pinnedDatabases[db] ?? assert.fail(`no database ${db}`)
 
 /** Without `--db`, the names are the stored keys. */
-export async function fetchKeyNames(
-  cache: CliCache,
-  flags: DatabaseFlags,
-  call: CallOptions,
-): Promise<KeyNames> {
-  if (flags.db === undefined) return { storedKey: (name) => name, nameOf: (key) => key }
-  await requireDatabase(cache, flags, call)
-  const prefix = Buffer.from(databaseNamed(flags.db).prefix)
+export function keyNamesOf({ db }: DatabaseFlags): KeyNames {
+  if (db === undefined) return { storedKey: (name) => name, nameOf: (key) => key }
+  const prefix = Buffer.from(databaseNamed(db).prefix)
   return { storedKey: (name) => prefix.toString() + name, nameOf: (key) => key.subarray(prefix.length) }
 }
 
@@ -68,28 +63,4 @@ export async function hintAtDatabases(
     .catch(() => [])
   if (listDatabases(listNodes(reports)).length > 0)
     context.err('hint: the keys of the --redis port need --db, as in --db 0\n')
-}
-
-/** Never guesses: until the cluster is standalone, Redis clients have other keys, and `del` would delete the wrong ones. */
-export async function requireDatabase(
-  cache: CliCache,
-  { db }: DatabaseFlags,
-  call: CallOptions,
-): Promise<void> {
-  if (db === undefined || databaseNamed(db).number === db) return
-  const found = await fetchRedisSettings(cache, call, 'leader')
-  if (found === null)
-    throw new QuorateError(
-      'NO_LEADER',
-      'not-done',
-      'the leader of the meta group has not confirmed that the cluster is standalone',
-      {
-        hint: '"quorate status" shows which nodes answer; --db 16 names database 0 without this check',
-      },
-    )
-  if (!found.standalone)
-    throw new HintedError(
-      'the --redis port has no databases until the cluster is standalone',
-      `run: ${STANDALONE_COMMAND}`,
-    )
 }

@@ -1,5 +1,5 @@
 // The settings of the Redis port, as `quorate redis` and `quorate dev` take, check and show them.
-import { FIRST_PINNED, selectedNumber } from '@quorate/inspection'
+import { selectedNumber } from '@quorate/inspection'
 import {
   type EvictionPolicy,
   evictionPolicies,
@@ -10,7 +10,7 @@ import {
 } from '@quorate/protocol'
 import { InvalidArgumentError } from 'commander'
 import { parseChoice } from '../usage/arguments.ts'
-import { databaseNamed } from '../keys/database-option.ts'
+import { databaseNamed, parseDatabaseNumber } from '../keys/database-option.ts'
 
 /** Policies by the database numbers that the user typed. A null number stands for all databases. */
 type PolicyFlag = readonly (readonly [database: number | null, policy: EvictionPolicy])[]
@@ -28,9 +28,7 @@ export const lockPrefixesDescription =
 export function parsePolicies(text: string): PolicyFlag {
   return text.split(',').map((item) => {
     const [, number, policy = ''] = /^(?:(\d+)=)?(.*)$/s.exec(item.trim()) ?? []
-    if (Number(number) >= FIRST_PINNED + pinnedDatabases.length)
-      throw new InvalidArgumentError(`There is no database ${number}.`)
-    return [number === undefined ? null : Number(number), parseChoice(evictionPolicies)(policy)]
+    return [number === undefined ? null : parseDatabaseNumber(number), parseChoice(evictionPolicies)(policy)]
   })
 }
 

@@ -343,7 +343,7 @@ test('a nearly full database is reported, and the size limit cannot be lowered b
   expect(await restore(collection(`${DB16}key`, 1, 7, MIB))).toMatchObject({ code: 0 })
   expect(node.measures().databases).toEqual([{ database: 16, bytes: shard()?.bytes, bytesMax: 8 * MIB }])
   expect((await typed('doctor')).out).toContain('advice: Redis database 0 uses 7.0 MiB of its 8.0 MiB')
-  await expect(cache.admin.plan({ maxBytes: 13 * MIB })).rejects.toThrow('databases 16 to 31')
+  await expect(cache.admin.plan({ maxBytes: 13 * MIB })).rejects.toThrow('each database of the --redis port')
   expect((await cache.admin.plan({ maxBytes: 15 * MIB })).forecast?.bytes).toBe(0)
   await expect
     .poll(async () => (await node.hotKeys(50)).largestKeys[0]?.bytes, { timeout: 20_000 })

@@ -26,7 +26,7 @@ test('redis shows the databases under the numbers that Redis clients use', async
 test('redis changes the settings only after a confirmation', async () => {
   const terminal = openRedis()
   const words =
-    'redis --standalone on --eviction-policy 1=allkeys-lru,18=volatile-lru --lock-prefixes a:,b:'.split(' ')
+    'redis --standalone on --eviction-policy 1=allkeys-lru,2=volatile-lru --lock-prefixes a:,b:'.split(' ')
   expect((await terminal.type(...words, '--dry-run')).code).toBe(10)
   expect([(await terminal.type(...words)).code, terminal.cache.admin.requests]).toEqual([2, []])
   expect((await terminal.type(...words, '--yes')).code).toBe(0)
@@ -66,7 +66,8 @@ test('redis --standalone on --force says that database 0 will reach the keys of 
 })
 
 test.each([
-  ['--eviction-policy', '32=allkeys-lru', 'There is no database 32'],
+  ['--eviction-policy', '32=allkeys-lru', 'from 0 to 15'],
+  ['--eviction-policy', '20=allkeys-lru', 'Subtract 16: database 4 has the same keys'],
   ['--eviction-policy', 'allkeys-lfu', 'allkeys-lru'],
   ['--lock-prefixes', 'lock:,', 'An empty prefix'],
 ])('redis refuses %s %s', async (flag, value, message) => {

@@ -1,5 +1,4 @@
 import type { Watch } from '@quorate/client'
-import { DATABASES } from '@quorate/redis-commands'
 import { defaultRedisSettings } from '@quorate/protocol'
 import { expect, test, vi } from 'vitest'
 import { openTerminal, type Terminal } from '../support/fake-cache.ts'
@@ -32,10 +31,9 @@ function open(standalone: boolean, ...screen: Parameters<typeof openTerminal>): 
 }
 
 test.each([
-  [false, '16', stored[16]],
+  [false, '0', stored[16]],
   [true, '0', stored[16]],
   [true, '1', stored[17]],
-  [true, '17', stored[17]],
 ])(
   'with standalone %s, --db %s reaches only the keys that a Redis client sees',
   async (standalone, db, key) => {
@@ -59,17 +57,13 @@ test.each([
   },
 )
 
-test("--db deletes nothing unless the meta group's leader confirms that the cluster is standalone", async () => {
+test('--db refuses a stored number with the step, and deletes nothing', async () => {
   const terminal = open(true)
-  const cutOff = answered({
-    ...nodeStatus('n1', [shardStatus(0, 'follower')]),
-    redis: { ...defaultRedisSettings, standalone: true },
+  expect(await terminal.type('del', 's:1', '--db', '17')).toMatchObject({
+    code: 2,
+    err: expect.stringContaining('Subtract 16: database 1 has the same keys'),
   })
-  terminal.cache.reports = [cutOff]
-  expect((await terminal.type('del', 's:1', '--db', '0')).err).toContain('has not confirmed')
-  terminal.cache.reports.push(answered(nodeStatus('n2', [shardStatus(0, 'leader')])))
-  expect((await terminal.type('del', 's:1', '--db', '0')).err).toContain('--standalone on')
-  expect((await terminal.type('del', 's:1', '--db', String(DATABASES))).code).toBe(2)
+  expect((await terminal.type('del', 's:1', '--db', '32')).code).toBe(2)
   expect([...terminal.cache.entries.keys()]).toEqual(keys)
 })
 
@@ -101,10 +95,9 @@ test("a script's miss does not wait for the status of the nodes", async () => {
 
 test('export --db writes the names of one database, and import --db pins them in another', async () => {
   const source = openStored(keys.map((key, value) => [key, { stored: value }]))
-  const { out: file } = await source.type('export', '-', '--db', '16', '--prefix', 's:')
+  const { out: file } = await source.type('export', '-', '--db', '0', '--prefix', 's:')
   expect(JSON.parse(file)).toMatchObject({ key: 's:1', value: keys.indexOf(stored[16]) })
   const target = openStored()
-  expect([(await imported(target, file, '--db', '1')).code, target.kept.size]).toEqual([1, 0])
-  expect((await imported(target, file, '--db', '17')).code).toBe(0)
+  expect((await imported(target, file, '--db', '1')).code).toBe(0)
   expect([...target.kept]).toEqual([[stored[17], { stored: keys.indexOf(stored[16]), evict: false }]])
 })

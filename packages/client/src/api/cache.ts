@@ -201,8 +201,7 @@ export interface Cache extends AsyncDisposable, Counting, Locking, Tagging {
    */
   keyspace<Value>(prefix: string, options?: KeyspaceOptions<Duration>): Keyspace<Value>
   /**
-   * Returns the keys of a database of the Redis port, which Redis clients read and write too. `number` is 0 to 15; 16 to 31 name the same
-   * databases again.
+   * Returns the keys of a database of the Redis port, which Redis clients read and write too. `number` is 0 to 15.
    * @throws QuorateError `ARGUMENT_INVALID`.
    */
   database(number: number): RedisDatabase

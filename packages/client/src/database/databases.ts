@@ -4,8 +4,6 @@ import { argumentInvalid } from '../api/argument-invalid.ts'
 import type { RedisDatabase } from '../api/cache.ts'
 import type { DatabaseAccess } from '../api/in-database.ts'
 
-const NUMBERS = 2 * pinnedDatabases.length
-
 export class Databases {
   readonly #create: (database: DatabaseAccess) => RedisDatabase
   /** By the user's number, so that `cache.database(0).get(key)` costs no more than with a database in a variable. */
@@ -19,16 +17,16 @@ export class Databases {
   get(number: number): RedisDatabase {
     const known = this.#opened.get(number)
     if (known !== undefined) return known
-    const stored =
-      Number.isInteger(number) && number < NUMBERS && number >= 0
-        ? pinnedDatabases[number % pinnedDatabases.length]
-        : undefined
-    if (stored === undefined)
-      throw argumentInvalid(
-        `the number of a database must be an integer from 0 to ${NUMBERS - 1}, got ${typeof number === 'number' ? number : typeof number}`,
-      )
+    const stored = Number.isInteger(number) ? pinnedDatabases[number] : undefined
+    if (stored === undefined) throw argumentInvalid(refusalOf(number))
     const database = this.#create({ number, stored, prefix: Buffer.from(stored.prefix).toString() })
     this.#opened.set(number, database)
     return database
   }
+}
+
+function refusalOf(given: unknown): string {
+  const cause = `the number of a database must be an integer from 0 to 15, got ${typeof given === 'number' ? given : typeof given}`
+  const meant = pinnedDatabases.findIndex(({ number }) => number === given)
+  return meant < 0 ? cause : `${cause}; subtract 16: database(${meant}) has the same keys`
 }

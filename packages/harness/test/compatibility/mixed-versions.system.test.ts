@@ -14,7 +14,7 @@ import { dataDirectoryOf, launcher, runQuorate } from '../../src/real/store/quor
 import { makeStandalone, REDIS_PORTS, redisPortFlags } from '../../src/real/store/redis-port-cluster.ts'
 import { LAST_RELEASE_LEVEL } from '../support/releases.ts'
 
-type Step = (name: string, clients: { cache: Cache; redis: Redis }) => Promise<void>
+type Step = (name: string, clients: { cache: Cache; redis: Redis; plain: Redis }) => Promise<void>
 /** The exports of a release's `features.mjs`. */
 interface Features {
   readonly writeAll: Step
@@ -167,16 +167,16 @@ test('both builds share long keys, bitmaps and large counters, and a node can go
     ['n3', 'n1'],
   ] as const) {
     await gatherLeaders(leader)
-    await writeAll(writer, { cache, redis: redisOf(writer, 'redis-cluster') })
+    await writeAll(writer, { cache, redis: redisOf(writer, 'redis-cluster'), plain: redisOf(writer) })
   }
   // The way back stays open when no older node is left.
   await restartInTurn({ n1: launcher, n2: launcher })
-  await writeAll('n2', { cache, redis: redisOf('n2', 'redis-cluster') })
+  await writeAll('n2', { cache, redis: redisOf('n2', 'redis-cluster'), plain: redisOf('n2') })
   await expectLevel(LAST_RELEASE_LEVEL)
   await restartInTurn({ n3: released })
   await gatherLeaders('n3')
-  const redis = redisOf('n3', 'redis-cluster')
-  for (const writer of NODES) for (const check of checks) await check(writer, { cache, redis })
+  const [redis, plain] = [redisOf('n3', 'redis-cluster'), redisOf('n3')]
+  for (const writer of NODES) for (const check of checks) await check(writer, { cache, redis, plain })
 }, 180_000)
 
 const finalize = (): Promise<string> =>

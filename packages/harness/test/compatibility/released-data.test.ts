@@ -299,7 +299,7 @@ async function checkFollowed(cluster: ReleasedDataCluster, { followed = [] }: Co
 
 async function checkRedis(cluster: ReleasedDataCluster, { redis: written }: Contents): Promise<void> {
   if (written === undefined) return
-  await cluster.withRedis(async (redis) => {
+  await cluster.withRedis('cluster', async (redis) => {
     for (const { database, key, value, flags } of written) {
       await redis.select(database)
       expect([await redis.get(key), (await redis.pttl(key)) > 0], key).toEqual([value, flags.includes('PX')])
@@ -312,7 +312,10 @@ async function checkFeatures(
   cache: Cache,
   { features }: Contents,
 ): Promise<void> {
-  if (features !== undefined) await cluster.withRedis((redis) => features.check({ cache, redis }))
+  if (features === undefined) return
+  await cluster.withRedis('cluster', (redis) =>
+    cluster.withRedis('plain', (plain) => features.check({ cache, redis, plain })),
+  )
 }
 
 const framesOf = (frames: Frames, direction: 'sent' | 'received'): Uint8Array[] =>

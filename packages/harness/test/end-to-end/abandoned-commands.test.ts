@@ -3,7 +3,7 @@ import { afterEach, beforeAll, expect, it } from 'vitest'
 import { propertySeed } from '../../../../scripts/property-runs.ts'
 import { SimulatedPorts } from '../../src/simulator/seed/simulated-ports.ts'
 import { isError, PortConnection } from '../../src/shared/workload/port-connection.ts'
-import { portKindOf } from '../../src/shared/workload/tenant.ts'
+import { portKindOf, selectedNumberOf } from '../../src/shared/workload/tenant.ts'
 import { NearWorld } from '../support/near-world.ts'
 
 /** `@` becomes a key of its own for each line. Each line would create that key, or delete it if it begins with a minus sign. */
@@ -40,7 +40,7 @@ async function open(node: string, database = 0) {
   const connection = new PortConnection(ports, node, {
     port: portKindOf(database),
     token: null,
-    database,
+    database: selectedNumberOf(database),
     isPipelined: false,
   })
   const key = `key${(keys += 1)}-`

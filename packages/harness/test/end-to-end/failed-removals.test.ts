@@ -39,8 +39,7 @@ type Keys = Pick<Keyspace<unknown>, 'del' | 'delMany' | 'getOrSet' | 'get'>
 const places: Record<string, (cache: Cache) => Keys> = {
   'the cache': (cache) => cache,
   'a keyspace': (cache) => cache.keyspace('k:'),
-  'a database that the client has yet to open': (cache) => cache.database(0),
-  'a database that needs no opening': (cache) => cache.database(16),
+  'a database': (cache) => cache.database(0),
 }
 
 test.each(Object.entries(places))('a failed del and delMany in %s arrive after the outage', async (_, of) => {
@@ -176,7 +175,7 @@ test('a repeat does not take the place of a tagged set, which a later write woul
   expect(await near.wait(other.get('a'))).toBe('second')
 })
 
-test('in a database that the client has yet to open, a counter does not start from the removed value', async () => {
+test('in a database, a counter does not start from the removed value', async () => {
   const { near, cache, other } = await start()
   await near.wait(other.database(0).getOrSet('a', () => 5))
   failRemoval(cache.database(0), 'a')

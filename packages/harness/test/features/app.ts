@@ -2,7 +2,7 @@
 import { type Cache, connect } from '@quorate/client'
 import { Redis } from 'ioredis'
 import { outputOf } from '../../src/shared/os/restartable-process.ts'
-import { portKindOf } from '../../src/shared/workload/tenant.ts'
+import { portKindOf, selectedNumberOf } from '../../src/shared/workload/tenant.ts'
 import type { QuorateCluster } from '../../src/real/store/quorate-cluster.ts'
 import { launcher } from '../../src/real/store/quorate-serve.ts'
 
@@ -37,7 +37,7 @@ export class App {
   redis(database = 0): Redis {
     const isPlain = this.usesOnlyPlainPort || portKindOf(database) === 'plain'
     const { listen } = this.#cluster.machine('n1').address(isPlain ? 'redis' : 'redis-cluster')
-    const redis = new Redis(`redis://${listen}/${database}`, {
+    const redis = new Redis(`redis://${listen}/${selectedNumberOf(database)}`, {
       password: this.#token,
       retryStrategy: () => null,
     })

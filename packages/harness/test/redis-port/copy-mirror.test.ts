@@ -108,16 +108,16 @@ test.each([
 })
 
 test('a tagged entry is skipped and counted, also by a check', async () => {
-  await source.cache.database(16).set('page', 'old', { tags: ['pages'] })
-  await source.db(16).set('plain', 1)
+  await source.cache.database(0).set('page', 'old', { tags: ['pages'] })
+  await source.db(0).set('plain', 1)
   const refusals = [{ key: 'page', reason: expect.stringContaining('it has tags') }]
   for (const flags of [['--check'], []])
-    expect(await runCopy(`${source.url}/16`, `${target.url}/16`, ...flags)).toMatchObject({
+    expect(await runCopy(`${source.url}/0`, `${target.url}/0`, ...flags)).toMatchObject({
       code: 1,
       skipped: 1,
       refusals,
     })
-  expect(await keysOf(target, 16)).toEqual(['plain'])
+  expect(await keysOf(target, 0)).toEqual(['plain'])
 })
 
 test('a mirror of a source without any key fails, even if the target is empty too', async () => {

@@ -25,14 +25,27 @@ test.each<[string, Overrides]>([
   ['counts 0 keys', { ...infoWith('db0:keys=0,expires=0'), DBSIZE: () => '0' }],
   ['refuses INFO and HELLO', { INFO: refused, HELLO: unknown, CLUSTER: unknown }],
 ])('all databases are copied from a source that %s', async (_, overrides) => {
-  // The cluster port has 32 databases without aliases, as a Redis may.
-  await Promise.all([0, 3, 20].map((number) => source.db(number, source.clusterPort).set('key', number)))
+  await Promise.all([0, 3, 15].map((number) => source.db(number, source.clusterPort).set('key', number)))
   const from = await startProxy(source.clusterPort, overrides)
   expect(await runCopy(from, target.url)).toMatchObject({ code: 0, copied: 3 })
-  expect(await target.db(20).get('key')).toBe('20')
-  expect(await runCopy(from, target.url, '--db', '0', '--db', '20')).toMatchObject({
+  expect(await target.db(15).get('key')).toBe('15')
+  expect(await runCopy(from, target.url, '--db', '0', '--db', '15')).toMatchObject({
     warnings: warning('database 3 of the source has keys'),
   })
+})
+
+test('a source with more databases than Quorate has is copied only with a mapping', async () => {
+  await source.db(15).set('key', 'value')
+  // The proxy has 32 databases, of which only database 20 has a key.
+  const SELECT: Overrides['SELECT'] = ([number], forward) =>
+    forward(['SELECT', Number(number) === 20 ? '15' : Number(number) < 32 ? '0' : '99'])
+  const from = await startProxy(source.port, { ...infoWith(), SELECT })
+  expect(await runCopy(from, target.url)).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('--db 20:0'),
+  })
+  expect(await runCopy(from, target.url, '--db', '20:4')).toMatchObject({ code: 0, copied: 1 })
+  expect(await target.db(4).get('key')).toBe('value')
 })
 
 test('a source that ignores SELECT is copied once, into database 0', async () => {

@@ -91,7 +91,7 @@ test('a key of another type or length in the target is reported with that reason
 test('keys of 16 KiB are copied whole into a database with a longer prefix', async () => {
   const [set, text] = ['i:set'.padEnd(16_384, 'k'), 'i:text'.padEnd(16_384, 'k')]
   await Promise.all([source.sadd(set, 'member'), source.set(text, 'value')])
-  const run = (...flags: string[]) => runCopy(urlOf(1), urlOf(16), '--prefix', 'i:', ...flags)
+  const run = (...flags: string[]) => runCopy(urlOf(1), urlOf(0), '--prefix', 'i:', ...flags)
   expect(await run('--check')).toMatchObject({ code: 0, copied: 2 })
   expect(await run()).toMatchObject({ code: 0, copied: 2, identical: 2 })
   await source.del(set)
@@ -185,12 +185,12 @@ test('a stream is written to Redis 6 without the counters of Redis 7, and compar
   expect(await differenceOf(described, to)).toBeNull()
 })
 
-test('two databases are not copied into two numbers of one database', async () => {
+test('a database above 15 of Quorate is refused, with the step', async () => {
   const other = await startMemoryServer()
   onTestFinished(() => other.close())
   const [from, to] = [`redis://127.0.0.1:${server.port}`, `redis://127.0.0.1:${other.port}`]
   expect(await runCopy(from, to, '--db', '1', '--db', '17')).toMatchObject({
     code: 1,
-    err: expect.stringContaining('1 and 17 are the same database'),
+    err: expect.stringContaining('subtract 16, and use database 1 of the --redis port'),
   })
 })

@@ -94,7 +94,6 @@ it('a read-only token for a prefix can sort, and its patterns reach only its own
   const reader = redis({
     password: await admin.admin.createToken('reader', { rights: ['read'], prefixes: ['own:'] }),
   })
-  await Promise.all([owner.select(16), reader.select(16)])
   await owner.mset('own:1', 'mine', 'other:1', 'secret')
   await owner.rpush('own:short', 1)
   // Sorting this list takes a large program, which checks rights in its own way.

@@ -28,21 +28,21 @@ it('a database of the plain port has one slot and separate keys, and reports the
 })
 
 it('a keyspace notification for a pinned database names the database, and the key without its internal prefix', async () => {
-  const subscriber = redis.duplicate()
+  const subscriber = queues.duplicate()
   onTestFinished(() => subscriber.disconnect())
   await redis.config('SET', 'notify-keyspace-events', 'E$')
-  await subscriber.subscribe('__keyevent@16__:set')
+  await subscriber.subscribe('__keyevent@0__:set')
   const [message] = await Promise.all([once(subscriber, 'message'), queues.set('a', 1)])
-  expect(message).toEqual(['__keyevent@16__:set', 'a'])
+  expect(message).toEqual(['__keyevent@0__:set', 'a'])
 })
 
 it('in a pinned database, the last command that changed a value decides between `incrby` and `set`', async () => {
-  const subscriber = redis.duplicate()
+  const subscriber = queues.duplicate()
   onTestFinished(() => subscriber.disconnect())
   const events: string[] = []
   subscriber.on('message', (_, event: string) => events.push(event))
   await redis.config('SET', 'notify-keyspace-events', 'K$')
-  await subscriber.subscribe('__keyspace@16__:n')
+  await subscriber.subscribe('__keyspace@0__:n')
   await queues.incr('n')
   await queues.multi().decrby('n', 2).expire('n', 99).exec()
   await queues.multi().incr('n').set('n', 7).exec()

@@ -1,6 +1,7 @@
 // The Redis ports with the cluster's settings, on a real node in memory.
 import type { Cache, RedisSettings } from '@quorate/client'
 import { type ChainableCommander, Redis } from 'ioredis'
+import { createClient } from 'redis'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { startMemoryServer } from '../support/redis-test-server.ts'
 
@@ -40,7 +41,7 @@ describe('at the plain port', () => {
     await expect(redis.sadd('k'.repeat(16_385), 'member')).rejects.toThrow('1 to 16384 bytes')
   })
 
-  it('the databases 0 to 15 are the databases 16 to 31 in SELECT, RESET, MULTI, COPY and scripts', async () => {
+  it('SELECT, RESET, MULTI, COPY and scripts mean the same databases by their numbers', async () => {
     const { redis, client } = await open()
     await redis.set('connect', 1)
     await redis.multi().select(1).set('multi', 1).copy('multi', 'copy', 'DB', 1).exec()
@@ -49,10 +50,24 @@ describe('at the plain port', () => {
     await redis.reset()
     await redis.set('reset', 1)
     const keysOf = async (db: number) => (await client(db).keys('*')).toSorted()
-    expect([await keysOf(16), await keysOf(17)]).toEqual([
+    expect([await keysOf(0), await keysOf(1)]).toEqual([
       ['connect', 'reset'],
       ['copy', 'multi', 'script'],
     ])
+  })
+
+  it('ioredis and node-redis with database 20 in their URL report the step, and write nowhere', async () => {
+    const { redis, client } = await open()
+    const step = 'subtract 16, and use database 4 of the --redis port'
+    await expect(
+      client(20)
+        .on('error', () => {})
+        .set('a', 1),
+    ).rejects.toThrow(step)
+    const url = `redis://127.0.0.1:${redis.options.port}/20`
+    const nodeRedis = createClient({ url, socket: { reconnectStrategy: false } }).on('error', () => {})
+    await expect(nodeRedis.connect()).rejects.toThrow(step)
+    expect(await redis.info('keyspace')).toBe('# Keyspace\r\n')
   })
 
   it('every way to use the keys of two databases together fails with an error that says so', async () => {

@@ -72,7 +72,7 @@ export interface Contents {
     readonly keys: readonly string[]
     /** Cover the keys that the release did not list. */
     readonly prefixes: readonly string[]
-    check(clients: { cache: Cache; redis: Redis }): Promise<void>
+    check(clients: { cache: Cache; redis: Redis; plain: Redis }): Promise<void>
   }
   /** From c4ab187b on: the cluster's level, which opening the data must not raise. */
   readonly level?: number
@@ -125,13 +125,13 @@ export class ReleasedDataCluster {
     return cache
   }
 
-  /** Calls `use` with a client of the first node's cluster port, whose databases are those in which the release stored its keys. */
-  async withRedis(use: (redis: Redis) => Promise<void>): Promise<void> {
+  /** Calls `use` with a client of the first node's cluster port or plain port. */
+  async withRedis(port: 'cluster' | 'plain', use: (redis: Redis) => Promise<void>): Promise<void> {
     const [node = unused()] = this.nodes
     const server = await openRedisServer({
       host: '127.0.0.1',
       port: 0,
-      isCluster: true,
+      isCluster: port === 'cluster',
       connect: () => this.open({ codec: redisCodec }),
       openMessages: (token, listener) => node.openMessages(token, listener),
       openShare: (address, resume) => node.openShare(address, resume),

@@ -46,8 +46,8 @@ function eventsOf(
 }
 
 /**
- * Returns the messages for the events enabled in the `wanted` bitmask. The messages share no memory with the change. At the plain port, the
- * databases 16 to 31 also have the numbers 0 to 15, and each port picks the messages that a connection sees.
+ * Returns the messages for the events enabled in the `wanted` bitmask. The messages share no memory with the change. A channel has the
+ * number that clients select, and each port picks the messages of its own databases.
  */
 export function notificationsOf(change: EntryChange, clock: number, wanted: number): ChannelMessage[] {
   const events = eventsOf(change, clock).filter((event) => (wanted & classes[event]) !== 0)
@@ -56,20 +56,19 @@ export function notificationsOf(change: EntryChange, clock: number, wanted: numb
   const [prefix = '', database = '0'] = (key[0] === 0 ? DATABASE.exec(key.toString('latin1')) : null) ?? []
   const pinned = pinnedDatabaseOf(key)
   const name = key.subarray((pinned?.prefix ?? prefix).length)
-  const numbers = pinned !== undefined ? [database, pinnedDatabases.indexOf(pinned)] : [database]
+  const number = pinned === undefined ? database : pinnedDatabases.indexOf(pinned)
   const messages: ChannelMessage[] = []
-  for (const event of events)
-    for (const number of numbers) {
-      if ((wanted & keyspaceEvents.keyspace) !== 0) {
-        const channel = Buffer.concat([Buffer.from(`__keyspace@${number}__:`), name])
-        // Nobody can subscribe to a longer channel by name, and the bus does not carry it.
-        if (channel.length <= TOPIC_BYTES_MAX)
-          messages.push({ kind: 'channel', channel, payload: Buffer.from(event), key })
-      }
-      if ((wanted & keyspaceEvents.keyevent) !== 0) {
-        const channel = Buffer.from(`__keyevent@${number}__:${event}`)
-        messages.push({ kind: 'channel', channel, payload: name, key })
-      }
+  for (const event of events) {
+    if ((wanted & keyspaceEvents.keyspace) !== 0) {
+      const channel = Buffer.concat([Buffer.from(`__keyspace@${number}__:`), name])
+      // Nobody can subscribe to a longer channel by name, and the bus does not carry it.
+      if (channel.length <= TOPIC_BYTES_MAX)
+        messages.push({ kind: 'channel', channel, payload: Buffer.from(event), key })
     }
+    if ((wanted & keyspaceEvents.keyevent) !== 0) {
+      const channel = Buffer.from(`__keyevent@${number}__:${event}`)
+      messages.push({ kind: 'channel', channel, payload: name, key })
+    }
+  }
   return messages
 }

@@ -108,7 +108,7 @@ export function checkCollectionSize(bytes: number, bytesMax: number): void {
       limitError(
         'collection_bytes',
         `OOM a collection may take at most ${Math.floor(bytesMax)} bytes, half of its shard's size limit: ` +
-          'raise --max-bytes, or use one of the databases 16 to 31',
+          'raise --max-bytes, or use the --redis port',
       ),
     )
 }

@@ -38,9 +38,7 @@ interface Query {
 
 function largeHostOf({ database, draft, host }: CommandContext): LargeProgramHost {
   if (!isPinnedDatabase(database))
-    throw new CommandError(
-      'ERR This Redis command is not allowed from script, except in the databases 16 to 31',
-    )
+    throw new CommandError('ERR This Redis command is not allowed from script, except at the --redis port')
   // The script may have selected the database itself, and run in another slot.
   draft.checkKey(prefixOf(database))
   if (host.large === undefined || host.large === null) throw new TooLarge(needsLargeProgram)

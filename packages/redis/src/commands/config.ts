@@ -1,14 +1,14 @@
 // CONFIG. Clients can change only `notify-keyspace-events` and `tracking-table-max-keys`. All other settings are flags of the node.
 import {
   CommandError,
-  DATABASES,
+  DATABASES_PER_PORT,
   keywordOf,
   MapReply,
   OK,
   type Reply,
   wrongArgumentCount,
 } from '@quorate/redis-commands'
-import { formatKeyspaceEvents, parseKeyspaceEvents, pinnedDatabases } from '@quorate/protocol'
+import { formatKeyspaceEvents, parseKeyspaceEvents } from '@quorate/protocol'
 import type { Commands, Context } from '../context.ts'
 import { matcherOf } from '../keyspace/glob.ts'
 import { maxMemoryOf } from '../keyspace/memory-use.ts'
@@ -32,7 +32,7 @@ const settings: Readonly<Record<string, (context: Context) => string | null | Pr
   maxmemory: (context) => String(maxMemoryOf(context)),
   port: ({ server }) => String(server.port),
   timeout: () => '0',
-  databases: ({ client }) => String(client.settings.isCluster ? DATABASES : pinnedDatabases.length),
+  databases: () => String(DATABASES_PER_PORT),
   'maxmemory-policy': evictionPolicyOf,
   'latency-monitor-threshold': () => '0',
   'latency-tracking': () => 'no',

@@ -2,6 +2,7 @@
 import {
   CommandError,
   EMPTY_BUFFER,
+  type ErrorReply,
   integerOf,
   keywordOf,
   MapReply,
@@ -10,11 +11,12 @@ import {
   type Reply,
   shownDatabase,
   StatusReply,
+  StoredNumberError,
   syntaxError,
   timeReply,
   unsupported,
 } from '@quorate/redis-commands'
-import { type Commands, type Context, newClient, type OrderSetting } from '../context.ts'
+import { type ClientState, type Commands, type Context, newClient, type OrderSetting } from '../context.ts'
 import { describeClient, killClients, listClients, unblockClient } from './clients.ts'
 import { isolated } from '../cluster/failure-detector.ts'
 import { help } from './help.ts'
@@ -142,6 +144,31 @@ function orderOfSelect([given]: readonly Buffer[], { client }: OrderSetting): 'a
     : undefined
 }
 
+/**
+ * Returns the error for a SELECT of 16 to 31, and leaves the connection without a database. After any other mistake, such as `SELECT 99`,
+ * the connection goes on as in Redis.
+ */
+export function refuseStoredNumber(given: Buffer | undefined, client: ClientState): ErrorReply | null {
+  try {
+    parseDatabase(given, client.settings)
+  } catch (error) {
+    if (!(error instanceof CommandError)) throw error
+    if (error instanceof StoredNumberError) {
+      client.refusedDatabase = error.database
+      return error.failure
+    }
+  }
+  return null
+}
+
+function select([given]: readonly Buffer[], { client }: Context): Reply {
+  const refusal = refuseStoredNumber(given, client)
+  if (refusal !== null) return refusal
+  client.database = parseDatabase(given, client.settings)
+  client.refusedDatabase = null
+  return OK
+}
+
 export const connectionCommands: Commands = {
   ping: {
     arguments: [0, 1],
@@ -161,10 +188,7 @@ export const connectionCommands: Commands = {
   select: {
     arguments: [1, 1],
     orderOf: orderOfSelect,
-    run: ([args], { client }) => {
-      client.database = parseDatabase(args, client.settings)
-      return OK
-    },
+    run: select,
   },
   reset: {
     arguments: [0, 0],

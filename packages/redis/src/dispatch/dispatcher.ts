@@ -155,7 +155,7 @@ export class Dispatcher implements JobOwner {
   /** Decides what the command has to wait for, if it is the next that the pipeline takes. */
   jobOf(given: PortRequest, holdsLargeMemory: boolean): Job {
     const { client, subscriber } = this.#owner
-    let request = this.#guard.isActive ? this.#admit(given) : given
+    let request = this.#guard.isActive || client.refusedDatabase !== null ? this.#admit(given) : given
     if (client.watched.size > 0) request = sparingPlaceholders(request, client)
     const servesAllCommands = !subscriber.isInSubscriberMode && !this.isUnauthenticated
     return jobOf(request, {

@@ -20,7 +20,7 @@ import { limits } from '@quorate/protocol'
 import { commonSlotOf, storedKeysOf } from '../cluster/slots.ts'
 import { clusterCommands } from '../commands/cluster.ts'
 import { configCommands } from '../commands/config.ts'
-import { connectionCommands } from '../commands/connection.ts'
+import { connectionCommands, refuseStoredNumber } from '../commands/connection.ts'
 import { programCommands } from '../commands/key-commands.ts'
 import { latencyCommands } from '../commands/latency.ts'
 import { pubsubCommands } from '../commands/pubsub.ts'
@@ -29,7 +29,7 @@ import { scriptCommands } from '../commands/scripts.ts'
 import { sentinelCommands } from '../commands/sentinel.ts'
 import { slowlogCommands } from '../commands/slowlog.ts'
 import { transactionCommands } from '../commands/transactions.ts'
-import type { PortCommand, CommandExecutor, Commands, Context, PortRequest } from '../context.ts'
+import type { ClientState, PortCommand, CommandExecutor, Commands, Context, PortRequest } from '../context.ts'
 import { introspectionCommands } from '../introspection/command.ts'
 import { exceedsRow } from '../keyspace/values.ts'
 import { tooManyArgumentBytes } from '../programs/leader.ts'
@@ -126,7 +126,7 @@ export function executeCommand(request: PortRequest, context: Context): Promise<
   const fault =
     queue.bytes > QUEUED_BYTES_MAX
       ? tooLong
-      : (validateRequest(request) ?? refusalInMulti(request, queue.database))
+      : (validateRequest(request) ?? refusalInMulti(request, queue.database, context.client))
   if (fault !== null) {
     queue.isDirty = true
     return fault
@@ -138,7 +138,9 @@ export function executeCommand(request: PortRequest, context: Context): Promise<
 }
 
 /** As Redis Cluster does, the port refuses a command over several slots when it is queued, and a whole such transaction at EXEC. */
-function refusalInMulti(request: PortRequest, database: number): ErrorReply | null {
+function refusalInMulti(request: PortRequest, database: number, client: ClientState): ErrorReply | null {
+  // If this SELECT failed only at EXEC, the commands behind it would run in the wrong database.
+  if (request.name === 'select') return refuseStoredNumber(request.args[0], client)
   if (changesSubscriptions(request)) return notInTransaction
   if (request.keys.length < 2 || isPinnedDatabase(database)) return null
   const keys = storedKeysOf(request, database)

@@ -1,7 +1,7 @@
 // Keeps a connection from running commands whose meaning an earlier refusal has changed, or that its client is going to send again
 // (docs/internals/redis-errors.md). The port cannot see where a pipeline ends, so any later command may
 // have been sent before the client saw the refusal.
-import { EMPTY_BUFFER, ErrorReply, keywordOf, lowerCaseOf } from '@quorate/redis-commands'
+import { EMPTY_BUFFER, ErrorReply, keywordOf, lowerCaseOf, storedNumberAdvice } from '@quorate/redis-commands'
 import { isolated, isolatedFailure } from '../cluster/failure-detector.ts'
 import type { ClientState, PortCommand, PortRequest } from '../context.ts'
 import { internalError, isIndeterminate, isOutage } from '../protocol/failure-of.ts'
@@ -28,11 +28,16 @@ const PORT_OPENED = new ErrorReply(
   'ERR the Redis port was closed, and is open now; connect again; nothing was done',
 )
 
+const noDatabase = (refused: number): ErrorReply =>
+  new ErrorReply(
+    `ERR this connection has no database, because its SELECT ${refused} failed: ${storedNumberAdvice(refused)}; nothing was done`,
+  )
+
 /** The cluster clients of these libraries keep a node in their slot map until it says CLUSTERDOWN or a command loses its connection. */
 const KEEPS_SLOT_MAP = /^(?:redis-py|rueidis)/
 
 export class RefusalGuard {
-  /** While this is false, `admit` would change nothing, and the dispatcher does not call it. */
+  /** While this is false and the client has a database, `admit` would change nothing, and the dispatcher does not call it. */
   isActive = false
   /** Invariant: while this is false, the client can send its current pipeline again without repeating a change. */
   mayHaveWritten = false
@@ -54,13 +59,16 @@ export class RefusalGuard {
   admit(request: PortRequest, { server, isAnonymous }: Arrival): PortRequest {
     if (this.#hasLostState && isAnonymous && request.definition?.tokenIn === undefined)
       return standIn(request, closing)
+    const { refusedDatabase } = this.#connection.client
+    if (refusedDatabase !== null && usesDatabase(request))
+      return standIn(request, refusingWith(noDatabase(refusedDatabase)))
     const isIsolated = server?.isIsolated() === true
     this.#shouldFailOver &&= isIsolated
     if (this.#shouldFailOver && !this.mayHaveWritten && request.keys.length > 0)
       return standIn(request, closing)
     if (!this.#hasSaidClusterDown || !mayWrite(request)) return request
     // Once the node serves again, a refusal would last for ever. A new connection can write.
-    return standIn(request, isIsolated ? refusing : closing)
+    return standIn(request, isIsolated ? refusingWith(isolatedFailure) : closing)
   }
 
   /**
@@ -138,6 +146,12 @@ const changesLaterCommands = ({ name, definition, args }: PortRequest): boolean 
   definition?.tokenIn !== undefined ||
   (name === 'client' && ['REPLY', 'TRACKING', 'CACHING'].includes(keywordOf(args[0])))
 
+const usesDatabase = ({ name, definition, keys }: PortRequest): boolean =>
+  keys.length > 0 ||
+  name === 'watch' ||
+  definition?.script !== undefined ||
+  definition?.databaseWide !== undefined
+
 export const mayWrite = ({ definition, keys }: PortRequest): boolean =>
   definition !== undefined &&
   definition.isReadOnly !== true &&
@@ -148,7 +162,11 @@ const mayHaveEffect = ({ request, transaction }: Job): boolean =>
   transaction !== null || request.definition?.pubsub === 'publish' || mayWrite(request)
 
 /** As any invalid command does, it makes the EXEC of an open transaction abort. */
-const refusing: PortCommand = { arguments: [0, 0], refusal: isolatedFailure, run: () => isolatedFailure }
+const refusingWith = (refusal: ErrorReply): PortCommand => ({
+  arguments: [0, 0],
+  refusal,
+  run: () => refusal,
+})
 
 /** It is a barrier, so all earlier commands have their replies, and no later one starts. */
 const closing: PortCommand = {

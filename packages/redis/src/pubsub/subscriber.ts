@@ -86,8 +86,7 @@ export class Subscriber implements PubSubListener {
 
   deliver(message: ChannelMessage, pattern: Uint8Array | null): boolean {
     const { key, channel } = message
-    if (key !== null && !seesNotification(this.#state.settings.isCluster, { key, channel }, pattern))
-      return true
+    if (key !== null && !seesNotification(this.#state.settings.isCluster, { key, channel })) return true
     if (key !== null && this.ownRanges !== null && !hasSlot(this.ownRanges(), slotOf(key))) return true
     return this.pushes.add(message, pattern, this.#state.version)
   }

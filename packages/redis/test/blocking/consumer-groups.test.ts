@@ -9,8 +9,8 @@ const { cluster, open } = await startNodes(['n1'])
 
 /** Opens a connection to a new stream `q` with the group `g`, and counts the writing programs that it sends from then on. */
 async function openConsumer() {
-  const consumer = await open()
-  await consumer.ask('SELECT 16', 'DEL q', 'XGROUP CREATE q g $ MKSTREAM')
+  const consumer = await open({ port: 'plain' })
+  await consumer.ask('DEL q', 'XGROUP CREATE q g $ MKSTREAM')
   const raw = consumer.cache as unknown as RawClient
   const run = raw.runProgram.bind(raw)
   const sent = { writes: 0 }
@@ -23,8 +23,7 @@ async function openConsumer() {
 
 async function openBlocked(options = '') {
   const consumer = await openConsumer()
-  const producer = await open()
-  await producer.ask('SELECT 16')
+  const producer = await open({ port: 'plain' })
   consumer.send([`XREADGROUP GROUP g me ${options}BLOCK 0 STREAMS q >`])
   await cluster.until('the consumer is blocked', () => consumer.client.unblock !== null)
   return { consumer, producer }
@@ -43,8 +42,8 @@ it('a polling consumer sends no writing program until there is an entry, also in
 
 it('a consumer that disconnects during its read-only attempt takes no entry', async () => {
   const consumer = await openConsumer()
-  const producer = await open()
-  await producer.ask('SELECT 16', 'XADD q 1 a job')
+  const producer = await open({ port: 'plain' })
+  await producer.ask('XADD q 1 a job')
   const raw = consumer.cache as unknown as RawClient
   const run = raw.runProgram.bind(raw)
   raw.runProgram = (program) => {
@@ -70,17 +69,17 @@ it('new entries wake only as many consumers as their counts need', async () => {
   const { cache, sent } = await openConsumer()
   const clientPool = new ClientPool(testRuntime.timers, async () => cache)
   const consumers = [
-    await open({ clientPool }),
-    await open({ clientPool }),
-    await open({ clientPool }),
-    await open({ clientPool }),
+    await open({ port: 'plain', clientPool }),
+    await open({ port: 'plain', clientPool }),
+    await open({ port: 'plain', clientPool }),
+    await open({ port: 'plain', clientPool }),
   ]
   for (const [at, consumer] of consumers.entries())
-    consumer.send(['SELECT 16', `XREADGROUP GROUP g c${at} COUNT 2 BLOCK 0 STREAMS q >`])
+    consumer.send([`XREADGROUP GROUP g c${at} COUNT 2 BLOCK 0 STREAMS q >`])
   const blocked = (): number => consumers.filter(({ client }) => client.unblock !== null).length
   await cluster.until('the consumers are blocked', () => blocked() === 4)
-  const producer = await open()
-  await producer.ask('SELECT 16', 'MULTI', 'XADD q 1 a b', 'XADD q 2 a b', 'XADD q 3 a b', 'EXEC')
+  const producer = await open({ port: 'plain' })
+  await producer.ask('MULTI', 'XADD q 1 a b', 'XADD q 2 a b', 'XADD q 3 a b', 'EXEC')
   await cluster.until('two consumers have their entries', () => blocked() === 2)
   expect(sent.writes).toBe(2)
 })

@@ -10,8 +10,8 @@ const { cluster, open } = await startNodes(['n1', 'n2', 'n3'])
 
 /** Opens a worker's connection. The nodes lose each other when it sends its next writing program. */
 async function openWorker() {
-  const worker = await open()
-  await worker.ask('SELECT 16', 'DEL q other', 'RPUSH session opened')
+  const worker = await open({ port: 'plain' })
+  await worker.ask('DEL q other', 'RPUSH session opened')
   const raw = worker.cache as unknown as RawClient
   const run = raw.runProgram.bind(raw)
   const state = { isCut: false, hasEnded: false }
@@ -21,8 +21,7 @@ async function openWorker() {
     cluster.hub.partition((from, to) => from !== to && !from.startsWith('client') && !to.startsWith('client'))
     return run(program).finally(() => (state.hasEnded = true))
   }
-  const producer = await open()
-  await producer.ask('SELECT 16')
+  const producer = await open({ port: 'plain' })
   const outage = async (ms: number = OUTAGE_MS): Promise<void> => {
     await cluster.until('the worker sends its program', () => state.isCut)
     await cluster.run(ms)

@@ -40,6 +40,12 @@ async function start(settings: object = {}, maxBytes = LIMIT, names = ['n1']) {
   return { cluster, open, change, stored, write, ...port, wait: cluster.wait.bind(cluster) }
 }
 
+/** Like `start`, with a connection to the stored database. */
+async function startIn(database: number, settings = {}) {
+  const world = await start(settings)
+  return { ...world, ...(await world.open({ database })) }
+}
+
 /** Writes five times the limit in pages, and reads each of them twice. */
 async function flood({ ask }: Pick<NodePort, 'ask'>, prefix = 'page'): Promise<void> {
   for (let at = 0; at < (5 * LIMIT) / PAGE.length; at += 5) {
@@ -80,9 +86,9 @@ describe.each([
   })
 
   it(`a full database under allkeys-lru ${verb} them too`, async () => {
-    const world = await start(settings)
+    const world = await startIn(16, settings)
     await world.change({ redis: { policies: { 16: 'allkeys-lru' } } })
-    await world.ask('SELECT 16', ...Object.values(redisKeys), 'SET unread 1')
+    await world.ask(...Object.values(redisKeys), 'SET unread 1')
     await flood(world)
     const keys = Object.keys(redisKeys)
     expect(await survivors(world, [...keys, 'unread'])).toEqual(isKept ? keys : [])
@@ -92,9 +98,8 @@ describe.each([
 it.each([0, 16])(
   'database %i refuses no write when it holds only kept entries, and gives half of itself to others',
   async (database) => {
-    const world = await start()
+    const world = await startIn(database)
     await world.change({ redis: { policies: { 16: 'allkeys-lru' } } })
-    await world.ask(`SELECT ${database}`)
     const keys = Array.from({ length: 1_000 }, (_, at) => `claim:${at}`)
     const value = 'o'.repeat(900)
     for (const key of keys) expect(await world.ask(`SET ${key} ${value} NX EX 1000`)).toEqual(['+OK'])
@@ -227,10 +232,10 @@ it.each([
   ['nearly filled it', 56_000, false],
   ['made some of them go', 62_000, true],
 ])('a database spares its kept keys after a write that %s', async (_title, bytes, losesSome) => {
-  const world = await start()
+  const world = await startIn(16)
   await world.change({ redis: { policies: { 16: 'allkeys-lru' } } })
   const keys = Array.from({ length: 120 }, (_, at) => `claim:${at}`)
-  await world.ask('SELECT 16', ...keys.map((key) => `SET ${key} ${'o'.repeat(260)} NX EX 1000`))
+  await world.ask(...keys.map((key) => `SET ${key} ${'o'.repeat(260)} NX EX 1000`))
   expect(await world.ask(`SET big ${'x'.repeat(bytes)}`)).toEqual(['+OK'])
   await world.ask('DEL big')
   const left = await survivors(world, keys)
@@ -239,10 +244,10 @@ it.each([
 })
 
 it('a database evicts the keys that SET has made plain, although it has spared them before', async () => {
-  const world = await start()
+  const world = await startIn(16)
   await world.change({ redis: { policies: { 16: 'allkeys-lru' } } })
   const keys = Array.from({ length: 400 }, (_, at) => `claim:${at}`)
-  await world.ask('SELECT 16', ...keys.map((key) => `SET ${key} 1 NX EX 1000`))
+  await world.ask(...keys.map((key) => `SET ${key} 1 NX EX 1000`))
   await flood(world)
   await world.ask(...keys.slice(0, 20).map((key) => `SET ${key} ${PAGE}`))
   await flood(world, 'later')

@@ -41,7 +41,7 @@ it.each([
   ['cluster', '1'],
 ] as const)('INFO at the %s port says cluster_enabled:%s in every database', async (port, enabled) => {
   const { ask } = await (await startNodes(['n1'])).open({ port })
-  const replies = await ask('INFO cluster', 'SELECT 3', 'INFO', 'SELECT 16', 'INFO cluster')
+  const replies = await ask('INFO cluster', 'SELECT 3', 'INFO', 'SELECT 15', 'INFO cluster')
   expect(clusterEnabledIn(replies)).toEqual([enabled, enabled, enabled])
 })
 

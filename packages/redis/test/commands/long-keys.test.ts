@@ -11,11 +11,9 @@ it.each([0, 1, 15, 31])(
   'database %i takes keys of 16 KiB, and refuses a longer one by the limit',
   async (database) => {
     const { open } = await startNodes(['n1'])
-    const { ask } = await open()
+    const { ask } = await open({ database })
     const [string, hash, tooLong] = [longKey('s'), longKey('h'), longKey('s', 16_385)]
-    expect(
-      await ask(`SELECT ${database}`, `SET ${string} 1 EX 100`, `INCR ${string}`, `GET ${string}`),
-    ).toEqual(['+OK', '+OK', ':2', '2'])
+    expect(await ask(`SET ${string} 1 EX 100`, `INCR ${string}`, `GET ${string}`)).toEqual(['+OK', ':2', '2'])
     expect(await ask(`HSET ${hash} f v`, `HGET ${hash} f`, 'KEYS *h', 'DBSIZE')).toEqual([
       ':1',
       'v',

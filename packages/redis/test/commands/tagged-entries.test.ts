@@ -34,8 +34,8 @@ it.each([
   const cache = await cluster.wait(connect([clientAddress('n1')], { runtime }))
   const database = cache.keyspace(Buffer.from(pinnedDatabases[0]?.prefix ?? []).toString())
   await cluster.wait(database.set('k', value, { tags: ['tag'] }))
-  const { ask } = await open()
-  await ask('SELECT 16', 'SET plain 1')
+  const { ask } = await open({ port: 'plain' })
+  await ask('SET plain 1')
   for (const command of READS) expect(await ask(command), command).toEqual([`-${taggedEntry.text}`])
   expect(await ask(`EVAL "return redis.call('GET', KEYS[1])" 1 k`)).toEqual([
     expect.stringMatching(/^-WRONGTYPE/),

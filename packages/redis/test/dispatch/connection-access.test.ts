@@ -11,10 +11,15 @@ const { cluster, open } = await startNodes(['n1'], 1, {
 })
 const node = cluster.machine('n1').node ?? expect.unreachable()
 
-async function openAs(name: string, grant: Grant) {
+async function openAs(name: string, grant: Grant, database = 0) {
   const { admin } = (await open({ token: 'first' })).cache
   const token = await cluster.wait(admin.createToken(name, grant))
-  const port = await open({ token, access: node.portLink(), exceeded: node.limitExceeded.bind(node) })
+  const port = await open({
+    token,
+    database,
+    access: node.portLink(),
+    exceeded: node.limitExceeded.bind(node),
+  })
   Object.assign(port.client, { address: 'app:1' })
   await port.ask(`AUTH ${token}`)
   events.length = 0
@@ -64,7 +69,7 @@ it("a script's error text stays out of the log, and Quorate's own text does not"
 it.each([0, 16])(
   'in database %i, `write` alone allows only commands that read no value',
   async (database) => {
-    const { ask } = await openAs(`writer${database}`, { rights: ['write'] })
+    const { ask } = await openAs(`writer${database}`, { rights: ['write'] }, database)
     const allowed = [
       'SET a 1 EX 9',
       'SET a 1 NX',
@@ -86,8 +91,7 @@ it.each([0, 16])(
       'SET a 1 KEEPTTL',
       'INCRBY s 0',
     ]
-    for (const line of [`SELECT ${database}`, ...allowed])
-      expect(String(await ask(line)), line).not.toMatch(/^-/)
+    for (const line of allowed) expect(String(await ask(line)), line).not.toMatch(/^-/)
     for (const line of refused) expect(String(await ask(line)), line).toMatch(/^-NOPERM/)
     expect((await ask('MULTI', 'INCR a', 'EXEC')).at(-1)).toMatch(/:3\b/)
   },
@@ -96,8 +100,11 @@ it.each([0, 16])(
 it.each([3, 16])(
   'in database %i, a refusal shows the key or prefix as the client sent it',
   async (database) => {
-    const { ask } = await openAs(`bank${database}`, { rights: ['read', 'write'], prefixes: ['own:'] })
-    await ask(`SELECT ${database}`)
+    const { ask } = await openAs(
+      `bank${database}`,
+      { rights: ['read', 'write'], prefixes: ['own:'] },
+      database,
+    )
     const commands = ['GET', 'INCR', 'DEL', 'MGET', 'HGETALL', 'WATCH'].map((name) => `${name} bank:other`)
     const script = `EVAL "return redis.call('get', KEYS[1])" 1 bank:other`
     for (const line of [...commands, 'SET bank:other 1', 'BLPOP bank:other 1', 'KEYS bank:other*', script])

@@ -9,8 +9,8 @@ import { startNodes } from '../support/node-ports.ts'
 /** Opens a connection to database 16. Each call of its client waits for `delayMs` first, as if it had to be repeated. */
 async function openDelayed(delayMs: () => number) {
   const { cluster, open } = await startNodes(['n1'])
-  const port = await open()
-  await port.ask('SELECT 16', 'SET warm-up 1')
+  const port = await open({ port: 'plain' })
+  await port.ask('SET warm-up 1')
   const cache = port.cache as typeof port.cache & RawClient
   const calls: string[] = []
   const inFlight = { now: 0, most: 0 }

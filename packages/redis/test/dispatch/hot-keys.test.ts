@@ -14,8 +14,8 @@ it.each([
   async ({ database, busy, quiet }) => {
     const { cluster, open } = await startNodes(['n1'])
     const node = cluster.machine('n1').node ?? assert.fail('n1 does not run')
-    const { ask } = await open({ hotKeyCounts: () => node.hotKeyCounts() })
-    await ask(`SELECT ${database}`, 'GET first')
+    const { ask } = await open({ database, hotKeyCounts: () => node.hotKeyCounts() })
+    await ask('GET first')
     const report = node.hotKeys(2_000)
     await ask(quiet, ...Array.from({ length: 25 }, () => busy))
     const { busiestKeys } = await cluster.wait(report)
@@ -29,8 +29,8 @@ it.each([
 it.each([0, 16])('each read, miss and write in database %i counts once for its prefix', async (database) => {
   const { cluster, open } = await startNodes(['n1'])
   const node = cluster.machine('n1').node ?? assert.fail('n1 does not run')
-  const { ask } = await open({ hotKeyCounts: () => node.hotKeyCounts() })
-  await ask(`SELECT ${database}`, 'GET first')
+  const { ask } = await open({ database, hotKeyCounts: () => node.hotKeyCounts() })
+  await ask('GET first')
   const report = node.hotKeys(5_000, 'app:')
   await ask('SET app:text:1 x', 'GET app:text:1', 'GET app:text:2', 'GET app:text:2', 'GET other:1')
   await ask('HSET app:hash:1 f 1', 'HSET app:hash:1 g 1', 'HGET app:hash:1 none', 'HGET app:hash:2 f')

@@ -55,7 +55,8 @@ function repliesOf({ way }: Step, reply: string): string[] {
 
 it('pipelined counters answer as a model with BigInts does, around 2^53 and 2^63', async () => {
   const { cluster, open } = await startNodes(['n1'])
-  const { cache, ask } = await open()
+  const { cache, ask: askSpread } = await open()
+  const { ask: askPlain } = await open({ port: 'plain', cache })
   const random = createSeededRandom(propertySeed(1))
   delayCalls(cache, cluster.time.timers, () => 5 * random.next())
   let keys = 0
@@ -67,7 +68,8 @@ it('pipelined counters answer as a model with BigInts does, around 2^53 and 2^63
     async (database, first, plan) => {
       const key = `n${(keys += 1)}`
       const lines = plan.flatMap((one) => linesOf(one, key))
-      const replies = await ask(`SELECT ${database}`, `SET ${key} ${first}`, ...lines, `GET ${key}`)
+      const ask = database === 16 ? askPlain : askSpread
+      const replies = await ask(`SELECT ${database % 16}`, `SET ${key} ${first}`, ...lines, `GET ${key}`)
       let counter = first
       const expected = ['+OK', '+OK']
       for (const one of plan) {

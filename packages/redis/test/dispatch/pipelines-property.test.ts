@@ -38,7 +38,7 @@ const inSlot = fc.constantFrom<Template>(
   { text: 'RPUSH new a', createsKey: true },
 )
 const withoutKey = fc.constantFrom<Template>(
-  ...['SELECT 0', 'SELECT 1', 'SELECT 16', 'PING'].map((text) => ({ text })),
+  ...['SELECT 0', 'SELECT 1', 'SELECT 15', 'PING'].map((text) => ({ text })),
   { text: `EVAL "${scripts.publish}" 0 n`, publishes: true },
 )
 const unknown = fc.constant<Template>({ text: 'UNKNOWN' })
@@ -79,7 +79,7 @@ function expand(steps: readonly Step[], isPlain: boolean): { lines: string[][]; 
   const lines = steps.map(({ tag: common, isMulti, alone, queue, replies }, at) => {
     const commands = isMulti ? queue : [[alone, null] as const]
     const tags = commands.flatMap(([{ text }, own]) => (/ (?:x|y|new)\b/.test(text) ? [own ?? common] : []))
-    const spansSlots = !isPlain && database !== '16' && new Set(tags).size > 1
+    const spansSlots = !isPlain && new Set(tags).size > 1
     const isAborted = spansSlots || commands.some(([{ text }]) => text === 'UNKNOWN')
     const texts = commands.map(([{ text, createsKey, publishes }, own]) => {
       const [slot, n] = [own ?? common, String((numbers += 1))]
@@ -94,7 +94,7 @@ function expand(steps: readonly Step[], isPlain: boolean): { lines: string[][]; 
         events.push({
           name: `${slot}new${n}`,
           step: at,
-          slot: isPlain || database === '16' ? 'one' : `${database} ${slot}`,
+          slot: isPlain ? 'one' : `${database} ${slot}`,
         })
       if (publishes === true && !isAborted) events.push({ name: n, step: at, slot: null })
       return text.replaceAll(/(?<= )\w+(?= |$)/g, (word) => words[word] ?? word)

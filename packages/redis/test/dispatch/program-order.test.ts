@@ -45,8 +45,7 @@ it('commands and transactions keep their order despite cut connections, new lead
     const connections = []
     for (const plan of all) {
       runs += 1
-      const port = await open({ cache })
-      await port.ask(`SELECT ${runs % 3 === 0 ? 16 : 0}`)
+      const port = await open({ cache, database: runs % 3 === 0 ? 16 : 0 })
       const steps = withArguments(plan.map((one) => ({ ...one, key: `${one.key}${runs}` })))
       connections.push({ port, steps })
     }

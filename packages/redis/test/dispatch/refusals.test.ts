@@ -21,8 +21,7 @@ async function together(
   pipelines: readonly (readonly string[])[],
 ): Promise<string[]> {
   const ports = []
-  for (const lines of pipelines) ports.push({ lines, ...(await open({ cache })) })
-  for (const { ask } of ports) await ask(`SELECT ${database}`)
+  for (const lines of pipelines) ports.push({ lines, ...(await open({ cache, database })) })
   for (const { send, lines } of ports) send(lines)
   const replies: string[] = []
   for (const { answers } of ports)
@@ -135,8 +134,8 @@ describe('with tokens', async () => {
 
 it('a full database refuses only the commands and transactions that add data', async () => {
   const { open } = await startNodes(['n1'], 1, { maxBytes: 200_000 })
-  const { cache, ask } = await open()
-  await ask('SELECT 16', `SET filler ${'x'.repeat(60_000)}`, 'RPUSH q a b c d')
+  const { cache, ask } = await open({ port: 'plain' })
+  await ask(`SET filler ${'x'.repeat(60_000)}`, 'RPUSH q a b c d')
   const large = `SET large ${'x'.repeat(50_000)}`
   const pipelines = [['LPOP q'], [large], ['SET small 1'], ['INCR n', large, 'INCR n']]
   expect(await together(open, cache, 16, pipelines)).toEqual(['a', '-OOM', '+OK', ':1 -OOM :2'])
@@ -158,8 +157,7 @@ it.each([
   ['has a script that the leader lacks', `EVAL "local unseen return redis.call('RPUSH',KEYS[1],2)" 1 log`],
 ])('a transaction that %s is sent again before the later ones of its connection', async (_, script) => {
   const { open } = await startNodes(['n1'])
-  const { ask } = await open()
-  await ask('SELECT 16')
+  const { ask } = await open({ port: 'plain' })
   await ask(
     ...['RPUSH log 1', script, 'RPUSH log 3'].flatMap((line) => ['MULTI', line, 'EXEC']),
     'RPUSH log 4',
@@ -171,8 +169,8 @@ it.each([0, 16])(
   'in database %i, a full disk refuses a transaction, but not the reads and deletions around it',
   async (database) => {
     const { cluster, open } = await startNodes(['n1'])
-    const { cache, ask } = await open()
-    await ask(`SELECT ${database}`, 'SET {k}a 1', 'SET {k}b 2', 'HSET {k}h f 3')
+    const { cache, ask } = await open({ database })
+    await ask('SET {k}a 1', 'SET {k}b 2', 'HSET {k}h f 3')
     await cluster.fill(cluster.machine('n1').disk)
     await cluster.run(2_000)
     const write = ['MULTI', 'APPEND {k}a a-longer-string', 'EXEC']
@@ -206,8 +204,8 @@ it("a key that is too long fails no other connection's command", async () => {
 
 it('additions of several connections to one collection share a program, and each succeeds or fails alone', async () => {
   const { open } = await startNodes(['n1'], 1, { maxBytes: 20_000 })
-  const { cache, ask } = await open()
-  await ask('SELECT 16', `SET filler ${'x'.repeat(8_500)}`, 'RPUSH q first')
+  const { cache, ask } = await open({ port: 'plain' })
+  await ask(`SET filler ${'x'.repeat(8_500)}`, 'RPUSH q first')
   const runProgram = cache.runProgram.bind(cache)
   const sizes: number[] = []
   cache.runProgram = (program: Program) => {

@@ -10,10 +10,10 @@ describe.each([0, 16])('in database %i', (database) => {
     ['transactions on one key', ['MULTI', 'INCR limit', 'EXPIRE limit 60', 'EXEC']],
     ['transactions on keys of their own', ['MULTI', 'INCR limit#', 'EXPIRE limit# 60', 'EXEC']],
     ['pairs of SET and PUBLISH', ['SET page# 1', 'PUBLISH changed #']],
-    ['SETs between PING and SELECT', ['SET page# 1', 'PING', `SELECT ${database}`]],
+    ['SETs between PING and SELECT', ['SET page# 1', 'PING', 'SELECT 0']],
   ])('200 %s take at most 30 log entries', async (_, lines) => {
-    const { ask } = await open()
-    await ask(`SELECT ${database}`, 'SET warm-up 1')
+    const { ask } = await open({ database })
+    await ask('SET warm-up 1')
     const before = lastIndex()
     const all = Array.from({ length: 200 }, (__, at) => lines.map((line) => line.replace('#', String(at))))
     const replies = await ask(...all.flat())
@@ -84,14 +84,13 @@ describe('watchers and subscribers', () => {
     ],
   ])('in database %i see each change of %s', async (database, _, pipelines, notifications, changes) => {
     const key = `watched${(keys += 1)}`
-    const subscriber = await open()
+    const subscriber = await open({ database })
     const { cache } = await open()
-    await subscriber.ask(`SUBSCRIBE __keyspace@${database}__:${key}`)
+    await subscriber.ask(`SUBSCRIBE __keyspace@0__:${key}`)
     const watch = subscriber.cache.watch({ key: database === 0 ? key : `\0db16\0{16}${key}` })
     await cluster.wait(watch.ready)
     const ports = []
-    for (const lines of pipelines) ports.push({ lines, ...(await open({ cache })) })
-    for (const { ask } of ports) await ask(`SELECT ${database}`)
+    for (const lines of pipelines) ports.push({ lines, ...(await open({ cache, database })) })
     for (const { send, lines } of ports) send(lines.map((line) => line.replace(/ k\b/, ` ${key}`)))
     for (const { answers } of ports) await answers()
     const heard = await subscriber.ask('UNSUBSCRIBE')

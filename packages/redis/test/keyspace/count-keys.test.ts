@@ -22,15 +22,17 @@ async function startPort(nodes: readonly string[]) {
       .splice(0)
       .flatMap(([{ slots }]) => slots)
       .reduce((sum, { first, last }) => sum + last - first + 1, 0)
-  return { cluster, raw, listedSlots, ...port }
+  return { cluster, open, raw, listedSlots, ...port }
 }
 
 it('DBSIZE and INFO count each database without listing it, a collection once, and no locks, placeholders or tag state', async () => {
-  const { cluster, cache, ask, listedSlots } = await startPort(['n1'])
+  const { cluster, open, cache, ask, listedSlots } = await startPort(['n1'])
   await cluster.wait(cache.lock('job'))
   await cluster.wait(cache.set('tagged', 1, { tags: ['tag'] }))
   const fields = Array.from({ length: 300 }, (_, at) => `field${at} ${'x'.repeat(50)}`).join(' ')
-  await ask(...SETS, `HSET hash ${fields}`, 'WATCH missing', 'SELECT 16', `HSET hash ${fields}`)
+  await ask(...SETS, `HSET hash ${fields}`, 'WATCH missing')
+  const plain = await open({ port: 'plain' })
+  await plain.ask(`HSET hash ${fields}`)
   await ask('SELECT 1', 'SET one 1', 'SET brief 1 EX 100')
   expect(await ask('DBSIZE', 'SELECT 2', 'DBSIZE', 'SELECT 0', 'DBSIZE')).toEqual([
     ':2',
@@ -43,8 +45,8 @@ it('DBSIZE and INFO count each database without listing it, a collection once, a
     '# Keyspace',
     'db0:keys=62,expires=0,avg_ttl=0',
     'db1:keys=2,expires=1,avg_ttl=0',
-    'db16:keys=1,expires=0,avg_ttl=0',
   ])
+  expect(await plain.ask('INFO keyspace')).toEqual(['# Keyspace', 'db0:keys=1,expires=0,avg_ttl=0'])
   expect(listedSlots()).toBe(0)
 })
 

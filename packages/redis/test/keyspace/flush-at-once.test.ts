@@ -29,11 +29,8 @@ function holdCollector(): () => void {
 
 async function start(names = ['n1'], options: Partial<NodeOptions> = {}, shards = 1) {
   const { cluster, open: openPort } = await startNodes(names, shards, options)
-  const open = async (portOptions: NodePortOptions = {}): Promise<NodePort> => {
-    const port = await openPort(portOptions)
-    await port.ask('SELECT 16')
-    return port
-  }
+  const open = (portOptions: NodePortOptions = {}): Promise<NodePort> =>
+    openPort({ database: 16, ...portOptions })
   const openNative = async (clientOptions = {}) => {
     const { time, hub } = cluster
     const runtime = {
@@ -80,14 +77,9 @@ describe('the entries', () => {
     const { cluster, open, shard } = await start(THREE)
     const { ask } = await open()
     await ask(...many(5, (part) => `MSET ${many(500, (at) => `k${part}-${at} v`).join(' ')}`))
-    await ask(
-      `RPUSH list ${many(100, () => value(200)).join(' ')}`,
-      'SELECT 0',
-      'SET {16}own 1',
-      'SELECT 17',
-      'SET k0-0 other',
-      'SELECT 16',
-    )
+    await ask(`RPUSH list ${many(100, () => value(200)).join(' ')}`, 'SELECT 1', 'SET k0-0 other', 'SELECT 0')
+    const spread = await open({ database: 0 })
+    await spread.ask('SET {16}own 1')
     const release = holdCollector()
     const { lastIndex } = shard()
     expect(await ask('FLUSHDB')).toEqual(['+OK'])
@@ -104,13 +96,8 @@ describe('the entries', () => {
     await cluster.until('only the live entries are left', () => shard().keys === 5)
     await cluster.converged()
     expect((await ask('KEYS *')).toSorted()).toEqual(['*3', 'k0-0', 'k0-1', 'last'])
-    expect(await ask('GET k0-0', 'SELECT 0', 'GET {16}own', 'SELECT 17', 'GET k0-0')).toEqual([
-      'new',
-      '+OK',
-      '1',
-      '+OK',
-      'other',
-    ])
+    expect(await ask('GET k0-0', 'SELECT 1', 'GET k0-0')).toEqual(['new', '+OK', 'other'])
+    expect(await spread.ask('GET {16}own')).toEqual(['1'])
   })
 
   it('stay absent after a snapshot and a restart of all nodes, and the next leader frees them', async () => {
@@ -119,9 +106,10 @@ describe('the entries', () => {
     const { ask } = await open()
     const [away] = cluster.followers()
     away.crash({ powerLoss: false })
-    await ask('MSET a 1 b 2', 'FLUSHDB', 'SET c 3', 'SELECT 0')
+    await ask('MSET a 1 b 2', 'FLUSHDB', 'SET c 3')
+    const spread = await open({ database: 0 })
     for (let round = 0; round < 12; round += 1) {
-      await ask(`SET filler ${value(60_000)}`, 'DEL filler')
+      await spread.ask(`SET filler ${value(60_000)}`, 'DEL filler')
       await cluster.run(200)
     }
     away.start()
@@ -200,7 +188,7 @@ describe('a database of 100 kB', () => {
     await cluster.run(200)
     expect(shard().bytes).toBeLessThan(60_000)
     release()
-    await (await open()).ask('SELECT 0', 'SET other 1')
+    await (await open({ database: 0 })).ask('SET other 1')
     expect(await port.answers()).toEqual(stored)
   })
 
@@ -292,7 +280,7 @@ describe('a program', () => {
   it('of a MULTI flushes at once, and its later commands count and list from nothing', async () => {
     const { open, shard } = await start()
     holdCollector()
-    const { ask } = await open({ settings: () => ({ isCluster: false, lockPrefixes: null }) })
+    const { ask } = await open()
     await ask('MSET a 1 b 2 c 3')
     const replies = await ask('MULTI', 'SET a 4', 'FLUSHDB', 'SET b 5', 'GET a', 'DBSIZE', 'KEYS *', 'EXEC')
     expect(replies.slice(7)).toEqual(['*6', '+OK', '+OK', '+OK', '$-1', ':1', '*1', 'b'])
@@ -379,7 +367,8 @@ describe('other clients', () => {
     const watches = [PREFIX, `${PREFIX}a`, '\0db', '{16}'].map((prefix) => cache.watch({ prefix }))
     watches.push(cache.watch({ key: `${PREFIX}a` }), cache.watch({ key: '{16}own' }))
     await cluster.wait(Promise.all(watches.map(({ ready }) => ready)))
-    await ask('FLUSHDB', 'SELECT 0', 'SET {16}own 1')
+    await ask('FLUSHDB')
+    await (await open({ database: 0 })).ask('SET {16}own 1')
     const firsts = await cluster.wait(
       Promise.all(watches.map((watch) => watch[Symbol.asyncIterator]().next())),
     )
@@ -405,9 +394,9 @@ describe('other clients', () => {
 
   it('get the null invalidation at another node', async () => {
     const { open, track } = await startTrackingNodes(['n1'])
-    const [tracker, flusher] = [await track(), await open()]
-    await flusher.ask('SELECT 16', 'SET a 1')
-    await tracker.ask('SELECT 16', 'GET a')
+    const [tracker, flusher] = [await track('', { port: 'plain' }), await open({ port: 'plain' })]
+    await flusher.ask('SET a 1')
+    await tracker.ask('GET a')
     await flusher.ask('FLUSHDB')
     expect(await tracker.heard(500)).toMatch(/>_$/)
   })
@@ -460,16 +449,10 @@ describe('key by key', () => {
   it('FLUSHALL flushes each one-slot database at once, and deletes only the other keys', async () => {
     const { open, shard } = await start()
     holdCollector()
-    const { ask } = await open({ settings: () => ({ isCluster: true, lockPrefixes: null }) })
-    await ask('SET a 1', 'SELECT 31', 'SET a 1', 'SELECT 1', 'SET a 1')
-    expect(await ask('FLUSHALL', 'GET a', 'SELECT 31', 'GET a', 'SELECT 16', 'GET a')).toEqual([
-      '+OK',
-      '$-1',
-      '+OK',
-      '$-1',
-      '+OK',
-      '$-1',
-    ])
+    const ports = [await open({ database: 1 }), await open(), await open({ database: 31 })]
+    for (const { ask } of ports) await ask('SET a 1')
+    expect(await ports[0].ask('FLUSHALL')).toEqual(['+OK'])
+    for (const { ask } of ports) expect(await ask('GET a')).toEqual(['$-1'])
     expect(shard().keys).toBe(2)
   })
 })

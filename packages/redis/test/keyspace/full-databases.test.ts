@@ -15,11 +15,8 @@ async function start(bytesMax = 400_000_000) {
     const call = cache[name].bind(cache)
     cache[name] = (...args: unknown[]) => (calls.push(name), call(...args))
   }
-  const openIn = async (database: number) => {
-    const port = await open({ cache, topologyOf: () => map, largestDatabaseBytes: bytesMax / 2 })
-    await port.ask(`SELECT ${database}`)
-    return port
-  }
+  const openIn = (database: number) =>
+    open({ database, cache, topologyOf: () => map, largestDatabaseBytes: bytesMax / 2 })
   const evictIn16 = async (): Promise<void> => {
     const redis = { policies: { 16: 'allkeys-lru' } } as const
     await cluster.wait(cluster.machine('n1').node.operate({ do: 'change', change: { redis } }))

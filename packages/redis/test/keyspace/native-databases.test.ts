@@ -204,7 +204,7 @@ it('Redis clients and the native client see each other’s keys, in the same dat
     ]),
   )
   expect(await wait(failureOf(database.get('hash')))).toMatchObject({ code: 'WRONG_TYPE', key: 'hash' })
-  const elsewhere = [cache, cache.database(3), cache.database(18)].map((one) => one.has('fromRedis'))
+  const elsewhere = [cache, cache.database(3), cache.database(2)].map((one) => one.has('fromRedis'))
   expect(await wait(Promise.all(elsewhere))).toEqual([false, false, true])
 
   await wait(cache.database(3).set('kept', 1))

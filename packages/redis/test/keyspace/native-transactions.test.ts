@@ -84,7 +84,7 @@ it('a token that may only read runs a function that only reads', async () => {
 
 it("a key outside the token's prefix fails its transaction, and no other call of the turn", async () => {
   const { wait, connectBoth } = await startDatabases()
-  const database = (await connectBoth({}, ['app:'])).cache.database(16)
+  const database = (await connectBoth({}, ['app:'])).cache.database(0)
   const calls = [
     database.transaction((tx) => Promise.all([tx.get('other'), tx.get('app:a')])),
     database.transaction((tx) => (tx.del('app:b'), tx.del('other'))),
@@ -97,7 +97,7 @@ it("a key outside the token's prefix fails its transaction, and no other call of
 
 it('long keys count towards the bytes of a read, but not those of an earlier run', async () => {
   const { wait, connectBoth } = await startDatabases()
-  const database = (await connectBoth({ timeout: '1m' })).cache.database(16)
+  const database = (await connectBoth({ timeout: '1m' })).cache.database(0)
   const read = (tx: Transaction, first: number, length: number) =>
     Promise.all(range(length).map((at) => tx.get(`${first + at}`.padEnd(limits.keyBytes, 'k'))))
   const calls = [database.transaction((tx) => read(tx, 0, 300)), database.get('beside')]

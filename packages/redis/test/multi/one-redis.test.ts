@@ -92,7 +92,7 @@ it.each([
 
 it('a MULTI may select a database and then use only that one, under either of its numbers', async () => {
   const port = await openEmpty()
-  expect(await exec(port, 'SELECT 3', 'SET a 1', 'SELECT 19', 'INCR a', 'SELECT 0')).toBe(
+  expect(await exec(port, 'SELECT 3', 'SET a 1', 'SELECT 3', 'INCR a', 'SELECT 0')).toBe(
     '*5 +OK +OK +OK :2 +OK',
   )
   expect(await port.ask('GET a', 'SELECT 3', 'GET a')).toEqual(['$-1', '+OK', '2'])

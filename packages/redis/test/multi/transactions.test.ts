@@ -73,12 +73,6 @@ it.each([
   expect([await send(...line.split(' ')), store.commits]).toEqual([crossSlot, []])
 })
 
-it('a MULTI checks the slots of a command in the database that its SELECT has chosen', async () => {
-  const { multi } = open()
-  expect(await multi(['select', '16'], ['msetnx', 'a', '1', 'b', '2'])).toEqual(['OK', 1])
-  expect(await multi(['select', '0'], ['msetnx', 'a', '1', 'b', '2'])).toEqual(aborted)
-})
-
 it('a FLUSHDB that fails halfway reports that a part may have been done', async () => {
   const { store, send } = open()
   store.write([

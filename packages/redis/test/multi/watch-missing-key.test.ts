@@ -118,9 +118,9 @@ it.each([
   ['EXPIRE K soon', '-ERR value is not an integer or out of range'],
 ])("a client's own %s of a missing key does not end its watch", async (command, reply) => {
   for (const database of [0, 16]) {
-    const [port, key] = [await open(), newKey()]
+    const [port, key] = [await open({ database }), newKey()]
     const own = command.replaceAll(/\bK\b/g, key)
-    expect(await port.ask(`SELECT ${database}`, `WATCH ${key} {${key}}2`, own)).toEqual(['+OK', '+OK', reply])
+    expect(await port.ask(`WATCH ${key} {${key}}2`, own)).toEqual(['+OK', reply])
     expect(await commits(port, key)).toBe(true)
   }
 })

@@ -53,10 +53,10 @@ it('a cursor that no node remembers skips no key', async () => {
 
 it('SCAN in a script, HSCAN, SSCAN and ZSCAN begin again at a cursor that is too large to be their own', async () => {
   const { open } = await startNodes(['n1'])
-  const { ask } = await open()
+  const { ask } = await open({ port: 'plain' })
   const members = namesTo(200, 'x'.repeat(50))
   const pairs = members.map((member, at) => `${at} ${member}`).join(' ')
-  await ask('SELECT 16', `HSET hash ${pairs}`, `SADD set ${members.join(' ')}`, `ZADD zset ${pairs}`)
+  await ask(`HSET hash ${pairs}`, `SADD set ${members.join(' ')}`, `ZADD zset ${pairs}`)
   for (const scan of ['HSCAN hash', 'SSCAN set', 'ZSCAN zset']) {
     const first = await ask(`${scan} 0`)
     expect(first[1]).not.toBe('0')

@@ -25,9 +25,10 @@ async function start({ wereAheadMs, leaderAheadMs }: Clocks) {
   }
   await setClocks(() => wereAheadMs)
   const { ask } = await open({ now: wallMs })
+  const { ask: askPlain } = await open({ port: 'plain', now: wallMs })
   await ask('SET stamped 1')
   await setClocks((isLeader) => (isLeader ? leaderAheadMs : 0))
-  return { cluster, ask, wallMs }
+  return { cluster, ask, askPlain, wallMs }
 }
 
 type Ask = Awaited<ReturnType<typeof start>>['ask']
@@ -92,11 +93,9 @@ describe.each([
   ["the leader's clock is behind", { wereAheadMs: 0, leaderAheadMs: -HOUR_MS }],
 ])('if %s', (_, clocks) => {
   it('deadlines are on the wall clock on every route', async () => {
-    const { ask, wallMs } = await start(clocks)
-    for (const [name, database, route] of routes) {
-      await ask(`SELECT ${database}`)
-      await expectDeadlines(ask, route, wallMs, name)
-    }
+    const { ask, askPlain, wallMs } = await start(clocks)
+    for (const [name, database, route] of routes)
+      await expectDeadlines(database === 0 ? ask : askPlain, route, wallMs, name)
   })
 
   it('TIME in a script, the ids of streams and the times of consumer groups are on the wall clock', async () => {
@@ -140,9 +139,9 @@ it('a new leader knows the lead, and the lead ends', async () => {
 it.each([0, HOUR_MS, -HOUR_MS])(
   'a deadline is exact if only the leader is %d ms ahead',
   async (leaderAheadMs) => {
-    const { cluster, ask, wallMs } = await start({ wereAheadMs: 0, leaderAheadMs })
+    const { cluster, askPlain: ask, wallMs } = await start({ wereAheadMs: 0, leaderAheadMs })
     const deadline = wallMs() + TTL_MS + 123
-    await ask('SELECT 16', `SET k v PXAT ${deadline}`)
+    await ask(`SET k v PXAT ${deadline}`)
     await cluster.run(5_000)
     expect(await ask('PEXPIRETIME k')).toEqual([`:${deadline}`])
   },

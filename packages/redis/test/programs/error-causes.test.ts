@@ -12,10 +12,10 @@ describe('at one node', async () => {
   const { open } = await startNodes(['n1'])
 
   it('a read-only script that returns NOPERM beside an idle PFADD causes no writing program', async () => {
-    const { cache, ask } = await open()
+    const { cache, ask } = await open({ port: 'plain' })
     const lines = ['PFADD seen a', `EVAL_RO ${failing('NOPERM mine')} 1 seen`]
     // The two commands share a program only once the leader has the script's text.
-    await ask('SELECT 16', ...lines)
+    await ask(...lines)
     const runProgram = vi.spyOn(cache, 'runProgram')
     expect(await ask(...lines)).toEqual([':0', '-NOPERM mine'])
     expect(runProgram.mock.calls.filter(([{ isReadOnly }]) => !isReadOnly)).toEqual([])
@@ -23,8 +23,8 @@ describe('at one node', async () => {
   })
 
   it('a long reply beside an idle PFADD causes no writing program', async () => {
-    const { cache, ask } = await open()
-    await ask('SELECT 17', 'PFADD seen a', 'SETRANGE long 300000 x')
+    const { cache, ask } = await open({ database: 17 })
+    await ask('PFADD seen a', 'SETRANGE long 300000 x')
     const runProgram = vi.spyOn(cache, 'runProgram')
     expect(await ask('PFADD seen a', 'MGET long none')).toHaveLength(4)
     expect(runProgram.mock.calls.map(([{ isReadOnly }]) => isReadOnly)).toEqual([true])

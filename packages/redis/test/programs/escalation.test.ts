@@ -12,7 +12,7 @@ type Answer = (program: Program) => ProgramResult | null
 const tooManyKeys = programLimitError('keys')
 
 /** The leader refuses every ordinary program, and runs at the port read from a store of their own. */
-function open(large: Answer, { refusal = tooManyKeys } = {}) {
+function open(large: Answer, { refusal = tooManyKeys, isCluster = true } = {}) {
   const store = new ModelStore()
   const sent: Program[] = []
   const cache = {
@@ -22,7 +22,7 @@ function open(large: Answer, { refusal = tooManyKeys } = {}) {
       return program.isLarge === true ? large(program) : tooLarge(refusal)
     },
   }
-  const port = scriptedPort(cache as unknown as Store)
+  const port = scriptedPort(cache as unknown as Store, { settings: { isCluster, lockPrefixes: null } })
   const calls = (): string[] =>
     sent.map(({ body, isLarge, isReadOnly }) =>
       [
@@ -44,9 +44,8 @@ it.each([
   [10_003, 'goes straight to', ['large write 1']],
   [10_000, 'is tried before', ['ordinary write 1', 'large write 1']],
 ])('an MSET of %i keys %s the worker', async (length, _, expected) => {
-  const { send, calls } = open(() => replied(OK))
+  const { send, calls } = open(() => replied(OK), { isCluster: false })
   const pairs = Array.from({ length }, (__, at) => [`k${at}`, 'x'])
-  await send('select 16\r\n')
   expect(await send(commandOf('mset', ...pairs.flat()))).toBe('+OK\r\n')
   expect(calls()).toEqual(expected)
 })
@@ -89,8 +88,8 @@ it('a large program with an unknown outcome is not sent again', async () => {
 })
 
 it('a large script carries its text, and awaits its reply in a pinned database', async () => {
-  const { send, sent } = open(() => replied(5))
-  await send('select 16\r\n', commandOf('eval', 'return 1', '0'))
+  const { send, sent } = open(() => replied(5), { isCluster: false })
+  await send(commandOf('eval', 'return 1', '0'))
   const [, { body, awaitsReply } = expect.unreachable()] = sent
   expect([decodeProgram(body).scripts.map(String), awaitsReply?.()]).toEqual([['return 1'], true])
 })

@@ -10,11 +10,10 @@ it.each([0, 16])(
   'in database %i, the reads of other connections go on while a writing script runs',
   async (database) => {
     const { cluster, open } = await startNodes(['n1'])
-    const writer = await open()
-    const reader = await open({ cache: writer.cache })
+    const writer = await open({ database })
+    const reader = await open({ database, cache: writer.cache })
     const slow = `EVAL "${loop(5e6)} return redis.call('incr',KEYS[1])" 1 {k}n`
-    await writer.ask(`SELECT ${database}`, 'SET {k}n 1', 'HSET {k}hash f v')
-    await reader.ask(`SELECT ${database}`)
+    await writer.ask('SET {k}n 1', 'HSET {k}hash f v')
     // Each slice of the script takes a turn, so the script lasts longer than a batch waits for the previous one.
     cluster.machine('n1').process.turnMs = 1
     writer.send([slow])

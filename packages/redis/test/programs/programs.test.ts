@@ -50,7 +50,7 @@ async function open() {
   })
   onTestFinished(() => server.close())
   const client = (): Redis => {
-    const one = new Redis(`redis://${server.address}/16`, { enableReadyCheck: false, retryStrategy: null })
+    const one = new Redis(`redis://${server.address}`, { enableReadyCheck: false, retryStrategy: null })
     onTestFinished(() => one.disconnect())
     return one
   }

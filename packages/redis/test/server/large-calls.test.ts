@@ -14,14 +14,13 @@ describe('a worker that leaves while its blocking pop waits', async () => {
   const { cluster, open } = await startNodes(['n1', 'n2', 'n3'])
   let producer
   beforeEach(async () => {
-    producer = await open()
-    await producer.ask('SELECT 16')
+    producer = await open({ port: 'plain' })
   })
 
   /** Opens a worker's connection, and counts the programs that the port has handed to its client. */
   async function openWorker(largeMemory = new LargeMemory(testRuntime.timers)) {
-    const worker = await open({ largeMemory })
-    await worker.ask('SELECT 16', 'DEL q', 'RPUSH q first', 'BRPOP q 0')
+    const worker = await open({ port: 'plain', largeMemory })
+    await worker.ask('DEL q', 'RPUSH q first', 'BRPOP q 0')
     const raw = worker.cache as unknown as RawClient
     const run = raw.runProgram.bind(raw)
     const programs = { begun: 0, ended: 0 }

@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { type Cache, connect } from '@quorate/client'
-import { defaultCommandSettings } from '@quorate/redis-commands'
+import { defaultCommandSettings, isPinnedDatabase } from '@quorate/redis-commands'
 import { createSeededRandom } from '@quorate/runtime'
 import { expect } from 'vitest'
 import type { FakeCluster } from '../../../client/test/support/fake-cluster.ts'
@@ -24,6 +24,8 @@ export interface FakePortOptions extends Partial<ConnectionDeps> {
    * native keyspace, and serves all slots as the plain port does.
    */
   readonly port?: 'plain' | 'cluster'
+  /** The stored database that the connection begins in. From 16 on, it implies the plain port. */
+  readonly database?: number
   readonly hotKeyCounts?: ServerInfo['hotKeyCounts']
   readonly countReads?: ServerInfo['countReads']
   readonly isIsolated?: () => boolean
@@ -36,7 +38,8 @@ export interface FakePortOptions extends Partial<ConnectionDeps> {
 export async function connectFake(
   cluster: Pick<FakeCluster, 'time' | 'runtime' | 'addresses'>,
   {
-    port,
+    database,
+    port = isPinnedDatabase(database ?? 0) ? 'plain' : undefined,
     isIsolated = () => false,
     cache: shared,
     largestDatabaseBytes = null,
@@ -108,6 +111,7 @@ export async function connectFake(
       now: 'runtime' in deps || deps.now === undefined ? () => time.nowMs : deps.now,
     } as unknown as ConnectionDeps,
   )
+  if (database !== undefined) connection.client.database = database
   let sent = 0
   const send = (commands: readonly string[]): void => {
     sent += commands.length

@@ -44,7 +44,7 @@ export class PipelineModel {
     this.#queue = null
     if (queue.some(([name]) => name === 'UNKNOWN')) return ['-EXECABORT']
     const tags = new Set(queue.flatMap((one) => /\{.\}/.exec(one.join(' '))?.[0] ?? []))
-    if (!this.#isPlainPort && this.#database !== '16' && tags.size > 1) return ['-CROSSSLOT']
+    if (!this.#isPlainPort && tags.size > 1) return ['-CROSSSLOT']
     return [`*${queue.length}`, ...queue.flatMap((one) => this.#run(one))]
   }
 
@@ -55,7 +55,7 @@ export class PipelineModel {
         this.#queue = []
         return ['+OK']
       case 'SELECT':
-        this.#database = this.#isPlainPort && first === '16' ? '0' : first
+        this.#database = first
         return ['+OK']
       case 'PING':
         return ['+PONG']

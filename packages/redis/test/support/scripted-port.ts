@@ -51,7 +51,7 @@ function after(ms: number, run: () => void) {
 
 export function scriptedPort(
   cache: Partial<Store & RawClient>,
-  { commandBytesMax = 6_000_000, allowsAnonymous = true } = {},
+  { commandBytesMax = 6_000_000, allowsAnonymous = true, settings = defaultCommandSettings } = {},
 ) {
   const runtime = { ...testRuntime, timers: { ...testRuntime.timers, after }, idleMs: () => 0 }
   const shared = createSharedState(commandBytesMax, { runtime })
@@ -78,7 +78,7 @@ export function scriptedPort(
         () => token === 'writer' || token === 'root',
       ),
     }),
-    settings: () => defaultCommandSettings,
+    settings: () => settings,
     refusal: () => null,
     now: () => 7_000,
     after: (_: number, run: () => void) => void timers.push(run),

@@ -54,7 +54,7 @@ export async function openSocketPort(options: Partial<RedisServerOptions> = {}) 
     ...options,
   })
   onTestFinished(() => server.close())
-  /** Resolves with both ends of a connection that has selected database 16. */
+  /** Resolves with both ends of a connection that the port has accepted. */
   const connect = async () => {
     const socket = net.connect(Number(server.address.split(':')[1]), '127.0.0.1').on('error', () => undefined)
     onTestFinished(() => void socket.destroy())
@@ -64,7 +64,7 @@ export async function openSocketPort(options: Partial<RedisServerOptions> = {}) 
       socket.pause()
       return String(reply)
     }
-    await ask('select 16')
+    await ask('select 0')
     const atPort = accepted.find(({ remotePort }) => remotePort === socket.localPort) ?? expect.unreachable()
     return { socket, atPort, ask }
   }

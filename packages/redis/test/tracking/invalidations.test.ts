@@ -14,8 +14,7 @@ describe('at one node', async () => {
   it.each([0, 3, 16])(
     'in database %i, each kind of change invalidates a key that was read, once',
     async (database) => {
-      const [reader, writer] = [await track(), await open()]
-      for (const port of [reader, writer]) await port.ask(`SELECT ${database}`)
+      const [reader, writer] = [await track('', { database }), await open({ database })]
       const changes = [
         ['GET k', 'SET k 1'],
         ['TTL k', 'EXPIRE k 100'],
@@ -111,9 +110,11 @@ describe('at one node', async () => {
     '%s sends only nulls to the other connections of its node, and none after its reply',
     async (flush) => {
       const shared = createSharedState()
-      const [reader, writer] = [await track('', shared), await open(shared)]
-      await writer.ask('SELECT 16')
-      await reader.ask('SELECT 16', 'GET before')
+      const [reader, writer] = [
+        await track('', { ...shared, port: 'plain' }),
+        await open({ ...shared, port: 'plain' }),
+      ]
+      await reader.ask('GET before')
       await writer.ask(flush)
       expect(await reader.ask()).toMatch(/^>_(?: >_)*$/)
       await reader.ask('GET after')
@@ -198,8 +199,8 @@ describe('at one node', async () => {
     const writer = await open()
     await writer.ask('SET p:1 x', 'SET q:1 x')
     expect([await all.heard(), await plain.heard()]).toEqual(['>p:1', ''])
-    await writer.ask('SELECT 16', 'MSET p:2 x p:3 x')
-    expect([await all.heard(), await plain.heard()]).toEqual(['>p:2 p:3', '>p:2 p:3'])
+    await (await open({ port: 'plain' })).ask('MSET p:2 x p:3 x')
+    expect([await all.heard(), await plain.heard()]).toEqual(['', '>p:2 p:3'])
   })
 
   it('a key that spells out the prefix of another database is invalidated at once', async () => {

@@ -49,10 +49,10 @@ describe.each(['BCAST', 'OPTOUT'])('with %s', (mode) => {
   it.each([0, 16])(
     "the connection's scripts, transactions and other commands are spared in database %i",
     async (database) => {
-      const writer = await open()
-      await writer.ask(`SELECT ${database}`, 'SET lock me', 'DEL {lock}h')
-      const port = await track(`NOLOOP ${mode}`)
-      await port.ask(`SELECT ${database}`, 'HLEN {lock}h')
+      const writer = await open({ database })
+      await writer.ask('SET lock me', 'DEL {lock}h')
+      const port = await track(`NOLOOP ${mode}`, { database })
+      await port.ask('HLEN {lock}h')
       await port.heard()
       expect(await port.ask(`${RENEW} lock`)).toBe(':1')
       expect(await port.ask('HSET {lock}h f 1')).toBe(':1')

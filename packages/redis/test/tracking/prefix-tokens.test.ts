@@ -23,7 +23,7 @@ describe('a token with prefixes', async () => {
   }
 
   it.each([
-    { isCluster: true, databases: [0, 1, 15, 16, 31] },
+    { isCluster: true, databases: [0, 1, 15] },
     { isCluster: false, databases: [0, 15] },
   ])('tracks its keys in the databases $databases, and hears of no others', async (mode) => {
     const { writer, listener, reader } = await connectAll(mode.isCluster)
@@ -40,7 +40,7 @@ describe('a token with prefixes', async () => {
   })
 
   it('tracks the key that marks one of its sessions as ended', async () => {
-    const { writer, listener, reader } = await connectAll(false)
+    const { writer, listener, reader } = await connectAll(true)
     expect(await reader.ask('GET ended/web:1')).toBe('_')
     await writer.ask('SET ended/secret 1', 'SET ended/web:1 1')
     expect([await listener.heard(), await reader.heard()]).toEqual(['>ended/web:1', '>ended/web:1'])

@@ -41,7 +41,7 @@ function evaluate(expr: string, before: NodeMeasures, after: NodeMeasures): numb
 
 const limited = { timeout: 10_000, signal: new AbortController().signal }
 
-async function start(options: ConnectOptions = {}) {
+async function start(options: ConnectOptions = {}, database = 0) {
   const { cluster, open } = await startNodes(['n1'])
   const { node } = cluster.machine('n1')
   const { clock, timers } = cluster.time
@@ -52,7 +52,7 @@ async function start(options: ConnectOptions = {}) {
     network: cluster.hub.networkFor('client-app'),
   }
   const cache = await cluster.wait(connect([clientAddress('n1')], { ...options, runtime }))
-  const { ask } = await open({ countReads: node.portLink().countReads })
+  const { ask } = await open({ database, countReads: node.portLink().countReads })
   const sample = () => ({
     nodes: [node.status()],
     measures: node.measures() as NodeMeasures,
@@ -256,15 +256,16 @@ const times = (count: number, ...commands: string[]): string[] =>
 const script = (body: string): string => `EVAL "${body}" 2 {s}k {s}absent`
 
 /** `{s}k` is a string, and `{s}h` a hash. Redis 7 gives the same counts. */
-const redisWays: readonly (readonly [way: string, hits: number, misses: number, commands: string[]])[] = [
+const redisWays: readonly (readonly [
+  way: string,
+  hits: number,
+  misses: number,
+  commands: string[],
+  database?: number,
+])[] = [
   ['GET', 1, 1, ['GET {s}k', 'GET {s}absent']],
   ['merged GETs', 100, 10, [...times(100, 'GET {s}k'), ...times(10, 'GET {s}absent')]],
-  [
-    'GETs among writes in a pinned database',
-    20,
-    20,
-    ['SELECT 16', ...times(20, 'SET k 1', 'GET k', 'GET absent')],
-  ],
+  ['GETs among writes in a pinned database', 20, 20, times(20, 'SET k 1', 'GET k', 'GET absent'), 16],
   [
     'HGET of a missing field or key',
     20,
@@ -300,19 +301,16 @@ const redisWays: readonly (readonly [way: string, hits: number, misses: number, 
     'a large script',
     1,
     1,
-    [
-      'SELECT 16',
-      'SET {s}k 1',
-      script("redis.call('MGET', KEYS[1], KEYS[2]) return redis.call('KEYS', '*')"),
-    ],
+    ['SET {s}k 1', script("redis.call('MGET', KEYS[1], KEYS[2]) return redis.call('KEYS', '*')")],
+    16,
   ],
   ['a GET beside a PFADD, which is probed first', 1, 0, ['MULTI', 'GET {s}k', 'PFADD {s}log a', 'EXEC']],
 ]
 
 test.each(redisWays)(
   'at the Redis port, %s shows %i hits and %i misses, also in INFO',
-  async (_, hits, misses, commands) => {
-    const { ask, expectShown } = await start()
+  async (_, hits, misses, commands, database = 0) => {
+    const { ask, expectShown } = await start({}, database)
     await ask('SET {s}k 1', 'HSET {s}h f 1')
     const load = async () =>
       expect((await ask(...commands)).filter((reply) => reply.startsWith('-'))).toEqual([])

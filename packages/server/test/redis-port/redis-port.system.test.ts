@@ -228,7 +228,6 @@ test('a command that fails at a limit is counted under the name of the limit, wh
   const longValue = `EVAL "return redis.call('set', 'a', string.rep('x', 16777217))" 0`
   const answers = await sendCommands(
     dial({ port, host: '127.0.0.1' }),
-    'SELECT 16',
     'SADD set one',
     longValue,
     longValue,

@@ -87,7 +87,7 @@ async function showLoad(
     await page.waitForText(/\b0 failed[^]*n2 is drained/)
     await camera.take(page, 'drained')
   }
-  await page.follow('#/hot', /Busiest prefixes\s+product:[^]*db 16\s*mails/)
+  await page.follow('#/hot', /Busiest prefixes\s+product:[^]*db 0\s*mails/)
   end.abort()
   await load
   await page.click('[role=switch]')

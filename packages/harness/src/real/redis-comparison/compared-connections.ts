@@ -1,7 +1,12 @@
 // The connections of one round of `redis-compare`. Only `quorate` has the round's token and database.
-import { pinnedDatabases } from '@quorate/protocol'
 import { RespClient } from '../../shared/store/resp-client.ts'
-import { FOREIGN_KEY, portKindOf, PREFIX_TOKEN, type Tenant } from '../../shared/workload/tenant.ts'
+import {
+  FOREIGN_KEY,
+  portKindOf,
+  PREFIX_TOKEN,
+  selectedNumberOf,
+  type Tenant,
+} from '../../shared/workload/tenant.ts'
 import type { ComparedPorts } from './side-by-side.ts'
 
 /** The only prefix of the prefix token. */
@@ -48,7 +53,7 @@ export async function withConnections<Result>(
   }
   try {
     await pipeline(redis, [['FLUSHDB']])
-    await expectReply(['SELECT', String(tenant.database % pinnedDatabases.length)], '+OK')
+    await expectReply(['SELECT', String(selectedNumberOf(tenant.database))], '+OK')
     // A prefix token may not flush.
     await expectReply(['FLUSHDB'], '+OK')
     await expectReply(['CLUSTER', 'KEYSLOT', 'key'], isPlain ? '-ERR' : ':')

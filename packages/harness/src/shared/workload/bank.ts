@@ -13,6 +13,7 @@ import { amountOf, balancesAfter, drawOrder, type Order } from './bank-orders.ts
 import { cacheOf } from './cache-of.ts'
 import type { Clients } from './clients.ts'
 import { answered, outcomeOfError, PINNED_DATABASE, storedKey, untilAnswered } from './program-calls.ts'
+import { selectedNumberOf } from './tenant.ts'
 import type { OperationSpec, Worker } from './worker.ts'
 import { type Load, requireCoverage, type Tally, type Workload, type WorkloadContext } from './workload.ts'
 
@@ -255,7 +256,7 @@ function openBank(name: string, place: Pick<Bank, 'database' | 'prefix'>): Bank 
 }
 
 const viewOf = ({ client }: Worker, { database }: Bank): Cache | RedisDatabase =>
-  database === 0 ? cacheOf(client) : cacheOf(client).database(database)
+  database === 0 ? cacheOf(client) : cacheOf(client).database(selectedNumberOf(database))
 
 const nativeAccountsOf = ({ database, prefix }: Bank): string[] =>
   ALL_ACCOUNTS.map((account) => storedKey(database, prefix + account).toString())

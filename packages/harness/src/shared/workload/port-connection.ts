@@ -3,7 +3,7 @@ import type { SeededRandom } from '../seeded-random.ts'
 import { encodeCommands, parseReply } from '../store/resp-client.ts'
 import type { PortHandlers, PortSocket } from '../store/store.ts'
 import type { Argv } from './program-calls.ts'
-import { drawDatabaseNumber, portKindOf, PREFIX_TOKEN, type RedisPortKind, type Tenant } from './tenant.ts'
+import { portKindOf, PREFIX_TOKEN, type RedisPortKind, selectedNumberOf, type Tenant } from './tenant.ts'
 
 export interface ConnectionListener {
   pushed(text: string): void
@@ -30,7 +30,7 @@ export function drawHandshake(
   return {
     port: portKindOf(database),
     token: hasPrefixToken ? token : null,
-    database: drawDatabaseNumber(random, database),
+    database: selectedNumberOf(database),
     isPipelined: random.chance(0.5),
   }
 }

@@ -4,8 +4,7 @@
 // The token covers only the workloads' `keyPrefixes`, and the run fails unless it is refused another key. Queues, streams and long strings
 // stay in their pinned databases. Only `tracking`, `resends`, `buffers`, `whole-commands` and `bank` open the ports' sockets; the other
 // workloads send programs through a port's batches.
-import { isPinnedDatabase, prefixOf } from '@quorate/redis-commands'
-import { pinnedDatabases } from '@quorate/protocol'
+import { DATABASES_PER_PORT, isPinnedDatabase, prefixOf } from '@quorate/redis-commands'
 import type { SeededRandom } from '../seeded-random.ts'
 
 export interface Tenant {
@@ -51,9 +50,8 @@ export type RedisPortKind = 'plain' | 'cluster'
 export const portKindOf = (database: number): RedisPortKind =>
   isPinnedDatabase(database) ? 'plain' : 'cluster'
 
-/** Returns a number that selects a stored database at its port. The plain port has two for each. */
-export const drawDatabaseNumber = (random: SeededRandom, database: number): number =>
-  isPinnedDatabase(database) && random.chance(0.75) ? database - pinnedDatabases.length : database
+/** Returns the number that selects a stored database at its port. */
+export const selectedNumberOf = (database: number): number => database % DATABASES_PER_PORT
 
 /** Returns the name by which Quorate's client, and so the history, knows a key of the tenant's database. */
 export const nativeKeyOf = (tenant: Tenant, name: string): string =>

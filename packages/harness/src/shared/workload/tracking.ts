@@ -29,7 +29,7 @@ import {
   untilAnswered,
 } from './program-calls.ts'
 import { drawStringPipeline, outdatedReadsIn } from './string-pipelines.ts'
-import { ALL_KEYS_TOKEN, FOREIGN_KEY, portKindOf, PREFIX_TOKEN } from './tenant.ts'
+import { ALL_KEYS_TOKEN, FOREIGN_KEY, portKindOf, PREFIX_TOKEN, selectedNumberOf } from './tenant.ts'
 import {
   flushedDatabaseOf,
   freshKey,
@@ -302,7 +302,8 @@ class TrackingLoad {
     const commands: Argv[] = []
     const writes = keys.map((one, at) => {
       const { argv, isCertain } = pickWrite(random, one, nextValue())
-      if (one.database !== (keys[at - 1] ?? one).database) commands.push(['SELECT', one.database])
+      if (one.database !== (keys[at - 1] ?? one).database)
+        commands.push(['SELECT', selectedNumberOf(one.database)])
       return {
         key: one,
         isCertain,

@@ -10,7 +10,7 @@ export const evictionPolicy: Column = {
   run: async (scenario) => {
     const app = await scenario.start({ shards: 1, flags: { 'max-bytes': '12MiB' } })
     await scenario.write(() => app)
-    await app.quorate('redis', '--eviction-policy', '16=allkeys-lru', '--yes')
+    await app.quorate('redis', '--eviction-policy', '0=allkeys-lru', '--yes')
     const redis = app.redis(16)
     const value = Buffer.alloc(2 ** 18)
     // Each round writes as much as the database's limit.

@@ -111,7 +111,7 @@ expectShape(await answerOf(['del', `${prefix}tea`, `${prefix}milk`, `${prefix}no
 expectShape(await answerOf(['del', '--prefix', prefix, '--yes']), { deleted: true, count: 4 })
 
 // A backup holds a collection, and an export counts it. Files with tabs come in three dialects.
-const redis = new Redis(`redis://${address('redis')}/19`)
+const redis = new Redis(`redis://${address('redis')}/3`)
 const members = Array.from({ length: 300 }, (_, index) => `${index}`.padStart(30, '.'))
 await redis.rpush('ops:list', members)
 await cache.set('ops:user', { name: 'Ada' })

@@ -26,7 +26,7 @@ assert.match((await quorate(['get', key, '--timeout', '60s'])).out, /first/)
 assert.equal(await cache.keyspace('long:').clear(), 2)
 
 // The prefix of a database does not count.
-for (const database of [1, 31]) {
+for (const database of [1, 15]) {
   await redis.select(database)
   await redis.rpush(key, 'job')
   assert.deepEqual(await redis.keys('long:*'), [key])

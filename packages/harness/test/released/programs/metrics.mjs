@@ -41,7 +41,7 @@ const declared = {
 // The metrics of requests and of databases need a request to each node, and a key.
 const cache = await connect({ timeout: '1m' })
 await cache.status()
-const redis = new Redis(`redis://${address('redis')}/21`)
+const redis = new Redis(`redis://${address('redis')}/5`)
 await redis.set('metrics', 1)
 const scrape = async () => (await fetch(`http://${address('http')}/metrics`)).text()
 const DATABASE_LIMIT = /^quorate_database_limit_bytes\{.*\bdatabase="21".*\} 134217728$/m

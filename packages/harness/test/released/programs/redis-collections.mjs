@@ -134,7 +134,7 @@ const steps = [
   ['DBSIZE', 0],
 ]
 
-const [redis, waiting] = [0, 1].map((node) => new Redis(`redis://${address('redis', node)}/17`))
+const [redis, waiting] = [0, 1].map((node) => new Redis(`redis://${address('redis', node)}/1`))
 for (const [command, reply] of steps) {
   const answer = await redis.call(...command.split(' '))
   assert.deepEqual(reply instanceof Set ? new Set(answer) : answer, reply, command)

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { Redis } from 'ioredis'
 import { address } from '../support/ports.mjs'
 
-const [producer, ada, grace] = [0, 1, 2].map((node) => new Redis(`redis://${address('redis', node)}/25`))
+const [producer, ada, grace] = [0, 1, 2].map((node) => new Redis(`redis://${address('redis', node)}/9`))
 const fieldsOf = (flat) =>
   Object.fromEntries(flat.flatMap((name, at) => (at % 2 === 0 ? [[name, flat[at + 1]]] : [])))
 const entry = (id) => [id, ['job', id]]

@@ -6,7 +6,7 @@ import { answerOf } from '../support/quorate.mjs'
 import { expectShape } from '../support/shape.mjs'
 
 const [from, to] = [`redis://${address('redis', 0)}`, `redis://${address('redis', 1)}`]
-const [source, target] = [new Redis(`${from}/22`), new Redis(`${to}/23`)]
+const [source, target] = [new Redis(`${from}/6`), new Redis(`${to}/7`)]
 await source.set('app:text', 'one', 'EX', 3_600)
 await source.rpush('app:list', 'a', 'b')
 await source.sadd('app:set', 'a')
@@ -17,7 +17,7 @@ await source.xgroup('CREATE', 'app:stream', 'workers', '0')
 await source.xreadgroup('GROUP', 'workers', 'ada', 'STREAMS', 'app:stream', '>')
 await source.mset('app:cache:page', 'left out', 'other', 'left out')
 const copy = (flags, code) =>
-  answerOf(['copy', from, to, '--db', '22:23', '--prefix', 'app:', '--except', 'app:cache:', ...flags], code)
+  answerOf(['copy', from, to, '--db', '6:7', '--prefix', 'app:', '--except', 'app:cache:', ...flags], code)
 
 expectShape(await copy(['--check']), {
   copied: 6,
@@ -35,7 +35,7 @@ expectShape(await copy([]), {
   identical: 6,
   different: 0,
   onlyInTarget: 0,
-  databases: [{ from: 22, to: 23 }],
+  databases: [{ from: 6, to: 7 }],
   warnings: 'object',
   seconds: 'number',
 })
@@ -52,8 +52,8 @@ expectShape(await copy([], 1), { copied: 0, existing: 6, different: 1, refusals:
 expectShape(
   await answerOf([
     'copy',
-    `${from}/22`,
-    `${to}/23`,
+    `${from}/6`,
+    `${to}/7`,
     '--prefix',
     'app:hash',
     '--prefix',
@@ -69,7 +69,7 @@ for (const redis of [source, target]) await redis.flushdb()
 await source.mset('app:same', 'same', 'app:changed', 'new', 'app:added', 'new')
 await target.mset('app:same', 'same', 'app:changed', 'old', 'app:ended', 'old', 'other', 'stays')
 const mirror = (flags, code) =>
-  answerOf(['copy', `valkey://${address('redis', 0)}/22`, `${to}?db=23`, '--mirror', ...flags], code)
+  answerOf(['copy', `valkey://${address('redis', 0)}/6`, `${to}?db=7`, '--mirror', ...flags], code)
 
 expectShape(await mirror(['--prefix', 'app:', '--check']), { deleted: 1, onlyInTargetKeys: 'object' })
 assert.deepEqual(await target.mget('app:changed', 'app:ended'), ['old', 'old'])

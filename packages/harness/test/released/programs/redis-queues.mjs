@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { FlowProducer, Queue, QueueEvents, Worker } from 'bullmq'
 import { port } from '../support/ports.mjs'
 
-const at = (node) => ({ connection: { host: '127.0.0.1', port: port('redis', node), db: 18 } })
+const at = (node) => ({ connection: { host: '127.0.0.1', port: port('redis', node), db: 2 } })
 const queue = new Queue('mail', at(0))
 const flows = new FlowProducer(at(0))
 const events = new QueueEvents('mail', { ...at(1), lastEventId: '0' })

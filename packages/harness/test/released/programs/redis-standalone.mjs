@@ -24,8 +24,6 @@ assert.deepEqual(
   ['page', 1],
 )
 assert.match(await redis.info(), /^cluster_enabled:0\b/m)
-await redis.select(16)
-assert.equal(await redis.get('live'), 'page')
 await redis.select(1)
 assert.deepEqual(await redis.config('GET', 'maxmemory-policy'), ['maxmemory-policy', 'allkeys-lru'])
 await redis.flushall()

@@ -80,7 +80,7 @@ await redis.unwatch()
 await redis.watch('claim')
 assert.deepEqual(await redis.multi().set('claim', 'second').exec(), [[null, 'OK']])
 
-const exact = new Redis(`redis://${address('redis')}/24`, { stringNumbers: true })
+const exact = new Redis(`redis://${address('redis')}/8`, { stringNumbers: true })
 await exact.set('id', '9007199254740992')
 assert.equal(await exact.incr('id'), '9007199254740993')
 assert.equal(await exact.incrby('id', '9214364837600034814'), '9223372036854775807')

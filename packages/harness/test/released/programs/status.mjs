@@ -102,7 +102,7 @@ const node = {
 }
 
 const cache = await connect({ timeout: '1m' })
-const redis = new Redis(`redis://${address('redis')}/20`)
+const redis = new Redis(`redis://${address('redis')}/4`)
 await cache.set('{large}:1', 'x'.repeat(100_000))
 await redis.set('status', 1)
 

@@ -280,7 +280,7 @@ function objectionToLowering(
     return `cannot estimate how much the new limit would evict: no leader of shard ${unknownShards[0]} answered`
   if (maxBytes >= maxBytesLeast) return null
   const reason =
-    "entries with evict: false may use only 10% of their shard's share, and each of the Redis databases 16 to 31 half of the whole"
+    "entries with evict: false may use only 10% of their shard's share, and each database of the --redis port half of the whole"
   return `maxBytes must be at least ${maxBytesLeast}, got ${maxBytes}: ${reason}`
 }
 

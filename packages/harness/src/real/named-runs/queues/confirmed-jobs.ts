@@ -24,7 +24,6 @@ const PAUSE_MS = 150
 const TIMEOUT_MS = 600_000
 
 interface Deployment {
-  readonly database: number
   leader(): Promise<string | null>
   close(): Promise<void>
 }
@@ -43,7 +42,6 @@ const systems: Readonly<Record<string, (machines: readonly Machine[]) => Promise
       })
     await cluster.start(TIMEOUT_MS)
     return {
-      database: 16,
       leader: async () => (await mainLeaderOf(cluster)).name,
       close: () => cluster.close(),
     }
@@ -54,7 +52,7 @@ const systems: Readonly<Record<string, (machines: readonly Machine[]) => Promise
       machine.start()
     }
     const leader = async (): Promise<string | null> => (await redis.leaders?.(machines))?.[0]?.machine ?? null
-    return Promise.resolve({ database: 0, leader, close: () => Promise.resolve() })
+    return Promise.resolve({ leader, close: () => Promise.resolve() })
   },
 }
 
@@ -99,7 +97,6 @@ async function runJobs(
     connectionsWith({
       sentinels: lab.machines.map((machine) => portOf(machine, 'sentinel')),
       name: 'main',
-      db: deployment.database,
       // Each connection moves to the new primary as soon as Sentinel announces it, which keeps the losses of Redis small.
       failoverDetector: true,
       reconnectOnError: ({ message }) => message.startsWith('READONLY'),

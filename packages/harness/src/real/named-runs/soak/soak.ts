@@ -20,7 +20,6 @@ import { type LoadOutcome, SteadyLoad } from './steady-load.ts'
 
 const PROBE = new URL('memory-probe.ts', import.meta.url).href
 const MINUTE_MS = 60_000
-const QUEUE_DATABASE = 16
 
 export const soak: NamedRun = checkRun({
   name: 'soak',
@@ -54,9 +53,7 @@ async function runLoad(
   const { endpoints, machines } = cluster
   const redisPorts = machines.map((one) => Number(new URL(`redis://${one.address('redis').listen}`).port))
   await using cache = await connect(endpoints, clientOptions)
-  const jobs = new JobLoad(
-    connectionsWith({ host: '127.0.0.1', port: redisPorts[0] ?? 0, db: QUEUE_DATABASE }),
-  )
+  const jobs = new JobLoad(connectionsWith({ host: '127.0.0.1', port: redisPorts[0] ?? 0, db: 0 }))
   const loads = activitiesOf({ cache, jobs, endpoints, redisPorts }).map((one) => new SteadyLoad(one))
   const samples: Reading[][] = []
   const startMs = performance.now()

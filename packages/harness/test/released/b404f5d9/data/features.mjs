@@ -3,6 +3,7 @@
 // runs once.
 import assert from 'node:assert/strict'
 import { lines } from '../../507e88b/data/contents.mjs'
+import { selectStored } from '../../support/databases.mjs'
 
 /** The settings of the Redis port after each start. The late ones are in the log alone. */
 export const settings = {
@@ -88,16 +89,16 @@ export async function checkLargeString(name, { redis }) {
   assert.equal(await redis.getrange(key, -10, -1), `${text.slice(-7)}end`)
 }
 
-export async function checkLargeMember(name, { redis }) {
+export async function checkLargeMember(name, clients) {
   const key = `${name}:results`
-  await redis.select(DATABASE)
+  const redis = await selectStored(clients, DATABASE)
   assert.ok((await redis.hget(key, 'large')) === largeText(name), 'the large member is whole')
   assert.equal(await redis.hdel(key, 'large'), 1)
   assert.deepEqual(await redis.hgetall(key), { small: 'done' })
 }
 
-export async function checkHyperLogLogs(name, { redis }) {
-  await redis.select(DATABASE)
+export async function checkHyperLogLogs(name, clients) {
+  const redis = await selectStored(clients, DATABASE)
   for (const [key, count] of Object.entries(visitors)) {
     assert.equal(await redis.pfadd(`${name}:${key}`, 'visitor:1'), 0)
     const counted = await redis.pfcount(`${name}:${key}`)
@@ -105,8 +106,8 @@ export async function checkHyperLogLogs(name, { redis }) {
   }
 }
 
-export async function checkGroups(name, { redis }) {
-  await redis.select(DATABASE)
+export async function checkGroups(name, clients) {
+  const redis = await selectStored(clients, DATABASE)
   for (const size of sizes) {
     const key = `${name}:groups:${size}`
     const ids = idsOf(size + 2)

@@ -13,6 +13,7 @@ import { checkLargeString, checkLargeValue, checks, checkValues } from '../data/
 
 const cache = await connect({ timeout: '1m' })
 const redis = new Redis(`redis://${address('redisCluster')}`)
+const plain = new Redis(`redis://${address('redis')}`)
 const file = (name) => path.join(import.meta.dirname, name)
 
 // The backup is of a cluster with eviction policies, and this cluster has the default settings.
@@ -29,7 +30,7 @@ const restored = await quorate([
 assert.equal(restored.code, 0, restored.err)
 expectShape(restored.json, { unrestorable: { incomplete: 0, occupied: 0, tooLarge: 0 } })
 assert.match(restored.out + restored.err, /--eviction-policy 4=volatile-lru/)
-for (const check of [checkLargeValue, ...checks]) await check('kept', { cache, redis })
+for (const check of [checkLargeValue, ...checks]) await check('kept', { cache, redis, plain })
 
 const directory = mkdtempSync(path.join(tmpdir(), 'quorate-released-'))
 const exported = path.join(directory, 'entries.jsonl')
@@ -40,4 +41,5 @@ for (const check of [checkLargeValue, checkValues, checkLargeString]) await chec
 
 rmSync(directory, { recursive: true })
 redis.disconnect()
+plain.disconnect()
 await cache.close()

@@ -2,6 +2,7 @@
 // name for its keys, a client of Quorate, and an ioredis client. The checks change the data, so each runs once.
 import assert from 'node:assert/strict'
 import { largeText } from '../../b404f5d9/data/features.mjs'
+import { selectStored } from '../../support/databases.mjs'
 
 const KEY_BYTES_MAX = 16_384
 const DATABASE = 24
@@ -39,7 +40,7 @@ export function keysOf(name) {
   ]
 }
 
-export async function writeAll(name, { cache, redis }) {
+export async function writeAll(name, { cache, redis, plain }) {
   for (const [key, value] of entriesOf(name)) await cache.set(key, value)
   await cache.set(longKey(name, 'deleted'), 1)
   await cache.del(longKey(name, 'deleted'))
@@ -55,10 +56,10 @@ export async function writeAll(name, { cache, redis }) {
     for (const increment of increments) await redis.incrby(`${name}:${key}`, String(increment))
 
   // The prefix of the database makes these stored keys longer than 16 KiB.
-  await redis.select(DATABASE)
-  await redis.hset(longKey(name, 'hash'), fields)
-  await redis.set(longKey(name, 'text'), 'in a database')
-  await redis.hincrby(`${name}:totals`, 'bytes', String(2n ** 60n + 1n))
+  const database = await selectStored({ redis, plain }, DATABASE)
+  await database.hset(longKey(name, 'hash'), fields)
+  await database.set(longKey(name, 'text'), 'in a database')
+  await database.hincrby(`${name}:totals`, 'bytes', String(2n ** 60n + 1n))
 }
 
 export async function checkLongKeys(name, { cache, redis }) {
@@ -93,8 +94,8 @@ export async function checkCounters(name, { redis }) {
   }
 }
 
-export async function checkDatabase(name, { redis }) {
-  await redis.select(DATABASE)
+export async function checkDatabase(name, clients) {
+  const redis = await selectStored(clients, DATABASE)
   assert.equal(await redis.get(longKey(name, 'text')), 'in a database')
   assert.equal(await redis.hset(longKey(name, 'hash'), 'new', 'value'), 1)
   assert.deepEqual(await redis.hgetall(longKey(name, 'hash')), { ...fields, new: 'value' })

@@ -12,12 +12,13 @@ import { checkBitmaps, checkCounters, checkLongKeys, checks } from '../data/feat
 
 const cache = await connect({ timeout: '1m' })
 const redis = new Redis(`redis://${address('redisCluster')}`)
+const plain = new Redis(`redis://${address('redis')}`)
 const file = (name) => path.join(import.meta.dirname, name)
 
 expectShape(await answerOf(['restore', file('quorate.bak.gz'), '--rate', '0']), {
   unrestorable: { incomplete: 0, occupied: 0, tooLarge: 0 },
 })
-for (const check of checks) await check('kept', { cache, redis })
+for (const check of checks) await check('kept', { cache, redis, plain })
 
 const directory = mkdtempSync(path.join(tmpdir(), 'quorate-released-'))
 const exported = path.join(directory, 'entries.jsonl')
@@ -28,4 +29,5 @@ for (const check of [checkLongKeys, checkBitmaps, checkCounters]) await check('k
 
 rmSync(directory, { recursive: true })
 redis.disconnect()
+plain.disconnect()
 await cache.close()

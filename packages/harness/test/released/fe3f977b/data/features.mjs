@@ -2,6 +2,7 @@
 // function takes a name for its keys, a client of Quorate, and an ioredis client. The checks change the data, so each runs once.
 import assert from 'node:assert/strict'
 import { Queue, Worker } from 'bullmq'
+import { selectStored } from '../../support/databases.mjs'
 
 const DECADE = 3_650 * 86_400_000
 const rule = { max: 5, window: DECADE }
@@ -50,7 +51,7 @@ export async function writeAll(name, { cache, redis }) {
     await redis.rpush(`${name}:deleted`, membersOf(2_000))
     await redis.del(`${name}:deleted`)
   }
-  await withQueue(name, redis, writeJobs)
+  await withQueue(name, redis, 16, writeJobs)
 }
 
 async function writeCollections(redis, key, size) {
@@ -104,9 +105,9 @@ export async function checkDeadlines(name, { cache, redis }) {
   assert.ok(left > 0 && left < DECADE, `the list has ${left} ms left`)
 }
 
-export async function checkCollections(name, { redis }) {
+export async function checkCollections(name, clients) {
   for (const database of databases) {
-    await redis.select(database)
+    const redis = await selectStored(clients, database)
     assert.equal(await redis.exists(`${name}:deleted`), 0)
     for (const size of sizes) {
       const key = (type) => `${name}:${type}:${size}`
@@ -136,8 +137,8 @@ export async function checkCollections(name, { redis }) {
   }
 }
 
-export function checkQueue(name, { redis }) {
-  return withQueue(name, redis, async (queue, worker) => {
+export function checkQueue(name, { plain }) {
+  return withQueue(name, plain, 0, async (queue, worker) => {
     const counts = { completed: 1, failed: 1, delayed: 1, prioritized: 1, waiting: 2 }
     for (const [state, count] of Object.entries(counts))
       assert.equal(await queue.getJobCountByTypes(state), count, state)
@@ -156,8 +157,8 @@ export function checkQueue(name, { redis }) {
   })
 }
 
-async function withQueue(name, redis, use) {
-  const connection = { host: redis.options.host, port: redis.options.port, db: 16 }
+async function withQueue(name, redis, db, use) {
+  const connection = { host: redis.options.host, port: redis.options.port, db }
   const queue = new Queue(name, { connection })
   const worker = new Worker(name, null, { connection, lockDuration: 600_000 })
   try {

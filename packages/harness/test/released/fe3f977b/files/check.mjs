@@ -13,6 +13,7 @@ import { checkCollections, checkDeadlines, checkQueue, checkValues } from '../da
 
 const cache = await connect({ timeout: '1m' })
 const redis = new Redis(`redis://${address('redisCluster')}`)
+const plain = new Redis(`redis://${address('redis')}`)
 const file = (name) => path.join(import.meta.dirname, name)
 const lines = readFileSync(file('entries.jsonl'), 'utf8').trim().split('\n').map(JSON.parse)
 const lineOf = (key) => lines.find((line) => line.key === key)
@@ -42,7 +43,7 @@ expectShape(await answerOf(['restore', packed, '--rate', '0']), {
 })
 rmSync(directory, { recursive: true })
 for (const check of [checkValues, checkCells, checkTagged, checkCollections, checkQueue])
-  await check('kept', { cache, redis })
+  await check('kept', { cache, redis, plain })
 if (!hasExpired) await checkDeadlines('kept', { cache, redis })
 
 await cache.delMany(lines.map(({ key }) => key))
@@ -56,4 +57,5 @@ await answerOf(['import', file('cells.csv')])
 await checkCells()
 
 redis.disconnect()
+plain.disconnect()
 await cache.close()

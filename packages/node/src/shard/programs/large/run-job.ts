@@ -188,6 +188,6 @@ const shardTooSmall = (bytesMax: number): Uint8Array =>
     error: limitError(
       'collection_bytes',
       `OOM one call may add at most ${Math.floor(bytesMax)} bytes, half of its shard's size limit: ` +
-        'raise --max-bytes, or use one of the databases 16 to 31; nothing was done',
+        'raise --max-bytes, or use a database of the --redis port; nothing was done',
     ),
   })

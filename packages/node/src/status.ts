@@ -18,8 +18,8 @@ export interface NodeStatus {
   readonly dirId: string
   /** How many times the node has started. */
   readonly boot: number
-  /** Time since the node last started. Absent from a node of the previous release. */
-  readonly uptimeMs?: number
+  /** Time since the node last started. */
+  readonly uptimeMs: number
   /** Null while the node is `blank`. */
   readonly clusterId: string | null
   /** Process id. */
@@ -53,7 +53,7 @@ export interface NodeStatus {
     readonly reserveBytes: number
     /**
      * The bytes of the data directory, which add up to its `du`. Measured every 5 seconds, or less often above 500 files. Absent before the
-     * first measurement, and from a node of the previous release.
+     * first measurement.
      */
     readonly used?: {
       /** The write-ahead log, with its preallocated segments. */
@@ -131,7 +131,7 @@ export interface NodeStatus {
   }
   /**
    * Time since a client other than the one that asks has read, written or published here, on any port; null if none has. Only in a status
-   * that a client asks for, and absent from a node of the previous release.
+   * that a client asks for.
    */
   readonly othersCalledMsAgo?: number | null
   /** Only for callers with the right `admin`. */

@@ -8,7 +8,7 @@ const POLL_MS = 200
 /** A poll shows an idle cluster only for this long after it was sent, so that a node that stops answering slows the command down in time. */
 const VALID_MS = 1_500
 
-/** Returns the time since another client called any node, in ms. Returns null if a node is unreachable or of the previous release. */
+/** Returns the time since another client called any node, in ms. Returns null if a node is unreachable or does not say. */
 export function othersCalledMsAgo(nodes: readonly ListedNode[]): number | null {
   let msAgo = Infinity
   for (const node of nodes) {

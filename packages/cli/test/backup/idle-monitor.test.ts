@@ -103,7 +103,7 @@ test('a node that stops answering ends the full speed within two seconds', async
 test.each<[string, ListedNode[]]>([
   ['no node answers', []],
   [
-    'a node is of the previous release',
+    'a node does not report the calls of others',
     [nodeStatus('n1', [], { othersCalledMsAgo: null }), nodeStatus('n2', [])],
   ],
 ])('the cluster does not count as idle if %s', async (_, nodes) => {

@@ -85,8 +85,7 @@ function explainElections(
       }
 }
 
-const msSinceRestart = ({ boot, uptimeMs }: NodeStatus): number =>
-  boot > 1 ? (uptimeMs ?? Infinity) : Infinity
+const msSinceRestart = ({ boot, uptimeMs }: NodeStatus): number => (boot > 1 ? uptimeMs : Infinity)
 
 /**
  * A restarted node may pause while it catches up. Interruptions that have ended within its first minute therefore do not count. If packets

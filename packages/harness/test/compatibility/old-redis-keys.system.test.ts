@@ -69,11 +69,12 @@ async function startOnReleasedData(directory: string): Promise<QuorateCluster> {
 test('the Redis keys of a stopped older cluster reach the Redis port, and all other keys stay', async () => {
   const directory = makeWorkDirectory('old-redis-keys')
   const cluster = await startOnReleasedData(directory)
-  const [plain, old] = REDIS_PORTS.map((name) => `redis://${cluster.machine('n1').address(name).listen}`)
+  const urlOf = (port: string): string => `redis://${cluster.machine('n1').address(port).listen}`
+  const [plain, old] = [urlOf('redis'), urlOf('redis-cluster')]
   const quorate = (...words: string[]): Promise<string> =>
     runQuorate([...words, '--yes', '--timeout', `${TIMEOUT_MS}ms`], cluster.endpoints)
   const copy = (...flags: string[]): Promise<string> =>
-    outputOf(process.execPath, [launcher, 'copy', `${old}`, `${plain}`, ...flags])
+    outputOf(process.execPath, [launcher, 'copy', old, plain, ...flags])
   const originals = await contentsOf(`${old}/0`, LASTING_KEYS)
   expect(Object.values(originals)).not.toContain(undefined)
 

@@ -109,27 +109,27 @@ async function openCopyOf<Opened extends { close(): Promise<void> }>(
   directory: string,
   openAt: (copy: string) => Promise<Opened>,
 ): Promise<Opened> {
-  const { path: copy, remove } = await mkdtempDisposable(path.join(tmpdir(), 'quorate-look-'))
+  const copy = await mkdtempDisposable(path.join(tmpdir(), 'quorate-look-'))
   try {
     for (const entry of (await nullIfMissing(readdir(directory, { withFileTypes: true }))) ?? []) {
       const { name } = entry
-      const [from, to] = [path.resolve(directory, name), path.join(copy, name)]
+      const [from, to] = [path.resolve(directory, name), path.join(copy.path, name)]
       if (LINKED.test(name)) await symlink(from, to)
       else if (entry.isFile() && !SKIPPED.test(name)) await copyFile(from, to)
     }
-    const opened = await openAt(copy)
+    const opened = await openAt(copy.path)
     const close = opened.close.bind(opened)
     return Object.assign(opened, {
       close: async () => {
         try {
           await close()
         } finally {
-          await remove()
+          await copy.remove()
         }
       },
     })
   } catch (error) {
-    await remove()
+    await copy.remove()
     throw error
   }
 }

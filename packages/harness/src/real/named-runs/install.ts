@@ -5,43 +5,25 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { checkRun } from '../command-line/check-run.ts'
 import type { NamedRun } from '../../shared/command-line/named-run.ts'
-import { checkout, installInto, packPackage, runIn } from '../install/package.ts'
+import { npmScenarios } from '../install/npm-scenarios.ts'
+import { installInto, packPackage, runIn } from '../install/package.ts'
+import { runtimeScenarios } from '../install/runtime-scenarios.ts'
+import { type Scenario, USE, use } from '../install/scenario.ts'
 import { testCacheSuite } from '../install/test-cache-suite.ts'
 import { writeTypeProjects } from '../install/type-projects.ts'
 import { HarnessUsageError } from '../../shared/os/errors.ts'
 import { printLine } from '../../shared/command-line/output.ts'
 
-/** An npm specifier for the commit that is currently checked out. */
-const FROM_GIT = `git+file://${checkout.replace(/\/$/, '')}`
 const PNPM = 'pnpm@12.31.0'
 /** From version 6 on, TypeScript's node10 module resolution is either removed or requires `ignoreDeprecations`. */
 const COMPILERS = ['5.0', '5.2', '5.4', '5.9', '6.0', '7.0', '7.1']
 
-const USE = `
-  const node = createNode({ name: 'n1', dataDirectory: 'data' })
-  await node.start()
-  const cache = await connect(node.endpoint, { timeout: 60_000 })
-  await cache.set('key', 'value')
-  const value = await cache.get('key')
-  await cache.close()
-  await node.stop()`
-
 const TEST_CACHE_IMPORTS = `import assert from 'node:assert'
   import { createTestCache } from 'quorate/testing'`
 
-/** Each scenario gets an empty directory and the package tarball, and throws if it fails. */
-const scenarios: Record<string, (folder: string, file: string) => Promise<void>> = {
-  'installed from git': async (folder) => {
-    await installInto(folder, FROM_GIT)
-    await use(folder)
-  },
-  'run from git, without a project': async (folder) => {
-    mkdirSync(folder)
-    expectText(
-      await runIn(folder, 'npx', '--yes', FROM_GIT, '--version'),
-      /^\d+\.\d+\.\d+-dev\+[\da-f]{7}\n$/,
-    )
-  },
+const scenarios: Record<string, Scenario> = {
+  ...npmScenarios,
+  ...runtimeScenarios,
   'installed without running install scripts': async (folder, file) => {
     await installInto(folder, '--ignore-scripts', file)
     await use(folder)
@@ -109,7 +91,8 @@ const scenarios: Record<string, (folder: string, file: string) => Promise<void>>
 
 export const install: NamedRun = checkRun({
   name: 'install',
-  about: 'test the package with git installs, pnpm, Jest, Vitest and TypeScript 5.0 to 7; needs the registry',
+  about:
+    'test the package with npm 11 and 12, pnpm, Deno, Bun, Jest, Vitest and TypeScript; needs the registry',
   flags: {},
   operand: ['[part]', 'run only the scenarios whose name contains this text'],
   check: async (_, directory, [part = '']) => {
@@ -131,19 +114,6 @@ export const install: NamedRun = checkRun({
     return failures
   },
 })
-
-async function use(folder: string): Promise<void> {
-  const text = `import { connect } from 'quorate'
-    import { createNode } from 'quorate/node'
-    ${USE}
-    console.log(value)`
-  writeFileSync(path.join(folder, 'program.mjs'), text)
-  expectText(await runIn(folder, process.execPath, 'program.mjs'), /^value\n$/)
-}
-
-function expectText(text: string, pattern: RegExp): void {
-  if (!pattern.test(text)) throw new Error(`unexpected output: ${JSON.stringify(text)}`)
-}
 
 /**
  * Returns a failed command's error message plus its stdout. The message only includes stderr, but some tools explain failures on stdout.

@@ -11,6 +11,10 @@ import { pack } from '../../support/pack.mjs'
 const root = path.resolve(process.argv[2] ?? assert.fail('usage: node make.mjs CHECKOUT'))
 const work = mkdtempSync(path.join(tmpdir(), 'quorate-build-'))
 
+/** The packages of 0.12.0 export compiled files, and later ones their sources. */
+const isCompiled = readFileSync(path.join(root, 'packages/cli/package.json'), 'utf8').includes('./dist/')
+const moduleOf = (name, file) => `packages/${name}/${isCompiled ? `dist/${file}.js` : `src/${file}.ts`}`
+
 /** Leaves out the code of other projects, names `classic-level` as the release's package does, and finds the worker in `dist`. */
 const dependencies = {
   name: 'dependencies',
@@ -18,12 +22,12 @@ const dependencies = {
     onResolve({ filter: /^[^./]/ }, ({ path: name, kind }) =>
       kind === 'entry-point' || name.startsWith('@quorate/') ? null : { path: name, external: true },
     )
-    onLoad({ filter: /storage\/src\/state\/leveldb\/database\.ts$/ }, ({ path: file }) => ({
-      loader: 'ts',
+    onLoad({ filter: /storage\/\w+\/state\/leveldb\/database\.[jt]s$/ }, ({ path: file }) => ({
+      loader: 'default',
       contents: replaced(file, "import('level')).Level", "import('classic-level')).ClassicLevel"),
     }))
-    onLoad({ filter: /large\/worker-file\.ts$/ }, ({ path: file }) => ({
-      loader: 'ts',
+    onLoad({ filter: /large\/worker-file\.[jt]s$/ }, ({ path: file }) => ({
+      loader: 'default',
       contents: replaced(file, /'[^']*main-worker\.[jt]s'/, "'./main-worker.js'"),
     }))
   },
@@ -36,9 +40,9 @@ writeFileSync(launcher, replaced(launcher, '../../../dist/cli.js', '../dist/inde
 await build({
   absWorkingDir: root,
   entryPoints: [
-    'packages/cli/src/index.ts',
-    'packages/harness/src/real/releases/load-run.ts',
-    'packages/node/src/shard/programs/large/main-worker.ts',
+    moduleOf('cli', 'index'),
+    moduleOf('harness', 'real/releases/load-run'),
+    moduleOf('node', 'shard/programs/large/main-worker'),
   ],
   entryNames: '[name]',
   outdir: path.join(work, 'dist'),
@@ -46,8 +50,6 @@ await build({
   splitting: true,
   format: 'esm',
   platform: 'node',
-  // Without it, the manifests of 0.12.0 lead to compiled files.
-  conditions: ['quorate-source'],
   // Names stay, as stack traces show them.
   minifySyntax: true,
   minifyWhitespace: true,

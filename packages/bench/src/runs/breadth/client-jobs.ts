@@ -18,8 +18,11 @@ type View = Omit<Keyspace<Products>, 'prefix' | 'clear'>
 
 export const HOUR_MS = 3_600_000
 const NEAR_CACHE_BYTES = 2 ** 26
-/** On a busy machine, the default lease would expire while hundreds of entries are filled at once. */
-const LONG_LEASE = { lease: CALL_TIMEOUT_MS }
+/**
+ * On a busy machine, the default lease would expire while hundreds of entries are filled at once. A call that waits long for the cluster
+ * would also load without storing.
+ */
+const MUST_STORE = { lease: CALL_TIMEOUT_MS, whenAway: 'fail' } as const
 
 export const storeOf = <Api extends Pick<View, 'has' | 'set' | 'del'>>(api: Api): Store<Api> => ({
   api,
@@ -248,7 +251,7 @@ const openLoaded =
     const cache = await subject.client()
     return {
       ...storeOf(cache),
-      put: (key, value) => cache.getOrSet(key, () => value, { ...options(key), ...LONG_LEASE }),
+      put: (key, value) => cache.getOrSet(key, () => value, { ...options(key), ...MUST_STORE }),
     }
   }
 
@@ -286,7 +289,7 @@ const openInvalidated: OpenStore<View> = async (subject, prefix) => {
   const view = (await subject.client()).keyspace<Products>('tagged:', { tagScope: `scope-${prefix}` })
   return {
     ...storeOf(view),
-    put: (key, value) => view.getOrSet(key, () => value, { tags: [key], ...LONG_LEASE }),
+    put: (key, value) => view.getOrSet(key, () => value, { tags: [key], ...MUST_STORE }),
   }
 }
 

@@ -8,7 +8,6 @@ import {
   type Labels,
   leaderPolicies,
   LEVEL,
-  LEVEL_MIN,
   limits,
   type MapNode,
   META_GROUP,
@@ -79,8 +78,7 @@ function applyPlanChange(
   const { map } = fields
   for (const field of Object.keys(change))
     if (!Object.hasOwn(settingParsers, field)) badRequest(`there is no setting ${field}`)
-  // An older node would ignore newer settings, so every change brings the level that keeps such nodes out.
-  const result = { ...plan, level: Math.max(plan.level, LEVEL_MIN) }
+  const result = { ...plan }
   for (const [field, value] of Object.entries(change))
     if (value !== undefined)
       Object.assign(result, settingParsers[field as keyof PlanChange](value, result, map))
@@ -153,6 +151,10 @@ const settingParsers: Readonly<Record<keyof PlanChange, SettingParser>> = {
   level: (input, { level }) => ({
     level: Math.max(level, requireInteger(input, FIRST_LEVEL, LEVEL, 'level')),
   }),
+  holdUpgrade: (input, { level }) =>
+    typeof input === 'boolean'
+      ? { heldLevel: input ? level : 0 }
+      : badRequest('holdUpgrade must be true or false'),
   transactions: (input) => (input === true ? {} : badRequest('transactions can only be true')),
   tokens: (input, { tokens }) => ({ tokens: applyTokenChange(input, tokens) }),
   redis: (input, { redis }) => ({ redis: applyRedisChange(input, redis) }),

@@ -10,7 +10,7 @@ import type { LeaderEligibility, ReplicaState } from '@quorate/protocol'
  * - `expiry`: a certificate of the leader's node has expired, so only open connections reach it.
  * - `removal`: a change of members removes the leader.
  * - `operator`: an operator requests the transfer, and a refusal names its reason.
- * - `failure`: the leader cannot write, commit or apply.
+ * - `failure`: the leader cannot write, commit, apply or serve.
  * - `forced`: the node stops, or its program calls `transferLeadership`.
  */
 const causes = ['balanceUnderLoad', 'balance', 'expiry', 'removal', 'operator', 'failure', 'forced'] as const
@@ -56,7 +56,11 @@ const filters: readonly Filter[] = [
   { upTo: 'failure', matches: (voter) => voter.eligibility === 'unfit', reason: 'its disk is unhealthy' },
   // A voter refuses without a word if its replica has stopped, or has much to apply.
   { upTo: null, matches: (voter) => voter.wasAsked, reason: 'it did not take over when asked' },
-  { upTo: 'failure', matches: (voter) => voter.eligibility === 'stopping', reason: 'it is stopping' },
+  {
+    upTo: 'failure',
+    matches: (voter) => voter.eligibility === 'stopping',
+    reason: 'it is stopping, or waits for the level to rise',
+  },
   { upTo: 'failure', matches: (voter) => voter.eligibility === 'full', reason: 'it is low on disk space' },
   { upTo: 'removal', matches: (voter) => voter.state !== 'current', reason: 'it is behind' },
   // An operator may move leadership between two expired nodes, because no client loses its access.

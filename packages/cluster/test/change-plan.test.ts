@@ -1,5 +1,12 @@
 // What operators ask for comes from outside: whatever it is, it becomes a plan that every node can read, or is refused.
-import { emptyPlan, LEVEL_MIN, limits, parsePlan, type PlanChange, serializePlan } from '@quorate/protocol'
+import {
+  emptyPlan,
+  type ClusterPlan,
+  limits,
+  parsePlan,
+  type PlanChange,
+  serializePlan,
+} from '@quorate/protocol'
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { changePlan, pendingMoves } from '../src/index.ts'
@@ -51,10 +58,14 @@ describe('changes of the plan', () => {
     ['{"redis":{"lockPrefixes":[]}}', 'changed'],
   ])('the plan change %s is answered with %s', (json, code) => expect(codeOf(json)).toBe(code))
 
-  it.each(['{"redis":{"standalone":true}}', '{"maxBytes":0}', '{"level":2}', '{"transactions":true}'])(
-    'the plan change %s brings the lowest level of this release',
-    (json) => expect(change(json)).toMatchObject({ plan: { level: LEVEL_MIN } }),
-  )
+  it('holdUpgrade names the level of the plan, and is stored only until that level is raised', () => {
+    const stored = (json: string) =>
+      parsePlan(serializePlan((change(json) as { plan: ClusterPlan }).plan)).heldLevel
+    expect(
+      ['{"holdUpgrade":true}', '{"holdUpgrade":false}', '{"holdUpgrade":true,"level":2}'].map(stored),
+    ).toEqual([emptyPlan.level, 0, 0])
+    expect(codeOf('{"holdUpgrade":"yes"}')).toBe('BAD_REQUEST')
+  })
 
   it('a change of the Redis settings keeps the settings and policies that it omits', () => {
     const redis = { standalone: true, policies: { 16: 'allkeys-lru' }, lockPrefixes: ['lock:'] } as const

@@ -1,6 +1,6 @@
 // Builds the `Service` through which the client-facing servers access the node.
 import { STATUS_TEXT_BYTES, statusText } from './observability/status-text.ts'
-import { BASE_LEVEL, type DirId, type GroupId } from '@quorate/protocol'
+import { type DirId, type GroupId, LEVEL_MIN } from '@quorate/protocol'
 import type { ClientAcceptorDeps } from './server/native/client-acceptor.ts'
 import { LargeTransferMemory } from './server/native/large-transfers.ts'
 import type { Service } from './server/service.ts'
@@ -30,9 +30,9 @@ export function sharedByClients(
 export function clientService(deps: NodeDeps, { status, tokenUses }: Reports): Service {
   let hints = 0
   const raises = new VersionBumps()
-  // Below the base level, a client's request could log something in a directory that a release without that level still opens (rule 46).
+  // Below this level, a client's request could log something in a directory that a release without that level still opens (rule 46).
   const servedShard = (group: GroupId): Shard | null =>
-    deps.level.has(BASE_LEVEL) ? (deps.replicas.get(group)?.shard ?? null) : null
+    deps.level.has(LEVEL_MIN) ? (deps.replicas.get(group)?.shard ?? null) : null
   return {
     identity: () => ({ ...deps.identity(), name: deps.options.name }),
     map: () => deps.map.map,

@@ -248,10 +248,6 @@ class Node implements QuorateNode {
     return this.#memorySizes.largeProgramBytes
   }
 
-  hasLevel(level: number): boolean {
-    return this.#deps?.level.has(level) === true
-  }
-
   watchRedisSettings(listener: Parameters<QuorateNode['watchRedisSettings']>[0]): void {
     this.#redisPorts.watchSettings(listener)
   }
@@ -400,6 +396,8 @@ class Node implements QuorateNode {
     deps.scrubber.start()
     const labels = new LabelPublisher(deps, this.#options.labels ?? {})
     this.#closers.push(async () => labels.close())
+    await deps.finalizer.start()
+    this.#assertRunning()
   }
 
   /** Throws if the node halted or stopped while the start awaited something. */

@@ -92,6 +92,11 @@ export interface NodeOptions {
    * `KEA`. Default: none.
    */
   readonly redisNotify?: string
+  /**
+   * Keeps the way back to the previous release while this node runs. Default false: a cluster of one node finalizes an upgrade at its
+   * start, and a larger one once every node has run the new release for 24 hours.
+   */
+  readonly holdUpgrade?: boolean
   /** Clock, timers, random numbers, disk and network. Default: the real ones, over WebSocket. @internal */
   readonly runtime?: Runtime
   /** Lets clients request membership changes (`admin` frames). For fault tests only, as there is no authorisation. @internal */
@@ -204,11 +209,6 @@ export interface QuorateNode {
    * @internal
    */
   openShare(address: string, resume: () => void): CommandFlow | null
-  /**
-   * Returns true if this node knows that the cluster has reached the level.
-   * @internal
-   */
-  hasLevel(level: number): boolean
   /**
    * Calls `listener` once the node has loaded its plan, and whenever the plan changes. `isConfirmed` is false until the node has heard the
    * plan from the cluster. May be called before `start`.

@@ -13,7 +13,14 @@ export interface NodeStatus {
   /** The feature bits that the node announces to clients. */
   readonly features: number
   /** The cluster's feature level, and the highest level that this node supports. */
-  readonly level: { readonly cluster: number; readonly supported: number }
+  readonly level: {
+    readonly cluster: number
+    readonly supported: number
+    /** The time until this node lets the cluster finalize its upgrade. Absent if there is nothing to finalize, or the upgrade is held. */
+    readonly finalizesInMs?: number
+    /** Present if an operator or the option `holdUpgrade` keeps the cluster from finalizing by itself. */
+    readonly isHeld?: true
+  }
   /** Identity of the data directory. */
   readonly dirId: string
   /** How many times the node has started. */

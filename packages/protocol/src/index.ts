@@ -291,7 +291,6 @@ export {
   clusterLevelFromFeatures,
   directoryFormatOf,
   ENTRY_CLASSES_LEVEL,
-  FLUSH_LEVEL,
   FIRST_LEVEL,
   LEVEL,
   LEVEL_MIN,
@@ -401,4 +400,4 @@ export {
   readEntryFlags,
 } from './values/entry-class.ts'
 export { SECTION_VERSION } from './section/section-kind.ts'
-export { removeClasses, sectionVersionOf } from './section/section-version.ts'
+export { sectionVersionOf } from './section/section-version.ts'

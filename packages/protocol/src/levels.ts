@@ -5,25 +5,22 @@
 /** The highest level that this release supports. */
 export const LEVEL: number = 16
 /**
- * Sections of version 2 need this level: entries have a class, a `del` can depend on it, every command can pin its entry, and a
- * transaction can give a ttl or a pin to a value that it replaces. No write asks for it, so that the cluster can roll back until the
- * upgrade is finalized.
+ * Nodes refuse a peer below this level, raise their cluster to it without being asked, and serve no client until it has risen. It is the
+ * `LEVEL` of the previous release, so the raise leaves the way back open, and no code needs to ask for this level or a lower one.
  */
+export const LEVEL_MIN: number = 16
+
+// The next levels are those of stored data. A follower looks for them in what it is sent, and raises its directory's format first.
+
+/** The level of sections of version 2, of entries with a class, and of flushes. */
 export const ENTRY_CLASSES_LEVEL: number = 16
-/** The effect `flush` needs this level. Until the upgrade is finalized, a database is flushed key by key. */
-export const FLUSH_LEVEL: number = 16
-/**
- * Nodes refuse a peer below this level, and raise their cluster to it without being asked. The previous release must support it, or the
- * raise would end the way back. Until the raise has committed, a cluster serves at its lower level.
- */
-export const LEVEL_MIN: number = 15
-/** Nodes write value files from this level on. It adds nothing to logs or frames, and only its directory format matters. */
+/** The level of value files. It adds nothing to logs or frames, and only its directory format matters. */
 export const VALUE_FILES_LEVEL: number = 15
-/** A splice with several ranges needs this level. No write asks for it, because a leader can log one range instead. */
+/** The level of a splice with several ranges. */
 export const SPLICE_RANGES_LEVEL: number = 14
-/** Keys above `limits.shortKeyBytes` need this level. */
+/** The level of keys above `limits.shortKeyBytes`. */
 export const LONG_KEYS_LEVEL: number = 13
-/** Everything in a log needs this level, unless it needs a higher one. A node serves no client below it. */
+/** The level of everything else in a log. */
 export const BASE_LEVEL: number = 12
 /** The level of a plan that states none. */
 export const FIRST_LEVEL = 1
@@ -44,8 +41,6 @@ export const levelsOfFormat = (format: (typeof formatsByLevel)[number]): readonl
   formatsByLevel.lastIndexOf(format),
 ]
 
-/** The bits of `features` that the previous release tests in a peer. Additions raise `PROTOCOL_VERSION` instead of taking a bit. */
-const RELEASED_BITS = 4 | 8 | 16 | 32 | 64 | 128 | 256 | 512 | 1_024 | 2_048 | (2 ** 19)
 /** A node advertises its level in the high bits of `features`, as a multiple of this unit. */
 const LEVEL_UNIT = 2 ** 20
 /** The bits 12 to 18 hold the level that the node knows its cluster to have. */
@@ -54,7 +49,7 @@ const CLUSTER_LEVEL_MAX = 127
 
 /** Returns the `features` value that a node advertises to its peers if it supports `level`, and its cluster has `clusterLevel`. */
 export const peerFeatures = (level: number = LEVEL, clusterLevel: number = 0): number =>
-  RELEASED_BITS + (Math.min(clusterLevel, CLUSTER_LEVEL_MAX) << CLUSTER_LEVEL_SHIFT) + level * LEVEL_UNIT
+  (Math.min(clusterLevel, CLUSTER_LEVEL_MAX) << CLUSTER_LEVEL_SHIFT) + level * LEVEL_UNIT
 
 /** Returns the level that a peer knows its cluster to have, or 0 if the peer does not say. */
 export const clusterLevelFromFeatures = (features: number): number =>

@@ -17,7 +17,7 @@ function isSmall(value: Value): boolean {
 const classOf = ({ entryClass }: Row, value: Value): EntryClass | undefined =>
   entryClass === 'keptIfSmall' ? (isSmall(value) ? 'kept' : undefined) : entryClass
 
-export function effectsOf(changed: readonly Row[], hasClasses: boolean): Effect[] {
+export function effectsOf(changed: readonly Row[]): Effect[] {
   const effects: Effect[] = []
   for (const row of changed) {
     const { key, stored, written = null } = row
@@ -32,9 +32,9 @@ export function effectsOf(changed: readonly Row[], hasClasses: boolean): Effect[
       effects.push({ op: 'expire', key, expiresAt })
     else {
       const value = plainValueOf(written.value)
-      const entryClass = hasClasses ? classOf(row, value) : undefined
+      const entryClass = classOf(row, value)
       effects.push(
-        hasClasses && written.value === row.counted
+        written.value === row.counted
           ? { op: 'put', key, value, expiresAt, pinned, entryClass, isCounted: true }
           : { op: 'put', key, value, expiresAt, pinned, entryClass },
       )

@@ -371,7 +371,7 @@ export class Draft {
   }
 
   effects(): Effect[] {
-    const effects = effectsOf(this.#changed, this.#host.hasClasses === true)
+    const effects = effectsOf(this.#changed)
     return this.#flushed === null ? effects : [{ op: 'flush', key: this.#flushed }, ...effects]
   }
 

@@ -18,8 +18,6 @@ export interface ProgramHost {
    * effects are logged, so followers need no lead.
    */
   readonly clockLeadMs?: number
-  /** True if effects may have a class, which needs `ENTRY_CLASSES_LEVEL`. */
-  readonly hasClasses?: boolean
   readonly slot: number
   /** If true, every write fails. */
   readonly isReadOnly: boolean

@@ -6,8 +6,8 @@ const KEY = '{a}'
 const script = (body: string): string[] => ['eval', body, '1', KEY]
 const claim = ['set', KEY, 'x'.repeat(200), 'nx', 'px', '100']
 
-function classAfter(commands: readonly string[][], hasClasses = true): string {
-  const host = Object.assign(new MemoryHost(), { hasClasses })
+function classAfter(commands: readonly string[][]): string {
+  const host = new MemoryHost()
   for (const command of commands) expect(String(host.send(...command))).not.toMatch(/^-[A-Z]/)
   const entry = host.entries.get(KEY)
   return entry === undefined ? 'missing' : (entry.entryClass ?? 'plain')
@@ -57,8 +57,8 @@ const plain: Record<string, string[][]> = {
   'a claim that has grown': [claim, ['append', KEY, 'x'.repeat(2_000)]],
 }
 
-it.each(Object.entries(kept))('%s is kept, but only if the cluster has classes', (_, commands) => {
-  expect([classAfter(commands), classAfter(commands, false)]).toEqual(['kept', 'plain'])
+it.each(Object.entries(kept))('%s is kept', (_, commands) => {
+  expect(classAfter(commands)).toBe('kept')
 })
 
 it.each(Object.entries(plain))('%s is plain', (_, commands) => {
@@ -66,13 +66,13 @@ it.each(Object.entries(plain))('%s is plain', (_, commands) => {
 })
 
 it('a command after a script in the same program writes a plain entry', () => {
-  const host = Object.assign(new MemoryHost(), { hasClasses: true })
+  const host = new MemoryHost()
   const { effects } = host.run([script("redis.call('set', KEYS[1], 1)"), ['set', '{a}other', '1']])
   expect(effects).toMatchObject([{ entryClass: 'kept' }, { entryClass: undefined }])
 })
 
 it('a loaded entry becomes plain when a command changes its value, but not its deadline', () => {
-  const host = Object.assign(new MemoryHost(), { hasClasses: true })
+  const host = new MemoryHost()
   const value = { type: 'integer', integer: 1 } as const
   host.entries.set(KEY, { value, version: 1, expiresAt: 0, pinned: false, entryClass: 'loaded' })
   const classes = [
@@ -85,7 +85,7 @@ it('a loaded entry becomes plain when a command changes its value, but not its d
   expect(classes).toEqual(['loaded', undefined])
 })
 
-it.each([true, false])('INCR marks its effect only if the cluster has the level for it: %s', (hasClasses) => {
-  const { effects } = Object.assign(new MemoryHost(), { hasClasses }).run([['incr', KEY]])
-  expect(effects.map((effect) => 'isCounted' in effect)).toEqual([hasClasses])
+it('INCR marks its effect', () => {
+  const { effects } = new MemoryHost().run([['incr', KEY]])
+  expect(effects.map((effect) => 'isCounted' in effect)).toEqual([true])
 })

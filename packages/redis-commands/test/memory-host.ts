@@ -42,7 +42,6 @@ export class MemoryHost implements ProgramHost {
   now = 1_000_000
   database = 0
   isReadOnly = false
-  hasClasses = false
   collectionBytesMax = Infinity
   pageBytes = 2_048
   rowBytes = 1_048_576

@@ -191,7 +191,7 @@ function settingsOf(flags: ServeFlags): Partial<NodeSettings> {
     const value = flags[name]
     return value === undefined ? [] : [[name, value] as const]
   })
-  return Object.fromEntries(given)
+  return { ...Object.fromEntries(given), finalizesAlone: false }
 }
 
 function processOf(host: ServerHost, flags: ServeFlags, log: (event: NodeEvent) => void): Process {

@@ -36,6 +36,7 @@ import type { RedisFlags } from '../operator/redis-settings.ts'
 interface DevFlags extends Partial<DevOptions>, RunOptions, RedisFlags {
   readonly data: string
   readonly fresh?: true
+  readonly holdUpgrade?: boolean
 }
 
 export const addDev: AddCommand = (program, context, finish) => {
@@ -91,6 +92,7 @@ export const addDev: AddCommand = (program, context, finish) => {
             plan,
             secured: flags.tls === true ? await secured(directory, plan) : null,
             pageAddress: pageAddressOf(chosen),
+            holdsUpgrade: flags.holdUpgrade === true,
             allowHosts: flags.allowHost ?? [],
             redis: { standalone, evictionPolicy, lockPrefixes },
           })

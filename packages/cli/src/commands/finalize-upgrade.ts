@@ -1,8 +1,9 @@
 // `quorate finalize-upgrade`
-import { type FeatureLevels, featureLevelsOf, listNodes } from '@quorate/inspection'
+import { Option } from 'commander'
+import { type CallOptions, type FeatureLevels, featureLevelsOf, listNodes } from '@quorate/inspection'
 import { QuorateError } from '@quorate/protocol'
 import { addClientOptions, type ClientOptions, withCache } from '../connection/client-options.ts'
-import type { AddCommand, CliContext } from '../context.ts'
+import type { AddCommand, CliCache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { examples } from '../usage/help.ts'
 import { addYes, type ConfirmOptions, confirmOrExitCode, requireAdmin } from '../operator/confirm.ts'
@@ -10,17 +11,26 @@ import { printOne } from '../terminal/output.ts'
 
 interface FinalizeOptions extends ClientOptions, ConfirmOptions {
   readonly dryRun?: true
+  readonly hold?: true
 }
 
 export const addFinalizeUpgrade: AddCommand = (program, context, finish) => {
   addYes(addClientOptions(program.command('finalize-upgrade')))
     .description(
-      "raise the cluster's level to that of the upgraded nodes; older versions can never run again",
+      "raise the cluster's level now instead of 24 hours after an upgrade; older versions can never run again",
     )
     .option('--dry-run', 'only show what would change; exits 10 if anything would')
+    .addOption(
+      new Option('--hold', 'keep the way back, until you run this command without the flag').conflicts(
+        'dryRun',
+      ),
+    )
     .addHelpText(
       'after',
-      examples(['quorate finalize-upgrade', "raise the cluster's level once you trust the new version"]),
+      examples(
+        ['quorate finalize-upgrade', "raise the cluster's level once you trust the new version"],
+        ['quorate finalize-upgrade --hold', 'keep the cluster from finalizing by itself'],
+      ),
     )
     .action(async (options: FinalizeOptions) => {
       finish(await finalize(context, options))
@@ -30,19 +40,32 @@ export const addFinalizeUpgrade: AddCommand = (program, context, finish) => {
 function finalize(context: CliContext, options: FinalizeOptions): Promise<ExitCode> {
   return withCache(context, options, async (cache, call) => {
     const levels = featureLevelsOf(listNodes(await cache.status(call)))
-    requireUpgradedNodes(levels)
     const { current, newest } = levels
+    const to = options.hold ? current : newest
     const print = (sentence: string): Promise<void> =>
       printOne(context, options, {
         record: {
           /** The cluster's level before the command. */
           from: current,
-          /** The level that all nodes support. */
-          to: newest,
+          /** The level that all nodes support. With `--hold`, the level at which the cluster stays. */
+          to,
         },
         table: `${sentence}\n`,
-        name: String(newest),
+        name: String(to),
       })
+    if (options.hold) {
+      await hold(cache, call)
+      await print(`the cluster stays at level ${current} until you run: quorate finalize-upgrade`)
+      return exitCodes.done
+    }
+    requireUpgradedNodes(levels)
+    if (current >= newest && levels.isHeld) {
+      if (!options.dryRun) await cache.admin.apply({ holdUpgrade: false }, call)
+      await print(
+        `the cluster is at level ${current}, and its hold ${options.dryRun ? 'would end' : 'has ended'}`,
+      )
+      return options.dryRun ? exitCodes.changes : exitCodes.done
+    }
     if (current >= newest) {
       await print(`nothing to change: the cluster is at level ${current}`)
       return exitCodes.done
@@ -60,6 +83,24 @@ function finalize(context: CliContext, options: FinalizeOptions): Promise<ExitCo
     await print(`the cluster is at level ${newest}`)
     return exitCodes.done
   })
+}
+
+async function hold(cache: CliCache, call: CallOptions): Promise<void> {
+  try {
+    await cache.admin.apply({ holdUpgrade: true }, call)
+  } catch (error) {
+    // The request is valid, so only a leader of 0.12.0 refuses it this way.
+    if (!(error instanceof QuorateError) || error.code !== 'ARGUMENT_INVALID') throw error
+    throw new QuorateError(
+      'MIXED_VERSIONS',
+      'not-done',
+      "the meta group's leader is too old to store a hold",
+      {
+        hint: 'repeat this after the last node is upgraded; the cluster then still waits for 24 hours',
+        cause: error,
+      },
+    )
+  }
 }
 
 /**

@@ -2,7 +2,14 @@
 //
 // `status` queries the nodes that you name, and all nodes that they know. Its column `LEADS` counts the meta group too, so eight shards
 // add up to nine.
-import { cacheTotals, listNodes, summariseShards } from '@quorate/inspection'
+import {
+  cacheTotals,
+  describeUpgrade,
+  escapeLine,
+  featureLevelsOf,
+  listNodes,
+  summariseShards,
+} from '@quorate/inspection'
 import { unservedGroups } from '@quorate/protocol'
 import {
   addClientOptions,
@@ -46,7 +53,9 @@ export const addStatus: AddCommand = (program, context, finish) => {
               const color = useStdoutColor(context, options)
               const tables = `${nodeTable(nodes, color)}\n${shardTable(shards, color, context.screen)}`
               const note = context.screen.outIsTerminal ? KEYS_NOTE : ''
-              return `${tables}\n${totalsTable(cacheTotals(nodes, map), color, shards)}${note}${diskTable(nodes, color)}${movingSlotsTable(moving, color)}`
+              const upgrade = describeUpgrade(featureLevelsOf(nodes))
+              const upgradeNote = upgrade === null ? '' : `\n${escapeLine(upgrade)}\n`
+              return `${tables}\n${totalsTable(cacheTotals(nodes, map), color, shards)}${note}${diskTable(nodes, color)}${movingSlotsTable(moving, color)}${upgradeNote}`
             },
           })
           return unservedGroups(nodes, map).length === 0 ? exitCodes.done : exitCodes.unhealthy

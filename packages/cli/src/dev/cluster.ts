@@ -7,6 +7,7 @@ import { type ExitCode, exitCodes } from '../exit-code.ts'
 import type { RedisFlags } from '../operator/redis-settings.ts'
 import { formatError } from '../terminal/output.ts'
 import { lastLogLine, type NodeProcess } from './child.ts'
+import { finalizeOrHold } from './finalize.ts'
 import { NodeReports } from './node-reports.ts'
 import { DevNodes } from './nodes.ts'
 import type { PlannedNode } from './plan.ts'
@@ -31,6 +32,7 @@ export interface DevClusterDeps {
   /** The host names that the dashboard accepts in addition to this machine's own names. */
   readonly allowHosts: readonly string[]
   readonly redis: RedisFlags
+  readonly holdsUpgrade: boolean
 }
 
 /**
@@ -78,6 +80,7 @@ export async function runCluster(context: CliContext, deps: DevClusterDeps): Pro
       context.err(`export QUORATE_ENDPOINTS=${addresses.join(',')}\n`)
     if (secured !== null) context.err(`${await secured.open(context, addresses)}\n`)
     const access = secured === null ? {} : { ...secured.access, token: secured.token() }
+    await finalizeOrHold(context, addresses, access, deps.holdsUpgrade)
     await applyRedisFlags(context, addresses, access, deps.redis)
     const [first] = nodes.members.flatMap(({ redisAddress }) => redisAddress ?? [])
     if (first !== undefined) context.err(`Redis clients: redis${secured === null ? '' : 's'}://${first}\n`)

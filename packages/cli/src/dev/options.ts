@@ -71,6 +71,12 @@ export const devSettings: readonly Setting[] = [
     variable: 'QUORATE_STANDALONE',
   },
   {
+    path: 'holdUpgrade',
+    flags: '--hold-upgrade',
+    description: 'keep the way back to the previous release, until you run `quorate finalize-upgrade`',
+    variable: 'QUORATE_HOLD_UPGRADE',
+  },
+  {
     path: 'evictionPolicy',
     flags: '--eviction-policy <policy>',
     description: policyDescription,

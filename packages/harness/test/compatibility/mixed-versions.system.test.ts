@@ -11,7 +11,7 @@ import { unpackLastRelease } from '../../src/real/releases/released-build.ts'
 import { makeWorkDirectory, removeWorkDirectory } from '../../src/real/processes/work-directory.ts'
 import { QuorateCluster } from '../../src/real/store/quorate-cluster.ts'
 import { dataDirectoryOf, launcher, runQuorate } from '../../src/real/store/quorate-serve.ts'
-import { makeStandalone, REDIS_PORTS, redisPortFlags } from '../../src/real/store/redis-port-cluster.ts'
+import { REDIS_PORTS, redisPortFlags } from '../../src/real/store/redis-port-cluster.ts'
 import { LAST_RELEASE_LEVEL } from '../support/releases.ts'
 
 type Step = (name: string, clients: { cache: Cache; redis: Redis; plain: Redis }) => Promise<void>
@@ -111,7 +111,6 @@ beforeAll(async () => {
     }),
   })
   await cluster.start(TIMEOUT_MS)
-  await makeStandalone(cluster)
   cache = await connect(cluster.endpoints, { timeout: 30_000 })
 })
 afterAll(async () => {

@@ -1,7 +1,7 @@
 // The client of the last release and today's client share keys, fill leases and tag state. Both run on one simulated cluster.
 import process from 'node:process'
 import type { Cache, LoadContext } from '@quorate/client'
-import { LEVEL, tagStatePrefix } from '@quorate/protocol'
+import { tagStatePrefix } from '@quorate/protocol'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { propertySeed } from '../../../../scripts/property-runs.ts'
 import { type LoadedRows, TagChecker } from '../../src/shared/check/tags.ts'
@@ -21,7 +21,7 @@ describe('beside the client of the last release', () => {
   let clients: Record<'released' | 'today', Cache>
 
   beforeAll(async () => {
-    near = await NearWorld.start({ seed: propertySeed(1), shards: 2, initialLevel: LEVEL })
+    near = await NearWorld.start({ seed: propertySeed(1), shards: 2 })
     const released = await near.program({}, releasedConnect())
     clients = { released: released.cache, today: (await near.program()).cache }
   })

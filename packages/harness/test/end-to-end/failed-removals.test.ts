@@ -1,7 +1,7 @@
 // Failed removals on real nodes in a simulated world (docs/internals/tags.md, "Failed removals").
 import { inspect } from 'node:util'
 import { type Cache, type Client, type ConnectOptions, type Keyspace, QuorateError } from '@quorate/client'
-import { AS_KEPT, AS_LOADED, ENTRY_CLASSES_LEVEL, keepRemoval } from '@quorate/protocol'
+import { AS_KEPT, AS_LOADED, keepRemoval } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { NearWorld } from '../support/near-world.ts'
 
@@ -13,8 +13,8 @@ const errorOf = (call: Promise<unknown>): Promise<unknown> => call.catch((error:
 const failRemoval = (keys: object, key: string): unknown =>
   keepRemoval(keys, key, new QuorateError('TIMEOUT', 'not-done', 'the deadline passed'))
 
-async function start(options: ConnectOptions = {}, initialLevel = ENTRY_CLASSES_LEVEL) {
-  const near = await NearWorld.start({ shards: 2, initialLevel })
+async function start(options: ConnectOptions = {}) {
+  const near = await NearWorld.start({ shards: 2 })
   const host = near.nextProgram
   const program = await near.program(options)
   const { cache: other } = await near.program()
@@ -190,14 +190,6 @@ test('a set cancels nothing if it fails, or if another removal fails while it ru
   failRemoval(cache, 'b')
   await near.wait(Promise.all(writes).then(() => cache.settled()))
   expect(await found('a', 'b')).toEqual([])
-})
-
-test('until the upgrade is finalized, a failed del removes nothing later, and the client says so once', async () => {
-  const { near, cache, errors, outage, load } = await start({}, ENTRY_CLASSES_LEVEL - 1)
-  await load('a', 'b')
-  await outage(() => errorOf(cache.delMany(['a', 'b'], quick)))
-  expect((await near.wait(cache.getMany(['a', 'b']))).size).toBe(2)
-  expect(errors).toMatchObject([{ code: 'MIXED_VERSIONS' }])
 })
 
 test('a client keeps 10,000 removals, and reports once that it drops the others', async () => {

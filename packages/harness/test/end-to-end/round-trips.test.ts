@@ -1,7 +1,6 @@
 // The round trips and syncs for which each call of the client waits, so that none grows unnoticed. A linearizable read takes two round
 // trips, one to the leader and one from the leader to a follower. A write also takes one sync.
 import type { Cache, GetOrSetOptions, LoadContext } from '@quorate/client'
-import { LEVEL } from '@quorate/protocol'
 import { beforeAll, expect, it } from 'vitest'
 import { propertySeed } from '../../../../scripts/property-runs.ts'
 import { NearWorld } from '../support/near-world.ts'
@@ -17,7 +16,7 @@ let near: Cache
 let newcomer: Cache
 
 beforeAll(async () => {
-  const world = await NearWorld.start({ seed: propertySeed(1), initialLevel: LEVEL })
+  const world = await NearWorld.start({ seed: propertySeed(1) })
   const reader = await world.reader()
   cache = (await world.program()).cache
   near = reader.cache

@@ -1,7 +1,6 @@
 // Real nodes and real clients in a simulated world, for tests of near caches. Each client is a process that can stand still or die.
 import { type Cache, connect, type ConnectOptions, type OperationEvent } from '@quorate/client'
 import type { NodeStatus } from '@quorate/node'
-import { LEVEL_MIN } from '@quorate/protocol'
 import { expect } from 'vitest'
 import { createProcessNetwork } from '../../src/simulator/cluster/process-network.ts'
 import { SeededRandom } from '../../src/shared/seeded-random.ts'
@@ -24,9 +23,9 @@ export class NearWorld {
   readonly cluster: SimulatedCluster
   #programs = 0
 
-  private constructor({ seed = 1, nodes = 3, shards = 1, maxBytes = 0, initialLevel = LEVEL_MIN }) {
+  private constructor({ seed = 1, nodes = 3, shards = 1, maxBytes = 0 }) {
     this.world = new World(seed, new Trace(), (host) => host.startsWith('n'))
-    const settings = { ...smallSegments, balanceLeadersMs: 0, initialLevel }
+    const settings = { ...smallSegments, balanceLeadersMs: 0 }
     this.cluster = new SimulatedCluster(this.world, {
       nodes,
       spares: 0,
@@ -43,7 +42,6 @@ export class NearWorld {
       nodes?: number
       shards?: number
       maxBytes?: number
-      initialLevel?: number
     } = {},
   ): Promise<NearWorld> {
     const near = new NearWorld(options)

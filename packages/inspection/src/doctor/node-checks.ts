@@ -1,6 +1,5 @@
 // Checks that individual nodes are reachable, healthy and running the same version.
 import type { NodeStatus } from '@quorate/node'
-import { ENTRY_CLASSES_LEVEL, VALUE_FILES_LEVEL } from '@quorate/protocol'
 import { featureLevelsOf } from '../cluster/feature-level.ts'
 import { type Check, type Finding, withPlan } from './finding.ts'
 import { answering } from './load-checks.ts'
@@ -106,23 +105,18 @@ export const mixedVersions: Check = (info) => {
 /** Returns `0.11.0` for `0.11.0-dev+1a2b3c4`. */
 const releaseOf = ({ version }: NodeStatus): string => version.replace(/[-+].*/, '')
 
-/** What a full cache does until the cluster has each level. */
-const costsBelow: readonly (readonly [level: number, cost: string])[] = [
-  [ENTRY_CLASSES_LEVEL, 'evicts sessions and rate limits like any other entry'],
-  [VALUE_FILES_LEVEL, 'writes values of kilobytes to disk about five times instead of twice'],
-]
-
+/** Reports an upgrade that the cluster will not finalize by itself. */
 export const unfinalizedUpgrade: Check = ({ nodes, map }) => {
-  const { current, newest, older, unreachable } = featureLevelsOf(nodes)
+  const { current, newest, older, unreachable, isHeld, finalizesInMs } = featureLevelsOf(nodes)
   const isForming = map.slots.includes(0)
-  if (isForming || current >= newest || older.length + unreachable.length > 0) return []
-  const costs = costsBelow.flatMap(([level, cost]) => (current < level && level <= newest ? cost : []))
-  const gain = costs.length === 0 ? '' : `: a full cache ${costs.join(', and ')}`
+  if (isForming || current >= newest || older.length + unreachable.length > 0 || finalizesInMs !== null)
+    return []
   return [
     {
       level: 'advice',
-      what: `the cluster is at level ${current}, but all nodes support level ${newest}`,
-      means: `nodes can still go back to the version before, but the features of the new level are off${gain}`,
+      what: `the cluster is ${isHeld ? 'held ' : ''}at level ${current}, but all nodes support level ${newest}`,
+      means:
+        'nodes can still go back to the version before, but the features and fixes of the new level are off',
       do: 'once you trust the new version: quorate finalize-upgrade',
     },
   ]

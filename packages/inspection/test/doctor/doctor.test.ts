@@ -475,12 +475,20 @@ test('doctor reports a database with an eviction policy only when eviction does 
   expect(findings(99)).toMatchObject([{ level: 'wrong', means: expect.stringContaining('volatile-lru') }])
 })
 
-test('doctor advises each higher level that all nodes support, and says what it would save', () => {
-  const findingsAt = (cluster: number, supported = 15) =>
+test('doctor advises to finalize only an upgrade that will not finalize itself', () => {
+  const findingsAt = (level: object) =>
     checks['upgrade is finalized'](
-      infoWith({ nodes: listNodes(reports).map((node) => ({ ...node, level: { cluster, supported } })) }),
-    )
-  expect([findingsAt(12).length, findingsAt(15).length]).toEqual([1, 0])
-  const gainOf = (level: number) => /a full cache (\w+ \w+)/.exec(findingsAt(level, level + 1)[0].means)?.[1]
-  expect([13, 14, 15, 16].map(gainOf)).toEqual([undefined, 'writes values', 'evicts sessions', undefined])
+      infoWith({
+        nodes: listNodes(reports).map((node) => ({
+          ...node,
+          level: { cluster: 16, supported: 17, ...level },
+        })),
+      }),
+    ).map(({ what }) => what)
+  expect([{ cluster: 17 }, { finalizesInMs: 5 }, { isHeld: true }, {}].map(findingsAt)).toEqual([
+    [],
+    [],
+    ['the cluster is held at level 16, but all nodes support level 17'],
+    ['the cluster is at level 16, but all nodes support level 17'],
+  ])
 })

@@ -301,7 +301,12 @@ export const scenarios: readonly Scenario[] = [
     inject: steps(kill('n3'), 2_000, 'quorate shard add'),
     choice: /rebalance cancel/,
   },
-  { check: 'upgrade is finalized', fault: 'an upgrade is not finalized', settings: { initialLevel: 15 } },
+  {
+    check: 'upgrade is finalized',
+    fault: 'an upgrade is held',
+    settings: { initialLevel: 15, levelMin: 15 },
+    options: () => ({ holdUpgrade: true }),
+  },
   {
     check: 'copies are spread',
     fault: 'all nodes are in one zone',

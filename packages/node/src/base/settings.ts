@@ -59,8 +59,12 @@ export interface NodeSettings {
   readonly initialLevel: number
   /** The highest feature level that this node supports. Tests lower it to imitate an older release. */
   readonly supportedLevel: number
-  /** The level that this node demands of its peers, and raises its cluster to. Tests lower it to imitate an older release. */
+  /** The level that this node demands of its peers, and raises its cluster to. Tests lower it to keep an older cluster's level. */
   readonly levelMin: number
+  /** The cluster finalizes an upgrade once every member has run the new release for this long. */
+  readonly finalizeAfterMs: number
+  /** If true, the only member of a cluster finalizes at its start. `quorate serve` turns this off, because its operator may want to go back. */
+  readonly finalizesAlone: boolean
 }
 
 /** The values that a node uses unless `settings` overrides them. */
@@ -90,6 +94,9 @@ export const defaultSettings: NodeSettings = {
   initialLevel: LEVEL,
   supportedLevel: LEVEL,
   levelMin: LEVEL_MIN,
+  /** A day. */
+  finalizeAfterMs: 86_400_000,
+  finalizesAlone: true,
 }
 
 /** Constants that several files use and that tests do not override. */

@@ -54,6 +54,7 @@ import { FailureReporter } from '../control/members/failure-reporter.ts'
 import { LeaderBalancer } from '../control/members/leader-balancer.ts'
 import { RoundTrips } from '../replication/heartbeat/round-trips.ts'
 import { LevelRaiser } from '../control/members/level-raiser.ts'
+import { UpgradeFinalizer } from '../control/members/upgrade-finalizer.ts'
 import { LoadReports } from '../control/members/load-reports.ts'
 import { Successors } from '../control/members/successors.ts'
 import { MapHolder } from '../control/members/map-holder.ts'
@@ -176,7 +177,8 @@ export class NodeDeps implements NodeContext {
   readonly executor: OperationExecutor
   readonly router: OperationRouter
   readonly levelRaiser: LevelRaiser = new LevelRaiser(this)
-  readonly driver: MembershipDriver
+  readonly finalizer: UpgradeFinalizer
+  readonly driver: MembershipDriver = new MembershipDriver(this)
   readonly loads: LoadReports = new LoadReports(this)
   readonly successors: Successors = new Successors(this)
   readonly balancer: LeaderBalancer
@@ -251,7 +253,7 @@ export class NodeDeps implements NodeContext {
     this.planBroadcast = new PlanBroadcast(this)
     this.executor = new OperationExecutor(this)
     this.router = new OperationRouter(this)
-    this.driver = new MembershipDriver(this)
+    this.finalizer = new UpgradeFinalizer(this)
     this.balancer = new LeaderBalancer(this)
     this.copies = new ReplicationMonitor(this)
     this.slotMover = new SlotMover(this)
@@ -318,6 +320,7 @@ export class NodeDeps implements NodeContext {
     this.failureReports.tick()
     this.planBroadcast.tick()
     this.levelRaiser.tick()
+    this.finalizer.tick(now)
     this.driver.tick()
     this.balancer.tick()
     this.copies.tick()
@@ -372,6 +375,7 @@ export class NodeDeps implements NodeContext {
   #applyLevel(): void {
     this.pairs.levelChanged()
     this.replicas.stopIfOutdated()
+    for (const { shard } of this.replicas.all()) shard?.levelChanged()
   }
 
   #applySlotMoves(): void {

@@ -178,7 +178,7 @@ export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
     id: info.name,
     version: buildVersion,
     features: NODE_FEATURES,
-    level: { cluster: deps.plan.record.plan.level, supported: deps.level.supported },
+    level: deps.finalizer.status,
     dirId,
     boot,
     uptimeMs: Math.round(now - deps.startedAt),

@@ -22,7 +22,7 @@ export interface Service {
   identity(): { readonly name: string; readonly boot: number; readonly clusterId: string | null }
   /** Null while the node belongs to no cluster. */
   map(): ShardMap | null
-  /** Returns the group's shard, or null if this node has no running replica of it, or lacks `BASE_LEVEL`. */
+  /** Returns the group's shard, or null if this node has no running replica of it, or lacks `LEVEL_MIN`. */
   shard(group: number): ServedShard | null
   /** Returns true if the group is in the map, whichever nodes host it. */
   isMapped(group: number): boolean

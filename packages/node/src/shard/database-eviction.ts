@@ -11,7 +11,7 @@
 //
 // The victims are removed by `evict`, because a program's deletions would look like DEL to watches and metrics, and would hold the shard's
 // proposals. The keys with a deadline have no stored index, which would slow every write.
-import { ENTRY_CLASSES_LEVEL, limits } from '@quorate/protocol'
+import { limits } from '@quorate/protocol'
 import {
   type CopyStep,
   type DatabaseHand,
@@ -105,9 +105,8 @@ export class DatabaseEviction implements EvictionQuota {
       pagesOf(isUrgent) * limits.evictEntries,
       Math.ceil((bytes * slot.count) / Math.max(1, slot.bytes)),
     )
-    const keptBytesMax = host.hasLevel(ENTRY_CLASSES_LEVEL)
-      ? replica.state.eviction.keptBytesIn(this.#slot) - databaseQuotaOf(host.map) * KEPT_FRACTION
-      : Infinity
+    const keptBytesMax =
+      replica.state.eviction.keptBytesIn(this.#slot) - databaseQuotaOf(host.map) * KEPT_FRACTION
     return { bytes, count: Math.max(1, count), isUrgent, keptBytesMax }
   }
 

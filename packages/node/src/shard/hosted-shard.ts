@@ -6,7 +6,7 @@ import {
   type MoveStep,
   type Section,
   type StagedEntry,
-  BASE_LEVEL,
+  LEVEL_MIN,
 } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
 import type { CopiedPage, ShardState } from '@quorate/state-machine'
@@ -57,9 +57,12 @@ export class HostedShard implements MovingShard {
     return this.#replica.state
   }
 
+  /** False below `LEVEL_MIN`, so that neither a collector nor a slot move logs what the cluster's level does not allow (rule 46). */
   get leads(): boolean {
     const { isLeader, raft, state } = this.#replica
-    return isLeader && raft.servesReads && state.appliedTerm === raft.currentTerm
+    return (
+      isLeader && raft.servesReads && state.appliedTerm === raft.currentTerm && this.#host.hasLevel(LEVEL_MIN)
+    )
   }
 
   get term(): number {
@@ -87,7 +90,7 @@ export class HostedShard implements MovingShard {
     return new Promise((resolve) => {
       const barrier = this.#barriers.current
       // A peer may request a move step before this node has seen the cluster's level rise.
-      if (barrier === null || !this.#host.hasLevel(BASE_LEVEL)) return resolve(null)
+      if (barrier === null || !this.#host.hasLevel(LEVEL_MIN)) return resolve(null)
       // Wait for the initial slots first, because a shard that has taken part in a move can no longer be bootstrapped.
       if (this.#awaitsSlots()) return resolve(null)
       const unknown = (): void => resolve(null)

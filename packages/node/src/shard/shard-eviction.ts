@@ -5,7 +5,7 @@
  * operator lowers the limit, the leader evicts up to 256 entries or 4 MiB every 100 ms, so that clients notice little. It skips the pause
  * while writes outrun it or are refused. Meanwhile it admits writes up to 1.25 times the smallest size that the shard has reached.
  */
-import { ENTRY_CLASSES_LEVEL, PINNED_FRACTION, type Victim } from '@quorate/protocol'
+import { LEVEL_MIN, PINNED_FRACTION, type Victim } from '@quorate/protocol'
 import {
   EVICTION_SLACK,
   KEPT_FRACTION,
@@ -87,8 +87,10 @@ export class ShardEviction implements EvictionQuota {
   }
 
   get isEnforced(): boolean {
-    const { replica } = this.#deps
-    return replica.isLeader && replica.raft.servesReads && this.hasAppliedEarlierTerms
+    const { host, replica } = this.#deps
+    return (
+      replica.isLeader && replica.raft.servesReads && this.hasAppliedEarlierTerms && host.hasLevel(LEVEL_MIN)
+    )
   }
 
   roleChanged(): void {
@@ -158,7 +160,6 @@ export class ShardEviction implements EvictionQuota {
 
   /** Returns how much of the kept entries is not to be spared. They give way to a write that would not fit beside them. */
   #keptExcess(): number {
-    if (!this.#deps.host.hasLevel(ENTRY_CLASSES_LEVEL)) return Infinity
     const [limit, stats] = [this.#limit, this.#stats]
     const room = this.#shrinkThrottle.ceiling(limit, stats) - stats.pinnedBytes - this.#neededBytes
     return this.#state.eviction.keptBytes - Math.min(limit * KEPT_FRACTION, room)

@@ -3,13 +3,11 @@
 import {
   commandKeys,
   encodeSection,
-  ENTRY_CLASSES_LEVEL,
   type EvictionPolicy,
   evictionPolicyOf,
   limits,
   type ProgramAttempt,
   type RelaxedRead,
-  removeClasses,
   type SectionHeader,
   slotOf,
   type ShardMap,
@@ -168,6 +166,14 @@ export class Shard implements ReplicaBehaviour {
     this.#eviction.maybeEvict()
   }
 
+  /** Starts the leader's own work that has waited for the level. No log entry may follow that would start it. */
+  levelChanged(): void {
+    if (!this.replica.isLeader) return
+    this.#programs.applied()
+    this.#eviction.maybeEvict()
+    this.#flushes.maybeStart()
+  }
+
   get clock(): number {
     return this.state.clock
   }
@@ -212,7 +218,7 @@ export class Shard implements ReplicaBehaviour {
 
   /** Proposes a client's validated section. The requester is notified of the outcome exactly once. */
   write(
-    given: Uint8Array,
+    bytes: Uint8Array,
     header: SectionHeader,
     requester: Requester,
     client: NearClient | null = null,
@@ -222,11 +228,9 @@ export class Shard implements ReplicaBehaviour {
     const deletesOnly = header.deletesOnly || (header.kind !== 'commands' && !header.pins)
     if (replica.condition !== 'live') return requester.refused('REPLICA_STOPPED')
     if (barrier === null) return requester.refused('NOT_LEADER')
-    if (this.state.goneSlots > 0 && this.#haveMoved(keysOf(given, header))) return requester.refused('MOVED')
+    if (this.state.goneSlots > 0 && this.#haveMoved(keysOf(bytes, header))) return requester.refused('MOVED')
     const lacksLevel = this.#host.requireLevel(header.level)
     if (lacksLevel !== null) return requester.refused(lacksLevel)
-    const dropsClasses = header.hasClasses && !this.#host.hasLevel(ENTRY_CLASSES_LEVEL)
-    const bytes = dropsClasses ? removeClasses(Buffer.from(given)) : given
     const admission = this.#host.memory.admission
     if (admission === 'diskFull' && !deletesOnly)
       return requester.refused(this.#host.eligibility.refusalForSpace(replica))

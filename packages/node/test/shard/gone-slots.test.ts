@@ -57,6 +57,7 @@ function shardWith({ gone, isSettled = true, admission = 'open', storedAnswerByt
     rounds: { next: 1, wait: () => {} },
     groupCommit: { writeQueued: () => {} },
     now: () => 0,
+    hasLevel: () => true,
     requireLevel: () => null,
     turn: { at: (_phase: string, run: () => void) => run() },
   }

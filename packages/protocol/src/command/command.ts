@@ -38,13 +38,12 @@ export type KeyCommandBody =
       readonly ttl: number
       /** If false, the entry is exempt from eviction until it is deleted, or set again without this option. */
       readonly evict?: false | undefined
-      /** Below `ENTRY_CLASSES_LEVEL`, the leader drops the class. */
       readonly entryClass?: EntryClass | undefined
     }
   | {
       readonly op: 'del'
       readonly condition: Condition
-      /** Removes only a fill lease or an entry of the class `loaded`, and treats any other as missing. Needs `ENTRY_CLASSES_LEVEL`. */
+      /** Removes only a fill lease or an entry of the class `loaded`, and treats any other as missing. */
       readonly ifLoaded?: true | undefined
     }
   /** Gives an existing entry a new deadline. Without `entryClass`, the entry keeps its class. */

@@ -19,7 +19,7 @@ export interface Program {
   readonly isReadOnly: boolean
   /** A large program runs alone in the leader's worker thread, within `largeProgramLimits` (docs/internals/programs.md, "Large programs"). */
   readonly isLarge?: boolean
-  /** The class of the large value that the program writes. It is not in the body, because a leader of 0.11.0 must get none. */
+  /** The class of the large value that the program writes. */
   readonly entryClass?: EntryClass | undefined
   /** Set it if the leader may hold the program until a key changes. The client then expects no prompt answer. */
   readonly mayBlock?: boolean | undefined
@@ -137,13 +137,13 @@ export type Effect = { readonly key: Uint8Array } & (
       readonly op: 'put'
       readonly value: Value
       readonly expiresAt: number
-      /** True if the value comes from `INCR` or a relative, which have their own keyspace notification. Needs `ENTRY_CLASSES_LEVEL`. */
+      /** True if the value comes from `INCR` or a relative, which have their own keyspace notification. */
       readonly isCounted?: true
     } & EntryRetention)
   /** Changes only the deadline of an existing entry. */
   | { readonly op: 'expire'; readonly expiresAt: number }
   | { readonly op: 'delete' }
-  /** Flushes the pinned database whose prefix is `key`. It is the first effect of its program, and needs `FLUSH_LEVEL`. */
+  /** Flushes the pinned database whose prefix is `key`. It is the first effect of its program. */
   | { readonly op: 'flush' }
 )
 
@@ -182,7 +182,7 @@ export type LoggedEffect =
       readonly expiresAt: number
       readonly pinned: boolean
       readonly entryClass: EntryClass | undefined
-      /** Invariant: at least one, in ascending order and without overlaps. More than one need `SPLICE_RANGES_LEVEL`. */
+      /** Invariant: at least one, in ascending order and without overlaps. */
       readonly ranges: readonly SpliceRange[]
     }
 

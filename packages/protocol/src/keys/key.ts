@@ -1,10 +1,9 @@
 // A key is 1 byte to 16 KiB long. Keys are strings in the public API and bytes everywhere else.
 //
-// Keys of over 1 KiB need `LONG_KEYS_LEVEL`. They are stored as they are: scans and watches by prefix need the bytes and their order, and
+// Keys of over 1 KiB are stored as they are: scans and watches by prefix need the bytes and their order, and
 // with a hash every reader would have to unwrap the value. A client without `FEATURE_LONG_KEYS` sees no such keys, because a failed scan
 // or watch would break an application that never wrote the key. Its backups fail, because a backup that lacks keys would look complete.
-// A call with a long key travels in a request of its own, so that a refusal for the level fails no other call. Names of locks stay short,
-// because leaders reserve the largest size for each.
+// Names of locks stay short, because leaders reserve the largest size for each.
 import { databasePrefixBytes, withoutDatabase } from './database-of-key.ts'
 import { isWellFormed, utf8 } from '../bytes/text.ts'
 import { QuorateError } from '../errors/errors.ts'

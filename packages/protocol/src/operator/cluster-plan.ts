@@ -36,6 +36,8 @@ export type LeaderPolicy = (typeof leaderPolicies)[number]
 export interface ClusterPlan {
   /** The feature level that a node must support to be in the cluster (docs/internals/shards.md, "Mixed versions"). */
   readonly level: number
+  /** The level at which an operator has held the upgrade, or 0. A raise thus ends the hold, also if the previous release makes it. */
+  readonly heldLevel: number
   /** The number of replicas per shard, provided that there are enough nodes. */
   readonly copies: Copies
   /** While true, no new replica move starts. Moves in progress finish. */
@@ -74,6 +76,7 @@ export interface RequestedMove {
 /** The default plan, before operators have changed anything. */
 export const emptyPlan: ClusterPlan = {
   level: FIRST_LEVEL,
+  heldLevel: 0,
   copies: 3,
   paused: false,
   movesAtOnce: 1,
@@ -90,12 +93,16 @@ export const emptyPlan: ClusterPlan = {
   redis: defaultRedisSettings,
 }
 
+/** Returns true if the cluster must not finalize an upgrade by itself. */
+export const isUpgradeHeld = ({ level, heldLevel }: ClusterPlan): boolean => heldLevel === level
+
 /** Returns the JSON text that the meta group replicates. Code that modifies a plan preserves fields that this release does not know. */
 export function serializePlan(plan: ClusterPlan): string {
-  const { slots, leaders, preferLeaders, tokens, sessionSecret, maxBytes, redis, ...rest } = plan
+  const { slots, leaders, preferLeaders, tokens, sessionSecret, maxBytes, redis, heldLevel, ...rest } = plan
   // Omit settings that are at their defaults, so that the text matches what earlier releases write.
   return JSON.stringify({
     ...rest,
+    ...(isUpgradeHeld(plan) ? { heldLevel } : {}),
     ...(leaders === emptyPlan.leaders ? {} : { leaders }),
     ...(preferLeaders === null ? {} : { preferLeaders }),
     ...(maxBytes === null ? {} : { maxBytes }),
@@ -116,6 +123,7 @@ export function parsePlan(text: string): ClusterPlan {
   const plan = { ...emptyPlan, ...fields } as Record<keyof ClusterPlan, unknown>
   const { level } = plan
   if (!isNatural(level)) return fail('level')
+  if (!isNatural(plan.heldLevel)) fail('heldLevel')
   if (plan.copies !== 1 && plan.copies !== 3 && plan.copies !== 5) fail('copies')
   if (typeof plan.paused !== 'boolean') fail('paused')
   if (!isNatural(plan.movesAtOnce) || plan.movesAtOnce === 0) fail('movesAtOnce')

@@ -62,8 +62,10 @@ export interface PlanChange {
   readonly shards?: ShardChange
   /** How long a slot may be unavailable while it moves, in ms. */
   readonly maxPauseMs?: number
-  /** Raises the cluster's feature level, which cannot be undone. Nodes raise it to 15 without being asked. */
+  /** Raises the cluster's feature level, which cannot be undone. The cluster does so by itself once every node has run a new release for 24 hours. */
   readonly level?: number
+  /** If true, the cluster does not finalize an upgrade by itself. The hold ends with the next raise of `level`, or with false. */
+  readonly holdUpgrade?: boolean
   /** Has no effect of its own, because every cluster supports transactions. */
   readonly transactions?: true
   /** Tokens to add, and names of tokens to revoke. Revoking happens first, so one change can replace a token. */

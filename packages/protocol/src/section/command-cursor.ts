@@ -5,14 +5,7 @@
 import { BadFrameError } from '../bytes/bad-frame-error.ts'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { isInteger, isNatural, U16_MAX, U8_MAX } from '../bytes/numbers.ts'
-import {
-  type Command,
-  type Condition,
-  needsClassesLevel,
-  type NumericCommandBody,
-  type TransactionChange,
-} from '../command/command.ts'
-import { isUntaggedWindow } from '../values/stale-window.ts'
+import type { Command, Condition, NumericCommandBody, TransactionChange } from '../command/command.ts'
 import type { GroupId, SessionId } from '../identity.ts'
 import { limits } from '../limits.ts'
 import { INTEGER_LENGTH, TAG_INTEGER, type Value, VALUE_LENGTH_MAX } from '../values/value.ts'
@@ -192,14 +185,6 @@ export class CommandCursor {
     this.changes = op === 'transact' ? this.#readChanges() : null
     if (op === 'set') this.#checkValue()
     return true
-  }
-
-  /** The same as `needsClassesLevel` of the current command. */
-  get needsClassesLevel(): boolean {
-    if (this.op === 'set' && this.entryClass === 'loaded' && this.condition.type === 'ifVersion')
-      return isUntaggedWindow(this.bytes, this.valueAt + 1, this.valueLength - 1)
-    if (this.op === 'del') return this.entryClass !== undefined
-    return (this.pins && this.op !== 'set') || this.changes?.some(needsClassesLevel) === true
   }
 
   /** The offset just past the last command, where the next section begins. */

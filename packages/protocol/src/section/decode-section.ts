@@ -1,11 +1,11 @@
 // Decodes the sections of a payload, or validates them without allocating an object per command. `CommandCursor` parses the commands.
 import { BadFrameError } from '../bytes/bad-frame-error.ts'
 import { ByteReader } from '../bytes/byte-reader.ts'
-import { hasConsumerGroups, isCollectionKey } from '../values/collection.ts'
+import { isCollectionKey } from '../values/collection.ts'
 import type { Command, CommandSection, Section, Victim } from '../command/command.ts'
 import type { SessionId } from '../identity.ts'
 import { exceedsKeyLimit, isLongKey } from '../keys/key.ts'
-import { ENTRY_CLASSES_LEVEL, BASE_LEVEL, LONG_KEYS_LEVEL } from '../levels.ts'
+import { LONG_KEYS_LEVEL } from '../levels.ts'
 import { limits } from '../limits.ts'
 import { CommandCursor, isCommandSection } from './command-cursor.ts'
 import { type EffectsForm, readEffects } from './effects-section.ts'
@@ -19,7 +19,6 @@ import {
   type SectionHeader,
   sectionKinds,
   SLOT_BITS_BYTES,
-  VERSION_AT,
 } from './section-kind.ts'
 import { readMove, readPurge, readStage } from './slot-sections.ts'
 import { unreachable } from '../unreachable.ts'
@@ -145,7 +144,6 @@ function headerOfCommands(payload: Uint8Array, offset: number): SectionHeader {
     const header = plainHeader('commands', group, count, end - offset)
     header.session = session
     header.deletesOnly = true
-    header.hasClasses = cursor.hasClasses
     while (cursor.next()) noteCommand(header, payload)
     return header
   } finally {
@@ -156,16 +154,8 @@ function headerOfCommands(payload: Uint8Array, offset: number): SectionHeader {
 /** Updates the header's summary fields with the cursor's current command. */
 function noteCommand(header: Writable<SectionHeader>, payload: Uint8Array): void {
   if (cursor.notAfter > header.notAfterMax) header.notAfterMax = cursor.notAfter
-  const isPage = isCollectionKey(payload, cursor.keyAt, cursor.keyLength)
-  if (isPage) header.hasPages = true
-  // In these cases, even a command of the first release holds something that an older node could not read.
-  const isNewer =
-    isPage ||
-    cursor.settles ||
-    (cursor.op === 'set' && hasConsumerGroups(payload, cursor.valueAt + 1, cursor.valueLength - 1))
-  header.level = Math.max(header.level, cursor.layout.level, isNewer ? BASE_LEVEL : 0)
-  if (cursor.hasClasses && cursor.needsClassesLevel)
-    header.level = Math.max(header.level, ENTRY_CLASSES_LEVEL)
+  if (isCollectionKey(payload, cursor.keyAt, cursor.keyLength)) header.hasPages = true
+  header.level = Math.max(header.level, cursor.layout.level)
   if (cursor.keyLength > limits.shortKeyBytes)
     noteLongKey(header, payload.subarray(cursor.keyAt, cursor.keyAt + cursor.keyLength))
   if (cursor.op !== 'del') header.deletesOnly = false
@@ -203,7 +193,6 @@ function plainHeader(
     bytes,
     session: null,
     deletesOnly: false,
-    hasClasses: false,
     pins: false,
     keeps: false,
     settles: false,
@@ -219,7 +208,6 @@ function plainHeader(
 function headerOfOther(payload: Uint8Array, offset: number): SectionHeader {
   const { section, end } = decodeOther(payload, offset)
   const header = plainHeader(section.kind, section.group, 1, end - offset)
-  header.hasClasses = payload[offset + VERSION_AT] === SECTION_VERSION_CLASSES
   if (section.kind === 'openSession') header.notAfterMax = section.notAfter
   if (section.kind === 'effects') header.count = section.programs.length
   if (section.kind === 'lock') header.pins = section.version === 0

@@ -1,6 +1,6 @@
 // Finds the level that a log entry needs, so that a follower can raise its directory's format first (docs/correctness.md, rule 46).
 //
-// All levels up to `BASE_LEVEL` count as 0, because a leader logs nothing for a client below that level.
+// All levels up to `BASE_LEVEL` count as 0, because no supported leader logs anything for a client below that level.
 import { BadFrameError } from '../bytes/bad-frame-error.ts'
 import type { Section } from '../command/command.ts'
 import { isLongKey } from '../keys/key.ts'

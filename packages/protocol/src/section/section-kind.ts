@@ -52,8 +52,6 @@ export interface SectionHeader {
   readonly session: SessionId | null
   /** True if every command is a `del`. Such a section is admitted even when space is low. */
   readonly deletesOnly: boolean
-  /** True if the section has `SECTION_VERSION_CLASSES`. Unless its `level` says so, it needs that version only for classes. */
-  readonly hasClasses: boolean
   /** True if any command has `evict: false`, or if the section creates a lock. */
   readonly pins: boolean
   /** True if any transaction change keeps an existing entry's exemption from eviction. */

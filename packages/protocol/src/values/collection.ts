@@ -74,14 +74,6 @@ const float = new DataView(new ArrayBuffer(8))
 
 /** The u32 after the header of a stream that has consumer groups. Other streams have 0 there. */
 export const GROUPS_MARK = 1
-const STREAM_TYPE = collectionTypes.indexOf('stream')
-
-/** Returns true if the value in `bytes[at..at + length)` is the head of a stream that has consumer groups. */
-export const hasConsumerGroups = (bytes: Uint8Array, at = 0, length: number = bytes.length - at): boolean =>
-  length > COLLECTION_HEADER_BYTES &&
-  hasMark(bytes, at, HEAD_MARK) &&
-  bytes[at + HEAD_MARK.length] === STREAM_TYPE &&
-  bytes[at + COLLECTION_HEADER_BYTES] === GROUPS_MARK
 
 /** Returns null unless the value is a valid head. The id is a view. */
 export function decodeCollectionHeader(bytes: Uint8Array): CollectionHeader | null {

@@ -44,12 +44,9 @@ const UNTAGGED_START = encodeWindowedValue({
   value: { type: 'integer', integer: 0 },
 }).slice(0, 32)
 
-/**
- * Whether the value in `bytes[at..at + length)` has a window but no tags. The Redis port of an older node would return its header as data,
- * as it does for tags, so a load may store it only from `ENTRY_CLASSES_LEVEL` on.
- */
-export const isUntaggedWindow = (bytes: Uint8Array, at = 0, length: number = bytes.length): boolean =>
-  length > UNTAGGED_START.length && hasAt(bytes, at, UNTAGGED_START)
+/** Whether the value has a window but no tags. */
+export const isUntaggedWindow = (bytes: Uint8Array): boolean =>
+  bytes.length > UNTAGGED_START.length && hasAt(bytes, 0, UNTAGGED_START)
 
 /** Parses the window in a header. Returns null if it has none, or a malformed one. */
 export function windowIn(header: TaggedValue | null): WindowedValue | null {

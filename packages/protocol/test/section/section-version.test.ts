@@ -1,14 +1,12 @@
-// Sections of version 2: when a section has it, and what remains of it for an older node or level.
+// Which sections have version 2, and so tell a follower their level.
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import {
   type Command,
-  decodeSection,
   encodeSection,
   ENTRY_CLASSES_LEVEL,
   levelOfPayload,
   needsClassesLevel,
-  removeClasses,
   validateSection,
 } from '../../src/index.ts'
 import { section as anySection } from '../support/arbitraries.ts'
@@ -30,11 +28,6 @@ const replace = (options: object): Command => ({
 const encoded = (command: Command): Uint8Array =>
   encodeSection({ kind: 'commands', group: 1, session, ackedUpTo: 0, commands: [command] })
 
-const withoutClass = (command: object): object =>
-  'changes' in command
-    ? { ...command, changes: (command.changes as object[]).map(withoutClass) }
-    : { ...command, entryClass: undefined }
-
 const needLevel: Record<string, Command> = {
   'an incr that pins': { op: 'incr', ...name, by: 1, evict: false },
   'a limit that pins': { op: 'limit', ...name, max: 1, windowMs: 1, cost: 1, evict: false },
@@ -54,10 +47,9 @@ const haveClass: Record<string, Command> = {
   'a replace with a class': replace({ entryClass: 'kept' }),
 }
 
-it.each(Object.entries({ ...needLevel, ...haveClass }))('%s is valid only in version 2', (title, command) => {
+it.each(Object.entries({ ...needLevel, ...haveClass }))('%s is valid only in version 2', (_, command) => {
   const bytes = encoded(command)
-  const { hasClasses, level } = validateSection(bytes, { origin: 'client' })
-  expect([hasClasses, level === ENTRY_CLASSES_LEVEL]).toEqual([true, title in needLevel])
+  expect(validateSection(bytes, { origin: 'client' }).kind).toBe('commands')
   expect(levelOfPayload(bytes, ENTRY_CLASSES_LEVEL - 1)).toBe(ENTRY_CLASSES_LEVEL)
   bytes[1] = 1
   expect(() => validateSection(bytes, { origin: 'client' })).toThrow(/unknown flag|unknown op|with keeps/)
@@ -77,20 +69,6 @@ it('a section has version 2 exactly if it has a class or a predecessor or needs 
       const isNewer = needsLevel || /"entryClass"|"predecessor"/.test(JSON.stringify(section))
       const bytes = encodeSection(section)
       expect([bytes[1], levelOfPayload(bytes) === ENTRY_CLASSES_LEVEL]).toEqual([isNewer ? 2 : 1, isNewer])
-    }),
-  )
-})
-
-it('removing the classes and predecessors gives the bytes of the same commands without them', async () => {
-  await fc.assert(
-    fc.property(anySection, (section) => {
-      fc.pre(section.kind === 'commands' && !section.commands.some(needsClassesLevel))
-      const plain = {
-        ...section,
-        commands: section.commands.map((one) => ({ ...withoutClass(one), predecessor: undefined })),
-      }
-      expect(removeClasses(encodeSection(section))).toEqual(encodeSection(plain))
-      expect(decodeSection(encodeSection(section)).section).toEqual(section)
     }),
   )
 })

@@ -8,7 +8,6 @@ import {
   decodeSections,
   encodeSection,
   limits,
-  needsClassesLevel,
   type Section,
   sectionBytes,
   validateSection,
@@ -91,16 +90,11 @@ test('validateSection returns a header that summarizes the section for the leade
           : 0,
       settles: original.kind === 'commands' && original.commands.some((one) => one.settles === true),
       hasPages: false,
-      hasClasses: bytes[1] === 2,
       level:
-        original.kind === 'commands' && original.commands.some(needsClassesLevel)
-          ? 16
-          : original.kind === 'commands' &&
-              original.commands.some(
-                ({ op, settles }) => op === 'limit' || op === 'transact' || settles === true,
-              )
-            ? 12
-            : 0,
+        original.kind === 'commands' &&
+        original.commands.some(({ op }) => op === 'limit' || op === 'transact')
+          ? 12
+          : 0,
       notAfterMax:
         original.kind === 'commands'
           ? Math.max(...original.commands.map(({ notAfter }) => notAfter))

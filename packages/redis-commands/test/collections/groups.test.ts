@@ -1,5 +1,4 @@
 // What consumer groups store and read. Their replies are compared with those of Redis in packages/redis/suite/answers.
-import { hasConsumerGroups } from '@quorate/protocol'
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { decodeHead, trailerOf } from '../../src/formats/head.ts'
@@ -154,10 +153,9 @@ it('a stream whose last group is destroyed has the bytes of a stream that never 
   const [host, plainHost] = [streamOf(3), hostWith(2_048)]
   for (const id of [1, 2, 3]) send(plainHost, 'XADD', KEY, id, 'job', 'x')
   host.send(...read('a', 'STREAMS', KEY, '>'))
-  expect(hasConsumerGroups(headOf(host))).toBe(true)
+  expect(rowsOf(host)).not.toEqual(rowsOf(plainHost))
   send(host, 'XGROUP', 'DESTROY', KEY, 'g')
   expect(rowsOf(host)).toEqual(rowsOf(plainHost))
-  expect(hasConsumerGroups(headOf(host))).toBe(false)
 })
 
 it('a trim that rewrites the stream under a new id keeps its groups', () => {

@@ -1,14 +1,12 @@
 // The classes of entries, from the client and the Redis port to eviction, on real nodes in virtual time (docs/internals/eviction.md, "Classes").
-import { AS_KEPT, AS_LOADED, ENTRY_CLASSES_LEVEL, type RawClient, VACANT } from '@quorate/protocol'
-import { describe, expect, it, vi } from 'vitest'
-import { formatOf } from '../../../node/test/support/directory-format.ts'
+import { AS_KEPT, AS_LOADED, type RawClient, VACANT } from '@quorate/protocol'
+import { expect, it, vi } from 'vitest'
 import { type NodePort, startNodes } from '../support/node-ports.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 
 const LIMIT = 200_000
 const PAGE = 'x'.repeat(2_000)
-const unfinalized = { initialLevel: ENTRY_CLASSES_LEVEL - 1 }
 
 async function start(settings: object = {}, maxBytes = LIMIT, names = ['n1']) {
   const { cluster, open } = await startNodes(names, 1, {
@@ -68,31 +66,23 @@ async function survivors({ ask }: Pick<NodePort, 'ask'>, keys: readonly string[]
   return keys.filter((_, at) => replies[at] === ':1')
 }
 
-describe.each([
-  ['at level 16', {}, true],
-  ['before the upgrade is finalized', unfinalized, false],
-])('%s', (_, settings, isKept) => {
-  const verb = isKept ? 'keeps' : 'evicts'
+it('a full shard keeps a session, a rate limit, a list, claims and locks', async () => {
+  const world = await start()
+  await world.wait(world.cache.set('session', 'ada', { ...AS_KEPT, ttl: '1h' }))
+  await world.wait(world.cache.limit('logins', { max: 3, window: '1h' }))
+  await world.ask(...Object.values(redisKeys), 'SET unread 1')
+  await flood(world)
+  const keys = ['session', 'logins', ...Object.keys(redisKeys)]
+  expect(await survivors(world, [...keys, 'unread'])).toEqual(keys)
+})
 
-  it(`a full shard ${verb} a session, a rate limit, a list, claims and locks`, async () => {
-    const world = await start(settings)
-    await world.wait(world.cache.set('session', 'ada', { ...AS_KEPT, ttl: '1h' }))
-    await world.wait(world.cache.limit('logins', { max: 3, window: '1h' }))
-    await world.ask(...Object.values(redisKeys), 'SET unread 1')
-    await flood(world)
-    // A list skips the small queue at every level, so chance decides whether the clock finds it.
-    const keys = ['session', 'logins', ...Object.keys(redisKeys)].filter((key) => isKept || key !== 'jobs')
-    expect(await survivors(world, [...keys, 'unread'])).toEqual(isKept ? keys : [])
-  })
-
-  it(`a full database under allkeys-lru ${verb} them too`, async () => {
-    const world = await startIn(16, settings)
-    await world.change({ redis: { policies: { 16: 'allkeys-lru' } } })
-    await world.ask(...Object.values(redisKeys), 'SET unread 1')
-    await flood(world)
-    const keys = Object.keys(redisKeys)
-    expect(await survivors(world, [...keys, 'unread'])).toEqual(isKept ? keys : [])
-  })
+it('a full database under allkeys-lru keeps them too', async () => {
+  const world = await startIn(16)
+  await world.change({ redis: { policies: { 16: 'allkeys-lru' } } })
+  await world.ask(...Object.values(redisKeys), 'SET unread 1')
+  await flood(world)
+  const keys = Object.keys(redisKeys)
+  expect(await survivors(world, [...keys, 'unread'])).toEqual(keys)
 })
 
 it.each([0, 16])(
@@ -185,18 +175,11 @@ const pinningWrites: Record<string, object> = {
   replace: replace('replace', { evict: false }),
 }
 
-it.each(Object.entries(pinningWrites))(
-  '%s can pin the entry that it creates, once the operator has raised the level',
-  async (key, command) => {
-    const { cluster, change, stored, write } = await start(unfinalized)
-    await expect(write(key, command)).rejects.toMatchObject({ code: 'MIXED_VERSIONS', outcome: 'not-done' })
-    await cluster.run(5_000)
-    expect([await stored(key), formatOf(cluster.machines[0])]).toEqual(['missing', '11'])
-    await change({ level: ENTRY_CLASSES_LEVEL })
-    await write(key, command)
-    expect(await stored(key)).toBe('plain, pinned')
-  },
-)
+it.each(Object.entries(pinningWrites))('%s can pin the entry that it creates', async (key, command) => {
+  const { stored, write } = await start()
+  await write(key, command)
+  expect(await stored(key)).toBe('plain, pinned')
+})
 
 it('a replace gives its ttl only to a new entry, keeps the pin and the class kept, and makes a loaded entry plain', async () => {
   const { cache, wait, stored, write } = await start()
@@ -215,17 +198,11 @@ it('a replace gives its ttl only to a new entry, keeps the pin and the class kep
   ])
 })
 
-it('no class is stored before the upgrade is finalized, and a touch then gives an older session its class', async () => {
-  const { cache, ask, wait, change, stored, cluster } = await start(unfinalized, 0, ['n1', 'n2', 'n3'])
-  await wait(cache.set('session', 1, AS_KEPT))
-  await wait(cache.transact([{ op: 'set', key: 'changed', value: 1, ...AS_KEPT }]))
-  await wait(cache.set('large', 'x'.repeat(1_100_000), AS_LOADED))
-  await ask(redisKeys.claim)
-  for (const key of ['session', 'changed', 'large', 'claim']) expect(await stored(key)).toBe('plain')
-  expect(cluster.machines.map(formatOf)).toEqual(['11', '11', '11'])
-  await change({ level: ENTRY_CLASSES_LEVEL })
+it('a touch gives the session of an older release its class', async () => {
+  const { cache, wait, stored } = await start()
+  await wait(cache.set('session', 1))
   await wait(cache.touch('session', '1h', AS_KEPT))
-  expect([await stored('session'), ...cluster.machines.map(formatOf)]).toEqual(['kept', '12', '12', '12'])
+  expect(await stored('session')).toBe('kept')
 })
 
 it.each([

@@ -1,7 +1,5 @@
 // What a small change of a long string puts into the log, on real nodes in virtual time.
-import { META_GROUP, SPLICE_RANGES_LEVEL } from '@quorate/protocol'
 import { expect, it, vi } from 'vitest'
-import { formatOf } from '../../../node/test/support/directory-format.ts'
 import { startNodes } from '../support/node-ports.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
@@ -9,8 +7,9 @@ vi.setConfig({ testTimeout: 60_000 })
 /** The log writes whole blocks of 4 KiB. */
 const TWO_BLOCKS = 8_192
 
-async function withString(length: number, initialLevel = SPLICE_RANGES_LEVEL, names = ['n1']) {
-  const { cluster, open } = await startNodes(names, 1, { settings: { initialLevel, levelMin: initialLevel } })
+async function withString(length: number) {
+  // The default settings have segments that no edit fills.
+  const { cluster, open } = await startNodes(['n1'], 1, { settings: {} })
   const port = await open()
   await port.ask(`SETRANGE k ${length - 1} x`)
   const written = (): number => cluster.leader()?.node.measures()?.log.bytesWritten ?? NaN
@@ -53,42 +52,10 @@ it('a watcher sees one change for all ranges of a splice', async () => {
   expect((await cluster.wait(changes.next())).value).toMatchObject({ value: 'last' })
 })
 
-it('an upgraded cluster logs one range and keeps its level, until the level is raised', async () => {
-  const { cluster, cache, loggedBy } = await withString(100_000, SPLICE_RANGES_LEVEL - 1, ['n1', 'n2', 'n3'])
-  const levels = (): unknown[] => cluster.machines.map((one) => one.status()?.level?.cluster)
+it('a large program also logs only the parts that it touches', async () => {
+  const { loggedBy } = await withString(100_000)
   const inLargeProgram = `EVAL "redis.call('append',KEYS[1],'x') return #redis.call('get','{k}large')" 1 k`
-  await loggedBy('SETRANGE {k}large 3200000 x')
-  expect(await loggedBy(...addItem(100_000))).toBeGreaterThan(80_000)
-  expect(await loggedBy(inLargeProgram)).toBeGreaterThan(80_000)
-  await cluster.run(1_500)
-  expect(levels()).toEqual(Array(3).fill(SPLICE_RANGES_LEVEL - 1))
-
-  await cluster.wait(cache.admin.apply({ level: SPLICE_RANGES_LEVEL }))
-  await cluster.run(1_000)
-  expect(await loggedBy(...addItem(100_000, 6))).toBeLessThanOrEqual(TWO_BLOCKS)
+  // The first run also logs what is done only once for a client.
+  await loggedBy('SETRANGE {k}large 3200000 x', inLargeProgram)
   expect(await loggedBy(inLargeProgram)).toBeLessThanOrEqual(TWO_BLOCKS)
-  await cluster.converged()
-})
-
-it('a follower that has missed the raise raises its format for the first splice with several ranges', async () => {
-  const { cluster, loggedBy } = await withString(100_000, SPLICE_RANGES_LEVEL - 1, ['n1', 'n2', 'n3'])
-  for (const [group, to] of [
-    [META_GROUP, 'n1'],
-    [1, 'n2'],
-  ] as const)
-    await cluster.until(`${to} leads group ${group}`, () => {
-      const leader = cluster.leader(group)
-      if (leader?.name !== to) void leader?.node?.operate({ do: 'transfer', group, to })
-      return leader?.name === to
-    })
-  const [n1, n2, n3] = [cluster.machine('n1'), cluster.machine('n2'), cluster.machine('n3')]
-  cluster.hub.partition((from, to) => [from, to].toSorted().join() === 'n1,n3')
-  await cluster.wait(n1.node.operate({ do: 'change', change: { level: SPLICE_RANGES_LEVEL } }))
-  await cluster.until('the leader has the new format', () => formatOf(n2) === '11')
-  await loggedBy('SETBIT k 1 1')
-  await cluster.converged()
-  expect(formatOf(n3)).toBe('8')
-  await loggedBy(...addItem(100_000))
-  await cluster.converged()
-  expect([n3.status()?.level?.cluster, formatOf(n3)]).toEqual([SPLICE_RANGES_LEVEL - 1, '9'])
 })

@@ -1,5 +1,4 @@
 // Keys of up to 16 KiB at the Redis port and in the client, on real nodes in virtual time.
-import { BASE_LEVEL, LONG_KEYS_LEVEL } from '@quorate/protocol'
 import { expect, it, vi } from 'vitest'
 import { startNodes } from '../support/node-ports.ts'
 
@@ -30,20 +29,6 @@ it.each([0, 1, 15, 31])(
     expect(await ask('FLUSHDB', 'DBSIZE')).toEqual(['+OK', ':0'])
   },
 )
-
-it('a script that builds a long key needs its level, and one that only reads it does not', async () => {
-  const { cluster, open } = await startNodes(['n1'], 1, {
-    settings: { initialLevel: BASE_LEVEL, levelMin: BASE_LEVEL },
-  })
-  const { ask } = await open()
-  const { node } = cluster.machine('n1')
-  const call = (command: string): string =>
-    `EVAL "return redis.call('${command}',KEYS[1]..string.rep('k',2000),'v')" 1 {a}`
-  expect(await ask(call('hget'), call('hdel'))).toEqual(['$-1', ':0'])
-  expect(await ask(call('set'))).toEqual([expect.stringMatching(/^-/)])
-  await cluster.wait(node.operate({ do: 'change', change: { level: LONG_KEYS_LEVEL } }))
-  expect(await ask(call('set'))).toEqual(['+OK'])
-})
 
 it('DBSIZE inside MULTI counts a long key that a later command deletes', async () => {
   const { ask } = await (await startNodes(['n1'])).open({ port: 'plain' })

@@ -1,6 +1,6 @@
 // The flush of a one-slot database as one log entry, on real nodes, beside each feature that it must agree with (docs/internals/flush.md).
 import { connect } from '@quorate/client'
-import { FLUSH_LEVEL, flushAtOnce, keyspaceEvents, pinnedDatabases } from '@quorate/protocol'
+import { flushAtOnce, keyspaceEvents, pinnedDatabases } from '@quorate/protocol'
 import { decodeProgramReply, encodeProgram, OK } from '@quorate/redis-commands'
 import { createSeededRandom } from '@quorate/runtime'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -434,16 +434,6 @@ describe('key by key', () => {
     expect(await app.ask('FLUSHDB')).toEqual([expect.stringMatching(/^-NOPERM/)])
     expect(await owner.ask('MGET app:a app:b other')).toEqual(['*3', '1', '$-1', '2'])
     expect(await cluster.wait(flushAtOnce(owner.cache, database))).toBe(true)
-  })
-
-  it('a cluster whose upgrade is not finalized logs no flush, even if a port believes otherwise', async () => {
-    const { cluster, open, shard } = await start(['n1'], { settings: { initialLevel: FLUSH_LEVEL - 1 } })
-    holdCollector()
-    for (const port of [await open()]) {
-      await port.ask('SET a 1')
-      expect(await cluster.wait(flushAtOnce(port.cache, database))).toBe(false)
-      expect([await port.ask('FLUSHDB'), shard().keys]).toEqual([['+OK'], 0])
-    }
   })
 
   it('FLUSHALL flushes each one-slot database at once, and deletes only the other keys', async () => {

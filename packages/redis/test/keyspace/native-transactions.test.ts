@@ -1,6 +1,6 @@
 // The native client's `transaction` on real nodes: beside Redis commands, with tokens, in a full shard, and before an upgrade is finalized.
 import type { QuorateError, Transaction } from '@quorate/client'
-import { ENTRY_CLASSES_LEVEL, limits } from '@quorate/protocol'
+import { limits } from '@quorate/protocol'
 import { expect, it, vi } from 'vitest'
 import { startDatabases } from '../support/native-clients.ts'
 
@@ -139,32 +139,4 @@ it('a commit for which there is no room fails no other write of its turn', async
   expect(await wait(Promise.all(calls.map(endOf)))).toEqual(
     calls.map((_, at) => (at < 3 ? 'OVERLOADED not-done' : 'resolved')),
   )
-})
-
-it('until the upgrade is finalized, only what needs that rejects, and no other call of its turn', async () => {
-  const { wait, connectBoth } = await startDatabases({ settings: { initialLevel: ENTRY_CLASSES_LEVEL - 1 } })
-  const { cache } = await connectBoth()
-  const writes: Record<string, (tx: Transaction, key: string) => void> = {
-    set: (tx, key) => tx.set(key, 2),
-    ttl: (tx, key) => tx.set(key, 2, { ttl: '1h' }),
-    evict: (tx, key) => tx.set(key, 2, { evict: true }),
-    both: (tx, key) => tx.set(key, 2, { ttl: '1h', evict: true }),
-    touch: (tx, key) => tx.touch(key, '1h'),
-    del: (tx, key) => tx.del(key),
-  }
-  const names = ['missing', 'read', 'unread'].flatMap((how) =>
-    Object.keys(writes).map((op) => `${how} ${op}`),
-  )
-  const existing = names.filter((name) => !name.startsWith('missing'))
-  await wait(cache.setMany(existing.map((name) => [name, 1])))
-  const run = (name: string) =>
-    cache.transaction(async (tx) => {
-      const [how, op = ''] = name.split(' ')
-      if (how !== 'unread') await tx.get(name)
-      writes[op]?.(tx, name)
-    })
-  const ends = await wait(Promise.all(names.map((name) => endOf(run(name)))))
-  const refused = ['read ttl', 'read evict', 'unread set', 'unread ttl', 'unread evict', 'unread touch']
-  expect(ends).toEqual(names.map((name) => (refused.includes(name) ? 'MIXED_VERSIONS not-done' : 'resolved')))
-  expect([...(await wait(cache.getMany(refused))).values()]).toEqual(refused.map(() => 1))
 })

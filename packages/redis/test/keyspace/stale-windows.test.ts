@@ -1,7 +1,6 @@
 // Only a `getOrSet` that asks for a stale value finds an entry in its stale window (docs/internals/loads.md, "Stale windows"). The nodes are
 // real, and the time is virtual.
 import type { Cache } from '@quorate/client'
-import { ENTRY_CLASSES_LEVEL } from '@quorate/protocol'
 import { describe, expect, it, vi } from 'vitest'
 import { startDatabases } from '../support/native-clients.ts'
 
@@ -190,21 +189,4 @@ it('an entry without a window is stored as its bare value', async () => {
   let stored: unknown
   await wait(db.get('k', { observer: ({ result }) => (stored = result) }))
   expect(stored).toMatchObject({ value: { type: 'integer', integer: 7 } })
-})
-
-it('below the level of classes, only an entry with tags gets a window, because an older Redis port would return the header', async () => {
-  const { cluster, wait, connectBoth } = await startDatabases({
-    settings: { initialLevel: ENTRY_CLASSES_LEVEL - 1 },
-  })
-  const { cache } = await connectBoth()
-  const options = { ttl: TTL_MS, staleIfError: '1h' } as const
-  await wait(cache.getOrSet('plain', () => 7, options))
-  await wait(cache.getOrSet('tagged', () => 7, { ...options, tags: ['tag'] }))
-  let stored: unknown
-  await wait(cache.get('plain', { observer: ({ result }) => (stored = result) }))
-  expect(stored).toMatchObject({ value: { type: 'integer', integer: 7 } })
-  await cluster.time.run(TTL_MS)
-  await wait(cache.touch('tagged', '1d'))
-  expect(await wait(cache.get('tagged'))).toBeUndefined()
-  expect(await wait(cache.getOrSet('plain', () => 8, options))).toBe(8)
 })

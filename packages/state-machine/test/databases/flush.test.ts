@@ -5,7 +5,7 @@ import {
   type Effect,
   encodeLockValue,
   encodeSection,
-  FLUSH_LEVEL,
+  ENTRY_CLASSES_LEVEL,
   levelOfPayload,
   limits,
   pinnedDatabases,
@@ -261,7 +261,7 @@ class FlushRun {
     )
     const scrub = createScrub(GROUP, machine)
     expect(scrub.rows(rows) ?? scrub.finish()).toBeNull()
-    expect(rows.some((row) => levelOfRow(row) === FLUSH_LEVEL)).toBe(!this.state.flushes.isEmpty)
+    expect(rows.some((row) => levelOfRow(row) === ENTRY_CLASSES_LEVEL)).toBe(!this.state.flushes.isEmpty)
     expect(new FrozenEntries(machine, ownSlot).take(rows).map(({ key }) => text(key))).toEqual(this.liveNames)
     expect(replica.restored().stateHash()).toBe(this.state.stateHash())
   }
@@ -338,7 +338,7 @@ test('a flush of rows on disk reads none of them, and its log entry announces th
   const section = run.program([{ op: 'flush', key: prefix }])
   const entry = { ...commandsEntry(run.clock, section), index: cold.log.length + 1, term: 1 }
   expect(cold.state.prefetch(entry)).toEqual([])
-  expect(levelOfPayload(encodeSection(section), FLUSH_LEVEL - 1)).toBe(FLUSH_LEVEL)
+  expect(levelOfPayload(encodeSection(section), ENTRY_CLASSES_LEVEL - 1)).toBe(ENTRY_CLASSES_LEVEL)
 })
 
 test('the end of an earlier flush does not end a later one', () => {

@@ -103,6 +103,7 @@ export const upgrade: NamedRun = scriptedRun({
         start(context, cluster, {
           released,
           order: steps.split(','),
+          hasData: data !== undefined,
           isFull: fullMib !== undefined,
           hasLargeCalls: largeCalls,
         }),
@@ -115,6 +116,7 @@ interface Plan {
   readonly released: ReleasedBuild
   /** A node's name switches that node to the other version. `stop:NAME` and `start:NAME` keep its version. */
   readonly order: readonly string[]
+  readonly hasData: boolean
   readonly isFull: boolean
   readonly hasLargeCalls: boolean
 }
@@ -134,7 +136,7 @@ function copyData(archive: string, unpacked: string, machines: readonly Machine[
 }
 
 async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan): Promise<ScriptedLoad> {
-  await makeStandalone(cluster)
+  if (plan.hasData) await makeStandalone(cluster)
   const filler = plan.isFull ? await CacheFiller.start(cluster) : null
   const history: Operation[] = []
   const outages = new Outages()

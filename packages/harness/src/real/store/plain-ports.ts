@@ -20,5 +20,4 @@ export const plainPortsOf = (machines: readonly Machine[]): PlainPorts => ({
     }
   },
   // A new cluster has the newest level.
-  hasLevel: () => true,
 })

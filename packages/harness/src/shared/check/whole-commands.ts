@@ -57,8 +57,6 @@ export interface FlushView {
 /** A flush of a database that has `keys` acknowledged keys, followed by the write of a marker. */
 export interface FlushRound {
   readonly keys: number
-  /** False if the flush may delete key by key, as it does below the newest level. */
-  readonly isAtomic: boolean
   /** True if the flush and the marker are in one `MULTI`. */
   readonly isTransaction: boolean
   readonly flush: WriteEnd
@@ -73,21 +71,17 @@ export interface FlushRound {
 export class FlushChecker {
   /** The number of rounds that lost keys to what may have been such a late flush. */
   excused = 0
-  /** The number of rounds that late flushes can still explain. An atomic flush lands once, and any other may go on indefinitely. */
+  /** The number of rounds that late flushes can still explain. Each lands at most once. */
   #lateFlushes = 0
 
   check(round: FlushRound): Violation[] {
-    const mayBePartial = !round.isAtomic || this.#lateFlushes === Infinity
-    const found = [...(mayBePartial ? [] : partialFlushIn(round)), ...survivorsIn(round)]
+    const found = [...partialFlushIn(round), ...survivorsIn(round)]
     const losses = lossesIn(round)
     if (losses.length > 0 && this.#lateFlushes > 0) {
       this.#lateFlushes -= 1
       this.excused += 1
     } else found.push(...losses)
-    if (isInDoubt(round.flush)) {
-      if (!round.isAtomic) this.#lateFlushes = Infinity
-      else if (round.last?.keysLeft !== 0) this.#lateFlushes += 1
-    }
+    if (isInDoubt(round.flush) && round.last?.keysLeft !== 0) this.#lateFlushes += 1
     return found
   }
 }
@@ -103,10 +97,10 @@ function partialFlushIn(round: FlushRound): Violation[] {
 
 /** Finds keys that the flush should have deleted by the time of a read. */
 function survivorsIn(round: FlushRound): Violation[] {
-  const { isAtomic, isTransaction, flush, last } = round
+  const { isTransaction, flush, last } = round
   if (flush === 'done' && last !== null && last.keysLeft > 0)
     return [violation(`half of a flush: ${last.keysLeft} keys outlived its acknowledgement`, last.read)]
-  const isOrdered = isTransaction ? isAtomic : precedesLaterCommands(flush)
+  const isOrdered = isTransaction || precedesLaterCommands(flush)
   const early = viewsOf(round).find(({ keysLeft, hasMarker }) => hasMarker && keysLeft > 0)
   if (!isOrdered || early === undefined) return []
   return [violation('a write after a flush was seen beside keys from before it', early.read)]
@@ -114,7 +108,7 @@ function survivorsIn(round: FlushRound): Violation[] {
 
 /** Finds keys that are missing although the round's own flush cannot have deleted them. */
 function lossesIn(round: FlushRound): Violation[] {
-  const { keys, isAtomic, isTransaction, flush, marker, last } = round
+  const { keys, isTransaction, flush, marker, last } = round
   if (marker === 'done' && !isInDoubt(flush) && last?.hasMarker === false)
     return [violation('a write straight after a flush is gone', last.read)]
   const views = viewsOf(round)
@@ -122,7 +116,7 @@ function lossesIn(round: FlushRound): Violation[] {
   if (flush === 'refused' && emptied !== undefined)
     return [violation('a flush deleted keys, but answered that nothing was done', emptied.read)]
   const unmarked = views.find(({ keysLeft, hasMarker }) => keysLeft === 0 && !hasMarker)
-  if (isAtomic && isTransaction && unmarked !== undefined)
+  if (isTransaction && unmarked !== undefined)
     return [violation('half of a command: the flush of a MULTI was seen without its write', unmarked.read)]
   return []
 }

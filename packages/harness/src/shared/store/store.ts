@@ -56,8 +56,6 @@ export interface PlainPorts {
   /** Returns the nodes that accept a connection now. */
   nodes(): string[]
   connect(node: string, handlers: PortHandlers): PortSocket
-  /** Returns true once every node knows that the cluster has this level. */
-  hasLevel(level: number): boolean
 }
 
 export interface PortHandlers {

@@ -37,7 +37,7 @@ const ABORT_MS_MEAN = 1
 const HURRY_PROBABILITY = 0.25
 const HURRIED_MS = [2, 200] as const
 /** No fault explains these errors. A conflict must start the function over, and never reach the caller. */
-const UNEXPECTED_CODE = /_INVALID$|^WRONG_TYPE$|^CONFLICT$/
+const UNEXPECTED_CODE = /_INVALID$|^WRONG_TYPE$|^CONFLICT$|^MIXED_VERSIONS$/
 
 /** The exception of a function that throws on purpose. */
 class Cancelled extends Error {}
@@ -80,7 +80,6 @@ class BankLoad implements Load {
     'runs of audits discarded': 0,
     'runs of payments discarded': 0,
     'payments with an unknown outcome': 0,
-    'functions refused below their level': 0,
   }
   #clients: Clients[] = []
 
@@ -218,7 +217,6 @@ class BankLoad implements Load {
     fn: (tx: Transaction) => Promise<Result>,
     options: OperationOptions,
   ): Promise<{ operation: Operation; result: Result | undefined }> {
-    const hasNewestLevel = this.#context.hasNewestLevel?.() ?? true
     let result: Result | undefined
     const operation = await worker.run(spec, async () => {
       try {
@@ -230,11 +228,6 @@ class BankLoad implements Load {
         return outcomeOfError(error)
       }
     })
-    if (operation.error === 'MIXED_VERSIONS') {
-      this.#counts['functions refused below their level'] += 1
-      if (hasNewestLevel || operation.type !== 'fail')
-        one.checker.report(`${worker.name} got MIXED_VERSIONS at the newest level, or as an unknown outcome`)
-    }
     return { operation, result }
   }
 

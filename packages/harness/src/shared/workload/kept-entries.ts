@@ -2,7 +2,7 @@
 //
 // The clients write sessions, rate limits, claims and sets, each only once, and then pages without end. The run fails if a kept entry is
 // evicted or missing. The kept entries take far less than half of a shard, unless a plan leaves a shard almost without slots.
-import { AS_KEPT, AS_LOADED, LEVEL, QuorateError, slotOf } from '@quorate/protocol'
+import { AS_KEPT, AS_LOADED, QuorateError, slotOf } from '@quorate/protocol'
 import type { Violation } from '../check/violation.ts'
 import { cacheOf } from './cache-of.ts'
 import {
@@ -76,7 +76,6 @@ export const keptEntries: Workload = {
     ...programsSimulated,
     programSlots: TAGS.map((tag) => slotOf(Buffer.from(tag))),
     extraShardBytes: 6_000,
-    planChange: { level: LEVEL },
     keyPrefixes: [KEPT, PAGE],
     toleratesEviction: (key) => key.includes(PAGE),
   },

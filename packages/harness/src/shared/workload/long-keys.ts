@@ -1,4 +1,4 @@
-// Keys that need a level. In a run with `--upgrade`, they are written as soon as the level rises, whatever fault is under way.
+// Keys of over 1 KiB. Every run with `--upgrade` writes them, because the check of levels can recognise them on disks and on the wire.
 import { LONG_KEY_SUFFIX } from '../check/levels.ts'
 import { partOfCombined, startKeyed } from './keyed.ts'
 import type { WorkloadShape } from '../history/plan.ts'

@@ -2,7 +2,7 @@
 // the rows meanwhile, and write counters, sessions, claims and plain values under the same keys. `../check/removals.ts` judges them.
 //
 // A row retires after a few changes, so that no later removal hides one that was lost. After the faults, a new client reads every row,
-// while the others stay open and read nothing. With `--upgrade`, a row from before the newest level needs no repeat of a `del`.
+// while the others stay open and read nothing.
 import type { Cache, OperationEvent } from '@quorate/client'
 import { AS_KEPT, QuorateError } from '@quorate/protocol'
 import { COUNTED, type FirstAttempt, RemovalChecker, UNLOADED_TEXT } from '../check/removals.ts'
@@ -33,8 +33,6 @@ interface Row {
   readonly checker: RemovalChecker
   /** Only a `shared` row also gets entries that no loader has written. */
   readonly kind: 'loaded' | 'tagged' | 'shared'
-  /** False if the row's entries may have no class, so that no repeat removes them. */
-  readonly hasClasses: boolean
 }
 
 const unloadedWrites: readonly ((
@@ -119,7 +117,6 @@ class RemovalLoad {
     const row: Row = {
       checker: new RemovalChecker(key),
       kind: random.pick(['loaded', 'tagged', 'shared'] as const),
-      hasClasses: this.#context.hasNewestLevel?.() === true,
     }
     this.#rows.push(row)
     return row
@@ -168,8 +165,7 @@ class RemovalLoad {
     else {
       this.#counts['removals rejected'] += 1
       this.#waiting.add(row)
-      for (const [at, { hasClasses }] of rows.entries())
-        if (method === 'invalidate' || hasClasses) ends[at]?.(name)
+      for (const end of ends) end(name)
     }
     // These reads begin in the outage, and often end after it. Without them, only the repeats in the background remove the entry.
     const reads = random.chance(0.5) ? rows.map((one) => this.#read(worker, one)) : []

@@ -1,6 +1,6 @@
 // Redis clients use the plain port as one Redis: they send commands on several keys, ordered pipelines and flushes, while other
 // connections read. `../check/whole-commands.ts` judges whole commands, which a check of each key cannot.
-import { LEVEL, pinnedDatabases } from '@quorate/protocol'
+import { pinnedDatabases } from '@quorate/protocol'
 import { type Violation, violationsOf } from '../check/violation.ts'
 import {
   checkAudit,
@@ -52,7 +52,6 @@ export const wholeCommands: Workload = {
 
 class WholeCommandLoad implements Load {
   readonly #context: WorkloadContext
-  readonly #ports: PlainPorts
   readonly #client: PlainPortClient
   readonly #sizes: (typeof SIZES)['real']
   readonly #groups: AccountGroups
@@ -64,14 +63,12 @@ class WholeCommandLoad implements Load {
     'audits of over 1,000 keys': 0,
     'ordered pipelines': 0,
     'atomic flushes': 0,
-    'flushes key by key': 0,
   }
   #clients: Clients[] = []
   #rounds = 0
 
   constructor(context: WorkloadContext, ports: PlainPorts) {
     this.#context = context
-    this.#ports = ports
     this.#client = new PlainPortClient(ports, (reply, operation) =>
       this.#report([violationsOf(NAME)(`a command that Redis runs got ${reply.slice(0, 200)}`, operation)]),
     )
@@ -112,7 +109,7 @@ class WholeCommandLoad implements Load {
 
   lacks(): ReturnType<typeof requireCoverage> {
     const counts = this.#counts
-    const flushes = counts['atomic flushes'] + counts['flushes key by key']
+    const flushes = counts['atomic flushes']
     return [
       ...requireCoverage(counts['whole commands acknowledged'] > 0, NAME, 'no command was acknowledged'),
       ...requireCoverage(counts['audits of accounts'] > 0, NAME, 'no audit was answered'),
@@ -217,7 +214,6 @@ class WholeCommandLoad implements Load {
       const [mark, ...values] = valuesIn(replies[0])
       return { read: operation, hasMarker: mark !== null, keysLeft: values.filter(Boolean).length }
     }
-    const isAtomic = this.#ports.hasLevel(LEVEL)
     const form = random.pick(['alone', 'pipelined', 'transaction'] as const)
     const mark: Argv = ['SET', marker, 1]
     /** Resolves with the replies to the flush and to the marker. The flush uses the connection that has just worked. */
@@ -239,9 +235,9 @@ class WholeCommandLoad implements Load {
     }
     const [[flushed, marked], views] = await this.#readDuring(write(), read)
     const ends = { flush: endOf(flushed), marker: endOf(marked) }
-    const round = { keys: keys.length, isAtomic, isTransaction: form === 'transaction', ...ends, views }
+    const round = { keys: keys.length, isTransaction: form === 'transaction', ...ends, views }
     this.#report(this.#flushes.check({ ...round, last: await read() }))
-    if (ends.flush === 'done') this.#counts[isAtomic ? 'atomic flushes' : 'flushes key by key'] += 1
+    if (ends.flush === 'done') this.#counts['atomic flushes'] += 1
   }
 
   /** Repeats `read` until `write` has ended. Resolves with the result of the write, and with those of the reads that were answered. */

@@ -92,8 +92,6 @@ export interface RunContext {
   readonly evictions?: readonly Operation[] | undefined
   /** The changes that the shards have applied so far. Present only in the simulator, and only with `readsChanges`. */
   readonly applied?: Pick<AppliedChanges, 'of'> | undefined
-  /** Returns true once every node knows that the cluster has the newest level. Present only in the simulator. */
-  readonly hasNewestLevel?: () => boolean
   /** True in a simulated run in which most programs are large. Default false. */
   readonly hasLargePrograms?: boolean
   /** How Redis workloads connect. Only the simulator varies it. */

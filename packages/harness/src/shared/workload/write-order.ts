@@ -4,8 +4,6 @@
 // Some writes are aborted or have short timeouts. In the middle of a series, the client's connections may stall, break or slow down, and a
 // shard may lose its session. The cache is small enough that the nodes refuse some pinned writes.
 //
-// With `--upgrade`, the summary only counts the keys that are out of order before the newest level.
-//
 // After the faults, each surviving client calls one more series with every form of write, and all must succeed. A series of plain writes
 // of one key must then take about as long as one write.
 import { limits } from '@quorate/protocol'
@@ -79,10 +77,7 @@ export const writeOrder: Workload = {
 
 class OrderLoad implements Load {
   readonly #context: WorkloadContext
-  /** The series from before the newest level, in which a refusal can reorder writes. They have keys of their own. */
-  readonly #early: SeriesRun = { name: 'early', writes: new Map(), writers: new Map(), lastId: 0 }
-  readonly #run: SeriesRun = { name: 'newest', writes: new Map(), writers: new Map(), lastId: 0 }
-
+  readonly #run: SeriesRun = { writes: new Map(), writers: new Map(), lastId: 0 }
   readonly #violations: Violation[] = []
   readonly #faults: HostFaults
   #healed: Promise<void> = Promise.resolve()
@@ -129,10 +124,6 @@ class OrderLoad implements Load {
 
   tally(): Tally {
     const counts: Record<string, number> = { 'link faults within a series': this.#linkFaults }
-    if (this.#early.writes.size > 0) {
-      counts['keys written below the newest level'] = this.#early.writes.size
-      counts['keys out of order below the newest level'] = this.#inversionsOf(this.#early).length
-    }
     for (const { outcome, code, form } of [...this.#run.writes.values()].flat()) {
       const names = [`ordered writes ${outcome}`]
       if (outcome === 'ok' && form.startsWith('large')) names.push('ordered large writes')
@@ -149,7 +140,7 @@ class OrderLoad implements Load {
   }
 
   #writerOf(worker: Worker): SeriesWriter {
-    const run = this.#context.hasNewestLevel?.() === true ? this.#run : this.#early
+    const run = this.#run
     let writer = run.writers.get(worker)
     if (writer === undefined) {
       // The simulator often moves the slots of these keys.

@@ -16,10 +16,8 @@ const ABORT_PROBABILITY = 0.2
 /** From less than a round trip to more than an election. */
 const GIVE_UP_MS = [1, 1_500] as const
 
-/** What the clients have in common during one part of a run. */
+/** What the clients have in common during a run. */
 export interface SeriesRun {
-  /** A part of every key. */
-  readonly name: string
   /** The writes of each key, in the order of their calls. */
   readonly writes: Map<string, OrderedWrite[]>
   readonly writers: Map<Worker, SeriesWriter>
@@ -214,7 +212,7 @@ export class SeriesWriter {
     this.#run = run
     this.worker = worker
     const keyOf = (slot: number, name: string | number): string =>
-      `${ORDERED_PREFIX}{${hashTags[slot]}}${run.name}.${worker.name}.${name}`
+      `${ORDERED_PREFIX}{${hashTags[slot]}}${worker.name}.${name}`
     this.targets = [0, 1].flatMap((slot) =>
       [0, 1].map((number) => ({
         key: keyOf(slot, number),

@@ -60,10 +60,10 @@ const LOG_DIRECTORY = `${DATA_DIRECTORY}/log/`
 const SYNC_LATENCY_MS = [0.2, 2] as const
 const STORE_LATENCY_MS = { minMs: 0.05, maxMs: 1 }
 /**
- * A cluster begins like one whose upgrade is not finalized. One workload write must fit within the lowest size limit of a shard, however
- * few slots it owns. In production that minimum is 12 MiB, for the same reason: the largest section of a request must fit.
+ * One workload write must fit within the lowest size limit of a shard, however few slots it owns. In production that minimum
+ * is 12 MiB, for the same reason: the largest section of a request must fit.
  */
-const DEFAULT_SETTINGS = { shardBytesMin: 350, initialLevel: LEVEL_MIN }
+const DEFAULT_SETTINGS = { shardBytesMin: 350 }
 /** The simulated supervisor restarts a halted node within this time. */
 const SUPERVISOR_MS_MAX = 2_000
 

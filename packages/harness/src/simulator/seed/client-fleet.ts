@@ -31,7 +31,6 @@ import type { SimulatedCluster } from '../cluster/simulated-cluster.ts'
 import { SimulatedPorts } from './simulated-ports.ts'
 import type { RunPlan } from './run-plan.ts'
 import type { DrawnWorkload } from './swarm.ts'
-import { isFinalizedEverywhere } from './upgrade.ts'
 import type { World } from '../cluster/world.ts'
 
 /**
@@ -65,7 +64,6 @@ export class ClientFleet {
   readonly #batches: BatchTally = {}
   #evictions: WorkloadContext['evictions']
   #largeProgramShare = 0
-  #hasNewestLevel = false
   #tenant = defaultTenant
   #workloads: readonly Workload[] = []
   /** The number of reads outside the prefixes of the token that the nodes have refused. */
@@ -236,7 +234,6 @@ export class ClientFleet {
       tenant: this.#tenant,
       evictions: this.#evictions,
       applied: this.#invariants.applied,
-      hasNewestLevel: () => (this.#hasNewestLevel ||= isFinalizedEverywhere(this.#cluster)),
       hasLargePrograms: this.#largeProgramShare > 0,
       repeat: (name, step, options) => {
         const group = new ClientGroup(clientWorld, name, step, { count: clients, ...options })

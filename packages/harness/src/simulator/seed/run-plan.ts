@@ -70,7 +70,7 @@ export interface RunOverrides extends TenantOverrides {
   readonly isSlow?: boolean | undefined
   /** Whether the cluster starts old. By default, it does in half of the runs. */
   readonly isOld?: boolean | undefined
-  /** Whether the cluster starts at the newest level, and so with value files and classes. By default, it does in half of the runs without an upgrade. */
+  /** Whether even tiny values go to value files. By default, they do in half of the runs without an upgrade. */
   readonly hasValueFiles?: boolean | undefined
   /** Kinds of faults to inject in addition to the randomly chosen ones. */
   readonly faults?: readonly string[] | undefined

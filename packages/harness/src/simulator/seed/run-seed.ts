@@ -35,7 +35,7 @@ import { wallMsAt } from '../cluster/simulated-process.ts'
 import type { RunPlan, RunOverrides } from './run-plan.ts'
 import { drawWorkloads, EXTENDED_MS, hasOwnLoad, planRun } from './swarm.ts'
 import { isDemandedBetweenRegions } from './geography.ts'
-import { isFinalized, withDelayedLongKeys } from './upgrade.ts'
+import { isFinalized, startingAfterRaise } from './upgrade.ts'
 import { longKeys } from '../../shared/workload/long-keys.ts'
 import { setUpTenant } from './tenant-setup.ts'
 import { Trace, type TraceLine } from '../cluster/trace.ts'
@@ -196,8 +196,6 @@ class SeedRun {
     const evictions = plan.maxBytes > 0 ? this.#evictions.operations : undefined
     const mix = drawWorkloads(world.seed, plan, this.#options)
     const changes = mix.map(({ workload }) => workload.simulated?.planChange)
-    // A cluster that 0.11.0 has founded keeps its plain port closed.
-    if (this.#options.otherBuild !== undefined) changes.push({ redis: { standalone: true } })
     for (const change of changes) {
       if (change !== undefined)
         await this.#within(
@@ -214,7 +212,7 @@ class SeedRun {
       await this.#within(BOOT_BUDGET_MS, 'filling the shards', this.#growth.fillShards())
     const { raiseAtMs } = plan
     clients.start(
-      raiseAtMs === undefined ? mix : withDelayedLongKeys(mix, cluster, raiseAtMs),
+      raiseAtMs === undefined ? mix : startingAfterRaise(mix, cluster, raiseAtMs),
       evictions,
       plan,
     )

@@ -47,8 +47,6 @@ export class SimulatedPorts implements RedisPorts {
   readonly #latencyMs: () => number
   #observe: ((bytes: Buffer) => void) | null = null
   #opened = 0
-  /** The highest level that all nodes have reported at one time. A node that is down reports none, but keeps its level. */
-  #level = 0
 
   /** `latencyMs` may change only while no chunk is on its way. */
   constructor(world: World, cluster: SimulatedCluster, latencyMs: () => number = () => LATENCY_MS) {
@@ -91,13 +89,6 @@ export class SimulatedPorts implements RedisPorts {
         end()
       },
     }
-  }
-
-  hasLevel(level: number): boolean {
-    if (this.#level >= level) return true
-    const levels = this.#cluster.machines.map((machine) => machine.status()?.level?.cluster ?? 0)
-    this.#level = Math.max(this.#level, Math.min(...levels))
-    return this.#level >= level
   }
 
   observeWrites(observe: (bytes: Buffer) => void): void {

@@ -7,7 +7,7 @@
 // `--plans` adds spare nodes, and operators who drain and remove nodes, change copies and labels, and order moves. The seed's other draws
 // stay the same. After healing, the planner has 40 s, plus 2 s per shard, to finish and stay idle for 3 s. With `--slot-moves`, every slot
 // must end where the last operator wanted it.
-import { BASE_LEVEL, LEVEL, pinnedDatabaseOf, VALUE_FILES_LEVEL } from '@quorate/protocol'
+import { BASE_LEVEL, pinnedDatabaseOf } from '@quorate/protocol'
 import { swarmFaults } from '../../shared/nemesis/faults.ts'
 import { combined } from '../../shared/workload/combined.ts'
 import { fills } from '../../shared/workload/fills.ts'
@@ -61,7 +61,9 @@ const SLOT_PAUSE_MS_MEAN = [1_500, 6_000] as const
 const RETIRE_MS = 12_000
 
 /** The part of a run that passes before its level is raised. */
-const RAISE_AT_SHARE = [0.05, 0.5] as const
+const RAISE_AT_SHARE = [0.05, 0.3] as const
+/** About the time from the start of the nodes to the start of the load. */
+const FORMING_MS = 500
 
 const NEAR_PROBABILITY = 0.25
 const CLIENT_FAULT_PAUSE_MS_MEAN = [400, 1_200] as const
@@ -137,8 +139,10 @@ export function planRun(seed: number, overrides: RunOverrides = {}): RunPlan {
   const recorded = withRecordedChanges(aged, overrides)
   if (overrides.upgrade !== true) return recorded
   const share = new SeededRandom(seed, 'upgrade').between(...RAISE_AT_SHARE)
-  const settings = { ...recorded.settings, initialLevel: BASE_LEVEL, levelMin: BASE_LEVEL }
-  return { ...recorded, settings, raiseAtMs: Math.round(share * aged.durationMs) }
+  const raiseAtMs = Math.round(share * aged.durationMs)
+  // The nodes finalize by themselves at about that time, unless a fault has restarted one as an older release.
+  const upgrade = { initialLevel: BASE_LEVEL, levelMin: BASE_LEVEL, finalizeAfterMs: raiseAtMs + FORMING_MS }
+  return { ...recorded, settings: { ...recorded.settings, ...upgrade }, raiseAtMs }
 }
 
 /** Picks a run's workloads. Each has its own random stream, so that adding a workload only changes the seeds that pick it. */
@@ -249,31 +253,20 @@ function withTurnBudget(plan: RunPlan, seed: number): RunPlan {
 }
 
 /** Values of a few bytes go into files of a few values, so that collections run all the time. An upgrade reaches their level by itself. */
-function withValueFiles(
-  plan: RunPlan,
-  seed: number,
-  { hasValueFiles, upgrade, otherBuild }: RunOverrides,
-): RunPlan {
+function withValueFiles(plan: RunPlan, seed: number, { hasValueFiles, upgrade }: RunOverrides): RunPlan {
   const random = new SeededRandom(seed, 'value-files')
   const isDrawn = random.chance(0.5)
   const valueFiles = { valueBytesMin: random.wholeBetween(1, 32), fileBytes: 2 ** random.wholeBetween(9, 13) }
-  if (upgrade === true) return { ...plan, valueFiles }
-  if (!(hasValueFiles ?? isDrawn)) return plan
-  const initialLevel = otherBuild === undefined ? LEVEL : VALUE_FILES_LEVEL
-  return { ...plan, valueFiles, settings: { ...plan.settings, initialLevel } }
+  return upgrade === true || (hasValueFiles ?? isDrawn) ? { ...plan, valueFiles } : plan
 }
 
-/** Returns the plan with a record of changes, if a requested workload needs one. Only an upgrade then starts below the newest level. */
-function withRecordedChanges(
-  plan: RunPlan,
-  { workloads: requested = [], upgrade, otherBuild }: RunOverrides,
-): RunPlan {
+/** Returns the plan with a record of changes, if a requested workload needs one. */
+function withRecordedChanges(plan: RunPlan, { workloads: requested = [] }: RunOverrides): RunPlan {
   if (!requested.some(({ simulated }) => simulated?.readsChanges === true)) return plan
-  const level = upgrade === true || otherBuild !== undefined ? {} : { initialLevel: LEVEL }
   // A shard that has given slots away would otherwise refuse the large values for their size.
   const size =
     plan.hasLargeValues === true && plan.maxBytes > 0 ? { shardBytesMin: plan.maxBytes / plan.shards } : {}
-  return { ...plan, recordsChanges: true, settings: { ...plan.settings, ...level, ...size } }
+  return { ...plan, recordsChanges: true, settings: { ...plan.settings, ...size } }
 }
 
 /** Returns the plan with an age, if the seed draws one or `isOld` is set. */

@@ -1,25 +1,20 @@
-// The workload of a run with `--upgrade`, in which the level rises amid faults instead of before them.
+// The workloads of a run with `--upgrade`, in which the level rises amid faults instead of before them.
 //
-// The cluster begins at level 12, and its nodes keep that level as those of the previous release do. From a drawn time on, a node that
-// restarts runs today's release, and so raises the level.
+// The cluster begins at level 12, as the stopped cluster of an older release does, and so serves no client. Its nodes do not demand a
+// higher level yet. From a drawn time on, a node that restarts does, and races the operator and the nodes' own finalizing for the raise.
 import { LEVEL, LEVEL_MIN } from '@quorate/protocol'
 import { hasReached } from '../../shared/nemesis/upgrades.ts'
 import type { SimulatedCluster } from '../cluster/simulated-cluster.ts'
-import { longKeys } from '../../shared/workload/long-keys.ts'
 import type { DrawnWorkload } from './swarm.ts'
 
 const POLL_MS = 20
-/** A restarted node and the fault `raise-level` get this long to raise the level. If neither does, the operator raises it. */
+/** The nodes and the fault `raise-level` get this long to raise the level. If they do not, the operator raises it. */
 const OPERATOR_MS_MAX = 1_000
 
-/** The operator finalizes the upgrade this long after the first long key, and tries again while an older release runs. */
+/** The operator finalizes the upgrade this long after the first raise, and tries again while an older release runs. */
 const FINALIZE_MS = 300
 
 export const isFinalized = (cluster: SimulatedCluster): boolean => hasReached(cluster, LEVEL)
-
-/** A node that is down counts as unaware, because it could return and lead a shard before it learns the level. */
-export const isFinalizedEverywhere = ({ machines }: SimulatedCluster): boolean =>
-  machines.every((machine) => machine.refused || machine.status()?.level?.cluster === LEVEL)
 
 /** Raises the level to `LEVEL_MIN`, and from there to the newest level. */
 function raiseAfter(ms: number, cluster: SimulatedCluster): void {
@@ -31,27 +26,29 @@ function raiseAfter(ms: number, cluster: SimulatedCluster): void {
   })
 }
 
-/**
- * Returns the workloads with `long-keys` delayed until the raise, which is due `raiseAtMs` after the start of the load. The raise to the
- * newest level follows.
- */
-export function withDelayedLongKeys(
+/** Returns the workloads, delayed until the raise. It is due `raiseAtMs` after the start of the load, and the raise to the newest level follows. */
+export function startingAfterRaise(
   mix: readonly DrawnWorkload[],
   cluster: SimulatedCluster,
   raiseAtMs: number,
 ): DrawnWorkload[] {
+  const raised = raise(cluster, raiseAtMs)
+  return mix.map((drawn) => ({
+    ...drawn,
+    workload: { ...drawn.workload, start: (context) => raised.then(() => drawn.workload.start(context)) },
+  }))
+}
+
+async function raise(cluster: SimulatedCluster, raiseAtMs: number): Promise<void> {
   const { world } = cluster
-  const start: typeof longKeys.start = async (context) => {
-    const dueAt = world.time.nowMs + raiseAtMs + OPERATOR_MS_MAX
-    const sleep = (ms: number): Promise<void> =>
-      new Promise((resolve) => world.process.schedule(ms, 'long-keys', resolve))
-    await sleep(raiseAtMs)
-    for (const machine of cluster.machines) machine.levelMin = LEVEL_MIN
-    while (world.time.nowMs < dueAt && !hasReached(cluster, LEVEL_MIN)) await sleep(POLL_MS)
-    raiseAfter(hasReached(cluster, LEVEL_MIN) ? FINALIZE_MS : 0, cluster)
-    return longKeys.start(context)
+  const dueAt = world.time.nowMs + raiseAtMs
+  const waitUntil = async (untilMs: number): Promise<void> => {
+    while (world.time.nowMs < untilMs && !hasReached(cluster, LEVEL_MIN))
+      await new Promise<void>((resolve) => world.process.schedule(POLL_MS, 'raise', resolve))
   }
-  return mix.map((drawn) =>
-    drawn.workload === longKeys ? { ...drawn, workload: { ...longKeys, start } } : drawn,
-  )
+  await waitUntil(dueAt)
+  for (const machine of cluster.machines) machine.levelMin = LEVEL_MIN
+  await waitUntil(dueAt + OPERATOR_MS_MAX)
+  raiseAfter(hasReached(cluster, LEVEL_MIN) ? FINALIZE_MS : 0, cluster)
+  await waitUntil(Infinity)
 }

@@ -2,7 +2,6 @@
 import { unpackLastRelease } from '../../../src/real/releases/released-build.ts'
 import type { QuorateCluster } from '../../../src/real/store/quorate-cluster.ts'
 import { launcher } from '../../../src/real/store/quorate-serve.ts'
-import { makeStandalone } from '../../../src/real/store/redis-port-cluster.ts'
 import { TIMEOUT_MS } from '../app.ts'
 import type { Column } from '../column.ts'
 import type { Scenario } from '../scenario.ts'
@@ -14,8 +13,6 @@ export const upgrade: Column = {
     const cluster = await startLastRelease(scenario)
     const app = await scenario.connect(cluster)
     await scenario.write(() => app)
-    // The rows reach the spread databases through the cluster port, so no key needs a copy.
-    await makeStandalone(cluster)
     await upgradeNodes(cluster)
     return () => app
   },

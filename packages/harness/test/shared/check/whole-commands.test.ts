@@ -70,7 +70,6 @@ describe('flushes', () => {
   const view = (keysLeft: number, hasMarker: boolean): FlushView => ({ read, keysLeft, hasMarker })
   const good: FlushRound = {
     keys: 6,
-    isAtomic: true,
     isTransaction: false,
     flush: 'done',
     marker: 'done',
@@ -86,8 +85,6 @@ describe('flushes', () => {
 
   it.each<[string, Partial<FlushRound>]>([
     ['an atomic flush', {}],
-    ['a flush that goes key by key below the level', { isAtomic: false, views: [view(3, false)] }],
-    ['a MULTI that is seen in steps below the level', { isAtomic: false, isTransaction: true }],
     ['a write after a flush that was refused', { flush: 'refused', views: [], last: view(6, true) }],
     [
       'a failed flush that lands after the write',
@@ -102,12 +99,9 @@ describe('flushes', () => {
     ['3 of 6 keys were left', { views: [view(3, false)] }],
     ['2 of 6 keys were left', { ...unknown, last: view(2, false) }],
     ['6 keys outlived its acknowledgement', { last: view(6, true) }],
-    ['1 keys outlived its acknowledgement', { isAtomic: false, last: view(1, true) }],
     ['beside keys from before it', { views: [view(6, true)] }],
-    ['beside keys from before it', { isAtomic: false, views: [view(1, true)] }],
     ['beside keys from before it', { ...unknown, isTransaction: true, last: view(6, true) }],
     ['a write straight after a flush is gone', markerGone],
-    ['a write straight after a flush is gone', { ...markerGone, isAtomic: false }],
     ['answered that nothing was done', { flush: 'refused' }],
     ['the flush of a MULTI was seen without its write', { isTransaction: true }],
   ])('find a round in which: %s', (message, round) => {
@@ -119,12 +113,6 @@ describe('flushes', () => {
     expect(judged(unknown, markerGone, markerGone)).toHaveLength(1)
     expect(judged({ ...unknown, last: view(0, true) }, markerGone)).toHaveLength(1)
     expect(judged(unknown, { views: [view(3, false)] })).toHaveLength(1)
-  })
-
-  it('let a flush that goes key by key and has an unknown outcome explain all later losses, but no survivor', () => {
-    const stepwise = { ...unknown, isAtomic: false }
-    expect(judged(stepwise, markerGone, markerGone, { views: [view(3, false)] })).toEqual([])
-    expect(judged(stepwise, { last: view(6, true) })).toHaveLength(1)
   })
 })
 

@@ -55,7 +55,7 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
       // n2 gets long keys before the plan, so the second rollback finds a directory of the new format.
       schedule: [
         '0.1 rollback node=n2 level=12 power=no for=300',
-        '1 raise-level node=n2 to=15 for=1500',
+        '1 raise-level node=n2 to=16 for=1500',
         '2 rollback node=n2 level=12 power=yes for=500',
       ].join('\n'),
       counts: ['raise-level', 'long keys logged', 'directories refused'],
@@ -172,7 +172,7 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
       shards: 2,
       upgrade: true,
       schedule: [
-        '0.3 raise-level node=n3 to=15 for=1500',
+        '0.3 raise-level node=n3 to=16 for=1500',
         '1.5 rollback node=n3 level=13 power=yes for=300',
       ].join('\n'),
       counts: ['long strings changed', 'raise-level', 'directories refused'],
@@ -214,7 +214,7 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
     { seed: 4, workload: 'removals', seconds: 2, ...moving, counts: ['reads after a rejected removal'] },
   ],
   'the plain port': [
-    { seed: 6, ...wholeCommands, hasValueFiles: false, counts: [...wholeCounts, 'flushes key by key'] },
+    { seed: 6, ...wholeCommands, hasValueFiles: false, counts: [...wholeCounts, 'atomic flushes'] },
     {
       seed: 1,
       workload: 'bank',
@@ -222,7 +222,7 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
       shards: 2,
       isSlow: false,
       upgrade: true,
-      counts: ['functions refused below their level', 'upgrades finalized'],
+      counts: ['upgrades finalized'],
     },
   ],
 }

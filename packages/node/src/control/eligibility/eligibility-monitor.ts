@@ -1,5 +1,5 @@
-// Decides whether this node is eligible to lead, based on its disk, its certificates and its groups' commit progress, and transfers
-// leadership away if it is not.
+// Decides whether this node is eligible to lead, based on its disk, its certificates, the cluster's level and its groups' commit progress,
+// and transfers leadership away if it is not.
 //
 // An expired certificate moves leaders, but no replicas. The node reports it apart from its disk, because an `unfit` node would lose its
 // replicas.
@@ -42,6 +42,7 @@ export interface EligibilityMonitorDeps
   readonly map: Pick<ReplicaLocations, 'nodeOf'>
   readonly peerHealth: Pick<PeerHealth, 'isEligible' | 'eligibilityOf' | 'anyDiskIsFull'>
   readonly certificates: { readonly expiredSince: number | null }
+  readonly level: { readonly awaitsRaise: boolean }
 }
 
 export class EligibilityMonitor {
@@ -83,7 +84,8 @@ export class EligibilityMonitor {
   get reported(): LeaderEligibility {
     const { damage, store, lowOnSpace } = this.#deps.storage
     if (!this.mayLead || (damage ?? store.damage) !== null) return 'unfit'
-    if (this.#isStopping) return 'stopping'
+    // The previous release knows no better word for a node that must get no leadership, but keeps its replicas and its vote.
+    if (this.#isStopping || this.#deps.level.awaitsRaise) return 'stopping'
     return lowOnSpace ? 'full' : 'fit'
   }
 
@@ -144,7 +146,7 @@ export class EligibilityMonitor {
     this.#resignations.begin(replica)
   }
 
-  /** Transfers leadership while this node cannot write, apply or accept connections, retrying until it succeeds. Called on each tick. */
+  /** Transfers leadership while this node cannot write, apply, serve or accept connections, retrying until it succeeds. Called on each tick. */
   shedLeadership(): void {
     this.#resignations.tick()
     const { now, replicas } = this.#deps
@@ -155,8 +157,8 @@ export class EligibilityMonitor {
   }
 
   #causeToShed(): 'failure' | 'expiry' | null {
-    const { now, storage, certificates } = this.#deps
-    if (storage.lowOnSpace || this.#disk === 'handOver') return 'failure'
+    const { now, storage, certificates, level } = this.#deps
+    if (storage.lowOnSpace || this.#disk === 'handOver' || level.awaitsRaise) return 'failure'
     const { expiredSince } = certificates
     return expiredSince !== null && now() - expiredSince >= EXPIRY_GRACE_MS ? 'expiry' : null
   }

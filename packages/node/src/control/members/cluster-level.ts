@@ -11,6 +11,7 @@ import {
   BASE_LEVEL,
   clusterLevelFromFeatures,
   directoryFormatOf,
+  FIRST_LEVEL,
   levelsOfFormat,
   type PeerFrame,
   type PeerHello,
@@ -63,6 +64,14 @@ export class ClusterLevel {
   /** The level that the cluster has, or is about to get. A peer below it would skip log entries that the other nodes apply. */
   get needed(): number {
     return Math.max(this.min, this.#known)
+  }
+
+  /**
+   * True while this node cannot serve, but a member with the previous release may. A node that has no plan yet knows only `FIRST_LEVEL`,
+   * and so does a cluster that no such member has ever joined.
+   */
+  get awaitsRaise(): boolean {
+    return this.#known > FIRST_LEVEL && this.#known < this.min
   }
 
   /** Why this node must apply nothing, or null if its release supports the cluster's level. */

@@ -1,8 +1,10 @@
 // Raises the cluster to `LEVEL_MIN`, and decides whether any raise is safe (docs/internals/shards.md, "Mixed versions").
 //
-// A node that finds its cluster below that level asks for the raise, and is not ready until the raise has committed. A higher level ends the
-// way back to the previous release, so it waits for the operator. If `recover` brings back an older plan, the meta group's leader restores
-// the level that the cluster has had, because the shards may hold its data.
+// A node that finds its cluster below that level asks for the raise, and serves no client until the raise has committed. A higher level ends
+// the way back to the previous release, so it waits for the operator or the `UpgradeFinalizer`.
+//
+// If `recover` brings back an older plan, the meta group's leader restores the level that the cluster has had, because the shards may hold
+// its data.
 //
 // A member that was refused as too old blocks the raise, and every other change of the plan, until it returns upgraded or is removed. A
 // member that stays away does not, and is refused if it returns too old.
@@ -44,7 +46,7 @@ export class LevelRaiser {
     this.#deps = deps
   }
 
-  /** Every node asks, because the meta group's leader may run the previous release, which raises the level only on request. */
+  /** Every node asks, because the meta group's leader may run the previous release, which does not demand this level. */
   tick(): void {
     this.#ticks += 1
     if (this.#ticks < this.#dueAt) return

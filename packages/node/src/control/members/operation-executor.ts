@@ -24,6 +24,7 @@ import type { Random } from '@quorate/runtime'
 import type { NodeContext } from '../../base/context.ts'
 import { slotSizesWithoutDatabases } from '../../shard/database-quotas.ts'
 import type { Replicas } from '../hosting/replicas.ts'
+import type { ClusterLevel } from './cluster-level.ts'
 import {
   combineForecasts,
   type ForecastDeps,
@@ -44,6 +45,7 @@ export interface OperationExecutorDeps extends ForecastDeps, Pick<NodeContext, '
   readonly map: Pick<MapHolder, 'node' | 'nodeOf'>
   readonly nodes: NodeViews
   readonly successors: Pick<Successors, 'transfer' | 'objectionTo'>
+  readonly level: Pick<ClusterLevel, 'min'>
   readonly levelRaiser: Pick<LevelRaiser, 'blocker'>
   readonly replicas: Pick<Replicas, 'get'>
   readonly meta: Pick<MetaGroup, 'state' | 'request'>
@@ -106,12 +108,10 @@ export class OperationExecutor {
 
   /** Returns the view after a change, with a forecast if the change sets the size limit or lets slots move under one. */
   async #preview(state: MetaState, change: PlanChange): Promise<OperationAnswer> {
-    const { placement, settings, router } = this.#deps
+    const { placement, router } = this.#deps
     const { map, plan, slots } = state
-    const result = changePlan(map, plan.plan, change, slots, settings.shardBytesMin)
+    const result = this.#changed(state, change)
     if ('code' in result) return { ok: false, ...result }
-    const blocker = this.#levelBlocker(state, result.plan)
-    if (blocker !== null) return blocker
     const currentLimit = plan.plan.maxBytes ?? map.bytesMax
     const { maxBytes = currentLimit } = change
     const isNew = change.maxBytes !== undefined
@@ -167,8 +167,7 @@ export class OperationExecutor {
     state: MetaState,
     { change, basis }: Extract<Operation, { do: 'change' }>,
   ): string | OperationAnswer {
-    const { settings, random } = this.#deps
-    const { map, plan, slots } = state
+    const { map, plan } = state
     if (basis !== undefined && basis !== planFingerprint(map, plan.epoch))
       return refusal('STALE', 'the cluster has changed since that plan was made: make a new one')
     if (!plan.isReadable)
@@ -176,18 +175,21 @@ export class OperationExecutor {
         'MIXED_VERSIONS',
         "the cluster plan was written by a newer version: upgrade the meta group's leader",
       )
-    const result: PlanResult = changePlan(map, plan.plan, change, slots, settings.shardBytesMin)
+    const result = this.#changed(state, change)
     if ('code' in result) return { ok: false, ...result }
-    const blocker = this.#levelBlocker(state, result.plan)
-    if (blocker !== null) return blocker
-    const text = serializePlan(withSessionSecret(result.plan, random))
+    const text = serializePlan(withSessionSecret(result.plan, this.#deps.random))
     return Buffer.byteLength(text) > limits.operationBytes
       ? refusal('BAD_REQUEST', `the plan would exceed ${limits.operationBytes} bytes`)
       : text
   }
 
-  #levelBlocker({ map, plan }: MetaState, { level }: ClusterPlan): OperationAnswer | null {
-    return level > plan.plan.level ? this.#deps.levelRaiser.blocker(level, map) : null
+  /** An older node would ignore newer settings, so every change brings the level that keeps such nodes out. */
+  #changed({ map, plan: { plan }, slots }: MetaState, change: PlanChange): PlanResult {
+    const { level, levelRaiser, settings } = this.#deps
+    const raised = { ...plan, level: Math.max(plan.level, level.min) }
+    const result = changePlan(map, raised, change, slots, settings.shardBytesMin)
+    if ('code' in result || result.plan.level === plan.level) return result
+    return levelRaiser.blocker(result.plan.level, map) ?? result
   }
 
   /**

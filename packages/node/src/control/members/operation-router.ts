@@ -22,6 +22,7 @@ import type { MapHolder } from './map-holder.ts'
 import { answerMoveQuery, type MoveQuery } from './move-reports.ts'
 import { type OperationExecutor, refusal } from './operation-executor.ts'
 import type { OverloadCounts } from '../../base/overloads.ts'
+import type { NodeStatus } from '../../status.ts'
 import { parseObject } from '../../base/json.ts'
 
 /** A request between nodes. `who` is for leader discovery: only the group's leader responds to it. */
@@ -29,6 +30,8 @@ type RouterRequest =
   | Operation
   /** Finds the group's leader, which answers `query` with a report. */
   | { readonly do: 'who'; readonly group: GroupId; readonly query?: unknown }
+  /** Any node answers with the `level` of its status. A node of 0.12.0 does not answer. */
+  | { readonly do: 'level' }
 
 type RouterAnswer = OperationAnswer & { readonly report?: unknown }
 
@@ -39,6 +42,7 @@ export interface OperationRouterDeps extends Pick<NodeContext, 'self' | 'boot' |
   readonly replicas: Pick<Replicas, 'get'>
   readonly pairs: Pick<PeerTransport, 'send'>
   readonly executor: Pick<OperationExecutor, 'execute'>
+  readonly finalizer: { readonly status: NodeStatus['level'] }
   readonly overloads: OverloadCounts
 }
 
@@ -86,6 +90,12 @@ export class OperationRouter {
     return reply === null ? undefined : parseAnswer(reply.answer)?.report
   }
 
+  /** Resolves with undefined if the node does not answer in time. */
+  async queryLevel(node: DirId): Promise<Partial<NodeStatus['level']> | undefined> {
+    const reply = await this.#rpc.request([node], VIEW_TIMEOUT_MS, frameOf({ do: 'level' }))
+    return (reply && parseAnswer(reply.answer)?.report) ?? undefined
+  }
+
   /** Stops waiting for the operations in flight. Called at shutdown. */
   close(): void {
     this.#waits.close()
@@ -95,9 +105,10 @@ export class OperationRouter {
     if (type === 'operated') return this.#rpc.handleResponse(from, requestId, json)
     const request = parseObject(json)
     if (!isRouterRequest(request)) return
-    const { pairs, executor, halt } = this.#deps
+    const { pairs, executor, finalizer, halt } = this.#deps
     const answer = (given: RouterAnswer): void =>
       pairs.send(from, { type: 'operated', requestId, json: JSON.stringify(given) })
+    if (request.do === 'level') return answer({ ok: true, view: null, report: finalizer.status })
     if (request.do === 'who') {
       const { group, query } = request
       if (this.#leads(group)) answer({ ok: true, view: null, report: this.#answerMoveQuery(group, query) })
@@ -129,7 +140,8 @@ export class OperationRouter {
   }
 
   async #route(operation: RouterRequest): Promise<OperationAnswer> {
-    if (operation.do === 'who') return refusal('BAD_REQUEST', 'unknown or malformed operation')
+    if (operation.do === 'who' || operation.do === 'level')
+      return refusal('BAD_REQUEST', 'unknown or malformed operation')
     const group = groupOf(operation)
     const { executor } = this.#deps
     if (!this.#mayExist(group)) return refusal('UNKNOWN_SHARD', `there is no shard ${group}`)
@@ -210,6 +222,7 @@ function isRouterRequest(value: unknown): value is RouterRequest {
     (what === 'remove' && typeof node === 'string') ||
     (what === 'transfer' && isGroup && (to === undefined || typeof to === 'string')) ||
     (what === 'forecast' && isGroup && Number.isSafeInteger(maxBytes) && (maxBytes as number) >= 0) ||
-    (what === 'who' && isGroup)
+    (what === 'who' && isGroup) ||
+    what === 'level'
   )
 }

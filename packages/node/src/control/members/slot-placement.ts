@@ -14,7 +14,7 @@ import {
   slotMoveToUndo,
   withoutDoneSlots,
 } from '@quorate/cluster'
-import { type GroupId, limits, BASE_LEVEL, serializePlan } from '@quorate/protocol'
+import { type GroupId, LEVEL_MIN, limits, serializePlan } from '@quorate/protocol'
 
 /** After a slot move is rolled back, further moves between the same two shards wait this long. The delay doubles with each rollback. */
 const BACKOFF_MS = 10_000
@@ -80,7 +80,7 @@ export class SlotPlacement {
   /** Returns the next command for the meta group; null if there is nothing to do now. */
   next(state: MetaState, views: PlacementViews): MetaCommand | null {
     const { plan, isReadable } = state.plan
-    if (plan.level < BASE_LEVEL || !isReadable) return null
+    if (plan.level < LEVEL_MIN || !isReadable) return null
     const { index, ticks } = this.#idle
     if (index === state.appliedIndex && this.#ticks - ticks < CHECK_INTERVAL_TICKS) return null
     const command = this.#next(state, views)

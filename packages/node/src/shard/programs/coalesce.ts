@@ -18,7 +18,7 @@ import {
   UNHASHED_LENGTH,
 } from '@quorate/protocol'
 import type { KeyChange } from './program-growth.ts'
-import { type LevelSource, spliced } from './splice.ts'
+import { spliced } from './splice.ts'
 
 export interface LoggedRun {
   readonly logged: LoggedProgram
@@ -36,7 +36,7 @@ interface Chain {
 }
 
 /** Returns the programs of an `effects` section that leaves the same entries as the runs, apart from their versions. */
-export function coalesce(runs: readonly LoggedRun[], cluster: LevelSource): LoggedProgram[] {
+export function coalesce(runs: readonly LoggedRun[]): LoggedProgram[] {
   const whole = runs.map(({ logged }) => logged)
   // A program has at most one effect for each key.
   if (runs.length < 2) return whole
@@ -47,7 +47,7 @@ export function coalesce(runs: readonly LoggedRun[], cluster: LevelSource): Logg
     for (const [at, { effect }] of changes.entries()) {
       const chain = chains.get(effect)
       if (chain === undefined) kept.push(logged.effects[at] ?? effect)
-      else if (chain.last === effect) kept.push(spliced(effect, chain.before, cluster))
+      else if (chain.last === effect) kept.push(spliced(effect, chain.before))
     }
     return { attempt: logged.attempt, slot: logged.slot, result: logged.result, effects: kept }
   })

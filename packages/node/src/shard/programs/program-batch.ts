@@ -36,7 +36,7 @@ import { PredictedRows } from './predicted-rows.ts'
 import { SLICE_WORK } from './program-executor.ts'
 import { changesOf, hasFlush, type KeyChange, type ProgramWrites, writesOf } from './program-growth.ts'
 import { type ProgramSettings, ProgramView, tooLarge, type ViewSource, withoutReply } from './program-view.ts'
-import { type LevelSource, spliced } from './splice.ts'
+import { spliced } from './splice.ts'
 import { attemptsOf, type UnappliedEntry } from './unapplied-entries.ts'
 
 /** No further program begins once this many bytes of values are rewritten (4 MiB). Apply copies and hashes them all, even for a splice. */
@@ -72,7 +72,6 @@ export interface ProgramBatchDeps {
   readonly unapplied: readonly UnappliedEntry[]
   readonly runner: Pick<ProgramRunner, 'run'>
   readonly settings: ProgramSettings
-  readonly cluster: LevelSource
   /** Called for each program that stores a value. */
   readonly admit: (writes: ProgramWrites) => ProgramAdmission
 }
@@ -347,7 +346,7 @@ export class ProgramBatch {
     result: ProgramResult,
     changes: readonly KeyChange[],
   ): LoggedProgram {
-    const effects = changes.map(({ effect, before }) => spliced(effect, before, this.#deps.cluster))
+    const effects = changes.map(({ effect, before }) => spliced(effect, before))
     return { attempt, slot, result, effects }
   }
 

@@ -7,7 +7,6 @@ import {
   isFlushedWith,
   type ProgramEntry,
   valueLength,
-  limits,
 } from '@quorate/protocol'
 import { ENTRY_OVERHEAD_BYTES, keyName } from '@quorate/state-machine'
 import type { ProgramGrowth } from '../write-admission.ts'
@@ -28,7 +27,6 @@ export interface KeyChange {
 export interface ProgramWrites extends ProgramGrowth {
   /** False if the program only deletes. */
   readonly storesValues: boolean
-  readonly hasLongKey: boolean
   /** The size of the new entries and of the stored reply. The disk needs this space before that of the old entries is free. */
   readonly writtenBytes: number
 }
@@ -73,9 +71,7 @@ export function writesOf(
   { reply, removesFirst }: Pick<ProgramOutcome, 'reply' | 'removesFirst'>,
 ): ProgramWrites {
   let [bytes, pinnedBytes, writtenBytes] = [0, 0, reply.length]
-  let hasLongKey = false
   for (const { effect, before, after } of changes) {
-    hasLongKey ||= effect.key.length > limits.shortKeyBytes
     const [removed, added] = [entryBytes(effect.key, before), entryBytes(effect.key, after)]
     bytes += added - removed
     writtenBytes += added
@@ -88,7 +84,6 @@ export function writesOf(
     removesFirst,
     flushes: hasFlush(changes),
     storesValues: changes.some(({ effect }) => effect.op === 'put'),
-    hasLongKey,
     writtenBytes,
     shrinks: (counted) => (counted === 'all' ? bytes : pinnedBytes) + finalGrowthOf(changes, counted) <= 0,
   }

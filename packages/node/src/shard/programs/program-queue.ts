@@ -1,6 +1,6 @@
 // Queues a leader's writing programs, drives each batch, and proposes its effects (docs/internals/programs.md, "A batch").
 import assert from 'node:assert/strict'
-import { encodeSection, FLUSH_LEVEL, limits, LONG_KEYS_LEVEL } from '@quorate/protocol'
+import { encodeSection, limits } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
 import type { ShardState } from '@quorate/state-machine'
 import type { Rejection } from '../../base/overloads.ts'
@@ -38,15 +38,7 @@ const MOVE_GROWTH_MAX = 4_096
 export interface ProgramQueueDeps {
   readonly host: Pick<
     ReplicaHost,
-    | 'store'
-    | 'turn'
-    | 'timers'
-    | 'memory'
-    | 'reserve'
-    | 'eligibility'
-    | 'hasLevel'
-    | 'requireLevel'
-    | 'observer'
+    'store' | 'turn' | 'timers' | 'memory' | 'reserve' | 'eligibility' | 'observer'
   >
   readonly replica: Replica<ShardState>
   readonly executor: ProgramExecutor
@@ -205,7 +197,7 @@ export class ProgramQueue {
   }
 
   #startBatch(): number {
-    const { host, replica, executor } = this.#deps
+    const { replica, executor } = this.#deps
     const { state } = replica
     const stamp = replica.leaderTime()
     for (const program of this.#late.drop(this.#waiting, limits.sectionCommands, stamp))
@@ -216,7 +208,6 @@ export class ProgramQueue {
       unapplied: this.#unapplied.entries,
       runner: executor.runner,
       settings: this.#deps.settings(),
-      cluster: host,
       admit: this.#admit,
     }
     const batch = new ProgramBatch(deps, programs, stamp)
@@ -235,9 +226,6 @@ export class ProgramQueue {
 
   readonly #admit = (writes: ProgramWrites): ProgramAdmission => {
     const { host, replica, admission } = this.#deps
-    const level = writes.flushes ? FLUSH_LEVEL : writes.hasLongKey ? LONG_KEYS_LEVEL : 0
-    const lacksLevel = level > 0 ? host.requireLevel(level) : null
-    if (lacksLevel !== null) return lacksLevel
     if (host.memory.admission === 'diskFull' || host.eligibility.quorumIsFull(replica)) {
       const refusal = this.#refusalOnFullDisk(writes)
       if (refusal !== null)
@@ -342,7 +330,7 @@ export class ProgramQueue {
         )
       }
     }
-    const programs = coalesce(accepted, host)
+    const programs = coalesce(accepted)
     if (programs.length > 0) {
       // The runs hold the values that they have replaced, which need not stay in memory until the commit.
       const releases = accepted.map(({ release }) => release)

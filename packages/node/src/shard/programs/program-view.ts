@@ -48,7 +48,7 @@ export type PendingEntries = ReadonlyMap<string, ProgramEntry | null>
 
 export type ProgramSettings = Pick<
   ProgramHost,
-  'random' | 'pageBytes' | 'rowBytes' | 'collectionBytesMax' | 'clockLeadMs' | 'hasClasses'
+  'random' | 'pageBytes' | 'rowBytes' | 'collectionBytesMax' | 'clockLeadMs'
 >
 
 /** What the runs of one batch share. */
@@ -74,7 +74,6 @@ interface Mark {
 export class ProgramView implements ProgramHost {
   readonly now: number
   readonly clockLeadMs: number
-  readonly hasClasses: boolean
   readonly slot: number
   readonly isReadOnly: boolean
   readonly random: () => number
@@ -128,7 +127,6 @@ export class ProgramView implements ProgramHost {
     this.#pending = pending
     this.now = now
     this.clockLeadMs = settings.clockLeadMs ?? 0
-    this.hasClasses = settings.hasClasses === true
     this.slot = slot
     this.isReadOnly = pending === null
   }

@@ -1,11 +1,5 @@
 // Shortens a put to the bytes that it changes, so that a small edit of a page or of a long string makes a small log entry.
-import {
-  type Effect,
-  type LoggedEffect,
-  type ProgramEntry,
-  SPLICE_RANGES_LEVEL,
-  type SpliceRange,
-} from '@quorate/protocol'
+import type { Effect, LoggedEffect, ProgramEntry, SpliceRange } from '@quorate/protocol'
 
 /** A splice must save at least this much, because it is slower to apply. */
 const SAVED_BYTES_MIN = 64
@@ -14,11 +8,7 @@ const BLOCK_BYTES = 256
 /** A change that spans less is logged as one range. */
 const SPLIT_BYTES_MIN = 1_024
 
-export interface LevelSource {
-  hasLevel(level: number): boolean
-}
-
-export function spliced(effect: Effect, before: ProgramEntry | null, cluster: LevelSource): LoggedEffect {
+export function spliced(effect: Effect, before: ProgramEntry | null): LoggedEffect {
   if (effect.op !== 'put' || effect.value.type !== 'bytes' || before?.value.type !== 'bytes') return effect
   const next = effect.value.bytes
   const { buffer, byteOffset, length } = before.value.bytes
@@ -43,7 +33,7 @@ export function spliced(effect: Effect, before: ProgramEntry | null, cluster: Le
     removed: length - head - tail,
     inserted: next.subarray(head, next.length - tail),
   }
-  const maySplit = common - head - tail >= SPLIT_BYTES_MIN && cluster.hasLevel(SPLICE_RANGES_LEVEL)
+  const maySplit = common - head - tail >= SPLIT_BYTES_MIN
   const ranges = maySplit ? splitAtEqualBytes(span, old) : [span]
   // A split saves at least one block.
   if (ranges.length === 1 && head + tail < SAVED_BYTES_MIN) return effect

@@ -23,7 +23,7 @@ vi.setConfig({ testTimeout: 60_000 })
 
 const LONG = '{k}'.padEnd(2_000, 'k')
 
-/** A cluster that keeps level 12 until it is raised. */
+/** A cluster that keeps level 12, and so serves no client, until it is raised. */
 class World extends TestCluster {
   /** The machines that have stored the long key in a directory of the old format. */
   readonly tooEarly = new Set<string>()
@@ -61,15 +61,15 @@ class World extends TestCluster {
     void (await this.served(META_GROUP)).node?.operate({ do: 'change', change: { level: LEVEL_MIN } })
   }
 
-  /** Writes the key at the first shard's leader. For the long key, raises the level and repeats the write until it is allowed. */
+  /** Writes the key at the first shard's leader. First raises the level, unless the leader serves. */
   async write(key: string, value = 'new'): Promise<void> {
     const client = await this.client((await this.served()).name)
-    await this.wait(client.open())
-    for (let left = 100; codeOf(await this.wait(client.set(key, value))) !== 'answers'; left -= 1) {
+    for (let left = 100; codeOf(await this.wait(client.open())) !== 'answers'; left -= 1) {
       expect(left).toBeGreaterThan(0)
-      if (key === LONG) await this.raise()
+      await this.raise()
       await this.run(50)
     }
+    expect(codeOf(await this.wait(client.set(key, value)))).toBe('answers')
   }
 
   async restart(name: string, supportedLevel: number): Promise<Machine> {
@@ -160,14 +160,10 @@ it("a leader logs nothing of the new level before its own directory's format is 
   const world = await World.formed()
   const leader = await world.served()
   const client = await world.client(leader.name)
-  await world.wait(client.open())
   leader.disk.syncLatencyMs = [40, 40]
   await world.raise()
   await world.until('the leader has the plan', () => plannedLevelOf(leader) === LEVEL_MIN)
-  expect([codeOf(await world.wait(client.set(LONG, 'new'))), formatOf(leader)]).toEqual([
-    'refused OVERLOADED',
-    '7',
-  ])
+  expect([codeOf(await world.wait(client.open())), formatOf(leader)]).toEqual(['refused NOT_LEADER', '7'])
   await world.write(LONG)
   await world.converged()
   expect([...world.tooEarly]).toEqual([])
@@ -175,7 +171,6 @@ it("a leader logs nothing of the new level before its own directory's format is 
 
 it('a node that returns too old applies nothing, keeps its data, and continues after its upgrade', async () => {
   const world = await World.formed()
-  await world.write('{k}short', 'old')
   await world.lead(1, 'n2')
   await world.converged()
   const n3 = world.machine('n3')
@@ -199,11 +194,7 @@ it('a node that returns too old applies nothing, keeps its data, and continues a
   await world.converged()
   await world.lead(1, 'n3')
   const client = await world.client('n3')
-  for (const [key, value] of [
-    [LONG, 'new'],
-    ['{k}short', 'old'],
-  ] as const)
-    expect(valueIn(await world.wait(client.get(key)))).toBe(value)
+  expect(valueIn(await world.wait(client.get(LONG)))).toBe('new')
 })
 
 it("a member's hello stops an older node that never gets the plan", async () => {

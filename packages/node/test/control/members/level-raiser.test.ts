@@ -1,4 +1,4 @@
-// A cluster below the lowest level is raised without being asked, but never beside an older node, and logs nothing above its level until then.
+// A cluster below the lowest level is raised without being asked, but never beside an older node, and serves no client until then.
 import {
   BASE_LEVEL,
   directoryFormatOf,
@@ -9,7 +9,7 @@ import {
   LEVEL,
   LONG_KEYS_LEVEL,
 } from '@quorate/protocol'
-import { expect, it, onTestFinished, vi } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { LevelRaiser } from '../../../src/control/members/level-raiser.ts'
 import { PeerHandshake } from '../../../src/replication/links/handshake.ts'
 import { TestCluster } from '../../support/cluster.ts'
@@ -22,7 +22,6 @@ import { codeOf } from '../../support/test-client.ts'
 vi.setConfig({ testTimeout: 60_000 })
 
 const OLD = LEVEL_MIN - 1
-const key = Buffer.from('key')
 
 /** A cluster below the lowest level. Like the previous release, a node does not ask for the raise until it is upgraded. */
 class World extends TestCluster {
@@ -33,7 +32,7 @@ class World extends TestCluster {
   #isUpgrading = false
 
   static async formed(initialLevel = OLD, names = ['n1', 'n2', 'n3']): Promise<World> {
-    const world = new World({ names, settings: { initialLevel } })
+    const world = new World({ names, settings: { initialLevel, finalizesAlone: false } })
     const hello: PeerHandshake['hello'] = Reflect.get(PeerHandshake.prototype, 'hello')
     const tick: LevelRaiser['tick'] = Reflect.get(LevelRaiser.prototype, 'tick')
     const spies = [
@@ -82,7 +81,7 @@ const failures = ({ node }: Machine): string[] =>
   (node?.readiness() ?? []).flatMap(({ ok, name, detail }) => (ok ? [] : `${name}: ${detail}`))
 
 it.each([BASE_LEVEL - 1, BASE_LEVEL, LONG_KEYS_LEVEL, OLD])(
-  'the first upgraded node has level %i raised to the lowest level, and no further',
+  'the first upgraded node has level %i raised to the lowest level',
   async (level) => {
     const world = await World.formed(level)
     expect(world.machines.map(formatOf)).toEqual(Array(3).fill(String(directoryFormatOf(level))))
@@ -94,7 +93,7 @@ it.each([BASE_LEVEL - 1, BASE_LEVEL, LONG_KEYS_LEVEL, OLD])(
     await world.raised()
     await world.run(5_000)
     expect(world.machines.map((one) => `${levelOf(one)} ${formatOf(one)}`)).toEqual(
-      Array(3).fill(`${LEVEL_MIN} 11`),
+      Array(3).fill(`${LEVEL_MIN} 12`),
     )
   },
 )
@@ -104,7 +103,7 @@ it('a node beside two older nodes is not ready, and keeps its level and its form
   world.restart(['n1'], ['n2', 'n3'])
   await world.run(10_000)
   const n1 = world.machine('n1')
-  expect([levelOf(n1), formatOf(n1)]).toEqual([OLD, '9'])
+  expect([levelOf(n1), formatOf(n1)]).toEqual([OLD, '11'])
   expect(failures(n1)).toContainEqual(expect.stringMatching(/^level: refuses n2, n3: /))
 })
 
@@ -115,12 +114,12 @@ it('a node that was refused as too old blocks the raise, and its peers say what 
   await world.run(5_000)
   const [n1, n2] = [world.machine('n1'), world.machine('n2')]
   for (const machine of [n1, n2]) {
-    expect([levelOf(machine), formatOf(machine)]).toEqual([OLD, '9'])
+    expect([levelOf(machine), formatOf(machine)]).toEqual([OLD, '11'])
     expect(failures(machine)).toEqual([
-      expect.stringMatching(/^level: refuses n3: .*0\.11\.0 first, or stop all/),
+      expect.stringMatching(/^level: refuses n3: .*0\.12\.0 first, or stop all/),
     ])
     expect(machine.saw('peer_too_old')).toMatchObject([
-      { name: 'n3', hint: expect.stringContaining('0.11.0') },
+      { name: 'n3', hint: expect.stringContaining('0.12.0') },
     ])
   }
   // The node stays a blocker while it is stopped for its upgrade.
@@ -131,25 +130,8 @@ it('a node that was refused as too old blocks the raise, and its peers say what 
   await world.raised()
 })
 
-it('until the raise has committed, a leader logs what its level allows, and lets a long key wait', async () => {
-  const world = await World.formed(BASE_LEVEL)
-  const leader = await world.served()
-  const client = await world.client(leader.name)
-  await world.wait(client.open())
-  const limit = { op: 'limit', key, max: 1, windowMs: 1_000, cost: 1 } as const
-  const limited = client.commands((sequence) => [{ ...limit, sequence, notAfter: client.notAfter() }])
-  expect(codeOf(await world.wait(limited))).toBe('answers')
-  const long = 'k'.repeat(1_025)
-  const lastIndex = leader.shard(1)?.lastIndex
-  expect(codeOf(await world.wait(client.set(long, 'v')))).toBe('refused OVERLOADED')
-  expect(leader.shard(1)?.lastIndex).toBe(lastIndex)
-  await world.operate(leader, { do: 'change', change: { level: LEVEL_MIN } })
-  await world.raised()
-  expect(codeOf(await world.wait(client.set(long, 'v')))).toBe('answers')
-})
-
-it('below the base level, a leader serves no client', async () => {
-  const world = await World.formed(BASE_LEVEL - 1)
+it('until the raise has committed, a leader serves no client', async () => {
+  const world = await World.formed()
   const leader = await world.served()
   const client = await world.client(leader.name)
   const lastIndex = leader.shard(1)?.lastIndex
@@ -162,6 +144,44 @@ it('below the base level, a leader serves no client', async () => {
   await world.raised()
   await world.wait(client.open())
   expect(codeOf(await world.wait(client.set('key', 'v')))).toBe('answers')
+})
+
+describe('a node that cannot serve yet', () => {
+  /** Like the previous release, which serves at this level, a node that demands only `OLD` reports itself as fit to lead. */
+  const previous = { initialLevel: OLD, levelMin: OLD }
+  const leadersOf = (cluster: TestCluster): unknown[] => [
+    cluster.leader(META_GROUP)?.name,
+    cluster.leader(1)?.name,
+  ]
+
+  it('hands its leaderships to a node of the previous release, and is given none', async () => {
+    const cluster = new TestCluster({ settings: previous })
+    const spy = vi.spyOn(LevelRaiser.prototype, 'tick').mockReturnValue()
+    onTestFinished(() => spy.mockRestore())
+    await cluster.formed()
+    await cluster.converged()
+    const [n1, n2] = [cluster.machine('n1'), cluster.machine('n2')]
+    for (const machine of cluster.machines) machine.crash({ powerLoss: false })
+    n1.start({ settings: { ...cluster.options.settings, levelMin: LEVEL_MIN } })
+    n2.start()
+    const isLed = (): boolean => leadersOf(cluster).every((name) => name !== undefined)
+    for (const group of [META_GROUP, 1]) {
+      await cluster.until('both groups have a leader', isLed)
+      if (cluster.leader(group) === n2) n2.node?.transferLeadership(group)
+      await cluster.until(`n1 has led group ${group}`, () => n1.shard(group)?.role === 'leader')
+      await cluster.until('n2 leads again', () => leadersOf(cluster).join() === 'n2,n2', 2_000)
+    }
+    const answer = await cluster.wait(n2.node?.operate({ do: 'transfer', group: 1, to: 'n1' }))
+    expect(answer).toMatchObject({ ok: false, message: expect.stringContaining('waits for the level') })
+  })
+
+  it('keeps its leaderships beside nodes that cannot serve either', async () => {
+    const world = await World.formed()
+    const termsOf = (): unknown[] => [META_GROUP, 1].map((group) => world.leader(group)?.shard(group)?.term)
+    const before = termsOf()
+    await world.run(5_000)
+    expect(termsOf()).toEqual(before)
+  })
 })
 
 it('a node that alone is the meta group waits for an older member that is slow to connect', async () => {
@@ -177,7 +197,7 @@ it('a node that alone is the meta group waits for an older member that is slow t
   expect(world.leader(META_GROUP)).toBe(n1)
   world.heal()
   await world.run(5_000)
-  expect([levelOf(n1), formatOf(n1), n1.saw('peer_too_old').length]).toEqual([OLD, '9', 1])
+  expect([levelOf(n1), formatOf(n1), n1.saw('peer_too_old').length]).toEqual([OLD, '11', 1])
 })
 
 it('a member that is down does not block the raise, and makes no node unready if it returns too old', async () => {
@@ -201,8 +221,8 @@ it('removing a refused node as lost ends its block', async () => {
   await world.raised(world.machines.slice(0, 2))
 })
 
-it('after a recovery below the base level, slots are served only once the level is raised', async () => {
-  const world = await World.formed(BASE_LEVEL - 1)
+it('after a recovery below the lowest level, slots are served only once the level is raised', async () => {
+  const world = await World.formed()
   const slots = (await world.served()).shard(1)?.slots
   await world.converged()
   for (const machine of world.machines) machine.crash({ powerLoss: false })
@@ -210,7 +230,7 @@ it('after a recovery below the base level, slots are served only once the level 
   const n1 = world.machine('n1')
   await world.served(META_GROUP)
   await world.run(5_000)
-  expect([levelOf(n1), n1.shard(1)?.slots]).toEqual([BASE_LEVEL - 1, 0])
+  expect([levelOf(n1), n1.shard(1)?.slots]).toEqual([OLD, 0])
   await world.operate(n1, { do: 'change', change: { level: LEVEL_MIN } })
   await world.until('the shard has its slots again', () => n1.shard(1)?.slots === slots)
   expect(slots).toBeGreaterThan(0)

@@ -57,6 +57,7 @@ async function changed(
     timers: createRealTimers(),
     random: createSeededRandom(1),
     nodes,
+    level: { min: LEVEL_MIN },
     levelRaiser,
     placement: new Placement({ self, settings, nodes }),
     map: { node: () => null, nodeOf: () => null },

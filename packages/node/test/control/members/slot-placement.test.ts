@@ -3,7 +3,7 @@ import { encodeMetaCommand, type MetaCommand, MetaState, type PlacementViews } f
 import {
   type ClusterPlan,
   emptyPlan,
-  BASE_LEVEL,
+  LEVEL_MIN,
   limits,
   type MapNode,
   serializePlan,
@@ -48,7 +48,7 @@ class Cluster {
   say(plan: Partial<ClusterPlan>): void {
     this.apply({
       type: 'plan',
-      text: serializePlan({ ...this.state.plan.plan, level: BASE_LEVEL, ...plan }),
+      text: serializePlan({ ...this.state.plan.plan, level: LEVEL_MIN, ...plan }),
     })
   }
 
@@ -94,7 +94,7 @@ class Cluster {
 describe('the leader of the meta group', () => {
   it("the meta leader moves no slots until the cluster's level is raised", () => {
     const cluster = new Cluster({ lastShard: 4, orders: [{ to: 1, slots: [0, 1, 2, 3, 4, 5] }] })
-    cluster.say({ level: BASE_LEVEL - 1 })
+    cluster.say({ level: LEVEL_MIN - 1 })
     expect(cluster.pass(5_000)).toEqual([])
   })
 

@@ -7,6 +7,7 @@ import { TestCluster } from '../../support/cluster.ts'
 import { DATA, type Machine, STATE } from '../../support/machine.ts'
 import { settled } from '../../support/members.ts'
 import { openDirectory } from '../../support/recovery.ts'
+import { serveBelowLevel } from '../../support/serve-below-level.ts'
 import { valueIn, written } from '../../support/test-client.ts'
 
 // Virtual time costs real time, more of it on a busy machine.
@@ -41,6 +42,7 @@ async function started(settings = {}) {
 }
 
 it('an upgraded cluster writes value files only once its level is raised, and reads its older rows too', async () => {
+  serveBelowLevel()
   const { cluster, client, write, expectValues } = await started({
     initialLevel: VALUE_FILES_LEVEL - 1,
     levelMin: VALUE_FILES_LEVEL - 1,

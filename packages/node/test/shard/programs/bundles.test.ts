@@ -15,8 +15,6 @@ import { ProgramBatch } from '../../../src/shard/programs/program-batch.ts'
 import { SLICE_WORK } from '../../../src/shard/programs/program-executor.ts'
 import { bytes, increment, type Part, put, read } from '../../support/program-world.ts'
 
-const cluster = { hasLevel: () => true }
-
 const group = 1
 const never = 2 ** 50
 /** The shard serves only the slots of these hash tags. The last two refuse a program that grows them by `GROWTH_MAX`. */
@@ -89,7 +87,7 @@ class Shard {
       }),
     }
     const batch = new ProgramBatch(
-      { state: seen, unapplied: [], runner, cluster, settings: {}, admit: this.#admit },
+      { state: seen, unapplied: [], runner, settings: {}, admit: this.#admit },
       programs,
       1,
     )
@@ -110,7 +108,7 @@ class Shard {
       kind: 'effects',
       group,
       base: this.state.appliedIndex,
-      programs: coalesce(accepted, cluster),
+      programs: coalesce(accepted),
     }
     const answers = accepted.length === 0 ? [] : this.#apply(section)[0]
     for (const { release } of accepted) release()

@@ -1,5 +1,5 @@
 // Programs that count as deletions on a full disk (docs/internals/storage.md, "Deletions on a full disk").
-import { type ClientReply, encodeStoredReplyRequest, VALUE_FILES_LEVEL } from '@quorate/protocol'
+import { type ClientReply, encodeStoredReplyRequest } from '@quorate/protocol'
 import type { StateStore } from '@quorate/storage'
 import { expect, it, vi } from 'vitest'
 import { type Machine, STATE } from '../../support/machine.ts'
@@ -14,7 +14,7 @@ const JOB = 'j'.repeat(100_000)
 const jobs = Array.from({ length: 40 }, (_, at) => `{q}${at}`)
 
 /** Makes the store take space on the disk as LevelDB does: each row that was written stays until a merge, which takes a second. */
-function chargeStoreToDisk(machine: Machine, level: number): void {
+function chargeStoreToDisk(machine: Machine): void {
   const { states, disk } = machine
   const liveBytes = (): number => states.rows(STATE).reduce((sum, [, value]) => sum + value.length, 0)
   let fileBytes = liveBytes()
@@ -29,7 +29,7 @@ function chargeStoreToDisk(machine: Machine, level: number): void {
       for (const { value, tail } of replicas.flatMap(({ changes }) => [...changes])) {
         const length = (value?.length ?? 0) + (tail?.length ?? 0)
         // Value files are on the disk already.
-        if (level < VALUE_FILES_LEVEL || length < 1_000) resize(fileBytes + length)
+        if (length < 1_000) resize(fileBytes + length)
       }
       if (disk.capacityBytes < disk.usedBytes) throw new Error('no space left on device')
       return checkpoint(replicas, position)
@@ -48,16 +48,16 @@ function chargeStoreToDisk(machine: Machine, level: number): void {
 }
 
 /** Starts a cluster that holds the jobs, and then leaves each disk `freeBytes`. */
-async function startFull(freeBytes: number, level = VALUE_FILES_LEVEL, maxBytes = 0): Promise<ProgramWorld> {
+async function startFull(freeBytes: number, maxBytes = 0): Promise<ProgramWorld> {
   const log = { segmentBytes: 131_072, retainBytes: 131_072, checkpointMsMin: 20, checkpointMsMax: 100 }
-  const settings = { ...log, sessionReplyBytes: 8, initialLevel: level, levelMin: level, shardBytesMin: 1 }
+  const settings = { ...log, sessionReplyBytes: 8, shardBytesMin: 1 }
   const world = await ProgramWorld.start({ settings, maxBytes })
   const { cluster } = world
   for (const key of jobs) await world.wait(world.native.set(key, JOB))
   await cluster.run(500)
   for (const machine of cluster.machines) {
     machine.crash({ powerLoss: false })
-    chargeStoreToDisk(machine, level)
+    chargeStoreToDisk(machine)
     vi.spyOn(machine.disk.disk, 'totalBytes').mockReturnValue(DISK_BYTES)
   }
   cluster.start({ settings, maxBytes })
@@ -110,19 +110,17 @@ const move =
 const halted = ({ cluster }: ProgramWorld) => cluster.machines.flatMap((machine) => machine.halted ?? [])
 
 it.each([
-  ['the reserve is whole', 2.9 * MIB, VALUE_FILES_LEVEL],
-  ['other files have taken most of the reserve', 1.2 * MIB, VALUE_FILES_LEVEL],
-  ['there are no value files', 2.9 * MIB, VALUE_FILES_LEVEL - 1],
-  ['there are no value files, and most of the reserve is taken', 1.2 * MIB, VALUE_FILES_LEVEL - 1],
-])('large pops drain a queue on full disks without halting a node, if %s', async (_, freeBytes, level) => {
-  const world = await startFull(freeBytes, level)
+  ['the reserve is whole', 2.9 * MIB],
+  ['other files have taken most of the reserve', 1.2 * MIB],
+])('large pops drain a queue on full disks without halting a node, if %s', async (_, freeBytes) => {
+  const world = await startFull(freeBytes)
   for (const key of jobs) expect((await takeLarge(world, pop(key))).replace(JOB, 'the job')).toBe('the job')
   await world.cluster.run(500)
   expect(halted(world)).toEqual([])
 })
 
 it('large pops drain a queue that has filled both its shard and the disks', async () => {
-  const world = await startFull(2.9 * MIB, VALUE_FILES_LEVEL, 1.01 * jobs.length * JOB.length)
+  const world = await startFull(2.9 * MIB, 1.01 * jobs.length * JOB.length)
   for (const key of jobs) expect((await takeLarge(world, pop(key))).replace(JOB, 'the job')).toBe('the job')
   expect([world.shard.evictions, halted(world)]).toEqual([0, []])
 })

@@ -72,7 +72,7 @@ class Leader {
     const attempt = { session: session(), sequence, ackedUpTo: 0, notAfter: never, settles: false, ...fields }
     const deps = { state: this.state, unapplied: this.unapplied.entries, runner, settings: {} }
     const batch = new ProgramBatch(
-      { ...deps, cluster: { hasLevel: () => true }, admit: () => () => {} },
+      { ...deps, admit: () => () => {} },
       [{ slot, attempt, request: { slot, body } }],
       this.stamp,
     )

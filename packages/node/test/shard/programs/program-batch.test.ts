@@ -18,13 +18,11 @@ import { ProgramBatch } from '../../../src/shard/programs/program-batch.ts'
 import { ProgramExecutor, SLICE_WORK } from '../../../src/shard/programs/program-executor.ts'
 import { bytes, increment, put, read } from '../../support/program-world.ts'
 
-const cluster = { hasLevel: () => false }
-
 const group = 1
 const never = 2 ** 50
 
 /** A shard that serves only the slot of `n`, with the sessions 1 and 2. */
-function shard(programsOf = (runs) => coalesce(runs, cluster)) {
+function shard(programsOf = (runs) => coalesce(runs)) {
   const state = createShardState(group)
   const apply = (stamp: number, ...sections: Section[]) => {
     const payload = new Uint8Array(Buffer.concat(sections.map(encodeSection)))
@@ -62,7 +60,7 @@ function shard(programsOf = (runs) => coalesce(runs, cluster)) {
       },
     }))
     const batch = new ProgramBatch(
-      { state, unapplied: [], runner, cluster, settings: {}, admit: () => () => {} },
+      { state, unapplied: [], runner, settings: {}, admit: () => () => {} },
       batched,
       stamp,
     )
@@ -243,8 +241,13 @@ it('rewrites of a page are not coalesced if the resulting splices would not fit 
   const page = pageKey(slotOf(bytes('n')), id, 0)
   const write = (value: Uint8Array) => ({ body: () => ({ effects: [put(page, value)] }) })
   const filler = { body: () => ({ effects: [1, 2, 3].map((n) => put(`{n}${n}`, new Uint8Array(900_000))) }) }
-  run(1, write(valueWith(0, false, 900_000)))
-  const edits = [write(new Uint8Array(900_000)), write(valueWith(899_999, false, 900_000))]
+  // The first edit shifts all bytes, so a splice for both edits finds no equal stretch between them.
+  const text = Buffer.alloc(900_000, 'abcdefg')
+  run(1, write(text))
+  const edits = [
+    write(Buffer.concat([bytes('<'), text])),
+    write(Buffer.concat([bytes('<'), text, bytes('>')])),
+  ]
   const counts = ({ programs }) => programs.map(({ effects }) => effects.length)
   expect(counts(plan(1, ...edits))).toEqual([0, 1])
   expect(counts(plan(1, ...edits, filler))).toEqual([1, 1, 3])

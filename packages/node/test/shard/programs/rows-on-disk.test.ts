@@ -7,8 +7,6 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { bytes, MemoryHost, shown } from '../../../../redis-commands/test/memory-host.ts'
 import { ProgramBatch } from '../../../src/shard/programs/program-batch.ts'
 
-const cluster = { hasLevel: () => true }
-
 const runner = new ProgramRunner()
 const range = (length: number): string[] => Array.from({ length }, (_, at) => String(at))
 
@@ -36,7 +34,7 @@ function finishBatch(disk: MemoryHost, transactions: string[][][], isInMemory: (
     return { slot: disk.slot, attempt: {}, request: { slot: disk.slot, body, caller: source } }
   })
   const batch = new ProgramBatch(
-    { state, unapplied: [], runner, cluster, settings, admit: () => () => {} },
+    { state, unapplied: [], runner, settings, admit: () => () => {} },
     programs,
     disk.now,
   )

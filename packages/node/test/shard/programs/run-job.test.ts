@@ -28,7 +28,6 @@ function runJob(words: readonly string[], runner = new ProgramRunner()): string 
     body: encodeProgram({ commands: [{ database: 0, argv: words.map(bytes) }] }),
     limits: largeProgramLimits,
     mayUseAllKeys: true,
-    hasSpliceRanges: true,
     entryPartEffects: 1_000,
     sessionReplyBytes: 1_000,
   }

@@ -37,8 +37,6 @@ async function turnsOfProposals(hasCapacityFor = (_bytes) => true): Promise<numb
     memory: { admission: 'ok' },
     reserve: { reset: () => undefined },
     eligibility: { quorumIsFull: () => false },
-    hasLevel: () => true,
-    requireLevel: () => null,
   }
   const turns: number[] = []
   const proposals = { prepend: () => turns.push(turn.number) }

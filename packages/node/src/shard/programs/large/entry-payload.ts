@@ -18,7 +18,7 @@ const noReply: ProgramResult = { type: 'program', status: 'replied', reply: new 
  * because apply reads and hashes both.
  */
 export function entryPayloadOf(
-  { group, base, slot, attempt, entryPartEffects, hasSpliceRanges }: LargeJob,
+  { group, base, slot, attempt, entryPartEffects }: LargeJob,
   changes: readonly KeyChange[],
   result: ProgramResult,
 ): Uint8Array {
@@ -28,7 +28,7 @@ export function entryPayloadOf(
   let effects: LoggedEffect[] = []
   let bytes = 0
   for (const [at, { effect, before, after }] of changes.entries()) {
-    effects.push(spliced(effect, before, { hasLevel: () => hasSpliceRanges }))
+    effects.push(spliced(effect, before))
     bytes += entryBytes(effect.key, before) + entryBytes(effect.key, after)
     if (effects.length < entryPartEffects && bytes < limits.entryBytes && at < changes.length - 1) continue
     sections.push(sectionOf({ attempt: null, slot, result: noReply, effects }))

@@ -10,11 +10,9 @@ import { encodeLimitError, limitError, NO_LOOKUPS } from '@quorate/redis-command
 import {
   type Answer,
   encodeSection,
-  ENTRY_CLASSES_LEVEL,
   limits,
   type ProgramAttempt,
   type ProgramResult,
-  SPLICE_RANGES_LEVEL,
 } from '@quorate/protocol'
 import { asError, type Timer } from '@quorate/runtime'
 import { isServed, type ShardState } from '@quorate/state-machine'
@@ -161,8 +159,6 @@ export class LargeProgram {
       limits: large.limits,
       collectionBytesMax: settings().collectionBytesMax,
       mayUseAllKeys: caller.mayUseAllKeys === true,
-      hasSpliceRanges: host.hasLevel(SPLICE_RANGES_LEVEL),
-      hasClasses: host.hasLevel(ENTRY_CLASSES_LEVEL),
       entryClass,
       pageBytes,
       rowBytes,

@@ -33,10 +33,6 @@ export interface LargeJob extends Pick<
   readonly collectionBytesMax: number
   /** If true, the worker need not ask for the caller's rights. */
   readonly mayUseAllKeys: boolean
-  /** True if the cluster has `SPLICE_RANGES_LEVEL`. */
-  readonly hasSpliceRanges: boolean
-  /** True if the cluster has `ENTRY_CLASSES_LEVEL`. */
-  readonly hasClasses: boolean
   readonly entryClass: EntryClass | undefined
 }
 

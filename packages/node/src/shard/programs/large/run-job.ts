@@ -57,7 +57,7 @@ export class JobRun {
   readonly #draws: number[] = []
 
   constructor(job: LargeJob, runner: Pick<ProgramRunner, 'run'>) {
-    const { now, attempt, limits, pageBytes, rowBytes, collectionBytesMax, clockLeadMs, hasClasses } = job
+    const { now, attempt, limits, pageBytes, rowBytes, collectionBytesMax, clockLeadMs } = job
     this.#job = job
     this.#runner = runner
     this.#shard = new RemoteShard(job)
@@ -72,7 +72,6 @@ export class JobRun {
         rowBytes,
         collectionBytesMax,
         clockLeadMs,
-        hasClasses,
       },
       large: { limits, entryClass: job.entryClass, listKeys: (prefix) => this.#shard.listKeys(prefix) },
     }

@@ -28,12 +28,12 @@ import { hasFlush, type KeyChange } from '../program-growth.ts'
 const PAGE_BYTES = 524_288
 /** Page 0 is this mark and the number of further pages as a u32. The mark keeps a caller from reading the pages of a restore. */
 const MARK = Buffer.from('\u00C1quorate reply', 'latin1')
-/** If a page with this mark follows the reply, a leader may drop the reply early. Release 0.11.0 ignores that page, and frees it too. */
+/** If a page with this mark follows the reply, a leader may drop the reply early. */
 const DROPPABLE_MARK = Buffer.from('\u00C1may drop', 'latin1')
 
 /**
  * A reply's id begins with two zeros, so that its owner record precedes those of nearly all collections, and a search can end early. A
- * search may miss a reply of release 0.11.0, which then counts as entries.
+ * search may miss a reply that release 0.11.0 has stored, which then counts as entries.
  */
 export const REPLY_ID_MAX: Uint8Array = new Uint8Array(COLLECTION_ID_BYTES).fill(0xff, 2)
 

@@ -1,0 +1,107 @@
+// Raises the cluster to this release's level once every member has run the release for a day (docs/internals/shards.md, "Finalizing").
+//
+// Each node counts its own time, and the meta group's leader asks all members just before the raise. A member that does not answer blocks
+// it, because that member may have gone back to the previous release.
+import {
+  FIRST_LEVEL,
+  isUpgradeHeld,
+  type Operation,
+  type OperationAnswer,
+  type ShardMap,
+} from '@quorate/protocol'
+import type { NodeContext } from '../../base/context.ts'
+import type { NodeOptions } from '../../node.ts'
+import type { NodeStatus } from '../../status.ts'
+import type { ClusterLevel } from './cluster-level.ts'
+import type { PlanHolder } from './plan-holder.ts'
+import { ReleaseAge, type ReleaseAgeDeps } from './release-age.ts'
+
+type LevelStatus = NodeStatus['level']
+
+export interface UpgradeFinalizerDeps extends ReleaseAgeDeps, Pick<NodeContext, 'self' | 'event'> {
+  readonly settings: NodeContext['settings']
+  readonly options: Pick<NodeOptions, 'holdUpgrade'>
+  readonly map: { readonly map: ShardMap | null }
+  readonly plan: Pick<PlanHolder, 'record'>
+  readonly level: Pick<ClusterLevel, 'supported'>
+  readonly meta: { readonly leaderState: object | null }
+  readonly router: {
+    operate(operation: Operation): Promise<OperationAnswer>
+    queryLevel(node: string): Promise<Partial<LevelStatus> | undefined>
+  }
+}
+
+/** The checks during `finalizeAfterMs`. By default that is one a minute, which is also the most time that a restart loses. */
+const CHECKS = 24 * 60
+
+export class UpgradeFinalizer {
+  readonly #deps: UpgradeFinalizerDeps
+  readonly #age: ReleaseAge
+  /** The monotonic time of the next check in ms, or Infinity while a check is in flight. */
+  #dueAt = -Infinity
+
+  constructor(deps: UpgradeFinalizerDeps) {
+    this.#deps = deps
+    this.#age = new ReleaseAge(deps)
+  }
+
+  get status(): LevelStatus {
+    const { plan, level, options } = this.#deps
+    const levels = { cluster: plan.record.plan.level, supported: level.supported }
+    if (options.holdUpgrade === true || isUpgradeHeld(plan.record.plan)) return { ...levels, isHeld: true }
+    return this.#isPending ? { ...levels, finalizesInMs: this.#waitMs } : levels
+  }
+
+  /** Called at the end of a start, so that the application of a lone embedded node finds the newest level at its first call. */
+  async start(): Promise<void> {
+    if (this.#isAlone && this.status.finalizesInMs === 0) await this.#finalize()
+  }
+
+  tick(now: number): void {
+    if (!this.#isPending || now < this.#dueAt) return
+    this.#age.save()
+    if (this.#deps.meta.leaderState !== null && this.status.finalizesInMs === 0) void this.#finalize()
+    else this.#scheduleCheck()
+  }
+
+  /** A cluster that is being formed has `FIRST_LEVEL`. So has one of the first release, until the `LevelRaiser` has raised it. */
+  get #isPending(): boolean {
+    const { plan, level } = this.#deps
+    return plan.record.plan.level > FIRST_LEVEL && plan.record.plan.level < level.supported
+  }
+
+  get #isAlone(): boolean {
+    const { settings, map } = this.#deps
+    return settings.finalizesAlone && map.map?.nodes.length === 1
+  }
+
+  get #waitMs(): number {
+    return this.#isAlone ? 0 : Math.max(0, Math.ceil(this.#deps.settings.finalizeAfterMs - this.#age.ms))
+  }
+
+  async #finalize(): Promise<void> {
+    const { router, level, event } = this.#deps
+    this.#dueAt = Infinity
+    // The change names this view, so it is refused if a hold or a new member comes between the answers and the raise.
+    const answer = await router.operate({ do: 'view' })
+    if (answer.ok && answer.view !== null && (await this.#areAllDue())) {
+      const change = { level: level.supported }
+      const { ok } = await router.operate({ do: 'change', change, basis: answer.view.basis })
+      if (ok) event({ code: 'level_raised', to: level.supported })
+    }
+    this.#scheduleCheck()
+  }
+
+  async #areAllDue(): Promise<boolean> {
+    const { self, map, router, level } = this.#deps
+    const others = (map.map?.nodes ?? []).filter(({ dirId }) => dirId !== self)
+    const statuses = await Promise.all(others.map(({ dirId }) => router.queryLevel(dirId)))
+    return [this.status, ...statuses].every(
+      (one) => one?.supported === level.supported && one.finalizesInMs === 0,
+    )
+  }
+
+  #scheduleCheck(): void {
+    this.#dueAt = this.#deps.now() + this.#deps.settings.finalizeAfterMs / CHECKS
+  }
+}

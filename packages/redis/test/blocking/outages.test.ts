@@ -9,8 +9,8 @@ const OUTAGE_MS = 5 * TIMEOUT_MS
 const { cluster, open } = await startNodes(['n1', 'n2', 'n3'])
 
 /** Opens a worker's connection. The nodes lose each other when it sends its next writing program. */
-async function openWorker() {
-  const worker = await open({ port: 'plain' })
+async function openWorker(database = 16) {
+  const worker = await open({ database })
   await worker.ask('DEL q other', 'RPUSH session opened')
   const raw = worker.cache as unknown as RawClient
   const run = raw.runProgram.bind(raw)
@@ -86,8 +86,7 @@ it('a pop ends at its deadline if the worker has left', async () => {
 })
 
 it('a script in database 0 fails at its deadline, and says that it may have been done', async () => {
-  const { worker, outage } = await openWorker()
-  await worker.ask('SELECT 0')
+  const { worker, outage } = await openWorker(0)
   worker.send([`EVAL "return redis.call('incr', KEYS[1])" 1 other`])
   await outage()
   expect(await worker.answers()).toEqual([expect.stringMatching(/it may have been done$/)])

@@ -99,7 +99,7 @@ export {
   mayBeLockOrPlaceholder,
   redisTypeOf,
 } from './scan/key-kind.ts'
-export { databaseOfKey, databasePrefixBytes, withoutDatabase } from './keys/database-of-key.ts'
+export { databaseOfKey, withoutDatabase } from './keys/database-of-key.ts'
 export { scannedEntryBytes } from './scan/scan-codec.ts'
 export { keepRemoval, setRemovalKeeper } from './client/keep-removal.ts'
 export { startsWith } from './bytes/starts-with.ts'

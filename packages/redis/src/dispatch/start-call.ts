@@ -3,7 +3,6 @@
 //
 // If native writes and reads of a key take turns, they leave as one bundle, with a program for each write. A GET is also a program if its
 // key is long or its value large.
-import { limits } from '@quorate/protocol'
 import type { Context } from '../context.ts'
 import type { JobOwner } from './end-call.ts'
 import { type CallJobs, CALL_BYTES_MAX, isNativeWrite, type Job } from './job.ts'
@@ -43,8 +42,7 @@ function candidatesOf(first: Job): CallJobs {
 /** Returns true if native writes and other commands take turns on a key, so that each change of kind would take another call. */
 function alternates(jobs: CallJobs, { tracking }: Context): boolean {
   const [{ key }] = jobs
-  // A long key would fail a whole bundle if the cluster's level is too low for it.
-  if (typeof key !== 'string' || key.length > limits.shortKeyBytes) return false
+  if (typeof key !== 'string') return false
   // A bundle reports no versions, so a connection with client tracking would hear of its own writes again.
   if (tracking.tracker !== null) return false
   let calls = 0

@@ -4,7 +4,7 @@
 // leader's budget is routed by the work that it had done before its last command. With less than 5 ms, that one command is too large, and
 // the program goes to the worker. Otherwise it may only read many strings, and tries the port first.
 import { isLiftedWhenLarge, type LimitName } from '@quorate/redis-commands'
-import { limits, mapKeyOf, programLimits } from '@quorate/protocol'
+import { mapKeyOf, programLimits } from '@quorate/protocol'
 import { isDivisible, onlyReads, type PortProgram, type PreparedCommand } from './prepare.ts'
 
 export interface Route {
@@ -66,12 +66,11 @@ function to(
   reason: string,
   isReadOnly = onlyReads(program),
 ): Route {
-  const { key, commands, isTransaction, blocksIfEmpty, isAborted, reportsVersions } = program
-  // A bundle can neither wait at the leader nor end for only one of its programs, and a long key would fail all of them if the
-  // cluster's level is too low for it. Nor does its answer say which versions belong to which program.
+  const { commands, isTransaction, blocksIfEmpty, isAborted, reportsVersions } = program
+  // A bundle can neither wait at the leader nor end for only one of its programs. Nor does its answer say which versions belong to which
+  // program.
   const needsRequest = blocksIfEmpty || isAborted !== undefined || (reportsVersions && !isReadOnly)
-  const isAlone =
-    needsRequest || (place !== 'leader' && place !== 'probe') || (key?.length ?? 0) > limits.shortKeyBytes
+  const isAlone = needsRequest || (place !== 'leader' && place !== 'probe')
   const isAddition = commands.length === 1 && !isTransaction && commands[0]?.onlyAdds
   return { place, reason, isReadOnly, shares: isAlone ? 'nothing' : isAddition ? 'program' : 'bundle' }
 }

@@ -54,7 +54,7 @@ it.each([
   ['blocking pop', 'leader', false, 'nothing', 'it may fit the budget'],
   ['write with NOLOOP', 'leader', false, 'nothing', 'it may fit the budget'],
   ['read with NOLOOP', 'leader', true, 'bundle', 'it may fit the budget'],
-  ['read of a long key', 'leader', true, 'nothing', 'it may fit the budget'],
+  ['read of a long key', 'leader', true, 'bundle', 'it may fit the budget'],
   ['write of many members', 'worker', false, 'nothing', 'its arguments exceed the budget'],
   ['read of many members', 'leader', true, 'bundle', 'it may fit the budget'],
   ['write of as many keys as fit', 'leader', false, 'bundle', 'it may fit the budget'],

@@ -1,5 +1,5 @@
 // Implements `update`: an optimistic read-modify-write that retries if another write came in between.
-import { ENTRY_CLASS, type EntryClassOption, QuorateError } from '@quorate/protocol'
+import { ENTRY_CLASS, type EntryClassOption, KeyMap, QuorateError } from '@quorate/protocol'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import { callbackError } from '../api/named-error.ts'
 import type { UpdateOptions } from '../api/options.ts'
@@ -24,7 +24,7 @@ export interface Update<V> {
 export async function updateKey<V>(update: Update<V>, scope: DeadlineScope): Promise<Updated<V>> {
   const { name, access, options, queue } = update
   const attempts = checkedAttempts(options.attempts)
-  const ticket = await queue.take(new Map([[name, true]]), scope)
+  const ticket = await queue.take(new KeyMap([[name, true]]), scope)
   try {
     for (let attempt = 1; ; attempt += 1) {
       const startedAt = scope.now

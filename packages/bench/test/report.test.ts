@@ -259,6 +259,6 @@ test('the profile summary counts a recursive function once in the inclusive time
     { id: 4, callFrame: { ...callFrame, functionName: '(idle)' } },
   ]
   const text = summarise({ nodes, samples: [2, 3, 3, 4] }, 5)
-  expect(text.match(/walk a\/b\.js:5\s+100\.0 %/g)).toHaveLength(2)
+  expect(text.match(/walk a\/b\.ts:5\s+100\.0 %/g)).toHaveLength(2)
   expect(text).not.toContain('(idle)')
 })

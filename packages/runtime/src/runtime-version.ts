@@ -10,11 +10,11 @@ export interface RuntimeVersions {
   readonly bun?: string | undefined
 }
 
-/** Returns why this runtime must not run Quorate, or null if it may. */
-export function runtimeRefusal({ node, deno, bun }: RuntimeVersions): string | null {
+/** Returns why this runtime must not run Quorate, or null if it may. `nodeMin` is the oldest version of Node that the caller accepts. */
+export function runtimeRefusal({ node, deno, bun }: RuntimeVersions, nodeMin: string = '26'): string | null {
   if (deno !== undefined) return isBefore(deno, '2.9') ? refusal('Deno 2.9 or newer', deno) : null
   if (bun !== undefined) return isBefore(bun, '1.5') ? refusal('Bun 1.5 or newer', bun) : null
-  return isBefore(node, '26') ? refusal('Node 26 or newer', node) : null
+  return isBefore(node, nodeMin) ? refusal(`Node ${nodeMin} or newer`, node) : null
 }
 
 function isBefore(version: string, other: string): boolean {

@@ -20,3 +20,8 @@ test.each([
 ])('Quorate accepts %j', (versions) => {
   expect(runtimeRefusal(versions)).toBeNull()
 })
+
+test('a caller can demand a later minor version of Node', () => {
+  const refusals = ['26.0.0', '26.1.0'].map((node) => runtimeRefusal({ node }, '26.1'))
+  expect(refusals).toEqual(['Quorate needs Node 26.1 or newer: this is 26.0.0', null])
+})

@@ -9,6 +9,8 @@ import { realNetworks } from './real-networks.ts'
 import type { NodeOptions, QuorateNode } from '../node.ts'
 
 const ANY_LOOPBACK_PORT = '127.0.0.1:0'
+/** The `statfs` of Node 26.0 lacks `frsize`, without which a node cannot know its free space. */
+const NODE_MIN = '26.1'
 
 type Defaulted = 'listen' | 'peerListen' | 'bootstrap' | 'join' | 'runtime' | 'openStateStore'
 
@@ -23,7 +25,7 @@ export type ResolvedNodeOptions = NodeOptions &
   }
 
 export function resolveNodeOptions(options: NodeOptions): ResolvedNodeOptions {
-  const refusal = runtimeRefusal(process.versions)
+  const refusal = runtimeRefusal(process.versions, NODE_MIN)
   if (refusal !== null) throw new Error(refusal)
   const { name, advertise, peerAdvertise, bootstrap, join } = options
   const peerListen = written(options.peerListen ?? ANY_LOOPBACK_PORT)

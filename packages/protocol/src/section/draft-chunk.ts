@@ -15,7 +15,6 @@ export interface DraftLocation {
 /** Offsets within an encoded command: the flags (u8), the `sequenceField` (u32) with its half for the predecessor, and `notAfter` (f64). */
 export const FLAGS_OFFSET = 1
 export const SEQUENCE_OFFSET = 8
-export const PREDECESSOR_OFFSET = 10
 export const NOT_AFTER_OFFSET = 12
 /** The size of the length prefix of each key in a read. */
 const KEY_LENGTH_BYTES = 2

@@ -275,10 +275,10 @@ function completed(
   })
 }
 
-/** POSIX counts in blocks of `frsize`, while `bsize` may be the size of a transfer (1 MiB on virtiofs). Only Node 26.0 lacks `frsize`. */
+/** POSIX counts in blocks of `frsize`, while `bsize` may be the size of a transfer (1 MiB on virtiofs). */
 function bytesOf(directory: string, count: 'bavail' | 'blocks'): number {
   const stats = guarded('statfs', directory, () => fs.statfsSync(directory))
-  return stats[count] * (stats.frsize || stats.bsize)
+  return stats[count] * stats.frsize
 }
 
 function guarded<Result>(what: string, file: string, run: () => Result): Result {

@@ -36,11 +36,6 @@ test('disk sizes are computed from `frsize`, not from the size of a transfer', (
   expect(sizes()).toEqual([FREE, TOTAL])
 })
 
-test('on Node 26.0, which lacks `frsize`, disk sizes are computed from `bsize`', () => {
-  vi.spyOn(fs, 'statfsSync').mockReturnValue({ ...virtiofs, bsize: 4096 })
-  expect(sizes()).toEqual([FREE, TOTAL])
-})
-
 test('exists throws if the lookup fails, instead of reporting the file as missing', () => {
   const loop = path.join(directory, 'loop')
   fs.symlinkSync(loop, loop)

@@ -1,6 +1,5 @@
 // Vitest does not read this name by itself: every script passes `--config vitest.workspace.ts`.
 import { readdirSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { defineConfig } from 'vitest/config'
@@ -77,7 +76,7 @@ const ssr = { resolve: { conditions: ['node', 'development|production'] } }
 // In a tier, Node loads the packages' sources itself, and Vite transforms only the tests. Watch mode and coverage need Vite's modules.
 const loadedByNode = { server: { deps: { external: [/\/packages\/[^/]+\/src\//] } } }
 // Node keeps there what it has stripped of types and compiled, for the workers and for the programs that tests start.
-process.env['NODE_COMPILE_CACHE'] ??= path.join(tmpdir(), 'node-compile-cache')
+process.env['NODE_COMPILE_CACHE'] ??= path.join(import.meta.dirname, 'node_modules/.cache/tests')
 
 function project(name: string, kind: Kind) {
   return {

@@ -10,6 +10,7 @@ const BUILD_INPUTS = [
   'scripts/entries.mjs',
   'packages/cli/bin/quorate.js',
   'packages/cli/bin/node-version.js',
+  'packages/cli/bin/compile-cache.js',
   'packages/linearizability/bin/quorate-check.js',
 ]
 /** The package has nothing of these. */

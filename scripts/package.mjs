@@ -147,12 +147,13 @@ const launcherText = replaced(
   '../../../dist/cli.js',
   './cli.js',
 )
+const launcherParts = ['node-version', 'compile-cache']
 writeFileSync(
   path.join(dist, 'quorate.cjs'),
-  replaced(launcherText, './node-version.js', './node-version.cjs'),
+  launcherParts.reduce((text, name) => replaced(text, `./${name}.js`, `./${name}.cjs`), launcherText),
   { mode: 0o755 },
 )
-copyFileSync(path.join(bin, 'node-version.js'), path.join(dist, 'node-version.cjs'))
+for (const name of launcherParts) copyFileSync(path.join(bin, `${name}.js`), path.join(dist, `${name}.cjs`))
 const checkerText = readFileSync(path.join(root, 'packages/linearizability/bin/quorate-check.js'), 'utf8')
 writeFileSync(
   path.join(dist, 'quorate-check.cjs'),

@@ -21,8 +21,7 @@ for (const [signal, exit] of early) process.on(signal, exit)
 const environment = { ...process.env }
 // libuv would read an empty variable as one thread.
 process.env.UV_THREADPOOL_SIZE ||= '12'
-// Saves a fifth of each start. `NODE_DISABLE_COMPILE_CACHE=1` turns it off, and Deno lacks it.
-require('node:module').enableCompileCache?.()
+require('./compile-cache.js').enableCompileCache()
 // What users install, in a few files. It starts in half the time that hundreds of modules take, and a node that comes back is waited for.
 import('../../../dist/cli.js')
   .then(({ main }) => {

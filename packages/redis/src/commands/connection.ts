@@ -149,16 +149,22 @@ function orderOfSelect([given]: readonly Buffer[], { client }: OrderSetting): 'a
  * the connection goes on as in Redis.
  */
 export function refuseStoredNumber(given: Buffer | undefined, client: ClientState): ErrorReply | null {
+  const error = storedNumberErrorOf(given, client)
+  if (error !== null) client.refusedDatabase = error.database
+  return error?.failure ?? null
+}
+
+export function storedNumberErrorOf(
+  given: Buffer | undefined,
+  { settings }: ClientState,
+): StoredNumberError | null {
   try {
-    parseDatabase(given, client.settings)
+    parseDatabase(given, settings)
+    return null
   } catch (error) {
     if (!(error instanceof CommandError)) throw error
-    if (error instanceof StoredNumberError) {
-      client.refusedDatabase = error.database
-      return error.failure
-    }
+    return error instanceof StoredNumberError ? error : null
   }
-  return null
 }
 
 function select([given]: readonly Buffer[], { client }: Context): Reply {

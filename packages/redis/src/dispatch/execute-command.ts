@@ -20,7 +20,7 @@ import { limits } from '@quorate/protocol'
 import { commonSlotOf, storedKeysOf } from '../cluster/slots.ts'
 import { clusterCommands } from '../commands/cluster.ts'
 import { configCommands } from '../commands/config.ts'
-import { connectionCommands, refuseStoredNumber } from '../commands/connection.ts'
+import { connectionCommands, refuseStoredNumber, storedNumberErrorOf } from '../commands/connection.ts'
 import { programCommands } from '../commands/key-commands.ts'
 import { latencyCommands } from '../commands/latency.ts'
 import { pubsubCommands } from '../commands/pubsub.ts'
@@ -141,11 +141,18 @@ export function executeCommand(request: PortRequest, context: Context): Promise<
 function refusalInMulti(request: PortRequest, database: number, client: ClientState): ErrorReply | null {
   // If this SELECT failed only at EXEC, the commands behind it would run in the wrong database.
   if (request.name === 'select') return refuseStoredNumber(request.args[0], client)
+  // A DEL behind such a COPY would delete the only copy.
+  const refusedTarget = request.name === 'copy' ? storedNumberErrorOf(copyTargetOf(request), client) : null
+  if (refusedTarget !== null) return refusedTarget.failure
   if (changesSubscriptions(request)) return notInTransaction
   if (request.keys.length < 2 || isPinnedDatabase(database)) return null
   const keys = storedKeysOf(request, database)
   return keys.length > 1 && commonSlotOf(keys) === null ? crossSlot : null
 }
+
+/** Returns the argument after the option DB, which follows the two keys. */
+const copyTargetOf = ({ args }: PortRequest): Buffer | undefined =>
+  args.find((_, at) => at > 2 && args[at - 1]?.toString('latin1').toUpperCase() === 'DB')
 
 /** Returns an error if the command is unknown or its arguments exceed the limits. */
 export function validateRequest(request: PortRequest): ErrorReply | null {

@@ -73,6 +73,11 @@ describe.each(['plain', 'cluster'] as const)('at the %s port', (port) => {
   it('COPY and scripts refuse the number too, and CONFIG GET counts 16 databases', async () => {
     const { ask } = await openWithKeys()
     expect(await ask('COPY k k DB 20 REPLACE')).toEqual([outOfRange])
+    expect((await ask('MULTI', 'COPY k other REPLACE db 20', 'DEL k', 'EXEC')).slice(1)).toEqual([
+      outOfRange,
+      '+QUEUED',
+      expect.stringMatching(/^-EXECABORT/),
+    ])
     const script = `EVAL "redis.call('select', 20) return redis.call('del', 'k')" 0`
     expect(await ask(script)).toEqual([expect.stringContaining(STEP)])
     expect(await ask('CONFIG GET databases')).toEqual(['*2', 'databases', '16'])

@@ -82,6 +82,8 @@ function applyPlanChange(
   for (const [field, value] of Object.entries(change))
     if (value !== undefined)
       Object.assign(result, settingParsers[field as keyof PlanChange](value, result, map))
+  // Set after all settings, because one change may both raise the level and hold it.
+  if (change.holdUpgrade !== undefined) result.heldLevel = change.holdUpgrade ? result.level : 0
   // Checked after all settings, because one change may both label a node and prefer it.
   if (change.preferLeaders !== undefined) requirePreferredNode(map, result)
   const drained = applyDrainChange(map, plan, change)
@@ -151,10 +153,7 @@ const settingParsers: Readonly<Record<keyof PlanChange, SettingParser>> = {
   level: (input, { level }) => ({
     level: Math.max(level, requireInteger(input, FIRST_LEVEL, LEVEL, 'level')),
   }),
-  holdUpgrade: (input, { level }) =>
-    typeof input === 'boolean'
-      ? { heldLevel: input ? level : 0 }
-      : badRequest('holdUpgrade must be true or false'),
+  holdUpgrade: (input) => (typeof input === 'boolean' ? {} : badRequest('holdUpgrade must be true or false')),
   transactions: (input) => (input === true ? {} : badRequest('transactions can only be true')),
   tokens: (input, { tokens }) => ({ tokens: applyTokenChange(input, tokens) }),
   redis: (input, { redis }) => ({ redis: applyRedisChange(input, redis) }),

@@ -58,12 +58,12 @@ describe('changes of the plan', () => {
     ['{"redis":{"lockPrefixes":[]}}', 'changed'],
   ])('the plan change %s is answered with %s', (json, code) => expect(codeOf(json)).toBe(code))
 
-  it('holdUpgrade names the level of the plan, and is stored only until that level is raised', () => {
+  it('holdUpgrade stores the level that the plan has after the change', () => {
     const stored = (json: string) =>
       parsePlan(serializePlan((change(json) as { plan: ClusterPlan }).plan)).heldLevel
     expect(
       ['{"holdUpgrade":true}', '{"holdUpgrade":false}', '{"holdUpgrade":true,"level":2}'].map(stored),
-    ).toEqual([emptyPlan.level, 0, 0])
+    ).toEqual([emptyPlan.level, 0, 2])
     expect(codeOf('{"holdUpgrade":"yes"}')).toBe('BAD_REQUEST')
   })
 

@@ -18,7 +18,12 @@ export {
   type ShardSummary,
   summariseShards,
 } from './cluster/cluster-status.ts'
-export { describeUpgrade, type FeatureLevels, featureLevelsOf } from './cluster/feature-level.ts'
+export {
+  describeUpgrade,
+  type FeatureLevels,
+  featureLevelsOf,
+  NEXT_UPGRADE_HELD,
+} from './cluster/feature-level.ts'
 export { byName, labelText, preferredNodes } from './cluster/labels.ts'
 export { databaseBytes, listDatabases } from './cluster/pinned-databases.ts'
 export { nodesOf, shardSlots, type OwnedSlots, slotRanges } from './cluster/ring.ts'

@@ -396,7 +396,8 @@ class Node implements QuorateNode {
     deps.scrubber.start()
     const labels = new LabelPublisher(deps, this.#options.labels ?? {})
     this.#closers.push(async () => labels.close())
-    await deps.finalizer.start()
+    // A halt leaves the raise's proposal unanswered.
+    await Promise.race([deps.finalizer.start(), this.halted])
     this.#assertRunning()
   }
 

@@ -1,6 +1,12 @@
 // `quorate finalize-upgrade`
 import { Option } from 'commander'
-import { type CallOptions, type FeatureLevels, featureLevelsOf, listNodes } from '@quorate/inspection'
+import {
+  type CallOptions,
+  type FeatureLevels,
+  featureLevelsOf,
+  listNodes,
+  NEXT_UPGRADE_HELD,
+} from '@quorate/inspection'
 import { QuorateError } from '@quorate/protocol'
 import { addClientOptions, type ClientOptions, withCache } from '../connection/client-options.ts'
 import type { AddCommand, CliCache, CliContext } from '../context.ts'
@@ -39,6 +45,8 @@ export const addFinalizeUpgrade: AddCommand = (program, context, finish) => {
 
 function finalize(context: CliContext, options: FinalizeOptions): Promise<ExitCode> {
   return withCache(context, options, async (cache, call) => {
+    // The hold comes first, because the cluster may finalize until it is stored.
+    if (options.hold) await hold(cache, call)
     const levels = featureLevelsOf(listNodes(await cache.status(call)))
     const { current, newest } = levels
     const to = options.hold ? current : newest
@@ -54,8 +62,11 @@ function finalize(context: CliContext, options: FinalizeOptions): Promise<ExitCo
         name: String(to),
       })
     if (options.hold) {
-      await hold(cache, call)
-      await print(`the cluster stays at level ${current} until you run: quorate finalize-upgrade`)
+      await print(
+        current >= newest
+          ? NEXT_UPGRADE_HELD
+          : `the cluster stays at level ${current} until you run: quorate finalize-upgrade`,
+      )
       return exitCodes.done
     }
     requireUpgradedNodes(levels)

@@ -1,5 +1,5 @@
 // Finalizes the upgrade of a `quorate dev` cluster at its start, because a developer expects a new release's features at once.
-import { featureLevelsOf, listNodes } from '@quorate/inspection'
+import { featureLevelsOf, listNodes, NEXT_UPGRADE_HELD } from '@quorate/inspection'
 import type { CliContext, ConnectAccess } from '../context.ts'
 
 const TIMEOUT_MS = 10_000
@@ -18,6 +18,7 @@ export async function finalizeOrHold(
     const { current, newest, older, unreachable, isHeld } = featureLevelsOf(
       listNodes(await cache.status(call)),
     )
+    if (holds && current >= newest) context.err(`${NEXT_UPGRADE_HELD}\n`)
     if (current >= newest || older.length + unreachable.length > 0) return
     if (holds || isHeld)
       return context.err(`the cluster stays at level ${current} until you run: quorate finalize-upgrade\n`)

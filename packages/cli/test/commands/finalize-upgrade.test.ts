@@ -46,9 +46,15 @@ test('--hold needs neither a confirmation nor every node, and a later finalize-u
     out: 'the cluster stays at level 6 until you run: quorate finalize-upgrade\n',
   })
   terminal.cache.reports = [upgraded('n1', 11, 11, { isHeld: true })]
+  expect((await terminal.type('status')).out).toContain('but the next one is held')
   expect((await terminal.type('finalize-upgrade', '--dry-run')).code).toBe(10)
   expect((await terminal.type('finalize-upgrade')).out).toContain('its hold has ended')
   expect(terminal.cache.admin.requests).toEqual([{ holdUpgrade: true }, { holdUpgrade: false }])
+})
+
+test('--hold does not promise a way back once the upgrade is finalized', async () => {
+  const { out } = await beside(upgraded('n2', 11)).type('finalize-upgrade', '--hold')
+  expect(out).toMatch(/^no upgrade waits to be finalized, but the next one is held/)
 })
 
 test('--hold says what to do if the leader is too old for it', async () => {

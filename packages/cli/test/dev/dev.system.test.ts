@@ -153,8 +153,9 @@ test('dev resumes the cluster in its directory, --fresh starts a new cluster, an
   expect(await first.exit).toBe(0)
 
   expect((await quorate('dev', '--data', directory, '--shards', '3')).code).toBe(2)
-  const second = dev()
+  const second = dev('--hold-upgrade')
   await ready(second)
+  expect((await at('status')).out).toContain('the next one is held')
   expect((await at('get', 'k')).out).toBe('v\n')
   second.child.kill('SIGTERM')
   expect(await second.exit).toBe(0)

@@ -30,10 +30,13 @@ export function featureLevelsOf(nodes: readonly ListedNode[]): FeatureLevels {
   }
 }
 
-/** Says when an unfinished upgrade will be finalized. Returns null if there is none. */
+export const NEXT_UPGRADE_HELD =
+  'no upgrade waits to be finalized, but the next one is held until you run: quorate finalize-upgrade'
+
+/** Says when an unfinished upgrade will be finalized. Returns null if there is neither such an upgrade nor a hold. */
 export function describeUpgrade(levels: FeatureLevels): string | null {
   const { current, newest, older, unreachable, isHeld, finalizesInMs } = levels
-  if (current >= newest) return null
+  if (current >= newest) return isHeld ? NEXT_UPGRADE_HELD : null
   const upgrade = `the upgrade from level ${current} to ${newest}`
   if (isHeld) return `${upgrade} is held until you run: quorate finalize-upgrade`
   if (older.length > 0) return `${upgrade} waits for ${older.join(', ')} to be upgraded`

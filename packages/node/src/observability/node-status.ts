@@ -167,6 +167,8 @@ export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
     const electionsWon = hosted.replica.recentElections.count(now)
     return {
       ...shardStatus(hosted, deps.map, deps.checkpointer.durableIndex(group)),
+      // A leader below the level refuses every client, so `status` and `health` must not count its shard as served.
+      ...(hosted.shard !== null && deps.level.awaitsRaise && { servesReads: false }),
       ...(electionsWon !== null && { electionsWon }),
       ...(deps.followerSpace.isDeclining(group) && { declining: true }),
     }

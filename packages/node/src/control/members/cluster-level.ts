@@ -34,6 +34,8 @@ export class ClusterLevel {
   readonly min: number
   /** The highest level that this node can decode. */
   readonly supported: number
+  /** Resolves once the directory has the format of the level that is known now, or the node has halted. */
+  formatRaised: Promise<void> = Promise.resolve()
   readonly #deps: ClusterLevelDeps
   readonly #listeners: (() => void)[] = []
   /** The highest level that the cluster is known to have had. Invariant: it never decreases, not even if a recovery brings an older plan. */
@@ -111,14 +113,14 @@ export class ClusterLevel {
     const { storage, halt } = this.#deps
     // An outdated node keeps a format that its own release opens.
     const format = directoryFormatOf(Math.min(level, this.supported))
-    storage
+    this.formatRaised = storage
       .raiseFormat(format)
-      .then(() => this.#formatRaised())
+      .then(() => this.#adoptFormat())
       .catch((error: unknown) => halt(asError(error)))
     this.#notify()
   }
 
-  #formatRaised(): void {
+  #adoptFormat(): void {
     const [, allowed] = levelsOfFormat(this.#deps.storage.identity.format)
     assert(allowed >= this.#stored, `the directory's level fell from ${this.#stored} to ${allowed}`)
     if (allowed === this.#stored) return

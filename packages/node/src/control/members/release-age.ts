@@ -2,7 +2,7 @@
 //
 // It counts monotonic time, so a wrong wall clock cannot end the way back early. Every release counts its starts in `boot`, so a start that
 // the file does not name was that of another release, or failed. The count then begins again.
-import { DamageError } from '@quorate/storage'
+import { DamageError, isDiskFullError } from '@quorate/storage'
 import type { NodeContext } from '../../base/context.ts'
 import { parseObject } from '../../base/json.ts'
 import { StateFile, type StateFileDeps } from './state-file.ts'
@@ -29,7 +29,9 @@ export class ReleaseAge {
 
   constructor(deps: ReleaseAgeDeps) {
     this.#deps = deps
-    this.#file = new StateFile(deps, UPGRADE_FILE)
+    // An age that is not saved only delays the finalizing, so a full disk must not halt the node (rule 15).
+    const halt = (error: Error): void => (isDiskFullError(error) ? undefined : deps.halt(error))
+    this.#file = new StateFile({ storage: deps.storage, halt }, UPGRADE_FILE)
     const { level, boot, ms = 0 } = this.#read()
     const continues = level === deps.settings.supportedLevel && boot === deps.boot - 1
     this.#beganAt = deps.now() - (continues ? ms : 0)

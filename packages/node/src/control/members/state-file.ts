@@ -38,7 +38,10 @@ export class StateFile {
     if (encode === null) return
     this.#deps.storage.writeFile(this.#name, encode()).then(
       () => this.#writeNext(),
-      (error: unknown) => this.#deps.halt(asError(error)),
+      (error: unknown) => {
+        this.#isWriting = false
+        this.#deps.halt(asError(error))
+      },
     )
   }
 }

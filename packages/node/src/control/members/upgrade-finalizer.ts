@@ -23,7 +23,7 @@ export interface UpgradeFinalizerDeps extends ReleaseAgeDeps, Pick<NodeContext, 
   readonly options: Pick<NodeOptions, 'holdUpgrade'>
   readonly map: { readonly map: ShardMap | null }
   readonly plan: Pick<PlanHolder, 'record'>
-  readonly level: Pick<ClusterLevel, 'supported'>
+  readonly level: Pick<ClusterLevel, 'min' | 'supported' | 'formatRaised'>
   readonly meta: { readonly leaderState: object | null }
   readonly router: {
     operate(operation: Operation): Promise<OperationAnswer>
@@ -39,6 +39,8 @@ export class UpgradeFinalizer {
   readonly #age: ReleaseAge
   /** The monotonic time of the next check in ms, or Infinity while a check is in flight. */
   #dueAt = -Infinity
+  /** True if this embedded node was the only member at its start. A cluster that shrinks to one member keeps its waiting time. */
+  #wasAlone = false
 
   constructor(deps: UpgradeFinalizerDeps) {
     this.#deps = deps
@@ -46,37 +48,46 @@ export class UpgradeFinalizer {
   }
 
   get status(): LevelStatus {
-    const { plan, level, options } = this.#deps
+    const { plan, level } = this.#deps
     const levels = { cluster: plan.record.plan.level, supported: level.supported }
-    if (options.holdUpgrade === true || isUpgradeHeld(plan.record.plan)) return { ...levels, isHeld: true }
-    return this.#isPending ? { ...levels, finalizesInMs: this.#waitMs } : levels
+    if (!this.#isPending) return isUpgradeHeld(plan.record.plan) ? { ...levels, isHeld: true } : levels
+    return this.#isHeld ? { ...levels, isHeld: true } : { ...levels, finalizesInMs: this.#waitMs }
   }
 
   /** Called at the end of a start, so that the application of a lone embedded node finds the newest level at its first call. */
   async start(): Promise<void> {
-    if (this.#isAlone && this.status.finalizesInMs === 0) await this.#finalize()
+    const { settings, map, plan, level } = this.#deps
+    this.#wasAlone = settings.finalizesAlone && map.map?.nodes.length === 1
+    // A cluster that is being formed has `FIRST_LEVEL`, and gets the newest level with its first plan.
+    const isUpgraded = plan.record.plan.level > FIRST_LEVEL && plan.record.plan.level < level.supported
+    if (!isUpgraded || !this.#wasAlone || this.#isHeld) return
+    await this.#finalize()
+    await level.formatRaised
   }
 
   tick(now: number): void {
     if (!this.#isPending || now < this.#dueAt) return
     this.#age.save()
-    if (this.#deps.meta.leaderState !== null && this.status.finalizesInMs === 0) void this.#finalize()
+    if (this.#deps.meta.leaderState !== null && this.#isDue) void this.#finalize()
     else this.#scheduleCheck()
   }
 
-  /** A cluster that is being formed has `FIRST_LEVEL`. So has one of the first release, until the `LevelRaiser` has raised it. */
+  /** Below `level.min`, the `LevelRaiser` comes first, and nothing can hold it. */
   get #isPending(): boolean {
     const { plan, level } = this.#deps
-    return plan.record.plan.level > FIRST_LEVEL && plan.record.plan.level < level.supported
+    return plan.record.plan.level >= level.min && plan.record.plan.level < level.supported
   }
 
-  get #isAlone(): boolean {
-    const { settings, map } = this.#deps
-    return settings.finalizesAlone && map.map?.nodes.length === 1
+  get #isHeld(): boolean {
+    return this.#deps.options.holdUpgrade === true || isUpgradeHeld(this.#deps.plan.record.plan)
+  }
+
+  get #isDue(): boolean {
+    return !this.#isHeld && this.#waitMs === 0
   }
 
   get #waitMs(): number {
-    return this.#isAlone ? 0 : Math.max(0, Math.ceil(this.#deps.settings.finalizeAfterMs - this.#age.ms))
+    return this.#wasAlone ? 0 : Math.max(0, Math.ceil(this.#deps.settings.finalizeAfterMs - this.#age.ms))
   }
 
   async #finalize(): Promise<void> {
@@ -96,8 +107,8 @@ export class UpgradeFinalizer {
     const { self, map, router, level } = this.#deps
     const others = (map.map?.nodes ?? []).filter(({ dirId }) => dirId !== self)
     const statuses = await Promise.all(others.map(({ dirId }) => router.queryLevel(dirId)))
-    return [this.status, ...statuses].every(
-      (one) => one?.supported === level.supported && one.finalizesInMs === 0,
+    return (
+      this.#isDue && statuses.every((one) => one?.supported === level.supported && one.finalizesInMs === 0)
     )
   }
 

@@ -8,6 +8,7 @@ import {
   peerFeatures,
   LEVEL,
   LONG_KEYS_LEVEL,
+  unservedGroups,
 } from '@quorate/protocol'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { LevelRaiser } from '../../../src/control/members/level-raiser.ts'
@@ -53,6 +54,15 @@ class World extends TestCluster {
     // The plan and the format reach the disks.
     await world.run(500)
     return world
+  }
+
+  /** A shard's leader does not count as serving below the level, so this looks only at the roles. */
+  override leader(group = 1): Machine | null {
+    return (
+      super.leader(group) ??
+      this.machines.find((one) => group !== META_GROUP && one.shard(group)?.role === 'leader') ??
+      null
+    )
   }
 
   /** Restarts these nodes on today's release, and the `older` nodes on a release that is too old. */
@@ -135,6 +145,12 @@ it('until the raise has committed, a leader serves no client', async () => {
   const leader = await world.served()
   const client = await world.client(leader.name)
   const lastIndex = leader.shard(1)?.lastIndex
+  expect(
+    unservedGroups(
+      world.machines.map((one) => one.status()),
+      { groups: [] },
+    ),
+  ).toEqual([1])
   expect(codeOf(await world.wait(client.get('key')))).toBe('refused NOT_LEADER')
   expect(codeOf(await world.wait(client.open()))).toBe('refused NOT_LEADER')
   const raised = await world.wait(client.copy({ type: 'raise', group: 1, ahead: 0 }))
@@ -149,10 +165,8 @@ it('until the raise has committed, a leader serves no client', async () => {
 describe('a node that cannot serve yet', () => {
   /** Like the previous release, which serves at this level, a node that demands only `OLD` reports itself as fit to lead. */
   const previous = { initialLevel: OLD, levelMin: OLD }
-  const leadersOf = (cluster: TestCluster): unknown[] => [
-    cluster.leader(META_GROUP)?.name,
-    cluster.leader(1)?.name,
-  ]
+  const leadersOf = ({ machines }: TestCluster): unknown[] =>
+    [META_GROUP, 1].map((group) => machines.find((one) => one.shard(group)?.role === 'leader')?.name)
 
   it('hands its leaderships to a node of the previous release, and is given none', async () => {
     const cluster = new TestCluster({ settings: previous })
@@ -167,7 +181,7 @@ describe('a node that cannot serve yet', () => {
     const isLed = (): boolean => leadersOf(cluster).every((name) => name !== undefined)
     for (const group of [META_GROUP, 1]) {
       await cluster.until('both groups have a leader', isLed)
-      if (cluster.leader(group) === n2) n2.node?.transferLeadership(group)
+      n2.node?.transferLeadership(group)
       await cluster.until(`n1 has led group ${group}`, () => n1.shard(group)?.role === 'leader')
       await cluster.until('n2 leads again', () => leadersOf(cluster).join() === 'n2,n2', 2_000)
     }

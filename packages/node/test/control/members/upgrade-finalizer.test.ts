@@ -3,8 +3,9 @@
 // A node that supports one level less stands for the previous release. The new release demands only that level, as real releases do.
 import { LEVEL, META_GROUP, type PlanChange } from '@quorate/protocol'
 import * as fc from 'fast-check'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { runsOf } from '../../../../../scripts/property-runs.ts'
+import { OperationRouter } from '../../../src/control/members/operation-router.ts'
 import type { NodeOptions } from '../../../src/index.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { formatOf } from '../../support/directory-format.ts'
@@ -127,6 +128,52 @@ it('the option holdUpgrade of one member holds the whole cluster', async () => {
   expect(await world.finalizesWithin(SLACK_MS)).toBe(true)
 })
 
+it("a hold that arrives after the members' answers still keeps the level", async () => {
+  const world = await World.formed()
+  await world.upgrade()
+  const operate: OperationRouter['operate'] = Reflect.get(OperationRouter.prototype, 'operate')
+  const spy = vi.spyOn(OperationRouter.prototype, 'operate').mockImplementation(async function (
+    this: OperationRouter,
+    operation,
+  ) {
+    if (operation.do === 'change') await operate.call(this, { do: 'change', change: { holdUpgrade: true } })
+    return operate.call(this, operation)
+  })
+  onTestFinished(() => spy.mockRestore())
+  expect(await world.finalizesWithin(2 * WAIT_MS)).toBe(false)
+  expect(levelOf(world.machine('n1'))?.isHeld).toBe(true)
+})
+
+it('a cluster that shrinks to one member keeps its waiting time', async () => {
+  const world = await World.formed(['n1'])
+  const n2 = world.join('n2')
+  await world.until('n2 has the plan', () => levelOf(n2)?.cluster === OLD)
+  await world.run(500)
+  await world.upgrade(['n1'])
+  n2.crash({ powerLoss: false })
+  await world.run(1_500)
+  const removal = { do: 'remove', node: 'n2', lost: true } as const
+  expect(await world.wait(world.machine('n1').node.operate(removal))).toMatchObject({ ok: true })
+  expect(await world.finalizesWithin(1_000)).toBe(false)
+})
+
+it('a full disk does not halt a node that counts its time', async () => {
+  const world = await World.formed()
+  await world.upgrade()
+  await world.run(1_000)
+  const { disk } = world.machine('n3')
+  const capacityBytes = disk.capacityBytes
+  for (let step = 0; step < 20; step += 1) {
+    disk.capacityBytes = disk.usedBytes
+    await world.run(50)
+  }
+  expect(world.machine('n3').halted).toBeNull()
+  disk.capacityBytes = capacityBytes
+  await world.run(1_500)
+  await world.upgrade(['n3'])
+  expect(levelOf(world.machine('n3'))?.finalizesInMs).toBeLessThan(1_000)
+})
+
 it('a cluster at the newest level writes no file about an upgrade', async () => {
   const cluster = new TestCluster()
   await cluster.formed()
@@ -138,7 +185,23 @@ describe('the only member of a cluster', () => {
   it('has finalized when its start resolves', async () => {
     const world = await World.formed(['n1'])
     await world.upgrade(['n1'])
-    expect(world.isFinalized).toBe(true)
+    expect([world.isFinalized, formatOf(world.machine('n1'))]).toEqual([true, '12'])
+  })
+
+  it('fails its start if it halts during the raise', async () => {
+    const world = await World.formed(['n1'])
+    const n1 = world.machine('n1')
+    const operate: OperationRouter['operate'] = Reflect.get(OperationRouter.prototype, 'operate')
+    const spy = vi.spyOn(OperationRouter.prototype, 'operate').mockImplementation(function (
+      this: OperationRouter,
+      operation,
+    ) {
+      if (operation.do === 'change') n1.disk.failNext('sync', 1, 'EIO')
+      return operate.call(this, operation)
+    })
+    onTestFinished(() => spy.mockRestore())
+    await world.upgrade(['n1'])
+    expect(n1.refused?.message).toContain('EIO')
   })
 
   it('keeps its level with holdUpgrade, or under the hold of an operator', async () => {
@@ -148,6 +211,9 @@ describe('the only member of a cluster', () => {
     await world.change({ holdUpgrade: true })
     await world.upgrade(['n1'])
     expect(await world.finalizesWithin(2 * WAIT_MS)).toBe(false)
+    await world.restart('n1', LEVEL, { holdUpgrade: true })
+    await world.change({ level: LEVEL })
+    expect(levelOf(world.machine('n1'))).toEqual({ cluster: LEVEL, supported: LEVEL })
   })
 
   it('waits like a larger cluster under `quorate serve`', async () => {

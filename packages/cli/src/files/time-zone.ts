@@ -16,10 +16,12 @@ export function parseUtcOffset(text: string): number | null {
  * Accepts a UTC offset or a zone name such as `Europe/Berlin`. `Intl` also knows abbreviations such as `PST`, which `Temporal` refuses.
  * @throws RangeError if there is no such zone.
  */
-export const timeZoneNamed = (name: string): TimeZone =>
-  parseUtcOffset(name) === null
-    ? new Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions().timeZone
-    : name
+export function timeZoneNamed(name: string): TimeZone {
+  if (parseUtcOffset(name) !== null) return name
+  const { timeZone } = new Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions()
+  // `Intl` also resolves a few names that `Temporal` lacks, which must fail before the first line is read.
+  return Temporal.Now.zonedDateTimeISO(timeZone).timeZoneId
+}
 
 /**
  * Returns the UTC instants that correspond to a local time. Around a daylight saving change, a skipped time has none and a repeated time

@@ -10,7 +10,7 @@ const MARKER = ':quorate-copy:'
 const PATTERN = new RegExp(`${MARKER}[0-9a-f]{12}-[0-9a-z]+-+[^]{2}$`)
 /** The server may have escaped the last two bytes. */
 const QUOTED_SUFFIX = new RegExp(`${MARKER}[0-9a-f]{12}-[^]*(?=["'])`)
-/** Leaves room for the suffix and a database's prefix. A temporary key must not be long, or it would raise the cluster's level. */
+/** Leaves room for the suffix and a database's prefix. */
 const KEPT_BYTES_MAX = limits.shortKeyBytes - 100
 
 /** Two copies that run at once must never write into the same temporary key. */

@@ -5,8 +5,8 @@ import type { PinnedDatabase } from '../keys/pinned-database.ts'
 import { encodeCommand, isOkReply } from '../program-bodies/large-value-program.ts'
 
 /**
- * Resolves with false if nothing was done, and the caller must delete the keys one by one: the upgrade is not finalized, the leader does not
- * know the command, or the token may write only some of the keys.
+ * Resolves with false if nothing was done, and the caller must delete the keys one by one: the token may write only some of the keys, or a
+ * leader of 0.12.0 still has level 15.
  */
 export async function flushAtOnce(
   client: { runProgram(program: Program): Promise<ProgramResult> },

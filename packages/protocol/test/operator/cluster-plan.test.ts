@@ -15,6 +15,7 @@ import {
 
 const plan: fc.Arbitrary<ClusterPlan> = fc.record({
   level: fc.nat(),
+  heldLevel: fc.constant(0),
   copies: fc.constantFrom(1, 3, 5),
   paused: fc.boolean(),
   movesAtOnce: fc.integer({ min: 1, max: 64 }),

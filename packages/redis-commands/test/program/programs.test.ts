@@ -14,7 +14,14 @@ it('a program has one effect for each key that it changed', () => {
   const { replies, effects } = host.run(commands.map((line) => line.split(' ')))
   expect(replies).toEqual([1, 1, 2, 1, 'OK', 1])
   expect(effects).toEqual([
-    { op: 'put', key: bytes('a'), value: { type: 'integer', integer: 2 }, expiresAt: 0, pinned: false },
+    {
+      op: 'put',
+      key: bytes('a'),
+      value: { type: 'integer', integer: 2 },
+      expiresAt: 0,
+      pinned: false,
+      isCounted: true,
+    },
     { op: 'expire', key: bytes('{a}1'), expiresAt: host.now + 5 },
     { op: 'delete', key: bytes('{a}2') },
   ])

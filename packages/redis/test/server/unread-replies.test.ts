@@ -27,7 +27,7 @@ it('the reads of a client that has reset its socket before it was accepted are d
   const { leader, server } = await openSocketPort()
   const client = `const socket = net.connect(${server.address.split(':')[1]}, '127.0.0.1', () =>
     socket.write(process.argv[1], () => socket.resetAndDestroy()))`
-  execFileSync(process.execPath, ['-e', client, 'hgetall h\r\nwait 0 0\r\nselect 1\r\nhdel h f\r\n'])
+  execFileSync(process.execPath, ['-e', client, 'hgetall h\r\nwait 0 0\r\nselect 0\r\nhdel h f\r\n'])
   await until(() => leader.writes).toEqual(['hdel'])
   expect(leader.reads).toBe(0)
 })

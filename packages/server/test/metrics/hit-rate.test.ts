@@ -309,7 +309,7 @@ const redisWays: readonly (readonly [
 
 test.each(redisWays)(
   'at the Redis port, %s shows %i hits and %i misses, also in INFO',
-  async (_, hits, misses, commands, database = 0) => {
+  async (_, hits, misses, commands: string[], database = 0) => {
     const { ask, expectShown } = await start({}, database)
     await ask('SET {s}k 1', 'HSET {s}h f 1')
     const load = async () =>

@@ -19,5 +19,4 @@ export const plainPortsOf = (machines: readonly Machine[]): PlainPorts => ({
       close: () => void socket.destroy(),
     }
   },
-  // A new cluster has the newest level.
 })

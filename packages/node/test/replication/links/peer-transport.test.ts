@@ -243,7 +243,7 @@ describe('a pair of nodes', () => {
   it("a node stops its heartbeats to a connected peer when the cluster's level rises above the peer's", async () => {
     const world = await pairOf(LEVEL_MIN)
     expect((await world.heartbeats())[0]).toBeGreaterThan(0)
-    world.a.level.needed = LEVEL
+    world.a.level.needed = LEVEL_MIN + 1
     world.a.pairs.levelChanged()
     expect((await world.heartbeats())[0]).toBe(0)
   })

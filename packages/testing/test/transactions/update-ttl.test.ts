@@ -2,7 +2,7 @@
 import { setImmediate } from 'node:timers/promises'
 import type { Cache, Keyspace } from '@quorate/client'
 import { expect, onTestFinished, test } from 'vitest'
-import { createTestCache } from '../src/index.ts'
+import { createTestCache } from '../../src/index.ts'
 
 const LARGE = 'x'.repeat(1_100_000)
 

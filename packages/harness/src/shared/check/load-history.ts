@@ -59,8 +59,6 @@ export interface KeyHistory {
   readonly key: string
   readonly ttlMs: number
   readonly hasStaleIfError: boolean
-  /** Set once the cluster's level was too low for a stale window. Any call may then get an expired value. */
-  lacksWindows?: true
   readonly calls: LoadCall[]
   readonly loads: LoaderRun[]
   readonly changes: RowChange[]

@@ -47,7 +47,7 @@ function problemOfValue(
   const missed = key.changes.find(({ revision, toMs }) => revision > load.revision && toMs < readAtMs)
   if (missed !== undefined)
     return `returned revision ${load.revision}, although the change to revision ${missed.revision} was complete at ${missed.toMs.toFixed(0)}`
-  if (!isExpired(history, key, load, call) || (call.refusesStale && key.lacksWindows)) return null
+  if (!isExpired(history, key, load, call)) return null
   const hasTimedOut = call.toMs - call.fromMs >= history.timeoutMs / 2 + TIMER_SLACK_MS
   const hasSeenFailure = key.loads.some(
     (other) => hasFailed(other) && overlaps(other, call.fromMs - SETTLE_MS, call.toMs),

@@ -175,8 +175,7 @@ export class FillCall {
       const applied = result?.type === 'written' || (result?.type === 'deleted' && result.existed)
       const isKept = this.#plan.f === 'del' && type !== 'ok'
       this.#record(intent, { ...common, applied, ...(isKept && { keptMs: this.#options.clock.nowMs() }) })
-      // If the cluster's level is too low for a stale window, the client repeats the write without it.
-      if (code !== 'MIXED_VERSIONS') this.#onWrite(intent, result)
+      this.#onWrite(intent, result)
     }
     this.#sinceMs = this.#options.clock.nowMs()
     this.#sinceOwnMs = ownMs(this.#options.clock)

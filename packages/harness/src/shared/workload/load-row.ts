@@ -112,7 +112,6 @@ export class LoadRow {
       // A call writes nothing but its lease before its loader starts.
       hasLease ||= event.result?.type === 'written'
       this.#noteLease(worker, call, event)
-      if (event.code === 'MIXED_VERSIONS' && event.op === 'set') this.history.lacksWindows = true
       // A node with a full disk refuses a lease, but still answers the probes, which only read and delete.
       if (event.code === 'DISK_FULL')
         this.#probes.push({ fromMs: worker.clock.nowMs(), toMs: worker.clock.nowMs(), hasFailed: true })

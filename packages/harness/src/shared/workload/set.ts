@@ -54,7 +54,7 @@ export const set: Workload = {
   },
 }
 
-/** Returns null if the client has no key scans, because it is from an earlier release or stands in for a real one. */
+/** Returns null if the client has no key scans, because it stands in for a real one. */
 function rawClientOf({ client }: Worker): RawClient | null {
   const cache = cacheOf(client)
   return 'scanKeys' in cache ? (cache as unknown as RawClient) : null

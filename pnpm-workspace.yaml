@@ -55,7 +55,6 @@ catalog:
   connect-redis: 11.0.0
   csv-parse: 7.0.3
   esbuild: 0.28.2
-  etcd3: 1.1.2
   express-session: 1.19.0
   fast-check: 5.0.1
   get-east-asian-width: 1.7.0

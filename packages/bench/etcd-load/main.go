@@ -56,7 +56,7 @@ type result struct {
 
 func main() {
 	endpoints := flag.String("endpoints", "", "host:port,...")
-	kind := flag.String("kind", "write", "write, read (linearizable), mix (nine reads for each write, on skewed keys), fill (every key once) or replay (see replay.go)")
+	kind := flag.String("kind", "write", "write, read (linearizable), mix (nine reads for each write, on skewed keys) or fill (every key once)")
 	outstanding := flag.Int("outstanding", 1, "operations in flight")
 	clientCount := flag.Int("clients", 1, "clients with one connection each; a single client has eight")
 	rate := flag.Int("rate", 0, "operations a second that start whether or not earlier ones have ended; 0 keeps a fixed number in flight")
@@ -79,10 +79,6 @@ func main() {
 	clients := connect(addresses, *clientCount)
 	if *kind == "fill" {
 		fill(clients, *keys, keyName, string(value))
-		return
-	}
-	if *kind == "replay" {
-		serveReplay(clients, string(value))
 		return
 	}
 	lightReads := make(chan int, 1)

@@ -33,7 +33,7 @@ export const starters: Readonly<Record<SystemName, Starter>> = {
     runs: (work) => isPlain(work) || isFleet(work),
   },
   etcd: {
-    start: (directory, { delays }) => startEtcd(directory, { delays }),
+    start: (directory, { delays }) => startEtcd(directory, delays),
     packages: etcdPackages,
     runs: (work) => isFleet(work) || (clientsOf(work) === 1 && !usesRedisProtocol(work)),
   },

@@ -1,5 +1,5 @@
 // The measured client, which runs in its own process. A line has three steps: `warm`, `measure` and `drain`. The benchmark samples the
-// servers between the steps of a line or a workload.
+// servers between the steps.
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { createHistogram } from 'node:perf_hooks'
@@ -8,16 +8,13 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { clientsOf, isFleet, usesRedisProtocol } from '../lines.ts'
 import type { LoadTask } from '../measurement.ts'
 import { beginProfile, endProfile } from '../profile/recorder.ts'
-import { type CacheClient, connectClient } from './cache-client.ts'
 import { connectCeiling } from './ceiling-target.ts'
 import { eachOnce, everyKeyOnce, randomKeys, skewedKeys } from './keys.ts'
 import { startLightClient } from './light-client.ts'
-import type { ClientMeasurement, NodeDestination, Report, Step } from './loader.ts'
+import type { ClientMeasurement, NodeDestination } from './loader.ts'
 import type { PacedLoad } from './paced-load.ts'
 import { randomGaps } from './schedule.ts'
 import { connectQuorate, connectRedis, type Target, type TargetLoad } from './target.ts'
-import { sendWorkload, takeStep } from './workload-sender.ts'
-import { CLIENTS, type Workload } from './workloads.ts'
 
 const FILL_OUTSTANDING = 512
 /** The maximum bytes in flight during the fill, 4 MiB. More writes would only queue at the servers, time out and be retried. */
@@ -35,8 +32,6 @@ export interface LoadCommand {
 
 export class LoadGenerator {
   #destination: NodeDestination | undefined
-  #workloadClients: readonly CacheClient[] | undefined
-  #workload: PacedLoad | undefined
   /** The clients, keyed by name. Each one connects on first use and stays connected. */
   readonly #targets = new Map<string, Promise<Target>>()
   #lightClient: PacedLoad | undefined
@@ -54,19 +49,6 @@ export class LoadGenerator {
 
   setDestination(destination: NodeDestination): void {
     this.#destination = destination
-  }
-
-  async startWorkload(workload: Workload, seed: number): Promise<void> {
-    const destination = this.#destination
-    assert(destination !== undefined && destination.to !== 'ceiling', 'a workload needs a cache')
-    this.#workloadClients ??= await Promise.all(
-      Array.from({ length: CLIENTS }, () => connectClient(destination)),
-    )
-    this.#workload = await sendWorkload(this.#workloadClients, workload, seed)
-  }
-
-  step(step: Step): Promise<Report> {
-    return takeStep(this.#workload ?? assert.fail('no workload has started'), step)
   }
 
   /** Writes every key once. No key may be left out, because reads of missing keys are cheaper and would skew the results. */

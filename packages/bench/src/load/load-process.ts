@@ -4,34 +4,22 @@ import { BenchChild } from '../bench-child.ts'
 import { usesRedisBenchmark } from '../lines.ts'
 import type { LoadTask } from '../measurement.ts'
 import type { LoadCommand, LoadGenerator } from './load-generator.ts'
-import type { ClientMeasurement, LineResult, Loader, NodeDestination, Report, Step } from './loader.ts'
+import type { ClientMeasurement, LineResult, Loader, NodeDestination } from './loader.ts'
 import { RedisBenchmark } from './redis-benchmark.ts'
-import type { Workload } from './workloads.ts'
 
 /** How long to wait for a response, on top of the request's expected duration. This is far more than any request needs. */
 const RESPONSE_TIMEOUT_MS = 60_000
-/** On emulated cores, a workload's first writes and its last answers take many times longer than on real cores. */
-const WORKLOAD_REQUEST_MS = 600_000
 
 export class LoadProcess implements Loader {
-  readonly #child: BenchChild<LoadCommand, unknown>
+  readonly #child = new BenchChild<LoadCommand, unknown>('load')
   readonly #redisBenchmark = new RedisBenchmark()
 
-  private constructor(environment: Readonly<Record<string, string>> | undefined) {
-    this.#child = new BenchChild('load', environment)
-  }
+  private constructor() {}
 
-  static async start(
-    destination: NodeDestination,
-    environment?: Readonly<Record<string, string>>,
-  ): Promise<LoadProcess> {
-    const loader = new LoadProcess(environment)
+  static async start(destination: NodeDestination): Promise<LoadProcess> {
+    const loader = new LoadProcess()
     await loader.#call(0, 'setDestination', destination)
     return loader
-  }
-
-  get pid(): number | null {
-    return this.#child.pid
   }
 
   fill({ keys, valueBytes }: Pick<LoadTask, 'keys' | 'valueBytes'>): Promise<void> {
@@ -58,14 +46,6 @@ export class LoadProcess implements Loader {
     )
     const operations = tool?.requests ?? (await this.#call(0, 'drain'))
     return { ...observed, operations, lightReads: lightClient ? await this.#call(0, 'stopLightClient') : 0 }
-  }
-
-  startWorkload(workload: Workload, seed: number): Promise<void> {
-    return this.#call(WORKLOAD_REQUEST_MS, 'startWorkload', workload, seed)
-  }
-
-  step(step: Step): Promise<Report> {
-    return this.#call(WORKLOAD_REQUEST_MS, 'step', step)
   }
 
   close(): Promise<void> {

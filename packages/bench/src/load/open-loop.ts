@@ -10,8 +10,6 @@ export interface Pace {
   readonly tickMs?: number
   /** An operation that is due while this many are in flight is dropped. Otherwise slow servers would exhaust the client's memory. */
   readonly inFlightMax: number
-  /** `due` includes the stalls of this process, but also the lateness of its timer. Default: `start`. */
-  readonly latencyFrom?: 'due' | 'start'
 }
 
 interface OpenLoad<Request, Answer> {
@@ -49,13 +47,13 @@ export class OpenLoop<Request, Answer> {
   }
 
   #startDue(): void {
-    const { tickMs = 1, inFlightMax, latencyFrom } = this.#pace
+    const { tickMs = 1, inFlightMax } = this.#pace
     // The time is read once, so that a generator that has fallen behind still returns to its answers.
-    for (const dueAtMs of this.#schedule.takeDue(performance.now())) {
+    for (let due = this.#schedule.takeDue(performance.now()); due > 0; due--) {
       const request = this.#load.next()
       if (request === null) return this.stop()
       if (this.#inFlight >= inFlightMax) this.#load.dropped?.(request)
-      else this.#start(request, latencyFrom === 'due' ? dueAtMs : performance.now())
+      else this.#start(request)
     }
     this.#timer = setTimeout(
       () => this.#startDue(),
@@ -63,7 +61,8 @@ export class OpenLoop<Request, Answer> {
     )
   }
 
-  #start(request: Request, fromMs: number): void {
+  #start(request: Request): void {
+    const fromMs = performance.now()
     this.#inFlight += 1
     this.#load.send(request).then(
       (answer) => this.#load.completed(this.#end(fromMs), answer),

@@ -20,11 +20,11 @@ export class Schedule {
     this.#nextGapMs = nextGapMs
   }
 
-  /** Takes the operations that are due, and returns the time at which each was due. */
-  takeDue(nowMs: number): number[] {
-    const timesMs: number[] = []
-    for (; this.#dueAtMs <= nowMs; this.#dueAtMs += this.#nextGapMs()) timesMs.push(this.#dueAtMs)
-    return timesMs
+  /** Takes the operations that are due, and returns their number. */
+  takeDue(nowMs: number): number {
+    let due = 0
+    for (; this.#dueAtMs <= nowMs; this.#dueAtMs += this.#nextGapMs()) due += 1
+    return due
   }
 
   /** Returns the time until the next operation, rounded up because timers count whole milliseconds. */

@@ -14,8 +14,6 @@ export class Tally {
     write: 0,
     failed: 0,
   }
-  /** The failed operations that were never sent. They have no latency. */
-  dropped: number = 0
   /** In µs. Failed operations count too, because a timeout would otherwise lower the p99. */
   readonly #latencies = createHistogram()
 
@@ -32,9 +30,9 @@ export class Tally {
     return this.#latencies.count === 0 ? Number.NaN : this.#latencies.percentile(percentile) / US_PER_MS
   }
 
+  /** Counts an operation that was never sent, and so has no latency. */
   drop(): void {
     this.counts.failed += 1
-    this.dropped += 1
   }
 
   record(outcome: keyof Tally['counts'], latencyMs: number): void {

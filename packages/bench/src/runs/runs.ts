@@ -3,7 +3,6 @@ import type { NamedRun } from '@quorate/harness'
 import { breadth } from './breadth/breadth.ts'
 import { operationCounts } from './counts/counts.ts'
 import { fairnessBenchmark } from './fairness/fairness.ts'
-import { firstGet } from './first-get.ts'
 import { fleet } from './fleet.ts'
 import { allKeys } from './full/all-keys.ts'
 import { churn } from './full/churn.ts'
@@ -13,14 +12,11 @@ import { largeCalls } from './large/large-calls.ts'
 import { moreMachines } from './machines/more-machines.ts'
 import { near } from './near/near.ts'
 import { pageCost } from './page-cost.ts'
-import { production } from './production/production.ts'
 import { programBenchmark } from './programs.ts'
-import { transactionBenchmark } from './transactions/transactions.ts'
 
 export const namedRuns: readonly NamedRun[] = [
   breadth,
   operationCounts,
-  firstGet,
   fleet,
   fullCache,
   hitRate,
@@ -30,8 +26,6 @@ export const namedRuns: readonly NamedRun[] = [
   moreMachines,
   near,
   pageCost,
-  production,
   programBenchmark,
   fairnessBenchmark,
-  transactionBenchmark,
 ]

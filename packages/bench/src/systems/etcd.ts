@@ -2,17 +2,11 @@
 import { etcd, outputOf, type Server, startServers, type SteadyDelays } from '@quorate/harness'
 import { killAndDelete, newFolder, type System } from './system.ts'
 
-interface EtcdPlan {
-  /** Environment variables that change etcd's defaults. */
-  readonly settings?: Readonly<Record<string, string>>
-  readonly delays?: SteadyDelays
-}
-
-export async function startEtcd(directory: string, { settings, delays }: EtcdPlan): Promise<System> {
+export async function startEtcd(directory: string, delays: SteadyDelays | undefined): Promise<System> {
   const version =
     /etcd Version: (\S+)/.exec(await outputOf('etcd', ['--version']))?.[1] ?? 'of unknown version'
   // Under load, etcd would log a warning for each slow request.
-  const environment = { ETCD_LOG_LEVEL: 'error', ...settings }
+  const environment = { ETCD_LOG_LEVEL: 'error' }
   const server: Server = {
     ports: etcd.ports,
     command: (...place) => ({ ...etcd.command(...place), environment }),

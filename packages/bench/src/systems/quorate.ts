@@ -196,10 +196,6 @@ export class QuorateSystem extends QuorateCluster implements CacheSystem {
     return highestTotal(await this.#statuses(), 'keys')
   }
 
-  async evictions(): Promise<number> {
-    return highestTotal(await this.#statuses(), 'evictions')
-  }
-
   /** Returns figures of which every write to an entry changes at least one. */
   async contents(): Promise<{ keys: number; bytes: number; versions: number }> {
     const statuses = await this.#statuses()

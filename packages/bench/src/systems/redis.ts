@@ -1,4 +1,4 @@
-// A Redis or Valkey server, with or without replicas.
+// A Redis or Valkey server.
 import {
   type Flags,
   type Machine,
@@ -15,9 +15,7 @@ import {
 import { Redis } from 'ioredis'
 import type { CacheDestination } from '../load/cache-client.ts'
 import { redisBenchmarkPackages } from '../load/redis-benchmark.ts'
-import { type CacheCounters, type CacheSystem, killAndDelete, newFolder, prepared } from './system.ts'
-
-const REPLICATION_TIMEOUT_MS = 30_000
+import { type CacheCounters, type CacheSystem, killAndDelete, newFolder } from './system.ts'
 
 export const redisPackages: Readonly<Record<string, string>> = {
   ...redis.packages,
@@ -32,8 +30,6 @@ interface RedisPlan {
   /** Without flags, a server persists nothing and has no memory limit. */
   readonly flags?: Flags
   readonly environment?: Readonly<Record<string, string>>
-  /** The primary answers without waiting for its replicas. Default: 0. */
-  readonly replicas?: number
   readonly delays?: SteadyDelays
 }
 
@@ -48,7 +44,6 @@ export function hasValkey(): boolean {
 export class RedisSystem implements CacheSystem {
   readonly version: string
   readonly machines: readonly Machine[]
-  /** The address of the primary. */
   readonly redisAddress: string
   readonly destination: CacheDestination
   readonly #servers: Servers
@@ -66,15 +61,14 @@ export class RedisSystem implements CacheSystem {
   static async start(
     product: 'redis' | 'valkey',
     directory: string,
-    { flags, environment = {}, replicas = 0, delays }: RedisPlan = {},
+    { flags, environment = {}, delays }: RedisPlan = {},
   ): Promise<RedisSystem> {
     const program = `${product}-server`
     const version = /v=(\S+)/.exec(await outputOf(program, ['--version']))?.[1] ?? 'of unknown version'
     const { ports, command } = singleRedis(flags)
     const server: Server = { ports, command: (...place) => ({ ...command(...place), program, environment }) }
-    const servers = await startServers(server, 1 + replicas, newFolder(directory, product), delays)
-    const system = new RedisSystem(servers, version)
-    return replicas === 0 ? system : prepared(system, () => system.#replicate())
+    const servers = await startServers(server, 1, newFolder(directory, product), delays)
+    return new RedisSystem(servers, version)
   }
 
   /** Stands for a server whose owner starts, delays and stops it. */
@@ -87,10 +81,6 @@ export class RedisSystem implements CacheSystem {
 
   entries(): Promise<number> {
     return this.#admin.dbsize()
-  }
-
-  async evictions(): Promise<number> {
-    return (await this.counters()).evictions
   }
 
   async counters(): Promise<CacheCounters> {
@@ -117,16 +107,6 @@ export class RedisSystem implements CacheSystem {
   kill(): Promise<void> {
     this.#admin.disconnect()
     return killAndDelete(this.#servers)
-  }
-
-  async #replicate(): Promise<void> {
-    const replicas = this.#servers.endpoints.slice(1)
-    for (const address of replicas) {
-      const replica = new Redis(`redis://${address}`)
-      await replica.call('REPLICAOF', this.redisAddress.split(':')).finally(() => replica.disconnect())
-    }
-    const online = await this.#admin.wait(replicas.length, REPLICATION_TIMEOUT_MS)
-    if (online < replicas.length) throw new Error(`only ${online} replicas of Redis have connected`)
   }
 }
 

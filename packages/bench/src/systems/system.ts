@@ -16,8 +16,6 @@ export interface System {
   readonly version: string
   readonly machines: readonly Machine[]
   readonly destination: Destination
-  /** Returns the entries evicted since the start. Absent if the system never evicts. */
-  evictions?(): Promise<number>
   /** Kills the servers, and deletes their data. */
   kill(): Promise<void>
 }
@@ -45,14 +43,10 @@ export interface CacheCounters {
 }
 
 /** Starts a load generator in another process. etcd's generator keeps its files in `directory`. */
-export function startLoader(
-  { destination }: System,
-  directory: string,
-  environment?: Readonly<Record<string, string>>,
-): Promise<Loader> {
+export function startLoader({ destination }: System, directory: string): Promise<Loader> {
   return destination.to === 'etcd'
     ? EtcdLoader.build(destination.endpoints, directory)
-    : LoadProcess.start(destination, environment)
+    : LoadProcess.start(destination)
 }
 
 /** Runs `work` with a new client in this process, and closes the client afterwards. */

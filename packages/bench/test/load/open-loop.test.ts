@@ -6,7 +6,7 @@ import { Schedule } from '../../src/load/schedule.ts'
 import type { Tally } from '../../src/load/tally.ts'
 
 /** Eleven operations become due while the process stalls for 100 ms. The servers answer only afterwards. */
-async function stall(pace: Pick<Pace, 'latencyFrom' | 'inFlightMax'>): Promise<Tally> {
+async function stall(pace: Pick<Pace, 'inFlightMax'>): Promise<Tally> {
   const clock = vi.spyOn(performance, 'now').mockReturnValue(0)
   onTestFinished(() => clock.mockRestore())
   const answers: ((outcome: 'hit') => void)[] = []
@@ -25,25 +25,16 @@ async function stall(pace: Pick<Pace, 'latencyFrom' | 'inFlightMax'>): Promise<T
 it('an operation is due after its gap, and a late start does not delay the next operation', () => {
   const gapsMs = [10, 2.5, 20]
   const schedule = new Schedule(100, () => gapsMs.shift() ?? Infinity)
-  expect([99, 100, 109, 130].map((nowMs) => schedule.takeDue(nowMs))).toEqual([[], [100], [], [110, 112.5]])
+  expect([99, 100, 109, 130].map((nowMs) => schedule.takeDue(nowMs))).toEqual([0, 1, 0, 2])
   expect([130, 140].map((nowMs) => schedule.waitMs(nowMs))).toEqual([3, 0])
 })
 
-it.each([
-  ['due', 50],
-  ['start', 0],
-] as const)(
-  'with latency from %s, a stall of the load generator gives a median of %d ms',
-  async (latencyFrom, ms) => {
-    expect((await stall({ latencyFrom, inFlightMax: 11 })).latencyMs(50)).toBeCloseTo(ms, 0)
-  },
-)
+it('a stall of the load generator does not count as latency', async () => {
+  expect((await stall({ inFlightMax: 11 })).latencyMs(50)).toBeCloseTo(0, 0)
+})
 
 it('drops the operations that are due while too many are in flight', async () => {
-  expect(await stall({ latencyFrom: 'due', inFlightMax: 4 })).toMatchObject({
-    counts: { hit: 4, failed: 7 },
-    dropped: 7,
-  })
+  expect((await stall({ inFlightMax: 4 })).counts).toMatchObject({ hit: 4, failed: 7 })
 })
 
 it('a load of a fixed length starts each operation once, and keeps errors apart from latencies', async () => {

@@ -37,7 +37,7 @@ export function parseSizes(given: string): number[] {
 }
 
 /** Starts a cluster that was created with the emulation's `serverEnvironment`. Each node sees an idle machine of its own. */
-export function startEmulatedNodes(system: QuorateSystem, emulation: Emulation): Promise<void> {
+function startEmulatedNodes(system: QuorateSystem, emulation: Emulation): Promise<void> {
   // Nodes that compete for the real cores would miss heartbeats on a real clock. A slow clock does not slow their work.
   emulation.unthrottle(system.machines.length / COPIES)
   return system.startNodes({ nodeArguments: ['--import', idleMachine.href], hasOwnHosts: true })

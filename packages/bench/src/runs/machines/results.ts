@@ -70,10 +70,6 @@ export const ratiosOf = (row: Measured, base: Measured): number[] =>
 /** Returns the reasons why a row's rate is not that of separate machines. */
 export function flawsOf(row: Measured): string[] {
   const hasFailures = [...row.rounds, ...(row.trace ?? [])].some(({ failed }) => failed > 0)
-  return [...emulationFlawsOf(row), ...(hasFailures ? ['operations failed'] : [])]
-}
-
-export function emulationFlawsOf(row: Measured): string[] {
   const flaws = {
     'the real cores were the limit': medianOf(row, 'realBusy') > REAL_BUSY_MAX,
     'the real cores were the limit while leaders settled':
@@ -82,6 +78,7 @@ export function emulationFlawsOf(row: Measured): string[] {
     'the throttle did not take effect':
       median(row.rounds.map(({ nodesBusy }) => Math.max(...nodesBusy))) > NODE_BUSY_MAX,
     'the clocks were not slowed': Math.abs(medianOf(row, 'clockRatio') - 1) > CLOCK_ERROR_MAX,
+    'operations failed': hasFailures,
   }
   return Object.entries(flaws).flatMap(([flaw, applies]) => (applies ? [flaw] : []))
 }

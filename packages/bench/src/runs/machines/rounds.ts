@@ -42,17 +42,14 @@ export interface Contender extends Pick<Row, 'settling' | 'trace'> {
 }
 
 /** Returns the smallest factor at which the real machine keeps up with a round's work. */
-export function factorFor(
-  { coresUsed, realBusy, generatorBusy, factor }: Round,
-  factorMin: number = FACTOR_MIN,
-): number {
+export function factorFor({ coresUsed, realBusy, generatorBusy, factor }: Round): number {
   const needed = Math.min(realBusy * factor, (SHARED_FACTOR_MAX * coresUsed) / availableParallelism())
-  return Math.max(factorMin, needed / REAL_BUSY, (generatorBusy * factor) / GENERATOR_BUSY)
+  return Math.max(FACTOR_MIN, needed / REAL_BUSY, (generatorBusy * factor) / GENERATOR_BUSY)
 }
 
 /** Returns a factor to begin with, as if each node and its clients used one core. */
-export const firstFactorFor = (nodes: number, factorMin: number = FACTOR_MIN): number =>
-  Math.max(factorMin, nodes / availableParallelism() / REAL_BUSY)
+export const firstFactorFor = (nodes: number): number =>
+  Math.max(FACTOR_MIN, nodes / availableParallelism() / REAL_BUSY)
 
 /**
  * The first turn is not counted. Each turn finds the factors for the next one. Contenders with the same load and size share a factor,

@@ -1,7 +1,6 @@
 // The clients of one emulated cluster, in a child process. Each has one operation in flight, and their load goes on between commands.
 import type { QuorateDestination } from '../../load/cache-client.ts'
 import { everyKeyOnce, type NextKey, randomKeys } from '../../load/keys.ts'
-import type { Report } from '../../load/loader.ts'
 import { connectQuorate, type Target, type TargetLoad } from '../../load/target.ts'
 import type { Load } from './results.ts'
 
@@ -17,7 +16,11 @@ export type SteadyCommand =
   | { readonly do: 'count' }
 
 /** The operations since the process started. The time is emulated. */
-export type OperationCounts = Pick<Report, 'atMs' | 'completed' | 'failed'>
+export interface OperationCounts {
+  readonly atMs: number
+  readonly completed: number
+  readonly failed: number
+}
 
 export class SteadyClients {
   #targets: readonly Target[] = []

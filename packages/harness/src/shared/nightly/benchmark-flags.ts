@@ -7,7 +7,6 @@ export const benchmarkFlags: Readonly<Record<string, string>> = {
   breadth: '--rounds 1 --seconds 0.02',
   churn: '--mebibytes 64 --rate 300 --ttl 2 --minutes 4 --minute-seconds 2',
   counts: '--only set,GET --operations 32 --shards 1',
-  'first-get': '',
   fleet: '--lines mix-20@2000,write-1 --rounds 1 --seconds 1 --settle 1',
   'full-cache': '--mebibytes 64 --nodes 1 --memory default,16MiB --warm 1 --seconds 1',
   // The trace has 5,000 generated accesses to 2,000 keys, drawn by Zipf's law.
@@ -17,8 +16,6 @@ export const benchmarkFlags: Readonly<Record<string, string>> = {
     '--parts policies --nodes 3 --loads mix --policies even --warm-seconds 1 --still-seconds 1 --watch-seconds 1 --rounds 2',
   near: '--rounds 1 --keys 200 --write-seconds 2',
   'page-cost': '--runs 1 --keys 20000 --seconds 1',
-  production: '--rows 50,37 --rounds 1 --settle 1 --warm 1 --short-ttl 1 --seconds 1',
   programs: '--requests 500 --rounds 1',
   shares: '--loads writes,redis --seconds 1 --rounds 1',
-  transactions: '--settle 1 --rounds 1 --seconds 1',
 }

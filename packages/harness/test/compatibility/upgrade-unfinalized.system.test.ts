@@ -15,7 +15,9 @@ test('a cluster of level 15 is upgraded while a member is down, rolled back, upg
   const flags = ['--data', data, '--shards', '2', '--steps', steps, '--clients', '8', '--out', out]
   const { code, output } = await runBuilt('main-harness', 'run', 'upgrade', ...flags)
   expect(output).toContain('verdict: ok')
-  expect(output.match(/(?<=^levels: ).*/gm)?.slice(0, 3)).toEqual([
+  // After the first upgrade, the raise waits for the stopped member to connect, while n2 serves. After the second, only the raise helps.
+  const [first, withoutN3, , upgraded] = output.match(/(?<=^levels: ).*/gm) ?? []
+  expect([first, withoutN3, upgraded]).toEqual([
     'n1 15, n2 15, n3 15',
     'n1 15, n2 15',
     `n1 ${LEVEL_MIN}, n2 ${LEVEL_MIN}`,

@@ -163,7 +163,7 @@ describe('readiness', () => {
     expect(wrong({})).toEqual([])
     expect(wrong({ lowOnSpace: true })).toEqual(['storage: low on space: writes are refused'])
     expect(wrong({ hasCaughtUp: () => false })).toEqual(['shard 1: still applying its log'])
-    expect(wrong({ tooOld: [] })).toEqual(['level: waits until the cluster has level 15'])
+    expect(wrong({ tooOld: [] })).toEqual(['level: waits until the cluster has level 16'])
     expect(wrong({ isRedisClosed: true })).toEqual([expect.stringMatching(/^redis: .* --standalone on$/)])
     expect(wrong({ mayLead: false })).toEqual(['storage: a disk write or sync is stalled'])
     expect(wrong({ map: null, clusterId: null })).toHaveLength(3)

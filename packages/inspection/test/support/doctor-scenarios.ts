@@ -3,6 +3,7 @@ import type { NodeOptions } from '@quorate/node'
 import { DamagedRowError } from '@quorate/storage'
 import { expect } from 'vitest'
 import { type ClusterOptions, TestCluster } from '../../../node/test/support/cluster.ts'
+import { serveBelowLevel } from '../../../node/test/support/serve-below-level.ts'
 import { AdvisedOperator } from './advised-operator.ts'
 
 const MIB = 1_048_576
@@ -306,6 +307,7 @@ export const scenarios: readonly Scenario[] = [
     fault: 'an upgrade is held',
     settings: { initialLevel: 15, levelMin: 15 },
     options: () => ({ holdUpgrade: true }),
+    prepare: serveBelowLevel,
   },
   {
     check: 'copies are spread',

@@ -9,7 +9,9 @@ const path = require('node:path')
 
 /** Returns a folder in `parent` that only this user can write, or null if there can be none. */
 exports.privateFolderIn = (parent) => {
+  // Windows has no user ids with which to check the folder.
   const uid = process.getuid?.()
+  if (uid === undefined) return null
   const folder = path.join(parent, `quorate-compile-cache-${uid}`)
   try {
     if (!fs.existsSync(folder)) fs.mkdirSync(folder, { mode: 0o700 })

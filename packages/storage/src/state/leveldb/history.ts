@@ -24,10 +24,10 @@ export async function historyBytes(directory: string): Promise<number> {
 
 /** `openedBytes` is the size that the history had when the database was last opened. */
 export async function shouldReopen(directory: string, openedBytes: number): Promise<boolean> {
-  const { bavail, blocks, bsize } = await statfs(directory)
-  const { lowBytes, tableScale } = diskLimitsFor(blocks * bsize)
+  const { bavail, blocks, frsize } = await statfs(directory)
+  const { lowBytes, tableScale } = diskLimitsFor(blocks * frsize)
   // Opening writes files, and a failure would halt a node that can still serve reads and deletes.
-  if (bavail * bsize < lowBytes) return false
+  if (bavail * frsize < lowBytes) return false
   // A new manifest lists all tables. With very long keys it is large, and must then double before it is written again.
   return (
     (await historyBytes(directory)) - openedBytes >= Math.max(tableScale * HISTORY_GROWTH_BYTES, openedBytes)

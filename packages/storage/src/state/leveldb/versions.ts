@@ -45,8 +45,8 @@ export async function markOneVersion(directory: string): Promise<void> {
 export async function mergeVersions(directory: string, database: CompactableDatabase): Promise<boolean> {
   const tables = (await readManifest(directory))?.tables ?? []
   const tableBytes = tables.reduce((sum, { bytes }) => sum + bytes, 0)
-  const { bavail, bsize } = await statfs(directory)
-  if (bavail * bsize < Math.min(tableBytes, COMPACTION_HEADROOM_BYTES)) return false
+  const { bavail, frsize } = await statfs(directory)
+  if (bavail * frsize < Math.min(tableBytes, COMPACTION_HEADROOM_BYTES)) return false
   await rewrite(database, sharedRows(tables))
   await database.compactRange(Buffer.alloc(0), LAST_KEY)
   await syncDirectory(directory)

@@ -1,12 +1,14 @@
 // The dependencies and settings of a `QuorateCache`. A keyspace or a database may have its own settings, but uses the same dependencies.
 import type { Admin } from './api/admin.ts'
 import type { Duration } from './api/duration.ts'
+import { IS_ADAPTER } from './api/for-adapter.ts'
 import type { DatabaseAccess } from './api/in-database.ts'
 import type { KeyspaceOptions } from './api/keyspace.ts'
 import { checkedFlag, type Consistency, type RetryInvalidations } from './api/options.ts'
 import { checkedConsistency } from './api/read-options.ts'
 import { checkedRetryInvalidations, checkedTagScope, NO_TAGS, withTags } from './api/tags.ts'
 import type { PendingWork } from './calls/pending-work.ts'
+import type { Closing } from './closing.ts'
 import type { DeadlineScopes } from './compound/deadline-scope.ts'
 import type { CallDispatcher } from './dispatch/call-dispatcher.ts'
 import type { NearCacheReader } from './dispatch/near-cache-reader.ts'
@@ -39,6 +41,9 @@ export interface QuorateCacheOptions extends ValueSettings {
   readonly database: DatabaseAccess | undefined
   readonly events: Events
   readonly work: PendingWork
+  readonly closing: Closing
+  /** Whether the calls are steps of an adapter's calls, which run while the client closes. */
+  readonly isAdapter: boolean
   readonly scopes: DeadlineScopes
   readonly waiters: Waiters
   readonly locks: Locks
@@ -78,6 +83,7 @@ export function keyspaceOptionsOf(
     consistency: checkedConsistency(consistency, outer.consistency),
     isNear: checkedFlag(near, 'near'),
     isFrozen: checkedFlag(frozen, 'frozen'),
+    isAdapter: IS_ADAPTER in options,
     tags: tags === undefined ? undefined : withTags(NO_TAGS, tags),
     tagScope:
       tagScope === undefined

@@ -28,6 +28,7 @@ import {
   type UnconditionalOptions,
   type UnconditionalSetOptions,
   type UpdateOptions,
+  checkedCloseTimeout,
   checkedTimeout,
 } from './api/options.ts'
 import { PrefixedCache, checkedPrefix } from './api/prefixed-cache.ts'
@@ -38,6 +39,7 @@ import { ttlOf } from './api/ttl.ts'
 import { checkedTarget, type Watch, type WatchOptions, type WatchTarget } from './api/watch.ts'
 import { decodePolicyOf, keyspaceOptionsOf, type QuorateCacheOptions } from './cache-options.ts'
 import { clearKeys } from './clear-keys.ts'
+import { unlessClosing } from './closing.ts'
 import { flushDatabase } from './database/flush.ts'
 import { DatabaseOperations } from './database/database-operations.ts'
 import { Databases } from './database/databases.ts'
@@ -57,7 +59,7 @@ import { RawCache } from './raw-cache.ts'
 import { ReadThrough } from './read-through.ts'
 import { RemovalCalls } from './removal-calls.ts'
 import { scanValues } from './scan-values.ts'
-import { beforeClose, settled } from './settling.ts'
+import { settled } from './settling.ts'
 import { TaggedReads } from './tagged-reads.ts'
 import { TaggedWrites } from './tagged-writes.ts'
 import type { TransactionFunction } from './api/transaction.ts'
@@ -74,7 +76,7 @@ export class QuorateCache extends RawCache implements Client {
   readonly #updates: UpdateCalls
   readonly #removals: RemovalCalls
   #databases: Databases | null = null
-  #closing: Promise<void> | null = null
+  #closed: Promise<void> | null = null
 
   constructor(options: QuorateCacheOptions) {
     super(options)
@@ -101,7 +103,7 @@ export class QuorateCache extends RawCache implements Client {
     key: Key | undefined,
     start: (trace?: CallTrace) => Promise<T>,
   ): Promise<T> {
-    return traceCall(method, key, start, this.#options.database)
+    return traceCall(method, key, unlessClosing(this.#options, start), this.#options.database)
   }
 
   #call<T>(
@@ -122,16 +124,21 @@ export class QuorateCache extends RawCache implements Client {
     return traceCompoundCall(
       method,
       key,
-      () => (checkOptions(options, method), start()),
+      unlessClosing(this.#options, () => (checkOptions(options, method), start())),
       this.#options.database,
     )
+  }
+
+  /** Whether a call can do without `#traced`, which also refuses it while the client closes. */
+  get #isDirect(): boolean {
+    return !callChannel.hasSubscribers && !this.#options.closing.isRefusing
   }
 
   // `get`, `set` and `getOrSet` leave the closure for `traceCall` to another method, because a function that contains a closure allocates
   // its variables even if it does not create the closure.
 
   get<V = unknown>(key: Key, options: ReadOptions<Duration> = none): Promise<V | undefined> {
-    return callChannel.hasSubscribers ? this.#tracedGet(key, options) : this.#keys.get(key, options)
+    return this.#isDirect ? this.#keys.get(key, options) : this.#tracedGet(key, options)
   }
 
   #tracedGet<V>(key: Key, options: ReadOptions<Duration>): Promise<V | undefined> {
@@ -141,9 +148,7 @@ export class QuorateCache extends RawCache implements Client {
   set(key: Key, value: unknown, options?: UnconditionalSetOptions<Duration>): Promise<Written>
   set<V = unknown>(key: Key, value: V, options: SetOptions<Duration>): Promise<ConditionalResult<V>>
   set(key: Key, value: unknown, options: SetOptions<Duration> = none): Promise<ConditionalResult> {
-    return callChannel.hasSubscribers
-      ? this.#tracedSet(key, value, options)
-      : this.#keys.set(key, value, options)
+    return this.#isDirect ? this.#keys.set(key, value, options) : this.#tracedSet(key, value, options)
   }
 
   #tracedSet(key: Key, value: unknown, options: SetOptions<Duration>): Promise<ConditionalResult> {
@@ -155,7 +160,7 @@ export class QuorateCache extends RawCache implements Client {
     loader: Loader<V, LoadContext>,
     options: GetOrSetOptions<Duration> = none,
   ): Promise<V> {
-    if (callChannel.hasSubscribers) return this.#tracedGetOrSet(key, loader, options)
+    if (!this.#isDirect) return this.#tracedGetOrSet(key, loader, options)
     return this.#readThrough.getOrSet(key, loader, options)
   }
 
@@ -295,7 +300,9 @@ export class QuorateCache extends RawCache implements Client {
     change: (value: V | undefined) => V | undefined | PromiseLike<V | undefined>,
     options: UpdateOptions<Duration> = {},
   ): Promise<Updated<V>> {
-    return this.#compoundCall('update', key, options, () => this.#updates.update(key, change, options))
+    return this.#compoundCall('update', key, options, () =>
+      this.#options.closing.enclose('work', () => this.#updates.update(key, change, options)),
+    )
   }
 
   transaction<Result>(
@@ -311,7 +318,7 @@ export class QuorateCache extends RawCache implements Client {
     options: OperationOptions<Duration> = none,
   ): Promise<Result> {
     return this.#compoundCall('transaction', undefined, options, () =>
-      this.#options.transactions.run(home, fn, options),
+      this.#options.closing.enclose('work', () => this.#options.transactions.run(home, fn, options)),
     )
   }
 
@@ -328,18 +335,23 @@ export class QuorateCache extends RawCache implements Client {
     third?: LockedWork<unknown>,
   ): Promise<unknown> {
     const options = typeof second === 'function' ? undefined : second
+    const { closing, locks } = this.#options
     return this.#call('lock', name, options, (trace) =>
-      this.#options.locks.lock(name, second, third, trace).catch((error: unknown) => {
-        // A copy would not be the `reason` of a lost lock's signal.
-        throw nameInPlace(error, 'lock', name)
-      }),
+      closing
+        .enclose('lock', () => locks.lock(name, second, third, trace))
+        .catch((error: unknown) => {
+          // A copy would not be the `reason` of a lost lock's signal.
+          throw nameInPlace(error, 'lock', name)
+        }),
     )
   }
 
   lead(name: Key, work: LockedWork<unknown>, options?: LeadOptions<Duration>): Promise<void> {
     return tryCall('lead', name, () => {
       checkOptions(options, 'lead')
-      return withNamedRejection(this.#options.locks.lead(name, work, options), 'lead', name)
+      const { closing, locks } = this.#options
+      const leading = closing.enclose('lock', () => locks.lead(name, work, options))
+      return withNamedRejection(leading, 'lead', name)
     })
   }
 
@@ -423,11 +435,11 @@ export class QuorateCache extends RawCache implements Client {
   }
 
   #status(options: OperationOptions<Duration>): Promise<readonly NodeReport[]> {
-    if (this.#closing !== null) throw new QuorateError('CLOSED', 'not-done', 'the client was closed')
-    const { runtime, calls, topology, timeoutMs } = this.#options
+    if (this.#closed !== null) throw new QuorateError('CLOSED', 'not-done', 'the client was closed')
+    const { runtime, calls, topology, timeoutMs, work } = this.#options
     const requestStatus: RequestStatus = (address, answered) =>
       calls.links.to(address).requestAdmin({ type: 'status' }, answered)
-    return queryAllNodes({ runtime, topology, timeoutMs, requestStatus }, options)
+    return work.track(queryAllNodes({ runtime, topology, timeoutMs, requestStatus }, options))
   }
 
   settled(): Promise<void> {
@@ -436,15 +448,22 @@ export class QuorateCache extends RawCache implements Client {
 
   async close(options: CloseOptions<Duration> = none): Promise<void> {
     checkOptions(options, 'close')
-    const { timeout } = options
-    const waiting = this.#closing === null ? beforeClose(this.#options, timeout) : null
-    if (waiting !== null) await waiting
-    this.#closing ??= this.#close()
-    return this.#closing
+    if (this.#closed !== null) return this.#closed
+    const { closing, watches, locks, timeoutMs } = this.#options
+    const maxMs = checkedCloseTimeout(options.timeout, timeoutMs)
+    watches.close()
+    locks.beginClosing()
+    const abort = (): Promise<void> => (this.#closed ??= this.#abort())
+    if (maxMs === 0) return abort()
+    // A program that names a timeout may still be serving requests, whose later calls it wants to run.
+    if (options.timeout === undefined) closing.isRefusing = true
+    const closed = closing.finished(maxMs).then(abort)
+    return closing.finishedBesideCaller(maxMs) ?? closed
   }
 
-  async #close(): Promise<void> {
-    this.#options.watches.close()
+  /** Fails the calls that are left, and closes sessions and connections. */
+  async #abort(): Promise<void> {
+    this.#options.closing.end()
     this.closePrograms()
     this.#operations.close()
     this.#options.scopes.close()

@@ -30,6 +30,7 @@ import { CountingCache } from './api/counting.ts'
 import type { OperationOptions } from './api/options.ts'
 import { promiseTry } from './api/promise-try.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
+import { unlessClosing } from './closing.ts'
 import { ProgramSender } from './dispatch/program-sender.ts'
 import { RawOperations } from './dispatch/raw-operations.ts'
 import type { KeyOperations } from './dispatch/user-operations.ts'
@@ -51,7 +52,7 @@ export abstract class RawCache
   #inspector: TagInspector | null = null
 
   constructor(options: QuorateCacheOptions) {
-    super(options.operations, traceCall)
+    super(options.operations, (method, key, start) => traceCall(method, key, unlessClosing(options, start)))
     this.#options = options
     this.#operations = options.operations
   }

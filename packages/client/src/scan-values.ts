@@ -15,7 +15,7 @@ import { isBytes } from './values/realm.ts'
 
 /** @throws QuorateError `KEY_INVALID` or `ARGUMENT_INVALID`, before the iteration begins. */
 export function scanValues(
-  { operations, topology, timeoutMs }: QuorateCacheOptions,
+  { operations, topology, timeoutMs, closing, isAdapter }: QuorateCacheOptions,
   reads: TaggedReads,
   prefix: Key,
   options: ScanOptions<Duration> & ReadAheadOption,
@@ -24,6 +24,7 @@ export function scanValues(
   const onUnreadable = checkedOnUnreadable(options)
   const nameOf = isBytes(prefix) ? (key: Uint8Array): Key => key : keyText
   const dependent = outerDependencies()
+  const refusal = isAdapter ? null : closing.refusal()
   return scanEntries({
     prefix: prefixBytes(prefix),
     limit: checkedLimit(options.limit),
@@ -32,6 +33,7 @@ export function scanValues(
     topology,
     fetchPage: async (request) => {
       try {
+        if (refusal !== null) throw refusal
         return await reads.visiblePage(await operations.page(request, options), options)
       } catch (error) {
         throw namedError(error, 'scan', prefix)

@@ -1,6 +1,14 @@
 // Keeps sessions as entries of the cache, and makes sure that a session that has ended does not come back.
 import { createHash } from 'node:crypto'
-import { type Cache, type Codec, type Entry, type Keyspace, QuorateError, uncounted } from '@quorate/client'
+import {
+  type Cache,
+  type Codec,
+  type Entry,
+  FOR_ADAPTER,
+  type Keyspace,
+  QuorateError,
+  uncounted,
+} from '@quorate/client'
 import session from 'express-session'
 import { AS_KEPT } from '@quorate/protocol'
 import { type SessionCookie, maxAgeOf, asStored, expiresAtOf, isSameCookie, remainingMsOf } from './cookie.ts'
@@ -79,9 +87,14 @@ export class Sessions {
     this.#cache = cache
     // Passing `ttl` to the keyspace also validates it.
     // A repeated `del` would spare a session, which is kept.
-    this.#entries = cache.keyspace(prefix, { codec: sessionCodec, ttl, retryInvalidations: false })
-    this.#bytes = cache.keyspace(prefix, { codec: 'raw' })
-    this.#tombstones = cache.keyspace(`ended/${prefix}`)
+    this.#entries = cache.keyspace(prefix, {
+      ...FOR_ADAPTER,
+      codec: sessionCodec,
+      ttl,
+      retryInvalidations: false,
+    })
+    this.#bytes = cache.keyspace(prefix, { ...FOR_ADAPTER, codec: 'raw' })
+    this.#tombstones = cache.keyspace(`ended/${prefix}`, FOR_ADAPTER)
     this.#idBytesMax = SHORT_KEY_BYTES - Buffer.byteLength(`ended/${prefix}`)
     this.#ttl = ttl
   }

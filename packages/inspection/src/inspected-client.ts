@@ -21,7 +21,7 @@ export interface InspectedClient {
   ): AsyncIterable<InspectedEntry>
   shardMap(): ShardMap
   status(options: CallOptions): Promise<readonly NodeReport[]>
-  close(): Promise<void>
+  close(options?: { readonly timeout: number }): Promise<void>
 }
 
 export type CacheEntry = Pick<Entry, 'value' | 'version'> &

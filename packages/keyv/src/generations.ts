@@ -1,6 +1,6 @@
 // Determines which entries of a namespace have been cleared. Each namespace has a marker entry, whose version is the namespace's current
 // generation.
-import { type Cache, type Keyspace, type OperationOptions, uncounted } from '@quorate/client'
+import { type Cache, FOR_ADAPTER, type Keyspace, type OperationOptions, uncounted } from '@quorate/client'
 import { AS_KEPT } from '@quorate/protocol'
 
 /**
@@ -14,7 +14,10 @@ export class Generations {
   constructor(cache: Cache, prefix: string) {
     this.#cache = cache
     // A repeated `del` would spare the marker, which is kept.
-    this.#entries = cache.keyspace<number>(`${prefix}/generation`, { retryInvalidations: false })
+    this.#entries = cache.keyspace<number>(`${prefix}/generation`, {
+      ...FOR_ADAPTER,
+      retryInvalidations: false,
+    })
   }
 
   /** Resolves with the current generation, or 0 if there is none, in which case all entries of the namespace are cleared. */

@@ -1,5 +1,5 @@
 // Chooses where the keys of a namespace are stored.
-import type { Cache, Keyspace, Scanned } from '@quorate/client'
+import { type Cache, FOR_ADAPTER, type Keyspace, type Scanned } from '@quorate/client'
 import { SEPARATOR, isPrefixed } from './namespaces.ts'
 import { KeyLocation, type Stored, dataOf } from './key-location.ts'
 
@@ -17,7 +17,7 @@ export class KeyLayout {
   constructor(cache: Cache, prefix: string) {
     this.#cache = cache
     // Return binary values as Buffers, so that Express sends a cached image as binary data.
-    const options = { bytes: 'buffer' } as const
+    const options = { ...FOR_ADAPTER, bytes: 'buffer' } as const
     this.#joined = cache.keyspace<Stored>(`${prefix}:`, options)
     this.#isolated = cache.keyspace<Stored>(`${prefix}/apart/`, options)
   }

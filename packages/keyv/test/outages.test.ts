@@ -31,6 +31,14 @@ test.each(Object.entries(removals))('a failed %s arrives after the outage', asyn
   expect([await other.get('key'), await keyv.get('key')]).toEqual([undefined, undefined])
 })
 
+test('close lets the calls finish that Keyv has begun, although each consists of several steps', async () => {
+  const { cache, other } = await open()
+  const client = await cache.connect()
+  const keyv = new Keyv({ store: new QuorateKeyv(client), throwOnErrors: true })
+  await Promise.all([keyv.set('new', 1), keyv.delete('key'), client.close()])
+  expect(await other.getMany(['new', 'key'])).toEqual([1, undefined])
+})
+
 test('a failed clear is not repeated, and says so', async () => {
   const { cache, keyv, other, errors } = await open()
   await cache.goAway()

@@ -6,6 +6,7 @@ import { resultsByKey } from '@quorate/protocol'
 import {
   type Cache,
   type Entry,
+  FOR_ADAPTER,
   isWriteRefused,
   type Keyspace,
   type Moment,
@@ -68,7 +69,7 @@ export class ChunkedStore {
   constructor(cache: Cache, prefix: string) {
     this.#cache = cache
     // A repeated `del` would spare these entries, which are plain.
-    const options = { codec, tagScope: prefix, retryInvalidations: false } as const
+    const options = { ...FOR_ADAPTER, codec, tagScope: prefix, retryInvalidations: false } as const
     this.#entries = cache.keyspace(prefix, options)
     this.#chunks = cache.keyspace(`${prefix}chunk:`, options)
     this.#chunkLists = cache.keyspace(`${prefix}chunks-of:`, options)

@@ -1,6 +1,14 @@
 // The reads, writes and invalidations that both handlers share. None of them rejects (docs/internals/adapters.md, "Next.js").
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { type Cache, type Entry, type Moment, type Tagging, recountRead, uncounted } from '@quorate/client'
+import {
+  type Cache,
+  type Entry,
+  FOR_ADAPTER,
+  type Moment,
+  type Tagging,
+  recountRead,
+  uncounted,
+} from '@quorate/client'
 import { KeySet } from '@quorate/protocol'
 import { isBuilding } from './build.ts'
 import { CacheCircuitBreaker } from './cache-circuit-breaker.ts'
@@ -74,7 +82,11 @@ export class HandlerStore {
     this.#cache = cache
     this.report = (...args) => this.#outsideRender(report, ...args)
     this.#ttlMs = ttlMs
-    this.#scope = cache.keyspace(prefix, { tagScope: prefix, retryInvalidations: { overflowTag: ALL_TAG } })
+    this.#scope = cache.keyspace(prefix, {
+      ...FOR_ADAPTER,
+      tagScope: prefix,
+      retryInvalidations: { overflowTag: ALL_TAG },
+    })
     this.#entries = new ChunkedStore(cache, prefix)
     this.#deadlines = new StaleDeadlines(cache, prefix, ttlMs)
     this.#history = new MomentHistory(cache, prefix)

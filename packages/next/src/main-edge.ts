@@ -3,7 +3,14 @@
 import { type Client, type Codec, QuorateError } from '@quorate/client'
 import type { IncrementalCacheHandler, NextCacheHandler, UseCacheHandler } from './next-types.ts'
 
-export { durationMs, isWriteRefused, QuorateError, recountRead, uncounted } from '@quorate/client'
+export {
+  durationMs,
+  FOR_ADAPTER,
+  isWriteRefused,
+  QuorateError,
+  recountRead,
+  uncounted,
+} from '@quorate/client'
 
 function refuse(use: string): never {
   throw new QuorateError(

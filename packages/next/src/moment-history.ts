@@ -4,7 +4,7 @@
 // Serving the build's page until a process sees an invalidation would let a later process bring the old page back. Invalidations cannot
 // store a time themselves, because older clients would not. The rule trusts clocks to within a minute. An empty prefix has no moment for
 // any build, because it may have lost its invalidations with its keys.
-import { type Cache, type Keyspace, type Moment, uncounted } from '@quorate/client'
+import { type Cache, FOR_ADAPTER, type Keyspace, type Moment, uncounted } from '@quorate/client'
 
 const KEY = 'moments'
 const RECORD_INTERVAL_MS = 60_000
@@ -26,7 +26,7 @@ export class MomentHistory {
 
   constructor(cache: Cache, prefix: string) {
     this.#cache = cache
-    this.#records = cache.keyspace(prefix, { codec: 'json', tagScope: prefix })
+    this.#records = cache.keyspace(prefix, { ...FOR_ADAPTER, codec: 'json', tagScope: prefix })
   }
 
   /** Records in the background that the moment is known now. A lost record only makes `before` return an older moment. */

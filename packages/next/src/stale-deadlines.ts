@@ -1,6 +1,6 @@
 // Ends the time in which a softly invalidated entry may be served. The client's soft invalidations have no deadline, but those of
 // `revalidateTag(tag, 'hours')` have one.
-import { type Cache, type Keyspace, type Moment, uncounted } from '@quorate/client'
+import { type Cache, FOR_ADAPTER, type Keyspace, type Moment, uncounted } from '@quorate/client'
 import { AS_KEPT } from '@quorate/protocol'
 import { hashOf } from './tags.ts'
 
@@ -18,7 +18,11 @@ export class StaleDeadlines {
   /** `ttlMs` is the longest life of an entry. */
   constructor(cache: Cache, prefix: string, ttlMs: number) {
     this.#cache = cache
-    this.#deadlines = cache.keyspace(`${prefix}deadline:`, { codec: 'json', tagScope: prefix })
+    this.#deadlines = cache.keyspace(`${prefix}deadline:`, {
+      ...FOR_ADAPTER,
+      codec: 'json',
+      tagScope: prefix,
+    })
     this.#ttlMs = ttlMs
   }
 

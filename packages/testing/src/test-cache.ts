@@ -19,7 +19,10 @@ const RECOVERY_MS = 1_000
 /** The options of `connect`, except those for the network. */
 export type TestCacheOptions = Omit<ConnectOptions<Duration>, 'runtime' | 'tls' | 'token'>
 
-/** A client that owns a node in memory. `close` also closes the node's other clients, and discards the node with its entries. */
+/**
+ * A client that owns a node in memory. `close` also closes the node's other clients, and discards the node with its entries. While the
+ * cache is away, the default `timeout` of `close` is 0.
+ */
 export interface TestCache extends Cache {
   /**
    * Advances the cache's time by up to ten years, without waiting for it. Entries expire and operations in flight time out, but locks stay
@@ -124,7 +127,8 @@ export async function createTestCache(options?: TestCacheOptions): Promise<TestC
       others.push(other)
       return other
     },
-    close: async (closeOptions) => {
+    // No call can finish while the cache is away, and a test should not wait out a timeout for that.
+    close: async (closeOptions = clientNetwork.isCut ? { timeout: 0 } : undefined) => {
       await closeClient(closeOptions)
       isClosed = true
       await Promise.allSettled(others.map(async (other) => (await other).close(closeOptions)))

@@ -156,6 +156,6 @@ test('an abort or a close ends the operations on a large value', async () => {
   controller.abort()
   await expect(aborted).rejects.toMatchObject({ code: 'ABORTED', outcome: 'not-done' })
   const closed = cache.set('key', large('a')).catch((error: unknown) => error)
-  await cache.close()
+  await cache.close({ timeout: 0 })
   expect(await closed).toMatchObject({ code: 'CLOSED' })
 })

@@ -5,6 +5,7 @@ import {
   type Duration,
   durationMs,
   type Entry,
+  FOR_ADAPTER,
   isWriteRefused,
   type Keyspace,
 } from '@quorate/client'
@@ -33,7 +34,11 @@ export function quorateDriver(
   { base = 'unstorage', ttl }: QuorateDriverOptions<Duration> = {},
 ): Driver<QuorateDriverOptions, Cache> {
   // An item may be the only copy of its data, so it is plain, and a repeated `del` would spare it.
-  const items = cache.keyspace<StorageValue>(`${base}:`, { bytes: 'buffer', retryInvalidations: false })
+  const items = cache.keyspace<StorageValue>(`${base}:`, {
+    ...FOR_ADAPTER,
+    bytes: 'buffer',
+    retryInvalidations: false,
+  })
   /** The latest write of each key, while it is in flight. */
   const latest = new Map<string, symbol>()
   const set = async (key: string, value: unknown, options: TransactionOptions = {}): Promise<void> => {
@@ -88,7 +93,7 @@ export function quorateDriver(
     // `prefix` is optional because unstorage omits it when listing a whole mount, although unstorage's own types declare it as required.
     getKeys: async (prefix?: string) => Array.fromAsync(keysBelow(items, prefix)),
     clear: async (prefix?: string) => {
-      await cache.keyspace(items.prefix + baseOf(prefix)).clear()
+      await cache.keyspace(items.prefix + baseOf(prefix), FOR_ADAPTER).clear()
     },
   }
 }

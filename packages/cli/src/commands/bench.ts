@@ -111,7 +111,7 @@ async function bench(context: CliContext, options: BenchOptions): Promise<ExitCo
     result = await load.run(caches, call)
   } finally {
     progress?.end()
-    await Promise.all(caches.map((cache) => cache.close()))
+    await Promise.all(caches.map((cache) => cache.close({ timeout: 0 })))
   }
   await printOne(context, options, {
     record: { ...result },

@@ -142,7 +142,8 @@ export async function withCache(
     try {
       return await operate(cache, call)
     } finally {
-      await cache.close()
+      // Calls are left only if the command has failed or was interrupted, and must then write no more.
+      await cache.close({ timeout: 0 })
     }
   })
 }

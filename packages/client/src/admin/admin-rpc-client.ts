@@ -5,6 +5,7 @@ import type { AdminOptions } from '../api/admin.ts'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import type { Duration } from '../api/duration.ts'
 import { checkedTimeout } from '../api/options.ts'
+import type { Closing } from '../closing.ts'
 import type { DeadlineScope, DeadlineScopes } from '../compound/deadline-scope.ts'
 import type { Links } from '../link/links.ts'
 import { ATTEMPTS_PER_DEADLINE, BACKOFF_MS_MAX, BACKOFF_MS_MIN, CONNECT_STAGGER_MS } from '../limits.ts'
@@ -18,6 +19,7 @@ export interface AdminContext {
   readonly links: Links
   readonly topology: Topology
   readonly scopes: DeadlineScopes
+  readonly closing: Pick<Closing, 'refusal'>
   readonly timeoutMs: number
 }
 
@@ -69,6 +71,8 @@ export class AdminRpcClient {
     operation: Operation,
     { timeout, signal }: AdminOptions<Duration>,
   ): Promise<ClusterView | null> {
+    const refusal = this.#context.closing.refusal()
+    if (refusal !== null) throw refusal
     const json = encodeOperation(operation)
     const isView = operation.do === 'view'
     const timeoutMs = checkedTimeout(timeout, this.#context.timeoutMs)

@@ -214,8 +214,12 @@ export interface Cache extends AsyncDisposable, Counting, Locking, Tagging {
   /** Fetches the status document of every node in the shard map. */
   status(options?: OperationOptions<Duration>): Promise<readonly NodeReport[]>
   /**
-   * Ends the running operations, each with its outcome, and closes sessions and connections. With a `timeout`, it first waits for the
-   * operations and for background reloads. You can call it again, for example to cut that wait short.
+   * Lets earlier calls finish, for at most the client's `timeout`, and then closes sessions and connections. Their loaders and functions
+   * may still call the client, and so may adapters. Other new calls reject with `CLOSED`, and so do the calls that are left at the timeout.
+   *
+   * Watches and waits for a lock end at once, and the signals of held locks are aborted. A lock with a function is released when that
+   * function has ended, or else expires. If a loader or function calls `close`, the promise does not wait for it, and the client closes
+   * after it. You can call `close` again, for example with `timeout: 0` to cut the wait short.
    */
   close(options?: CloseOptions<Duration>): Promise<void>
   /** Closes the client at the end of an `await using` block. */

@@ -16,7 +16,7 @@ import type { Codec } from '../values/codec.ts'
 import type { BytesAs } from '../values/buffers.ts'
 import type { CodecName } from '../values/value.ts'
 import { argumentInvalid } from './argument-invalid.ts'
-import { type Duration, durationMs } from './duration.ts'
+import { checkedDuration, type Duration, durationMs } from './duration.ts'
 
 /** A string or a byte array of 1 to 16,384 bytes. Strings are stored as UTF-8. */
 export type Key = string | Uint8Array
@@ -82,8 +82,8 @@ export interface ConnectOptions<Time extends Duration = number> {
 /** Options of {@link Cache.close}. */
 export interface CloseOptions<Time extends Duration = number> {
   /**
-   * How long to wait for running operations and background reloads, in ms, up to 60,000. Operations that start meanwhile also run, and so
-   * do the retries of `retryInvalidations`. Default: those retries get half a second, and then all operations end, each with its outcome.
+   * How long to wait for earlier calls, background reloads and the retries of `retryInvalidations`, in ms, up to 60,000. With 0, they end
+   * at once, each with its outcome. If you name a timeout, calls that begin during the wait also run. Default: the client's `timeout`.
    */
   readonly timeout?: Time | undefined
 }
@@ -270,6 +270,11 @@ export function checkedTimeout(timeout: Duration | undefined, otherwise: number)
   throw argumentInvalid(
     `timeout must be greater than 0 and at most ${limits.operationTimeoutMsMax} ms, got ${String(timeout)}`,
   )
+}
+
+/** Unlike an operation, `close` may have no time at all. @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
+export function checkedCloseTimeout(timeout: Duration | undefined, otherwise: number): number {
+  return checkedDuration(timeout ?? otherwise, 'timeout', 0, limits.operationTimeoutMsMax)
 }
 
 /** @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */

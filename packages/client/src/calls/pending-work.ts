@@ -1,4 +1,4 @@
-// Counts a client's unfinished work, in the foreground and the background, for `settled` and for `close` with a timeout.
+// Counts a client's unfinished work, in the foreground and the background, for `settled` and `close`.
 //
 // A process that serves overlapping requests is never idle, so `settled` cannot wait for idleness as `close` does. It waits for counters of
 // the earlier work, which cost an operation no promise. It does not know the calls that an application or adapter makes later, such as the
@@ -13,8 +13,8 @@ export interface Generation {
 }
 
 export class PendingWork {
-  /** Called when the last work has ended. */
-  onIdle: (() => void) | null = null
+  /** Called whenever some work has ended. */
+  onEnd: (() => void) | null = null
   #count = 0
   #current: Generation = { count: 0, ended: null }
   /** Resolves when all generations before the current one have ended. */
@@ -37,7 +37,7 @@ export class PendingWork {
     generation.count -= 1
     this.#count -= 1
     if (generation.count === 0) generation.ended?.()
-    if (this.#count === 0) this.onIdle?.()
+    this.onEnd?.()
   }
 
   /** Counts the work until it settles, and settles as it does. */

@@ -9,7 +9,9 @@ import { checkSettings } from '../api/option-rules.ts'
 import { type ConnectOptions, checkedTimeout } from '../api/options.ts'
 import { checkedConsistency } from '../api/read-options.ts'
 import { checkedRetryInvalidations, checkedTagScope } from '../api/tags.ts'
+import type { QuorateCacheOptions } from '../cache-options.ts'
 import { PendingWork } from '../calls/pending-work.ts'
+import { Closing } from '../closing.ts'
 import { DeadlineScopes } from '../compound/deadline-scope.ts'
 import { CallDispatcher } from '../dispatch/call-dispatcher.ts'
 import { LargeValues } from '../dispatch/large-values.ts'
@@ -20,7 +22,7 @@ import { Locks } from '../locks/locks.ts'
 import { NearCache } from '../near/near-cache.ts'
 import { Events } from '../observe/events.ts'
 import { QuorateCache } from '../quorate-cache.ts'
-import { AfterRemovals, type AfterRemovalsDeps } from '../removals/after-removals.ts'
+import { AfterRemovals } from '../removals/after-removals.ts'
 import { RemovalRetries, type RemovalRetriesDeps } from '../removals/removal-retries.ts'
 import { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
@@ -122,23 +124,23 @@ async function connectTo(
   })
   // A custom runtime may represent another machine, as in a simulation, so do not use this process's name for it.
   const holder = options.runtime === undefined ? processName : (): string => ''
-  const scopes = new DeadlineScopes(runtime, work)
-  const retries = new InvalidationRetries({ runtime, scopes, work, events, timeoutMs })
+  const tracking = trackingOf({ runtime, topology, order: calls.order, events, operations, work, timeoutMs })
+  const { scopes, retries, closing } = tracking
+  const { links } = calls
   return new QuorateCache({
     runtime,
     calls,
     topology,
-    ...withRemovals({ runtime, topology, order: calls.order, events, operations, scopes, timeoutMs }),
+    ...tracking,
     clientOperations: operations,
     database: undefined,
     events,
     work,
-    scopes,
-    waiters: new Waiters(runtime, work),
-    locks: new Locks({ runtime, topology, links: calls.links, events, work, timeoutMs, holder }),
-    transactions: new Transactions({ runtime, scopes, corrections: calls.links.corrections, timeoutMs }),
-    watches: new WatchRegistry({ runtime, topology, links: calls.links, operations, events }),
-    admin: new ClusterAdmin({ runtime, links: calls.links, topology, scopes, timeoutMs }, operations),
+    isAdapter: false,
+    locks: new Locks({ runtime, topology, links, events, work, timeoutMs, holder }),
+    transactions: new Transactions({ runtime, scopes, corrections: links.corrections, timeoutMs }),
+    watches: new WatchRegistry({ runtime, topology, links, operations, events }),
+    admin: new ClusterAdmin({ runtime, links, topology, scopes, closing, timeoutMs }, operations),
     ...values,
     consistency,
     isNear: true,
@@ -146,19 +148,24 @@ async function connectTo(
     memory,
     tagScope: new TagScope(tagScope, { runtime, operations, topology, memory, retries }),
     moments: new PendingMoments(),
-    retries,
     retryInvalidations,
     tags: undefined,
     timeoutMs,
   })
 }
 
-function withRemovals(deps: RemovalRetriesDeps & Omit<AfterRemovalsDeps, 'removals'>): {
-  removals: RemovalRetries
-  operations: AfterRemovals
-} {
+/** Builds the parts that know the client's unfinished calls and repeats. */
+function trackingOf(
+  deps: RemovalRetriesDeps &
+    Pick<QuorateCacheOptions, 'runtime' | 'work' | 'timeoutMs'> & { operations: UserOperations },
+): Pick<QuorateCacheOptions, 'scopes' | 'waiters' | 'retries' | 'removals' | 'operations' | 'closing'> {
+  const scopes = new DeadlineScopes(deps.runtime, deps.work)
+  const waiters = new Waiters(deps.runtime, deps.work)
+  const retries = new InvalidationRetries({ ...deps, scopes })
   const removals = new RemovalRetries(deps)
-  return { removals, operations: new AfterRemovals({ ...deps, removals }) }
+  const operations = new AfterRemovals({ ...deps, scopes, removals })
+  const closing = new Closing({ ...deps, waiters, retries, removals })
+  return { scopes, waiters, retries, removals, operations, closing }
 }
 
 function runtimeFor(

@@ -117,6 +117,10 @@ export class UserOperations implements CallOwner {
     this.#work.end(generation)
   }
 
+  get isIdle(): boolean {
+    return this.#count === 0
+  }
+
   /** True if the operations or bytes in flight have reached half of the client's limit. */
   get isHalfFull(): boolean {
     return 2 * this.#count >= OUTSTANDING_OPERATIONS_MAX || 2 * this.#bytes >= OUTSTANDING_BYTES_MAX

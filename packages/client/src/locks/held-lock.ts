@@ -109,8 +109,15 @@ export class HeldLock implements LockRequestOwner {
 
   lose(why: string): void {
     if (this.#isOver) return
-    this.#loss = new QuorateError('LOCK_LOST', 'unknown', `the lock is lost: ${why}`)
+    this.#loss ??= lockLost(why)
     this.#end()
+  }
+
+  /** Tells the holder that the lock is lost, but goes on renewing it, so that no other holder begins while this one winds down. */
+  announceLoss(why: string): void {
+    if (this.#isOver) return
+    this.#loss ??= lockLost(why)
+    this.#controller.abort(this.#loss)
   }
 
   /** Stops renewing and aborts the signal. Called before the release request is sent. */
@@ -172,3 +179,6 @@ export class HeldLock implements LockRequestOwner {
     })
   }
 }
+
+const lockLost = (why: string): QuorateError =>
+  new QuorateError('LOCK_LOST', 'unknown', `the lock is lost: ${why}`)

@@ -38,6 +38,8 @@ export class LockAcquisition implements LockRequestOwner {
   readonly granted: Promise<HeldLock>
   readonly #deps: LockAcquisitionDeps
   readonly #settings: LockSettings
+  /** Whether a function runs under the lock, and releases it when it ends. */
+  readonly #hasWork: boolean
   readonly #id: string
   readonly #requester: LockRequester
   readonly #deadline: Timer | null
@@ -51,12 +53,13 @@ export class LockAcquisition implements LockRequestOwner {
   #released: Promise<void> | null = null
   #abandonRelease = (): void => {}
 
-  constructor(deps: LockAcquisitionDeps, key: Uint8Array, settings: LockSettings) {
+  constructor(deps: LockAcquisitionDeps, key: Uint8Array, settings: LockSettings, hasWork: boolean) {
     const { timers, random } = deps.runtime
     const { timeout, signal } = settings
     this.#deps = deps
     this.key = key
     this.#settings = settings
+    this.#hasWork = hasWork
     this.#id = Buffer.from(random.bytes(ID_BYTES)).toString('hex')
     this.granted = new Promise((resolve, reject) => {
       this.#resolve = resolve
@@ -133,11 +136,17 @@ export class LockAcquisition implements LockRequestOwner {
     })
   }
 
-  /** Ends the acquisition because the client is closing. Resolves as `release` does. */
+  /** Ends the wait, or aborts the holder's signal. Releases the lock, unless a function still runs under it. */
+  beginClosing(): void {
+    if (this.#heldLock === null) return this.#giveUp(clientClosed)
+    this.#heldLock.announceLoss(clientClosed.message)
+    if (!this.#hasWork) void this.release()
+  }
+
+  /** Resolves when a release that has begun has ended. The lock of a function that still runs is left to expire. */
   close(): Promise<void> {
-    if (this.#heldLock === null) this.#giveUp(clientClosed)
-    else this.#heldLock.lose(clientClosed.message)
-    return this.release()
+    this.#heldLock?.lose(clientClosed.message)
+    return this.#released ?? Promise.resolve()
   }
 
   /**

@@ -88,7 +88,7 @@ export class Locks implements LockAcquisitionDeps {
     const key = lockNameBytes(name)
     const { clock } = this.runtime
     const askedAt = clock.monotonicMs()
-    const acquisition = this.#acquisition(key, settings)
+    const acquisition = this.#acquisition(key, settings, work !== undefined)
     const heldLock = await acquisition.granted
     if (trace !== undefined) {
       trace['quorate.outcome'] = acquisition.wasQueued ? 'waited' : 'ok'
@@ -113,7 +113,7 @@ export class Locks implements LockAcquisitionDeps {
     const isOver = (): boolean => this.#closing.signal.aborted || settings.signal?.aborted === true
     if (this.#closing.signal.aborted) throw closed()
     while (!isOver()) {
-      const acquisition = this.#acquisition(key, settings)
+      const acquisition = this.#acquisition(key, settings, true)
       const heldLock = await acquisition.granted.catch((error: QuorateError) => {
         if (isOver() || TEMPORARY_CODES.has(error.code)) return null
         throw error
@@ -123,28 +123,29 @@ export class Locks implements LockAcquisitionDeps {
     }
   }
 
-  /** Aborts all holders' signals and releases their locks. Never rejects; a lock whose release is not confirmed in time expires. */
-  async close(): Promise<void> {
+  /** Ends all waits, refuses new ones, and aborts the signals of all holders. */
+  beginClosing(): void {
     this.#closing.abort()
-    if (this.acquisitions.size > 0) {
-      const abandonAll = (): void => {
-        for (const acquisition of this.acquisitions) acquisition.abandon()
-      }
-      const closeTimer = this.runtime.timers.after(CLOSE_STEP_MS, abandonAll)
-      const released = [...this.acquisitions].map((acquisition) => acquisition.close())
-      this.isClosed = true
-      await Promise.all(released)
-      closeTimer.cancel()
-    }
-    this.isClosed = true
+    for (const acquisition of Array.from(this.acquisitions)) acquisition.beginClosing()
   }
 
-  #acquisition(key: Uint8Array, settings: LockSettings): LockAcquisition {
+  /** Stops all renewals, after `beginClosing`. Never rejects; a lock whose release is not confirmed in time expires. */
+  async close(): Promise<void> {
+    this.isClosed = true
+    if (this.acquisitions.size === 0) return
+    const closeTimer = this.runtime.timers.after(CLOSE_STEP_MS, () => {
+      for (const acquisition of this.acquisitions) acquisition.abandon()
+    })
+    await Promise.all([...this.acquisitions].map((acquisition) => acquisition.close()))
+    closeTimer.cancel()
+  }
+
+  #acquisition(key: Uint8Array, settings: LockSettings, hasWork: boolean): LockAcquisition {
     const { signal } = settings
     if (this.#closing.signal.aborted) throw closed()
     if (signal?.aborted === true)
       throw new QuorateError(waitAborted.code, 'not-done', waitAborted.message, { cause: signal.reason })
-    return new LockAcquisition(this, key, settings)
+    return new LockAcquisition(this, key, settings, hasWork)
   }
 
   #pause(ms: number, signal: AbortSignal | undefined): Promise<void> {

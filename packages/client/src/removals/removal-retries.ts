@@ -166,8 +166,6 @@ export class RemovalRetries {
     this.#pending.clear()
     for (const loop of this.#loops.values()) loop.close()
     if (keys.length > 0) this.#deps.events.emitOrWarn(lostRemovalsError(keys), 'QUORATE_INVALIDATION_LOST')
-    // An earlier `close` with a timeout may still be waiting for these removals.
-    this.onIdle?.()
   }
 
   #isPending(removal: PendingRemoval): boolean {

@@ -121,8 +121,6 @@ export class InvalidationRetries {
       loop.close()
       this.#deps.events.emitOrWarn(lostError(scope.name, pending.tags), 'QUORATE_INVALIDATION_LOST')
     }
-    // An earlier `close` with a timeout may still be waiting for these queues.
-    this.onIdle?.()
   }
 
   #queueOf(scope: InvalidationSender, overflowTag: string): Queue {
@@ -225,7 +223,7 @@ function lostError(tagScope: string, tags: readonly string[]): QuorateError {
   const lost = `${isEveryTag ? 'all tags' : shown + more} in ${scopeText(tagScope)}`
   return new QuorateError('CLOSED', 'unknown', `the client was closed before it could invalidate ${lost}`, {
     cause: { tagScope, tags: isEveryTag ? null : tags },
-    hint: 'other clients may read old values: invalidate again when the cluster is back; close({ timeout }) waits for the retries',
+    hint: 'other clients may read old values: invalidate again when the cluster is back; close({ timeout }) can wait longer',
   })
 }
 

@@ -201,7 +201,7 @@ test('an abort signal or close ends an admin operation, and a change that was al
     { code: 'ABORTED', outcome: 'unknown' },
   ])
   expect(await until(ending(admin.pause({ signal })))).toEqual({ code: 'ABORTED', outcome: 'not-done' })
-  await until(cache.close())
+  await until(cache.close({ timeout: 0 }))
   expect(await until(closed)).toEqual([
     { code: 'CLOSED', outcome: 'not-done' },
     { code: 'CLOSED', outcome: 'unknown' },

@@ -137,7 +137,7 @@ test('every operation releases its encoded bytes whatever its outcome, and keeps
   await cluster.time.run(10)
   abort.abort()
   await cluster.time.until(aborted)
-  await cluster.time.until(cache.close())
+  await cluster.time.until(cache.close({ timeout: 0 }))
   await cluster.time.until(closed)
   const [writes = 0, releases = 0] = calls()
   expect([writes, releases]).toEqual([before + 6, before + 6])

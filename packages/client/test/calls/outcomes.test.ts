@@ -306,7 +306,7 @@ describe('open attempts', () => {
     const left = ending(scripted.cache.set('key', 1))
     await scripted.cluster.time.run(50)
     const waiting = ending(scripted.cache.set('key', 2))
-    const closed = scripted.cache.close()
+    const closed = scripted.cache.close({ timeout: 0 })
     expect(await left).toEqual({ code: 'CLOSED', outcome: 'unknown' })
     expect(await waiting).toEqual({ code: 'CLOSED', outcome: 'not-done' })
     await scripted.cluster.time.until(closed)

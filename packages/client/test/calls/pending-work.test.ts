@@ -20,7 +20,7 @@ async function storeStale(cluster: FakeCluster, cache: Client, key = 'key'): Pro
 // Each wait ends with a closed client, which stands for the frozen process.
 describe.each<[string, (cache: Client) => Promise<void>]>([
   ['settled', (cache) => cache.settled().then(() => cache.close())],
-  ['close with a timeout', (cache) => cache.close({ timeout: 30_000 })],
+  ['close', (cache) => cache.close()],
 ])('%s', (_, finish) => {
   test.each([true, false])('waits for the reload of a keyspace; the call was awaited: %s', (isAwaited) =>
     inVirtualTime(async ({ cluster, cache, other }) => {
@@ -104,7 +104,7 @@ test('settled resolves when a hung reload times out, or when the client closes',
     expect([end, Math.floor(ms / 100)]).toEqual([undefined, 20])
     await other.getOrSet('key', hang, times)
     const waiting = timed(cluster, () => other.settled())
-    await other.close()
+    await other.close({ timeout: 0 })
     expect((await waiting).ms).toBeLessThan(50)
   }))
 

@@ -189,7 +189,7 @@ test('an update with a hanging function ends on timeout, abort or close, and wri
   expect(await aborted).toEqual({ code: 'ABORTED', outcome: 'not-done' })
   const closed = ending(cache.update('key', hang))
   await cluster.time.run(50)
-  await cluster.time.until(cache.close())
+  await cluster.time.until(cache.close({ timeout: 0 }))
   expect(await closed).toEqual({ code: 'CLOSED', outcome: 'not-done' })
   expect(commands()).toEqual([])
 })

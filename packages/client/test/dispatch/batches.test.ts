@@ -97,7 +97,7 @@ test.each(['aborted', 'closed'])(
     expect(getEventListeners(controller.signal, 'abort')).toHaveLength(1)
     const startedAt = cluster.time.nowMs
     const code = how === 'aborted' ? 'ABORTED' : 'CLOSED'
-    const closing = how === 'aborted' ? controller.abort() : cache.close()
+    const closing = how === 'aborted' ? controller.abort() : cache.close({ timeout: 0 })
     const results = await cluster.time.until(writing)
     expect(cluster.time.nowMs).toBe(startedAt)
     const left = new Set(sent(scripted).flatMap(({ keys }) => keys))

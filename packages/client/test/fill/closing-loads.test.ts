@@ -1,4 +1,4 @@
-// Loaders and fill leases end with their client.
+// Loaders and fill leases end when `close({ timeout: 0 })` aborts their client.
 import { expect, test } from 'vitest'
 import { openTwo as open, slow } from '../support/loaders.ts'
 import { ending, refused } from '../support/scripted.ts'
@@ -6,7 +6,7 @@ import { ending, refused } from '../support/scripted.ts'
 const hang = (): Promise<string> => new Promise(() => undefined)
 const closed = { code: 'CLOSED', outcome: 'not-done' }
 
-test('close releases a fill lease that is being acquired, and no loader starts afterwards', async () => {
+test('an abort releases a fill lease that is being acquired, and no loader starts afterwards', async () => {
   const { cluster, cache, other, run } = await open()
   let calls = 0
   const load = (): Promise<string> => {
@@ -16,7 +16,7 @@ test('close releases a fill lease that is being acquired, and no loader starts a
   // After 2 ms the read before the load has been answered, and the lease is on its way.
   const taking = ending(cache.getOrSet('key', load, { timeout: 60_000 }))
   await cluster.time.run(2)
-  await run(cache.close())
+  await run(cache.close({ timeout: 0 }))
   expect(await taking).toEqual(closed)
   expect(calls).toBe(0)
   const begun = cluster.time.nowMs
@@ -27,12 +27,12 @@ test('close releases a fill lease that is being acquired, and no loader starts a
   expect(calls).toBe(0)
 })
 
-test('close releases a fill lease even if another client has touched its key', async () => {
+test('an abort releases a fill lease even if another client has touched its key', async () => {
   const { cluster, cache, other, run } = await open()
   const loading = ending(cache.getOrSet('key', hang, { timeout: 60_000 }))
   await cluster.time.run(20)
   await run(other.touch('key', 60_000))
-  await run(cache.close())
+  await run(cache.close({ timeout: 0 }))
   expect(await loading).toEqual(closed)
   expect(cluster.group(1).entries.has('key')).toBe(false)
 })
@@ -44,7 +44,7 @@ test('a client that is closed while it retries storing a loaded value sends no m
   await cluster.time.run(20)
   cluster.script = () => refused('NO_LEADER')
   await cluster.time.run(60)
-  await run(cache.close())
+  await run(cache.close({ timeout: 0 }))
   expect(await run(loading)).toBe('loaded')
   const received = cluster.received.length
   await cluster.time.run(600_000)

@@ -287,7 +287,7 @@ test('closing the client aborts a hanging loader, and releases its fill leases',
   await cluster.time.run(50)
   expect([...cluster.group(1).entries.keys()].toSorted()).toEqual(['\0fill:stale', 'key', 'stale', 'warm up'])
   const begun = cluster.time.nowMs
-  await run(cache.close())
+  await run(cache.close({ timeout: 0 }))
   expect(cluster.time.nowMs - begun).toBeLessThan(20)
   expect(await hanging).toEqual({ code: 'CLOSED', outcome: 'not-done' })
   expect([...cluster.group(1).entries.keys()].toSorted()).toEqual(['stale', 'warm up'])
@@ -301,7 +301,7 @@ test('close finishes in bounded time even if no node answers the release of the 
   await cluster.time.run(50)
   cluster.script = () => 'silent'
   const begun = cluster.time.nowMs
-  await run(cache.close())
+  await run(cache.close({ timeout: 0 }))
   expect(cluster.time.nowMs - begun).toBeLessThanOrEqual(1_010)
   expect(await hanging).toEqual({ code: 'CLOSED', outcome: 'not-done' })
 })

@@ -38,7 +38,7 @@ test('a loader that outlives its caller is aborted when keepLoading expires or t
     expect(await other.getOrSet('a', () => 'other')).toBe('other')
     expect(source.signal?.reason).toMatchObject({ code: 'TIMEOUT' })
     await ending(cache.getOrSet('b', source.loader, options))
-    await cache.close()
+    await cache.close({ timeout: 0 })
     expect(source.signal?.reason).toMatchObject({ code: 'CLOSED' })
   }))
 

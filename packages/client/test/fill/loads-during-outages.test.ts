@@ -117,7 +117,7 @@ test('a lazy client that never connected can be closed, and leaves no timer behi
   const cache = await time.until(connect(addresses, { runtime, lazy: true }))
   const waiting = ending(cache.set('key', 1))
   await time.run(100)
-  await time.until(cache.close())
+  await time.until(cache.close({ timeout: 0 }))
   expect(await waiting).toEqual({ code: 'CLOSED', outcome: 'not-done' })
   await time.run(10_000)
   expect(time.armed()).toBe(0)

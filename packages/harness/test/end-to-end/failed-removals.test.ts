@@ -213,13 +213,13 @@ test('close lets a failed removal and a failed invalidation arrive', async () =>
   expect([await found('a', 'b'), errors]).toEqual([[], []])
 })
 
-test('in an outage, close soon gives up, reports the keys without printing them, and repeats nothing', async () => {
+test('in an outage, close gives up at its timeout, reports the keys without printing them, and repeats nothing', async () => {
   const { near, cache, errors, outage, load, found } = await start()
   await load('secret')
   await outage(async () => {
     await errorOf(cache.del('secret', quick))
     const startedAt = near.world.time.nowMs
-    await cache.close()
+    await cache.close({ timeout: 500 })
     expect(near.world.time.nowMs - startedAt).toBeLessThan(2_000)
     near.world.hub.cut(() => true)
   })

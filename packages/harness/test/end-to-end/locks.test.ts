@@ -1,5 +1,5 @@
 // Real clients take locks at real nodes, in virtual time (rule 30).
-import type { LockContext } from '@quorate/client'
+import type { Cache, LockContext } from '@quorate/client'
 import { encodeLockValue, pinnedDatabases } from '@quorate/protocol'
 import { describe, expect, test } from 'vitest'
 import {
@@ -143,6 +143,60 @@ describe('lock holders', () => {
     expect([lock.signal.aborted, own.error]).toMatchObject([true, { code: 'CLOSED' }])
     expect(await timeUntilEnd(near, wait)).toBeLessThan(PROMPT_MS)
     expect(wait.error).toBeNull()
+  })
+})
+
+describe('closing a client', () => {
+  /** Holds the lock with a function that ignores its signal until the test lets it end. */
+  async function working(close: (cache: Cache) => Promise<void>) {
+    const near = await faultFreeWorld()
+    const [holder, other] = [await programIn(near), await programIn(near)]
+    const [began, end] = [Promise.withResolvers<AbortSignal>(), Promise.withResolvers<void>()]
+    const work = async ({ signal }: LockContext): Promise<void> => {
+      began.resolve(signal)
+      await end.promise
+      await holder.cache.set('{job}last', 1)
+    }
+    const job = holder.cache.lock(NAME, { ttl: 1_000 }, work).catch((error: unknown) => error)
+    const signal = await near.wait(began.promise)
+    const wait = await queue(near, other)
+    const closing = close(holder.cache)
+    expect(signal.aborted).toBe(true)
+    return { near, other, wait, closing, job, end: end.resolve }
+  }
+
+  test('a function keeps its lock, even beyond its ttl, and may write until it has ended', async () => {
+    const { near, other, wait, closing, job, end } = await working((cache) => cache.close())
+    await near.pass(3_000)
+    expect(wait.lock).toBeNull()
+    end()
+    expect(await timeUntilEnd(near, wait)).toBeLessThan(PROMPT_MS)
+    await near.wait(closing)
+    expect(await job).toMatchObject({ code: 'LOCK_LOST' })
+    expect(await near.wait(other.cache.del('{job}last'))).toBe(true)
+  })
+
+  test('the lock of a function that outlasts close is not released, but expires', async () => {
+    const { near, wait, closing } = await working((cache) => cache.close({ timeout: 0 }))
+    await near.wait(closing)
+    const waitedMs = await timeUntilEnd(near, wait)
+    expect([waitedMs > 750, waitedMs < 1_500, wait.error]).toEqual([true, true, null])
+  })
+
+  test('close does not wait for the function that calls it, and the lock is released after that function', async () => {
+    const near = await faultFreeWorld()
+    const [holder, other] = [await programIn(near), await programIn(near)]
+    const [closed, end] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+    const work = (): Promise<void> => holder.cache.close().then(() => (closed.resolve(), end.promise))
+    const startedAt = near.world.time.nowMs
+    const leading = holder.cache.lead(NAME, work, { ttl: TTL })
+    await near.wait(closed.promise)
+    expect(near.world.time.nowMs - startedAt).toBeLessThan(PROMPT_MS)
+    const wait = await queue(near, other)
+    expect(wait.lock).toBeNull()
+    end.resolve()
+    expect(await timeUntilEnd(near, wait)).toBeLessThan(PROMPT_MS)
+    await near.wait(leading)
   })
 })
 

@@ -75,8 +75,9 @@ export class ClientPool {
     const ending = shared.cache
     shared.cache = null
     shared.isConnected = false
+    // A stopping node must not wait for a shard, and a revoked token must not go on writing.
     await ending?.then(
-      (cache) => cache.close(),
+      (cache) => cache.close({ timeout: 0 }),
       () => undefined,
     )
   }

@@ -136,6 +136,6 @@ export class ClusterMonitor {
     const cache = this.#cache
     this.#cache = null
     this.#last = null
-    await cache?.then((one) => one.close()).catch(() => undefined)
+    await cache?.then((one) => one.close({ timeout: 0 })).catch(() => undefined)
   }
 }

@@ -36,6 +36,6 @@ export class StatusReader {
   async close(): Promise<void> {
     const cache = this.#cache
     this.#cache = null
-    await cache?.close()
+    await cache?.close({ timeout: 0 })
   }
 }

@@ -26,7 +26,9 @@ export async function connectQuorate(
   const { timers = createRealTimers(), clock = createRealClock() } = options.runtime ?? {}
   const pacing = { timers, idleMs: (): number => idleMsOf(clock) }
   const batcher = createBatcher(cache as unknown as RawClient, pacing, tally)
-  return { cache, batcher, execute: (operation) => executeOn(cache, operation), close: () => cache.close() }
+  // Workloads close a client to end its calls, and some do so to close a session amid its writes.
+  const close = (): Promise<void> => cache.close({ timeout: 0 })
+  return { cache, batcher, execute: (operation) => executeOn(cache, operation), close }
 }
 
 /** Converts between the short values of the history and the values that the cache stores. */

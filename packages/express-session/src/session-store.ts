@@ -2,6 +2,7 @@
 import { callbackify } from 'node:util'
 import { type Cache, type Duration, durationMs } from '@quorate/client'
 import session from 'express-session'
+import { DEFAULT_IDENTITY, Identity } from './identity.ts'
 import { Sessions } from './sessions.ts'
 
 /** Options of {@link QuorateSessionStore}. */
@@ -10,6 +11,15 @@ export interface QuorateSessionStoreOptions<Time extends Duration = number> {
   readonly prefix?: string
   /** Lifetime of a session whose cookie has no `maxAge`, from its last use, in ms or as in `'12h'`. Default: one day. */
   readonly ttl?: Time
+  /**
+   * The fields of a session that say who is signed in. If another user signs in during a request, that request's changes are dropped.
+   * Default `['user', 'userId', 'passport']`.
+   *
+   * Two objects are the same user if they agree in the first of these properties that both have: `id`, `_id`, `uid`, `sub`, `userId`,
+   * `user_id`, `user`, `username`, `login`, `email` and `name`. Otherwise they must agree in all that both have, so name the property that
+   * counts, as in `'user.number'`.
+   */
+  readonly identity?: readonly string[]
 }
 
 type Callback<Value = unknown> = (error?: unknown, value?: Value) => void
@@ -30,14 +40,18 @@ export class QuorateSessionStore extends session.Store {
   /**
    * Creates a store on a connected client.
    * @param cache The client from `connect`.
-   * @param options The prefix of the store's keys, and the default lifetime.
+   * @param options The prefix of the store's keys, the default lifetime, and the fields that name the user.
    */
   constructor(
     cache: Cache,
-    { prefix = 'session:', ttl = DAY_MS }: QuorateSessionStoreOptions<Duration> = {},
+    {
+      prefix = 'session:',
+      ttl = DAY_MS,
+      identity = DEFAULT_IDENTITY,
+    }: QuorateSessionStoreOptions<Duration> = {},
   ) {
     super()
-    this.#sessions = new Sessions(cache, prefix, Math.ceil(durationMs(ttl, 'ttl')))
+    this.#sessions = new Sessions(cache, prefix, Math.ceil(durationMs(ttl, 'ttl')), new Identity(identity))
   }
 
   /**
@@ -54,7 +68,7 @@ export class QuorateSessionStore extends session.Store {
 
   /**
    * Saves the session. If another request has saved it since it was read, writes only the top-level fields that have changed, and no field
-   * that the other request has deleted. Does nothing if the session has ended.
+   * that the other request has deleted. Writes no field if another user has signed in meanwhile, and nothing if the session has ended.
    */
   override set(id: string, data: session.SessionData, callback: Callback = ignore): void {
     callbackify(() => this.#sessions.write(id, data))(callback)

@@ -12,6 +12,7 @@ import {
 import session from 'express-session'
 import { AS_KEPT } from '@quorate/protocol'
 import { type SessionCookie, maxAgeOf, asStored, expiresAtOf, isSameCookie, remainingMsOf } from './cookie.ts'
+import type { Identity } from './identity.ts'
 import { mergeSession, type SessionText, sessionTextOf } from './merge.ts'
 
 /** The stored state of a session object when this process last read or wrote it. */
@@ -79,12 +80,14 @@ export class Sessions {
   /** The longest id whose tombstone has a short key. */
   readonly #idBytesMax: number
   readonly #ttl: number
+  readonly #identity: Identity
   readonly #seen = new WeakMap<object, LoadedSession>()
   /** The end of the last merge that has begun for each id. The merges of one process take turns instead of conflicting. */
   readonly #merges = new Map<string, Promise<unknown>>()
 
-  constructor(cache: Cache, prefix: string, ttl: number) {
+  constructor(cache: Cache, prefix: string, ttl: number, identity: Identity) {
     this.#cache = cache
+    this.#identity = identity
     // Passing `ttl` to the keyspace also validates it.
     // A repeated `del` would spare a session, which is kept.
     this.#entries = cache.keyspace(prefix, {
@@ -152,7 +155,9 @@ export class Sessions {
     // A regenerated session takes nothing from its predecessor.
     const seen = generationOf(id, data) === generation ? this.#trackedAs(id, data) : undefined
     const replacementOf = (stored: session.SessionData): session.SessionData =>
-      seen === undefined ? data : { ...mergeSession(seen.text, state.text, stored), cookie: data.cookie }
+      seen === undefined
+        ? data
+        : { ...mergeSession(seen.text, state.text, stored, this.#identity), cookie: data.cookie }
     // By default the plugin saves after every request. With `update`, the saves of one process take turns instead of conflicting.
     const { applied, version } = await this.#entries.update(
       id,
@@ -235,7 +240,7 @@ export class Sessions {
       const storedMs = Math.min(ttl, maxAgeMs)
       const extendedMs = keepsCookie ? maxAgeMs : remainingMs
       const ms = isExtended ? extendedMs : Math.max(keepsCookie ? 0 : remainingMs, storedMs)
-      const merged = { ...mergeSession(seen.text, state.text, value), cookie }
+      const merged = { ...mergeSession(seen.text, state.text, value, this.#identity), cookie }
       return (await this.#writeVersion(id, merged, ms, found)).applied
     }
     await this.#inTurn(id, () => this.#overwrite(id, merge))

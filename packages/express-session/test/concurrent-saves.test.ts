@@ -108,6 +108,63 @@ describe.each<[string, Framework]>(Object.entries(frameworks))('%s', (_, { own, 
       })(),
     ))
 
+  /** Lets `quick` be saved during a request that then saves `slow`, and resolves with the stored fields. */
+  async function overlap(first: Fields, quick: Fields, slow: Fields): Promise<Fields> {
+    await begin(first)
+    const [one, other] = [await load(), await load()]
+    await save(Object.assign(one, quick))
+    await save(Object.assign(other, slow))
+    await save(other)
+    return storedFields()
+  }
+
+  test.each<[Fields, Fields]>([
+    [{ user: 'ada' }, { user: 'bob' }],
+    [{ userId: 1 }, { userId: 2 }],
+    [{ user: { id: 1, name: 'Ada' } }, { user: { id: 2, name: 'Ada' } }],
+    [{ user: { number: 1, role: 'guest' } }, { user: { number: 2, role: 'guest' } }],
+    [{ passport: { user: { _id: 'a' } } }, { passport: { user: { _id: 'b' } } }],
+    [{ user: 'ada' }, { user: null, passport: { user: 'bob' } }],
+  ])('the changes of a request for %j are dropped once %j has signed in', async (first, quick) => {
+    expect(await virtual.run(overlap(first, quick, { verified: true }))).toStrictEqual(quick)
+  })
+
+  test.each<[Fields, Fields]>([
+    [{ user: { id: 1, email: 'a@example.com' } }, { user: { id: '1', email: 'b@example.com' } }],
+    [{ passport: { user: { name: 'ada', theme: 1 } } }, { passport: { user: { name: 'ada', theme: 2 } } }],
+    [{ user: { number: 1 } }, { user: { number: 1, theme: 'dark' } }],
+    [{ passport: {} }, { passport: { user: 'ada' } }],
+    [
+      { user: 'ada', visits: 1 },
+      { user: 'ada', visits: 2, flash: ['saved'] },
+    ],
+  ])('a request for %j keeps its changes beside %j', async (first, quick) => {
+    expect(await virtual.run(overlap(first, quick, { cart: 1 }))).toStrictEqual({ ...quick, cart: 1 })
+  })
+
+  test.each<[Fields, Fields]>([
+    [
+      { user: { id: 3 }, role: 'guest' },
+      { user: { id: 3 }, role: 'guest' },
+    ],
+    [{ user: null }, { user: null, role: 'admin' }],
+    [{ user: { id: 1, lastSeen: 9 } }, { user: { id: 2 }, role: 'admin' }],
+  ])('after another sign-in, only a sign-in or sign-out is saved: %j', async (slow, expected) => {
+    const stored = overlap({ user: { id: 1 } }, { user: { id: 2 }, role: 'admin' }, slow)
+    expect(await virtual.run(stored)).toStrictEqual(expected)
+  })
+
+  test('the option identity names the fields that count', async () => {
+    const [first, quick] = [{ account: { number: 1, plan: 1 } }, { account: { number: 1, plan: 2 } }]
+    shop = new Shop(virtual, { prefix: shop.prefix, identity: ['account.number'] })
+    expect(await virtual.run(overlap(first, quick, { cart: 1 }))).toStrictEqual({ ...quick, cart: 1 })
+    const other = { account: { number: 2, plan: 1 } }
+    expect(await virtual.run(overlap(first, other, { cart: 1 }))).toStrictEqual(other)
+    expect(() => new Shop(virtual, { prefix: 'p', identity: 'user' as never })).toThrow(
+      'identity must be a list',
+    )
+  })
+
   test('a request that deletes a field, saves, and sets the field again keeps it', () =>
     virtual.run(
       (async () => {

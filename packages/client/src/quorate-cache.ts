@@ -94,7 +94,7 @@ export class QuorateCache extends RawCache implements Client {
     this.admin = options.admin
     const { codec, tags, operations, transactions } = options
     transactions.register(this, { codec, reader: policy.codec, hasTags: (tags?.length ?? 0) > 0, operations })
-    setRemovalKeeper(this, (key, error) => this.#removals.keep(key, error))
+    setRemovalKeeper(this, (key, error, target) => this.#removals.keep(key, error, target))
   }
 
   /** Runs a call that checks its options itself. */

@@ -1,5 +1,5 @@
 // Hands the failures of `del` and `delMany` to the client's retries, unless the cache or keyspace has `retryInvalidations: false`.
-import { QuorateError } from '@quorate/protocol'
+import { QuorateError, type RemovalTarget } from '@quorate/protocol'
 import { conditionOf } from './api/condition.ts'
 import type { Duration } from './api/duration.ts'
 import type { DelOptions, Key } from './api/options.ts'
@@ -37,8 +37,8 @@ export class RemovalCalls {
   }
 
   /** Returns the error for the caller. */
-  keep<Thrown>(key: Key, error: Thrown): Thrown | QuorateError {
+  keep<Thrown>(key: Key, error: Thrown, target: RemovalTarget = 'loaded'): Thrown | QuorateError {
     const { retryInvalidations, removals, operations } = this.#options
-    return retryInvalidations === false ? error : removals.keep(operations, key, error)
+    return retryInvalidations === false ? error : removals.keep(operations, key, error, target)
   }
 }

@@ -90,7 +90,10 @@ export class QuorateSessionStore extends session.Store {
     })(callback)
   }
 
-  /** Ends a session. A request that read it earlier cannot save it again. */
+  /**
+   * Ends a session. A request that read it earlier cannot save it again. If the cluster is away, the callback gets an error. The client then
+   * repeats the call if this store has recently read or written the session, and removes only the version that the store has seen.
+   */
   override destroy(id: string, callback: Callback = ignore): void {
     callbackify(() => this.#sessions.end(id))(callback)
   }

@@ -3,16 +3,19 @@ import { createHash } from 'node:crypto'
 import {
   type Cache,
   type Codec,
+  type ConditionalResult,
   type Entry,
   FOR_ADAPTER,
   type Keyspace,
   QuorateError,
+  type SetOptions,
   uncounted,
 } from '@quorate/client'
 import session from 'express-session'
-import { AS_KEPT } from '@quorate/protocol'
+import { AS_KEPT, keepRemoval } from '@quorate/protocol'
 import { type SessionCookie, maxAgeOf, asStored, expiresAtOf, isSameCookie, remainingMsOf } from './cookie.ts'
 import type { Identity } from './identity.ts'
+import { KnownVersions } from './known-versions.ts'
 import { mergeSession, type SessionText, sessionTextOf } from './merge.ts'
 
 /** The stored state of a session object when this process last read or wrote it. */
@@ -81,6 +84,7 @@ export class Sessions {
   readonly #idBytesMax: number
   readonly #ttl: number
   readonly #identity: Identity
+  readonly #versions = new KnownVersions()
   readonly #seen = new WeakMap<object, LoadedSession>()
   /** The end of the last merge that has begun for each id. The merges of one process take turns instead of conflicting. */
   readonly #merges = new Map<string, Promise<unknown>>()
@@ -89,7 +93,7 @@ export class Sessions {
     this.#cache = cache
     this.#identity = identity
     // Passing `ttl` to the keyspace also validates it.
-    // A repeated `del` would spare a session, which is kept.
+    // The client's own repeat of a `del` would spare a session, which is kept.
     this.#entries = cache.keyspace(prefix, {
       ...FOR_ADAPTER,
       codec: sessionCodec,
@@ -140,7 +144,7 @@ export class Sessions {
       // express-session creates `Session` objects only for loaded data and for new sessions. This object was not loaded, so the session is
       // new.
       const state = stateOf(id, data)
-      const { version } = await this.#entries.set(id, data, { ...AS_KEPT, ttl })
+      const { version } = await this.#set(id, data, { ttl })
       this.#seen.set(data, { ...state, version })
     } else await this.#writeUntracked(id, data, ttl)
   }
@@ -166,6 +170,7 @@ export class Sessions {
       // With `evict`, the value and the ttl are one conditional write. Otherwise `update` could undo a `destroy` between its two writes.
       { ...AS_KEPT, ttl: clampTtl(remainingMs), evict: true, attempts: ATTEMPTS_MAX },
     )
+    this.#versions.note(id, { version })
     if (applied) this.#seen.set(data, { ...state, version: seen?.version ?? version })
     if (applied && remainingMs <= 0) await this.#entries.del(id, { ifVersion: version })
     return applied
@@ -186,15 +191,21 @@ export class Sessions {
     }
     const ttl = clampTtl(remainingMs)
     if (seen !== undefined && isSameCookie(data.cookie, seen.cookie)) {
-      const { applied, version } = await this.#entries.touch(id, ttl, { ...AS_KEPT, ifVersion: seen.version })
+      const { applied, version } = await this.#touch(id, ttl, seen.version)
       if (applied || version === 0) return
     }
     await this.#overwrite(id, (entry) => this.#touchEntry(id, entry, { cookie: data.cookie, ttl, seen }))
   }
 
   async end(id: string): Promise<void> {
-    // Write no tombstone for a session that does not exist. Otherwise requests with made-up ids could fill the memory.
-    if ((await uncounted(this.#cache, this.#bytes.getEntry(id))) !== undefined) await this.#destroyAll([id])
+    let version = this.#versions.of(id)
+    try {
+      version = (await uncounted(this.#cache, this.#bytes.getEntry(id)))?.version
+      // Write no tombstone for a session that does not exist. Otherwise requests with made-up ids could fill the memory.
+      if (version !== undefined) await this.#destroyAll([id])
+    } catch (error) {
+      throw version === undefined ? error : keepRemoval(this.#bytes, id, error, version)
+    }
   }
 
   async clear(): Promise<void> {
@@ -247,6 +258,14 @@ export class Sessions {
     this.#seen.set(data, { ...state, version: seen.version })
   }
 
+  async #set(id: string, data: session.SessionData, options: SetOptions): Promise<ConditionalResult> {
+    return this.#versions.note(id, await this.#entries.set(id, data, { ...AS_KEPT, ...options }))
+  }
+
+  async #touch(id: string, ttl: number, ifVersion: number): Promise<ConditionalResult> {
+    return this.#versions.note(id, await this.#entries.touch(id, ttl, { ...AS_KEPT, ifVersion }))
+  }
+
   /** Replaces this version of the session, or deletes it if no time remains. */
   #writeVersion(
     id: string,
@@ -256,7 +275,7 @@ export class Sessions {
   ): Promise<{ readonly applied: boolean; readonly version: number }> {
     return remainingMs <= 0
       ? this.#entries.del(id, { ifVersion })
-      : this.#entries.set(id, data, { ...AS_KEPT, ttl: clampTtl(remainingMs), ifVersion })
+      : this.#set(id, data, { ttl: clampTtl(remainingMs), ifVersion })
   }
 
   async #inTurn(id: string, merge: () => Promise<void>): Promise<void> {
@@ -283,9 +302,9 @@ export class Sessions {
 
   /** Saves data that this process did not read. The session may be new, or may have ended, possibly during this call. */
   async #writeUntracked(id: string, data: session.SessionData, ttl: number): Promise<void> {
-    const { applied } = await this.#entries.set(id, data, { ...AS_KEPT, ttl, ifPresent: true })
+    const { applied } = await this.#set(id, data, { ttl, ifPresent: true })
     if (applied || (await this.#hasTombstone(id))) return
-    const { version } = await this.#entries.set(id, data, { ...AS_KEPT, ttl })
+    const { version } = await this.#set(id, data, { ttl })
     if (await this.#hasTombstone(id)) await this.#entries.del(id, { ifVersion: version })
   }
 
@@ -306,12 +325,12 @@ export class Sessions {
   ): Promise<boolean> {
     const ifVersion = version
     if (!isSameCookie(cookie, seen?.cookie ?? value.cookie)) {
-      const { applied } = await this.#entries.set(id, { ...value, cookie }, { ...AS_KEPT, ttl, ifVersion })
+      const { applied } = await this.#set(id, { ...value, cookie }, { ttl, ifVersion })
       return applied
     }
     const wanted = isSameCookie(cookie, value.cookie) ? ttl : clampTtl(maxAgeOf(value.cookie) ?? this.#ttl)
     if (remainingMs >= wanted * SKIP_TOUCH_RATIO) return true
-    const { applied } = await this.#entries.touch(id, wanted, { ...AS_KEPT, ifVersion })
+    const { applied } = await this.#touch(id, wanted, ifVersion)
     return applied
   }
 
@@ -323,7 +342,7 @@ export class Sessions {
     const { cookie } = value
     if (ttl !== undefined && (expiresAtOf(cookie) !== undefined || typeof cookie.originalMaxAge === 'number'))
       cookie.expires = new Date(Date.now() + ttl)
-    this.#seen.set(value, { ...stateOf(id, value), version })
+    this.#seen.set(value, this.#versions.note(id, { ...stateOf(id, value), version }))
     return value
   }
 

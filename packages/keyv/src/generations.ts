@@ -1,7 +1,7 @@
 // Determines which entries of a namespace have been cleared. Each namespace has a marker entry, whose version is the namespace's current
 // generation.
 import { type Cache, FOR_ADAPTER, type Keyspace, type OperationOptions, uncounted } from '@quorate/client'
-import { AS_KEPT } from '@quorate/protocol'
+import { AS_KEPT, keepRemoval } from '@quorate/protocol'
 
 /**
  * A key's versions never repeat, even across deletion, eviction and slot moves. A generation therefore never recurs, and deleting the
@@ -10,10 +10,14 @@ import { AS_KEPT } from '@quorate/protocol'
 export class Generations {
   readonly #cache: Cache
   readonly #entries: Keyspace<number>
+  /** The same entries with the client's own `retryInvalidations`. */
+  readonly #repeated: Keyspace<number>
+  #failedClears = 0
 
   constructor(cache: Cache, prefix: string) {
     this.#cache = cache
-    // A repeated `del` would spare the marker, which is kept.
+    this.#repeated = cache.keyspace<number>(`${prefix}/generation`, FOR_ADAPTER)
+    // The client's own repeat of a `del` would spare the marker, which is kept.
     this.#entries = cache.keyspace<number>(`${prefix}/generation`, {
       ...FOR_ADAPTER,
       retryInvalidations: false,
@@ -22,7 +26,10 @@ export class Generations {
 
   /** Resolves with the current generation, or 0 if there is none, in which case all entries of the namespace are cleared. */
   async current(namespace: string): Promise<number> {
+    const failedClears = this.#failedClears
     const entry = await uncounted(this.#cache, this.#entries.getEntry(nameOf(namespace)))
+    // Only a read that begins after a failed `clear` waits for its repeat, which would otherwise end the entry that is about to be written.
+    if (failedClears !== this.#failedClears) return this.current(namespace)
     return entry?.version ?? 0
   }
 
@@ -40,7 +47,13 @@ export class Generations {
   }
 
   async clear(namespace: string): Promise<void> {
-    await this.#entries.del(nameOf(namespace))
+    try {
+      await this.#entries.del(nameOf(namespace))
+    } catch (error) {
+      this.#failedClears += 1
+      // The repeat ends any generation, because a newer one than this store has seen may also hold entries from before the call.
+      throw keepRemoval(this.#repeated, nameOf(namespace), error, 'any')
+    }
   }
 }
 

@@ -169,6 +169,9 @@ export class QuorateKeyv extends EventEmitter {
   /**
    * Clears the whole namespace at once, with one write. Cleared entries use space until they expire or are evicted. If a `set` overlaps the
    * clear, its key may be missing afterwards, even if another `set` of the key followed the clear.
+   *
+   * If the cluster is away, the call rejects, and the client repeats it. This client's later calls come after the repeat. The `set` of
+   * another client overlaps the clear until the repeat has arrived.
    */
   async clear(): Promise<void> {
     await this.#generations.clear(this.#namespaces.only())

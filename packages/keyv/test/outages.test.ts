@@ -2,8 +2,10 @@
 import { createCache } from 'cache-manager'
 import { Keyv } from 'keyv'
 import { expect, onTestFinished, test } from 'vitest'
+import { refused } from '../../client/test/support/scripted.ts'
 import { createTestCache } from '../../testing/src/index.ts'
 import { QuorateKeyv } from '../src/index.ts'
+import { openVirtualCache } from './support/virtual-cache.ts'
 
 async function open() {
   const cache = await createTestCache()
@@ -39,10 +41,27 @@ test('close lets the calls finish that Keyv has begun, although each consists of
   expect(await other.getMany(['new', 'key'])).toEqual([1, undefined])
 })
 
-test('a failed clear is not repeated, and says so', async () => {
+test("cache-manager's clear arrives after the outage, and spares what its client has written since", async () => {
   const { cache, keyv, other, errors } = await open()
   await cache.goAway()
-  await keyv.clear()
+  expect(await createCache({ stores: [keyv] }).clear()).toBe(true)
+  expect(errors).toMatchObject([{ code: 'CANNOT_CONNECT', outcome: 'unknown' }])
   await cache.comeBack()
-  expect([errors, await other.get('key')]).toMatchObject([[{ outcome: 'not-done' }], 'old'])
+  expect(await other.get('key')).toBeUndefined()
+  await keyv.set('new', 1)
+  await cache.advanceTime('10s')
+  expect(await other.get('new')).toBe(1)
+})
+
+test.each(['during', 'after'])('a set that begins %s a failing clear survives its repeat', async (when) => {
+  const { cache, cluster, run, sleep, close } = await openVirtualCache()
+  onTestFinished(close)
+  const store = new QuorateKeyv(cache)
+  await run(store.set('key', 'old'))
+  cluster.script = () => refused('OVERLOADED')
+  const clearing = store.clear().catch((error: unknown) => ((cluster.script = () => 'serve'), error))
+  const begun = when === 'during' ? sleep(4_000) : clearing
+  await run(begun.then(() => store.set('new', 1)).then(() => sleep(10_000)))
+  expect(await clearing).toMatchObject({ outcome: 'unknown' })
+  expect(await run(store.getMany(['key', 'new']))).toEqual([undefined, 1])
 })

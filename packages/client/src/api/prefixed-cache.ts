@@ -97,7 +97,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     this.#stored = databasePrefix + prefix
     this.#prefixBytes = encodeKey(this.#stored)
     this.#ttl = ttl
-    setRemovalKeeper(this, (key, error) => keepRemoval(cache, this.#key(key), error))
+    setRemovalKeeper(this, (key, error, target) => keepRemoval(cache, this.#key(key), error, target))
   }
 
   /** Returns what a transaction needs to know of a key in the keyspace. */

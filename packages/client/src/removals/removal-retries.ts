@@ -1,8 +1,15 @@
 // Keeps a client's failed removals of keys, and repeats them until the cluster confirms them (docs/internals/tags.md, "Failed removals").
 //
 // A repeat may arrive at any later time, when the key holds another client's counter, session or claim. It therefore has `ifLoaded`, and
-// can cause nothing worse than a miss.
-import { type CommandBody, type GroupId, KeyMap, QuorateError, slotOf } from '@quorate/protocol'
+// can cause nothing worse than a miss. An adapter, which knows what its key holds, may name another target.
+import {
+  type CommandBody,
+  type GroupId,
+  KeyMap,
+  QuorateError,
+  type RemovalTarget,
+  slotOf,
+} from '@quorate/protocol'
 import { IS_REPEAT } from '../api/is-repeat.ts'
 import { keyBytes, ownKey } from '../api/key.ts'
 import type { Key, OperationOptions } from '../api/options.ts'
@@ -21,9 +28,18 @@ import {
   lostRemovalsError,
   refusedRemovalError,
   removalOverflowError,
+  rewrittenError,
 } from './removal-errors.ts'
 
 const DEL_IF_LOADED: CommandBody = { op: 'del', condition: { type: 'always' }, ifLoaded: true }
+
+function repeatOf(target: RemovalTarget): CommandBody {
+  if (target === 'loaded') return DEL_IF_LOADED
+  return {
+    op: 'del',
+    condition: target === 'any' ? { type: 'always' } : { type: 'ifVersion', version: target },
+  }
+}
 
 export interface RemovalRetriesDeps {
   readonly runtime: Pick<ClientRuntime, 'timers' | 'random'>
@@ -39,6 +55,8 @@ export interface PendingRemoval {
   readonly operations: Pick<KeyOperations, 'run'>
   /** The shard of the key when its removal failed. It only chooses the loop, so a slot move does no harm. */
   readonly group: GroupId
+  /** The target of the latest call that has failed. */
+  target: RemovalTarget
   /** A write ends the removal only if no other removal of the key has failed meanwhile, because that one may be the later call. */
   failures: number
   /** The number of repeats in flight. */
@@ -92,15 +110,21 @@ export class RemovalRetries {
   }
 
   /** Keeps the removal if it has failed because the cluster is away. Returns the error for its caller. */
-  keep<Thrown>(operations: PendingRemoval['operations'], key: Key, error: Thrown): Thrown | QuorateError {
+  keep<Thrown>(
+    operations: PendingRemoval['operations'],
+    key: Key,
+    error: Thrown,
+    target: RemovalTarget,
+  ): Thrown | QuorateError {
     if (this.#isClosed || !(error instanceof QuorateError) || !isUnavailable(error)) return error
-    const removal = this.find(key) ?? this.#add(operations, key)
+    const removal = this.find(key) ?? this.#add(operations, key, target)
     if (removal === null) return error
     removal.failures += 1
-    return keptRemovalError(error)
+    removal.target = target
+    return keptRemovalError(error, target)
   }
 
-  #add(operations: PendingRemoval['operations'], given: Key): PendingRemoval | null {
+  #add(operations: PendingRemoval['operations'], given: Key, target: RemovalTarget): PendingRemoval | null {
     if (this.#pending.size >= PENDING_KEYS_MAX) {
       this.#report(removalOverflowError, 'QUORATE_INVALIDATION_OVERFLOW')
       return null
@@ -114,6 +138,7 @@ export class RemovalRetries {
       key,
       operations,
       group,
+      target,
       failures: 0,
       repeats: 0,
       overwrites: new Set(),
@@ -138,15 +163,13 @@ export class RemovalRetries {
 
   /** Sends one repeat. Resolves with null if the cluster has confirmed it or refuses it for good, and otherwise with its error. */
   async repeat(removal: PendingRemoval, limits: OperationOptions = {}): Promise<QuorateError | null> {
-    const { operations, key, failures } = removal
+    const { operations, key, failures, target } = removal
     removal.repeats += 1
     try {
-      await operations.run(
-        key,
-        DEL_IF_LOADED,
-        { [IS_REPEAT]: true, ...limits } as OperationOptions,
-        () => null,
-      )
+      const options = { [IS_REPEAT]: true, ...limits } as OperationOptions
+      const result = await operations.run(key, repeatOf(target), options, (answer) => answer.result)
+      if (result.type === 'lost' && result.version > 0)
+        this.#report(rewrittenError, 'QUORATE_INVALIDATION_REFUSED')
     } catch (error) {
       if (!(error instanceof QuorateError)) throw error
       if (isUnavailable(error) || error.code === 'ABORTED' || error.code === 'CLOSED') return error

@@ -9,12 +9,12 @@ export interface VirtualCache {
   readonly cache: Cache
   readonly cluster: FakeCluster
   /** Lets time pass until the promise settles. */
-  run<T>(promise: Promise<T>): Promise<T>
+  readonly run: <T>(promise: Promise<T>) => Promise<T>
   /** Waits without letting time pass itself, for code that runs beside others. */
-  sleep(ms: number): Promise<void>
+  readonly sleep: (ms: number) => Promise<void>
   /** How far the clock of this process is ahead of the cluster's, ms. */
   ahead: number
-  close(): Promise<void>
+  readonly close: () => Promise<void>
 }
 
 export async function openVirtualCache(): Promise<VirtualCache> {

@@ -9,6 +9,7 @@ import {
   keyOf,
   keysIn,
 } from '../command.ts'
+import { StoredNumberError } from '../databases.ts'
 import { CommandError, CrossSlotError, TooLarge, TransactionAbort } from '../errors.ts'
 import type { ProgramHost, RowWaits } from '../host.ts'
 import { leftOutMessageOf } from '../left-out.ts'
@@ -152,7 +153,9 @@ function call(
     if (
       !(error instanceof CommandError) ||
       error instanceof CrossSlotError ||
-      error instanceof TransactionAbort
+      error instanceof TransactionAbort ||
+      // A script of 0.12.0 that caught this error would go on in its former database, and write the wrong keys.
+      (error instanceof StoredNumberError && name === 'select')
     )
       throw error
     return { error: error.failure.text }

@@ -83,4 +83,21 @@ describe.each(['plain', 'cluster'] as const)('at the %s port', (port) => {
     expect(await ask('CONFIG GET databases')).toEqual(['*2', 'databases', '16'])
     await expectUnchanged()
   })
+
+  it.each(["redis.pcall('select', 20)", "pcall(redis.call, 'SELECT', 20)"])(
+    '%s ends its script, and undoes its writes',
+    async (select) => {
+      const { ask } = await openWithKeys()
+      const script = `redis.call('set', KEYS[1], 'early') ${select} return redis.call('del', KEYS[1])`
+      expect(await ask(`EVAL "${script}" 1 k`)).toEqual([outOfRange])
+      await expectUnchanged()
+    },
+  )
+
+  it('a script can still catch the SELECT of a number that never named a database', async () => {
+    const { ask } = await openWithKeys()
+    expect(await ask(`EVAL "redis.pcall('select', 99) return redis.call('get', KEYS[1])" 1 k`)).toEqual([
+      'zero',
+    ])
+  })
 })

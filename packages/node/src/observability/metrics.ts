@@ -3,6 +3,7 @@ import { zeroShardCounts } from '@quorate/state-machine'
 import { RequestCounts } from './request-counts.ts'
 import { databaseStatus } from './database-status.ts'
 import { memoryStatus } from './memory-status.ts'
+import { servesReads } from './serves-reads.ts'
 import type { NodeDeps } from '../lifecycle/node-deps.ts'
 import type { HostedReplica } from '../control/hosting/host-replica.ts'
 import type { NodeMeasures, ShardMeasures } from '../measures.ts'
@@ -22,9 +23,7 @@ export function collectNodeMetrics(
   const { batches, syncs, bytesWritten, segments, busySince } = storage.log.stats
   const { dirId } = storage.identity
   const now = deps.now()
-  const hosted = [...deps.replicas.all()].map((one) =>
-    collectShardMetrics(one, deps.checkpointer.durableIndex(one.replica.group)),
-  )
+  const hosted = [...deps.replicas.all()].map((one) => collectShardMetrics(one, deps))
   const quarantined = deps.replicas.quarantined().map(({ group }) => ({ ...quarantinedMetrics, group }))
   return {
     mapEpoch: deps.map.epoch,
@@ -82,7 +81,8 @@ function copiesMissing({ map, copies }: NodeDeps): NodeMeasures['copiesMissing']
   })
 }
 
-function collectShardMetrics({ replica, shard }: HostedReplica, checkpointIndex: number): ShardMeasures {
+function collectShardMetrics(hosted: HostedReplica, deps: NodeDeps): ShardMeasures {
+  const { replica, shard } = hosted
   const { raft, state } = replica
   const {
     slots = 0,
@@ -95,14 +95,14 @@ function collectShardMetrics({ replica, shard }: HostedReplica, checkpointIndex:
     state: replica.condition,
     role: raft.role,
     leaderKnown: raft.leader !== null,
-    servesReads: raft.servesReads,
+    servesReads: servesReads(hosted, deps),
     clockLeadMs: replica.clockLeadMs(),
     term: raft.currentTerm,
     ...replica.termsWon,
     lastIndex: raft.lastIndex,
     commitIndex: raft.commitIndex,
     appliedIndex: state.appliedIndex,
-    checkpointIndex,
+    checkpointIndex: deps.checkpointer.durableIndex(replica.group),
     slots,
     keys,
     bytes,

@@ -11,6 +11,7 @@ import type { ClientCounts } from './metrics.ts'
 import { databaseStatus } from './database-status.ts'
 import { memoryStatus } from './memory-status.ts'
 import { RequestCounts } from './request-counts.ts'
+import { servesReads } from './serves-reads.ts'
 import type { NodeStatus, ShardStatus } from '../status.ts'
 
 export function shardStatus(hosted: HostedReplica, map: MapHolder, durableIndex: number): ShardStatus {
@@ -167,8 +168,7 @@ export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
     const electionsWon = hosted.replica.recentElections.count(now)
     return {
       ...shardStatus(hosted, deps.map, deps.checkpointer.durableIndex(group)),
-      // A leader below the level refuses every client, so `status` and `health` must not count its shard as served.
-      ...(hosted.shard !== null && deps.level.awaitsRaise && { servesReads: false }),
+      servesReads: servesReads(hosted, deps),
       ...(electionsWon !== null && { electionsWon }),
       ...(deps.followerSpace.isDeclining(group) && { declining: true }),
     }

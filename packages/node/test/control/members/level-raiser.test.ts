@@ -151,6 +151,9 @@ it('until the raise has committed, a leader serves no client', async () => {
       { groups: [] },
     ),
   ).toEqual([1])
+  const measured = (): unknown =>
+    leader.node?.measures()?.shards.find(({ group }) => group === 1)?.servesReads
+  expect(measured()).toBe(false)
   expect(codeOf(await world.wait(client.get('key')))).toBe('refused NOT_LEADER')
   expect(codeOf(await world.wait(client.open()))).toBe('refused NOT_LEADER')
   const raised = await world.wait(client.copy({ type: 'raise', group: 1, ahead: 0 }))
@@ -160,6 +163,7 @@ it('until the raise has committed, a leader serves no client', async () => {
   await world.raised()
   await world.wait(client.open())
   expect(codeOf(await world.wait(client.set('key', 'v')))).toBe('answers')
+  expect(measured()).toBe(true)
 })
 
 describe('a node that cannot serve yet', () => {

@@ -219,7 +219,8 @@ export class QuorateCache extends RawCache implements Client {
     return this.#compoundCall('getMany', undefined, options, () => {
       // Validate the options before starting any read.
       this.#keys.checkReadOptions(options)
-      return getMany(this.#operations, keys, options, (key) => this.#keys.get<V>(key, options))
+      const { onUnreadable: _, ...each } = options
+      return getMany(this.#operations, keys, options, (key) => this.#keys.get<V>(key, each))
     })
   }
 

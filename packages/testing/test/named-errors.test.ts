@@ -49,7 +49,7 @@ describe.each([false, true])('with tracing %s', (isTraced) => {
       subscribe(name, ignore)
       onTestFinished(() => void unsubscribe(name, ignore))
     }
-    for (const options of [aborted, { timeout: -1, current: 1 }]) {
+    for (const options of [aborted, { timeout: -1 }]) {
       const error = await call(cache.keyspace('user:'), options).catch((thrown: unknown) => thrown)
       expect(nameOf(error)).toEqual([operation, key])
       expect(inspect(error)).toContain(`operation: '${operation}'`)

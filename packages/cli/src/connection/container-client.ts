@@ -27,7 +27,7 @@ const TLS_VARIABLES = {
 export async function connectFromHere(
   environment: Environment,
   endpoints: readonly string[],
-  // Commands pass the options of their calls, but `connect` takes no signal and would warn of it.
+  // Commands pass the options of their calls, but `connect` takes no signal and would refuse it.
   { members = [], signal: _signal, ...given }: ConnectOptions & KnownMembers & { readonly signal?: unknown },
 ): Promise<Cache> {
   // A command that has reported a failure must not remove anything afterwards.

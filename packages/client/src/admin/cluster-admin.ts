@@ -22,6 +22,8 @@ import { requireEmptyDatabases } from './empty-databases.ts'
 /** The length of a token's random secret. It matches the length of the hash, which is too long to brute-force. */
 const TOKEN_BYTES = 32
 
+const VIEW = { do: 'view', onlyLooks: true } as const
+
 type KeyPages = Pick<UserOperations, 'keyPage'>
 
 export class ClusterAdmin implements Admin {
@@ -35,19 +37,23 @@ export class ClusterAdmin implements Admin {
     this.#rpc = new AdminRpcClient(context)
   }
 
-  view(options: AdminOptions<Duration> = {}): Promise<ClusterView> {
-    return this.#requestView({ do: 'view', onlyLooks: true }, options)
+  async view(options: AdminOptions<Duration> = {}): Promise<ClusterView> {
+    checkOptions(options, 'admin')
+    return this.#requestView(VIEW, options)
   }
 
   async plan(
     change: PlanChange = {},
     options: Omit<ApplyOptions<Duration>, 'basis'> = {},
   ): Promise<ClusterView> {
+    // A preview changes nothing, so it fulfils the `basis` of an object that it shares with `apply`.
+    checkOptions(options, 'admin.apply')
     if (checkedChange(change).redis?.standalone === true) await this.#checkStandalone(options)
     return this.#requestView({ do: 'view', change, onlyLooks: true }, options)
   }
 
   async apply(change: PlanChange, options: ApplyOptions<Duration> = {}): Promise<ClusterView> {
+    checkOptions(options, 'admin.apply')
     const { basis } = options
     // A non-string basis could be dropped by JSON serialization, and the change would then be applied unconditionally.
     if (basis !== undefined && typeof basis !== 'string')
@@ -71,6 +77,7 @@ export class ClusterAdmin implements Admin {
     node: string,
     options: AdminOptions<Duration> & { readonly lost?: boolean } = {},
   ): Promise<ClusterView> {
+    checkOptions(options, 'admin.removeNode')
     const lost = options.lost === true ? { lost: true } : {}
     const operation = { do: 'remove', node: checkedNode(node), ...lost } as const
     const { clock } = this.#context.runtime
@@ -81,7 +88,7 @@ export class ClusterAdmin implements Admin {
       const timeout = Math.floor(deadline - clock.monotonicMs())
       if (!(error instanceof QuorateError) || error.outcome !== 'unknown' || timeout <= 0) throw error
       // A node that forwards its own removal halts before it can answer. The other nodes know the outcome.
-      const view = await this.view({ ...options, timeout }).catch(() => null)
+      const view = await this.#requestView(VIEW, { ...options, timeout }).catch(() => null)
       if (view === null || isMember(view, node)) throw error
       return view
     }
@@ -136,7 +143,7 @@ export class ClusterAdmin implements Admin {
   }
 
   async settled(options: SettledOptions<Duration> = {}): Promise<ClusterView> {
-    checkOptions(options, 'admin')
+    checkOptions(options, 'admin.settled')
     const { signal, timeout, onProgress } = options
     const timeoutMs = timeout === undefined ? Number.POSITIVE_INFINITY : durationMs(timeout, 'timeout')
     if (!(timeoutMs > 0)) throw argumentInvalid(`timeout must be greater than 0 ms, got ${String(timeout)}`)
@@ -145,7 +152,7 @@ export class ClusterAdmin implements Admin {
 
   async #checkStandalone(options: ApplyOptions<Duration>): Promise<void> {
     const { force, timeout, signal } = options
-    if (force === true || (await this.view(options)).redis?.standalone === true) return
+    if (force === true || (await this.#requestView(VIEW, options)).redis?.standalone === true) return
     const { topology, timeoutMs } = this.#context
     const pageTimeout = checkedTimeout(timeout, timeoutMs)
     await requireEmptyDatabases((range) =>
@@ -154,7 +161,6 @@ export class ClusterAdmin implements Admin {
   }
 
   async #requestView(operation: Operation, options: AdminOptions<Duration>): Promise<ClusterView> {
-    checkOptions(options, 'admin')
     const view = await this.#rpc.operate(operation, options)
     if (view !== null) return view
     const outcome = operation.do === 'view' ? 'not-done' : 'unknown'

@@ -21,7 +21,7 @@ export interface Counting {
   /**
    * Adds `by` (default 1) to an integer and resolves with the sum. A missing key counts as 0. `ttl` applies only if this call creates the
    * counter. Rejects with `NOT_A_NUMBER` if the value is not an integer, and with `OVERFLOW` if
-   * the sum is not a safe integer; both are `not-done`. A keyspace's `ttl` does not apply.
+   * the sum is not a safe integer; both are `not-done`.
    */
   incr(key: Key, by?: number, options?: IncrOptions<Duration>): Promise<number>
   /**

@@ -1,7 +1,7 @@
 // Warns of the fields that a call ignores. They are not errors, because the client can only guess that they are mistakes.
 //
-// `connect` and `keyspace` warn of every field that they ignore, because a lost setting affects all later calls. Other calls warn only of
-// names that resemble an option, because programs pass them shared objects with fields of their own.
+// A call warns only of names that resemble an option, because programs pass it objects with fields of their own. `connect` and `keyspace`
+// ignore nothing, and take the hints of their errors from here.
 import { closestMatch } from '@quorate/runtime'
 import { intendedOption } from './intended-option.ts'
 import { CALL_OPTIONS, CONNECT_OPTIONS, EVENTS, KEYSPACE_OPTIONS } from './known-names.ts'
@@ -17,6 +17,9 @@ const counterparts = new Map(
 
 /** The options of Bentocache that change what a call does, and have no counterpart. */
 const unsupported = new Set(['forceFresh', 'graceBackoff', 'onFactoryError', 'skipL2Write'])
+
+/** The names under which ioredis, node-redis, Keyv and unstorage take a prefix for all keys. */
+const PREFIX_NAMES = new Set(['keyPrefix', 'prefix', 'namespace', 'base'])
 
 const timeOptions = new Set(['ttl', 'staleWhileRevalidate', 'timeout'])
 
@@ -40,24 +43,21 @@ export function warnOfIgnoredOption(given: Readonly<Record<string, unknown>>, na
     warnOnce(name, `Quorate ignores the option "${name}": ${adviceToUse(own)}`)
 }
 
-/** Warns once per process of every field that `call` ignores. The warning omits the value, which may be a password. */
-export function warnOfUnknownOptions(options: object, call: 'connect' | 'keyspace'): void {
+/** Returns the hint for a field that `call` refuses. */
+export function adviceForSetting(name: string, call: 'connect' | 'keyspace'): string {
   const known = call === 'connect' ? CONNECT_OPTIONS : KEYSPACE_OPTIONS
-  const given = options as Readonly<Record<string, unknown>>
-  for (const name in given) {
-    if (known.has(name) || given[name] === undefined || !markExamined(`${call} ${name}`)) continue
-    const advice = adviceFor(name, known) ?? `the options of ${call} are ${[...known].join(', ')}`
-    warnOnce(`${call} ${name}`, `Quorate ignores the option "${name}": ${advice}`)
-  }
-}
-
-function adviceFor(name: string, known: ReadonlySet<string>): string | null {
+  if (known.has(name)) return adviceToUse(name)
+  if (PREFIX_NAMES.has(name))
+    return "pass the prefix as the first argument of keyspace, as in cache.keyspace('tenant-a:')"
+  if (name === 'db' || name === 'database') return 'use a database, as in cache.database(0)'
   // An option of another call is misplaced, not misspelled: `ttl` does not stand for `tls`.
-  if (CALL_OPTIONS.has(name) || CONNECT_OPTIONS.has(name)) return null
-  const own = counterparts.get(name)
-  if (own !== undefined) return known.has(own) ? adviceToUse(own) : null
+  if (KEYSPACE_OPTIONS.has(name)) return 'pass it to keyspace'
+  if (CONNECT_OPTIONS.has(name)) return 'pass it to connect'
+  if (CALL_OPTIONS.has(name)) return 'pass it to each call'
   const nearest = intendedOption(name, known)
-  return nearest === null ? null : `did you mean "${nearest}"?`
+  return nearest === null
+    ? `the options of ${call} are ${[...known].join(', ')}`
+    : `did you mean "${nearest}"?`
 }
 
 export function adviceToUse(own: string): string {

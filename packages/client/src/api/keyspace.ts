@@ -37,8 +37,8 @@ export interface KeyspaceOptions<Time extends Duration = number> {
   /** The type in which binary data in values is returned: `uint8array` or `buffer`. Default: the client's setting. */
   readonly bytes?: BytesAs | undefined
   /**
-   * Time to live, in ms, of entries that are written without their own `ttl`. `incr` ignores it, so that a total can outlive the entries
-   * that it counts. Default: entries do not expire.
+   * Time to live, in ms, of entries that are written without their own `ttl`. `incr` gives it to a new counter, and leaves an
+   * existing counter's time to live alone. Default: entries do not expire.
    */
   readonly ttl?: Time | undefined
   /** The default consistency of the keyspace's reads. Default: the client's setting. */

@@ -26,7 +26,7 @@ import type {
 } from './options.ts'
 import type { InvalidateOptions } from './tags.ts'
 import type { Change } from './transact.ts'
-import type { WatchOptions } from './watch.ts'
+import type { WatchOptions, WatchTarget } from './watch.ts'
 
 type NameOf<Union> = Union extends unknown ? keyof Union : never
 
@@ -50,6 +50,7 @@ type CallOptions =
   | SettledOptions
   | UpdateOptions
   | WatchOptions
+  | WatchTarget
 
 type Difference<List extends readonly string[], Union> =
   | Exclude<List[number], NameOf<Union>>

@@ -1,6 +1,6 @@
 // The names of the client's options and events. known-names-check.ts compares them with the types.
 
-/** All calls have one list, because a program may pass one object to several calls. */
+/** The options of all calls. option-rules.ts says which of them each call accepts. */
 export const CALL_OPTION_NAMES = [
   'ttl',
   'tags',
@@ -37,6 +37,7 @@ export const CALL_OPTION_NAMES = [
   'onProgress',
   'onUnreadable',
   'op',
+  'prefix',
   'renewals',
   'retryInvalidations',
   'since',
@@ -49,6 +50,8 @@ export const CALL_OPTION_NAMES = [
   'whenAway',
   'window',
 ] as const
+
+export type CallOption = (typeof CALL_OPTION_NAMES)[number]
 
 export const CONNECT_OPTION_NAMES = [
   'bytes',

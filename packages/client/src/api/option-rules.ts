@@ -1,32 +1,57 @@
-// Refuses the options that a call would otherwise drop, with a wrong result (docs/guide/client.md, "Wrong options").
+// Refuses the options that a call would otherwise drop (docs/guide/client.md, "Wrong options").
 //
-// The decision depends only on the call and its options. Programs pass one object to several calls, so every other field is left to the
-// warnings of ignored-options.ts.
+// A call refuses every option of Quorate that its rule does not list. Programs add fields of their own to an object of options, so other
+// names are left to the warnings of ignored-options.ts.
 import type { QuorateError } from '@quorate/protocol'
 import { argumentInvalid } from './argument-invalid.ts'
-import { adviceToUse, warnOfIgnoredOption, warnOfUnknownOptions } from './ignored-options.ts'
-import { CALL_OPTION_NAMES } from './known-names.ts'
+import { adviceForSetting, adviceToUse, warnOfIgnoredOption } from './ignored-options.ts'
+import {
+  CALL_OPTIONS,
+  type CallOption,
+  CONNECT_OPTIONS,
+  KEYSPACE_OPTION_NAMES,
+  KEYSPACE_OPTIONS,
+} from './known-names.ts'
 
+const OPERATION = ['timeout', 'signal', 'observer'] as const
 const CONDITIONS = ['ifVersion', 'ifAbsent', 'ifPresent'] as const
-const ALL = [...CONDITIONS, 'ttl', 'evict', 'tags'] as const
+const STORING = ['ttl', 'evict', 'tags', 'since', 'allowStale'] as const
+/** A call that has no such option is linearizable, which fulfils each of them. */
+const READING = ['consistency', 'maxAge'] as const
+/** They concern a loader. A call without a loader may share its object with `getOrSet`. */
+const LOADING = [
+  'allowLarge',
+  'awayAfter',
+  'keepLoading',
+  'lease',
+  'staleIfError',
+  'staleWhileRevalidate',
+  'whenAway',
+] as const
+/** A program may pass a whole record as options, as in `set(row.key, row.value, row)`. */
+const RECORD = ['key', 'value', 'op'] as const
+/** The options that each call on an entry obeys or fulfils. */
+const ON_ENTRY = [...OPERATION, ...READING, ...LOADING, ...RECORD, 'allowStale'] as const
+/** A call that stores nothing cannot break these options. */
+const OF_WRITES = [...STORING, ...CONDITIONS, ...LOADING] as const
 
 /** The names in node-redis, Upstash, Deno KV, Workers KV, Netlify Blobs, Memcached's clients, node-cache, lru-cache, catbox and Next.js. */
-const foreignNames: ReadonlyMap<string, (typeof ALL)[number]> = new Map(
+const foreignNames: ReadonlyMap<string, CallOption> = new Map(
   Object.entries({
     ttl: 'ex EX px PX exat EXAT pxat PXAT keepTtl KEEPTTL expiration expirationTtl expireIn expiresIn revalidate stdTTL TTL maxAge',
     ifAbsent: 'nx NX onlyIfNew condition',
     ifPresent: 'xx XX',
     ifVersion: 'cas onlyIfMatch',
     tags: 'tag',
-  }).flatMap(([own, names]) => names.split(' ').map((name) => [name, own as (typeof ALL)[number]] as const)),
+  }).flatMap(([own, names]) => names.split(' ').map((name) => [name, own as CallOption] as const)),
 )
 
-/** A method, or a kind of change in a transaction. */
+/** A method, or a part of its arguments. */
 export type CheckedCall =
   | 'admin'
+  | `admin.${'apply' | 'removeNode' | 'settled'}`
   | 'clear'
   | 'close'
-  | 'connect'
   | 'del'
   | 'delMany'
   | 'get'
@@ -38,7 +63,6 @@ export type CheckedCall =
   | 'incr'
   | 'invalidate'
   | 'invalidateAll'
-  | 'keyspace'
   | 'lead'
   | 'limit'
   | 'lock'
@@ -54,107 +78,142 @@ export type CheckedCall =
   | 'tx.set'
   | 'update'
   | 'watch'
+  | 'the target of watch'
   | `the change ${'check' | 'del' | 'persist' | 'replace' | 'set' | 'touch'}`
 
 interface OptionRule {
-  /** The options that the call cannot obey. */
-  readonly refused: ReadonlySet<string>
-  /** The names that need no closer look, so that correct options cost one lookup each. */
+  /** The options that the call obeys, or cannot break. They need no closer look, so that correct options cost one lookup each. */
   readonly accepted: ReadonlySet<string>
   /** By position, the last accepted name. A hit of the near cache notices a lookup in a set, but not a comparison. Invariant: all are in `accepted`. */
   readonly recent: string[]
-  /** The hint for a refused option. */
-  readonly advice: string | undefined
+  /** The hints for refused options, by their names. */
+  readonly advice: ReadonlyMap<string, string>
   /** The hint for a key or a number in place of the options. */
   readonly usage: string
 }
 
 interface RuleSettings {
-  readonly advice?: string
+  readonly advice?: readonly (readonly [names: readonly CallOption[], hint: string])[]
   readonly usage?: string
   /** True if the call takes a `ttl`. Then `maxAge` is another library's name for it, and otherwise the option of reads. */
   readonly takesTtl?: true
 }
 
-function rule(
-  refused: readonly (typeof ALL)[number][],
-  { advice, usage, takesTtl }: RuleSettings = {},
-): OptionRule {
-  const accepted = new Set<string>(CALL_OPTION_NAMES)
-  for (const name of refused) accepted.delete(name)
-  if (takesTtl) accepted.delete('maxAge')
+function rule(names: readonly CallOption[], { advice = [], usage, takesTtl }: RuleSettings = {}): OptionRule {
+  const accepted = new Set<string>(names)
+  if (takesTtl) accepted.add('ttl').delete('maxAge')
   const example = takesTtl ? "{ ttl: '10m' }" : "{ timeout: '1s' }"
   return {
-    refused: new Set(refused),
     accepted,
     recent: [],
-    advice,
+    advice: new Map(advice.flatMap(([refused, hint]) => refused.map((name) => [name, hint] as const))),
     usage: usage ?? `pass an object, such as ${example}`,
   }
 }
 
-const READ = rule([])
-const READ_OF_KEY = rule([], { usage: "to read several keys, call getMany(['a', 'b'])" })
-const SET = rule([], { takesTtl: true })
-const DEL_USAGE = "to delete several keys, call delMany(['a', 'b'])"
-const KEEPS = 'the entry keeps its other settings; use set to change them'
-const LOCK = rule([...CONDITIONS, 'tags'], { takesTtl: true })
-const CLEAR = rule([...CONDITIONS, 'tags'], { advice: 'to end the entries of some tags, use invalidate' })
+const without = (names: readonly CallOption[], ...refused: CallOption[]): CallOption[] =>
+  names.filter((name) => !refused.includes(name))
 
-/** A removal leaves no entry, so it fulfils every `ttl` and `evict`. It fulfils `tags` too, unless they could be meant to choose entries. */
+const ANY_WRITE = [...CONDITIONS, ...STORING] as const
+const GET_USAGE = "to read several keys, call getMany(['a', 'b'])"
+const DEL_USAGE = "to delete several keys, call delMany(['a', 'b'])"
+const KEEPS = [[STORING, 'the entry keeps its other settings; use set to change them']] as const
+/** In a call on many entries, `tags` and `since` could be meant to choose some. */
+const ON_RANGE = [...READING, ...without(OF_WRITES, 'tags', 'since'), 'onUnreadable'] as const
+/** A removal leaves no entry, so it fulfils every `ttl` and `evict`. */
+const REMOVAL = [...OPERATION, ...READING, ...LOADING, 'ttl', 'evict', 'allowStale'] as const
+const LEAD = [...READING, 'signal', 'observer', 'holder', 'evict'] as const
+const CHANGE = [...RECORD, ...CONDITIONS, ...READING] as const
+
+const GET = rule([...ON_ENTRY, ...OF_WRITES], { usage: GET_USAGE })
+const SET = rule([...ON_ENTRY, ...ANY_WRITE], { takesTtl: true })
+const INQUIRY = rule([...OPERATION, ...READING, ...OF_WRITES])
+const REDATING = rule([...ON_ENTRY, ...CONDITIONS], { advice: KEEPS })
+const CLEAR = rule(REMOVAL, { advice: [[['tags'], 'to end the entries of some tags, use invalidate']] })
+const CHANGE_WITHOUT_VALUE = rule([...CHANGE, ...STORING])
+
 const optionRules: Readonly<Record<CheckedCall, OptionRule>> = {
-  get: READ_OF_KEY,
-  getEntry: READ_OF_KEY,
-  has: READ_OF_KEY,
-  getMany: READ_OF_KEY,
-  scan: READ,
-  watch: READ,
-  moment: READ,
-  health: READ,
-  status: READ,
-  admin: READ,
-  close: READ,
-  connect: READ,
-  keyspace: rule([...CONDITIONS, 'evict'], { takesTtl: true, advice: 'pass it to each write' }),
+  get: GET,
+  getEntry: GET,
+  has: GET,
+  getMany: rule([...ON_ENTRY, ...OF_WRITES, 'onUnreadable'], { usage: GET_USAGE }),
+  scan: rule([...OPERATION, ...ON_RANGE, 'limit', 'slots']),
+  watch: rule([...ON_RANGE, 'signal', 'observer', 'current', 'cursor', 'renewals'], {
+    advice: [
+      [['timeout'], 'to end a watch after some time, pass signal: AbortSignal.timeout(ms)'],
+      [['since'], 'to resume a watch, pass its cursor'],
+    ],
+  }),
+  'the target of watch': rule(['key', 'prefix'], {
+    advice: [[['current', 'cursor', 'renewals', 'signal', 'onUnreadable'], 'pass it in the second argument']],
+  }),
+  moment: INQUIRY,
+  health: INQUIRY,
+  status: INQUIRY,
+  admin: rule(OPERATION),
+  'admin.apply': rule([...OPERATION, 'force', 'basis']),
+  'admin.removeNode': rule([...OPERATION, 'lost']),
+  'admin.settled': rule([...OPERATION, 'onProgress']),
+  close: rule(['timeout', 'observer']),
   set: SET,
   setMany: SET,
-  getOrSet: rule([...CONDITIONS, 'evict'], { takesTtl: true, advice: 'use set' }),
-  update: rule([...CONDITIONS, 'tags'], {
+  getOrSet: rule([...ON_ENTRY, 'tags'], { takesTtl: true, advice: [[ANY_WRITE, 'use set']] }),
+  update: rule([...ON_ENTRY, 'evict', 'attempts'], {
     takesTtl: true,
-    advice: 'use getEntry, and then set with a condition',
+    advice: [[ANY_WRITE, 'use getEntry, and then set with a condition']],
   }),
-  incr: rule([...CONDITIONS, 'evict', 'tags'], {
+  incr: rule(without(ON_ENTRY, 'whenAway'), {
     takesTtl: true,
-    advice:
-      'incr takes only ttl; to protect a counter, create it with set(key, 0, { ifAbsent: true, evict: false })',
+    advice: [
+      [
+        ANY_WRITE,
+        'incr takes only ttl; to protect a counter, create it with set(key, 0, { ifAbsent: true, evict: false })',
+      ],
+    ],
   }),
-  limit: rule(ALL, {
-    advice: 'a rate limit expires with its window',
+  limit: rule([...OPERATION, ...READING, ...RECORD, 'max', 'window', 'cost', 'whenAway'], {
+    advice: [[ANY_WRITE, 'a rate limit expires with its window']],
     usage: "pass an object, such as { max: 100, window: '1m' }",
   }),
-  touch: rule(['ttl', 'evict', 'tags'], { advice: KEEPS }),
-  persist: rule(['ttl', 'evict', 'tags'], { advice: KEEPS }),
-  del: rule([], { usage: DEL_USAGE }),
-  delMany: rule(CONDITIONS, { advice: 'use del or transact', usage: DEL_USAGE }),
+  touch: REDATING,
+  persist: REDATING,
+  del: rule([...ON_ENTRY, ...OF_WRITES], { usage: DEL_USAGE }),
+  delMany: rule([...ON_ENTRY, ...STORING], {
+    advice: [[CONDITIONS, 'use del or transact']],
+    usage: DEL_USAGE,
+  }),
   clear: CLEAR,
   invalidateAll: CLEAR,
-  invalidate: rule([...CONDITIONS, 'tags'], {
+  invalidate: rule([...REMOVAL, 'stale'], {
     usage: "pass several tags as one array: invalidate(['user:1', 'news'])",
   }),
-  lock: LOCK,
-  lead: LOCK,
-  transact: rule(ALL, { advice: 'put a condition, ttl or evict into the change that it concerns' }),
-  transaction: rule(ALL, { advice: 'pass ttl and evict to tx.set, and test conditions in the function' }),
-  'tx.set': rule([...CONDITIONS, 'tags'], {
-    takesTtl: true,
-    advice: 'a transaction stores no tags, and its function tests conditions with tx.get',
+  lock: rule([...LEAD, 'timeout'], { takesTtl: true }),
+  lead: rule(LEAD, { takesTtl: true, advice: [[['timeout'], 'lead goes on until its signal is aborted']] }),
+  transact: rule([...OPERATION, ...READING], {
+    advice: [[ANY_WRITE, 'put a condition, ttl or evict into the change that it concerns']],
   }),
-  'the change set': rule(['tags'], { takesTtl: true, advice: 'a transaction stores no tags; use set' }),
-  'the change replace': rule(['ttl', 'evict', 'tags'], { advice: KEEPS }),
-  'the change touch': rule(['evict', 'tags'], { takesTtl: true, advice: KEEPS }),
-  'the change persist': rule(['ttl', 'evict', 'tags'], { advice: KEEPS }),
-  'the change del': READ,
-  'the change check': READ,
+  transaction: rule([...OPERATION, ...READING], {
+    advice: [
+      [ANY_WRITE, 'pass ttl and evict to tx.set, and test conditions in the function'],
+      [['attempts'], 'a transaction starts over until its timeout'],
+    ],
+  }),
+  'tx.set': rule([...RECORD, ...READING, 'evict'], {
+    takesTtl: true,
+    advice: [
+      [ANY_WRITE, 'a transaction stores no tags, and its function tests conditions with tx.get'],
+      [OPERATION, 'pass it to transaction'],
+    ],
+  }),
+  'the change set': rule([...CHANGE, 'evict'], {
+    takesTtl: true,
+    advice: [[STORING, 'a transaction stores no tags; use set']],
+  }),
+  'the change replace': rule(CHANGE, { advice: KEEPS }),
+  'the change touch': rule(CHANGE, { takesTtl: true, advice: KEEPS }),
+  'the change persist': rule(CHANGE, { advice: KEEPS }),
+  'the change del': CHANGE_WITHOUT_VALUE,
+  'the change check': CHANGE_WITHOUT_VALUE,
 }
 
 /** @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
@@ -163,29 +222,33 @@ export function checkOptions(options: unknown, call: CheckedCall): void {
   if (refusal !== null) throw refusal
 }
 
-/** Like `checkOptions`, and warns of every unknown field. */
-export function checkSettings(options: object, call: 'connect' | 'keyspace'): void {
-  checkOptions(options, call)
-  warnOfUnknownOptions(options, call)
+/**
+ * Refuses every field that `call` does not know, because a lost setting would affect all later calls. The error omits the value, which may be
+ * a password.
+ * @throws QuorateError `ARGUMENT_INVALID`, `not-done`.
+ */
+export function checkSettings(options: unknown, call: 'connect' | 'keyspace'): void {
+  if (!isFields(options)) throw notAnObject(options, call, 'pass an object, such as { codec: "json" }')
+  const known = call === 'connect' ? CONNECT_OPTIONS : KEYSPACE_OPTIONS
+  for (const name in options)
+    if (!known.has(name) && options[name] !== undefined)
+      throw argumentInvalid(
+        `${call} has no option "${name}"`,
+        adviceForSetting(foreignNames.get(name) ?? name, call),
+      )
 }
 
 /** Returns null if the call may run. Correct options cause no allocation. */
 export function refusalOf(options: unknown, call: CheckedCall): QuorateError | null {
   if (options === undefined) return null
   const { accepted, recent, usage } = ruleOf(call)
-  if (
-    typeof options !== 'object' ||
-    options === null ||
-    Array.isArray(options) ||
-    ArrayBuffer.isView(options)
-  )
-    return argumentInvalid(`the options of ${call} must be an object, got ${kindOf(options)}`, usage)
+  if (!isFields(options)) return notAnObject(options, call, usage)
   let at = 0
   for (const name in options) {
     if (at < recent.length && recent[at] === name) at += 1
     else if (accepted.has(name)) recent[at++] = name
     else {
-      const refusal = refusalOfField(options as Fields, name, call)
+      const refusal = refusalOfField(options, name, call)
       if (refusal !== null) return refusal
     }
   }
@@ -198,20 +261,38 @@ const ruleOf = (call: CheckedCall): OptionRule =>
 
 type Fields = Readonly<Record<string, unknown>>
 
+const isFields = (options: unknown): options is Fields =>
+  typeof options === 'object' && options !== null && !Array.isArray(options) && !ArrayBuffer.isView(options)
+
+const notAnObject = (options: unknown, call: string, usage: string): QuorateError =>
+  argumentInvalid(`the options of ${call} must be an object, got ${kindOf(options)}`, usage)
+
 function refusalOfField(given: Fields, name: string, call: CheckedCall): QuorateError | null {
   if (asksForNothing(given, name)) return null
-  const { refused, advice } = optionRules[call]
-  if (refused.has(name)) return argumentInvalid(`${call} cannot obey the option "${name}"`, advice)
-  const own = foreignNames.get(name)
+  const { accepted, advice } = optionRules[call]
+  const own = name === 'maxAge' && !accepted.has('ttl') ? undefined : foreignNames.get(name)
   if (own === undefined) {
-    // `checkSettings` has a warning of its own for these two.
-    if (call !== 'connect' && call !== 'keyspace') warnOfIgnoredOption(given, name)
+    if (CALL_OPTIONS.has(name))
+      return argumentInvalid(`${call} cannot obey the option "${name}"`, advice.get(name) ?? placeOf(name))
+    warnOfIgnoredOption(given, name)
     return null
   }
   // An object with both names is meant for several libraries, or for reads too.
   if (isGivenToo(given, name, own) || (name === 'maxAge' && given['consistency'] === 'stale')) return null
-  return argumentInvalid(`${call} has no option "${name}"`, refused.has(own) ? advice : adviceToUse(own))
+  return argumentInvalid(
+    `${call} has no option "${name}"`,
+    accepted.has(own) ? adviceToUse(own) : advice.get(own),
+  )
 }
+
+/** Returns the hint for an option that belongs to a keyspace. */
+function placeOf(name: string): string | undefined {
+  if (name === 'prefix') return 'use keyspace(prefix)'
+  return SETTINGS.has(name) ? 'pass it to keyspace, and make the call there' : undefined
+}
+
+/** The options that only `keyspace` and `connect` take. */
+const SETTINGS: ReadonlySet<string> = new Set(without(KEYSPACE_OPTION_NAMES, 'ttl', 'tags', 'consistency'))
 
 /** Tags add up, so `tags` stands for a foreign name only if it has that name's tags. */
 function isGivenToo(given: Fields, name: string, own: string): boolean {
@@ -224,7 +305,8 @@ function isGivenToo(given: Fields, name: string, own: string): boolean {
 function asksForNothing(given: Fields, name: string): boolean {
   const value = given[name]
   if (value === undefined || value === null) return name !== 'ifVersion' || !(name in given)
-  return value === (name === 'evict')
+  // The default of a setting depends on the keyspace.
+  return !SETTINGS.has(name) && value === (name === 'evict')
 }
 
 /** The value itself may be a key, which a message must not show. */

@@ -199,8 +199,8 @@ export interface EvictOption {
 /** Options of `incr`. */
 export interface IncrOptions<Time extends Duration = number> extends OperationOptions<Time> {
   /**
-   * Time to live in ms, used only if this call creates the counter. An existing counter keeps its time to live. Default: a new counter
-   * never expires.
+   * Time to live in ms, used only if this call creates the counter. An existing counter keeps its time to live. Default: the keyspace's
+   * `ttl`. Without one, a new counter never expires.
    */
   readonly ttl?: Time | undefined
 }

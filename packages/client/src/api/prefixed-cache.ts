@@ -20,6 +20,7 @@ import {
   type DelOptions,
   type GetEntryOptions,
   type GetManyOptions,
+  type IncrOptions,
   type Key,
   type Moment,
   type OperationOptions,
@@ -144,6 +145,10 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
   persist(key: Key, options: DelOptions<Duration>): Promise<ConditionalResult<Value>>
   async persist(key: Key, options: DelOptions<Duration> = {}): Promise<boolean | ConditionalResult<Value>> {
     return this.#cache.persist<Value>(this.#key(key), options)
+  }
+
+  override incr(key: Key, by?: number, options: IncrOptions<Duration> = {}): Promise<number> {
+    return super.incr(key, by, this.#withTtl(options, 'incr'))
   }
 
   async transact(

@@ -1,6 +1,7 @@
 // The options and events of `watch` (docs/guide/watch.md).
 import { isBytes } from '../values/realm.ts'
 import { argumentInvalid } from './argument-invalid.ts'
+import { checkOptions } from './option-rules.ts'
 import type { Key, UnreadableOption } from './options.ts'
 
 /** All keys that begin with `prefix`, or one key. A watch that is given bytes emits keys as bytes. */
@@ -59,12 +60,14 @@ export interface Watch<Value = unknown, K extends Key = string> extends AsyncIte
   return(): Promise<IteratorResult<WatchEvent<Value, K>>>
 }
 
-/** @throws QuorateError `ARGUMENT_INVALID`, `not-done`, unless the target has either a key or a prefix. */
+/** @throws QuorateError `ARGUMENT_INVALID`, `not-done`, unless the target has either a key or a prefix, and no option. */
 export function checkedTarget(target: WatchTarget<Key>): { readonly name: Key; readonly isPrefix: boolean } {
   const { key, prefix } = (target as typeof target | null | undefined) ?? {}
   const name = key ?? prefix
-  if ((typeof name === 'string' || isBytes(name)) && (key === undefined) !== (prefix === undefined))
+  if ((typeof name === 'string' || isBytes(name)) && (key === undefined) !== (prefix === undefined)) {
+    checkOptions(target, 'the target of watch')
     return { name, isPrefix: key === undefined }
+  }
   throw argumentInvalid(
     'watch takes either { prefix } or { key }',
     "for example cache.watch({ prefix: 'user:' })",

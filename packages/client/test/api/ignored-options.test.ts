@@ -1,4 +1,5 @@
-// The options that only cause a warning. testing/test/refused-options.test.ts has those that are refused.
+// The options that only cause a warning, and the hints for wrong settings. testing/test/refused-options.test.ts has those that are refused.
+import { inspect } from 'node:util'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { type Cache, connect } from '../../src/index.ts'
 import { createScripted } from '../support/scripted.ts'
@@ -21,18 +22,12 @@ test.each<[string, (cache: Cache) => Promise<unknown>]>([
   ['"tll": did you mean "ttl"', (cache) => cache.set('key', 1, { tll: 1 } as never)],
   ['"maxage": did you mean "maxAge"', (cache) => cache.get('key', { maxage: 1 } as never)],
   ['"ifversion": did you mean "ifVersion"', (cache) => cache.del('key', { ifversion: 1 } as never)],
-  ['"frozn": did you mean "frozen"', (cache) => cache.keyspace('k', { frozn: true } as never).get('ey')],
   ['"awy": did you mean "away"', (cache) => Promise.resolve(cache.on('awy' as never, () => {}))],
   ['"expire": did you mean "ttl"', (cache) => cache.set('key', 1, { expire: 1 } as never)],
   ['"timeoutMs": did you mean "timeout"', (cache) => cache.set('key', 1, { timeoutMs: 1 } as never)],
   ['"cacheTags": did you mean "tags"', (cache) => cache.set('key', 1, { cacheTags: 1 } as never)],
   ['"rags": did you mean "tags"', (cache) => cache.set('key', 1, { rags: 1 } as never)],
   ['"ofAbsent": did you mean "ifAbsent"', (cache) => cache.set('key', 1, { ofAbsent: 1 } as never)],
-  ['"colour": the options of keyspace', (cache) => cache.keyspace('k', { colour: 1 } as never).get('ey')],
-  [
-    '"whenAway": the options of keyspace',
-    (cache) => cache.keyspace('k', { whenAway: 'load' } as never).get('ey'),
-  ],
 ])('a call with a misplaced option succeeds, and warns once: %s', async (message, call) => {
   expect(await warningsOf(call)).toEqual([expect.stringContaining(message)])
 })
@@ -51,21 +46,36 @@ test.each<[string, (cache: Cache, options: never) => unknown]>([
 })
 
 test.each([
+  ['keyPrefix', "cache.keyspace('tenant-a:')"],
+  ['db', 'cache.database(0)'],
   ['password', 'the options of connect are'],
-  ['ttl', 'the options of connect are'],
+  ['ttl', 'pass it to keyspace'],
+  ['stdTTL', 'pass it to keyspace'],
   ['tokn', 'did you mean "token"'],
-])('connect warns once of %s, without its value', async (name, advice) => {
+])('connect refuses %s with the way to do it, and without its value', async (name, advice) => {
   const { cluster } = await createScripted()
-  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
-  onTestFinished(() => warn.mockRestore())
-  const options = { runtime: cluster.runtime, [name]: 'secret', unset: undefined }
-  await cluster.time.until(
-    Promise.all([connect(cluster.addresses, options), connect(cluster.addresses, options)]),
+  const options = { runtime: cluster.runtime, unset: undefined, [name]: 'secret' }
+  const connecting = connect(cluster.addresses, options).catch((error: unknown) => error)
+  const error = await cluster.time.until(connecting)
+  expect(error).toMatchObject({
+    code: 'ARGUMENT_INVALID',
+    message: expect.stringContaining(`"${name}"`),
+    hint: expect.stringContaining(advice),
+  })
+  expect(inspect(error)).not.toContain('secret')
+})
+
+test.each([
+  ['frozn', 'did you mean "frozen"'],
+  ['colour', 'the options of keyspace are'],
+  ['whenAway', 'pass it to each call'],
+  ['timeout', 'pass it to connect'],
+  ['stdTTL', 'use "ttl"'],
+])('keyspace refuses %s with the way to do it', async (name, advice) => {
+  const { cache } = await createScripted()
+  expect(() => cache.keyspace('k', { [name]: 1 })).toThrow(
+    expect.objectContaining({ code: 'ARGUMENT_INVALID', hint: expect.stringContaining(advice) }),
   )
-  expect(warn.mock.calls.map(([message]) => message)).toEqual([
-    expect.stringContaining(`"${name}": ${advice}`),
-  ])
-  expect(JSON.stringify(warn.mock.calls)).not.toContain('secret')
 })
 
 test('options that include the right name, or the application’s own fields, cause no warning', async () => {

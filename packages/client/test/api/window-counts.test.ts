@@ -41,13 +41,15 @@ test('incr with a ttl sets the deadline of a new counter, and keeps the deadline
     })
 })
 
-test('incr on a keyspace ignores the ttl of the keyspace, but uses a ttl that the call passes', async () => {
+test("incr gives a new counter its keyspace's ttl, unless the call has its own, and never extends it", async () => {
   const { cluster, cache } = await createScripted()
   const users = cache.keyspace<number>('user:', { ttl: TTL })
-  await cluster.time.until(users.incr('total'))
-  await cluster.time.until(users.incr('today', 1, { ttl: TTL }))
-  await cluster.time.run(2 * TTL)
-  expect(await cluster.time.until(users.getMany(['total', 'today']))).toEqual(new Map([['total', 1]]))
+  await cluster.time.until(users.incr('tries'))
+  await cluster.time.until(users.incr('total', 1, { ttl: 10 * TTL }))
+  await cluster.time.run(0.6 * TTL)
+  expect(await cluster.time.until(users.incr('tries'))).toBe(2)
+  await cluster.time.run(0.6 * TTL)
+  expect(await cluster.time.until(users.getMany(['tries', 'total']))).toEqual(new Map([['total', 1]]))
 })
 
 test('incr with a ttl always sends its set and its increment in the same request, even among many calls', async () => {

@@ -26,7 +26,6 @@ import { type DecodePolicy, withFrozen } from './values/cached-value.ts'
 import { type ValueSettings, valueSettings } from './values/settings.ts'
 import { isBuiltIn, withOwnBytes } from './values/value.ts'
 import type { WatchRegistry } from './watch/watch-registry.ts'
-import type { PendingMoments } from './tags/pending-moments.ts'
 import type { Transactions } from './transactions/transactions.ts'
 
 export interface QuorateCacheOptions extends ValueSettings {
@@ -57,7 +56,6 @@ export interface QuorateCacheOptions extends ValueSettings {
   readonly isFrozen: boolean
   readonly memory: NearCacheReader | null
   readonly tagScope: TagScope
-  readonly moments: PendingMoments
   readonly retries: InvalidationRetries
   readonly removals: RemovalRetries
   readonly retryInvalidations: RetryInvalidations

@@ -10,13 +10,39 @@ import {
   withoutDatabase,
 } from '@quorate/protocol'
 import type { Duration } from './api/duration.ts'
-import type { OperationOptions } from './api/options.ts'
+import { keyBytes } from './api/key.ts'
+import { checkedTimeout, type OperationOptions } from './api/options.ts'
+import type { QuorateCacheOptions } from './cache-options.ts'
+import { flushDatabase } from './database/flush.ts'
+import { afterEarlier } from './order/after-earlier.ts'
+
+type KeyDeleter = Pick<RawClient, 'scanKeys'> & {
+  delMany(keys: Uint8Array[], options: OperationOptions<Duration>): ReturnType<KeyDeletion['delMany']>
+}
 
 /** Resolves with the number of deleted entries. */
-export async function clearKeys(
-  cache: Pick<RawClient, 'scanKeys'> & {
-    delMany(keys: Uint8Array[], options: OperationOptions<Duration>): ReturnType<KeyDeletion['delMany']>
-  },
+export async function clear(
+  deps: QuorateCacheOptions,
+  cache: KeyDeleter,
+  prefix: string,
+  options: OperationOptions<Duration>,
+): Promise<number> {
+  const { database, timeoutMs, clientOperations } = deps
+  const { order } = clientOperations
+  const bytes = keyBytes(prefix)
+  const step = { timeout: checkedTimeout(options.timeout, timeoutMs), signal: options.signal }
+  const writes = order.afterWritesUnder(bytes)
+  if (database?.prefix !== prefix)
+    return afterEarlier(deps, writes, options, () => clearKeys(cache, bytes, options, step.timeout))
+  // A flush takes no place in the queues of the keys, so it also has to wait for their reads itself.
+  const calls =
+    writes?.then(async () => order.afterReadsUnder(bytes) ?? undefined) ?? order.afterReadsUnder(bytes)
+  const flushed = await afterEarlier(deps, calls, options, () => flushDatabase(deps, database.stored, step))
+  return flushed ?? clearKeys(cache, bytes, options, step.timeout)
+}
+
+async function clearKeys(
+  cache: KeyDeleter,
   prefix: Uint8Array,
   options: OperationOptions<Duration>,
   timeout: number,

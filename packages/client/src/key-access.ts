@@ -6,6 +6,7 @@ import type { Duration } from './api/duration.ts'
 import type { OperationOptions, SetOptions } from './api/options.ts'
 import { NEW_TTL } from './api/transact.ts'
 import { ttlOf } from './api/ttl.ts'
+import { asLease } from './api/unordered.ts'
 import type { ReadBody } from './calls/operation-body.ts'
 import type { KeyState, KeyHandle } from './compound/key-handle.ts'
 import type { AnswerMapper } from './dispatch/user-call.ts'
@@ -69,11 +70,16 @@ export class KeyAccess {
           ttl: ttlOf({ ttl: leaseMs }),
           entryClass: 'loaded',
         } as const
-        return this.#operations.run(key, body, { ...options, ...observerOption }, withoutValue)
+        return this.#operations.run(key, body, { ...asLease, ...options, ...observerOption }, withoutValue)
       },
       remove: async (version) => {
         const condition = conditionOf({ ifVersion: version })
-        return this.#operations.runCleanup(key, { op: 'del', condition }, observerOption, withoutValue)
+        return this.#operations.runCleanup(
+          key,
+          { op: 'del', condition },
+          { ...asLease, ...observerOption },
+          withoutValue,
+        )
       },
     }
   }

@@ -1,13 +1,18 @@
 // Implements the public `Client` interface: traces each call of the application, and hands it to the part that runs it.
 import assert from 'node:assert/strict'
-import { QuorateError, requireAllKeys, setRemovalKeeper, type ShardMap } from '@quorate/protocol'
+import {
+  QuorateError,
+  requireAllKeys,
+  setKeyReserver,
+  setRemovalKeeper,
+  type ShardMap,
+} from '@quorate/protocol'
 import { AnswerDecoder } from './answer-decoder.ts'
 import type { Admin } from './api/admin.ts'
 import type { Client, RedisDatabase } from './api/cache.ts'
 import type { ClientEvents, Health, Listener, NodeReport, TopologyView } from './api/cluster.ts'
 import type { Duration } from './api/duration.ts'
 import type { GetOrSetOptions, LoadContext, Loader } from './api/get-or-set-options.ts'
-import { keyBytes } from './api/key.ts'
 import type { Keyspace, KeyspaceOptions } from './api/keyspace.ts'
 import { distinctEntries } from './api/lists.ts'
 import type { LeadOptions, Lock, LockedWork, LockOptions } from './api/lock.ts'
@@ -29,7 +34,6 @@ import {
   type UnconditionalSetOptions,
   type UpdateOptions,
   checkedCloseTimeout,
-  checkedTimeout,
 } from './api/options.ts'
 import { PrefixedCache, checkedPrefix } from './api/prefixed-cache.ts'
 import type { ConditionalResult, Entry, Scanned, Updated, Written } from './api/results.ts'
@@ -38,9 +42,8 @@ import type { Change, Transacted } from './api/transact.ts'
 import { ttlOf } from './api/ttl.ts'
 import { checkedTarget, type Watch, type WatchOptions, type WatchTarget } from './api/watch.ts'
 import { decodePolicyOf, keyspaceOptionsOf, type QuorateCacheOptions } from './cache-options.ts'
-import { clearKeys } from './clear-keys.ts'
+import { clear } from './clear-keys.ts'
 import { unlessClosing } from './closing.ts'
-import { flushDatabase } from './database/flush.ts'
 import { DatabaseOperations } from './database/database-operations.ts'
 import { Databases } from './database/databases.ts'
 import { writeMany } from './dispatch/run-many.ts'
@@ -55,6 +58,7 @@ import { healthOf } from './observe/health.ts'
 import { type RequestStatus, queryAllNodes } from './observe/status.ts'
 import { topologyView } from './observe/topology-view.ts'
 import type { CallTrace } from './observe/traces.ts'
+import { reserveForAdapter } from './order/adapter-reservation.ts'
 import { RawCache } from './raw-cache.ts'
 import { ReadThrough } from './read-through.ts'
 import { RemovalCalls } from './removal-calls.ts'
@@ -94,6 +98,7 @@ export class QuorateCache extends RawCache implements Client {
     this.admin = options.admin
     const { codec, tags, operations, transactions } = options
     transactions.register(this, { codec, reader: policy.codec, hasTags: (tags?.length ?? 0) > 0, operations })
+    setKeyReserver(this, (key, kind) => reserveForAdapter(this.#operations.order, key, kind))
     setRemovalKeeper(this, (key, error, target) => this.#removals.keep(key, error, target))
   }
 
@@ -391,18 +396,10 @@ export class QuorateCache extends RawCache implements Client {
   /** Only a keyspace or a database offers this, so that no call can empty the whole cluster by mistake. */
   clearPrefix(prefix: string, options: OperationOptions<Duration> = none): Promise<number> {
     assert(prefix.length > 0, 'a keyspace has an empty prefix')
-    return this.#compoundCall('clear', prefix, options, () =>
-      this.#options.work.track(this.#clear(prefix, options)),
-    )
-  }
-
-  async #clear(prefix: string, options: OperationOptions<Duration>): Promise<number> {
-    const { database, timeoutMs } = this.#options
-    const step = { timeout: checkedTimeout(options.timeout, timeoutMs), signal: options.signal }
-    const flushed =
-      database?.prefix === prefix ? await flushDatabase(this.#options, database.stored, step) : null
     const cache = { scanKeys: this.scanKeys.bind(this), delMany: this.#delMany }
-    return flushed ?? clearKeys(cache, keyBytes(prefix), options, step.timeout)
+    return this.#compoundCall('clear', prefix, options, () =>
+      this.#options.work.track(clear(this.#options, cache, prefix, options)),
+    )
   }
 
   health(options: OperationOptions<Duration> = {}): Promise<Health> {

@@ -9,22 +9,25 @@ import { checkedOnUnreadable, decodedKey, reportUnreadable, withKey } from './ap
 import type { QuorateCacheOptions } from './cache-options.ts'
 import { isUncacheable } from './calls/failures.ts'
 import { outerDependencies } from './fill/recursion-guard.ts'
+import { afterEarlier } from './order/after-earlier.ts'
 import { scanEntries } from './scan/scan.ts'
 import type { TaggedReads } from './tagged-reads.ts'
 import { isBytes } from './values/realm.ts'
 
 /** @throws QuorateError `KEY_INVALID` or `ARGUMENT_INVALID`, before the iteration begins. */
 export function scanValues(
-  { operations, topology, timeoutMs, closing, isAdapter }: QuorateCacheOptions,
+  deps: QuorateCacheOptions,
   reads: TaggedReads,
   prefix: Key,
   options: ScanOptions<Duration> & ReadAheadOption,
 ): AsyncGenerator<Scanned<unknown, Key>, void, undefined> {
+  const { operations, clientOperations, topology, timeoutMs, closing, isAdapter } = deps
   checkedTimeout(options.timeout, timeoutMs)
   const onUnreadable = checkedOnUnreadable(options)
   const nameOf = isBytes(prefix) ? (key: Uint8Array): Key => key : keyText
   const dependent = outerDependencies()
   const refusal = isAdapter ? null : closing.refusal()
+  let isFirst = true
   return scanEntries({
     prefix: prefixBytes(prefix),
     limit: checkedLimit(options.limit),
@@ -34,7 +37,10 @@ export function scanValues(
     fetchPage: async (request) => {
       try {
         if (refusal !== null) throw refusal
-        return await reads.visiblePage(await operations.page(request, options), options)
+        const earlier = isFirst ? clientOperations.order.afterWritesUnder(request.prefix) : null
+        isFirst = false
+        const page = await afterEarlier(deps, earlier, options, (rest) => operations.page(request, rest))
+        return await reads.visiblePage(page, options)
       } catch (error) {
         throw namedError(error, 'scan', prefix)
       }

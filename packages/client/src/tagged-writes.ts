@@ -26,7 +26,8 @@ import { EVERY_TAG } from './tags/pending-invalidations.ts'
 import { isRefilled } from './tags/refilled-option.ts'
 import { formatMoment, parseMoment, type Prepared } from './tags/tag-scope.ts'
 import { withHeader } from './values/stale-window.ts'
-import type { InPlace } from './calls/write-order.ts'
+import type { InPlace } from './order/key-queues.ts'
+import { queueIdOfTag } from './order/queue-id.ts'
 
 /** Adds the tag header to an encoded value. */
 type Tagger = (value: Value) => Value
@@ -98,7 +99,8 @@ export class TaggedWrites {
     options: SetOptions<Duration>,
     write: (tagger: Tagger, rest: SetOptions<Duration>) => Promise<T>,
   ): Promise<T> {
-    const { tagScope, moments, calls } = this.#options
+    const { tagScope } = this.#options
+    const { order } = this.#options.clientOperations
     const tags = this.#reads.tagsOf(options)
     const since = options.since === undefined ? undefined : parseMoment(options.since)
     const allowStale = checkedFlag(options.allowStale ?? false, 'allowStale')
@@ -117,15 +119,16 @@ export class TaggedWrites {
     }
     const run = async (deadline: DeadlineScope, inPlace: InPlace): Promise<T> => {
       const preparing = deadline.race(prepare(deadline.callOptions().timeout))
-      if (since === undefined) moments.add(tagScope.name, tags, preparing)
-      const { stamp, written: refills } = await preparing
+      // A write whose moment came after a later invalidation would survive it.
+      const ofTags = order.reserveQueues(since === undefined ? this.#queueIdsOf([EVERY_TAG, ...tags]) : [])
+      const { stamp, written: refills } = await preparing.finally(() => order.release(ofTags))
       const tagger: Tagger = (value) => withHeader(value, { ...stamp, tags }, options)
       const result = await inPlace(() => write(tagger, { ...options, tags, ...deadline.callOptions() }))
       // The write's outcome is known, so a refill that is late must not reject it.
       await deadline.race(refills).catch(() => undefined)
       return result
     }
-    return calls.order.reserving(keys, (inPlace) =>
+    return order.reserving(keys, (inPlace) =>
       this.#withDeadline(options, (deadline) => run(deadline, inPlace)),
     )
   }
@@ -137,7 +140,7 @@ export class TaggedWrites {
     const { tagScope, retries, retryInvalidations } = this.#options
     return retries.run(tagScope, retryInvalidations, { tags: list, kind: stale ? 'soft' : 'hard' }, () =>
       this.#withDeadline(options, async (deadline) => {
-        const earlier = this.#options.moments.before(tagScope.name, list)
+        const earlier = this.#afterMoments(list)
         if (earlier !== null) await deadline.race(earlier)
         return tagScope.invalidate(list, stale, rest, deadline)
       }),
@@ -147,10 +150,19 @@ export class TaggedWrites {
   invalidateAll(options: OperationOptions<Duration>): Promise<void> {
     const { tagScope, retries, retryInvalidations } = this.#options
     return retries.run(tagScope, retryInvalidations, { tags: [EVERY_TAG], kind: 'hard' }, async () => {
-      const earlier = this.#options.moments.before(tagScope.name, [EVERY_TAG])
+      const earlier = this.#afterMoments([EVERY_TAG])
       if (earlier !== null) await this.#withDeadline(options, (deadline) => deadline.race(earlier))
       return tagScope.invalidateAll(options)
     })
+  }
+
+  /** Resolves once the writes so far with these tags have their moments or have failed. Returns null if there are none. */
+  #afterMoments(tags: readonly string[]): Promise<void> | null {
+    return this.#options.clientOperations.order.afterWrites(this.#queueIdsOf(tags))
+  }
+
+  #queueIdsOf(tags: readonly string[]): number[] {
+    return tags.map((tag) => queueIdOfTag(this.#options.tagScope.name, tag))
   }
 
   async moment(options: OperationOptions<Duration>): Promise<Moment> {

@@ -1,6 +1,6 @@
 // Reads and writes one Keyv entry at its storage key, checking that the stored value belongs to the right namespace and generation.
 import { type Cache, type Entry, type Keyspace, QuorateError, recountRead } from '@quorate/client'
-import { AS_LOADED, keepRemoval } from '@quorate/protocol'
+import { AS_LOADED, keepRemoval, type KeyReservation, type ReservedFor, reserveKey } from '@quorate/protocol'
 
 /**
  * The stored value: the generation, the value as Keyv serialized it, and the length of the key's namespace. If one namespace is a prefix of
@@ -32,6 +32,11 @@ export class KeyLocation {
     this.#length = length
   }
 
+  /** Keeps a place among the client's calls on the key, because a write has to read the generation first. */
+  reserve(kind: ReservedFor): KeyReservation {
+    return reserveKey(this.#keyspace, this.#key, kind)
+  }
+
   async read(current: Promise<number>): Promise<LocationRead> {
     const [generation, entry] = await Promise.all([current, this.#keyspace.getEntry(this.#key)])
     if (entry === undefined) return { entry, counted: 'miss' }
@@ -45,20 +50,20 @@ export class KeyLocation {
   }
 
   /** Like `tryRemove`, but the client keeps and repeats a removal that fails. */
-  remove(current: Promise<number>): Promise<boolean> {
-    return this.tryRemove(current).catch((error: unknown) => {
+  remove(current: Promise<number>, place: KeyReservation): Promise<boolean> {
+    return this.tryRemove(current, place).catch((error: unknown) => {
       throw keepRemoval(this.#keyspace, this.#key, error)
     })
   }
 
   /** Deletes the entry. Resolves with true if there was one. */
-  async tryRemove(current: Promise<number>): Promise<boolean> {
+  async tryRemove(current: Promise<number>, place: KeyReservation): Promise<boolean> {
     for (let attempt = 0; attempt < DELETE_ATTEMPTS_MAX; attempt += 1) {
-      const { entry, counted } = await this.read(current)
+      const { entry, counted } = await place.within(() => this.read(current))
       recountRead(this.#cache, counted, 'nothing')
       if (entry === undefined) return false
       // Delete only the version that was read, because an entry written since then has not been checked.
-      const deleted = await this.#keyspace.del(this.#key, { ifVersion: entry.version })
+      const deleted = await place.within(() => this.#keyspace.del(this.#key, { ifVersion: entry.version }))
       if (deleted.applied) return true
     }
     throw new QuorateError('CONFLICT', 'not-done', 'cannot delete the key: too many concurrent writes')

@@ -4,6 +4,7 @@
 // the newest namespace; Keyv 6 refuses the second namespace at once. In Keyv 5, namespaces such as `a` and `a:b` share some keys, so a
 // `set` in one can cause a miss in the other, but never a wrong value. A `ttl` of `NaN` or `Infinity` means no expiry.
 import { type Cache, isWriteRefused, recountRead } from '@quorate/client'
+import { KeyMap, type KeyReservation, type ReservedFor } from '@quorate/protocol'
 import { EventEmitter } from './event-emitter.ts'
 import { withLocalExpiry } from './envelope.ts'
 import { Generations } from './generations.ts'
@@ -12,7 +13,6 @@ import { eachInBatches, inBatches, BATCH_KEYS } from './in-batches.ts'
 import { Namespaces } from './namespaces.ts'
 import type { KeyLocation } from './key-location.ts'
 import { KeyLayout } from './key-layout.ts'
-import { CallOrder, type KeyTurn } from './call-order.ts'
 
 /** Options of {@link QuorateKeyv}. */
 export interface QuorateKeyvOptions {
@@ -30,6 +30,15 @@ interface Write extends Omit<KeyvEntryToSet, 'ttl'> {
   readonly ttlMs: number | undefined
 }
 
+/** A location of a key, with the place of one call among the client's calls on it. */
+interface Reserved {
+  readonly location: KeyLocation
+  readonly place: KeyReservation
+}
+
+/** The first location is the one that is written. */
+type ReservedKey = readonly [Reserved, ...Reserved[]]
+
 /**
  * A store for Keyv 5 or 6. Reads see every write that was acknowledged before them. Failures reject with a `QuorateError`; where Keyv would
  * hide a failed read, the store also emits `error`. The store neither opens nor closes the cache. Create one store per Keyv instance;
@@ -42,7 +51,8 @@ export class QuorateKeyv extends EventEmitter {
   readonly #layout: KeyLayout
   readonly #generations: Generations
   readonly #namespaces = new Namespaces()
-  readonly #order = new CallOrder()
+  /** The latest `set` of each key, while it is in flight. */
+  readonly #latest = new KeyMap<string, Write>()
 
   /**
    * Creates a store on a connected client.
@@ -111,19 +121,17 @@ export class QuorateKeyv extends EventEmitter {
     if (first === undefined) return []
     const writes = entries.map(({ key, value, ttl }): Write => ({ key, value, ttlMs: normalizeTtl(ttl) }))
     const generation = this.#generations.getOrCreate(this.#namespaces.of(first.key))
-    // An entry that has already expired is deleted, and does not wait for this.
-    generation.catch(() => undefined)
-    const calls = writes.map((write) => ({
-      write,
-      turn: this.#order.take(write.key, write.ttlMs === 0 ? 'delete' : 'set'),
-    }))
-    await eachInBatches(calls, ({ write, turn }) => this.#write(generation, write, turn))
+    const reserved = this.#reserve(writes.map(({ key, ttlMs }) => [key, ttlMs === 0 ? 'delete' : 'set']))
+    for (const write of writes) this.#latest.set(write.key, write)
+    await eachInBatches([...writes.entries()], ([at, write]) =>
+      this.#write(generation, write, reserved[at] as ReservedKey),
+    )
     return entries.map(() => true)
   }
 
   /** Deletes the entry. Resolves with true if there was one. */
   async delete(key: string): Promise<boolean> {
-    return this.#delete(key, this.#order.take(key, 'delete'))
+    return this.#delete(key, this.#reserve([[key, 'delete']])[0] as ReservedKey)
   }
 
   /** Deletes the entries. Resolves with true if any existed (Keyv 5), or with one boolean per key (Keyv 6). */
@@ -134,8 +142,10 @@ export class QuorateKeyv extends EventEmitter {
     // A string is iterable, so the keys named by its characters would be deleted.
     if (typeof keys === 'string') return this.deleteMany([keys])
     const distinct = [...new Set(keys)]
-    const calls = distinct.map((key) => ({ key, turn: this.#order.take(key, 'delete') }))
-    const existed = await eachInBatches(calls, ({ key, turn }) => this.#delete(key, turn))
+    const reserved = this.#reserve(distinct.map((key) => [key, 'delete']))
+    const existed = await eachInBatches([...distinct.entries()], ([at, key]) =>
+      this.#delete(key, reserved[at] as ReservedKey),
+    )
     const deleted = new Set(distinct.filter((_, at) => existed[at]))
     const answers = keys.map((key) => deleted.has(key))
     return this.#namespaces.areAdapterManaged ? answers : answers.includes(true)
@@ -191,31 +201,46 @@ export class QuorateKeyv extends EventEmitter {
     return value
   }
 
-  async #write(generation: Promise<number>, { key, value, ttlMs }: Write, turn: KeyTurn): Promise<void> {
-    if (ttlMs === 0) return void (await this.#delete(key, turn))
+  /** All locations are found first, so that no place stays reserved if a key is refused. */
+  #reserve(calls: readonly (readonly [key: string, kind: ReservedFor])[]): ReservedKey[] {
+    return calls
+      .map(([key, kind]) => [this.#locationsOf(key), kind] as const)
+      .map(([[location, ...former], kind]) => [
+        { location, place: location.reserve(kind) },
+        ...former.map((one) => ({ location: one, place: one.reserve('delete') })),
+      ])
+  }
+
+  async #write(generation: Promise<number>, write: Write, reserved: ReservedKey): Promise<void> {
+    const { key, value, ttlMs } = write
+    const [{ location, place }, ...former] = reserved
     try {
-      const [location, ...former] = this.#locationsOf(key)
-      const removals = former.map((one) => one.tryRemove(generation))
-      const [current] = await Promise.all([generation, turn.ready, ...removals])
-      const written = location.write(current, value, ttlMs)
-      turn.written()
+      if (ttlMs === 0) return void (await this.#delete(key, reserved))
+      const removals = former.map((one) => one.location.tryRemove(generation, one.place))
+      const [current] = await Promise.all([generation, ...removals])
+      const written = place.within(() => location.write(current, value, ttlMs))
+      release(reserved)
       await written
-      turn.end()
     } catch (error) {
+      release(reserved)
       // A page that has grown too large to cache must not be served in its old form. The caller gets the original error in any case.
-      if (turn.end() && isWriteRefused(error)) await this.delete(key).catch(() => false)
+      const isOutdated = ttlMs !== 0 && this.#latest.get(key) === write && isWriteRefused(error)
+      if (isOutdated) await this.delete(key).catch(() => false)
       throw error
+    } finally {
+      if (this.#latest.get(key) === write) this.#latest.delete(key)
     }
   }
 
-  async #delete(key: string, turn: KeyTurn): Promise<boolean> {
+  async #delete(key: string, reserved: ReservedKey): Promise<boolean> {
     try {
-      await turn.ready
       const current = this.#currentOf(key)
-      const removed = await Promise.all(this.#locationsOf(key).map((location) => location.remove(current)))
+      const removed = await Promise.all(
+        reserved.map(({ location, place }) => location.remove(current, place)),
+      )
       return removed.includes(true)
     } finally {
-      turn.end()
+      release(reserved)
     }
   }
 
@@ -243,4 +268,8 @@ export class QuorateKeyv extends EventEmitter {
       throw error
     }
   }
+}
+
+function release(reserved: ReservedKey): void {
+  for (const { place } of reserved) place.release()
 }

@@ -101,6 +101,7 @@ export {
 } from './scan/key-kind.ts'
 export { databaseOfKey, withoutDatabase } from './keys/database-of-key.ts'
 export { scannedEntryBytes } from './scan/scan-codec.ts'
+export { type KeyReservation, reserveKey, type ReservedFor, setKeyReserver } from './client/reserve-key.ts'
 export { keepRemoval, type RemovalTarget, setRemovalKeeper } from './client/keep-removal.ts'
 export { startsWith } from './bytes/starts-with.ts'
 export type * from './client/copy.ts'

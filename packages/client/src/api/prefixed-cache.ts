@@ -4,6 +4,8 @@ import {
   QuorateError,
   encodeKey,
   keepRemoval,
+  reserveKey,
+  setKeyReserver,
   setRemovalKeeper,
   withResults,
 } from '@quorate/protocol'
@@ -98,6 +100,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     this.#stored = databasePrefix + prefix
     this.#prefixBytes = encodeKey(this.#stored)
     this.#ttl = ttl
+    setKeyReserver(this, (key, kind) => reserveKey(cache, this.#key(key), kind))
     setRemovalKeeper(this, (key, error, target) => keepRemoval(cache, this.#key(key), error, target))
   }
 

@@ -23,11 +23,11 @@ import type { Topology } from '../route/topology.ts'
 import type { Alarm, AlarmStep } from '../time/timer-wheel.ts'
 import { type DraftOwner, NO_DRAFT } from './drafts.ts'
 import type { Age, AppliedAnswer, Failure } from './outcome.ts'
-import type { Abandoned, Session } from './session.ts'
+import type { Session } from './session.ts'
 import type { QueueEntry, WindowedWrite, WriteWindow } from './write-window.ts'
 import type { PrecedingCommands } from '../api/command-sequence.ts'
 import type { OperationBody, SnapshotRead } from './operation-body.ts'
-import type { KeyPlace } from './key-queues.ts'
+import type { Place } from '../order/key-queue.ts'
 
 /** The maximum number of a transaction's keys that an error message lists. */
 const KEYS_NAMED_MAX = 10
@@ -43,8 +43,6 @@ export interface NearReadOptions {
   readonly known: Extract<Result, { type: 'entry' }> | null
   readonly remembers: boolean
 }
-
-export type WritePlace = KeyPlace<Call, Abandoned>
 
 /** A call's search for the leader of `group`, which began at the monotonic time `since`. */
 interface LeaderWait {
@@ -88,28 +86,22 @@ export abstract class Call implements DraftOwner {
   /** The number of changes of a `transact`; 0 for other calls. */
   changes = 0
   done = false
-  /** The call waits for the end of a backoff, or for the answer to its newest attempt. */
-  phase: 'new' | 'backoff' | 'attempt' = 'new'
+  /** The call waits for an earlier call on its keys (`held`), in its shard's window, for the end of a backoff, or for an answer. */
+  phase: 'new' | 'held' | 'window' | 'backoff' | 'attempt' = 'new'
   /** The session of the write, which is identified by `(session, sequence)`; null while no sequence number is assigned. */
   session: Session | null = null
   sequence = 0
   batch: WindowedWrite<Call>['batch'] = null
-  /** Only `WriteWindow` changes these two. A call that waits there is in the phase `backoff`. */
+  /** Only `WriteWindow` changes these two. */
   window: WriteWindow<Call> | null = null
   queueEntry: QueueEntry<Call> | null = null
-  /** Only `WriteOrder` changes these five. Null for a call that needs no order; otherwise its place in the queue of its first key. */
-  place: WritePlace | null = null
-  /** The place of the earlier write for which the call is held. It is then in the phase `backoff`. */
-  blocker: WritePlace | null = null
-  /** The session of the earlier write of the key, in which this one must be sent. */
-  wantedSession: Session | null = null
+  /** Only `CallOrder` changes these two. Null for a call that needs no order; otherwise its place in the queue of one of its keys. */
+  place: Place<Call> | null = null
   /** The `Command.predecessor` of the latest attempt; 0 = none. */
   predecessor = 0
-  /** True if the latest attempt follows one that was refused. */
-  willBeRefused = false
   /** The request that carries the latest attempt. Only this attempt can trigger a retry, but older attempts may still deliver an answer. */
   request: Request | null = null
-  /** When the latest attempt times out or the deadline passes, whichever is first. Monotonic time in whole ms. */
+  /** When the latest attempt times out, the pause ends or the deadline passes, whichever is first. Monotonic time in whole ms. */
   wakeAt = 0
   /** The call's own alarm, used while the call is not part of a request. */
   pause: PauseAlarm | null = null
@@ -230,15 +222,20 @@ export abstract class Call implements DraftOwner {
     return false
   }
 
+  /** The keys of a call that has a draft. */
+  get keys(): readonly Uint8Array[] {
+    if (this.op === 'transact') return keysOfTransactionDraft(this)
+    return this.snapshot?.keys ?? [keyOfDraft(this, this.op === 'get' ? 'read' : 'write')]
+  }
+
   /** Describes the call's keys for an error message, with a leading space. Returns an empty string if the call has no key. */
   target(quote: (key: Uint8Array) => string): string {
     if (this.length === 0) return ''
-    const several = this.op === 'transact' ? keysOfTransactionDraft(this) : this.snapshot?.keys
-    const stored = several ?? [keyOfDraft(this, this.op === 'get' ? 'read' : 'write')]
+    const stored = this.keys
     // The user never wrote such a key, so neither its prefix nor `error.key` would show the cause.
     if (stored.every(isTagStateKey)) return ' the state of tags; set tagScope to a prefix of the token'
     const keys = [...new Set(stored.map(quote))]
-    if (several === undefined) return ` the key ${keys.join('')}`
+    if (this.op !== 'transact' && this.snapshot === null) return ` the key ${keys.join('')}`
     const more = keys.length > KEYS_NAMED_MAX ? ' and more' : ''
     return ` all of the keys ${keys.slice(0, KEYS_NAMED_MAX).join(', ')}${more}`
   }

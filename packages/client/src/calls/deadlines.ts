@@ -59,6 +59,7 @@ export class Deadlines {
   /** Schedules a wake-up at the monotonic time `untilMs` for a call that is not part of a request. */
   pause(call: Call, untilMs: number): void {
     call.pause ??= new PauseAlarm(call)
+    call.wakeAt = Math.ceil(untilMs)
     this.#wheel.set(call.pause, untilMs)
   }
 
@@ -161,10 +162,19 @@ export class Deadlines {
     return delayMs
   }
 
+  /** Extends the deadline of a held call whose alarm is late. It could not be sent during the stall, even if the earlier call had its answer. */
+  compensateHeld(call: Call, now: number): void {
+    if (call.phase !== 'held' || call.attempts > 0 || now - call.wakeAt < STALL_THRESHOLD_MS) return
+    call.deadlineAt += now - call.wakeAt
+    call.wakeAt = Math.ceil(now)
+  }
+
   #postpone(call: Call, delayMs: number): void {
     call.deadlineAt += delayMs
     const untilMs = Math.min(this.#clock.monotonicMs() + call.attemptMs, call.deadlineAt)
     if (call.request !== null) this.awaitAttempt(call, call.request, untilMs)
+    // `compensateHeld` must not count this stall again.
+    else call.wakeAt += Math.ceil(delayMs)
   }
 }
 

@@ -17,9 +17,9 @@ export const windowFull: Failure = {
   code: 'TIMEOUT',
   message: `${timedOut.message} while the write waited for this client's earlier writes to its shard`,
 }
-export const behindEarlierWrite: Failure = {
+export const behindEarlierCall: Failure = {
   code: 'TIMEOUT',
-  message: `${timedOut.message} while the write waited for this client's earlier write of its key`,
+  message: `${timedOut.message} while the call waited for this client's earlier call on its key`,
 }
 /** Like `windowFull`, while the shard was answering. The cause lets `isWriteRefused` tell that from an outage. */
 export const windowBusy = (): Failure => ({

@@ -96,6 +96,10 @@ export class ProgramCall extends Call {
     return true
   }
 
+  override get keys(): readonly Uint8Array[] {
+    return [this.program.key]
+  }
+
   override target(quote: (key: Uint8Array) => string): string {
     return ` the key ${quote(this.program.key)}`
   }

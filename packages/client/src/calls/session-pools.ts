@@ -1,6 +1,7 @@
 // The client's sessions, pooled per shard (docs/internals/sessions.md, "Sessions").
 import assert from 'node:assert/strict'
 import type { GroupId, SessionGrant, SessionId } from '@quorate/protocol'
+import { wantedSessionOf } from '../order/call-order.ts'
 import { Call } from './call.ts'
 import type { Failure } from './outcome.ts'
 import type { Session } from './session.ts'
@@ -58,7 +59,8 @@ export class SessionPool {
   /** Assigns the call a sequence number from its wanted session, or the first that has one left. Returns false if a new session has to be opened. */
   assignSequence(call: Call): boolean {
     if (call.session !== null) assert.fail('a call would be executed under two sequence numbers')
-    if (call.wantedSession?.id.group === this.group && assignFrom(call.wantedSession, call)) return true
+    const wanted = wantedSessionOf(call)
+    if (wanted?.id.group === this.group && assignFrom(wanted, call)) return true
     for (const session of this.#sessions)
       if (!session.mayHaveExpired && assignFrom(session, call)) return true
     return false

@@ -3,6 +3,7 @@ import type { EntryClassOption, Value } from '@quorate/protocol'
 import type { EvictOption, OperationOptions, TagOptions, TtlOption } from '../api/options.ts'
 import type { ConditionalResult } from '../api/results.ts'
 import type { Transacted } from '../api/transact.ts'
+import type { UnorderedOption } from '../api/unordered.ts'
 
 export interface KeyState<V = unknown> {
   /** Version of the entry; 0 if there is none. */
@@ -33,7 +34,7 @@ export interface LeaseTimes {
 
 /** The primitive operations on one key from which `update` and `getOrSet` are built. */
 export interface KeyHandle<V = unknown> {
-  read(options: OperationOptions): Promise<KeyState<V>>
+  read(options: OperationOptions & UnorderedOption): Promise<KeyState<V>>
   /** Writes the value if the key still has the version in `seen`. */
   replace(
     seen: Pick<KeyState, 'version'>,

@@ -35,7 +35,6 @@ import { findCluster } from './bootstrap.ts'
 import { createDefaultRuntime, processName } from './default-runtime.ts'
 import { fromEnvironment } from './environment.ts'
 import { parseTarget, type ConnectTarget } from './target.ts'
-import { PendingMoments } from '../tags/pending-moments.ts'
 import { Transactions } from '../transactions/transactions.ts'
 
 /**
@@ -110,7 +109,8 @@ async function connectTo(
       await calls.close()
       throw error
     })
-  const memory = near === null ? null : new NearCacheReader(near, runtime)
+  const order = calls.order.queues
+  const memory = near === null ? null : new NearCacheReader(near, runtime, order)
   const work = new PendingWork()
   const operations = new UserOperations({
     calls,
@@ -124,7 +124,7 @@ async function connectTo(
   })
   // A custom runtime may represent another machine, as in a simulation, so do not use this process's name for it.
   const holder = options.runtime === undefined ? processName : (): string => ''
-  const tracking = trackingOf({ runtime, topology, order: calls.order, events, operations, work, timeoutMs })
+  const tracking = trackingOf({ runtime, topology, order, events, operations, work, timeoutMs })
   const { scopes, retries, closing } = tracking
   const { links } = calls
   return new QuorateCache({
@@ -147,7 +147,6 @@ async function connectTo(
     isFrozen: false,
     memory,
     tagScope: new TagScope(tagScope, { runtime, operations, topology, memory, retries }),
-    moments: new PendingMoments(),
     retryInvalidations,
     tags: undefined,
     timeoutMs,

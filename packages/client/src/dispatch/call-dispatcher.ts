@@ -6,7 +6,6 @@ import { Drafts } from '../calls/drafts.ts'
 import {
   afterSent,
   afterUnsent,
-  behindEarlierWrite,
   callAborted,
   clientClosed,
   explain,
@@ -50,23 +49,23 @@ import type { ClientRuntime } from '../runtime.ts'
 import { type LogTime, tighterTime } from '../time/not-after.ts'
 import { CircuitBreaker, type CircuitBreakerOwner } from './circuit-breaker.ts'
 import { ElectionDetector } from './election-detector.ts'
-import { WriteOrder, type WriteOrderOwner } from '../calls/write-order.ts'
+import { blockerOf, CallOrder, type CallOrderOwner, heldFailure } from '../order/call-order.ts'
 import { Sequencer, type SequencerOwner } from './sequencer.ts'
 import { leaveWindow } from '../calls/leave-window.ts'
 
 /**
- * A pending call waits for an earlier write of its key, its turn in a write window, the end of a backoff, or the result of its latest
+ * A pending call waits for an earlier call on its key, its turn in a write window, the end of a backoff, or the result of its latest
  * attempt. Each wait leads back to `#attempt`, and every call finishes through `#end`.
  */
 export class CallDispatcher
-  implements LinksOwner, DeadlinesOwner, SequencerOwner, WriteOrderOwner, CircuitBreakerOwner
+  implements LinksOwner, DeadlinesOwner, SequencerOwner, CallOrderOwner, CircuitBreakerOwner
 {
   readonly links: Links
   readonly deadlines: Deadlines
   readonly breaker: CircuitBreaker
   readonly elections: ElectionDetector
   readonly drafts: Drafts = new Drafts()
-  readonly order: WriteOrder = new WriteOrder(this)
+  readonly order: CallOrder = new CallOrder(this)
   readonly #runtime: ClientRuntime
   readonly #topology: Topology
   readonly #events: Events
@@ -130,7 +129,7 @@ export class CallDispatcher
 
   // Starting an attempt.
 
-  /** Starts the next attempt, unless the call first has to wait for a shard map, earlier writes or a session. */
+  /** Starts the next attempt, unless the call first has to wait for a shard map, earlier calls or a session. */
   #attempt(call: Call, now: number = this.now): void {
     if (call.done) return
     this.elections.check(call)
@@ -147,7 +146,7 @@ export class CallDispatcher
     if (call.kind === 'write' && call.session === null) {
       const { window } = this.#sequencer.sessions.of(group)
       if (!window.admits(call, call.lastFailure?.code === 'SESSION_EXPIRED')) {
-        this.#wait(call, now + WINDOW_POLL_MS)
+        this.#wait(call, 'window', now + WINDOW_POLL_MS)
         return this.order.advanced(call)
       }
     }
@@ -181,12 +180,13 @@ export class CallDispatcher
 
   /** No event tells when a session can acknowledge an abandoned write, so a write behind one polls more often. */
   #hold(call: Call, now: number): void {
-    this.#wait(call, now + (call.blocker?.abandoned === null ? WINDOW_POLL_MS : BACKOFF_MS_MIN))
+    const isBehindAbandoned = (blockerOf(call)?.abandoned ?? null) !== null
+    this.#wait(call, 'held', now + (isBehindAbandoned ? BACKOFF_MS_MIN : WINDOW_POLL_MS))
     this.order.held(call)
   }
 
-  #wait(call: Call, until: number): void {
-    call.phase = 'backoff'
+  #wait(call: Call, phase: 'held' | 'window' | 'backoff', until: number): void {
+    call.phase = phase
     this.deadlines.pause(call, Math.min(until, call.deadlineAt))
   }
 
@@ -200,7 +200,9 @@ export class CallDispatcher
   }
 
   admitted(call: Call, now: number = this.now): void {
-    if (!this.#closed) this.#attempt(call, now)
+    if (this.#closed) return
+    this.deadlines.compensateHeld(call, now)
+    this.#attempt(call, now)
   }
 
   remapped({ epoch }: ShardMap): void {
@@ -315,15 +317,16 @@ export class CallDispatcher
 
   wake(call: Call): void {
     if (call.done) return
+    this.deadlines.compensateHeld(call, this.now)
     if (this.now >= call.deadlineAt && !call.extendDeadline(this.now)) {
       if (call.queueEntry !== null && call.window !== null)
         call.lastFailure = this.#sequencer.waitFailure(call, call.window.group)
-      if (call.blocker !== null) call.lastFailure ??= call.blocker.write?.lastFailure ?? behindEarlierWrite
+      if (call.phase === 'held') call.lastFailure ??= heldFailure(call)
       return this.#timeOut(call, this.now)
     }
     // A wait for room is no sign of an outage, so the circuit breaker must not see it.
     if (call.queueEntry !== null && call.window?.lacksSession === false)
-      return this.#wait(call, this.now + WINDOW_POLL_MS)
+      return this.#wait(call, 'window', this.now + WINDOW_POLL_MS)
     if (call.phase === 'attempt' && call.request !== null) this.#timeOutAttempt(call, call.request)
     this.#attempt(call)
   }
@@ -439,7 +442,7 @@ export class CallDispatcher
     this.drafts.isolate(call)
     call.immediateRetries = 0
     const pauseMs = fraction * backoffMs(call, this.links.failedRounds, this.#runtime.random.next())
-    this.#wait(call, this.now + pauseMs)
+    this.#wait(call, 'backoff', this.now + pauseMs)
   }
 
   // Ending a call.
@@ -454,7 +457,7 @@ export class CallDispatcher
   #failForOutage(call: Call, group: GroupId, outage: Failure, now: number): void {
     if (call.phase !== 'new') return this.fail(call, outage)
     this.breaker.expediteProbe(group, now)
-    this.#wait(call, now + OUTAGE_PAUSE_MS)
+    this.#wait(call, 'backoff', now + OUTAGE_PAUSE_MS)
   }
 
   /** Fails the call unless it has already ended. The outcome is `unknown` if an attempt may still take effect. */
@@ -470,7 +473,8 @@ export class CallDispatcher
     this.elections.callEnded(call)
     this.deadlines.resume(call)
     call.forgetAttempts()
-    if (call.place !== null) this.order.ended(call, isExecuted)
+    // A read may go on to fetch a large value, so it keeps its place until its operation ends.
+    if (call.place !== null && call.kind === 'write') this.order.ended(call, isExecuted)
     leaveWindow(call)
     this.order.startReleased()
     return true

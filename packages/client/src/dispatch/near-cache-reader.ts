@@ -1,7 +1,11 @@
 // Serves reads from the near cache without contacting a node.
 import { limits } from '@quorate/protocol'
+import { borrowKeyBytes } from '../api/key.ts'
+import type { Key } from '../api/options.ts'
 import type { AppliedAnswer } from '../calls/outcome.ts'
-import { copyOf, type NearCacheEntry, type NearCache } from '../near/near-cache.ts'
+import { copyOf, type NearCacheEntry, type NearCache, nearName } from '../near/near-cache.ts'
+import type { KeyQueues } from '../order/key-queues.ts'
+import { queueIdOf } from '../order/queue-id.ts'
 import type { ClientRuntime } from '../runtime.ts'
 
 /**
@@ -21,11 +25,13 @@ export interface NearCacheHit {
 export class NearCacheReader {
   readonly cache: NearCache
   readonly #runtime: ClientRuntime
+  readonly #queues: KeyQueues
   /** The times of the first and last hit in this event loop turn, in monotonic ms. `#firstReadAt` is Infinity until there is a hit. */
   #firstReadAt = Infinity
   #lastReadAt = 0
 
-  constructor(cache: NearCache, runtime: ClientRuntime) {
+  constructor(cache: NearCache, runtime: ClientRuntime, queues: KeyQueues) {
+    this.#queues = queues
     this.cache = cache
     this.#runtime = runtime
   }
@@ -34,10 +40,13 @@ export class NearCacheReader {
    * Serves a `lease` read, or returns null if a node must be queried. The cached value is not copied, and the answer's log time is advanced
    * by the elapsed time.
    */
-  lease(name: string): NearCacheHit | null {
-    const cached = this.cache.find(name)
+  lease(key: Key): NearCacheHit | null {
+    const cached = this.cache.find(nearName(key))
     const nearLease = cached?.nearLease ?? null
     if (cached === undefined || nearLease === null) return null
+    // The read has to come after this client's unfinished writes of the key.
+    if (!this.#queues.isEmpty && this.#queues.hasWrite((cached.queueId ||= queueIdOf(borrowKeyBytes(key)))))
+      return null
     const { clock } = this.#runtime
     const now = clock.monotonicMs()
     const age = nearLease.ageAt(now, clock.wallMs())

@@ -11,6 +11,7 @@ import { aborted, clientClosed, clientOverloaded, errorOf } from '../calls/failu
 import { type Age, type AppliedAnswer, type CallResult, type Failure, rawValue } from '../calls/outcome.ts'
 import {
   isConditional,
+  isStaleRead,
   methodOf,
   singleKeyOf,
   type ReadBody,
@@ -38,7 +39,7 @@ import type { LargeValues } from './large-values.ts'
 import type { NearCacheReader, NearCacheHit } from './near-cache-reader.ts'
 import { type AnswerMapper, type CallOwner, UserCall } from './user-call.ts'
 import { UNORDERED, type UnorderedOption } from '../api/unordered.ts'
-import type { ReservedPlaces, WriteOrder } from '../calls/write-order.ts'
+import type { KeyQueues, ReservedPlaces } from '../order/key-queues.ts'
 import { Observers } from './observers.ts'
 
 export interface UserOperationsDeps {
@@ -71,7 +72,7 @@ export interface Batch {
 export type KeyOperations = Pick<UserOperations, 'run' | 'runCleanup' | 'fromNearCache' | 'page' | 'keyPage'>
 
 export class UserOperations implements CallOwner {
-  readonly order: WriteOrder
+  readonly order: KeyQueues
   readonly #calls: CallDispatcher
   readonly #work: PendingWork
   readonly #large: LargeValues
@@ -90,7 +91,7 @@ export class UserOperations implements CallOwner {
   #newBatches: Batch[] = []
 
   constructor(options: UserOperationsDeps) {
-    this.order = options.calls.order
+    this.order = options.calls.order.queues
     this.#calls = options.calls
     this.#work = options.work
     this.#large = options.large
@@ -185,7 +186,7 @@ export class UserOperations implements CallOwner {
     checkedTimeout(options.timeout, this.#timeoutMs)
     const found =
       how.consistency === 'lease'
-        ? memory.lease(nearName(key))
+        ? memory.lease(key)
         : how.maxAge === null
           ? null
           : memory.stale(nearName(key), how.maxAge)
@@ -296,8 +297,9 @@ export class UserOperations implements CallOwner {
       call.program = this.#large.prepareWrite(call, new Uint8Array(key), body)
       if (call.program === null) return call.promise as Promise<T>
     }
-    if (body.op !== 'get' && (options as UnorderedOption)[UNORDERED] !== true)
-      this.order.enter(sentFor(call), key, body)
+    const { [UNORDERED]: unordered } = options as UnorderedOption
+    if (unordered !== true && !isStaleRead(call.how))
+      this.#calls.order.enter(sentFor(call), key, body, unordered === 'lease')
     if (batch === null) this.#send(call, now)
     else this.#enter(call, batch)
     if (signal !== undefined && !sentFor(call).done)
@@ -341,8 +343,7 @@ export class UserOperations implements CallOwner {
   }
 
   applied(call: UserCall, answer: AppliedAnswer, group: GroupId, age: Age): void {
-    this.#operationEnded(call.generation)
-    this.#bytes -= call.bytes
+    this.#ended(call)
     if (this.#observers.has(call.options)) this.#observers.applied(call, answer, group, age)
     this.#drafts.release(call)
   }
@@ -353,10 +354,18 @@ export class UserOperations implements CallOwner {
   }
 
   failed(call: UserCall, failure: Failure, outcome: Outcome): void {
-    this.#operationEnded(call.generation)
-    this.#bytes -= call.bytes
+    this.#ended(call)
     if (this.#observers.has(call.options)) this.#observers.failed(call, failure, outcome)
     this.#drafts.release(call)
+  }
+
+  #ended(call: UserCall): void {
+    this.#operationEnded(call.generation)
+    this.#bytes -= call.bytes
+    if (call.place === null) return
+    const { order } = this.#calls
+    order.ended(call, false)
+    order.startReleased()
   }
 
   /** Fetches one page of a scan, with the same deadline and error handling as `run`. */

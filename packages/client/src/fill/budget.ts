@@ -6,6 +6,7 @@
 import type { Timer } from '@quorate/runtime'
 import type { FillTimes } from '../api/get-or-set-options.ts'
 import { isUnavailable } from '../api/unavailable.ts'
+import { unordered } from '../api/unordered.ts'
 import type { DeadlineScope } from '../compound/deadline-scope.ts'
 import type { KeyState, KeyHandle } from '../compound/key-handle.ts'
 import type { ClientRuntime } from '../runtime.ts'
@@ -72,7 +73,10 @@ export class Budget {
   }
 
   /** Reads the key. Resolves with null if the cluster is too slow or unavailable, and the options allow loading without it. */
-  read<V>(access: KeyHandle<V>, isHit?: HitTest<KeyState<V> | null>): Promise<KeyState<V> | null> {
+  read<V>(
+    access: Pick<KeyHandle<V>, 'read'>,
+    isHit?: HitTest<KeyState<V> | null>,
+  ): Promise<KeyState<V> | null> {
     const options = this.#scope.callOptions(this.#times.requestTimeoutMs)
     const { remainingMs } = this
     if (remainingMs === 0) return Promise.resolve(null)
@@ -81,6 +85,11 @@ export class Budget {
     return options.timeout <= remainingMs
       ? this.withinOuter(reading, null, isHit).catch((error) => this.#away(error))
       : this.within(reading, isHit)
+  }
+
+  /** Like `read`, but holds back no write of the key. Otherwise the callers that wait for a load would delay its own write. */
+  poll<V>(access: KeyHandle<V>): Promise<KeyState<V> | null> {
+    return this.read({ read: (options) => access.read({ ...unordered, ...options }) })
   }
 
   /** Resolves with null if the budget ends before the requests, which go on, or if they find the cluster unavailable. */

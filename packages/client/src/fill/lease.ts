@@ -10,6 +10,7 @@
 import { FILL_LEASE_PREFIX, limits } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { FillTimes } from '../api/get-or-set-options.ts'
+import { unordered } from '../api/unordered.ts'
 import type { KeyState, KeyHandle } from '../compound/key-handle.ts'
 import { FILL_RENEWALS } from '../limits.ts'
 import type { ClientRuntime } from '../runtime.ts'
@@ -179,7 +180,7 @@ export class FillLease implements Fence {
   async #renew(leaseMs: number): Promise<void> {
     try {
       // Time out after the lease duration, because a later answer would be useless.
-      const seen = await this.#access.read({ timeout: leaseMs })
+      const seen = await this.#access.read({ ...unordered, timeout: leaseMs })
       // Stop renewing if the key was deleted or overwritten, or another client now holds the lease.
       if (!this.#isOwn(seen)) return this.#noteLoss()
       const known = leaseUntilOf(seen)

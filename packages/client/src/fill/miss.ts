@@ -267,8 +267,8 @@ export class Miss<V> {
     const { access } = this.#fill
     const readAt = this.#scope.now
     // A holder writes the value before it releases a lease under another key. In the opposite order, the reads could miss both.
-    const lease = leaseAccess === access ? undefined : await this.#budget.read(leaseAccess)
-    const entry = lease === null ? null : await this.#budget.read(access)
+    const lease = leaseAccess === access ? undefined : await this.#budget.poll(leaseAccess)
+    const entry = lease === null ? null : await this.#budget.poll(access)
     return entry && this.#note(observationOf(this.#fill, entry, lease ?? null, readAt))
   }
 }

@@ -89,6 +89,8 @@ export class NearCacheEntry extends CachedValue {
   nearLease: NearLease | null
   /** The number of hits since the leader started tracking this entry. */
   reads = 0
+  /** The id of the key's `KeyQueue`; 0 until a hit has needed it. */
+  queueId = 0
   /** Whether the entry was read since the last eviction pass. */
   isUsed = false
   /** The backoff during which the client does not request tracking for this key: its length in ms, and its end in monotonic ms. */

@@ -14,12 +14,12 @@ import { IS_REPEAT } from '../api/is-repeat.ts'
 import { keyBytes, ownKey } from '../api/key.ts'
 import type { Key, OperationOptions } from '../api/options.ts'
 import { isUnavailable } from '../api/unavailable.ts'
-import type { WriteOrder } from '../calls/write-order.ts'
 import { RetryLoop } from '../compound/retry-loop.ts'
 import type { KeyOperations } from '../dispatch/user-operations.ts'
 import { PENDING_KEYS_MAX, REPEATED_KEYS_MAX } from '../limits.ts'
 import { nearName } from '../near/near-cache.ts'
 import type { Events } from '../observe/events.ts'
+import type { KeyQueues } from '../order/key-queues.ts'
 import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import { isBytes } from '../values/realm.ts'
@@ -44,7 +44,7 @@ function repeatOf(target: RemovalTarget): CommandBody {
 export interface RemovalRetriesDeps {
   readonly runtime: Pick<ClientRuntime, 'timers' | 'random'>
   readonly topology: Topology
-  readonly order: WriteOrder
+  readonly order: KeyQueues
   readonly events: Events
 }
 

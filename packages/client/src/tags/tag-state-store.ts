@@ -15,7 +15,7 @@ import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import { scanEntries } from '../scan/scan.ts'
 import { encodeUserValue, resolveCodec } from '../values/value.ts'
-import { UNORDERED } from '../api/unordered.ts'
+import { unordered } from '../api/unordered.ts'
 
 export interface TagStateStoreDeps {
   readonly runtime: Pick<ClientRuntime, 'clock'>
@@ -131,9 +131,8 @@ export class TagStateStore {
     options: OperationOptions<Duration>,
     map: (answer: AppliedAnswer) => T,
   ): Promise<T> {
-    const marked = body.op === 'get' ? options : { [UNORDERED]: true, ...options }
     try {
-      return await this.#deps.operations.run(key, body, marked, map)
+      return await this.#deps.operations.run(key, body, { ...unordered, ...options }, map)
     } catch (error) {
       if (!isNotAllowed(error)) throw error
       throw new QuorateError(error.code, error.outcome, `cannot use tags: ${error.message}`, {

@@ -9,6 +9,7 @@ import {
 import { VirtualTime } from '@quorate/runtime'
 import { expect, test } from 'vitest'
 import type { Request } from '../../src/calls/call.ts'
+import { KeyQueues } from '../../src/order/key-queues.ts'
 import { NearCacheReader } from '../../src/dispatch/near-cache-reader.ts'
 import { NearCache, nearName } from '../../src/near/near-cache.ts'
 import { NearLink } from '../../src/near/near-link.ts'
@@ -35,7 +36,11 @@ class Near {
   readonly #clock = { monotonicMs: () => this.time.nowMs, wallMs: () => this.time.nowMs + this.wallAheadMs }
   readonly #runtime = { clock: this.#clock, timers: this.time.timers } as ClientRuntime
   readonly cache = new NearCache(1_000_000, this.#clock)
-  readonly #memory = new NearCacheReader(this.cache, this.#runtime)
+  readonly #memory = new NearCacheReader(
+    this.cache,
+    this.#runtime,
+    new KeyQueues({ changed() {}, startReleased() {} }),
+  )
   readonly link = this.connect()
 
   connect(): NearLink {
@@ -63,8 +68,8 @@ class Near {
   }
 
   /** Returns the version that a lease read gets from memory; null if it has to ask a node. */
-  read(name: string): number | null {
-    const result = this.#memory.lease(name)?.answer.result
+  read(key: string | Uint8Array): number | null {
+    const result = this.#memory.lease(key)?.answer.result
     return result?.type === 'entry' ? result.version : null
   }
 }
@@ -126,9 +131,9 @@ test('an invalidation drops one key or all keys, and is acknowledged once', () =
   const names = keys.map(nearName)
   for (const name of names) near.grant(name)
   near.link.notice(invalidation(1, 'é'))
-  expect(names.map((name) => near.read(name))).toEqual([null, 1, 1])
+  expect(keys.map((key) => near.read(key))).toEqual([null, 1, 1])
   near.link.notice(invalidation(2, Uint8Array.of(0xe9)))
-  expect(names.map((name) => near.read(name))).toEqual([null, null, 1])
+  expect(keys.map((key) => near.read(key))).toEqual([null, null, 1])
   near.link.notice(invalidation(3, null))
   expect(near.read('kept')).toBeNull()
   near.link.ackInvalidations()

@@ -12,12 +12,17 @@ test('answers that arrive while the event loop is blocked are delivered, even af
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime, timeout: 1_000 }))
   await time.until(cache.set('key', 1))
-  const calls = [cache.get('key'), cache.set('key', 5, { ifPresent: true }), cache.incr('key')]
-  // The calls leave, and then the program computes for longer than their timeout.
+  const calls = [
+    cache.get('key'),
+    cache.set('key', 5, { ifPresent: true }),
+    cache.incr('key'),
+    cache.get('key'),
+  ]
+  // The first call leaves, and then the program computes for longer than their timeout.
   await time.run(0)
   await stall(6_000)
-  const [value, set, sum] = await time.until(Promise.all(calls))
-  expect([value, sum]).toEqual([1, 6])
+  const [value, set, sum, last] = await time.until(Promise.all(calls))
+  expect([value, sum, last]).toEqual([1, 6, 6])
   expect(set).toMatchObject({ applied: true })
 })
 
@@ -71,7 +76,7 @@ test('after a blocked event loop, an overdue operation waits only one more turn 
   const cache = await time.until(connect(cluster.addresses, { runtime, timeout: 1_000 }))
   await time.until(cache.set('key', 1))
   cluster.script = () => 'silent'
-  const ends = Promise.all([ending(cache.get('key')), ending(cache.incr('key'))])
+  const ends = Promise.all([ending(cache.get('key')), ending(cache.incr('other'))])
   await time.run(0)
   await stall(6_000)
   const startedAt = time.nowMs

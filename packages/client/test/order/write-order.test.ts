@@ -187,7 +187,7 @@ test('waiting for an earlier write counts against the deadline, and the error sa
   expect(await cluster.time.until(later)).toMatchObject({
     code: 'TIMEOUT',
     outcome: 'not-done',
-    message: expect.stringContaining('earlier write of its key'),
+    message: expect.stringContaining('earlier call on its key'),
   })
   await cluster.time.until(tagged)
   expect(await cluster.time.until(ending(cache.set('key', 3, { timeout: 100 })))).toHaveProperty('ok')

@@ -6,9 +6,20 @@ import { Redis } from 'ioredis'
 
 const PAUSE_MS = 50
 
+interface Client {
+  set(key: string, value: string): Promise<unknown>
+  get(key: string): Promise<unknown>
+}
+
+interface Write {
+  readonly client: Client
+  /** The key is also the value. */
+  readonly key: string
+}
+
 export class WritingApplication {
   readonly cache: Cache
-  readonly acknowledged: string[] = []
+  readonly acknowledged: Write[] = []
   /** One message for each write that failed. */
   readonly failures: string[] = []
   readonly #redis: Redis
@@ -24,18 +35,16 @@ export class WritingApplication {
     this.#redis = redis
     // ioredis connects again by itself, and rejects a command that it gives up.
     redis.on('error', () => {})
-    this.#writers = Promise.all([
-      this.#write('native', (key) => cache.set(key, key)),
-      this.#write('ioredis', (key) => redis.set(key, key)),
-    ])
+    this.#writers = Promise.all([this.#write('native', cache), this.#write('ioredis', redis)])
   }
 
-  /** Stops writing, and resolves with the acknowledged keys that the cluster does not have. */
+  /** Stops writing, and resolves with the acknowledged keys whose values the cluster does not have. */
   async finish(): Promise<string[]> {
     this.#stopped.abort()
     await this.#writers
     const lost: string[] = []
-    for (const key of this.acknowledged) if ((await this.#redis.exists(key)) === 0) lost.push(key)
+    // Each client reads its own writes, because the keys of Quorate's client are not those of the plain Redis port.
+    for (const { client, key } of this.acknowledged) if ((await client.get(key)) !== key) lost.push(key)
     return lost
   }
 
@@ -45,11 +54,11 @@ export class WritingApplication {
     await this.cache.close()
   }
 
-  async #write(client: string, set: (key: string) => Promise<unknown>): Promise<void> {
+  async #write(name: string, client: Client): Promise<void> {
     for (let count = 0; !this.#stopped.signal.aborted; count += 1) {
-      const key = `${client}-${count}`
-      await set(key).then(
-        () => this.acknowledged.push(key),
+      const key = `${name}-${count}`
+      await client.set(key, key).then(
+        () => this.acknowledged.push({ client, key }),
         (error: unknown) => this.failures.push(`${key}: ${messageOf(error)}`),
       )
       await sleep(PAUSE_MS)

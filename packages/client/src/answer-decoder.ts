@@ -2,8 +2,10 @@
 import {
   decodeCollectionHeader,
   decodeLargeValueHead,
+  hasLockForm,
   isPlaceholder,
   isTaggedValue,
+  QuorateError,
   type Value,
   windowOf,
 } from '@quorate/protocol'
@@ -48,6 +50,16 @@ export class AnswerDecoder {
     if (result.type !== 'entry') return { version: 0, value: undefined, stored: null, expiresAt: 0, t }
     const { version, expiresAt, value } = result
     return { version, value: this.#decoded(value, cached), stored: value, expiresAt, t }
+  }
+
+  /** Like `seen`, for `getOrSet`, whose caller would take the record of a lock for its loader's value. */
+  readonly seenForLoad = (answer: AppliedAnswer, age: Age, cached?: CachedValue): KeyState => {
+    const { result } = answer
+    if (result.type === 'entry' && result.value.type === 'bytes' && hasLockForm(result.value.bytes))
+      throw new QuorateError('WRONG_TYPE', 'not-done', 'the key holds a lock', {
+        hint: 'give the lock another name than the entry, for example with the prefix lock:',
+      })
+    return this.seen(answer, age, cached)
   }
 
   /** Like `seen`, for `update`. Its result would have no moment, and so would escape later invalidations. */

@@ -1,7 +1,7 @@
 // The calls that send one operation: turns a key and a value into a body, and the answer into a result. They publish no `quorate:call`, so
 // that `getOrSet`, `update` and the calls on many keys can be built from them.
 import { classOption, type TransactionChange, type KeyCommandBody, KEEPS_LARGE_HEAD } from '@quorate/protocol'
-import { existed, touched, written } from './answer-decoder.ts'
+import { touched, written } from './answer-decoder.ts'
 import { conditionOf } from './api/condition.ts'
 import type { Duration } from './api/duration.ts'
 import { namedError, tryCall, withNamedRejection } from './api/named-error.ts'
@@ -129,7 +129,12 @@ export class KeyCalls {
   del<V = unknown>(key: Key, options: DelOptions<Duration>): Promise<ConditionalResult<V>>
   del(key: Key, options: DelOptions<Duration> = none): Promise<boolean | ConditionalResult> {
     return tryCall('del', key, () =>
-      this.#write(key, { op: 'del', condition: conditionOf(options) }, options, existed),
+      this.#write(
+        key,
+        { op: 'del', condition: conditionOf(options) },
+        options,
+        this.#tagged.presence.existed as AnswerMapper<boolean>,
+      ),
     )
   }
 
@@ -165,7 +170,7 @@ export class KeyCalls {
       body.condition.type === 'always'
         ? unconditional
         : (this.#reads.conditionalMapper() as AnswerMapper<ConditionalResult>)
-    return this.#operations.run<T | ConditionalResult>(key, body, options, map)
+    return this.#tagged.conditions.run<T | ConditionalResult>(key, body, options, map)
   }
 
   transact(
@@ -176,7 +181,7 @@ export class KeyCalls {
       const wanted = wireChanges(changes, this.#codec)
       if (wanted.some(({ op }) => op === 'set')) this.#tagged.refuseUntagged('transact')
       const [{ key }] = wanted as [TransactionChange]
-      return this.#operations.run(key, { op: 'transact', changes: wanted }, options, transacted)
+      return this.#tagged.conditions.run(key, { op: 'transact', changes: wanted }, options, transacted)
     })
   }
 }

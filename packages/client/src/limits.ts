@@ -235,3 +235,6 @@ export const LOST_TAGS_SHOWN = 10
 export const TAG_STATE_TTL_MS_MIN = 600_000
 /** The number of state keys that a scope memoizes. Building a key costs as much as a near cache hit. */
 export const TAG_KEYS_MEMOIZED = 4_096
+
+/** For how long a `del` that has removed a tagged entry waits for the state of its tags, in ms. Only the call's result depends on that. */
+export const DELETED_TAGS_CHECK_MS = 1_000

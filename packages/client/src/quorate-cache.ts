@@ -83,13 +83,15 @@ export class QuorateCache extends RawCache implements Client {
   #closed: Promise<void> | null = null
 
   constructor(options: QuorateCacheOptions) {
-    super(options)
-    this.#options = options
-    this.#operations = options.clientOperations
     const policy = decodePolicyOf(options)
     const decoder = new AnswerDecoder(policy)
-    this.#reads = new TaggedReads(options, decoder, policy)
-    this.#tagged = new TaggedWrites(options, this.#reads)
+    const reads = new TaggedReads(options, decoder, policy)
+    const tagged = new TaggedWrites(options, reads)
+    super(options, tagged.commands)
+    this.#options = options
+    this.#operations = options.clientOperations
+    this.#reads = reads
+    this.#tagged = tagged
     this.#keys = new KeyCalls(options, this.#reads, this.#tagged)
     this.#removals = new RemovalCalls(options, this.#keys)
     const access = new KeyAccess(this.#keys, options.operations, decoder)

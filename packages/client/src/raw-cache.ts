@@ -26,7 +26,7 @@ import {
   type OutageSwitch,
 } from '@quorate/protocol'
 import { requestCopy } from './admin/request-copy.ts'
-import { CountingCache } from './api/counting.ts'
+import { type CommandRunner, CountingCache } from './api/counting.ts'
 import type { OperationOptions } from './api/options.ts'
 import { promiseTry } from './api/promise-try.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
@@ -51,8 +51,8 @@ export abstract class RawCache
   #programs: ProgramSender | null = null
   #inspector: TagInspector | null = null
 
-  constructor(options: QuorateCacheOptions) {
-    super(options.operations, (method, key, start) => traceCall(method, key, unlessClosing(options, start)))
+  constructor(options: QuorateCacheOptions, commands: CommandRunner) {
+    super(commands, (method, key, start) => traceCall(method, key, unlessClosing(options, start)))
     this.#options = options
     this.#operations = options.operations
   }

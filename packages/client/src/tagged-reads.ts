@@ -5,7 +5,9 @@ import {
   isTagStateKey,
   outcomeOfValue,
   KEEPS_TAG_HEADER,
+  QuorateError,
   type ScannedEntry,
+  SKIPS_INVALIDATED,
   type TaggedValue,
   unwindowedValue,
   type Value,
@@ -40,7 +42,6 @@ import { formatMoment, type Freshness, type Prefetched, type TagDependency } fro
 import type { CachedValue, DecodePolicy } from './values/cached-value.ts'
 import { isLargeHead } from './values/large-value.ts'
 import { withinWindow } from './values/stale-window.ts'
-import { resolveCodec } from './values/value.ts'
 
 /** The result of a read: that of `get`, `has` or `getEntry`. */
 export type ReadKind = 'value' | 'exists' | 'entry'
@@ -61,7 +62,7 @@ export interface TagQuery {
 
 /** How one kind of read presents its result. */
 interface ResultShape<T> {
-  readonly decoder: 'value' | 'exists' | 'entry' | 'seen'
+  readonly decoder: 'value' | 'exists' | 'entry' | 'seenForLoad'
   readonly hit: (decoded: T, tagged: TaggedValue, freshness: Freshness) => T
   readonly miss: (answer: AppliedAnswer) => T
 }
@@ -81,7 +82,7 @@ const shapes = {
     miss: () => undefined,
   } satisfies ResultShape<Entry | undefined>,
   seen: {
-    decoder: 'seen',
+    decoder: 'seenForLoad',
     // The spread comes last, because V8 is slow to add a property to a copy.
     hit: (seen, _tagged, freshness) => ({ freshness, ...seen }),
     miss: (answer) => ({ ...seenWithoutValue(answer), freshness: 'dead' }),
@@ -98,7 +99,7 @@ export class TaggedReads {
   /** Decodes the value inside a tagged one. It has its own policy object, because the near cache keeps one decoded value per policy. */
   readonly #innerDecoder: AnswerDecoder
   readonly #defaultQuery: TagQuery
-  /** The raw codec returns the stored bytes with their tags unless tags are named, so that tools can copy entries. */
+  /** The codec of a tool that copies entries gets the stored bytes with their tags, unless tags are named. */
   readonly #isVerbatim: boolean
 
   constructor(options: QuorateCacheOptions, decoder: AnswerDecoder, policy: DecodePolicy) {
@@ -106,9 +107,7 @@ export class TaggedReads {
     this.#decoder = decoder
     this.#innerDecoder = new AnswerDecoder({ ...policy })
     this.#defaultQuery = { tags: options.tags ?? NO_TAGS, allowStale: false }
-    this.#isVerbatim =
-      options.tags === undefined &&
-      (options.codec === resolveCodec('raw') || KEEPS_TAG_HEADER in options.codec)
+    this.#isVerbatim = options.tags === undefined && KEEPS_TAG_HEADER in options.codec
     this.value = this.#isVerbatim
       ? this.#verbatim(shapes.value)
       : this.#mapper(shapes.value, this.#defaultQuery)
@@ -176,7 +175,7 @@ export class TaggedReads {
       const { result, position } = answer
       const tagged = window === null ? taggedIn(result.value, cached) : window.tagged
       let seen: KeyState | null = null
-      if (tagged === null) seen = tags.length === 0 ? this.#decoder.seen(answer, age, cached) : null
+      if (tagged === null) seen = tags.length === 0 ? this.#decoder.seenForLoad(answer, age, cached) : null
       else if (this.#isFreshInMemory(tagged, tags, remainingMs(result.expiresAt, position.t))) {
         this.#passOn(dependent, tagged, tags)
         seen = this.#innerDecoder.seen(unwrapped(answer, tagged), age, cached)
@@ -226,6 +225,17 @@ export class TaggedReads {
     }
   }
 
+  /** Whether the entry belongs to this scope, and has a tag that was invalidated. With `allowStale`, only hard invalidations count. */
+  async isInvalidated(
+    tagged: TaggedValue,
+    options: GetEntryOptions<Duration>,
+    deadlineAt?: number,
+  ): Promise<boolean> {
+    if (!this.#options.tagScope.owns(tagged.origin)) return false
+    const query = { tags: this.#defaultQuery.tags, allowStale: options.allowStale === true }
+    return (await this.#check(tagged, query, 0, options, deadlineAt)) === 'dead'
+  }
+
   /** Whether a scan or watch shows the entry, which was read at the log time `t`. A head does not show the tags of its value. */
   isVisible(
     { value, expiresAt }: ScannedEntry,
@@ -233,6 +243,8 @@ export class TaggedReads {
     options: OperationOptions<Duration> = {},
   ): boolean | Promise<boolean> {
     const query = this.#defaultQuery
+    const kept = SKIPS_INVALIDATED in options ? taggedIn(value) : null
+    if (kept !== null) return this.isInvalidated(kept, options).then((is) => !is, unlessNotAllowed)
     const tagged = this.#isVerbatim ? null : taggedIn(value)
     if (tagged === null) return query.tags.length === 0 || isLargeHead(value)
     return this.#check(tagged, query, remainingMs(expiresAt, t), options).then(
@@ -306,7 +318,7 @@ export class TaggedReads {
       const answer = within ?? stored
       const tagged = window === null ? header : window.tagged
       if (tagged === null && query.tags.length === 0) {
-        if (shape.decoder !== 'seen' && rawValue(answer) === null) this.#countMiss(answer)
+        if (shape.decoder !== 'seenForLoad' && rawValue(answer) === null) this.#countMiss(answer)
         return decode(answer, age, cached)
       }
       const ttlMs = remainingMs(result.expiresAt, answer.position.t)
@@ -339,7 +351,7 @@ export class TaggedReads {
     options: OperationOptions<Duration> = {},
   ): T {
     traceMiss(options)
-    if (shape.decoder !== 'seen') {
+    if (shape.decoder !== 'seenForLoad') {
       this.#countMiss(stored)
       return shape.miss(stored)
     }
@@ -365,7 +377,7 @@ export class TaggedReads {
       }
       traceMiss(options)
       // `getOrSet` corrects its own reads, because it may read its key several times.
-      if (shape.decoder !== 'seen') this.#countMiss(answer)
+      if (shape.decoder !== 'seenForLoad') this.#countMiss(answer)
       return shape.miss(answer)
     }
     if (tagged === null) return present('dead')
@@ -420,6 +432,12 @@ interface Found {
   readonly cached: CachedValue | undefined
   readonly tagged: TaggedValue | null
   readonly ttlMs: number
+}
+
+/** A token for a prefix may not reach the state of tags. The entry keeps its header, so a copy of it still obeys every invalidation. */
+function unlessNotAllowed(error: unknown): true {
+  if (error instanceof QuorateError && error.code === 'NOT_ALLOWED') return true
+  throw error
 }
 
 /** A loader never gets a softly invalidated value, because its own result would carry that old data under a new moment. */

@@ -21,6 +21,8 @@ import { ttlOf } from './api/ttl.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
 import type { DeadlineScope } from './compound/deadline-scope.ts'
 import { failureOfKey, writeMany } from './dispatch/run-many.ts'
+import { TaggedConditions } from './tagged-conditions.ts'
+import { TaggedPresence } from './tagged-presence.ts'
 import type { TaggedReads } from './tagged-reads.ts'
 import { EVERY_TAG } from './tags/pending-invalidations.ts'
 import { isRefilled } from './tags/refilled-option.ts'
@@ -33,19 +35,23 @@ import { queueIdOfTag } from './order/queue-id.ts'
 type Tagger = (value: Value) => Value
 
 export class TaggedWrites {
+  readonly presence: TaggedPresence
+  readonly conditions: TaggedConditions
   readonly #options: QuorateCacheOptions
   readonly #reads: TaggedReads
 
   constructor(options: QuorateCacheOptions, reads: TaggedReads) {
     this.#options = options
     this.#reads = reads
+    this.presence = new TaggedPresence(options, reads)
+    this.conditions = new TaggedConditions(options, this.presence)
   }
 
   /** Runs the counting commands of a keyspace. */
   readonly commands: CommandRunner = {
     run: (key, body, options, map) => {
       if (body.op === 'incr') this.refuseUntagged('incr')
-      return this.#options.operations.run(key, body, options, map)
+      return this.conditions.run(key, body, options, map)
     },
   }
 
@@ -61,7 +67,7 @@ export class TaggedWrites {
     if (body.condition.type !== 'always') this.#options.removals.sendAhead(bytes)
     const map = this.#reads.conditionalMapper()
     return this.#prepared([bytes], options, async (tagger, rest) =>
-      this.#options.operations.run(bytes, { ...body, value: tagger(value) }, rest, map),
+      this.conditions.run(bytes, { ...body, value: tagger(value) }, rest, map),
     )
   }
 

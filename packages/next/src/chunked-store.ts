@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { promisify } from 'node:util'
 import { brotliCompress, brotliDecompress, constants } from 'node:zlib'
-import { resultsByKey } from '@quorate/protocol'
+import { AS_STORED, resultsByKey } from '@quorate/protocol'
 import {
   type Cache,
   type Entry,
@@ -149,7 +149,8 @@ export class ChunkedStore {
 
   /** Resolves with false if the condition has kept another entry. */
   async #setEntry(key: string, content: Content, { condition, ...rest }: WriteOptions): Promise<boolean> {
-    const options = { ...rest, allowStale: true }
+    // An invalidated entry must keep out the build's page and a witness, which are no newer than it is.
+    const options = { ...AS_STORED, ...rest, allowStale: true }
     if (condition === undefined) return (await this.#entries.set(key, content, options)).applied
     if (condition === 'ifAbsent')
       return (await this.#entries.set(key, content, { ...options, ifAbsent: true })).applied

@@ -1,5 +1,6 @@
 // Two processes of an application on one node in memory, which call their handlers in the order in which Next.js does.
-import { type Cache, type KeyspaceOptions, QuorateError } from '@quorate/client'
+import { type Cache, type KeyspaceOptions, QuorateError, resolveCodec } from '@quorate/client'
+import { KEEPS_TAG_HEADER, READS_SLICES } from '@quorate/protocol'
 import { createTestCache } from '@quorate/testing'
 import { createHash } from 'node:crypto'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -45,9 +46,11 @@ export async function openSite(options: CacheHandlerOptions = {}) {
   const cache = await createTestCache()
   onTestFinished(() => cache.close())
   const near = await cache.connect({ consistency: 'lease', nearCacheBytes: 2 ** 24, codec: 'json' })
+  const withHeaders = { ...resolveCodec('raw'), [KEEPS_TAG_HEADER]: true, [READS_SLICES]: true }
   const keys = async (prefix: string): Promise<string[]> => {
     const found = []
-    for await (const { key } of cache.keyspace(prefix, { codec: 'raw' }).scan()) found.push(prefix + key)
+    for await (const { key } of cache.keyspace(prefix, { codec: withHeaders }).scan())
+      found.push(prefix + key)
     return found
   }
   return { cache, keys, a: openProcess(cache, options), b: openProcess(near, options) }

@@ -42,6 +42,7 @@ export { valueHeaderOf } from './values/header.ts'
 export { compressValue, decompressValue, isCompressedValue } from './values/compressed.ts'
 export { isFillLease, isPlaceholder, PLACEHOLDER_BYTES, PLACEHOLDER_MARK } from './values/placeholder.ts'
 export {
+  withoutDeletedHeader,
   withoutPlaceholderFlag,
   answerBytesMax,
   decodeAnswer,
@@ -57,6 +58,8 @@ export {
   valueLength,
   writeValue,
 } from './values/value.ts'
+export { clearVisibleOnly } from './section/clear-visible-only.ts'
+export { AS_STORED, type AsStoredOption, isAsStored } from './values/as-stored.ts'
 export { VACANT } from './values/vacant.ts'
 export { Glob } from './keys/glob.ts'
 
@@ -64,6 +67,7 @@ export { Glob } from './keys/glob.ts'
 export * from './values/collection.ts'
 export * from './values/large-value.ts'
 export * from './command/command.ts'
+export * from './command/write-traits.ts'
 export * from './command/write-options.ts'
 export { commandExpansionMax } from './section/command-layout.ts'
 export type { SectionHeader } from './section/section-kind.ts'
@@ -91,14 +95,7 @@ export * from './scan/read-ahead.ts'
 export type * from './scan/scan.ts'
 export { nextSlotIn } from './keys/slot-bitmap.ts'
 export type { CountPage, DatabaseCount, KeyPage, ScannedKey } from './scan/key-scan.ts'
-export {
-  isDataKind,
-  isFlushedWith,
-  keyKindAt,
-  keyKindOf,
-  mayBeLockOrPlaceholder,
-  redisTypeOf,
-} from './scan/key-kind.ts'
+export { isDataKind, isFlushedWith, keyKindOf, mayBeLockOrPlaceholder, redisTypeOf } from './scan/key-kind.ts'
 export { databaseOfKey, withoutDatabase } from './keys/database-of-key.ts'
 export { scannedEntryBytes } from './scan/scan-codec.ts'
 export { type KeyReservation, reserveKey, type ReservedFor, setKeyReserver } from './client/reserve-key.ts'
@@ -261,6 +258,7 @@ export {
   isIncompatibleHello,
   PROTOCOL_UPLOAD_KEEPALIVES,
   PROTOCOL_ENTRY_CLASSES,
+  PROTOCOL_VISIBILITY,
   PROTOCOL_VERSION,
   PROTOCOL_VERSION_MAX,
   PROTOCOL_VERSION_MIN,
@@ -273,6 +271,7 @@ export {
 } from './frame/version.ts'
 export {
   encodeLockValue,
+  hasLockForm,
   isDecodedLock,
   isLockTtl,
   lockValueBytes,
@@ -295,6 +294,7 @@ export {
   FIRST_LEVEL,
   LEVEL,
   LEVEL_MIN,
+  VISIBILITY_LEVEL,
   LONG_KEYS_LEVEL,
   SPLICE_RANGES_LEVEL,
   VALUE_FILES_LEVEL,

@@ -3,7 +3,7 @@
 // The cluster's level is stored in the plan. Nodes refuse a peer below that level, because the peer would skip log entries that they apply.
 
 /** The highest level that this release supports. */
-export const LEVEL: number = 16
+export const LEVEL: number = 17
 /**
  * Nodes refuse a peer below this level, raise their cluster to it without being asked, and serve no client until it has risen. It is the
  * `LEVEL` of the previous release, so the raise leaves the way back open, and no code needs to ask for this level or a lower one.
@@ -12,6 +12,8 @@ export const LEVEL_MIN: number = 16
 
 // The next levels are those of stored data. A follower looks for them in what it is sent, and raises its directory's format first.
 
+/** The level of sections of version 3, of commands with `visibleOnly`, and of the stored answer `undecided`. */
+export const VISIBILITY_LEVEL: number = 17
 /** The level of sections of version 2, of entries with a class, and of flushes. */
 export const ENTRY_CLASSES_LEVEL: number = 16
 /** The level of value files. It adds nothing to logs or frames, and only its directory format matters. */
@@ -30,7 +32,7 @@ export const FIRST_LEVEL = 1
  * downgraded node refuses to open its directory instead of skipping log entries (docs/correctness.md, rule 46). No level has format 10,
  * which earlier releases gave a directory with a long log.
  */
-const formatsByLevel = [1, 1, 1, 2, 2, 3, 4, 4, 4, 4, 5, 6, 7, 8, 9, 11, 12] as const
+const formatsByLevel = [1, 1, 1, 2, 2, 3, 4, 4, 4, 4, 5, 6, 7, 8, 9, 11, 12, 13] as const
 
 export const directoryFormatOf = (level: number): (typeof formatsByLevel)[number] =>
   formatsByLevel[Math.min(level, LEVEL)] ?? 1

@@ -2,6 +2,7 @@
 // of the shard.
 import { type CopiedEntry, limits } from '@quorate/protocol'
 import { viewEntryRow } from './entries/entry.ts'
+import { isVisible } from './entries/is-visible.ts'
 import { decodeMachineHeader } from './machine-header.ts'
 import { isFlushRow, rowKind } from './rows/row-kind.ts'
 import type { CheckpointRow } from './shard-state.ts'
@@ -89,8 +90,7 @@ export class FrozenEntries {
   #add({ key, value: row }: CheckpointRow, entries: CopiedEntry[]): void {
     const { value, version, deadline, pinned, entryClass } = viewEntryRow(row)
     // Skip entries that had expired at the time of the checkpoint, even if they were not swept yet.
-    if (deadline !== 0 && deadline <= this.clock) return
-    if (this.#flushes.hides(key, { version, value })) return
+    if (!isVisible(key, { version, value, deadline }, this.clock, this.#flushes)) return
     entries.push({ key, value, version, expiresAt: deadline, pinned, entryClass })
   }
 }

@@ -5,7 +5,7 @@ import type { LogPosition, RecoveredReplica, WriteAheadLog } from './log/log.ts'
 import type { OpenStateStore, ReplicaHead, StateStore } from './state/state-store.ts'
 
 /** The formats that the levels of a cluster give a data directory. 10 is missing, because it belongs to no level (identity.ts). */
-export const directoryFormats = [1, 2, 3, 4, 5, 6, 7, 8, 9, 11, 12] as const
+export const directoryFormats = [1, 2, 3, 4, 5, 6, 7, 8, 9, 11, 12, 13] as const
 export type DirectoryFormat = (typeof directoryFormats)[number]
 /** From this format on, the state store writes value files. */
 export const VALUE_FILES_FORMAT: DirectoryFormat = 11

@@ -94,7 +94,7 @@ test.each<[string, ConnectOptions]>([
     expect({ before, after: await has() }).toEqual({ before: found, after: found })
     counts.push(found.filter(Boolean).length)
   }
-  expect(counts).toEqual([6, 6, 3, 0, 3, 3, 12])
+  expect(counts).toEqual([6, 6, 3, 0, 3, 3, 6])
   await finishLoad()
 })
 

@@ -32,7 +32,7 @@ export interface EntryOptions {
 }
 
 export interface BulkWriteDeps<Entry> {
-  /** Must use the `raw` codec. */
+  /** Must use `storedCodec`. */
   readonly cache: Pick<CliCache, 'set'>
   readonly call: CallOptions
   readonly rateLimiter: EntryRateLimiter

@@ -33,7 +33,7 @@ export class KeyvWriter {
   readonly #ensured = new Map<string, Promise<Generation>>()
   readonly #found = new Map<string, Promise<number>>()
 
-  /** `cache` must use the `raw` codec. */
+  /** `cache` must use `storedCodec`. */
   constructor(cache: Pick<CliCache, 'set'>, replace: boolean) {
     this.#cache = cache
     this.#replace = replace

@@ -10,7 +10,7 @@ import {
   parseKeyvValue,
 } from './keyv-entry.ts'
 
-/** An entry from a backup or export, with its value in the form that the `raw` codec returns. */
+/** An entry from a backup or export, with its value in the form that `storedCodec` returns. */
 export interface SavedEntry {
   readonly key: Uint8Array
   readonly stored: number | Uint8Array

@@ -40,7 +40,7 @@ const ANY_DATABASE = Buffer.from('\0db')
  */
 const NAMESPACE_SCANS_MAX = 8
 
-/** Yields each selected key once. `cache` must use the `raw` codec. */
+/** Yields each selected key once. `cache` must use `storedCodec`. */
 export async function* scanSelected(
   cache: ScannedCache,
   prefixStrings: readonly string[],

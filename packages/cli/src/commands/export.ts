@@ -13,9 +13,10 @@ import { warnOfCompressedName } from '../backup/compression.ts'
 import { type BackupSink, openFileDestination, outputDestination } from '../backup/destination.ts'
 import { chargeOfAllShards, openRateLimiter } from '../backup/default-rate.ts'
 import { reportProgress } from '../backup/report-progress.ts'
-import { withCache } from '../connection/client-options.ts'
+import { tagScopeOption, withCache } from '../connection/client-options.ts'
 import type { AddCommand, CliCache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
+import { storedCodec } from '../files/stored-value.ts'
 import { mayHavePinnedEntries } from '../backup/cluster-stats.ts'
 import { csvFormat } from '../files/csv-writer.ts'
 import { type ExportCounts, exportEntries, hasPinnedEntry } from '../files/export-entries.ts'
@@ -40,6 +41,7 @@ export const addExport: AddCommand = (program, context, finish) => {
       'write entries as JSON lines or CSV; - is standard output; unlike backup, does not read from a snapshot',
     )
     .option('--force', 'replace an existing file once the new one is complete')
+    .addOption(tagScopeOption())
     .addHelpText(
       'after',
       examples(
@@ -55,7 +57,7 @@ export const addExport: AddCommand = (program, context, finish) => {
     )
     .action(async (file: string, options: ExportFlags) => {
       const work = (cache: CliCache, call: CallOptions) => exportTo(context, options, file, cache, call)
-      finish(await withCache(context, options, work, { codec: 'raw' }))
+      finish(await withCache(context, options, work, { codec: storedCodec }))
     })
 }
 

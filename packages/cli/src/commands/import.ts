@@ -17,6 +17,7 @@ import { reportProgress } from '../backup/report-progress.ts'
 import { reportFailure, withCache } from '../connection/client-options.ts'
 import type { AddCommand, CliCache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, PartlyDoneError, UsageError } from '../exit-code.ts'
+import { storedCodec } from '../files/stored-value.ts'
 import { countEvictions } from '../backup/cluster-stats.ts'
 import { type CellType, cellTypes } from '../files/csv-cells.ts'
 import { encodingNamed } from '../files/encodings.ts'
@@ -167,7 +168,7 @@ async function importFrom(context: CliContext, options: ImportFlags, name: strin
     const indexed = { ...deps, ...index, startedAt }
     if (options.check) return await check(context, options, indexed)
     const work = (cache: CliCache, call: CallOptions) => write(context, options, indexed, cache, call)
-    return await withCache(context, options, work, { codec: 'raw' })
+    return await withCache(context, options, work, { codec: storedCodec })
   } finally {
     await handle.close()
   }

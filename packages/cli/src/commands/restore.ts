@@ -47,6 +47,7 @@ import {
 } from '../connection/client-options.ts'
 import type { AddCommand, CliCache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, PartlyDoneError } from '../exit-code.ts'
+import { storedCodec } from '../files/stored-value.ts'
 import { examples } from '../usage/help.ts'
 import { formatCounts } from '../operator/sizes.ts'
 import { printOne } from '../terminal/output.ts'
@@ -100,7 +101,7 @@ export const addRestore: AddCommand = (program, context, finish) => {
               context,
               options,
               (cache, call) => work((source) => restore(context, options, source, cache, call)),
-              { codec: 'raw' },
+              { codec: storedCodec },
             ),
       )
     })

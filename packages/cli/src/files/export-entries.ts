@@ -6,11 +6,12 @@
 // A scan shows no single moment, as a backup does. In return, an export reads only one prefix, and works with a token for that prefix.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { CallOptions } from '@quorate/inspection'
-import { QuorateError, READ_AHEAD } from '@quorate/protocol'
+import { QuorateError, READ_AHEAD, SKIPS_INVALIDATED } from '@quorate/protocol'
 import type { BackupSink } from '../backup/destination.ts'
 import type { EntryRateLimiter } from '../backup/rate-limiter.ts'
 import { type ScannedCache, scanSelected } from '../backup/scan-selected.ts'
 import { type SelectionFlags, selectionOf } from '../backup/selection.ts'
+import { ClearedKeyvEntries } from './cleared-keyv-entries.ts'
 import { type ExportedEntry, type Format, type StoredValue, InvalidEntryError } from './entry.ts'
 import { interrupted } from '../exit-code.ts'
 import type { KeyNames } from '../keys/database-option.ts'
@@ -32,7 +33,7 @@ export interface ExportCounts {
 }
 
 export interface ExportSource {
-  /** Must use the `raw` codec. */
+  /** Must use `storedCodec`. */
   readonly cache: ScannedCache
   readonly call: CallOptions
   readonly selection: SelectionFlags
@@ -109,7 +110,7 @@ async function* linesOf(deps: ExportDeps): AsyncGenerator<string> {
   }
 }
 
-/** Yields the entries of the selected prefixes, no faster than `rateLimiter` allows. */
+/** Yields the entries of the selected prefixes that readers still find, no faster than `rateLimiter` allows. */
 async function* entriesOf({
   cache,
   call,
@@ -118,14 +119,15 @@ async function* entriesOf({
   rateLimiter,
 }: ExportSource): AsyncGenerator<ExportedEntry> {
   try {
-    const options = { ...call, [READ_AHEAD]: true }
+    const options = { ...call, [READ_AHEAD]: true, [SKIPS_INVALIDATED]: true }
+    const cleared = new ClearedKeyvEntries(cache, call)
     const scanned = scanSelected(cache, (selection.prefix ?? ['']).map(names.storedKey), options)
     for await (const { key, value, version, expiresAt, evict } of scanned) {
       const stored = value as StoredValue
       const waitMs = rateLimiter.consumeOne(sizeOf(key, stored))
       if (waitMs > 0) await sleep(waitMs, undefined, { signal: call.signal }).catch(() => undefined)
       if (call.signal.aborted) throw interrupted()
-      yield { key, stored, version, expiresAt, evict }
+      if (!(await cleared.has({ key, stored }))) yield { key, stored, version, expiresAt, evict }
     }
   } catch (error) {
     if (!(error instanceof QuorateError) || error.code !== 'NOT_ALLOWED') throw error

@@ -4,14 +4,27 @@
 // A second member with the bytes beside a readable value would make an import ignore edits of the value. A `Date`, `Map` or `Set` is
 // written as bytes too. A notation such as `{"date":"..."}` would change the meaning of existing files, and an older import would store
 // it as an object. CSV gets the column `evict` only when an entry needs it, because applications rely on the five other columns.
-import { resolveCodec } from '@quorate/client'
-import { decodeLockValue, isCollectionHead, STORED_VALUE_BYTES_MAX } from '@quorate/protocol'
+import { type Codec, resolveCodec } from '@quorate/client'
+import {
+  decodeLockValue,
+  isCollectionHead,
+  KEEPS_TAG_HEADER,
+  READS_SLICES,
+  STORED_VALUE_BYTES_MAX,
+} from '@quorate/protocol'
 import { type StoredValue, InvalidEntryError } from './entry.ts'
 
 export const codecNames = ['msgpack', 'json', 'raw'] as const
 /** The codecs that a file may name. */
 export type FileCodec = (typeof codecNames)[number]
 const codecs = { msgpack: resolveCodec('msgpack'), json: resolveCodec('json'), raw: resolveCodec('raw') }
+
+/** Like `raw`, but it leaves the tags of an entry in its bytes, unchecked. */
+export const storedCodec: Codec & Readonly<Record<typeof KEEPS_TAG_HEADER | typeof READS_SLICES, true>> = {
+  ...codecs.raw,
+  [KEEPS_TAG_HEADER]: true,
+  [READS_SLICES]: true,
+}
 
 /**
  * Encodes a value as a client with this codec would store it.

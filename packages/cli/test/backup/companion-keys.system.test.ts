@@ -4,9 +4,10 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
 import { promisify } from 'node:util'
-import { type Cache, type CodecName, connect } from '@quorate/client'
+import { type Cache, type Codec, type CodecName, connect } from '@quorate/client'
 import { type RawClient, tagStatePrefix, VACANT } from '@quorate/protocol'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
+import { storedCodec } from '../../src/files/stored-value.ts'
 import { QuorateSessionStore } from '../../../express-session/src/index.ts'
 import { QuorateKeyv } from '../../../keyv/src/index.ts'
 import { type ScannedCache, scanSelected } from '../../src/backup/scan-selected.ts'
@@ -55,7 +56,7 @@ async function createToken(name: string, ...flags: string[]): Promise<true | und
   return true
 }
 
-const connectAs = (name: string, codec: CodecName = 'msgpack'): Promise<Cache> =>
+const connectAs = (name: string, codec: Codec | CodecName = 'msgpack'): Promise<Cache> =>
   connect(endpoint, { token: readFileSync(file(name), 'utf8').trim(), timeout: 30_000, codec })
 
 /** Connects with a new token of this name, which may read and write one prefix. */
@@ -96,7 +97,7 @@ beforeAll(async () => {
     60_000,
   )
   cache = await connectAs('all')
-  raw = await connectAs('all', 'raw')
+  raw = await connectAs('all', storedCodec)
 })
 
 beforeEach(loseEverything)
@@ -167,7 +168,7 @@ describe.each([
     }
     await save()
     await loseEverything()
-    expect(await load()).toMatchObject({ written: 12, cleared: 8 })
+    expect(await load()).toMatchObject({ written: 12, cleared: saving === 'backup' ? 8 : 0 })
     for (const store of stores)
       expect(await store.getMany(keysOf(store))).toEqual([ada, ada, undefined, undefined])
     expect(await load()).toMatchObject({ written: 0, present: 12 })
@@ -232,6 +233,25 @@ test.each([
   expect(await typed(command, saved)).toMatchObject({ cleared: 1 })
   const found = await keyvOf('kept').getMany(['kept:ada', 'kept:grace'])
   expect(found).toEqual(['{"value":{"name":"Ada"}}', undefined])
+})
+
+test('an export has no entry that is invalidated or that Keyv has cleared', async () => {
+  const other = cache.keyspace('other:', { tagScope: 'other:' })
+  for (const key of ['ended', 'valid']) await cache.set(key, key, { tags: [key] })
+  await other.set('ended', 1, { tags: ['ended'] })
+  await Promise.all([
+    cache.invalidate('ended'),
+    other.invalidate('ended'),
+    keyvOf('users').set('users:1', ada),
+  ])
+  await keyvOf('users').clear()
+  const exported = async (...flags: string[]): Promise<string[]> => {
+    await typed('export', file('visible.jsonl'), '--force', '--rate', '0', ...flags)
+    const lines = readFileSync(file('visible.jsonl'), 'utf8').trim().split('\n')
+    return lines.map((line) => (JSON.parse(line) as { key: string }).key).toSorted()
+  }
+  expect(await exported()).toEqual(['other:ended', 'valid'])
+  expect(await exported('--tag-scope', 'other:')).toEqual(['ended', 'valid'])
 })
 
 test('import --ttl applies to an unversioned row whose key only looks like a Keyv generation key', async () => {

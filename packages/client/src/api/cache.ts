@@ -64,7 +64,7 @@ export interface Cache extends AsyncDisposable, Counting, Locking, Tagging {
   set(key: Key, value: unknown, options?: UnconditionalSetOptions<Duration>): Promise<Written>
   /**
    * Writes the value if the condition (`ifVersion`, `ifAbsent` or `ifPresent`) holds. Otherwise the promise still resolves: `applied` is
-   * false, and the result has the current entry.
+   * false, and the result has the current entry. An entry that `get` misses, such as an invalidated one, is missing for the condition too.
    */
   set<Value = unknown>(
     key: Key,
@@ -183,7 +183,7 @@ export interface Cache extends AsyncDisposable, Counting, Locking, Tagging {
    * value. Several loaders can run if the cluster is slow or away, or if a load fails, finds nothing or hangs; see `whenAway`. One `timeout`
    * covers everything, including the loader. The load continues while any caller of this client waits.
    *
-   * While a key is loading, it counts as missing, except that conditions and `incr` see an entry. If the key is deleted or written
+   * While a key is loading, it counts as missing. A key that holds a lock is refused with `WRONG_TYPE`. If the key is deleted or written
    * meanwhile, the loaded value is not stored.
    *
    * Rejects with the error that `loader` throws, or if the key cannot be read. If the loader throws or finds nothing, this client's calls

@@ -133,7 +133,7 @@ export interface TagOptions {
   readonly tags?: readonly string[] | undefined
   /** The `moment` that you took before you loaded the value. Default: only invalidations after this write are sure to end the entry. */
   readonly since?: Moment | undefined
-  /** Lets `getEntry` with `allowStale`, and `staleWhileRevalidate`, serve the entry after a soft invalidation. Default `false`. */
+  /** Lets `getEntry` with `allowStale`, and `staleWhileRevalidate`, serve the entry after a soft invalidation. The write's condition then finds such an entry too. Default `false`. */
   readonly allowStale?: boolean | undefined
 }
 

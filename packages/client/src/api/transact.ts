@@ -28,7 +28,7 @@ export type ChangeCondition = Pick<SetOptions, 'ifVersion' | 'ifAbsent' | 'ifPre
  *
  * - `set`, `del`, `touch` and `persist` work like the methods of the same name.
  * - `replace` writes only the value: an existing entry keeps its time to live and its `evict`, and a new entry gets the keyspace's
- * `ttl`. A key that `getOrSet` is loading counts as existing here, although reads do not find it yet.
+ * `ttl`.
  * - `check` changes nothing, and only adds its condition.
  */
 export type Change<Value = unknown, Time extends Duration = number> = {

@@ -8,7 +8,6 @@ import {
   keyDraftBytes,
   type RawWrite,
   releasedMemory,
-  SECTION_VERSION,
   sectionVersionOf,
 } from '@quorate/protocol'
 import { DRAFT_CHUNK_BYTES_MAX, DRAFT_CHUNK_BYTES_MIN } from '../limits.ts'
@@ -133,8 +132,7 @@ export class Drafts {
 
 function append(owner: DraftOwner, chunk: DraftChunk, key: Uint8Array, command: CommandBody): void {
   chunk.command(key, command)
-  const version = sectionVersionOf(command)
-  if (version !== SECTION_VERSION) owner.sectionVersion = version
+  owner.sectionVersion = Math.max(owner.sectionVersion, sectionVersionOf(command))
 }
 
 /** Returns the end offset of each command when the commands are encoded back to back. */

@@ -248,7 +248,8 @@ export class CallDispatcher
     }
     // A leader answers at position zero if it has refused a program without logging it.
     const isExecuted = call.op !== 'program' || answer.position.t !== 0
-    if (this.#end(call, isExecuted)) call.applied(answer, request.group, age)
+    const own = answer.result.type === 'undecided' ? { ...answer, places: this.order.suspend(call) } : answer
+    if (this.#end(call, isExecuted)) call.applied(own, request.group, age)
   }
 
   #repeatInOrder(call: Call, request: Request): void {

@@ -24,6 +24,8 @@ export class Observers {
 
   /** Must be called while the call has its draft, like `failed`. */
   applied(call: UserCall, last: AppliedAnswer, group: GroupId, age: Age): void {
+    // Nothing has happened yet. The read and the write that follow have events of their own.
+    if (last.result.type === 'undecided') return
     const { op, options, attempts, snapshot } = call
     for (const [at, key] of keysOf(call).entries()) {
       const answer = snapshot?.answers[at]

@@ -115,6 +115,7 @@ export class CallChannel implements FlushOwner {
     const link = this.#link
     const { runtime, topology } = this.#deps
     const mapEpoch = topology.epoch
+    const protocol = link.service?.node.protocol ?? 0
     const requests = this.#batcher.take()
     let packed = requests
     for (const request of requests) {
@@ -125,11 +126,11 @@ export class CallChannel implements FlushOwner {
       link.silence.sent(now, mayBlock(request))
       this.#pending.set(request.id, request)
       if (!(call instanceof ProgramCall) || !call.needsFragments) continue
-      this.#fragmentLink().send(request, frameOf([request], mapEpoch, topology), call.program.body)
+      this.#fragmentLink().send(request, frameOf([request], mapEpoch, topology, protocol), call.program.body)
       packed = packed.filter((other) => other !== request)
     }
     for (const frame of packFrames(packed))
-      this.#connection.send(frameOf(frame, mapEpoch, topology, link.near?.takeUnreportedReads()))
+      this.#connection.send(frameOf(frame, mapEpoch, topology, protocol, link.near?.takeUnreportedReads()))
   }
 
   #fragmentLink(): FragmentLink {

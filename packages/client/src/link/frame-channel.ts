@@ -3,6 +3,8 @@
 /** What a node has said about itself in its welcome. */
 export interface WelcomingNode {
   readonly name: string
+  /** The protocol version of the connection. */
+  readonly protocol: number
   /** The feature bits, which the client only passes on in a `NodeReport`. */
   readonly features: number
 }

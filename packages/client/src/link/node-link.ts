@@ -232,7 +232,7 @@ export class NodeLink implements CallChannelOwner, FrameChannel, LinkParts {
       return this.close('PROTOCOL_VERSION', `the node chose unsupported protocol version ${protocol}`)
     this.#links.map(map)
     if (!('isNeeded' in this.#state)) return
-    const node = { name, features }
+    const node = { name, protocol, features }
     this.#become({ name: 'ready', service: { node, afterId: this.lastRequestId } })
     this.#pair.handshakeEnded(this)
     this.#beginService(node)

@@ -1,6 +1,7 @@
 // Packs the requests queued for one node into as few frames as possible.
 import {
   KNOWN_VERSION_BYTES,
+  PROTOCOL_VISIBILITY,
   REQUEST_HEAD_BYTES_MAX,
   type ReadCorrection,
   RequestsWriter,
@@ -40,11 +41,13 @@ export function frameOf(
   requests: readonly Request[],
   mapEpoch: number,
   topology: Topology,
+  protocol: number,
   nearReads = 0,
 ): Uint8Array {
   let bytes = 0
   for (const request of requests) bytes += bytesMaxOf(request)
   const frame = new RequestsWriter(mapEpoch, requests.length, bytes)
+  frame.hasVisibility = protocol >= PROTOCOL_VISIBILITY
   for (const request of requests) writeRequest(frame, request, topology)
   return frame.finish(nearReads)
 }

@@ -36,6 +36,7 @@ function answers(
   const { op, form, near } = call
   const { type } = result
   if (call instanceof PageCall) return call.accepts(result)
+  if (type === 'undecided') return form !== null
   if (form !== null) return type === 'lost' ? call.isConditional : form.results.some((one) => one === type)
   if (type === 'entry' || type === 'absent') return op === 'get'
   if (type === 'unchanged') return result.version === near?.known?.version

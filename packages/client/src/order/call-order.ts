@@ -8,15 +8,18 @@ import type { Call, Destination } from '../calls/call.ts'
 import { behindEarlierCall, isLeaderUnreachable } from '../calls/failures.ts'
 import { leaveWindow } from '../calls/leave-window.ts'
 import type { OperationBody } from '../calls/operation-body.ts'
-import type { Failure } from '../calls/outcome.ts'
+import type { AppliedAnswer, Failure } from '../calls/outcome.ts'
 import type { Session } from '../calls/session.ts'
 import { isDropped } from '../calls/write-window.ts'
 import { type Place, WritePlace } from './key-queue.ts'
-import { KeyQueues, type KeyQueuesOwner } from './key-queues.ts'
+import { KeyQueues, type KeyQueuesOwner, type ReservedPlaces } from './key-queues.ts'
 import { type Verdict, verdictFor } from './predecessor.ts'
 import { queueIdOf } from './queue-id.ts'
 
 type Write = WritePlace<Call>
+
+/** The answer `undecided`, with the places that its write keeps. */
+export type UndecidedAnswer = AppliedAnswer & { readonly places: ReservedPlaces }
 
 export interface CallOrderOwner {
   readonly links: { to(address: string): Destination }
@@ -163,6 +166,19 @@ export class CallOrder implements KeyQueuesOwner {
       if (place.isQueued) this.queues.leave(place, isExecuted ? null : call)
     }
     call.place = null
+  }
+
+  /** Turns the places of an undecided write into a reservation for its further steps. Pair it with `KeyQueues.release`. */
+  suspend(call: Call): ReservedPlaces {
+    const reservation: ReservedPlaces = new Map()
+    const reserved = { keys: [...call.keys], writes: Infinity }
+    for (let place = call.place; place instanceof WritePlace; place = place.sibling) {
+      place.call = place.blocker = null
+      place.reserved = reserved
+      reservation.set(place.queue.id, place)
+    }
+    call.place = null
+    return reservation
   }
 
   #executed(own: Write, session: Session | null, sequence: number): void {

@@ -1,6 +1,7 @@
 // Tags, one rule or race at a time (docs/internals/tags.md).
-import { isTaggedValue, STORED_VALUE_BYTES_MAX, tagStatePrefix } from '@quorate/protocol'
+import { KEEPS_TAG_HEADER, READS_SLICES, STORED_VALUE_BYTES_MAX, tagStatePrefix } from '@quorate/protocol'
 import { expect, test } from 'vitest'
+import { resolveCodec } from '../../src/values/value.ts'
 import type { CommandTrace, LoadContext } from '../../src/index.ts'
 import { commandChannel } from '../../src/observe/channels.ts'
 import { must, type ReceivedRequest } from '../support/fake-cluster.ts'
@@ -41,8 +42,9 @@ test('a loaded value is not stored if its tag is invalidated during the load', (
     const overtaken = () => other.invalidate(tags).then(() => 'old')
     expect(await cache.getOrSet('known', overtaken, { tags })).toBe('old')
     expect(await cache.get('known')).toBeUndefined()
-    // The raw codec would show a dead value.
-    expect(await cache.keyspace('k', { codec: 'raw' }).get('nown')).toBeUndefined()
+    // This codec would show a dead value.
+    const codec = { ...resolveCodec('raw'), [KEEPS_TAG_HEADER]: true, [READS_SLICES]: true }
+    expect(await cache.keyspace('k', { codec }).get('nown')).toBeUndefined()
     await cache.getOrSet('late', ({ tag }) => overtaken().finally(() => tag(tags)))
     expect(await cache.get('late')).toBeUndefined()
     const since = await cache.moment()
@@ -301,15 +303,14 @@ test('a hit that waits for its tag state ends at its deadline, and when its sign
     expect(cluster.time.nowMs - startedAt).toBeLessThanOrEqual(101)
   }))
 
-test('the raw codec strips the tag header only if the read names tags, and a tagged set copies its input', () =>
+test('the raw codec gets a value without its tag header, and a tagged set copies its input', () =>
   inVirtualTime(async ({ cache }) => {
     const raw = cache.keyspace<Uint8Array>('r:', { codec: 'raw' })
     const bytes = Buffer.of(7)
     const writing = raw.set('a', bytes, { tags })
     bytes.fill(0)
     await writing
-    expect(isTaggedValue(must(await raw.get('a')))).toBe(true)
-    expect(await raw.get('a', { tags: [] })).toEqual(Uint8Array.of(7))
+    expect(await raw.get('a')).toEqual(Uint8Array.of(7))
     expect(await ending(raw.set('a', new Uint8Array(STORED_VALUE_BYTES_MAX), { tags }))).toMatchObject({
       code: 'VALUE_TOO_LARGE',
     })

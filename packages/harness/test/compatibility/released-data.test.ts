@@ -22,6 +22,7 @@ import { isDeepStrictEqual, promisify } from 'node:util'
 import { brotliDecompressSync, gunzipSync } from 'node:zlib'
 import { createStorage } from 'unstorage'
 import { afterEach, describe, expect, test } from 'vitest'
+import { storedBytes } from '../../src/shared/workload/stored-bytes.ts'
 import {
   type Contents,
   type Frames,
@@ -78,7 +79,7 @@ describe.each(releases)('data directories of release %s', (release) => {
       const cache = await cluster.open()
       const byCodec = {
         json: await cluster.open({ codec: 'json' }),
-        raw: await cluster.open({ codec: 'raw' }),
+        raw: await cluster.open({ codec: storedBytes }),
       }
       expect(contents.entries.length).toBeGreaterThan(60)
       const checkEntries = async (): Promise<void> => {

@@ -2,6 +2,7 @@
 import { type Cache, connect } from '@quorate/client'
 import { Redis } from 'ioredis'
 import { outputOf } from '../../src/shared/os/restartable-process.ts'
+import { storedBytes } from '../../src/shared/workload/stored-bytes.ts'
 import { portKindOf, selectedNumberOf } from '../../src/shared/workload/tenant.ts'
 import type { QuorateCluster } from '../../src/real/store/quorate-cluster.ts'
 import { launcher } from '../../src/real/store/quorate-serve.ts'
@@ -61,7 +62,7 @@ export class App {
     const raw = await connect(this.#cluster.endpoints, {
       timeout: TIMEOUT_MS,
       token: this.#token,
-      codec: 'raw',
+      codec: storedBytes,
     })
     try {
       const keys = []

@@ -1,6 +1,7 @@
 // A shard: the replica of a group that holds entries. Handles writes and reads, and runs expiry, eviction and the comparison of state
 // hashes.
 import {
+  clearVisibleOnly,
   commandKeys,
   encodeSection,
   type EvictionPolicy,
@@ -11,6 +12,8 @@ import {
   type SectionHeader,
   slotOf,
   type ShardMap,
+  validateSection,
+  VISIBILITY_LEVEL,
 } from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
 import type { LogEntry } from '@quorate/storage'
@@ -223,6 +226,11 @@ export class Shard implements ReplicaBehaviour {
     requester: Requester,
     client: NearClient | null = null,
   ): void {
+    if (header.level === VISIBILITY_LEVEL && !this.#host.hasLevel(VISIBILITY_LEVEL)) {
+      const older = new Uint8Array(bytes)
+      clearVisibleOnly(older)
+      return this.write(older, validateSection(older, { origin: 'log' }), requester, client)
+    }
     const { replica } = this
     const barrier = this.#barriers.current
     const deletesOnly = header.deletesOnly || (header.kind !== 'commands' && !header.pins)

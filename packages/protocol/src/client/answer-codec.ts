@@ -50,6 +50,8 @@ const COUNTS = 39
 const PROGRAM_WITH_VERSIONS = 40
 /** Precedes the result of a program or a key scan. */
 const WITH_WORK = 41
+const UNDECIDED = 42
+const TAGGED_DELETED = 43
 const WORK_US_MAX = 0xff_ff_ff_ff
 /** Tags 16 to 31 are refusals, encoded as 16 plus an index into `refusalCodes`. Tags 32 to 63 are for further results. */
 const REFUSED = 16
@@ -114,11 +116,13 @@ export function answerBytesMax(answer: Answer): number {
     case 'entry':
     case 'lost':
       return result.value === null ? fixed : fixed + valueLength(result.value)
+    case 'deleted':
+      return result.header === undefined ? fixed : fixed + valueLength(result.header)
     case 'absent':
     case 'limited':
     case 'wrongType':
+    case 'undecided':
     case 'counted':
-    case 'deleted':
     case 'touched':
     case 'unchanged':
     case 'notANumber':
@@ -216,6 +220,7 @@ function resultCodeOf(result: Result) {
       return LOST
     case 'deleted':
       if (result.isPlaceholder) return PLACEHOLDER_DELETED
+      if (result.header !== undefined) return TAGGED_DELETED
       return result.existed ? DELETED : NOT_DELETED
     case 'counted':
       return COUNTED
@@ -223,6 +228,8 @@ function resultCodeOf(result: Result) {
       return result.allowed ? WITHIN_LIMIT : OVER_LIMIT
     case 'wrongType':
       return WRONG_TYPE
+    case 'undecided':
+      return UNDECIDED
     case 'notANumber':
       return NOT_A_NUMBER
     case 'overflow':
@@ -262,16 +269,7 @@ function writeResult(writer: ByteWriter, result: Result): void {
       writer.natural(result.version, 'version')
       return
     case 'lost':
-      assert.ok(
-        !(result.valueOmitted && result.value !== null),
-        'value must be null when valueOmitted is set',
-      )
-      writer.natural(result.version, 'version')
-      writer.u8(
-        (result.value === null ? 0 : LOST_VALUE) | (result.valueOmitted ? LOST_VALUE_OMITTED : 0),
-        'flags',
-      )
-      if (result.value !== null) writeLengthAndValue(writer, result.value)
+      writeConditionFailed(writer, result)
       return
     case 'counted':
       writer.natural(result.version, 'version')
@@ -312,6 +310,9 @@ function writeResult(writer: ByteWriter, result: Result): void {
       for (const digest of result.digests) writeDigest(writer, digest)
       return
     case 'deleted':
+      if (result.header !== undefined) writeLengthAndValue(writer, result.header)
+      return
+    case 'undecided':
     case 'notANumber':
     case 'overflow':
     case 'wrongType':
@@ -351,6 +352,10 @@ function readResult(reader: ByteReader, type: ResultCode): Result {
     }
     case WRONG_TYPE:
       return { type: 'wrongType' }
+    case UNDECIDED:
+      return { type: 'undecided' }
+    case TAGGED_DELETED:
+      return { type: 'deleted', existed: true, header: readLengthAndValue(reader) }
     case DONE:
       return { type: 'done' }
     case ENTRY: {
@@ -392,6 +397,16 @@ function readHeldSlots(reader: ByteReader): Result {
   return { type: 'slots', holds, digests: holds.slice(0, count).map(() => readDigest(reader)) }
 }
 
+function writeConditionFailed(writer: ByteWriter, result: Extract<Result, { type: 'lost' }>): void {
+  assert.ok(!(result.valueOmitted && result.value !== null), 'value must be null when valueOmitted is set')
+  writer.natural(result.version, 'version')
+  writer.u8(
+    (result.value === null ? 0 : LOST_VALUE) | (result.valueOmitted ? LOST_VALUE_OMITTED : 0),
+    'flags',
+  )
+  if (result.value !== null) writeLengthAndValue(writer, result.value)
+}
+
 function readConditionFailed(reader: ByteReader): Result {
   const version = reader.natural()
   const flags = reader.u8()
@@ -408,6 +423,13 @@ function writeLengthAndValue(writer: ByteWriter, value: Value): void {
 /** The value is a copy, because it goes to the application, which may keep or change it. */
 function readLengthAndValue(reader: ByteReader): Value {
   return readValue(reader, reader.u32(), 'copy')
+}
+
+/** Returns the answer as sessions store it, and as clients below `PROTOCOL_VISIBILITY` read it. */
+export function withoutDeletedHeader<Given extends Answer>(answer: Given): Given {
+  if (answer.type !== 'applied' || answer.result.type !== 'deleted' || answer.result.header === undefined)
+    return answer
+  return { ...answer, result: { type: 'deleted', existed: true } }
 }
 
 /** Returns the answer as sessions store it, and as clients without `FEATURE_PLACEHOLDER_ANSWERS` read it. */

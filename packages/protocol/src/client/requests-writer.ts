@@ -11,6 +11,7 @@ import type { NearRead } from './near.ts'
 import type { ProgramSection } from '../command/program.ts'
 import type { ScanSection } from '../scan/scan.ts'
 import { writeScanSection, scanSectionBytes } from '../scan/scan-codec.ts'
+import { clearVisibleOnly } from '../section/clear-visible-only.ts'
 import { SETTLES } from '../section/command-flags.ts'
 import {
   type DraftLocation,
@@ -23,6 +24,7 @@ import {
   SECTION_HEADER_BYTES,
   SECTION_VERSION,
   SECTION_VERSION_CLASSES,
+  SECTION_VERSION_VISIBILITY,
   sectionKinds,
 } from '../section/section-kind.ts'
 import {
@@ -84,6 +86,8 @@ export interface CommandsHeader {
 export class RequestsWriter {
   /** The `remainingMs` of the reads, scans and programs that are written next. It must be undefined for a writing program. */
   remainingMs: number | undefined = undefined
+  /** False for a node below `PROTOCOL_VISIBILITY`, which gets the commands without `visibleOnly`. */
+  hasVisibility = true
   readonly #writer: ByteWriter
 
   /** `requests` is the number of requests that will be written, and `bytes` is an upper bound of their size. */
@@ -112,7 +116,7 @@ export class RequestsWriter {
       sectionVersion = SECTION_VERSION,
       predecessor = 0,
     } of drafts) {
-      if (sectionVersion !== SECTION_VERSION || predecessor !== 0) version = SECTION_VERSION_CLASSES
+      version = Math.max(version, sectionVersion, predecessor === 0 ? 0 : SECTION_VERSION_CLASSES)
       if (sequence < firstSequence) firstSequence = sequence
       count += extraOffsets.length
     }
@@ -145,6 +149,8 @@ export class RequestsWriter {
       at += draft.length
     }
     assert.ok(at === end && writer.length === end, 'section length does not match its header')
+    if (version === SECTION_VERSION_VISIBILITY && !this.hasVisibility)
+      clearVisibleOnly(writer.written(end - length, end))
   }
 
   /** Writes an already encoded section. This is used for every kind of section except commands. */

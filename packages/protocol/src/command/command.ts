@@ -5,11 +5,18 @@ import type { EffectsSection, ProgramResult } from './program.ts'
 import { limitValueBytes } from '../values/rate-limit.ts'
 import type { CountPage, KeyPage } from '../scan/key-scan.ts'
 import type { Page } from '../scan/scan.ts'
-import { isUntaggedWindow } from '../values/stale-window.ts'
 import { INTEGER_LENGTH, type Value } from '../values/value.ts'
 import type { EntryClass, EntryRetention } from '../values/entry-class.ts'
 
-export type CommandBody =
+export type CommandBody = CommandOperation & {
+  /**
+   * The command sees its keys as `get` does: a placeholder, or an entry in its stale window, is missing. If it depends on an entry that may
+   * have tags, it changes nothing and returns `undecided`. It needs `VISIBILITY_LEVEL`, and runs without this flag below that level.
+   */
+  readonly visibleOnly?: true | undefined
+}
+
+type CommandOperation =
   | KeyCommandBody
   /** With `evict: false`, the counter is pinned. Otherwise an existing one keeps its setting. */
   | { readonly op: 'incr'; readonly by: number; readonly evict?: false | undefined }
@@ -79,7 +86,7 @@ export type TransactionChange = {
 /**
  * A command that has no condition or value, only integer *operands*. Its row in `commandForms` is all that the codec needs to handle it.
  */
-export type NumericCommandBody = Exclude<CommandBody, KeyCommandBody | { op: 'transact' }>
+export type NumericCommandBody = Exclude<CommandOperation, KeyCommandBody | { op: 'transact' }>
 
 /** The options of `set`, of which the other commands have some. */
 export type WriteOption = Exclude<keyof Extract<KeyCommandBody, { op: 'set' }>, 'op' | 'value'>
@@ -92,7 +99,7 @@ export interface CommandForm {
   readonly code: number
   /** The feature level that the cluster must have before the command may be appended to a log; 0 if every release supports the command. */
   readonly level: number
-  /** The result types that the command can return. A conditional command can also return `lost`. */
+  /** The result types that the command can return. A conditional one can also return `lost`, and one with `visibleOnly` `undecided`. */
   readonly results: readonly Result['type'][]
   /** The optional fields that the command's flag bits may enable. */
   readonly options?: Readonly<Partial<Record<CommandOption, true>>>
@@ -116,7 +123,7 @@ interface KeyForm<Body> {
 }
 
 export const commandForms: {
-  readonly [Body in CommandBody as Body['op']]: CommandForm &
+  readonly [Body in CommandOperation as Body['op']]: CommandForm &
     (Body extends NumericCommandBody
       ? NumericForm<Body>
       : Body extends KeyCommandBody
@@ -163,20 +170,6 @@ export function isKeyCommand(body: CommandBody): body is KeyCommandBody {
   if (op === 'set' || op === 'del' || op === 'touch' || op === 'persist') return true
   op satisfies NumericCommandBody['op'] | 'transact'
   return false
-}
-
-/** Returns true for a command that needs `ENTRY_CLASSES_LEVEL` even without its classes. */
-export function needsClassesLevel(command: CommandBody | TransactionChange): boolean {
-  if (command.op === 'transact') return command.changes.some(needsClassesLevel)
-  if ('asRead' in command && command.asRead === true) return true
-  if (command.op === 'incr' || command.op === 'limit') return command.evict === false
-  if (command.op === 'del') return command.ifLoaded === true
-  // Only a load writes a loaded entry by version. A restore must not be refused.
-  if (command.op === 'set' && command.entryClass === 'loaded' && command.condition.type === 'ifVersion')
-    if (command.value.type === 'bytes' && isUntaggedWindow(command.value.bytes)) return true
-  return command.op === 'set' && 'keeps' in command && command.keeps !== undefined
-    ? command.keeps !== true || command.ttl !== 0 || command.evict === false
-    : false
 }
 
 /** A command as the state machine applies it. Keys are bytes; only the public API uses strings. */
@@ -463,7 +456,13 @@ export type Result =
    * `isPlaceholder` is set, here and in `touched`, if an unconditional command found a placeholder. A session does not store it, so the answer
    * to a retry lacks it. Only clients that announced `FEATURE_PLACEHOLDER_ANSWERS` get it.
    */
-  | { readonly type: 'deleted'; readonly existed: boolean; readonly isPlaceholder?: true }
+  | {
+      readonly type: 'deleted'
+      readonly existed: boolean
+      readonly isPlaceholder?: true
+      /** The `valueHeaderOf` a tagged value that an unconditional `del` has removed. A session does not store it either. */
+      readonly header?: Value
+    }
   /** Result of touch and persist: the entry's version now; 0 if there was no entry. */
   | { readonly type: 'touched'; readonly version: number; readonly isPlaceholder?: true }
   | { readonly type: 'counted'; readonly version: number; readonly integer: number }
@@ -477,6 +476,8 @@ export type Result =
     }
   /** `limit` found a value that is not a rate limit. */
   | { readonly type: 'wrongType' }
+  /** A command with `visibleOnly` has found an entry whose tags only its client can check. No command can name it as its predecessor. */
+  | { readonly type: 'undecided' }
   | ProgramResult
   | { readonly type: 'sessionOpened'; readonly session: SessionId }
   | { readonly type: 'done' }

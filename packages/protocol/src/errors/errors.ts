@@ -230,9 +230,9 @@ export const errorCodes = [
    */
   'NOT_A_LOCK',
   /**
-   * The key holds a Redis hash, set, sorted set, list or stream.
+   * The key holds a Redis hash, set, sorted set, list or stream, or `getOrSet` has found a lock.
    * @outcome not-done
-   * @do Read it with a Redis client, or use another key.
+   * @do Read a collection with a Redis client, or use another key.
    */
   'WRONG_TYPE',
 ] as const

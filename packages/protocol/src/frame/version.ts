@@ -8,7 +8,9 @@ import { clientFrameTypes, peerFrameTypes } from './types.ts'
  * The newest version that this code speaks. A release that adds to the wire format raises it by one, and uses the addition only on a
  * connection that has negotiated that version (decision 118).
  */
-export const PROTOCOL_VERSION = 3
+export const PROTOCOL_VERSION = 4
+/** From this version on, a client may send sections of version 3, and the answer to its `del` has the header of a tagged value. */
+export const PROTOCOL_VISIBILITY = 4
 /** From this version on, a client may send sections of version 2 and the class of a large value, and its copies of a shard have classes. */
 export const PROTOCOL_ENTRY_CLASSES = 3
 /** From this version on, a node also sends keepalives while a client's frame is arriving. */

@@ -5,7 +5,6 @@ import { type CollectionType, decodeCollectionHeader } from '../values/collectio
 import type { KeyKind } from './key-scan.ts'
 import { isLargeValueHead } from '../values/large-value.ts'
 import { isPlaceholder, PLACEHOLDER_BYTES, PLACEHOLDER_MARK } from '../values/placeholder.ts'
-import { isPastTtl } from '../values/stale-window.ts'
 import { hasTagStateMark, isTagStateKey } from '../values/tags.ts'
 import type { Value } from '../values/value.ts'
 import { hasAt } from '../bytes/starts-with.ts'
@@ -14,7 +13,7 @@ import { hasAt } from '../bytes/starts-with.ts'
 export const isDataKind = (kind: KeyKind): boolean =>
   kind !== 'lock' && kind !== 'placeholder' && kind !== 'tagState'
 
-/** Returns the kind of an entry that is neither a page nor an owner record. */
+/** Returns the kind of an entry that is neither a page nor an owner record. A stale value has its kind, or a purge by KEYS and DEL would miss it. */
 export function keyKindOf(key: Uint8Array, value: Value): KeyKind {
   if (hasTagStateMark(key) && isTagStateKey(key)) return 'tagState'
   if (value.type === 'integer') return 'string'
@@ -23,10 +22,6 @@ export function keyKindOf(key: Uint8Array, value: Value): KeyKind {
   if (isPlaceholder(bytes)) return 'placeholder'
   return isLockRecord(key, bytes) ? 'lock' : redisTypeOf(bytes)
 }
-
-/** Like `keyKindOf`, for a listing at the log time `t`. In its stale window an entry is like a placeholder: hidden, but deleted by a prefix. */
-export const keyKindAt = (key: Uint8Array, value: Value, expiresAt: number, t: number): KeyKind =>
-  isPastTtl(value, expiresAt, t) ? 'placeholder' : keyKindOf(key, value)
 
 /** Returns true if a flush of the database with this prefix removes the entry. A native lock stays. */
 export const isFlushedWith = (prefix: Uint8Array, key: Uint8Array, value: Value): boolean =>

@@ -18,6 +18,7 @@ import {
   hasValidClass,
   PINS,
   SETTLES,
+  VISIBLE_ONLY,
 } from './command-flags.ts'
 import { type CommandLayout, commandLayouts, FIXED_BYTES } from './command-layout.ts'
 import {
@@ -25,6 +26,7 @@ import {
   SECTION_HEADER_BYTES,
   SECTION_VERSION,
   SECTION_VERSION_CLASSES,
+  SECTION_VERSION_VISIBILITY,
   sectionKinds,
   VERSION_AT,
 } from './section-kind.ts'
@@ -67,8 +69,10 @@ export class CommandCursor {
   session: SessionId = { group: 0, version: 0 }
   ackedUpTo = 0
   count = 0
-  /** True if the section has `SECTION_VERSION_CLASSES`. */
+  /** True from `SECTION_VERSION_CLASSES` on. */
   hasClasses = false
+  /** True if the section has `SECTION_VERSION_VISIBILITY`. */
+  hasVisibility = false
 
   // Fields of the current command.
   op: Command['op'] = 'set'
@@ -90,6 +94,7 @@ export class CommandCursor {
   entryClass: EntryClass | undefined = undefined
   /** True if the command has the `Command.settles` flag. */
   settles = false
+  visibleOnly = false
   /** The changes of a transaction; null for every other command. */
   changes: readonly TransactionChange[] | null = null
   /** The offset of a set's tagged value, which can be stored without re-encoding. */
@@ -117,7 +122,8 @@ export class CommandCursor {
     if (offset + SECTION_HEADER_BYTES + COMMANDS_HEADER_BYTES > view.byteLength) this.#fail('truncated input')
     if (view.getUint8(offset) !== sectionKinds.commands) this.#fail('expected a commands section')
     const version = view.getUint8(offset + VERSION_AT)
-    this.hasClasses = version === SECTION_VERSION_CLASSES
+    this.hasVisibility = version === SECTION_VERSION_VISIBILITY
+    this.hasClasses = version === SECTION_VERSION_CLASSES || this.hasVisibility
     if (version !== SECTION_VERSION && !this.hasClasses) this.#fail('unknown section version')
     this.group = view.getUint32(offset + 2, true)
     const length = view.getUint32(offset + 6, true)
@@ -137,7 +143,7 @@ export class CommandCursor {
 
   /** Positions the cursor before a draft: a single command at the start of the payload, without a section header. */
   beginDraft(): void {
-    this.hasClasses = true
+    this.hasClasses = this.hasVisibility = true
     this.#firstSequence = 0
     this.#left = 1
     this.#next = 0
@@ -178,6 +184,8 @@ export class CommandCursor {
     if (this.pins && op !== 'set' && !this.hasClasses) this.#fail('unknown flag')
     this.entryClass = classOfFlags(flags)
     this.settles = (flags & SETTLES) !== 0
+    this.visibleOnly = (flags & VISIBLE_ONLY) !== 0
+    if (this.visibleOnly && !this.hasVisibility) this.#fail('unknown flag')
     this.keyAt = this.#readOptions(flags, form.operands.length, at + FIXED_BYTES)
     this.valueAt = this.keyAt + this.keyLength
     this.#next = this.valueAt + this.valueLength
@@ -195,7 +203,8 @@ export class CommandCursor {
   /** Returns the current command as an object. Its key and value are views of the payload. */
   command(): Command {
     const { settles, predecessor } = this
-    const command = predecessor === 0 ? this.#unmarked() : { ...this.#unmarked(), predecessor }
+    const own: Command = this.visibleOnly ? { visibleOnly: true, ...this.#unmarked() } : this.#unmarked()
+    const command = predecessor === 0 ? own : { ...own, predecessor }
     return settles ? { ...command, settles } : command
   }
 

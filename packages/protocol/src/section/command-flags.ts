@@ -28,6 +28,8 @@ export const HAS_TTL = 0b100
 export const PINS = 0b1000
 /** Encodes `Command.settles`. Valid with every op. */
 export const SETTLES = 0b1_0000
+/** Encodes `visibleOnly`. Valid with every op, in a section of version 3. */
+export const VISIBLE_ONLY = 0b10_0000
 
 /** These bits hold the code of the entry's class. */
 export const CLASS_MASK = 0b1100_0000

@@ -1,5 +1,5 @@
 // The layout of a command within a section: `op u8 | flags u8 | keyLen u16 | valueLen u32 | sequence u32 | notAfter f64 | [ifVersion f64] |
-// [ttl f64] | [operands f64] | key | value`. In a section of version 2, `sequence u32` is `sequence u16 | predecessor u16`. This file writes
+// [ttl f64] | [operands f64] | key | value`. From version 2 of a section on, `sequence u32` is `sequence u16 | predecessor u16`. This file writes
 // commands, and `CommandCursor` reads them.
 import assert from 'node:assert/strict'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
@@ -23,6 +23,7 @@ import {
   optionBytes,
   PINS,
   SETTLES,
+  VISIBLE_ONLY,
   writeOptions,
 } from './command-flags.ts'
 import { changesBytes, writeChanges } from './transaction.ts'
@@ -48,7 +49,7 @@ export const commandLayouts = Object.fromEntries(
   Object.entries<CommandForm>(commandForms).map(([op, { code, level, options = {}, operands = {} }]) => {
     const flags = (Object.keys(options) as CommandOption[]).reduce(
       (all, option) => all | optionFlags[option],
-      SETTLES,
+      SETTLES | VISIBLE_ONLY,
     )
     return [op, { op, code, level, flags, operands: Object.keys(operands) } as CommandLayout]
   }),
@@ -115,7 +116,7 @@ export function writeCommand(
     : command.op !== 'transact' && command.evict === false
       ? PINS
       : 0
-  writer.u8(flags | (settles ? SETTLES : 0), 'flags')
+  writer.u8(flags | (settles ? SETTLES : 0) | (command.visibleOnly === true ? VISIBLE_ONLY : 0), 'flags')
   writer.u16(key.length, 'key length')
   writer.u32(valueBytesOf(command), 'value length')
   writer.u32(sequence, 'sequence')

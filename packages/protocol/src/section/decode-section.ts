@@ -5,7 +5,7 @@ import { isCollectionKey } from '../values/collection.ts'
 import type { Command, CommandSection, Section, Victim } from '../command/command.ts'
 import type { SessionId } from '../identity.ts'
 import { exceedsKeyLimit, isLongKey } from '../keys/key.ts'
-import { LONG_KEYS_LEVEL } from '../levels.ts'
+import { LONG_KEYS_LEVEL, VISIBILITY_LEVEL } from '../levels.ts'
 import { limits } from '../limits.ts'
 import { CommandCursor, isCommandSection } from './command-cursor.ts'
 import { type EffectsForm, readEffects } from './effects-section.ts'
@@ -144,6 +144,7 @@ function headerOfCommands(payload: Uint8Array, offset: number): SectionHeader {
     const header = plainHeader('commands', group, count, end - offset)
     header.session = session
     header.deletesOnly = true
+    if (cursor.hasVisibility) header.level = VISIBILITY_LEVEL
     while (cursor.next()) noteCommand(header, payload)
     return header
   } finally {

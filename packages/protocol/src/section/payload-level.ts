@@ -4,7 +4,13 @@
 import { BadFrameError } from '../bytes/bad-frame-error.ts'
 import type { Section } from '../command/command.ts'
 import { isLongKey } from '../keys/key.ts'
-import { ENTRY_CLASSES_LEVEL, BASE_LEVEL, LONG_KEYS_LEVEL, SPLICE_RANGES_LEVEL } from '../levels.ts'
+import {
+  ENTRY_CLASSES_LEVEL,
+  BASE_LEVEL,
+  LONG_KEYS_LEVEL,
+  SPLICE_RANGES_LEVEL,
+  VISIBILITY_LEVEL,
+} from '../levels.ts'
 import { limits } from '../limits.ts'
 import { unreachable } from '../unreachable.ts'
 import { isCommandSection } from './command-cursor.ts'
@@ -15,6 +21,7 @@ import {
   EFFECTS_WITH_RANGES,
   SECTION_HEADER_BYTES,
   SECTION_VERSION_CLASSES,
+  SECTION_VERSION_VISIBILITY,
   VERSION_AT,
 } from './section-kind.ts'
 
@@ -39,8 +46,9 @@ function announcedLevel(payload: Uint8Array, from: number): number {
   let level = 0
   const view = new DataView(payload.buffer, payload.byteOffset, payload.length)
   for (let at = from; at + SECTION_HEADER_BYTES <= payload.length;) {
-    if (payload[at + VERSION_AT] === SECTION_VERSION_CLASSES) return ENTRY_CLASSES_LEVEL
-    if (payload[at] === EFFECTS_WITH_RANGES) level = SPLICE_RANGES_LEVEL
+    if (payload[at + VERSION_AT] === SECTION_VERSION_VISIBILITY) return VISIBILITY_LEVEL
+    if (payload[at + VERSION_AT] === SECTION_VERSION_CLASSES) level = ENTRY_CLASSES_LEVEL
+    if (payload[at] === EFFECTS_WITH_RANGES) level = Math.max(level, SPLICE_RANGES_LEVEL)
     at += Math.max(SECTION_HEADER_BYTES, view.getUint32(at + LENGTH_AT, true))
   }
   return level
@@ -58,7 +66,7 @@ function levelOfSections(bytes: Uint8Array): number {
   let level = 0
   try {
     for (let at = 0; at < bytes.length;) {
-      if (bytes[at + VERSION_AT] === SECTION_VERSION_CLASSES) level = ENTRY_CLASSES_LEVEL
+      if (bytes[at + VERSION_AT] === SECTION_VERSION_CLASSES) level = Math.max(level, ENTRY_CLASSES_LEVEL)
       if (isCommandSection(bytes, at)) {
         const header = headerAt(bytes, at)
         level = Math.max(level, header.level)

@@ -16,6 +16,8 @@ export const VERSION_AT = 1
 export const SECTION_VERSION = 1
 /** The version of a section that uses `ENTRY_CLASSES_LEVEL`. A follower thus sees that level without decoding the section. */
 export const SECTION_VERSION_CLASSES = 2
+/** The version of a section that uses `VISIBILITY_LEVEL`. It has all that version 2 has. */
+export const SECTION_VERSION_VISIBILITY = 3
 
 /** The wire codes of the section kinds. They must never change. */
 export const sectionKinds = {

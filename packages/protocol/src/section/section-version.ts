@@ -1,12 +1,8 @@
-// Decides which sections have version 2. The version is part of the stored format, and tells a follower the level of a log entry.
-import {
-  type CommandBody,
-  needsClassesLevel,
-  type Section,
-  type TransactionChange,
-} from '../command/command.ts'
+// Decides which version a section has. The version is part of the stored format, and tells a follower the level of a log entry.
+import type { CommandBody, Section, TransactionChange } from '../command/command.ts'
 import type { LoggedEffect } from '../command/program.ts'
-import { SECTION_VERSION, SECTION_VERSION_CLASSES } from './section-kind.ts'
+import { needsClassesLevel } from '../command/write-traits.ts'
+import { SECTION_VERSION, SECTION_VERSION_CLASSES, SECTION_VERSION_VISIBILITY } from './section-kind.ts'
 
 function hasClass(command: CommandBody | TransactionChange): boolean {
   if (command.op === 'transact') return command.changes.some(hasClass)
@@ -14,8 +10,10 @@ function hasClass(command: CommandBody | TransactionChange): boolean {
 }
 
 /** Returns the lowest version of a section that can hold the command. */
-export const sectionVersionOf = (command: CommandBody): number =>
-  hasClass(command) || needsClassesLevel(command) ? SECTION_VERSION_CLASSES : SECTION_VERSION
+export function sectionVersionOf(command: CommandBody): number {
+  if (command.visibleOnly === true) return SECTION_VERSION_VISIBILITY
+  return hasClass(command) || needsClassesLevel(command) ? SECTION_VERSION_CLASSES : SECTION_VERSION
+}
 
 const isNewerEffect = (effect: LoggedEffect): boolean =>
   effect.op === 'flush' ||
@@ -24,6 +22,8 @@ const isNewerEffect = (effect: LoggedEffect): boolean =>
 
 /** Returns the lowest version in which the section can be encoded. */
 export function versionOfSection(section: Section): number {
+  if (section.kind === 'commands' && section.commands.some(({ visibleOnly }) => visibleOnly))
+    return SECTION_VERSION_VISIBILITY
   const isNewer =
     section.kind === 'commands'
       ? section.commands.some(

@@ -15,10 +15,13 @@ const TAGS_AT = COUNT_AT + 2
 const STATE_MARK = utf8('\0tags{')
 
 /**
- * A codec with this property receives tagged values with their header and unchecked, as the raw codec does. Tools that copy or delete
- * entries need that: a copy without the header would outlive its invalidation, and a check would hide the entries of other scopes.
+ * A codec with this property receives tagged values with their header and unchecked, and its conditions see whatever is stored.
+ * Tools that copy or delete entries need that: a copy without the header would outlive its invalidation, and a check would hide the entries of other scopes.
  */
 export const KEEPS_TAG_HEADER: unique symbol = Symbol.for('quorate.keepsTagHeader')
+
+/** With this option, a scan with such a codec leaves out the invalidated entries of its own scope. */
+export const SKIPS_INVALIDATED: unique symbol = Symbol.for('quorate.skipsInvalidated')
 
 export interface TagHeader {
   /** A hash of the cluster's ID and the tag scope, as 16 hexadecimal digits. Moments of different origins are not comparable. */

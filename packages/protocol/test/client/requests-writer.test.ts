@@ -197,3 +197,30 @@ function set(sequence: number): Command {
     ttl: 0,
   }
 }
+
+test('a node of the previous release gets the commands without visibleOnly', () => {
+  const [name, plain] = [Buffer.from('key'), { op: 'incr', by: 1, evict: false } as const]
+  const frameOf = (command: typeof plain & { visibleOnly?: true }, hasVisibility: boolean): Uint8Array => {
+    const chunk = new DraftChunk(commandDraftBytes(name, command))
+    chunk.command(name, command)
+    const writer = Object.assign(new RequestsWriter(1, 1, 200), { hasVisibility })
+    const header = {
+      requestId: 1,
+      group: 1,
+      session: { group: 1, version: 1 },
+      ackedUpTo: 0,
+      draftBytes: chunk.length,
+    }
+    const draft = {
+      chunk,
+      offset: 0,
+      length: chunk.length,
+      sequence: 1,
+      sectionVersion: sectionVersionOf(command),
+    }
+    writer.commands(header, [draft], () => 1)
+    return writer.finish()
+  }
+  expect(frameOf({ ...plain, visibleOnly: true }, false)).toEqual(frameOf(plain, false))
+  expect(frameOf({ ...plain, visibleOnly: true }, true)).not.toEqual(frameOf(plain, true))
+})

@@ -209,7 +209,7 @@ describe('shard maps', () => {
 
 test('negotiateProtocol picks the newest version that both sides know, or null if there is none', () => {
   expect(negotiateProtocol(1, 1)).toBe(1)
-  expect(negotiateProtocol(1, 9)).toBe(3)
-  expect(negotiateProtocol(4, 9)).toBeNull()
+  expect(negotiateProtocol(1, 9)).toBe(4)
+  expect(negotiateProtocol(5, 9)).toBeNull()
   expect(negotiateProtocol(0, 0)).toBeNull()
 })

@@ -66,6 +66,9 @@ test('concatenated sections decode one by one, and each reports where it ends', 
 const changesOf = (command: Command): readonly object[] =>
   command.op === 'transact' ? command.changes : [command]
 
+const levelOf = ({ op, visibleOnly }: Command): number =>
+  visibleOnly ? 17 : op === 'limit' || op === 'transact' ? 12 : 0
+
 test('validateSection returns a header that summarizes the section for the leader', async () => {
   const property = fc.property(clientSection, (original) => {
     const bytes = encodeSection(original)
@@ -90,11 +93,7 @@ test('validateSection returns a header that summarizes the section for the leade
           : 0,
       settles: original.kind === 'commands' && original.commands.some((one) => one.settles === true),
       hasPages: false,
-      level:
-        original.kind === 'commands' &&
-        original.commands.some(({ op }) => op === 'limit' || op === 'transact')
-          ? 12
-          : 0,
+      level: original.kind === 'commands' ? Math.max(...original.commands.map(levelOf)) : 0,
       notAfterMax:
         original.kind === 'commands'
           ? Math.max(...original.commands.map(({ notAfter }) => notAfter))
@@ -194,7 +193,8 @@ describe('validateSection', () => {
   const COMMAND = 40
   const cases: readonly (readonly [string, Uint8Array])[] = [
     ['an unknown kind', changed((view) => view.setUint8(0, 9))],
-    ['an unknown version', changed((view) => view.setUint8(1, 3))],
+    ['an unknown version', changed((view) => view.setUint8(1, 4))],
+    ['visibleOnly in a section of version 1', changed((view) => view.setUint8(COMMAND + 1, 0b10_0000))],
     ['a length that is too small', changed((view) => view.setUint32(6, base.length - 1, true))],
     ['a length that is too large', changed((view) => view.setUint32(6, base.length + 1, true))],
     ['a section without commands', changed((view) => view.setUint16(10, 0, true))],

@@ -156,7 +156,7 @@ const commandAt = (base: number): fc.Arbitrary<Command> =>
     .map(([plain, mark, back]) => {
       const command =
         back === null || back >= plain.sequence ? plain : { ...plain, predecessor: plain.sequence - back }
-      return mark === 0 ? { ...command, settles: true } : command
+      return { ...command, ...[{ settles: true as const }, { visibleOnly: true as const }][mark] }
     })
 
 const session: fc.Arbitrary<SessionId> = fc.record({ group, version: natural })
@@ -341,11 +341,7 @@ const result: fc.Arbitrary<Result> = fc.oneof(
   }),
   fc.record({ type: fc.constant('deleted' as const), existed: fc.boolean() }),
   fc.constant({ type: 'deleted', existed: true, isPlaceholder: true } as const),
-  fc.record({
-    type: fc.constant('touched' as const),
-    version: natural,
-    isPlaceholder: fc.constant(true as const),
-  }),
+  natural.map((version) => ({ type: 'touched', version, isPlaceholder: true }) as const),
   fc.record({ type: fc.constant('counted' as const), version: natural, integer }),
   fc.record({
     type: fc.constant('limited' as const),
@@ -353,7 +349,8 @@ const result: fc.Arbitrary<Result> = fc.oneof(
     remaining: natural,
     resetMs: natural,
   }),
-  fc.record({ type: fc.constant('wrongType' as const) }),
+  fc.constantFrom<Result>({ type: 'wrongType' }, { type: 'undecided' }),
+  fc.record({ type: fc.constant('deleted' as const), existed: fc.constant(true), header: value }),
   fc.constantFrom<Result>({ type: 'notANumber' }, { type: 'overflow' }, { type: 'done' }, { type: 'absent' }),
   fc.record({ type: fc.constant('sessionOpened' as const), session }),
   fc.record({ type: fc.constant('entry' as const), version: natural, value, expiresAt: natural }),

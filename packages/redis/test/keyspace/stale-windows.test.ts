@@ -16,7 +16,7 @@ const fail = (): never => {
 async function open(tags: string[] | undefined, names?: string[]) {
   const { cluster, wait, connectBoth } = await startDatabases({}, names)
   const { cache, ask } = await connectBoth({}, tags === undefined ? ['k'] : [])
-  const near = (await connectBoth({ nearCache: { maxBytes: '1MiB' } })).cache.database(0)
+  const near = (await connectBoth({ nearCacheBytes: 2 ** 20 })).cache.database(0)
   const db = cache.database(0)
   cache.on('error', () => undefined)
   const options = { ttl: TTL_MS, staleIfError: '1h', tags, allowLarge: true } as const
@@ -145,7 +145,6 @@ describe.each([[undefined], [['tag']]])('with the tags %j', (tags) => {
       'PERSIST $',
       'SET $ 1 XX',
     ]
-    if (value !== LARGE) commands.push('KEYS $*')
     const answersFor = (key: string) => ask(...commands.map((command) => command.replaceAll('$', key)))
     expect(await answersFor('k')).toEqual(await answersFor('kmissing'))
     expect([await wait(db.get('k')), await wait(db.has('k')), await wait(firstOfScan(db))]).toEqual([
@@ -154,6 +153,8 @@ describe.each([[undefined], [['tag']]])('with the tags %j', (tags) => {
       undefined,
     ])
     expect((await stale('k')) === value).toBe(true)
+    // A purge lists the keys, and deletes them.
+    expect(await ask('KEYS k*')).toEqual(['*1', 'k'])
     expect(await ask('DEL k')).toEqual(await ask('DEL kmissing'))
     expect(await stale('k')).toBeUndefined()
   })
@@ -171,16 +172,6 @@ it('update and incr change a fresh value within its ttl, and update does not see
     applied: true,
     value: 1,
   })
-})
-
-it('a touch that cannot see the window, as at a large value, revives nothing', async () => {
-  const { wait, db, load, pass } = await open(undefined)
-  await load('k', LARGE)
-  await pass(TTL_MS)
-  for (const extend of [() => db.touch('k', '1d'), () => db.persist('k')]) {
-    await wait(extend())
-    expect(await wait(db.has('k'))).toBe(false)
-  }
 })
 
 it('an entry without a window is stored as its bare value', async () => {

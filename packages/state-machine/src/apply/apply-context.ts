@@ -7,7 +7,8 @@ import { isKept, isLastingCollection, keptBytesOf, type KeptEntries } from '../e
 import type { S3Fifo } from '../eviction/s3-fifo.ts'
 import type { ShardLoader } from '../loading/shard-loader.ts'
 import { contentOf } from '../entries/entry-content.ts'
-import { type ShardEntry, entryBytes, isExpired, type MaybeEntry, pinnedBytes } from '../entries/entry.ts'
+import { type ShardEntry, entryBytes, type MaybeEntry, pinnedBytes } from '../entries/entry.ts'
+import { isVisible } from '../entries/is-visible.ts'
 import { keyName } from '../entries/key-name.ts'
 import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
 import type { EntryChange, Removal, SlotChange } from '../replicated-state.ts'
@@ -114,9 +115,9 @@ export function storedEntry(
 export const unlessFlushed = (key: Uint8Array, entry: MaybeEntry, { slots }: ApplyContext): MaybeEntry =>
   entry !== null && slots.flushes.hides(key, entry) ? null : entry
 
-/** Returns the entry as commands see it. An expired or flushed entry is absent, but stays in the totals and the deadline index until it is removed. */
+/** Returns the entry as commands see it. */
 export const seenEntry = (key: Uint8Array, entry: MaybeEntry, context: ApplyContext): MaybeEntry =>
-  entry !== null && isExpired(entry.deadline, context.clock) ? null : unlessFlushed(key, entry, context)
+  entry !== null && isVisible(key, entry, context.clock, context.slots.flushes) ? entry : null
 
 /** Locks are pinned. So are the collections of a pinned database, which change far more often. */
 const mayBeLock = (key: Uint8Array, entry: MaybeEntry): entry is ShardEntry =>

@@ -3,12 +3,20 @@
 // A log entry that combines `move`, `stage` or `purge` with another section gets a single `UNKNOWN_COMMAND`, like one that cannot be
 // decoded. Apply throws only for a broken invariant or a bad row. That stops the replica, so half an entry never reaches a checkpoint.
 import type { Answer, CommandCursor, RefusalCode, Result } from '@quorate/protocol'
-import { limits, withoutPlaceholderFlag } from '@quorate/protocol'
+import {
+  dependsOnEntry,
+  isTaggedValue,
+  limits,
+  valueHeaderOf,
+  withoutDeletedHeader,
+  withoutPlaceholderFlag,
+} from '@quorate/protocol'
 import { type ApplyContext, getEntry, putEntry, seenEntry } from './apply-context.ts'
 import { applyEffects } from './apply-effects.ts'
 import { applySet } from './apply-set.ts'
 import { checkAttempt, positionOf, refused } from './check-attempt.ts'
 import { contentOf } from '../entries/entry-content.ts'
+import { entryValue } from '../entries/entry.ts'
 import { reportChange } from './entry-change.ts'
 import { evict } from './evict.ts'
 import { changeKinds, execute, isUnknownCommand, type SingleCommand } from './execute.ts'
@@ -16,10 +24,11 @@ import { applyLock } from './lock.ts'
 import { moveSlots, purgeRows, stageRows } from './move-slots.ts'
 import type { PreparedCommands, PreparedEntry, PreparedSection } from './prepared-entry.ts'
 import type { StoredSession } from '../sessions/session.ts'
-import type { ExecutedAnswer, StoredResult } from '../sessions/stored-answer.ts'
+import { type ExecutedAnswer, isUndecided, type StoredResult } from '../sessions/stored-answer.ts'
 import { entryFor, isInWindow } from './stale-windows.ts'
 import { sweep } from './sweep.ts'
 import { transact } from './transact.ts'
+import { entryAsRead, mayBeHidden } from './entry-as-read.ts'
 
 /** Applies all sections. A payload that cannot be decoded yields a single refusal, which is the same on every replica. */
 export function applySections(entry: PreparedEntry, context: ApplyContext): readonly (readonly Answer[])[] {
@@ -122,7 +131,7 @@ function applyCommand(
   if (instead !== null) return instead
   const { epoch } = owner
   // An acknowledged predecessor does not count, because the client may have given up its number to repeat the write under another.
-  if (cursor.predecessor !== 0 && session.answers.get(cursor.predecessor)?.type !== 'applied')
+  if (cursor.predecessor !== 0 && !isDecided(session.answers.get(cursor.predecessor)))
     return refused(context, 'OUT_OF_ORDER', epoch)
   // The fast path knows nothing of flushed entries.
   if (
@@ -141,6 +150,9 @@ function applyCommand(
   }
   return applySlowPath(cursor, hash, slot, session, context)
 }
+
+/** The client of an undecided command writes again, and the commands behind it must wait for that write. */
+const isDecided = (answer: Answer | undefined): boolean => answer?.type === 'applied' && !isUndecided(answer)
 
 /** A dummy answer, returned when the host does not need answers. */
 const discardedAnswer: Answer = {
@@ -163,8 +175,8 @@ function applySlowPath(
   const result =
     command.op === 'transact' ? transact(command, slot, context) : executeAt(command, hash, slot, context)
   const answer: ExecutedAnswer = { type: 'applied', position: positionOf(context, epoch), result }
-  // A replica that restores the session from disk would not have the flag, and all replicas must give a retry the same answer.
-  context.sessions.store(session, command.sequence, withoutPlaceholderFlag(answer))
+  // A replica that restores the session from disk would have neither the flag nor the header, and all replicas must give a retry the same answer.
+  context.sessions.store(session, command.sequence, withoutDeletedHeader(withoutPlaceholderFlag(answer)))
   return context.needsAnswers ? limitReturnedValue(answer, context) : discardedAnswer
 }
 
@@ -172,7 +184,10 @@ function executeAt(command: SingleCommand, hash: number, slot: number, context: 
   const hashedKey = { key: command.key, hash, slot }
   const before = getEntry(hashedKey, context)
   const { clock } = context
-  const seen = entryFor(command, command.key, seenEntry(command.key, before, context), clock)
+  const live = seenEntry(command.key, before, context)
+  const isChecked = command.visibleOnly === true && dependsOnEntry(command)
+  const seen = isChecked ? entryAsRead(command.key, live, clock) : entryFor(command, command.key, live, clock)
+  if (isChecked && mayBeHidden(seen)) return { type: 'undecided' }
   const execution = execute(command, seen, { version: context.lastVersion + 1, clock })
   if (execution.changed) {
     context.lastVersion += 1
@@ -184,9 +199,10 @@ function executeAt(command: SingleCommand, hash: number, slot: number, context: 
   const isSpared = result.type === 'deleted' && !result.existed
   const isUnconditional = 'condition' in command && command.condition.type === 'always'
   if (!isUnconditional || isSpared || seen === null) return result
-  return contentOf(seen.value) === 'placeholder' || isInWindow(seen, clock)
-    ? { ...result, isPlaceholder: true }
-    : result
+  if (contentOf(seen.value) === 'placeholder' || isInWindow(seen, clock))
+    return { ...result, isPlaceholder: true }
+  const isTagged = result.type === 'deleted' && isTaggedValue(seen.value.subarray(1))
+  return isTagged ? { ...result, header: valueHeaderOf(entryValue(seen)) } : result
 }
 
 /**

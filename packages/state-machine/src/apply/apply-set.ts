@@ -20,6 +20,7 @@ import { contentOf, TAGGED_PLACEHOLDER_BYTES } from '../entries/entry-content.ts
 import { isLastingCollection, keptBytesAt, keptBytesOf } from '../eviction/kept-entries.ts'
 import type { S3Fifo } from '../eviction/s3-fifo.ts'
 import { reportLock } from './lock-change.ts'
+import { isMarkedAt } from './entry-as-read.ts'
 
 /** A scratch object that describes the key's entry before the current command. It is reused for every command. */
 const before = {
@@ -27,6 +28,8 @@ const before = {
   isHead: false,
   weight: 0 as Weight,
   isPlaceholder: false,
+  /** True if the entry may be a placeholder, or have a header. */
+  isMarked: false,
   version: 0,
   deadline: 0,
   flags: 0,
@@ -59,7 +62,7 @@ export function applySet(
     else loadFromRecord(table, ref)
     if (table === active) activeRef = ref
   }
-  if (cursor.condition.type !== 'always' && !surelyHolds(cursor.condition, clock)) return false
+  if (cursor.condition.type !== 'always' && !surelyHolds(cursor, clock)) return false
   if (before.isHead || isCollectionKey(bytes, keyAt, keyLength)) return false
   const version = context.lastVersion + 1
   const deadline = ttl === 0 ? 0 : deadlineAfter(clock, ttl)
@@ -107,7 +110,8 @@ export function applySet(
   return true
 }
 
-function surelyHolds(condition: CommandCursor['condition'], clock: number): boolean {
+function surelyHolds({ condition, visibleOnly }: CommandCursor, clock: number): boolean {
+  if (visibleOnly && before.exists && before.isMarked) return false
   // A loaded entry may be in its stale window, and so absent.
   if (condition.type === 'ifPresent' && classIn(before.flags) === 'loaded') return false
   // Commands treat an expired entry as absent, but the entry stays in the totals and the deadline index until a sweep removes it.
@@ -195,6 +199,7 @@ function loadFromRecord({ records }: EntryTable, ref: number): void {
     before.valueLength,
     before.deadline,
   )
+  before.isMarked = isMarkedAt(bytes, valueAt)
   before.isPlaceholder = isPlaceholderAt(bytes, valueAt, before.valueLength)
 }
 
@@ -214,6 +219,7 @@ function loadFromStore(
   before.keptBytes = keptBytesOf(key, entry)
   before.valueLength = entry?.value.length ?? 0
   before.isHead = entry !== null && isCollectionHead(entry.value, 1)
+  before.isMarked = entry !== null && isMarkedAt(entry.value, 0)
   before.isPlaceholder = entry !== null && contentOf(entry.value) === 'placeholder'
   before.low = (entry?.low ?? 0) | 0
   before.high = (entry?.high ?? 0) | 0

@@ -68,7 +68,7 @@ export function isUnknownCommand(command: Command | TransactionChange): boolean 
 }
 
 /** A command on a single key. */
-export type SingleCommand = { readonly key: Uint8Array } & (KeyCommandBody | NumericCommandBody)
+export type SingleCommand = Pick<Command, 'key' | 'visibleOnly'> & (KeyCommandBody | NumericCommandBody)
 
 /** How watches and keyspace notifications report each command's change. */
 export const changeKinds: Readonly<Record<SingleCommand['op'], EntryChange['kind']>> = {

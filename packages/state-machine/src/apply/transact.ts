@@ -5,6 +5,7 @@ import {
   type TransactionChange,
   type Command,
   conditionHolds,
+  dependsOnEntry,
 } from '@quorate/protocol'
 import { contentOf } from '../entries/entry-content.ts'
 import { type ShardEntry, type MaybeEntry, makeEntry } from '../entries/entry.ts'
@@ -12,7 +13,8 @@ import type { StoredResult } from '../sessions/stored-answer.ts'
 import { type ApplyContext, type HashedKey, getEntry, putEntry, seenEntry } from './apply-context.ts'
 import { reportChange } from './entry-change.ts'
 import { changeKinds, execute } from './execute.ts'
-import { entryFor, entryWithoutWindow } from './stale-windows.ts'
+import { entryFor } from './stale-windows.ts'
+import { entryAsRead, mayBeHidden } from './entry-as-read.ts'
 
 interface LookedUpChange {
   readonly change: TransactionChange
@@ -24,16 +26,21 @@ interface LookedUpChange {
 
 /** Checks all conditions, then applies all changes. Each change has a distinct key, so no condition depends on another change. */
 export function transact(
-  { changes }: Extract<Command, { op: 'transact' }>,
+  { changes, visibleOnly }: Extract<Command, { op: 'transact' }>,
   slot: number,
   context: ApplyContext,
 ): StoredResult {
   const { clock } = context
+  const isChecked = (change: TransactionChange): boolean => visibleOnly === true && dependsOnEntry(change)
   const found = changes.map((change): LookedUpChange => {
     const hashedKey = { key: change.key, hash: context.known.hash(change.key), slot }
     const before = getEntry(hashedKey, context)
-    return { change, hashedKey, before, seen: seenBy(change, seenEntry(change.key, before, context), clock) }
+    const live = seenEntry(change.key, before, context)
+    const isAsRead = change.asRead === true || isChecked(change)
+    const seen = isAsRead ? entryAsRead(change.key, live, clock) : entryFor(change, change.key, live, clock)
+    return { change, hashedKey, before, seen }
   })
+  if (found.some(({ change, seen }) => isChecked(change) && mayBeHidden(seen))) return { type: 'undecided' }
   const failed = found.find(({ change, seen }) => !conditionHolds(change.condition, seen?.version ?? 0))
   if (failed !== undefined) return conditionFailed(failed.seen)
   const first = context.lastVersion + 1
@@ -48,12 +55,6 @@ export function transact(
     reportChange(changeKinds[change.op], hashedKey, before, after, context, first)
   }
   return { type: 'written', version: context.lastVersion }
-}
-
-function seenBy(change: TransactionChange, live: MaybeEntry, clock: number): MaybeEntry {
-  if (change.asRead !== true) return entryFor(change, change.key, live, clock)
-  if (live === null || contentOf(live.value) === 'placeholder') return null
-  return entryWithoutWindow(change.key, live, clock)
 }
 
 /** Returns the new entry with what the change keeps of the old one: its deadline, and its pin and class `kept` where the new one has none. */

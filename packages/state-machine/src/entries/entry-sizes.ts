@@ -2,7 +2,8 @@
 // slots are, and listing it reads no other record and counts as no use.
 import { decodeCollectionHeader, decodeValue, isCollectionKey, type Value } from '@quorate/protocol'
 import type { Flushes } from '../slots/flushes.ts'
-import { ENTRY_OVERHEAD_BYTES, isExpired } from './entry.ts'
+import { ENTRY_OVERHEAD_BYTES } from './entry.ts'
+import { isVisible } from './is-visible.ts'
 import type { InMemoryEntries } from './in-memory-entries.ts'
 
 const INTEGER_BYTES = 8
@@ -44,7 +45,7 @@ export function* entrySizes(
       if (newer.some((one) => one.find(bytes, at, length, records.keyHash(ref)) !== 0)) continue
       const entry = table.view(ref)
       const key = bytes.subarray(at, at + length)
-      if (isExpired(entry.deadline, clock) || flushes.hides(key, entry)) continue
+      if (!isVisible(key, entry, clock, flushes)) continue
       yield { key, bytes: sizeWithPages(key, decodeValue(entry.value)) }
     }
   }

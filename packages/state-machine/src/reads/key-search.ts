@@ -15,7 +15,7 @@ import {
   decodeValue,
   Glob,
   isCollectionKey,
-  keyKindAt,
+  keyKindOf,
   type KeyPage,
   limits,
   type ScanCursor,
@@ -25,6 +25,7 @@ import {
 } from '@quorate/protocol'
 import { isExpired } from '../entries/entry.ts'
 import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
+import { isVisible } from '../entries/is-visible.ts'
 import { HASHES } from '../entries/record-index.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
 import { FirstKeys } from './first-keys.ts'
@@ -135,9 +136,9 @@ export class KeySearch {
     const keys: ScannedKey[] = []
     for (const { key, entry } of this.#lookUp(positions, end, 'view')) {
       const { value, deadline } = entry
-      if (isExpired(deadline, clock) || this.#slots.flushes.hides(key, entry)) continue
+      if (!isVisible(key, entry, clock, this.#slots.flushes)) continue
       if (isExpired(deadline, t)) return null
-      keys.push({ key, kind: keyKindAt(key, decodeValue(value), deadline, t), isExpiring: deadline !== 0 })
+      keys.push({ key, kind: keyKindOf(key, decodeValue(value)), isExpiring: deadline !== 0 })
     }
     const cursor = cursorBelow(next, end)
     const slots = this.#slots.nonEmptyIn(this.#section.slots, cursor?.slot ?? end, limits.slots).length

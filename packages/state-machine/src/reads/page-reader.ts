@@ -4,7 +4,7 @@ import {
   decodeValue,
   isCollectionKey,
   type KeyPage,
-  keyKindAt,
+  keyKindOf,
   lastPageKey,
   limits,
   nextSlotIn,
@@ -18,6 +18,7 @@ import {
   startsWith,
 } from '@quorate/protocol'
 import { decodeEntryRow, type ShardEntry, entryValue, isExpired, viewEntryRow } from '../entries/entry.ts'
+import { isVisible } from '../entries/is-visible.ts'
 import type { EntryTable } from '../entries/entry-table.ts'
 import type { Overlay } from '../entries/overlay.ts'
 import type { CopyPageEntry, CopiedPage, CopyRequest } from './shard-copy.ts'
@@ -108,8 +109,7 @@ export class PageReader {
     const entries: ScannedEntry[] = []
     let bytes = 0
     for (const { slot, key, entry } of found) {
-      if (isCollectionKey(key) || this.#slots.flushes.hides(key, entry)) continue
-      if (isExpired(entry.deadline, clock)) continue
+      if (isCollectionKey(key) || !isVisible(key, entry, clock, this.#slots.flushes)) continue
       if (isExpired(entry.deadline, t)) return null
       const scanned = { key, version: entry.version, value: entryValue(entry), expiresAt: entry.deadline }
       entries.push(entry.pinned ? { ...scanned, pinned: true } : scanned)
@@ -133,10 +133,9 @@ export class PageReader {
       return { keys, examined: slots + Math.max(walked.rows.length, keys.length), next }
     }
     for (const { slot, key, entry } of this.#walk(section, end, walked, 'view')) {
-      if (isCollectionKey(key) || isExpired(entry.deadline, clock)) continue
-      if (this.#slots.flushes.hides(key, entry)) continue
+      if (isCollectionKey(key) || !isVisible(key, entry, clock, this.#slots.flushes)) continue
       if (isExpired(entry.deadline, t)) return null
-      const kind = keyKindAt(key, decodeValue(entry.value), entry.deadline, t)
+      const kind = keyKindOf(key, decodeValue(entry.value))
       keys.push({ key, kind, isExpiring: entry.deadline !== 0 })
       bytes += key.length
       if (keys.length === section.limit || bytes >= PAGE_BYTES) return pageUpTo({ slot, after: key })

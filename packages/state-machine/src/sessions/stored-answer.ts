@@ -44,6 +44,7 @@ const tag = {
   limited: 9,
   wrongType: 10,
   program: 11,
+  undecided: 12,
 } as const
 type ResultTag = (typeof tag)[keyof typeof tag]
 /** The tag of a `MovedAnswer`. It occurs only in shards whose slots have moved. */
@@ -153,6 +154,7 @@ function encodeResult(row: RowWriter, result: StoredResult): void {
       row.number(result.remaining)
       row.number(result.resetMs)
       break
+    case 'undecided':
     case 'wrongType':
     case 'notANumber':
     case 'overflow':
@@ -194,6 +196,8 @@ function decodeResult(row: RowReader, resultTag: ResultTag): StoredResult {
     }
     case tag.wrongType:
       return { type: 'wrongType' }
+    case tag.undecided:
+      return { type: 'undecided' }
     case tag.touched:
       return { type: 'touched', version: row.number() }
     default:
@@ -242,6 +246,7 @@ function answerBytes(result: StoredResult): number {
       return HEAD_BYTES + 5 + result.reply.length
     case 'limited':
       return HEAD_BYTES + 17
+    case 'undecided':
     case 'wrongType':
     case 'notANumber':
     case 'overflow':
@@ -255,3 +260,7 @@ function answerBytes(result: StoredResult): number {
 function valueBytes(value: Value): number {
   return value.type === 'integer' ? 9 : 1 + value.bytes.length
 }
+
+/** Whether the answer is that of a command that has left its decision to the client. */
+export const isUndecided = (answer: Answer | undefined): boolean =>
+  answer?.type === 'applied' && answer.result.type === 'undecided'

@@ -5,6 +5,7 @@ import type { LoadedRows, TagChecker, TaggedRead } from '../check/tags.ts'
 import { cacheOf } from './cache-of.ts'
 import { INHERITING_PAGES, loadInheritingPage } from './inheriting-pages.ts'
 import { keysOf, registerShape } from '../history/plan.ts'
+import { storedBytes } from './stored-bytes.ts'
 import type { Worker } from './worker.ts'
 
 /** Two tags share a family, one has its own, and one has no separator. */
@@ -62,7 +63,7 @@ export class TagSteps {
       tagScope,
       ...(!this.#retries && { retryInvalidations: false }),
     })
-    this.#raw = cacheOf(worker.client).keyspace(PREFIX, { codec: 'raw' })
+    this.#raw = cacheOf(worker.client).keyspace(PREFIX, { codec: storedBytes })
   }
 
   async get(): Promise<void> {

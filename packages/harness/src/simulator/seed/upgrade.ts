@@ -2,6 +2,7 @@
 //
 // The cluster begins at level 12, as the stopped cluster of an older release does, and so serves no client. Its nodes do not demand a
 // higher level yet. From a drawn time on, a node that restarts does, and races the operator and the nodes' own finalizing for the raise.
+// Clients then work at `LEVEL_MIN`, as they do after a rolling upgrade, and go on while the upgrade is finalized.
 import { LEVEL, LEVEL_MIN } from '@quorate/protocol'
 import { hasReached } from '../../shared/nemesis/upgrades.ts'
 import type { SimulatedCluster } from '../cluster/simulated-cluster.ts'

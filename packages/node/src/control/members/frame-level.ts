@@ -9,11 +9,12 @@ import {
   META_GROUP,
   type PeerFrame,
   type SlotAnswer,
+  VISIBILITY_LEVEL,
 } from '@quorate/protocol'
 import { levelOfRow } from '@quorate/state-machine'
 
 /** The highest level that any frame needs. */
-export const FRAME_LEVEL_MAX: number = ENTRY_CLASSES_LEVEL
+export const FRAME_LEVEL_MAX: number = VISIBILITY_LEVEL
 
 /**
  * Returns the highest level of the frame's log entries, snapshot rows or moved entries, or 0 if none is above `BASE_LEVEL`. A level

@@ -595,7 +595,7 @@ export class ClientConnection {
         const [first] = whole
         if (first?.type === 'applied' && first.result.type === 'sessionOpened')
           this.#sessions.opened(first.result.session, caller)
-        const answers = commandAnswersFor(this.#features, whole)
+        const answers = commandAnswersFor(this.#protocol, this.#features, whole)
         reply({ type: 'answers', requestId, leaderTime: timeOf(shard), answers })
       },
       refused: (code) => {

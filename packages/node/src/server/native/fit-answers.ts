@@ -5,7 +5,9 @@ import {
   clientReplyBytesMax,
   FEATURE_PLACEHOLDER_ANSWERS,
   limits,
+  PROTOCOL_VISIBILITY,
   REPLIES_HEADER_BYTES,
+  withoutDeletedHeader,
   withoutPlaceholderFlag,
 } from '@quorate/protocol'
 
@@ -15,8 +17,13 @@ export const answersFrameBytes = (answers: readonly Answer[]): number =>
 
 const fits = (answers: readonly Answer[]): boolean => answersFrameBytes(answers) <= limits.frameBytes
 
-/** Returns the answers to commands in a form that a client with these features can read. */
-export function commandAnswersFor(features: number, answers: readonly Answer[]): readonly Answer[] {
+/** Returns the answers to commands in a form that a client with this protocol version and these features can read. */
+export function commandAnswersFor(
+  protocol: number,
+  features: number,
+  whole: readonly Answer[],
+): readonly Answer[] {
+  const answers = protocol >= PROTOCOL_VISIBILITY ? whole : whole.map(withoutDeletedHeader)
   const readsFlag = (features & FEATURE_PLACEHOLDER_ANSWERS) !== 0
   return fitCommandAnswers(readsFlag ? answers : answers.map(withoutPlaceholderFlag))
 }
@@ -24,12 +31,13 @@ export function commandAnswersFor(features: number, answers: readonly Answer[]):
 /**
  * Shrinks command answers to fit a frame. Refusing is not an option, because the commands were already executed.
  *
- * Failed conditional writes lose the key's current value, starting with the last answer. Replayed answers over 1 KiB omit that value too
+ * Deletions lose their headers. Then failed conditional writes lose the key's current value, starting with the last answer. Replayed answers over 1 KiB omit that value too
  * (docs/internals/sessions.md).
  */
 function fitCommandAnswers(answers: readonly Answer[]): readonly Answer[] {
   if (fits(answers)) return answers
-  const cut = [...answers]
+  const cut = answers.map(withoutDeletedHeader)
+  if (fits(cut)) return cut
   for (let at = cut.length - 1; at >= 0; at -= 1) {
     const answer = cut[at]
     if (answer?.type !== 'applied' || answer.result.type !== 'lost' || answer.result.value === null) continue

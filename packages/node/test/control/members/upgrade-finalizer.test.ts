@@ -70,7 +70,7 @@ it('the cluster finalizes once its last member has run the release for the waiti
   expect(await world.finalizesWithin(SLACK_MS)).toBe(true)
   await world.run(500)
   expect(world.machines.map(levelOf)).toEqual(NODES.map(() => ({ cluster: LEVEL, supported: LEVEL })))
-  expect(world.machines.map(formatOf)).toEqual(['12', '12', '12'])
+  expect(world.machines.map(formatOf)).toEqual(['13', '13', '13'])
   expect(world.machines.flatMap((machine) => machine.saw('level_raised'))).toMatchObject([{ to: LEVEL }])
 })
 
@@ -185,7 +185,7 @@ describe('the only member of a cluster', () => {
   it('has finalized when its start resolves', async () => {
     const world = await World.formed(['n1'])
     await world.upgrade(['n1'])
-    expect([world.isFinalized, formatOf(world.machine('n1'))]).toEqual([true, '12'])
+    expect([world.isFinalized, formatOf(world.machine('n1'))]).toEqual([true, '13'])
   })
 
   it('fails its start if it halts during the raise', async () => {

@@ -213,6 +213,18 @@ test('close lets a failed removal and a failed invalidation arrive', async () =>
   expect([await found('a', 'b'), errors]).toEqual([[], []])
 })
 
+test('close waits through failed repeats, so a removal arrives if the outage ends in time', async () => {
+  const { near, cache, errors, outage, load, found } = await start({ timeout: 300 })
+  await load('a')
+  const closing = Promise.withResolvers<void>()
+  await outage(async () => {
+    await errorOf(cache.del('a', quick))
+    closing.resolve(cache.close({ timeout: 30_000 }))
+  })
+  await near.wait(closing.promise)
+  expect([await found('a'), errors]).toEqual([[], []])
+})
+
 test('in an outage, close gives up at its timeout, reports the keys without printing them, and repeats nothing', async () => {
   const { near, cache, errors, outage, load, found } = await start()
   await load('secret')

@@ -14,7 +14,7 @@ import type { ClientEvents, Health, Listener, NodeReport, TopologyView } from '.
 import type { Duration } from './api/duration.ts'
 import type { GetOrSetOptions, LoadContext, Loader } from './api/get-or-set-options.ts'
 import type { Keyspace, KeyspaceOptions } from './api/keyspace.ts'
-import { distinctEntries } from './api/lists.ts'
+import { distinctEntries, distinctKeys } from './api/lists.ts'
 import type { LeadOptions, Lock, LockedWork, LockOptions } from './api/lock.ts'
 import { namedError, nameInPlace, tryCall, withNamedRejection } from './api/named-error.ts'
 import { checkOptions, checkSettings } from './api/option-rules.ts'
@@ -38,7 +38,7 @@ import {
 import { PrefixedCache, checkedPrefix } from './api/prefixed-cache.ts'
 import type { ConditionalResult, Entry, Scanned, Updated, Written } from './api/results.ts'
 import type { InvalidateOptions } from './api/tags.ts'
-import type { Change, Transacted } from './api/transact.ts'
+import { type Change, listOfChanges, type Transacted } from './api/transact.ts'
 import { ttlOf } from './api/ttl.ts'
 import { checkedTarget, type Watch, type WatchOptions, type WatchTarget } from './api/watch.ts'
 import { decodePolicyOf, keyspaceOptionsOf, type QuorateCacheOptions } from './cache-options.ts'
@@ -59,7 +59,7 @@ import { type RequestStatus, queryAllNodes } from './observe/status.ts'
 import { topologyView } from './observe/topology-view.ts'
 import type { CallTrace } from './observe/traces.ts'
 import { reserveForAdapter } from './order/adapter-reservation.ts'
-import { RawCache } from './raw-cache.ts'
+import { countingCalls, RawCache } from './raw-cache.ts'
 import { ReadThrough } from './read-through.ts'
 import { RemovalCalls } from './removal-calls.ts'
 import { scanValues } from './scan-values.ts'
@@ -67,6 +67,7 @@ import { settled } from './settling.ts'
 import { TaggedReads } from './tagged-reads.ts'
 import { TaggedWrites } from './tagged-writes.ts'
 import type { TransactionFunction } from './api/transaction.ts'
+import { ConflictGuard } from './transactions/conflict-guard.ts'
 import { UpdateCalls } from './update-calls.ts'
 
 export class QuorateCache extends RawCache implements Client {
@@ -136,6 +137,12 @@ export class QuorateCache extends RawCache implements Client {
     )
   }
 
+  /** Returns the key of one of the user's writes, unless the function in which the caller runs has read it. */
+  #writable<K extends Key>(key: K): K {
+    ConflictGuard.checkWrite(this.#options.transactions, key)
+    return key
+  }
+
   /** Whether a call can do without `#traced`, which also refuses it while the client closes. */
   get #isDirect(): boolean {
     return !callChannel.hasSubscribers && !this.#options.closing.isRefusing
@@ -155,11 +162,13 @@ export class QuorateCache extends RawCache implements Client {
   set(key: Key, value: unknown, options?: UnconditionalSetOptions<Duration>): Promise<Written>
   set<V = unknown>(key: Key, value: V, options: SetOptions<Duration>): Promise<ConditionalResult<V>>
   set(key: Key, value: unknown, options: SetOptions<Duration> = none): Promise<ConditionalResult> {
-    return this.#isDirect ? this.#keys.set(key, value, options) : this.#tracedSet(key, value, options)
+    return this.#isDirect && !ConflictGuard.applies
+      ? this.#keys.set(key, value, options)
+      : this.#tracedSet(key, value, options)
   }
 
   #tracedSet(key: Key, value: unknown, options: SetOptions<Duration>): Promise<ConditionalResult> {
-    return this.#traced('set', key, () => this.#keys.set(key, value, options))
+    return this.#traced('set', key, () => this.#keys.set(this.#writable(key), value, options))
   }
 
   getOrSet<V = unknown>(
@@ -197,26 +206,30 @@ export class QuorateCache extends RawCache implements Client {
   del(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
   del<V = unknown>(key: Key, options: DelOptions<Duration>): Promise<ConditionalResult<V>>
   del(key: Key, options: DelOptions<Duration> = none): Promise<boolean | ConditionalResult> {
-    return this.#call('del', key, options, () => this.#removals.del(key, options))
+    return this.#call('del', key, options, () => this.#removals.del(this.#writable(key), options))
   }
 
   touch(key: Key, ttl: Duration, options?: UnconditionalOptions<Duration>): Promise<boolean>
   touch<V = unknown>(key: Key, ttl: Duration, options: DelOptions<Duration>): Promise<ConditionalResult<V>>
   touch(key: Key, ttl: Duration, options: DelOptions<Duration> = none): Promise<boolean | ConditionalResult> {
-    return this.#call('touch', key, options, () => this.#keys.touch(key, ttl, options))
+    return this.#call('touch', key, options, () => this.#keys.touch(this.#writable(key), ttl, options))
   }
 
   persist(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
   persist<V = unknown>(key: Key, options: DelOptions<Duration>): Promise<ConditionalResult<V>>
   persist(key: Key, options: DelOptions<Duration> = none): Promise<boolean | ConditionalResult> {
-    return this.#call('persist', key, options, () => this.#keys.persist(key, options))
+    return this.#call('persist', key, options, () => this.#keys.persist(this.#writable(key), options))
   }
 
   transact(
     changes: Iterable<Change<unknown, Duration>>,
     options: OperationOptions<Duration> = none,
   ): Promise<Transacted> {
-    return this.#call('transact', undefined, options, () => this.#keys.transact(changes, options))
+    return this.#call('transact', undefined, options, () => {
+      const list = listOfChanges(changes)
+      for (const { op, key } of list) if (op !== 'check') this.#writable(key)
+      return this.#keys.transact(list, options)
+    })
   }
 
   getMany<V = unknown, K extends Key = string>(
@@ -239,6 +252,7 @@ export class QuorateCache extends RawCache implements Client {
       // An invalid ttl is not specific to one key, so it rejects the whole call.
       ttlOf(options)
       const wanted = distinctEntries(entries)
+      for (const key of wanted.keys()) this.#writable(key)
       if (this.#tagged.applyTo(options))
         return this.#tagged.setMany([...wanted], options).then(requireAllKeys)
       return writeMany(this.#operations, [...wanted], (key, value) =>
@@ -251,9 +265,10 @@ export class QuorateCache extends RawCache implements Client {
     keys: Iterable<K>,
     options: OperationOptions<Duration> = {},
   ): Promise<Map<K, boolean>> {
-    return this.#compoundCall('delMany', undefined, options, () =>
-      this.#delMany(keys, options).then(this.#removals.keepFailed).then(requireAllKeys),
-    )
+    return this.#compoundCall('delMany', undefined, options, () => {
+      const wanted = ConflictGuard.applies ? distinctKeys(keys).map((key) => this.#writable(key)) : keys
+      return this.#delMany(wanted, options).then(this.#removals.keepFailed).then(requireAllKeys)
+    })
   }
 
   readonly #delMany = <K extends Key>(
@@ -388,11 +403,8 @@ export class QuorateCache extends RawCache implements Client {
 
   #prefixed<V>(prefix: string, ttl: number | undefined): Keyspace<V> {
     const databasePrefix = this.#options.database?.prefix ?? ''
-    return new PrefixedCache<V>(this, this.#tagged.commands, this.#traced.bind(this), {
-      prefix,
-      databasePrefix,
-      ttl,
-    })
+    const settings = { prefix, databasePrefix, ttl }
+    return new PrefixedCache<V>(this, this.#tagged.commands, countingCalls(this.#options), settings)
   }
 
   /** Only a keyspace or a database offers this, so that no call can empty the whole cluster by mistake. */

@@ -26,7 +26,7 @@ import {
   type OutageSwitch,
 } from '@quorate/protocol'
 import { requestCopy } from './admin/request-copy.ts'
-import { type CommandRunner, CountingCache } from './api/counting.ts'
+import { type CallRunner, type CommandRunner, CountingCache } from './api/counting.ts'
 import type { OperationOptions } from './api/options.ts'
 import { promiseTry } from './api/promise-try.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
@@ -40,6 +40,18 @@ import { queryHistory, type RequestStatus } from './observe/status.ts'
 import { countKeys, scanKeys } from './scan/key-scan.ts'
 import { scanPage } from './scan/scan.ts'
 import { TagInspector } from './tag-inspector.ts'
+import { ConflictGuard } from './transactions/conflict-guard.ts'
+
+/** Returns the runner of `incr` and `limit`, for a cache and its keyspaces. */
+export const countingCalls =
+  (options: QuorateCacheOptions): CallRunner =>
+  (method, key, start) => {
+    const checked = (): ReturnType<typeof start> => (
+      ConflictGuard.checkWrite(options.transactions, key),
+      start()
+    )
+    return traceCall(method, key, unlessClosing(options, checked), options.database)
+  }
 
 export abstract class RawCache
   extends CountingCache
@@ -52,7 +64,7 @@ export abstract class RawCache
   #inspector: TagInspector | null = null
 
   constructor(options: QuorateCacheOptions, commands: CommandRunner) {
-    super(commands, (method, key, start) => traceCall(method, key, unlessClosing(options, start)))
+    super(commands, countingCalls(options))
     this.#options = options
     this.#operations = options.operations
   }

@@ -10,6 +10,7 @@ import { type Update, updateKey } from './compound/update.ts'
 import { countNever } from './fill/count-once.ts'
 import type { KeyAccess } from './key-access.ts'
 import type { TaggedWrites } from './tagged-writes.ts'
+import { ConflictGuard } from './transactions/conflict-guard.ts'
 import type { Codec } from './values/codec.ts'
 import { withStoredForm } from './values/stringify.ts'
 
@@ -35,7 +36,9 @@ export class UpdateCalls {
     const checked = { ttl: ttlOf(options) || undefined, attempts, evict, [ENTRY_CLASS]: classOption(options) }
     const timeoutMs = checkedTimeout(options.timeout, this.#options.timeoutMs)
     const bytes = keyBytes(key)
+    ConflictGuard.checkWrite(transactions, bytes)
     const update = {
+      client: transactions,
       name: keyName(bytes),
       access: countNever(this.#access.of<V>(bytes, options), calls.links.corrections),
       change: withStoredForm(change, codec, this.#reader),

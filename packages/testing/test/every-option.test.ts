@@ -168,6 +168,7 @@ const calls: Record<string, [call: Call, obeys: string, fulfils: string]> = {
   'the change check': [change({ op: 'check' }), CONDITIONS, `${RECORD} ${READING} ${STORING}`],
   transaction: [(view, o) => view.transaction((tx) => tx.del('k'), o), OPERATION, READING],
   'tx.set': [inTransaction((tx, o) => tx.set('k', 1, o)), 'ttl evict', `${RECORD} consistency`],
+  'tx.incr': [inTransaction((tx, o) => tx.incr('n', 1, o)), 'ttl', `${RECORD} consistency`],
   keyspace: [
     (view, o) => view.keyspace('p:', o),
     'ttl tags bytes classes codec consistency frozen near retryInvalidations tagScope',

@@ -171,7 +171,8 @@ export interface Cache extends AsyncDisposable, Counting, Locking, Tagging {
    * existing entry keeps its time to live and its `evict`, unless the options say otherwise.
    *
    * One client's updates of a key take turns, and one `timeout` covers the waiting too. Rejects with the error that `change` throws, or
-   * with `CONFLICT`, `not-done`, if other clients wrote first every time. A write that ends as `unknown` is not retried.
+   * with `CONFLICT`, `not-done`, if other clients wrote first every time. A write that ends as `unknown` is not retried. If `change`
+   * itself writes the key through this client, that write rejects with `ARGUMENT_INVALID`.
    */
   update<Value = unknown>(
     key: Key,

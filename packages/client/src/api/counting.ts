@@ -1,5 +1,5 @@
 // Counter operations. They depend on neither the codec nor the value type, so a cache and its keyspaces share one implementation.
-import { type CommandBody, QuorateError, type Result } from '@quorate/protocol'
+import { type CommandBody, QuorateError, type Result, type Value } from '@quorate/protocol'
 import { argumentInvalid } from './argument-invalid.ts'
 import type { Duration } from './duration.ts'
 import { checkOptions } from './option-rules.ts'
@@ -87,10 +87,7 @@ function increment(
   by: number,
   options: IncrOptions<Duration>,
 ): Promise<number> {
-  if (!Number.isSafeInteger(by))
-    throw argumentInvalid(`the increment must be a safe integer, got ${String(by)}`)
-  // `+ 0` turns -0 into 0, because the wire format cannot represent -0.
-  const count = { op: 'incr', by: by + 0 } as const
+  const count = { op: 'incr', by: checkedIncrement(by) } as const
   checkOptions(options, 'incr')
   const ttl = ttlOf(options)
   const body = ttl === 0 ? count : { ...count, before: { commands: [{ ...zero, ttl }], answers: [] } }
@@ -98,6 +95,21 @@ function increment(
     if (result.type === 'counted') return result.integer
     throw result.type === 'overflow' ? overflow(by) : notANumber()
   })
+}
+
+/** @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
+export function checkedIncrement(by: number): number {
+  // `+ 0` turns -0 into 0, because the wire format cannot represent -0.
+  if (Number.isSafeInteger(by)) return by + 0
+  throw argumentInvalid(`the increment must be a safe integer, got ${String(by)}`)
+}
+
+/** Counts as a shard does. @throws QuorateError `NOT_A_NUMBER`, `OVERFLOW`; `not-done`. */
+export function sumOf(value: Value | null, by: number): number {
+  if (value?.type === 'bytes') throw notANumber()
+  const sum = (value?.integer ?? 0) + by
+  if (Number.isSafeInteger(sum)) return sum
+  throw overflow(by)
 }
 
 function notANumber(): QuorateError {

@@ -75,6 +75,7 @@ export type CheckedCall =
   | 'touch'
   | 'transact'
   | 'transaction'
+  | 'tx.incr'
   | 'tx.set'
   | 'update'
   | 'watch'
@@ -204,6 +205,10 @@ const optionRules: Readonly<Record<CheckedCall, OptionRule>> = {
       [ANY_WRITE, 'a transaction stores no tags, and its function tests conditions with tx.get'],
       [OPERATION, 'pass it to transaction'],
     ],
+  }),
+  'tx.incr': rule([...RECORD, ...READING], {
+    takesTtl: true,
+    advice: [[OPERATION, 'pass it to transaction']],
   }),
   'the change set': rule([...CHANGE, 'evict'], {
     takesTtl: true,

@@ -35,6 +35,18 @@ export interface Transaction {
     value: [Value][Value extends unknown ? 0 : never],
     options?: TransactionSetOptions<Duration>,
   ): void
+  /**
+   * Adds `by` (default 1) to an integer and resolves with the sum, as `incr` of a cache does. It reads the key, so await it. `ttl` applies only
+   * if this call creates the counter.
+   */
+  incr(key: Key, by?: number, options?: TtlOption<Duration>): Promise<number>
+  /** Like the above, for a key of the keyspace. A new counter gets the keyspace's `ttl`, unless the call has its own. */
+  incr<Value>(
+    keyspace: Keyspace<Value>,
+    key: Key,
+    by?: number,
+    options?: TtlOption<Duration>,
+  ): Promise<number>
   /** Deletes the entry, if there is one. A running `getOrSet` of the key then stores nothing. */
   del(key: Key): void
   /** Like the above, for a key of the keyspace. */
@@ -45,5 +57,8 @@ export interface Transaction {
   touch<Value>(keyspace: Keyspace<Value>, key: Key, ttl: Duration): void
 }
 
-/** The function of a transaction. It may run several times, so it should have no effects other than through `tx`. */
+/**
+ * The function of a transaction. It may run several times, so it should have no effects other than through `tx`. If it writes a key that it
+ * has read with another call of the same client, that call rejects with `ARGUMENT_INVALID`.
+ */
 export type TransactionFunction<Result> = (tx: Transaction) => Result | PromiseLike<Result>

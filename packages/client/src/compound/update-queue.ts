@@ -123,7 +123,7 @@ export class UpdateTicket {
     this.#release()
   }
 
-  /** Must be called before the user's function runs. It may be slow, or itself await an update of the same key, so others do not wait long. */
+  /** Must be called before the user's function runs. It may be slow, or await other work that updates the same key, so others do not wait long. */
   releaseIfSlow(): Timer {
     return this.#timers.after(UPDATE_TICKET_MS, () => this.release())
   }

@@ -5,11 +5,14 @@ import { callbackError } from '../api/named-error.ts'
 import type { UpdateOptions } from '../api/options.ts'
 import type { ConditionalResult, Updated } from '../api/results.ts'
 import { UPDATE_ATTEMPTS_DEFAULT, UPDATE_ATTEMPTS_MAX } from '../limits.ts'
+import { ConflictGuard } from '../transactions/conflict-guard.ts'
 import type { KeyState, KeyHandle } from './key-handle.ts'
 import type { DeadlineScope } from './deadline-scope.ts'
 import type { UpdateTicket, UpdateQueue } from './update-queue.ts'
 
 export interface Update<V> {
+  /** Stands for the client, whose caches and keyspaces share it. */
+  readonly client: object
   readonly name: string
   readonly access: KeyHandle<V>
   readonly change: (value: V | undefined) => V | undefined | PromiseLike<V | undefined>
@@ -25,12 +28,14 @@ export async function updateKey<V>(update: Update<V>, scope: DeadlineScope): Pro
   const { name, access, options, queue } = update
   const attempts = checkedAttempts(options.attempts)
   const ticket = await queue.take(new KeyMap([[name, true]]), scope)
+  const guard = new ConflictGuard(update.client, 'update')
   try {
     for (let attempt = 1; ; attempt += 1) {
       const startedAt = scope.now
       const seen = await access.read(scope.callOptions())
-      const value = await scope.race(callUpdater(update, seen.value, ticket))
+      const value = await scope.race(callUpdater(update, seen.value, ticket, guard))
       if (value === undefined) return { applied: false, version: seen.version, value: seen.value }
+      guard.committing()
       const written = await write(access, seen, value, options, scope)
       if (written.applied) return { applied: true, version: written.version, value }
       if (attempt >= attempts) throw conflict(attempts)
@@ -38,6 +43,7 @@ export async function updateKey<V>(update: Update<V>, scope: DeadlineScope): Pro
     }
   } finally {
     ticket.release()
+    guard.end()
   }
 }
 
@@ -70,13 +76,17 @@ const ttlLeft = ({ expiresAt, t }: KeyState): number | undefined =>
   expiresAt === 0 ? undefined : Math.max(1, Math.ceil(expiresAt - t))
 
 async function callUpdater<V>(
-  { change }: Update<V>,
+  { name, change }: Update<V>,
   value: V | undefined,
   ticket: UpdateTicket,
+  guard: ConflictGuard,
 ): Promise<V | undefined> {
   const timer = ticket.releaseIfSlow()
   try {
-    return await change(value)
+    return await guard.run(
+      (written) => written === name,
+      () => change(value),
+    )
   } catch (error) {
     throw callbackError(error)
   } finally {

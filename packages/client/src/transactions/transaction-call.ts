@@ -15,12 +15,15 @@ import { transacted } from '../calls/outcome.ts'
 import type { DeadlineScope } from '../compound/deadline-scope.ts'
 import type { UpdateQueue, UpdateTicket } from '../compound/update-queue.ts'
 import type { ReadCorrections } from '../observe/read-corrections.ts'
+import { ConflictGuard } from './conflict-guard.ts'
 import { ReadSet } from './read-set.ts'
 import { type StoredEntry, storedEntryOf } from './stored-entry.ts'
 import type { TransactionKeys } from './transaction-keys.ts'
 import { TransactionRun } from './transaction-run.ts'
 
 export interface TransactionCallDeps {
+  /** Stands for the client, whose caches and keyspaces share it. */
+  readonly client: object
   readonly keys: TransactionKeys
   readonly scope: DeadlineScope
   readonly queue: UpdateQueue
@@ -33,6 +36,7 @@ export class TransactionCall<Result> {
   readonly #fn: TransactionFunction<Result>
   readonly #deps: TransactionCallDeps
   readonly #reads = new ReadSet((keys) => this.#readAtOnce(keys))
+  readonly #guard: ConflictGuard
   /** Null until the first conflict, so that transactions without one never wait. */
   #ticket: UpdateTicket | null = null
   #conflicts = 0
@@ -40,6 +44,7 @@ export class TransactionCall<Result> {
   constructor(fn: TransactionFunction<Result>, deps: TransactionCallDeps) {
     this.#fn = fn
     this.#deps = deps
+    this.#guard = new ConflictGuard(deps.client, 'transaction')
   }
 
   async run(): Promise<Result> {
@@ -51,6 +56,7 @@ export class TransactionCall<Result> {
       throw new QuorateError('TIMEOUT', error.outcome, message, { hint: error.hint, cause: error })
     } finally {
       this.#ticket?.release()
+      this.#guard.end()
     }
   }
 
@@ -97,7 +103,10 @@ export class TransactionCall<Result> {
 
   async #callFunction(run: TransactionRun): Promise<Result> {
     try {
-      return await this.#fn(run.tx)
+      return await this.#guard.run(
+        (name) => run.hasRead(name),
+        () => this.#fn(run.tx),
+      )
     } catch (error) {
       throw callbackError(error)
     } finally {
@@ -121,7 +130,10 @@ export class TransactionCall<Result> {
   }
 
   #commit(changes: readonly TransactionChange[]): ReturnType<CommitInterceptor> {
-    const { interceptor } = this.#deps
+    const { client, interceptor } = this.#deps
+    // The transaction may itself run in the function of another.
+    for (const change of changes) if (change.op !== 'check') ConflictGuard.checkWrite(client, change.key)
+    this.#guard.committing()
     const [{ key }] = changes as [TransactionChange]
     const send = (): ReturnType<CommitInterceptor> =>
       this.#reads.operations.run(key, { op: 'transact', changes }, this.#options(), transacted)

@@ -1,11 +1,12 @@
 // One run of a transaction's function: the `tx` that it gets, and the changes that result.
 import { KeyMap, limits, type TransactionChange } from '@quorate/protocol'
 import { argumentInvalid } from '../api/argument-invalid.ts'
+import { checkedIncrement, sumOf } from '../api/counting.ts'
 import type { Duration } from '../api/duration.ts'
 import { keyName } from '../api/key.ts'
 import { namedError } from '../api/named-error.ts'
 import { checkOptions } from '../api/option-rules.ts'
-import { checkedFlag, type Key } from '../api/options.ts'
+import { checkedFlag, type Key, type TtlOption } from '../api/options.ts'
 import { type Entry, expiryOf } from '../api/results.ts'
 import { withOwnValue } from '../api/set-body.ts'
 import { inWireOrder, severalSlots, tooManyBytes, TRANSACTION_BYTES_MAX } from '../api/transact.ts'
@@ -30,6 +31,8 @@ interface UsedKey {
   readonly key: Uint8Array
   read: TransactionRead | null
   write: BufferedWrite | null
+  /** An `incr` that waits for the stored entry, and the later calls on the key, in their order. Otherwise empty. */
+  readonly waiting: ((stored: StoredEntry) => void)[]
 }
 
 /** A call of `tx`. `rest` has the arguments after the key. */
@@ -40,9 +43,10 @@ const ignore = (): void => undefined
 export class TransactionRun {
   /** Its methods need no `this`, so that a function can destructure them. */
   readonly tx: Transaction = {
-    get: (...given: unknown[]) => this.#read(given, false),
-    getEntry: (...given: unknown[]) => this.#read(given, true),
+    get: (...given: unknown[]) => this.#read(given, 0, (used, key) => this.#fetch(used, key, false)),
+    getEntry: (...given: unknown[]) => this.#read(given, 0, (used, key) => this.#fetch(used, key, true)),
     set: (...given: unknown[]) => this.#call(given, 2, set),
+    incr: (...given: unknown[]) => this.#read(given, 2, (used, key, rest) => this.#count(used, key, rest)),
     del: (...given: unknown[]) => this.#call(given, 0, del),
     touch: (...given: unknown[]) => this.#call(given, 1, touch),
   } as Transaction
@@ -71,6 +75,10 @@ export class TransactionRun {
   /** @throws the first error of a call. */
   check(): void {
     if (this.#failure !== null) throw this.#failure.error
+  }
+
+  hasRead(name: string): boolean {
+    return (this.#used.get(name)?.read ?? null) !== null
   }
 
   /** Reads the keys whose change depends on their entry, although the function has not read them. Returns null if there are none. */
@@ -107,7 +115,7 @@ export class TransactionRun {
       const rest = given.slice(keyAt + 1)
       if (rest[restMax] !== undefined)
         throw argumentInvalid(
-          'of the calls of tx, only set takes options',
+          'of the calls of tx, only set and incr take options',
           'pass timeout and signal to transaction',
         )
       return method(this.#use(key.bytes), key, rest)
@@ -128,15 +136,15 @@ export class TransactionRun {
     if (known !== undefined) return known
     if (this.#used.size === limits.sectionCommands)
       throw argumentInvalid(`a transaction may read and write at most ${limits.sectionCommands} keys`)
-    const used = { name, key, read: null, write: null }
+    const used = { name, key, read: null, write: null, waiting: [] }
     this.#used.set(name, used)
     return used
   }
 
-  #read(given: readonly unknown[], isEntry: boolean): Promise<unknown> {
+  #read(given: readonly unknown[], restMax: number, method: Method<Promise<unknown>>): Promise<unknown> {
     let result: Promise<unknown>
     try {
-      result = this.#call(given, 0, (used, key) => this.#fetch(used, key, isEntry, given.at(-1)))
+      result = this.#pending(this.#call(given, restMax, method), given[isKeyspace(given[0]) ? 1 : 0])
     } catch (error) {
       result = Promise.reject(error)
     }
@@ -145,27 +153,48 @@ export class TransactionRun {
     return result
   }
 
-  async #fetch(
-    used: UsedKey,
-    { settings }: TransactionKey,
-    isEntry: boolean,
-    key: unknown,
-  ): Promise<unknown> {
-    // A write that the function makes while this read is pending comes after it.
-    const { write } = used
+  async #pending(read: Promise<unknown>, key: unknown): Promise<unknown> {
     this.#pendingReads += 1
     try {
-      if (write?.op === 'del') return undefined
-      if (write?.op === 'set' && !isEntry) return decodeStored(write.value, settings.reader)
-      const { value: stored, version, expiresAt, t } = afterWrite(await this.#stored(used), write)
-      const value = stored === null ? undefined : decodeStored(stored, settings.reader)
-      if (!isEntry || value === undefined) return value
-      return { value, version, ...expiryOf(expiresAt, t) } satisfies Entry
+      return await read
     } catch (error) {
       throw this.#failed(error, key)
     } finally {
       this.#pendingReads -= 1
     }
+  }
+
+  async #fetch(used: UsedKey, { settings }: TransactionKey, isEntry: boolean): Promise<unknown> {
+    // A write that the function makes while this read is pending comes after it.
+    const write = used.waiting.length === 0 ? used.write : await this.#inTurn(used, () => used.write)
+    if (write?.op === 'del') return undefined
+    if (write?.op === 'set' && !isEntry) return decodeStored(write.value, settings.reader)
+    const { value: stored, version, expiresAt, t } = afterWrite(await this.#stored(used), write)
+    const value = stored === null ? undefined : decodeStored(stored, settings.reader)
+    if (!isEntry || value === undefined) return value
+    return { value, version, ...expiryOf(expiresAt, t) } satisfies Entry
+  }
+
+  #count(used: UsedKey, key: TransactionKey, [given = 1, options]: readonly unknown[]): Promise<number> {
+    const by = checkedIncrement(given as number)
+    checkOptions(options, 'tx.incr')
+    const ttl = ttlOf((options ?? {}) as TtlOption<Duration>) || (key.ttl ?? 0)
+    return this.#inTurn(used, (stored) => {
+      const { value } = afterWrite(stored, used.write)
+      const integer = sumOf(value, by)
+      const write = bufferedSet({ type: 'integer', integer }, value === null ? ttl : 0, undefined)
+      used.write = combined(used.write, write)
+      return integer
+    })
+  }
+
+  /** Runs `step` once the stored entry is known, after the function's earlier calls on the key and before its later calls. */
+  async #inTurn<T>(used: UsedKey, step: (stored: StoredEntry) => T): Promise<T> {
+    const { promise, resolve } = Promise.withResolvers<T>()
+    used.waiting.push((stored) => resolve(Promise.try(step, stored)))
+    const stored = await this.#stored(used)
+    for (const waiting of used.waiting.splice(0)) waiting(stored)
+    return promise
   }
 
   async #stored(used: UsedKey): Promise<StoredEntry> {
@@ -180,19 +209,25 @@ export class TransactionRun {
 
 const AWAIT_HINT = 'await every call of tx inside the function; forEach does not wait for its callbacks'
 
+function buffer(used: UsedKey, write: BufferedWrite): void {
+  const add = (): void => void (used.write = combined(used.write, write))
+  if (used.waiting.length === 0) add()
+  else used.waiting.push(add)
+}
+
 const set: Method<void> = (used, { settings, ttl = 0 }, [given, options]) => {
   checkOptions(options, 'tx.set')
   const own = (options ?? {}) as TransactionSetOptions<Duration>
   const evict = own.evict === undefined ? undefined : checkedFlag(own.evict, 'evict')
   // The codec may reuse its buffer, and the function may change its array before the commit.
   const { value } = withOwnValue({ value: encodeUserValue(given, settings.codec, limits.valueBytes) })
-  used.write = combined(used.write, bufferedSet(value, ttlOf(own) || ttl, evict))
+  buffer(used, bufferedSet(value, ttlOf(own) || ttl, evict))
 }
 
 const del: Method<void> = (used) => {
-  used.write = { op: 'del' }
+  buffer(used, { op: 'del' })
 }
 
 const touch: Method<void> = (used, _key, [ttl]) => {
-  used.write = combined(used.write, { op: 'touch', ttl: checkedTtl(ttl as Duration) })
+  buffer(used, { op: 'touch', ttl: checkedTtl(ttl as Duration) })
 }

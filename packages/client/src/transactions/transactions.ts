@@ -48,7 +48,7 @@ export class Transactions {
     const { interceptor, queue } = this
     const keys = new TransactionKeys(home, this.#settings)
     return scopes.run({ timeoutMs: checkedTimeout(timeout, timeoutMs), signal }, (scope) =>
-      new TransactionCall(fn, { keys, scope, queue, corrections, observer, interceptor }).run(),
+      new TransactionCall(fn, { client: this, keys, scope, queue, corrections, observer, interceptor }).run(),
     )
   }
 }

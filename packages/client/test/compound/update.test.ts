@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { expect, test } from 'vitest'
 import { connect, type UpdateOptions } from '../../src/index.ts'
 import { must } from '../support/fake-cluster.ts'
@@ -84,14 +85,6 @@ test('a hundred concurrent updates of one client all apply in order, and a slow 
   expect(cluster.time.nowMs - begun).toBeLessThan(600)
   expect(await run(aborted)).toEqual({ code: 'ABORTED', outcome: 'not-done' })
   expect(await run(hanging)).toEqual({ code: 'TIMEOUT', outcome: 'not-done' })
-  // A function may change its own key: then there is nobody to wait for.
-  await run(
-    cache.update<number[]>('list', async (list = []) => {
-      if (list.length === 101) await cache.update('list', () => [])
-      return list.length === 0 ? [1] : list
-    }),
-  )
-  expect(await run(cache.get('list'))).toEqual([1])
   await run(cache.close())
 })
 
@@ -121,11 +114,12 @@ test.each([
 test('an update that conflicts on every allowed attempt fails with CONFLICT as not-done', async () => {
   const { cluster, cache } = await createScripted()
   let calls = 0
+  const outside = AsyncLocalStorage.snapshot()
   const losing = cache.update<number>(
     'key',
     async () => {
       calls += 1
-      await cache.set('key', { of: 'others', calls })
+      await outside(() => cache.set('key', { of: 'others', calls }))
       return -1
     },
     { attempts: 3 },

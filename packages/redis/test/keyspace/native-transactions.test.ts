@@ -1,4 +1,5 @@
 // The native client's `transaction` on real nodes: beside Redis commands, with tokens, in a full shard, and before an upgrade is finalized.
+import { AsyncLocalStorage } from 'node:async_hooks'
 import type { QuorateError, Transaction } from '@quorate/client'
 import { limits } from '@quorate/protocol'
 import { expect, it, vi } from 'vitest'
@@ -103,11 +104,12 @@ it('long keys count towards the bytes of a read, but not those of an earlier run
   const calls = [database.transaction((tx) => read(tx, 0, 300)), database.get('beside')]
   expect(await wait(Promise.all(calls.map(endOf)))).toEqual(['VALUE_TOO_LARGE not-done', 'resolved'])
   let runs = 0
+  const outside = AsyncLocalStorage.snapshot()
   await wait(
     database.transaction(async (tx) => {
       runs += 1
       await Promise.all([tx.get('a'), read(tx, runs * 1_000, 150)])
-      await database.set('a', 1, { ifAbsent: true })
+      await outside(() => database.set('a', 1, { ifAbsent: true }))
       tx.set('b', 1)
     }),
   )

@@ -78,8 +78,9 @@ test('unknown-applied waits for a commit that applies, past an outage and a real
   await expect(cache.transaction((tx) => tx.del('count'))).rejects.toMatchObject({ outcome: 'not-done' })
   await cache.comeBack()
 
+  const other = await cache.connect()
   const overtaken = cache.transaction(async (tx) => {
-    if ((await increment(tx)) === 1) await cache.set('count', 10)
+    if ((await increment(tx)) === 1) await other.set('count', 10)
   })
   await expect(overtaken).rejects.toMatchObject(unknown)
   expect(await cache.get('count')).toBe(11)

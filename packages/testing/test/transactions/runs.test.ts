@@ -277,7 +277,7 @@ describe('misuse', () => {
     ['3000000 bytes of', 'VALUE_TOO_LARGE', (tx, setup) => readMegabytes(tx, setup, 4)],
     ['more than one answer', 'VALUE_TOO_LARGE', (tx, setup) => readMegabytes(tx, setup, 9)],
     ['"ifAbsent"', 'ARGUMENT_INVALID', (tx) => tx.set('a', 1, { ifAbsent: true } as object)],
-    ['only set takes options', 'ARGUMENT_INVALID', (tx) => tx.del('a', { ifVersion: 1 } as never)],
+    ['only set and incr take options', 'ARGUMENT_INVALID', (tx) => tx.del('a', { ifVersion: 1 } as never)],
     [
       'before its reads',
       'ARGUMENT_INVALID',

@@ -40,13 +40,14 @@ assert.equal(
 assert.equal(await failureOf(cache.getOrSet(key, () => 1, { lease: 0 })), 'ARGUMENT_INVALID not-done')
 assert.equal(await failureOf(connect('127.0.0.1:1', { timeout: 100 })), 'CANNOT_CONNECT not-done')
 assert.equal(await failureOf(cache.set(key, 'Grace', { signal: AbortSignal.abort() })), 'ABORTED not-done')
+const rival = await connect(endpoints, { timeout: 60_000 })
 assert.equal(
   await failureOf(
     cache.update(
       key,
       async (seen) => {
         await cache.incr(`${key}:other`)
-        await cache.set(key, seen)
+        await rival.set(key, seen)
         return seen
       },
       { attempts: 1 },
@@ -54,6 +55,7 @@ assert.equal(
   ),
   'CONFLICT not-done',
 )
+await rival.close()
 const [refused] = (
   await cache.setMany([[`${key}:function`, () => 1]]).catch((error) => error.results)
 ).values()

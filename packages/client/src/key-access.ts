@@ -1,5 +1,5 @@
 // The primitive operations from which `update` and `getOrSet` are built.
-import { AS_STORED, QuorateError } from '@quorate/protocol'
+import { AS_STORED, onlyClassOf, QuorateError } from '@quorate/protocol'
 import type { Cache } from './api/cache.ts'
 import { conditionOf } from './api/condition.ts'
 import type { Duration } from './api/duration.ts'
@@ -53,7 +53,14 @@ export class KeyAccess {
       replace: ({ version }, value, options) =>
         cache.set(key, value, { ...AS_STORED, ...options, ...observerOption, ...ifUnchanged(version) }),
       replaceValue: ({ version }, value, ttl, options) => {
-        const change = { op: 'replace', key, value, ifVersion: version, [NEW_TTL]: ttl } as const
+        const change = {
+          op: 'replace',
+          key,
+          value,
+          ifVersion: version,
+          [NEW_TTL]: ttl,
+          ...onlyClassOf(options),
+        } as const
         const observed = { ...AS_STORED, ...options, ...observerOption }
         return cache.transact([change], observed).catch((error: unknown) => {
           if (!(error instanceof QuorateError) || error.code !== 'VALUE_TOO_LARGE') throw error

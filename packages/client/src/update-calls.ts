@@ -1,5 +1,5 @@
 // Checks the arguments of `update`, and starts it with the settings of its cache.
-import { classOption, ENTRY_CLASS } from '@quorate/protocol'
+import { onlyClassOf } from '@quorate/protocol'
 import type { Duration } from './api/duration.ts'
 import { keyBytes, keyName } from './api/key.ts'
 import { checkedTimeout, type Key, type UpdateOptions } from './api/options.ts'
@@ -33,7 +33,7 @@ export class UpdateCalls {
     const { attempts, evict } = options
     this.#tagged.refuseUntagged('update')
     // Validate all options before `change` runs.
-    const checked = { ttl: ttlOf(options) || undefined, attempts, evict, [ENTRY_CLASS]: classOption(options) }
+    const checked = { ttl: ttlOf(options) || undefined, attempts, evict, ...onlyClassOf(options) }
     const timeoutMs = checkedTimeout(options.timeout, this.#options.timeoutMs)
     const bytes = keyBytes(key)
     ConflictGuard.checkWrite(transactions, bytes)

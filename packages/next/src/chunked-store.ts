@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { promisify } from 'node:util'
 import { brotliCompress, brotliDecompress, constants } from 'node:zlib'
-import { AS_STORED, resultsByKey } from '@quorate/protocol'
+import { AS_PLAIN, AS_STORED, resultsByKey } from '@quorate/protocol'
 import {
   type Cache,
   type Entry,
@@ -138,7 +138,7 @@ export class ChunkedStore {
       replaced = listed
       return chunks
     }
-    await this.#chunkLists.update(key, swap, { ttl })
+    await this.#chunkLists.update(key, swap, { ...AS_PLAIN, ttl })
     await this.#discard(replaced)
   }
 
@@ -149,8 +149,9 @@ export class ChunkedStore {
 
   /** Resolves with false if the condition has kept another entry. */
   async #setEntry(key: string, content: Content, { condition, ...rest }: WriteOptions): Promise<boolean> {
-    // An invalidated entry must keep out the build's page and a witness, which are no newer than it is.
-    const options = { ...AS_STORED, ...rest, allowStale: true }
+    // An invalidated entry must keep out the build's page and a witness, which are no newer than it is. Next.js can render a page again, so a
+    // condition does not make it a kept entry.
+    const options = { ...AS_STORED, ...AS_PLAIN, ...rest, allowStale: true }
     if (condition === undefined) return (await this.#entries.set(key, content, options)).applied
     if (condition === 'ifAbsent')
       return (await this.#entries.set(key, content, { ...options, ifAbsent: true })).applied

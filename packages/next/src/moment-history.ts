@@ -5,6 +5,7 @@
 // store a time themselves, because older clients would not. The rule trusts clocks to within a minute. An empty prefix has no moment for
 // any build, because it may have lost its invalidations with its keys.
 import { type Cache, FOR_ADAPTER, type Keyspace, type Moment, uncounted } from '@quorate/client'
+import { AS_PLAIN } from '@quorate/protocol'
 
 const KEY = 'moments'
 const RECORD_INTERVAL_MS = 60_000
@@ -34,7 +35,7 @@ export class MomentHistory {
     const [last, record] = [this.#lastRecord, { moment, atMs: Date.now() }]
     if (last !== null && !isWorthRecording(record, last)) return
     this.#lastRecord = record
-    this.#records.update(KEY, (records = []) => withRecord(records, record)).catch(() => undefined)
+    this.#records.update(KEY, (records = []) => withRecord(records, record), AS_PLAIN).catch(() => undefined)
   }
 
   /** Resolves with the latest recorded moment that precedes the time. `current` identifies the cluster. */

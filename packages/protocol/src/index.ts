@@ -386,6 +386,10 @@ export { ByteReader } from './bytes/byte-reader.ts'
 export { ByteWriter } from './bytes/byte-writer.ts'
 export {
   AS_KEPT,
+  AS_PLAIN,
+  classOrKept,
+  keptIfSmall,
+  onlyClassOf,
   AS_LOADED,
   classAfterEdit,
   classIn,

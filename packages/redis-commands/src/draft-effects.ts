@@ -1,21 +1,21 @@
 // Turns the changed rows of a draft into effects, and gives each entry its class (docs/internals/eviction.md, "Classes").
-import { type Effect, type EntryClass, isCollectionHead, pageBytesAt, type Value } from '@quorate/protocol'
+import {
+  type Effect,
+  type EntryClass,
+  isCollectionHead,
+  keptIfSmall,
+  pageBytesAt,
+  type Value,
+} from '@quorate/protocol'
 import { plainValueOf } from './draft-entry.ts'
 import type { Row } from './draft-rows.ts'
 
-/** Locks, claims and the state of rate limiters fit into this size. Most cached pages and rows that `NX` or a script stores do not. */
-const SMALL_BYTES_MAX = 1_024
-
-/** A collection is small while its head holds all its members. */
-function isSmall(value: Value): boolean {
-  if (value.type === 'integer') return true
-  return isCollectionHead(value.bytes)
-    ? pageBytesAt(value.bytes) === 0
-    : value.bytes.length <= SMALL_BYTES_MAX
+function classOf({ entryClass }: Row, value: Value): EntryClass | undefined {
+  if (entryClass !== 'keptIfSmall') return entryClass
+  if (value.type === 'integer' || !isCollectionHead(value.bytes)) return keptIfSmall(value)
+  // A collection is small while its head holds all its members.
+  return pageBytesAt(value.bytes) === 0 ? 'kept' : undefined
 }
-
-const classOf = ({ entryClass }: Row, value: Value): EntryClass | undefined =>
-  entryClass === 'keptIfSmall' ? (isSmall(value) ? 'kept' : undefined) : entryClass
 
 export function effectsOf(changed: readonly Row[]): Effect[] {
   const effects: Effect[] = []

@@ -7,6 +7,7 @@ import {
   COLLECTION_ID_BYTES,
   type CopiedEntry,
   encodeOwnerRecord,
+  AS_PLAIN,
   ENTRY_CLASS,
   limits,
   ownerKey,
@@ -135,14 +136,20 @@ export class CollectionWriter {
     const { key, pinned } = this.#head
     const value = encodeOwnerRecord({ key, isDead: false, keepUntil })
     const condition = this.#owner === null ? { ifAbsent: true } : { ifVersion: this.#owner.version }
-    return { op: 'set', key: this.#ownerKey, value, evict: !pinned, ...condition }
+    return { ...AS_PLAIN, op: 'set', key: this.#ownerKey, value, evict: !pinned, ...condition }
   }
 
   #setPages(pages: readonly CopiedEntry[]): Change[] {
     const prefix = pagePrefix(slotOf(this.#head.key), this.#id)
     return pages.map((page) => {
       const key = Buffer.concat([prefix, page.key.subarray(prefix.length)])
-      return { op: 'set', key, value: page.value.subarray(1), evict: !page.pinned && !this.#head.pinned }
+      return {
+        ...AS_PLAIN,
+        op: 'set',
+        key,
+        value: page.value.subarray(1),
+        evict: !page.pinned && !this.#head.pinned,
+      }
     })
   }
 

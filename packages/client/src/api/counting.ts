@@ -79,7 +79,12 @@ function limitRate(runner: CommandRunner, key: Key, options: LimitOptions): Prom
 }
 
 /** The command that creates a missing counter, so that the counter can be given a ttl. */
-const zero = { op: 'set', value: { type: 'integer', integer: 0 }, condition: { type: 'ifAbsent' } } as const
+const zero = {
+  op: 'set',
+  value: { type: 'integer', integer: 0 },
+  condition: { type: 'ifAbsent' },
+  entryClass: 'kept',
+} as const
 
 function increment(
   runner: CommandRunner,

@@ -1,5 +1,5 @@
 // Converts the arguments of `set` to its command.
-import { classOption, type KeyCommandBody } from '@quorate/protocol'
+import { classOption, classOrKept, type KeyCommandBody } from '@quorate/protocol'
 import type { Codec } from '../values/codec.ts'
 import { encodeUserValue } from '../values/value.ts'
 import { conditionOf } from './condition.ts'
@@ -26,6 +26,6 @@ export function setBody(value: unknown, codec: Codec, options: SetOptions<Durati
     condition,
     ttl: ttlOf(options),
     evict,
-    entryClass: classOption(options),
+    entryClass: condition.type === 'always' ? classOption(options) : classOrKept(options, encoded),
   }
 }

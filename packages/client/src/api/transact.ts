@@ -1,6 +1,6 @@
 // The changes of `transact`: their public types, their limits, and their conversion to the wire format.
 import {
-  classOption,
+  classOrKept,
   compareBytes,
   type TransactionChange,
   limits,
@@ -132,22 +132,24 @@ function wireChange(change: Change<unknown, Duration>, codec: Codec): Transactio
   switch (change.op) {
     case 'set': {
       checkOptions(change, 'the change set')
+      const value = encodeUserValue(change.value, codec, limits.valueBytes)
       const set = {
         op: 'set',
         ...common,
-        value: encodeUserValue(change.value, codec, limits.valueBytes),
+        value,
         ttl: ttlOf(change),
-        entryClass: classOption(change),
+        entryClass: classOrKept(change, value),
       } as const
       return checkedFlag(change.evict ?? true, 'evict') ? set : { ...set, evict: false }
     }
     case 'replace': {
       checkOptions(change, 'the change replace')
       const value = encodeUserValue(change.value, codec, limits.valueBytes)
+      const entryClass = classOrKept(change, value)
       const { [TTL_IF_CREATED]: ttl = 0, [NEW_TTL]: newTtl } = change as ReplaceTtls
       return newTtl === undefined
-        ? { op: 'set', ...common, value, ttl, keeps: true }
-        : { op: 'set', ...common, value, ttl: newTtl, keeps: 'pin' }
+        ? { op: 'set', ...common, entryClass, value, ttl, keeps: true }
+        : { op: 'set', ...common, entryClass, value, ttl: newTtl, keeps: 'pin' }
     }
     case 'touch':
       checkOptions(change, 'the change touch')

@@ -41,12 +41,12 @@ export interface KeyHandle<V = unknown> {
     value: unknown,
     options: OperationOptions & TtlOption & EvictOption & TagOptions & EntryClassOption,
   ): Promise<ConditionalResult>
-  /** Like `replace`, but preserves the entry's `evict` flag and class, and without `ttl` also its time to live. */
+  /** Like `replace`, but preserves the entry's `evict` flag and the class `kept`, and without `ttl` also its time to live. */
   replaceValue(
     seen: Pick<KeyState, 'version'>,
     value: unknown,
     ttl: number | undefined,
-    options: OperationOptions,
+    options: OperationOptions & EntryClassOption,
   ): Promise<Transacted>
   /** Writes a fill lease placeholder if the key still has the version in `seen`. */
   writeLease(

@@ -1,5 +1,5 @@
 // Implements `update`: an optimistic read-modify-write that retries if another write came in between.
-import { ENTRY_CLASS, type EntryClassOption, KeyMap, QuorateError } from '@quorate/protocol'
+import { type EntryClassOption, KeyMap, QuorateError } from '@quorate/protocol'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import { callbackError } from '../api/named-error.ts'
 import type { UpdateOptions } from '../api/options.ts'
@@ -55,7 +55,7 @@ function write(
   access: KeyHandle,
   seen: KeyState,
   value: unknown,
-  { ttl, evict, [ENTRY_CLASS]: entryClass }: Update<unknown>['options'],
+  { ttl, evict, attempts: _, ...entryClass }: Update<unknown>['options'],
   scope: DeadlineScope,
 ): Promise<Pick<ConditionalResult, 'applied' | 'version'>> {
   // Treat a key that is being loaded as new. Otherwise the value would inherit the short ttl of the fill lease.
@@ -66,9 +66,9 @@ function write(
       ...scope.callOptions(),
       ttl: ttl ?? (isNew ? undefined : ttlLeft(seen)),
       evict,
-      [ENTRY_CLASS]: entryClass,
+      ...entryClass,
     })
-  return access.replaceValue(seen, value, ttl, scope.callOptions())
+  return access.replaceValue(seen, value, ttl, { ...scope.callOptions(), ...entryClass })
 }
 
 /** Returns the entry's remaining time to live at the time of the read, in ms; undefined if it never expires. */

@@ -1,6 +1,6 @@
 // Combines a function's writes of one key, and turns the result into a change of `transact`.
 import type { Condition, TransactionChange, Value } from '@quorate/protocol'
-import { deadlineAfter } from '@quorate/protocol'
+import { deadlineAfter, keptIfSmall } from '@quorate/protocol'
 import type { StoredEntry } from './stored-entry.ts'
 
 export type BufferedWrite =
@@ -87,6 +87,7 @@ export function changeOf(
     value,
     ttl,
     evict,
+    entryClass: keptIfSmall(value),
     keeps,
   }
 }

@@ -1,5 +1,6 @@
 // The class of an entry, which says whether a loader can bring it back (docs/internals/eviction.md, "Classes"), and its encoding.
 import type { ByteReader } from '../bytes/byte-reader.ts'
+import type { Value } from './value.ts'
 
 /**
  * A `loaded` entry is a copy that its writer can load again. A `kept` entry, such as a session, is evicted last. An entry without a class
@@ -16,10 +17,27 @@ export interface EntryClassOption {
 
 export const AS_LOADED: EntryClassOption = { [ENTRY_CLASS]: 'loaded' }
 export const AS_KEPT: EntryClassOption = { [ENTRY_CLASS]: 'kept' }
+/** Keeps a write from getting the class of `keptIfSmall` by default. */
+export const AS_PLAIN: object = { [ENTRY_CLASS]: undefined }
+
+/** Locks, claims, counters and records fit into this size. Most cached pages and rows do not. */
+const SMALL_BYTES_MAX = 1_024
+
+/** Returns the class of a value whose write depends on what was stored, and which therefore is probably no copy of something else. */
+export const keptIfSmall = (value: Value): EntryClass | undefined =>
+  value.type === 'integer' || value.bytes.length <= SMALL_BYTES_MAX ? 'kept' : undefined
+
+/** Like `keptIfSmall`, unless the options of the write ask for a class, or for none. */
+export const classOrKept = (options: object, value: Value): EntryClass | undefined =>
+  ENTRY_CLASS in options ? classOption(options) : keptIfSmall(value)
 
 /** Returns the class that the options of a write ask for. */
 export const classOption = (options: object): EntryClass | undefined =>
   (options as EntryClassOption)[ENTRY_CLASS]
+
+/** Returns the part of the options that asks for a class, to pass it on to another write. */
+export const onlyClassOf = (options: object): EntryClassOption =>
+  ENTRY_CLASS in options ? { [ENTRY_CLASS]: classOption(options) } : {}
 
 /** Returns the class of an entry whose value is changed in place. It is no longer what a loader has returned, so only `kept` lasts. */
 export const classAfterEdit = (before: EntryClass | undefined): EntryClass | undefined =>

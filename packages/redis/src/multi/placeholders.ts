@@ -8,7 +8,7 @@
 // after a flush, after another client's DEL, GETDEL or EXPIRE of the key, and possibly when another client begins or ends its watch. The
 // client's own DEL has that effect only in a script, or if it also names other keys (own-removals.ts).
 import { OK } from '@quorate/redis-commands'
-import { isPlaceholder, PLACEHOLDER_MARK, VACANT } from '@quorate/protocol'
+import { AS_PLAIN, isPlaceholder, PLACEHOLDER_MARK, VACANT } from '@quorate/protocol'
 import { type KeyRead, nameOf, readUncounted } from '../keyspace/key-read.ts'
 import type { CommandReply } from '../protocol/reply.ts'
 import type { Store, Watched, WatchedKey } from '../state/store.ts'
@@ -33,7 +33,7 @@ export async function watchKey(store: Store, name: Buffer): Promise<WatchedKey> 
   const { version } = read
   if (isVacant(read) && ttlMsOf(read) < SHARED_TTL_MS_MIN) await store.del(key, { ifVersion: version })
   else if (version > 0) return { key, version, hasPlaceholder: false }
-  const mark = await store.set(key, VACANT, { ifAbsent: true, ttl: PLACEHOLDER_TTL_MS })
+  const mark = await store.set(key, VACANT, { ...AS_PLAIN, ifAbsent: true, ttl: PLACEHOLDER_TTL_MS })
   return { key, version: mark.version, hasPlaceholder: mark.applied }
 }
 

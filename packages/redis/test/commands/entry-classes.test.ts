@@ -1,5 +1,5 @@
 // The classes of entries, from the client and the Redis port to eviction, on real nodes in virtual time (docs/internals/eviction.md, "Classes").
-import { AS_KEPT, AS_LOADED, type RawClient, VACANT } from '@quorate/protocol'
+import { AS_KEPT, AS_LOADED, AS_PLAIN, type RawClient, VACANT } from '@quorate/protocol'
 import { expect, it, vi } from 'vitest'
 import { type NodePort, startNodes } from '../support/node-ports.ts'
 
@@ -76,6 +76,40 @@ it('a full shard keeps a session, a rate limit, a list, claims and locks', async
   expect(await survivors(world, [...keys, 'unread'])).toEqual(keys)
 })
 
+/** The writes that depend on what is stored. Each runs twice, so that it also meets an existing entry. */
+const dependentWrites: Record<
+  string,
+  (cache: NodePort['cache'], key: string, value: string) => Promise<unknown>
+> = {
+  ifAbsent: (cache, key, value) => cache.set(key, value, { ifAbsent: true }),
+  tagged: (cache, key, value) => cache.set(key, value, { ifAbsent: true, tags: ['a'] }),
+  ifPresent: (cache, key, value) => cache.set(key, 0).then(() => cache.set(key, value, { ifPresent: true })),
+  update: (cache, key, value) => cache.update(key, () => value),
+  'update of a plain entry': (cache, key, value) =>
+    cache.set(key, 0).then(() => cache.update(key, () => value)),
+  transact: (cache, key, value) => cache.transact([{ op: 'set', key, value }]),
+  replace: (cache, key, value) => cache.transact([{ op: 'replace', key, value }]),
+  transaction: (cache, key, value) => cache.transaction((tx) => tx.set(key, value)),
+}
+
+it("a full shard keeps the small values of an application's conditions, updates and transactions", async () => {
+  const world = await start()
+  const { cache, wait, stored } = world
+  for (const [name, write] of Object.entries(dependentWrites)) {
+    await wait(write(cache, name, 'x'.repeat(1_000)).then(() => write(cache, name, 'y'.repeat(1_000))))
+    await wait(write(cache, `large ${name}`, 'x'.repeat(1_025)))
+    expect([name, await stored(name), await stored(`large ${name}`)]).toEqual([name, 'kept', 'plain'])
+  }
+  await wait(cache.incr('window', 1, { ttl: '1h' }))
+  await wait(cache.set('unconditional', 1))
+  await wait(cache.set('of an adapter', 1, { ...AS_PLAIN, ifAbsent: true }))
+  for (const value of [1, 2]) await wait(cache.update('updated by an adapter', () => value, AS_PLAIN))
+  expect([await stored('of an adapter'), await stored('updated by an adapter')]).toEqual(['plain', 'plain'])
+  await flood(world)
+  const keys = [...Object.keys(dependentWrites), 'window']
+  expect([...(await wait(cache.getMany([...keys, 'unconditional']))).keys()]).toEqual(keys)
+})
+
 it('a full database under allkeys-lru keeps them too', async () => {
   const world = await startIn(16)
   await world.change({ redis: { policies: { 16: 'allkeys-lru' } } })
@@ -130,7 +164,7 @@ it('getOrSet writes loaded entries, and a change of the value leaves only the cl
 })
 
 it.each([
-  ['small', 'y'],
+  ['medium', 'y'.repeat(2_000)],
   ['large', 'y'.repeat(1_100_000)],
 ])('an update to a %s value with a ttl keeps the pin and the class kept', async (_size, value) => {
   const { cache, wait, stored } = await start({}, 0)

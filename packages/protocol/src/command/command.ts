@@ -18,7 +18,7 @@ export type CommandBody = CommandOperation & {
 
 type CommandOperation =
   | KeyCommandBody
-  /** With `evict: false`, the counter is pinned. Otherwise an existing one keeps its setting. */
+  /** With `evict: false`, the counter is pinned. Otherwise an existing one keeps its setting. With `visibleOnly`, it is `kept`. */
   | { readonly op: 'incr'; readonly by: number; readonly evict?: false | undefined }
   /** Counts `cost` for `windowMs`, unless the key's total would exceed `max`. */
   | {

@@ -101,12 +101,17 @@ it("a full shard keeps the small values of an application's conditions, updates 
     expect([name, await stored(name), await stored(`large ${name}`)]).toEqual([name, 'kept', 'plain'])
   }
   await wait(cache.incr('window', 1, { ttl: '1h' }))
+  // The port's own codec makes a client see entries as they are stored, unlike that of an application.
+  const counters = cache.keyspace('n:', { codec: 'json' })
+  await wait(counters.incr('new'))
+  await wait(counters.set('stock', 10).then(() => counters.incr('stock', -1)))
+  expect([await stored('n:new'), await stored('n:stock')]).toEqual(['kept', 'kept'])
   await wait(cache.set('unconditional', 1))
   await wait(cache.set('of an adapter', 1, { ...AS_PLAIN, ifAbsent: true }))
   for (const value of [1, 2]) await wait(cache.update('updated by an adapter', () => value, AS_PLAIN))
   expect([await stored('of an adapter'), await stored('updated by an adapter')]).toEqual(['plain', 'plain'])
   await flood(world)
-  const keys = [...Object.keys(dependentWrites), 'window']
+  const keys = [...Object.keys(dependentWrites), 'window', 'n:new']
   expect([...(await wait(cache.getMany([...keys, 'unconditional']))).keys()]).toEqual(keys)
 })
 
@@ -142,7 +147,7 @@ it('kept entries give way to a write that would not fit beside them', async () =
 })
 
 it('getOrSet writes loaded entries, and a change of the value leaves only the class kept', async () => {
-  const { cache, wait, stored } = await start({}, 0)
+  const { cache, wait, stored, ask } = await start({}, 0)
   const large = 'x'.repeat(1_100_000)
   await wait(cache.getOrSet('row', () => 1))
   await wait(cache.getOrSet('tagged', () => 1, { tags: ['a'] }))
@@ -157,7 +162,7 @@ it('getOrSet writes loaded entries, and a change of the value leaves only the cl
     return found
   }
   expect(await classes()).toEqual(['loaded', 'loaded', 'loaded', 'kept', 'kept'])
-  for (const key of ['row', 'session']) await wait(cache.incr(key))
+  await ask('INCR row', 'INCR session')
   for (const key of ['large', 'large session']) await wait(cache.update(key, () => `${large}!`))
   await wait(cache.set('tagged', 2))
   expect(await classes()).toEqual(['plain', 'plain', 'plain', 'kept', 'kept'])

@@ -147,7 +147,7 @@ function updateDeadline(
 }
 
 function increment(
-  { key, by, evict }: Extract<SingleCommand, { op: 'incr' }>,
+  { key, by, evict, visibleOnly }: Extract<SingleCommand, { op: 'incr' }>,
   before: MaybeEntry,
   version: number,
 ): Execution {
@@ -163,7 +163,8 @@ function increment(
     version,
     before?.deadline ?? 0,
     pinned,
-    classAfterEdit(before?.entryClass),
+    // Only an application's `incr` has this flag. The Redis port's counters get their class as its other keys do.
+    visibleOnly === true ? 'kept' : classAfterEdit(before?.entryClass),
   )
   return { changed: true, entry, result: { type: 'counted', version, integer } }
 }

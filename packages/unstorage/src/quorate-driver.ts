@@ -8,6 +8,7 @@ import {
   FOR_ADAPTER,
   isWriteRefused,
   type Keyspace,
+  reserveKey,
 } from '@quorate/client'
 import type { Driver, StorageMeta, StorageValue, TransactionOptions } from 'unstorage'
 
@@ -79,9 +80,14 @@ export function quorateDriver(
     setItemRaw: set,
     setItems: async (given, common) => {
       const results: PromiseSettledResult<void>[] = []
-      for (let at = 0; at < given.length; at += WRITE_BATCH_SIZE) {
-        const slice = given.slice(at, at + WRITE_BATCH_SIZE)
-        const all = slice.map(({ key, value, options }) => set(key, value, { ...common, ...options }))
+      // A later call on a key must not pass an item that waits for its batch.
+      const writes = given.map((item) => ({ ...item, place: reserveKey(items, item.key, 'set') }))
+      for (let at = 0; at < writes.length; at += WRITE_BATCH_SIZE) {
+        const all = writes.slice(at, at + WRITE_BATCH_SIZE).map(({ key, value, options, place }) => {
+          const written = place.within(() => set(key, value, { ...common, ...options }))
+          place.release()
+          return written
+        })
         results.push(...(await Promise.allSettled(all)))
       }
       throwFirst(results)

@@ -239,6 +239,20 @@ test(
 )
 
 test(
+  'later calls do not pass the items of setItems that wait for their batch',
+  inTime(async () => {
+    const driver = quorateDriver(virtual.cache)
+    const many = Array.from({ length: 2_002 }, (_, at) => ({ key: `k${at}`, value: 'old' }))
+    const [, read] = await Promise.all([
+      driver.setItems?.(many, {}),
+      driver.getItem('k2000'),
+      driver.removeItem?.('k2001', {}),
+    ])
+    expect([read, await driver.getItem('k2001')]).toEqual(['old', null])
+  }),
+)
+
+test(
   'setItems limits its concurrent writes, which leaves room for the client’s other operations',
   inTime(async () => {
     const items = Array.from({ length: 2_100 }, (_, at) => ({ key: `item${at}`, value: at }))

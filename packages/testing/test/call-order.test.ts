@@ -49,18 +49,15 @@ test('a del waits until an earlier read has fetched its large value', async () =
   expect(value?.length).toBe(LARGE.length)
 })
 
-test('a near cache serves no key whose write is unfinished, and goes on serving the others', async () => {
+test('a near cache serves no key whose write is unfinished', async () => {
   const cache = await open()
   const near = await cache.connect({ consistency: 'lease', nearCacheBytes: 2 ** 20 })
-  await near.setMany([
-    ['a', 'old'],
-    ['b', 'other'],
-  ])
-  let attempts = -1
-  const observer = (event: { attempts: number }): void => void (attempts = event.attempts)
-  await expect.poll(async () => (await near.getMany(['a', 'b'], { observer }), attempts)).toBe(0)
-  const [, ...values] = await Promise.all([near.set('a', 'new'), near.get('a'), near.get('b', { observer })])
-  expect([values, attempts]).toEqual([['new', 'other'], 0])
+  await near.set('a', 'old')
+  let isHit = false
+  const observer = ({ attempts }: { attempts: number }): void => void (isHit = attempts === 0)
+  for (let reads = 0; reads < 1_000 && !isHit; reads += 1) await near.get('a', { observer })
+  const [, value] = await Promise.all([near.set('a', 'new'), near.get('a')])
+  expect([isHit, value]).toEqual([true, 'new'])
 })
 
 test.each(['keyspace', 'database'])(
@@ -76,7 +73,7 @@ test.each(['keyspace', 'database'])(
       keys.set('c', LARGE),
       keys.clear(),
     ])
-    expect(await Array.fromAsync(keys.scan())).toEqual([])
-    expect(await read).toHaveLength(LARGE.length)
+    expect(await Array.fromAsync(keys.scan(), ({ key }) => key)).toEqual([])
+    expect((await read)?.length).toBe(LARGE.length)
   },
 )

@@ -6,6 +6,7 @@ import {
   outcomeOfValue,
   KEEPS_TAG_HEADER,
   QuorateError,
+  type Position,
   type ScannedEntry,
   SKIPS_INVALIDATED,
   type TaggedValue,
@@ -176,7 +177,7 @@ export class TaggedReads {
       const tagged = window === null ? taggedIn(result.value, cached) : window.tagged
       let seen: KeyState | null = null
       if (tagged === null) seen = tags.length === 0 ? this.#decoder.seenForLoad(answer, age, cached) : null
-      else if (this.#isFreshInMemory(tagged, tags, remainingMs(result.expiresAt, position.t))) {
+      else if (this.#isFreshInMemory(tagged, tags, remainingMs(result.expiresAt, position.t), position)) {
         this.#passOn(dependent, tagged, tags)
         seen = this.#innerDecoder.seen(unwrapped(answer, tagged), age, cached)
       }
@@ -383,7 +384,7 @@ export class TaggedReads {
     if (tagged === null) return present('dead')
     const isNear = (query.read ?? this.stateRead(options)).isNear
     const result =
-      isNear && this.#isFreshInMemory(tagged, query.tags, ttlMs)
+      isNear && this.#isFreshInMemory(tagged, query.tags, ttlMs, answer.position)
         ? present('fresh')
         : this.#check(tagged, query, ttlMs, options, deadlineAt).then(present)
     // A `getOrSet` that reads again must not be held to the result, or the failure, of its first lookups.
@@ -402,8 +403,8 @@ export class TaggedReads {
     dependent?.add(this.#options.tagScope, union(tagged.tags, named), tagged)
   }
 
-  #isFreshInMemory(tagged: TaggedValue, named: readonly string[], ttlMs: number): boolean {
-    return this.#options.tagScope.isFreshInMemory(tagged, union(tagged.tags, named), ttlMs)
+  #isFreshInMemory(tagged: TaggedValue, named: readonly string[], ttlMs: number, beside: Position): boolean {
+    return this.#options.tagScope.isFreshInMemory(tagged, union(tagged.tags, named), ttlMs, beside)
   }
 
   /** Checks the tags within what remains of the operation's deadline. */
@@ -465,5 +466,8 @@ function lostWithoutWindow(answer: AppliedAnswer): AppliedAnswer {
 const unwrapped = ({ type, position, result }: AppliedAnswer, { value }: TaggedValue): AppliedAnswer =>
   ({ type, position, result: { ...result, value } }) as AppliedAnswer
 
-const union = (own: readonly string[], named: readonly string[]): readonly string[] =>
-  named.every((tag, at) => own[at] === tag) ? own : [...new Set([...own, ...named])]
+function union(own: readonly string[], named: readonly string[]): readonly string[] {
+  for (let at = 0; at < named.length; at += 1)
+    if (own[at] !== named[at]) return [...new Set([...own, ...named])]
+  return own
+}

@@ -26,8 +26,6 @@ export interface Tagging {
 
 export const NO_TAGS: readonly string[] = []
 
-const LONE_SURROGATE = /\p{Surrogate}/u
-
 /** @throws QuorateError `ARGUMENT_INVALID`, `not-done`, unless `tags` is an array of strings. */
 export function checkTagTypes(tags: readonly string[]): void {
   if (!Array.isArray(tags)) throw argumentInvalid(`tags must be an array of strings, got ${typeof tags}`)
@@ -46,7 +44,7 @@ export function checkedTags(given: string | readonly string[]): string[] {
   for (const tag of tags) {
     if (tag.length === 0 || tag.length > TAG_LENGTH_MAX)
       throw argumentInvalid(`a tag must have 1 to ${TAG_LENGTH_MAX} characters, got ${tag.length}`)
-    if (LONE_SURROGATE.test(tag)) throw argumentInvalid('a tag must be well-formed Unicode')
+    if (!tag.isWellFormed()) throw argumentInvalid('a tag must be well-formed Unicode')
   }
   return tags.slice()
 }
@@ -55,10 +53,15 @@ export function checkedTags(given: string | readonly string[]): string[] {
 export function withTags(known: readonly string[], added: readonly string[] | undefined): readonly string[] {
   if (added === undefined) return known
   const checked = checkedTags(added)
-  const all = known.length === 0 && checked.length <= 1 ? checked : [...new Set([...known, ...checked])]
+  const all =
+    known.length === 0 && areFewAndDistinct(checked) ? checked : [...new Set([...known, ...checked])]
   if (all.length <= ENTRY_TAGS_MAX) return all
   throw argumentInvalid(`an entry may have at most ${ENTRY_TAGS_MAX} tags, got ${all.length}`)
 }
+
+/** Most calls name one or two tags, for which a `Set` would take a tenth of a hit of the near cache. */
+const areFewAndDistinct = (tags: readonly string[]): boolean =>
+  tags.length <= 4 && tags.every((tag, at) => tags.indexOf(tag) === at)
 
 /** Returns a copy of the option. @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
 export function checkedRetryInvalidations(
@@ -76,11 +79,7 @@ export function checkedRetryInvalidations(
 
 /** @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
 export function checkedTagScope(scope: string = ''): string {
-  if (
-    typeof scope !== 'string' ||
-    LONE_SURROGATE.test(scope) ||
-    Buffer.byteLength(scope) > TAG_SCOPE_BYTES_MAX
-  )
+  if (typeof scope !== 'string' || !scope.isWellFormed() || Buffer.byteLength(scope) > TAG_SCOPE_BYTES_MAX)
     throw argumentInvalid(`tagScope must be a well-formed string of at most ${TAG_SCOPE_BYTES_MAX} bytes`)
   if (scope.includes('{}')) throw argumentInvalid('tagScope must not contain "{}", which disables hash tags')
   return scope

@@ -1,5 +1,5 @@
 // Serves reads from the near cache without contacting a node.
-import { limits } from '@quorate/protocol'
+import { limits, type Position } from '@quorate/protocol'
 import { borrowKeyBytes } from '../api/key.ts'
 import type { Key } from '../api/options.ts'
 import type { AppliedAnswer } from '../calls/outcome.ts'
@@ -29,6 +29,10 @@ export class NearCacheReader {
   /** The times of the first and last hit in this event loop turn, in monotonic ms. `#firstReadAt` is Infinity until there is a hit. */
   #firstReadAt = Infinity
   #lastReadAt = 0
+  /** The monotonic and the wall time, in ms. Invariant: they were read during the call whose answer has the position `#timedFor`. */
+  #now = 0
+  #wallMs = 0
+  #timedFor: Position | undefined = undefined
 
   constructor(cache: NearCache, runtime: ClientRuntime, queues: KeyQueues) {
     this.#queues = queues
@@ -39,17 +43,24 @@ export class NearCacheReader {
   /**
    * Serves a `lease` read, or returns null if a node must be queried. The cached value is not copied, and the answer's log time is advanced
    * by the elapsed time.
+   *
+   * `beside` is the position in the answer whose tags the caller checks. A lease need only have held at some time during that call, so all
+   * its keys share one reading of the clocks, which takes a third of a hit.
    */
-  lease(key: Key): NearCacheHit | null {
+  lease(key: Key, beside?: Position): NearCacheHit | null {
     const cached = this.cache.find(nearName(key))
     const nearLease = cached?.nearLease ?? null
     if (cached === undefined || nearLease === null) return null
     // The read has to come after this client's unfinished writes of the key.
     if (!this.#queues.isEmpty && this.#queues.hasWrite((cached.queueId ||= queueIdOf(borrowKeyBytes(key)))))
       return null
-    const { clock } = this.#runtime
-    const now = clock.monotonicMs()
-    const age = nearLease.ageAt(now, clock.wallMs())
+    if (beside === undefined || beside !== this.#timedFor) {
+      this.#now = this.#runtime.clock.monotonicMs()
+      this.#wallMs = this.#runtime.clock.wallMs()
+      this.#timedFor = beside
+    }
+    const now = this.#now
+    const age = nearLease.ageAt(now, this.#wallMs)
     if (age >= limits.nearTrustMs) return null
     const { position, result } = cached.answer
     const t = Math.max(position.t, nearLease.leaderTime + Math.ceil(age))
@@ -59,8 +70,9 @@ export class NearCacheReader {
     nearLease.reads += 1
     if (cached.isTagState) nearLease.stateReads += 1
     this.#used(cached, now)
-    const { epoch, version } = position
-    return { answer: { type: 'applied', position: { epoch, version, t }, result }, cached, age: undefined }
+    const own = { epoch: position.epoch, version: position.version, t }
+    this.#timedFor ??= own
+    return { answer: { type: 'applied', position: own, result }, cached, age: undefined }
   }
 
   /** Serves a `stale` read with a copy of the cached value. Returns null unless the value was current within the last `maxAge` ms. */

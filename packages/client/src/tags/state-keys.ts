@@ -12,7 +12,8 @@ export class StateKeys {
   readonly prefixes: readonly string[]
   /** The prefix of all keys. */
   readonly prefix: string
-  readonly #tagKeys = new Map<string, string>()
+  /** Each hit with tags needs both keys of each tag. */
+  readonly #known = new Map<string, { readonly tag: string; readonly family: string }>()
 
   constructor(scope: string) {
     this.prefix = tagStatePrefix(scope)
@@ -22,12 +23,7 @@ export class StateKeys {
   }
 
   tag(tag: string): string {
-    const known = this.#tagKeys.get(tag)
-    if (known !== undefined) return known
-    if (this.#tagKeys.size >= TAG_KEYS_MEMOIZED) this.#tagKeys.clear()
-    const key = this.#key('tag', tag)
-    this.#tagKeys.set(tag, key)
-    return key
+    return this.#keysOf(tag).tag
   }
 
   hard(tag: string): string {
@@ -36,7 +32,7 @@ export class StateKeys {
 
   /** Returns the key of the tag's family. */
   family(tag: string): string {
-    return this.#key('family', familyOf(tag))
+    return this.#keysOf(tag).family
   }
 
   /** Returns the key from which a `tag/` or `hard/` key is refilled. Returns null for any other key, and for a hashed tag. */
@@ -49,6 +45,15 @@ export class StateKeys {
   invalidatedBy(tags: readonly string[], isSoft: boolean): string[] {
     const keys = tags.flatMap((tag) => [this.tag(tag), this.family(tag)])
     return [...new Set(isSoft ? keys : [...keys, ...tags.map((tag) => this.hard(tag))])]
+  }
+
+  #keysOf(tag: string): { readonly tag: string; readonly family: string } {
+    const known = this.#known.get(tag)
+    if (known !== undefined) return known
+    if (this.#known.size >= TAG_KEYS_MEMOIZED) this.#known.clear()
+    const keys = { tag: this.#key('tag', tag), family: this.#key('family', familyOf(tag)) }
+    this.#known.set(tag, keys)
+    return keys
   }
 
   /** Builds a state key. Long names are hashed and use `#` instead of `/`, so that they cannot collide with a short name. */

@@ -3,7 +3,7 @@
 // A near cache parses the header once, and checks a hit synchronously if it holds the `tag/` keys. Otherwise reads share a lookup, but
 // only one that has not started. A watch holds back later events and its cursor during a check.
 import { createHash } from 'node:crypto'
-import { QuorateError, type TagHeader } from '@quorate/protocol'
+import { type Position, QuorateError, type TagHeader } from '@quorate/protocol'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import type { Duration } from '../api/duration.ts'
 import type { Moment, OperationOptions } from '../api/options.ts'
@@ -189,23 +189,39 @@ export class TagScope {
   }
 
   /** Whether the near cache alone proves that the tags are valid since the stamp, and that their state needs no extension. */
-  isFreshInMemory({ origin, moment }: TagStamp, tags: readonly string[], ttlMs: number): boolean {
-    if (!this.owns(origin)) return false
+  isFreshInMemory(
+    { origin, moment }: TagStamp,
+    tags: readonly string[],
+    ttlMs: number,
+    beside: Position,
+  ): boolean {
+    // A hit of the near cache notices each comparison of two origins.
+    const hasWildcards = origin !== this.origin
+    if (hasWildcards && origin !== this.wildcardOrigin) return false
     const groups = this.#retries.isIdle ? groupedTags(tags) : null
-    if (groups === null) return this.#areFreshInMemory(origin, moment, tags, ttlMs)
+    if (groups === null) return this.#areFreshInMemory(hasWildcards, moment, tags, ttlMs, beside)
     for (const { first, tags: members } of groups.large) {
-      const family = this.#store.peek(this.#keys.family(first))
-      if (!this.#proves(family, moment, ttlMs) && !this.#areFreshInMemory(origin, moment, members, ttlMs))
+      const family = this.#store.peek(this.#keys.family(first), beside)
+      if (
+        !this.#proves(family, moment, ttlMs) &&
+        !this.#areFreshInMemory(hasWildcards, moment, members, ttlMs, beside)
+      )
         return false
     }
-    return this.#areFreshInMemory(origin, moment, groups.others, ttlMs)
+    return this.#areFreshInMemory(hasWildcards, moment, groups.others, ttlMs, beside)
   }
 
-  #areFreshInMemory(origin: string, moment: number, tags: readonly string[], ttlMs: number): boolean {
+  #areFreshInMemory(
+    hasWildcards: boolean,
+    moment: number,
+    tags: readonly string[],
+    ttlMs: number,
+    beside: Position,
+  ): boolean {
     for (const tag of tags) {
-      const isFamily = this.#isWildcard(origin, tag)
+      const isFamily = hasWildcards && isWildcard(tag)
       if (isFamily ? this.#isFamilyPending(tag) : this.#pendingKind(tag) !== null) return false
-      const state = this.#store.peek(isFamily ? this.#keys.family(tag) : this.#keys.tag(tag))
+      const state = this.#store.peek(isFamily ? this.#keys.family(tag) : this.#keys.tag(tag), beside)
       if (!this.#proves(state, moment, ttlMs)) return false
     }
     return true

@@ -1,5 +1,12 @@
 // Reads and writes the keys that hold tag state. They bypass the user's codec.
-import { type CommandBody, QuorateError, type TransactionChange, VACANT, type Value } from '@quorate/protocol'
+import {
+  type CommandBody,
+  type Position,
+  QuorateError,
+  type TransactionChange,
+  VACANT,
+  type Value,
+} from '@quorate/protocol'
 import { conditionOf } from '../api/condition.ts'
 import type { Duration } from '../api/duration.ts'
 import { keyBytes } from '../api/key.ts'
@@ -63,9 +70,9 @@ export class TagStateStore {
     return this.#deps.runtime.clock.monotonicMs() < this.#readOnlyUntil
   }
 
-  /** Returns the key's state if the near cache holds it under a lease. */
-  peek(key: string): StateEntry | null {
-    const hit = this.#deps.memory?.lease(key) ?? null
+  /** Returns the key's state if the near cache holds it under a lease. `beside` is the position of the read that needs it. */
+  peek(key: string, beside: Position): StateEntry | null {
+    const hit = this.#deps.memory?.lease(key, beside) ?? null
     return hit === null ? null : entryOf(hit.answer)
   }
 

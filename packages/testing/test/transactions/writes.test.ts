@@ -1,6 +1,6 @@
 // The calls of one transaction have the effect that they would have one after the other, whatever the key held before.
 import type { Transaction } from '@quorate/client'
-import { VACANT } from '@quorate/protocol'
+import { AS_STORED, VACANT } from '@quorate/protocol'
 import { afterAll, expect, test } from 'vitest'
 import { createTestCache } from '../../src/index.ts'
 
@@ -47,13 +47,13 @@ const steps: Record<string, Step> = {
 const cache = await createTestCache({ timeout: '1m' })
 afterAll(() => cache.close())
 
-/** Only a scan shows `evict`, and only a condition sees a placeholder. */
+/** Only a scan shows `evict`, and only a condition with `AS_STORED` sees a placeholder. */
 async function stored(prefix: string, keys: readonly string[]): Promise<Model[]> {
   const entries = new Map<string, Model>()
   for await (const { key, value, ttl, evict = true } of cache.scan<number>(prefix))
     entries.set(key, { value, hours: hoursOf(ttl), evict })
   const isAbsent = async (key: string) =>
-    (await cache.transact([{ op: 'check', key, ifAbsent: true }])).applied
+    (await cache.transact([{ op: 'check', key, ifAbsent: true }], AS_STORED)).applied
   return Promise.all(
     keys.map(async (key) => entries.get(key) ?? ((await isAbsent(key)) ? null : 'placeholder')),
   )

@@ -6,6 +6,7 @@ import {
   LEVEL,
   BASE_LEVEL,
   LEVEL_MIN,
+  LONG_KEYS_LEVEL,
   META_GROUP,
   peerFeatures,
   peerFrameTypes,
@@ -29,7 +30,9 @@ class World extends TestCluster {
   readonly tooEarly = new Set<string>()
 
   static async formed(): Promise<World> {
-    const world = new World({ settings: { initialLevel: BASE_LEVEL, levelMin: BASE_LEVEL } })
+    const world = new World({
+      settings: { initialLevel: BASE_LEVEL, levelMin: BASE_LEVEL, finalizesAlone: false },
+    })
     await world.formed()
     await world.until('the format is that of the level', () =>
       world.machines.every((one) => formatOf(one) === '7'),
@@ -152,7 +155,7 @@ describe("a node that the meta group's leader cannot reach", () => {
     expect(plannedLevelOf(n3)).toBe(BASE_LEVEL)
     for (const machine of world.machines) machine.crash({ powerLoss: false })
     await recoverAll(world, world.machines.slice(0, 2))
-    await world.until('the plan has the level of the data', () => plannedLevelOf(n3) === LEVEL_MIN)
+    await world.until('the plan has the level of the data', () => plannedLevelOf(n3) === LONG_KEYS_LEVEL)
   })
 })
 

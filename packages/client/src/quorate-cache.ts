@@ -101,7 +101,7 @@ export class QuorateCache extends RawCache implements Client {
     this.admin = options.admin
     const { codec, tags, operations, transactions } = options
     transactions.register(this, { codec, reader: policy.codec, hasTags: (tags?.length ?? 0) > 0, operations })
-    setKeyReserver(this, (key, kind) => reserveForAdapter(this.#operations.order, key, kind))
+    setKeyReserver(this, (key, kind) => reserveForAdapter(options, key, kind))
     setRemovalKeeper(this, (key, error, target) => this.#removals.keep(key, error, target))
   }
 

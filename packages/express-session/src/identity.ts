@@ -35,12 +35,12 @@ export class Identity {
     this.#paths = fields.map((field: string) => field.split('.'))
   }
 
-  /** Whether a user was signed in `before`, and another user is signed in `after`. */
+  /** Whether a user was signed in `before`, and is not `after`. A sign-out counts, because the next user may sign in to the same session. */
   isReplaced(before: object, after: object): boolean {
     const pairs = this.#pairsOf(before, after)
     const shared = pairs.filter(([one, other]) => !isNobody(one) && !isNobody(other))
     if (shared.length > 0) return shared.some(([one, other]) => !isSameUser(one, other))
-    return pairs.some(([one]) => !isNobody(one)) && pairs.some(([, other]) => !isNobody(other))
+    return pairs.some(([one]) => !isNobody(one))
   }
 
   /** Whether a user has signed in or out, as opposed to editing their profile. */

@@ -19,8 +19,8 @@ export function sessionTextOf(data: session.SessionData): SessionText {
 
 /**
  * Returns `stored` with the top-level fields that differ between `read` and `saved`. A field that another request has deleted or set to
- * null stays so, even if this request has changed it: otherwise `session.user.lastSeen = now` would undo a sign-out. If another user has
- * signed in meanwhile, the changes belong to the former user and are dropped, unless this request has itself signed somebody in or out.
+ * null stays so, even if this request has changed it: otherwise `session.user.lastSeen = now` would undo a sign-out. If the user has
+ * signed out or been replaced meanwhile, the changes belong to the former user and are dropped, unless this request has itself signed somebody in or out.
  * The caller chooses the cookie.
  */
 export function mergeSession(

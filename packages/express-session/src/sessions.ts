@@ -12,7 +12,7 @@ import {
   uncounted,
 } from '@quorate/client'
 import session from 'express-session'
-import { AS_KEPT, keepRemoval } from '@quorate/protocol'
+import { AS_KEPT, keepRemoval, type KeyReservation, reserveKey } from '@quorate/protocol'
 import { type SessionCookie, maxAgeOf, asStored, expiresAtOf, isSameCookie, remainingMsOf } from './cookie.ts'
 import type { Identity } from './identity.ts'
 import { KnownVersions } from './known-versions.ts'
@@ -199,12 +199,20 @@ export class Sessions {
 
   async end(id: string): Promise<void> {
     let version = this.#versions.of(id)
+    const place = reserveKey(this.#entries, id, 'delete')
     try {
-      version = (await uncounted(this.#cache, this.#bytes.getEntry(id)))?.version
+      version = (
+        await uncounted(
+          this.#cache,
+          place.within(() => this.#bytes.getEntry(id)),
+        )
+      )?.version
       // Write no tombstone for a session that does not exist. Otherwise requests with made-up ids could fill the memory.
-      if (version !== undefined) await this.#destroyAll([id])
+      if (version !== undefined) await this.#destroyAll([id], place)
     } catch (error) {
       throw version === undefined ? error : keepRemoval(this.#bytes, id, error, version)
+    } finally {
+      place.release()
     }
   }
 
@@ -220,7 +228,7 @@ export class Sessions {
   }
 
   /** Writes the tombstones before deleting, because a writer that finds a session missing checks for its tombstone. */
-  async #destroyAll(ids: readonly string[]): Promise<void> {
+  async #destroyAll(ids: readonly string[], place?: KeyReservation): Promise<void> {
     try {
       await this.#tombstones.setMany(
         ids.map((id) => [this.#tombstoneOf(id), 1]),
@@ -228,7 +236,8 @@ export class Sessions {
       )
     } finally {
       // A full cluster may refuse the tombstone, and the user must be signed out all the same.
-      await this.#entries.delMany(ids)
+      const remove = (): Promise<unknown> => this.#entries.delMany(ids)
+      await (place?.within(remove) ?? remove())
     }
   }
 
@@ -302,10 +311,16 @@ export class Sessions {
 
   /** Saves data that this process did not read. The session may be new, or may have ended, possibly during this call. */
   async #writeUntracked(id: string, data: session.SessionData, ttl: number): Promise<void> {
-    const { applied } = await this.#set(id, data, { ttl, ifPresent: true })
-    if (applied || (await this.#hasTombstone(id))) return
-    const { version } = await this.#set(id, data, { ttl })
-    if (await this.#hasTombstone(id)) await this.#entries.del(id, { ifVersion: version })
+    const place = reserveKey(this.#entries, id, 'steps')
+    try {
+      const { applied } = await place.within(() => this.#set(id, data, { ttl, ifPresent: true }))
+      if (applied || (await this.#hasTombstone(id))) return
+      const { version } = await place.within(() => this.#set(id, data, { ttl }))
+      if (await this.#hasTombstone(id))
+        await place.within(() => this.#entries.del(id, { ifVersion: version }))
+    } finally {
+      place.release()
+    }
   }
 
   async #hasTombstone(id: string): Promise<boolean> {

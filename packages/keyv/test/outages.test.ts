@@ -33,6 +33,21 @@ test.each(Object.entries(removals))('a failed %s arrives after the outage', asyn
   expect([await other.get('key'), await keyv.get('key')]).toEqual([undefined, undefined])
 })
 
+test('a delete succeeds while an earlier one of its key waits for its repeat', async () => {
+  const { cache, cluster, run, close } = await openVirtualCache()
+  onTestFinished(close)
+  const store = new QuorateKeyv(cache)
+  await run(store.set('key', 'old'))
+  cluster.script = () => refused('NO_LEADER')
+  await run(expect(store.delete('key')).rejects.toMatchObject({ outcome: 'unknown' }))
+  cluster.script = () => 'serve'
+  expect(await run(Promise.all([store.delete('key'), store.set('key', 'new'), store.get('key')]))).toEqual([
+    false,
+    undefined,
+    'new',
+  ])
+})
+
 test('close lets the calls finish that Keyv has begun, although each consists of several steps', async () => {
   const { cache, other } = await open()
   const client = await cache.connect()

@@ -162,9 +162,12 @@ export class Deadlines {
     return delayMs
   }
 
-  /** Extends the deadline of a held call whose alarm is late. It could not be sent during the stall, even if the earlier call had its answer. */
+  /**
+   * Extends the deadline of a held read whose alarm is late. It could not be sent during the stall, even if the earlier write had its
+   * answer. A held write times out instead, because after a long stall it would undo the newer writes of other clients.
+   */
   compensateHeld(call: Call, now: number): void {
-    if (call.phase !== 'held' || call.attempts > 0 || now - call.wakeAt < STALL_THRESHOLD_MS) return
+    if (call.phase !== 'held' || call.kind !== 'read' || now - call.wakeAt < STALL_THRESHOLD_MS) return
     call.deadlineAt += now - call.wakeAt
     call.wakeAt = Math.ceil(now)
   }

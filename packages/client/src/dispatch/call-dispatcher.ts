@@ -49,7 +49,7 @@ import type { ClientRuntime } from '../runtime.ts'
 import { type LogTime, tighterTime } from '../time/not-after.ts'
 import { CircuitBreaker, type CircuitBreakerOwner } from './circuit-breaker.ts'
 import { ElectionDetector } from './election-detector.ts'
-import { blockerOf, CallOrder, type CallOrderOwner, heldFailure } from '../order/call-order.ts'
+import { blockerOf, CallOrder, type CallOrderOwner, heldFailure, holdsRead } from '../order/call-order.ts'
 import { Sequencer, type SequencerOwner } from './sequencer.ts'
 import { leaveWindow } from '../calls/leave-window.ts'
 
@@ -384,8 +384,9 @@ export class CallDispatcher
     // batching after other overloads, because the node's fair queuing charges five times as much for a separate request.
     if (call.kind === 'read' && mayBeTooLarge(failure)) call.isUnbatched = true
     if (mayBlockOthers(call, failure)) call.isUnbatched = true
-    if (call.openAttempts === 0 && endsCall(call, failure) && reaction !== 'again')
-      return this.fail(call, failure)
+    // A full quota may last, and must not stop the reads of the key, nor the `clear` that would make room.
+    const isFinal = endsCall(call, failure) || (failure.reason === 'protected_entries' && holdsRead(call))
+    if (call.openAttempts === 0 && isFinal && reaction !== 'again') return this.fail(call, failure)
     // Only a later write, such as a delete, can make room for this one, which therefore queues again behind the waiting writes.
     if (
       failure.reason === 'protected_entries' &&

@@ -250,6 +250,13 @@ export const wantedSessionOf = ({ place }: Call): Session | null =>
 export const blockerOf = ({ place }: Call): Write | null =>
   place instanceof WritePlace ? place.blocker : null
 
+/** Whether a read, a scan or a `clear` waits for the write. */
+export function holdsRead(call: Call): boolean {
+  for (let { place } = call; place instanceof WritePlace; place = place.sibling)
+    if (place.queue.holdsReadBehind(place)) return true
+  return false
+}
+
 /** Returns the reason why a held call has not been sent. */
 export function heldFailure(call: Call): Failure {
   const blocked = blockedPlaceOf(call)

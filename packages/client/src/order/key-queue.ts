@@ -68,6 +68,8 @@ export class WritePlace<Call> extends Place<Call> {
 
 export class KeyQueue<Call> {
   readonly id: number
+  /** Only `QueueTable` uses this. */
+  nextInBucket: KeyQueue<Call> | null = null
   #count = 0
   #firstRead: Place<Call> | null = null
   #lastRead: Place<Call> | null = null
@@ -94,6 +96,11 @@ export class KeyQueue<Call> {
   /** The read for which a new write would wait first, or null. A write does not wait for a blocked read, which would double each wait. */
   get firstSentRead(): Place<Call> | null {
     return this.#firstRead?.isBlocked === false ? this.#firstRead : null
+  }
+
+  /** Whether a read waits for the write in this place. */
+  holdsReadBehind(place: WritePlace<Call>): boolean {
+    return holdsReads(place) && this.#lastRead?.isBlocked === true && this.#lastRead.number > place.number
   }
 
   appendRead(): Place<Call> {

@@ -5,6 +5,7 @@ import type { Key } from '../api/options.ts'
 import type { Call } from '../calls/call.ts'
 import { KeyQueue, type Place, type PlaceKind, WritePlace } from './key-queue.ts'
 import { queueIdIfValid } from './queue-id.ts'
+import { QueueTable } from './queue-table.ts'
 
 type Queue = KeyQueue<Call>
 type WriteKind = Exclude<PlaceKind, 'read'>
@@ -24,7 +25,7 @@ export interface KeyQueuesOwner {
 export class KeyQueues {
   readonly #owner: KeyQueuesOwner
   /** Invariant: no queue is empty. */
-  readonly #queues = new Map<number, Queue>()
+  readonly #queues = new QueueTable<Queue>()
   #reservation: ReservedPlaces | null = null
 
   constructor(owner: KeyQueuesOwner) {
@@ -41,9 +42,7 @@ export class KeyQueues {
   }
 
   #queueOf(id: number): Queue {
-    let queue = this.#queues.get(id)
-    if (queue === undefined) this.#queues.set(id, (queue = new KeyQueue(id)))
-    return queue
+    return this.#queues.get(id) ?? this.#queues.add(new KeyQueue(id))
   }
 
   // Taking and leaving places.
@@ -77,7 +76,7 @@ export class KeyQueues {
       }
       this.#owner.changed(next, ended)
     }
-    if (queue.isEmpty) this.#queues.delete(queue.id)
+    if (queue.isEmpty) this.#queues.delete(queue)
   }
 
   // Reserving places.
@@ -117,6 +116,12 @@ export class KeyQueues {
     } finally {
       this.#reservation = outer
     }
+  }
+
+  /** Returns the reservation in which calls start now, for a step that has to wait first. Returns null outside `within`. */
+  current(): InPlace | null {
+    const reservation = this.#reservation
+    return reservation && ((start) => this.within(reservation, start))
   }
 
   /** Gives up the places that no write has taken. */
@@ -163,7 +168,7 @@ export class KeyQueues {
       if (!known.has(call)) known.set(call, call.keys.some(hasPrefix))
       return known.get(call) === true
     }
-    return [...this.#queues.values()].filter((queue) => {
+    return this.#queues.entries().filter((queue) => {
       for (let place: Place<Call> | null = queue[first]; place !== null; place = place.next)
         if (isUnder(place)) return true
       return false

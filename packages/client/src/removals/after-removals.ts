@@ -12,6 +12,7 @@ import { methodOf, type OperationBody, type ReadBody } from '../calls/operation-
 import type { DeadlineScope, DeadlineScopes } from '../compound/deadline-scope.ts'
 import type { AnswerMapper } from '../dispatch/user-call.ts'
 import type { KeyOperations } from '../dispatch/user-operations.ts'
+import type { KeyQueues } from '../order/key-queues.ts'
 import { unreadError } from './removal-errors.ts'
 import type { PendingRemoval, RemovalRetries } from './removal-retries.ts'
 
@@ -20,6 +21,7 @@ type Options = OperationOptions<Duration>
 export interface AfterRemovalsDeps {
   readonly operations: KeyOperations
   readonly removals: RemovalRetries
+  readonly order: KeyQueues
   readonly scopes: DeadlineScopes
   readonly timeoutMs: number
 }
@@ -27,12 +29,14 @@ export interface AfterRemovalsDeps {
 export class AfterRemovals implements KeyOperations {
   readonly #operations: KeyOperations
   readonly #removals: RemovalRetries
+  readonly #order: KeyQueues
   readonly #scopes: DeadlineScopes
   readonly #timeoutMs: number
 
-  constructor({ operations, removals, scopes, timeoutMs }: AfterRemovalsDeps) {
+  constructor({ operations, removals, order, scopes, timeoutMs }: AfterRemovalsDeps) {
     this.#operations = operations
     this.#removals = removals
+    this.#order = order
     this.#scopes = scopes
     this.#timeoutMs = timeoutMs
   }
@@ -98,15 +102,20 @@ export class AfterRemovals implements KeyOperations {
     read: (rest: Options) => Promise<T>,
   ): Promise<T> {
     const limits = { timeoutMs: checkedTimeout(options.timeout, this.#timeoutMs), signal: options.signal }
+    // A read that left its reserved place would wait behind it, and so for itself.
+    const inPlace = this.#order.current()
     return this.#scopes.run(limits, async (scope) => {
-      await Promise.all(pending.map((removal) => this.#arrived(removal, scope)))
-      return read({ ...options, ...scope.callOptions(limits.timeoutMs) })
+      await Promise.all(pending.map((removal) => this.#arrived(removal, scope, inPlace !== null)))
+      const start = (): Promise<T> => read({ ...options, ...scope.callOptions(limits.timeoutMs) })
+      return inPlace === null ? start() : inPlace(start)
     })
   }
 
-  async #arrived(removal: PendingRemoval, scope: DeadlineScope): Promise<void> {
+  async #arrived(removal: PendingRemoval, scope: DeadlineScope, isInPlace: boolean): Promise<void> {
     const isPending = (): boolean => this.#removals.find(removal.key) === removal
-    while (isPending() && removal.overwrites.size > 0) await scope.race(Promise.all(removal.overwrites))
+    // Later writes wait for a reserved place, so a repeat in that place must not wait for them.
+    if (!isInPlace)
+      while (isPending() && removal.overwrites.size > 0) await scope.race(Promise.all(removal.overwrites))
     const error = isPending() ? await this.#removals.repeat(removal, scope.callOptions()) : null
     if (error !== null) throw unreadError(error)
   }

@@ -161,6 +161,18 @@ export class RemovalRetries {
     overwrites.add(end)
   }
 
+  /** Treats an overwrite that has only reserved its place as in flight, until the result is called. Returns null unless the key is pending. */
+  pauseRepeats(key: Key): (() => void) | null {
+    const removal = this.isIdle ? undefined : this.find(key)
+    if (removal === undefined) return null
+    const { promise, resolve } = Promise.withResolvers<void>()
+    removal.overwrites.add(promise)
+    return () => {
+      removal.overwrites.delete(promise)
+      resolve()
+    }
+  }
+
   /** Sends one repeat. Resolves with null if the cluster has confirmed it or refuses it for good, and otherwise with its error. */
   async repeat(removal: PendingRemoval, limits: OperationOptions = {}): Promise<QuorateError | null> {
     const { operations, key, failures, target } = removal

@@ -91,9 +91,21 @@ test('a read behind a write that finds no leader fails with its reason, and with
   await cluster.time.until(write)
 })
 
-test('a read behind a write that waits for room does not claim that the shard is full', async () => {
+test('a write that waits for room in a full quota fails when a read waits for it', async () => {
+  const scripted = await createScripted({ latencyMs: LATENCY_MS })
+  const { cache, cluster } = scripted
+  await cluster.time.until(cache.set('key', 'old'))
+  cluster.script = ({ type }) =>
+    type === 'write' ? { ...refused('OVERLOADED'), reason: 'protected_entries' } : 'serve'
+  const writes = Promise.all([1, 2, 3].map((value) => ending(cache.set('key', value, { timeout: 30_000 }))))
+  await cluster.time.run(3_000)
+  expect(await cluster.time.until(cache.get('key', { timeout: 2_000 }))).toBe('old')
+  expect(await writes).toEqual([1, 2, 3].map(() => ({ code: 'OVERLOADED', outcome: 'not-done' })))
+})
+
+test('a read that times out behind an overloaded write says so', async () => {
   const { cache, cluster } = await createScripted({ latencyMs: LATENCY_MS })
-  cluster.script = () => ({ ...refused('OVERLOADED'), reason: 'protected_entries' })
+  cluster.script = () => refused('OVERLOADED')
   const write = ending(cache.set('key', 1, { timeout: 2_000 }))
   const read = cache.get('key', { timeout: 500 }).catch((error: unknown) => error)
   expect(await cluster.time.until(read)).toMatchObject({

@@ -13,17 +13,28 @@ test('answers that arrive while the event loop is blocked are delivered, even af
   const cache = await time.until(connect(cluster.addresses, { runtime, timeout: 1_000 }))
   await time.until(cache.set('key', 1))
   const calls = [
-    cache.get('key'),
+    cache.get('other'),
     cache.set('key', 5, { ifPresent: true }),
     cache.incr('key'),
     cache.get('key'),
   ]
-  // The first call leaves, and then the program computes for longer than their timeout.
+  // All calls but the last leave, and then the program computes for longer than their timeout.
   await time.run(0)
   await stall(6_000)
   const [value, set, sum, last] = await time.until(Promise.all(calls))
-  expect([value, sum, last]).toEqual([1, 6, 6])
+  expect([value, sum, last]).toEqual([undefined, 6, 6])
   expect(set).toMatchObject({ applied: true })
+})
+
+test('a write that waits for an earlier read is not sent after a stall beyond its timeout', async () => {
+  const { cluster, runtime, stall } = await createStalling()
+  const { time } = cluster
+  const cache = await time.until(connect(cluster.addresses, { runtime, timeout: 1_000 }))
+  await time.until(cache.set('key', 1))
+  const ends = Promise.all([cache.get('key'), ending(cache.set('key', 2))])
+  await time.run(0)
+  await stall(600_000)
+  expect(await time.until(ends)).toEqual([1, { code: 'TIMEOUT', outcome: 'not-done' }])
 })
 
 test('an operation that was still unsent when the event loop blocked gets its full timeout afterwards', async () => {

@@ -1,7 +1,10 @@
 // Lets an adapter keep a place in the order of a key's calls, for a write that has to read first. Later calls on the key wait for it.
 
-/** The place for a `set` ends with the first write that starts in it. That for a `delete` takes any number of reads and writes. */
-export type ReservedFor = 'set' | 'delete'
+/**
+ * The place for a `set` ends with the first write that starts in it. The others take any number of reads and writes, and a `delete` does not
+ * wait for other deletes.
+ */
+export type ReservedFor = 'set' | 'delete' | 'steps'
 
 export interface KeyReservation {
   /** Runs `start`. The calls on the key that it starts synchronously take the reserved place. */

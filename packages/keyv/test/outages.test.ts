@@ -39,7 +39,7 @@ test('a delete succeeds while an earlier one of its key waits for its repeat', a
   const store = new QuorateKeyv(cache)
   await run(store.set('key', 'old'))
   cluster.script = () => refused('NO_LEADER')
-  await run(expect(store.delete('key')).rejects.toMatchObject({ outcome: 'unknown' }))
+  await expect(run(store.delete('key'))).rejects.toMatchObject({ outcome: 'unknown' })
   cluster.script = () => 'serve'
   expect(await run(Promise.all([store.delete('key'), store.set('key', 'new'), store.get('key')]))).toEqual([
     false,

@@ -66,6 +66,7 @@ export const settingNames = [
   'balanceLeadersMs',
   'scrubMs',
   'pageBytes',
+  'finalizeAfterMs',
 ] as const
 
 type TuningFlags = Partial<Pick<NodeSettings, (typeof settingNames)[number]>>

@@ -3,6 +3,9 @@
 // upgraded, the slots of these keys are then moved to another shard, and the upgrade is finalized. The release must then refuse to start
 // if the level has risen, and must still run otherwise. Redis clients run scripts and transactions throughout.
 //
+// With `--finalize self`, the nodes restart with a short waiting time instead, and must finalize by themselves. With `--finalize hold`, an
+// operator holds the upgrade first. The level must then stay, and the release must still run.
+//
 // With `--data`, the nodes begin with the directories of a cluster that an older release made, and so at that cluster's level. While the
 // steps keep a node stopped, the restart of another takes the majority away, and only then may operations fail.
 //
@@ -31,10 +34,10 @@ import {
 } from '../releases/released-build.ts'
 import { type ReleasedLoad, startReleasedLoad } from '../releases/released-load.ts'
 import { printLine } from '../../shared/command-line/output.ts'
-import { outputOf } from '../../shared/os/restartable-process.ts'
 import { makeWorkDirectory, removeWorkDirectory } from '../processes/work-directory.ts'
+import type { Flags } from '../store/flags.ts'
 import type { QuorateCluster } from '../store/quorate-cluster.ts'
-import { dataDirectoryOf } from '../store/quorate-serve.ts'
+import { dataDirectoryOf, runQuorate } from '../store/quorate-serve.ts'
 import { makeStandalone } from '../store/redis-port-cluster.ts'
 import { Outages } from '../trial/outages.ts'
 import type { ScriptContext, ScriptedLoad, ScriptSteps } from '../trial/script.ts'
@@ -50,6 +53,10 @@ const POLL_MS = 100
 const OPERATIONS_BETWEEN = 100
 /** The same for the Redis client of each node. */
 const INCREMENTS_BETWEEN = 6
+
+/** Stands for the 24 hours after which a cluster finalizes by itself. */
+const FINALIZE_AFTER_MS = 2_000
+const FINALIZERS = ['operator', 'self', 'hold'] as const
 
 const currentBuild = releaseIn(thisCheckout, 'today')
 
@@ -70,12 +77,21 @@ export const upgrade: NamedRun = scriptedRun({
       'in this order, the nodes that change to the other version, and stop:NODE or start:NODE',
       'n1,n2,n2,n2,n3,n1,n2,n3',
     ),
+    finalize: text(`who finalizes the upgrade: ${FINALIZERS.join(', ')}`, 'operator'),
     shards: count('number of shards', 4),
     clients: count('total number of clients of both versions', 16),
     fullMib: optional(count('keep the cache full and evicting, at this limit in MiB', 64)),
     largeCalls: toggle('let the Redis clients also send calls with up to 30,000 members or 3 MB'),
   },
-  scenario: ({ from, checkout, data, steps, shards, clients, fullMib, largeCalls }) => {
+  scenario: ({ from, checkout, data, steps, finalize: by, shards, clients, fullMib, largeCalls }) => {
+    const finalizer = FINALIZERS.find((one) => one === by)
+    if (finalizer === undefined) throw new Error(`--finalize must be one of ${FINALIZERS.join(', ')}`)
+    const flags = (machine: Machine): Flags => ({
+      redis: machine.address('redis').listen,
+      ...(fullMib !== undefined && { 'max-bytes': `${fullMib}MiB` }),
+      // As in containers, the Redis ports of these nodes dial peer ports.
+      ...(machine.name !== 'n3' && { advertise: machine.address('client').listen }),
+    })
     const directory = makeWorkDirectory('releases')
     process.once('exit', () => removeWorkDirectory(directory))
     const unpackOrBuild = (place: string): ReleasedBuild =>
@@ -89,12 +105,7 @@ export const upgrade: NamedRun = scriptedRun({
       shards,
       launcher: released.launcher,
       extraPorts: ['redis'],
-      flags: (machine: Machine) => ({
-        redis: machine.address('redis').listen,
-        ...(fullMib !== undefined && { 'max-bytes': `${fullMib}MiB` }),
-        // As in containers, the Redis ports of these nodes dial peer ports.
-        ...(machine.name !== 'n3' && { advertise: machine.address('client').listen }),
-      }),
+      flags,
       clients: Math.ceil(clients / 2),
       prepare: (machines) => {
         if (data !== undefined) copyData(path.resolve(data), path.join(directory, 'data'), machines)
@@ -102,6 +113,8 @@ export const upgrade: NamedRun = scriptedRun({
       start: (context, cluster) =>
         start(context, cluster, {
           released,
+          flags,
+          finalizer,
           order: steps.split(','),
           hasData: data !== undefined,
           isFull: fullMib !== undefined,
@@ -116,6 +129,8 @@ interface Plan {
   readonly released: ReleasedBuild
   /** A node's name switches that node to the other version. `stop:NAME` and `start:NAME` keep its version. */
   readonly order: readonly string[]
+  readonly flags: (machine: Machine) => Flags
+  readonly finalizer: (typeof FINALIZERS)[number]
   readonly hasData: boolean
   readonly isFull: boolean
   readonly hasLargeCalls: boolean
@@ -257,28 +272,34 @@ async function restartWithOutage(
   for (const other of others) redis.connect(other)
 }
 
-/** Finalizes the upgrade, and checks that a node can go back only if the release has the level of the current build. */
+/** Finalizes or holds the upgrade, and checks that a node can go back only if the cluster has stayed at the release's level. */
 async function finalize(
   cluster: QuorateCluster,
   steps: ScriptSteps,
   clients: Clients,
-  { released }: Plan,
+  plan: Plan,
   releasedLevel: number,
 ): Promise<void> {
-  const hasNewLevel = releasedLevel < LEVEL
-  await steps.run(`the upgrade from level ${releasedLevel} to ${LEVEL} is finalized`, [], async () => {
-    const args = ['finalize-upgrade', '--yes', '-o', 'json', '--endpoints', cluster.endpoints.join()]
-    const output = await outputOf(process.execPath, [
-      currentBuild.launcher,
-      ...args,
-      '--timeout',
-      `${SERVED_TIMEOUT_MS}ms`,
-    ])
-    const { from, to } = JSON.parse(output) as { from: number; to: number }
-    if (from !== releasedLevel) throw new Error(`the level had changed to ${from} without an operator`)
-    if (to !== LEVEL) throw new Error(`finalizing has raised the level only to ${to}`)
-    await cluster.waitFor('all nodes know the level', SERVED_TIMEOUT_MS, (all) =>
-      all.every(({ level }) => level.cluster === to),
+  const { released, finalizer } = plan
+  const level = finalizer === 'hold' ? releasedLevel : LEVEL
+  const hasNewLevel = releasedLevel < level
+  const command = ['finalize-upgrade', '--yes', '-o', 'json', '--timeout', `${SERVED_TIMEOUT_MS}ms`]
+  if (finalizer === 'hold') await runQuorate([...command, '--hold'], cluster.endpoints, currentBuild.launcher)
+  if (finalizer !== 'operator') await shortenWait(cluster, steps, clients, plan)
+  const outcome = { operator: 'is finalized', self: 'finalizes itself', hold: 'is held' }[finalizer]
+  await steps.run(`the upgrade from level ${releasedLevel} to ${LEVEL} ${outcome}`, [], async () => {
+    if (finalizer === 'operator') {
+      const output = await runQuorate(command, cluster.endpoints, currentBuild.launcher)
+      const { from, to } = JSON.parse(output) as { from: number; to: number }
+      if (from !== releasedLevel) throw new Error(`the level had changed to ${from} without an operator`)
+      if (to !== LEVEL) throw new Error(`finalizing has raised the level only to ${to}`)
+    }
+    // Nothing announces a raise that does not come, so the nodes get twice the time that they would need.
+    if (finalizer === 'hold') await sleep(2 * FINALIZE_AFTER_MS)
+    await cluster.waitFor(
+      `all nodes have level ${level}`,
+      SERVED_TIMEOUT_MS,
+      (all) => all.length === cluster.machines.length && all.every((one) => one.level.cluster === level),
     )
   })
   await waitForWork(cluster, clients)
@@ -295,6 +316,30 @@ async function finalize(
     },
   )
   clients.redis.connect(node)
+}
+
+/** Restarts each node with a short waiting time. The time for which it has run the current build still counts. */
+async function shortenWait(
+  cluster: QuorateCluster,
+  steps: ScriptSteps,
+  { redis }: Clients,
+  { flags }: Plan,
+): Promise<void> {
+  for (const node of cluster.machines) {
+    await redis.disconnect(node)
+    await steps.run(
+      `${node.name} restarts with a waiting time of ${FINALIZE_AFTER_MS} ms`,
+      [node.name],
+      async () => {
+        await restartAs(cluster, node, currentBuild, {
+          ...flags(node),
+          'finalize-after-ms': FINALIZE_AFTER_MS,
+        })
+        await waitUntilHealthy(cluster, node, currentBuild, currentBuild)
+      },
+    )
+    redis.connect(node)
+  }
 }
 
 /** Waits until the release has refused the node's directory, and starts the node as the current build again. */
@@ -351,9 +396,14 @@ async function waitUntil(condition: () => boolean, failure: string): Promise<voi
   }
 }
 
-async function restartAs(cluster: QuorateCluster, node: Machine, { launcher }: ReleasedBuild): Promise<void> {
+async function restartAs(
+  cluster: QuorateCluster,
+  node: Machine,
+  { launcher }: ReleasedBuild,
+  flags?: Flags,
+): Promise<void> {
   if (!(await node.stop())) throw node.unexpectedExitError()
-  cluster.install(node, { launcher })
+  cluster.install(node, { launcher, ...(flags && { flags }) })
   node.start()
 }
 

@@ -54,11 +54,7 @@ export class AnswerDecoder {
 
   /** Like `seen`, for `getOrSet`, whose caller would take the record of a lock for its loader's value. */
   readonly seenForLoad = (answer: AppliedAnswer, age: Age, cached?: CachedValue): KeyState => {
-    const { result } = answer
-    if (result.type === 'entry' && result.value.type === 'bytes' && hasLockForm(result.value.bytes))
-      throw new QuorateError('WRONG_TYPE', 'not-done', 'the key holds a lock', {
-        hint: 'give the lock another name than the entry, for example with the prefix lock:',
-      })
+    refuseLock(answer)
     return this.seen(answer, age, cached)
   }
 
@@ -147,4 +143,12 @@ export const touched = ({ result }: AppliedAnswer): boolean =>
  */
 function versionOf({ result, position }: AppliedAnswer): number {
   return result.type === 'written' || result.type === 'touched' ? result.version : position.version
+}
+
+/** @throws QuorateError `WRONG_TYPE`, `not-done`, if the answer has the record of a lock. */
+export function refuseLock({ result }: AppliedAnswer): void {
+  if (result.type === 'entry' && result.value.type === 'bytes' && hasLockForm(result.value.bytes))
+    throw new QuorateError('WRONG_TYPE', 'not-done', 'the key holds a lock', {
+      hint: 'give the lock another name than the entry, for example with the prefix lock:',
+    })
 }

@@ -192,9 +192,19 @@ test('the codec raw gets the bytes of a tagged value without their header, and o
   expect([await raw.get('key'), await Array.fromAsync(raw.scan())]).toEqual([undefined, []])
 })
 
-test('getOrSet refuses the key of a held lock', async () => {
+test.each([{}, { tags: ['t'] }])('getOrSet with %j refuses the key of a held lock', async (options) => {
   const cache = await open()
-  const inside = cache.lock('key', () => cache.getOrSet('key', () => 1))
+  const inside = cache.lock('key', () => cache.getOrSet('key', () => 1, options))
   await expect(inside).rejects.toMatchObject({ code: 'WRONG_TYPE', message: expect.stringContaining('lock') })
   expect(await cache.getOrSet('key', () => 1)).toBe(1)
+})
+
+test('an update that writes nothing reports no version for a key that is being loaded', async () => {
+  const cache = await open()
+  const [started, row] = [Promise.withResolvers<void>(), Promise.withResolvers<number>()]
+  const load = cache.getOrSet('key', () => (started.resolve(), row.promise))
+  await started.promise
+  expect(await cache.update('key', () => undefined)).toEqual({ applied: false, version: 0, value: undefined })
+  row.resolve(1)
+  await load
 })

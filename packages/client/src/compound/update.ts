@@ -34,7 +34,9 @@ export async function updateKey<V>(update: Update<V>, scope: DeadlineScope): Pro
       const startedAt = scope.now
       const seen = await access.read(scope.callOptions())
       const value = await scope.race(callUpdater(update, seen.value, ticket, guard))
-      if (value === undefined) return { applied: false, version: seen.version, value: seen.value }
+      // A placeholder and a stale value have a version, but are no entry for the caller.
+      if (value === undefined)
+        return { applied: false, version: seen.value === undefined ? 0 : seen.version, value: seen.value }
       guard.committing()
       const written = await write(access, seen, value, options, scope)
       if (written.applied) return { applied: true, version: written.version, value }

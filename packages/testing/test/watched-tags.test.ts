@@ -177,3 +177,13 @@ test.each([[undefined], [['user:1']]])(
     expect(Object.fromEntries(copy)).toEqual({ 'row:touched': 'old', 'row:replaced': 'new' })
   },
 )
+
+test("a write of another scope ends the key's value in a copy", async () => {
+  const cache = await open()
+  const watch = cache.watch({ prefix: 'page:' })
+  await watch.ready
+  await cache.set('page:1', 'plain')
+  await cache.keyspace('page:', { tagScope: 'other:' }).set('1', 'foreign', { tags: ['news'] })
+  await cache.set('page:2', 'plain')
+  expect(await take(watch, 2)).toEqual(['set page:1', 'gone page:1'])
+})

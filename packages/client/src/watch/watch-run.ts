@@ -413,11 +413,10 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     return state === 'visible' ? this.#decode(entry, t, onUnreadable) : this.#hide(entry, t, onUnreadable)
   }
 
-  /** A write that no read shows still ends the key's previous value. The writes of other scopes matter only if they replace a tagged entry. */
+  /** A write that no read shows still ends the key's previous value. That includes a write of another scope. */
   #hide(entry: ScannedEntry | WatchedChange, t: number, onUnreadable: OnUnreadable): AnyWatchEvent | null {
     if (!('type' in entry) || entry.type === 'gone') return null
-    const isOwn = this.#tagged?.has(entry.key) === true || this.#spec.entries.dependencyOf?.(entry, t)
-    return isOwn ? this.#decode({ ...entry, type: 'gone', why: 'deleted' }, t, onUnreadable) : null
+    return this.#decode({ ...entry, type: 'gone', why: 'deleted' }, t, onUnreadable)
   }
 
   /** Throws for an undecodable key or value unless `onUnreadable` is given; that callback may end the watch. */

@@ -10,7 +10,7 @@ const TOP_LEVEL_TESTS_MAX = 20
 /** Folders that mirror no source folder. The testing page says what each of them holds. */
 const otherFolders: Readonly<Record<string, readonly string[]>> = {
   cli: ['docs'],
-  harness: ['compatibility', 'end-to-end', 'features', 'redis-port'],
+  harness: ['compatibility', 'end-to-end', 'features', 'model', 'redis-port'],
   testing: ['transactions'],
 }
 

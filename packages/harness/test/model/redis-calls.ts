@@ -1,0 +1,26 @@
+// Sends one Redis command of a program, and brings its reply into the form of the model.
+import { isError, type PortConnection } from '../../src/shared/workload/port-connection.ts'
+import { type Call, KEYS, LARGE, LOCK, RATE_LIMIT } from './program.ts'
+
+export function commandOf({ method, keys, operand, options }: Call): (string | number)[] {
+  return [
+    method,
+    ...(method === 'KEYS' ? ['*'] : keys),
+    ...(operand === undefined ? [] : [operand as number]),
+    ...(options.ttl === undefined ? [] : ['PX', options.ttl]),
+    ...(options.ifAbsent ? ['NX'] : options.ifPresent ? ['XX'] : []),
+  ]
+}
+
+export async function callRedis(connection: PortConnection, call: Call): Promise<unknown> {
+  const [reply = ''] = await connection.send([commandOf(call)])
+  if (isError(reply)) throw Object.assign(new Error(reply), { code: reply.slice(1).split(' ')[0] })
+  if (call.method === 'KEYS')
+    return Object.fromEntries(KEYS.map((key) => [key, reply.includes(`"${key}"`) || undefined]))
+  if (reply === 'nil') return undefined
+  if (reply.includes('holder')) return LOCK
+  if (reply.includes('quorateLimit')) return RATE_LIMIT
+  if (reply.length > 1_000 || reply.includes('xxx')) return LARGE
+  const text = reply.replaceAll(/^[:+]|"/g, '')
+  return /^\d+$/.test(text) ? Number(text) : text
+}

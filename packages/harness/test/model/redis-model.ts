@@ -1,0 +1,52 @@
+// What a Redis command does to the entries of model.ts. It knows no tags: it cannot read a tagged value, which exists until it expires.
+import { ANY, eachKey, either, refuse, step } from './execution.ts'
+import { type Call, KEYS, LOCK, type Value } from './program.ts'
+import { noteLoads, now, stored, write } from './state.ts'
+
+export function redisModel(call: Call): unknown {
+  if (call.method === 'KEYS') return eachKey(KEYS, (key) => isListed(key) || undefined)
+  return step(call.method === 'FLUSHDB' ? KEYS : call.keys, () => carryOut(call))
+}
+
+/** A listing of keys includes stale values, so that a purge reaches them. */
+function isListed(key: string): boolean {
+  const entry = stored(key)
+  return entry !== undefined && entry.value !== LOCK && now() < entry.deadline + (entry.windowMs ?? 0)
+}
+
+function carryOut({ method, keys: [key = ''], operand, options }: Call): unknown {
+  const entry = now() < (stored(key)?.deadline ?? 0) ? stored(key) : undefined
+  if (entry?.tagging && (method === 'GET' || method === 'INCR')) return refuse(ANY)
+  switch (method) {
+    case 'GET':
+      return entry?.value
+    case 'EXISTS':
+      return Number(entry !== undefined)
+    case 'SET':
+      if (entry ? options.ifAbsent : options.ifPresent) return undefined
+      write(key, { value: operand as Value, deadline: now() + (options.ttl ?? Infinity), evict: ANY })
+      return 'OK'
+    case 'DEL':
+      write(key, undefined)
+      return Number(entry !== undefined)
+    case 'INCR': {
+      const { value = 0, deadline = Infinity } = entry ?? {}
+      if (typeof value !== 'number') return refuse('ERR')
+      write(key, { value: value + 1, deadline, evict: ANY })
+      return value + 1
+    }
+    case 'PEXPIRE':
+      // The command changes the fill lease of a running load, which then stores nothing.
+      if (!stored(key) && either()) write(key, undefined)
+      if (entry) write(key, { ...entry, deadline: now() + (operand as number), windowMs: 0 })
+      return Number(entry !== undefined)
+    case 'FLUSHDB':
+      for (const one of KEYS) if (stored(one)?.value !== LOCK) write(one, undefined)
+      return 'OK'
+    case 'WATCH':
+      noteLoads(key, { wasBusy: true })
+      return 'OK'
+    default:
+      throw new Error(`the model has no command ${method}`)
+  }
+}

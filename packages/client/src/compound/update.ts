@@ -1,5 +1,5 @@
 // Implements `update`: an optimistic read-modify-write that retries if another write came in between.
-import { type EntryClassOption, KeyMap, QuorateError } from '@quorate/protocol'
+import { type EntryClassOption, KeyMap, onlyClassOf, QuorateError } from '@quorate/protocol'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import { callbackError } from '../api/named-error.ts'
 import type { UpdateOptions } from '../api/options.ts'
@@ -57,9 +57,11 @@ function write(
   access: KeyHandle,
   seen: KeyState,
   value: unknown,
-  { ttl, evict, attempts: _, ...entryClass }: Update<unknown>['options'],
+  options: Update<unknown>['options'],
   scope: DeadlineScope,
 ): Promise<Pick<ConditionalResult, 'applied' | 'version'>> {
+  const { ttl, evict } = options
+  const entryClass = onlyClassOf(options)
   // Treat a key that is being loaded as new. Otherwise the value would inherit the short ttl of the fill lease.
   const isNew = seen.value === undefined
   // A shard leaves the stale window out of the time to live only for an entry of the class `loaded`, and older entries have no class.

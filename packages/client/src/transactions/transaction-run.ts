@@ -6,7 +6,7 @@ import type { Duration } from '../api/duration.ts'
 import { keyName } from '../api/key.ts'
 import { namedError } from '../api/named-error.ts'
 import { checkOptions } from '../api/option-rules.ts'
-import { checkedFlag, type Key, type TtlOption } from '../api/options.ts'
+import { checkedFlag, type Key } from '../api/options.ts'
 import { type Entry, expiryOf } from '../api/results.ts'
 import { withOwnValue } from '../api/set-body.ts'
 import { inWireOrder, severalSlots, tooManyBytes, TRANSACTION_BYTES_MAX } from '../api/transact.ts'
@@ -178,7 +178,7 @@ export class TransactionRun {
   #count(used: UsedKey, key: TransactionKey, [given = 1, options]: readonly unknown[]): Promise<number> {
     const by = checkedIncrement(given as number)
     checkOptions(options, 'tx.incr')
-    const ttl = ttlOf((options ?? {}) as TtlOption<Duration>) || (key.ttl ?? 0)
+    const ttl = ttlOf(options ?? {}) || (key.ttl ?? 0)
     return this.#inTurn(used, (stored) => {
       const { value } = afterWrite(stored, used.write)
       const integer = sumOf(value, by)

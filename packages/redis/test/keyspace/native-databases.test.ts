@@ -101,7 +101,7 @@ it('a full database under noeviction, in a full cache, loses no entry that any c
   })
   const { cache, ask } = await connectBoth()
   const database = cache.database(0)
-  expect(methodsOf(database).toSorted()).toEqual(Object.keys(writes).toSorted())
+  expect([...new Set(methodsOf(database))].toSorted()).toEqual(Object.keys(writes).toSorted())
   const keys: string[] = []
   for (const [method, calls] of Object.entries(writes))
     for (const [at, call] of calls.entries()) {

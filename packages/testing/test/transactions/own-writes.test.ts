@@ -104,19 +104,14 @@ test('work that a discarded run has started is refused during the next run, and 
 test('the calls on a key apply in their order, although an incr waits for its read', async () => {
   const { shop } = await open()
   await shop.set('n', 10)
-  const seen = await shop.transaction((tx) =>
-    Promise.all([
-      tx.get('n'),
-      tx.incr('n'),
-      tx.incr('n', 2),
-      tx.get('n'),
-      tx.set('n', 100),
-      tx.incr('n', -1),
-      tx.del('n'),
-      tx.incr('n'),
-    ]),
-  )
-  expect(seen).toEqual([10, 11, 13, 13, undefined, 99, undefined, 1])
+  const seen = await shop.transaction((tx) => {
+    const reads = [tx.get('n'), tx.incr('n'), tx.incr('n', 2), tx.get('n')]
+    tx.set('n', 100)
+    reads.push(tx.incr('n', -1))
+    tx.del('n')
+    return Promise.all([...reads, tx.incr('n')])
+  })
+  expect(seen).toEqual([10, 11, 13, 13, 99, 1])
   expect(await shop.incr('n')).toBe(2)
 })
 

@@ -48,7 +48,8 @@ export type LockedWork<Result> = (context: LockContext) => Result | PromiseLike<
 export interface Locking {
   /**
    * Waits for the lock in FIFO order, and resolves with it. Call `release` when you are done. Rejects with `LOCK_HELD` if the lock is still
-   * held at the `timeout`, and with `NOT_A_LOCK` if the key has an ordinary value. Locks are not reentrant.
+   * held at the `timeout`, and with `NOT_A_LOCK` if the key is in use for an ordinary value, even one that reads miss. Locks are not
+   * reentrant.
    */
   lock(name: Key, options?: LockOptions<Duration>): Promise<Lock>
   /**

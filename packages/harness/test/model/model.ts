@@ -10,12 +10,15 @@ import { dryRun, type Entry, historyOf, loadsOf, noteLoads, now, stored, type Ta
 import type { Surroundings } from './surroundings.ts'
 
 const READS = new Set(['get', 'getEntry', 'has', 'getMany'])
-const WRITES = new Set('set setMany del delMany touch persist transact incr limit'.split(' '))
+const COUNTS = new Set(['incr', 'limit'])
+const WRITES = new Set(['set', 'setMany', 'del', 'delMany', 'touch', 'persist', 'transact', ...COUNTS])
 
 /** Whether a call waits for an earlier call of its client on the key, even if the program has not awaited that call. */
 export function comesAfter(later: Call, earlier: Call, key: string, hasEarlierWaited: boolean): boolean {
   if (later.options.consistency === 'stale' || earlier.options.consistency === 'stale') return false
   if (['lock', 'lead', 'watch'].includes(later.method)) return false
+  // Counts commute, so they need not wait for each other.
+  if (COUNTS.has(later.method) && COUNTS.has(earlier.method)) return false
   // A read between two writes that are not awaited may see the second.
   if (READS.has(earlier.method)) return WRITES.has(later.method) && !hasEarlierWaited
   const changes = earlier.method === 'transact' ? (earlier.operand as Change[]) : []
@@ -70,12 +73,13 @@ export class ClientModel {
     return result
   }
 
-  /** Returns the entry that a write finds. An entry of another scope exists for it, because its owners can still read it. */
+  /** Returns the entry that a write finds. It exists even with another scope, or without the keyspace's tags, because others still read it. */
   #existing(key: string): Found | undefined {
     const entry = stored(key)
     const isForeign = entry?.tagging && entry.tagging.scope !== this.#options.tagScope
     if (isForeign && now() < entry.deadline) return entry
-    return this.#visible(entry, [], this.#options.allowStale && 0)
+    const named = (entry?.tagging && this.#call.keyspace?.tags) ?? []
+    return this.#visible(entry, named, this.#options.allowStale && 0)
   }
 
   // Reads
@@ -226,18 +230,20 @@ export class ClientModel {
     })
   }
 
-  /** A keyspace is cleared key by key. A database is cleared at one moment, and may also count what reads miss. Locks stay. */
+  /** A keyspace is cleared key by key. A database is cleared at one moment, after a count that may include what reads miss. Locks stay. */
   clear(): unknown {
-    const isDatabase = this.#call.keyspace === undefined
-    const remove = (key: string): boolean => {
-      if (stored(key)?.value === LOCK) return false
-      const mayCount = isDatabase && stored(key) !== undefined
-      const counts = this.#change(key, { op: 'del' }) === true || (mayCount && either())
+    const isCleared = (key: string): boolean => stored(key)?.value !== LOCK
+    if (this.#call.keyspace) {
       // An entry that has replaced a load during the call may go uncounted.
-      return counts && !(loadsOf(key).hadFutile && either())
+      const remove = (key: string): unknown =>
+        isCleared(key) && this.#change(key, { op: 'del' }) && !(loadsOf(key).hadFutile && either())
+      return Object.values(eachKey(PREFIXED_KEYS, remove)).filter(Boolean).length
     }
-    const removed = isDatabase ? step(KEYS, () => KEYS.map(remove)) : eachKey(PREFIXED_KEYS, remove)
-    return Object.values(removed).filter(Boolean).length
+    const counts = (key: string): unknown =>
+      isCleared(key) && stored(key) && (this.#existing(key) || either())
+    const count = step(KEYS, () => KEYS.filter(counts).length)
+    step([], () => KEYS.filter(isCleared).map((key) => write(key, undefined)))
+    return count
   }
 
   // Calls with a function. Other calls go on while the function runs.
@@ -278,7 +284,8 @@ export class ClientModel {
     if (op === 'plainSet') return refuse('ARGUMENT_INVALID')
     if (op === 'set' || op === 'del' || op === 'touch') {
       const effect = op === 'set' ? ({ op: 'replace', ttl: this.#options.ttl } as const) : { op }
-      this.#apply(key, this.#existing(key), { ...effect, ...rest })
+      // A transaction checks no tags, so it takes the deadline even of an invalidated entry.
+      this.#apply(key, this.#isTagged(key) ? stored(key) : this.#existing(key), { ...effect, ...rest })
       return []
     }
     if (op === 'incr') return [this.#isTagged(key) ? refuse('NOT_A_NUMBER') : this.#add(key, 1, rest.ttl)]

@@ -12,8 +12,10 @@ export function commandOf({ method, keys, operand, options }: Call): (string | n
   ]
 }
 
-export async function callRedis(connection: PortConnection, call: Call): Promise<unknown> {
-  const [reply = ''] = await connection.send([commandOf(call)])
+/** At the cluster port, `KEYS` covers one node, so it goes to all. */
+export async function callRedis(connections: readonly PortConnection[], call: Call): Promise<unknown> {
+  const asked = call.method === 'KEYS' ? connections : connections.slice(0, 1)
+  const reply = (await Promise.all(asked.map((connection) => connection.send([commandOf(call)])))).join()
   if (isError(reply)) throw Object.assign(new Error(reply), { code: reply.slice(1).split(' ')[0] })
   if (call.method === 'KEYS')
     return Object.fromEntries(KEYS.map((key) => [key, reply.includes(`"${key}"`) || undefined]))

@@ -5,7 +5,15 @@ import { noteLoads, now, stored, write } from './state.ts'
 
 export function redisModel(call: Call): unknown {
   if (call.method === 'KEYS') return eachKey(KEYS, (key) => isListed(key) || undefined)
-  return step(call.method === 'FLUSHDB' ? KEYS : call.keys, () => carryOut(call))
+  if (call.method !== 'FLUSHDB') return step(call.keys, () => carryOut(call))
+  // The cluster port deletes key by key.
+  if (call.inDatabase === true) step(KEYS, () => KEYS.forEach(flush))
+  else eachKey(KEYS, flush)
+  return 'OK'
+}
+
+function flush(key: string): void {
+  if (stored(key)?.value !== LOCK) write(key, undefined)
 }
 
 /** A listing of keys includes stale values, so that a purge reaches them. */
@@ -40,9 +48,7 @@ function carryOut({ method, keys: [key = ''], operand, options }: Call): unknown
       if (!stored(key) && either()) write(key, undefined)
       if (entry) write(key, { ...entry, deadline: now() + (operand as number), windowMs: 0 })
       return Number(entry !== undefined)
-    case 'FLUSHDB':
-      for (const one of KEYS) if (stored(one)?.value !== LOCK) write(one, undefined)
-      return 'OK'
+
     case 'WATCH':
       noteLoads(key, { wasBusy: true })
       return 'OK'

@@ -41,17 +41,19 @@ export interface RunRecord {
 /** Starting a cluster costs as much as many programs, so they share one. Each has a tag scope of its own, and its keys are deleted at its end. */
 export class ModelCluster {
   readonly near: NearWorld
-  /** To the cluster port, which has the client's own keys, and to the plain port, which has those of `database(0)`. */
-  readonly #connections: readonly PortConnection[]
+  /** The cluster port of each node, which has the client's own keys. */
+  readonly #clusterPorts: readonly PortConnection[]
+  /** The plain port, which has the keys of `database(0)`. */
+  readonly #plainPort: PortConnection
   programs = 0
 
   private constructor(near: NearWorld) {
     const ports = new SimulatedPorts(near.world, near.cluster)
+    const open = (node: string, port: 'cluster' | 'plain'): PortConnection =>
+      new PortConnection(ports, node, { port, token: null, database: 0, isPipelined: false })
     this.near = near
-    this.#connections = (['cluster', 'plain'] as const).map(
-      (port) =>
-        new PortConnection(ports, near.leader().name, { port, token: null, database: 0, isPipelined: false }),
-    )
+    this.#clusterPorts = near.cluster.machines.map(({ name }) => open(name, 'cluster'))
+    this.#plainPort = open(near.leader().name, 'plain')
   }
 
   static async start(options: { seed: number; nodes: number; shards: number }): Promise<ModelCluster> {
@@ -77,14 +79,18 @@ export class ModelCluster {
 
   async #send(inDatabases: readonly boolean[], commands: readonly Argv[]): Promise<void> {
     await this.near.wait(
-      Promise.all(inDatabases.map((inDatabase) => this.connectionTo(inDatabase).send(commands))),
+      Promise.all(
+        inDatabases.map((inDatabase) =>
+          (this.connectionsTo(inDatabase).at(0) as PortConnection).send(commands),
+        ),
+      ),
     )
     // A stale read must not find the previous program's entries at a follower.
     if (this.near.cluster.machines.length > 1) await this.near.pass(QUIET_MS)
   }
 
-  connectionTo(inDatabase: boolean): PortConnection {
-    return this.#connections.at(Number(inDatabase)) as PortConnection
+  connectionsTo(inDatabase: boolean): readonly PortConnection[] {
+    return inDatabase ? [this.#plainPort] : this.#clusterPorts
   }
 }
 
@@ -188,7 +194,7 @@ class ProgramRun {
     }
     const result =
       call.client === 'redis'
-        ? callRedis(this.#cluster.connectionTo(call.inDatabase === true), call)
+        ? callRedis(this.#cluster.connectionsTo(call.inDatabase === true), call)
         : callClient(this.#clients.get(call.client) as Client, call, reporter)
     result.then(
       (value) => this.#emit(call, 'resolved', value),

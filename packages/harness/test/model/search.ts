@@ -128,7 +128,9 @@ function waits(call: RecordedCall, { call: earlier, predecessors }: Process, key
   if (earlier.client !== call.client || earlier.inDatabase !== call.inDatabase || earlier.to < call.from)
     return false
   const hasWaited = predecessors.some((one) => earlier.keys.includes(one.key))
-  return call.client === 'redis' || comesAfter(call, earlier, key, hasWaited)
+  if (call.client !== 'redis') return comesAfter(call, earlier, key, hasWaited)
+  // The cluster port keeps only the order of each key.
+  return call.inDatabase === true || call.keys.length > 0
 }
 
 function codeOf(call: RecordedCall, around: Surroundings): () => unknown {

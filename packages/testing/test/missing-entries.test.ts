@@ -208,3 +208,40 @@ test('an update that writes nothing reports no version for a key that is being l
   row.resolve(1)
   await load
 })
+
+describe.each<[string, (cache: Cache) => Promise<unknown>]>([
+  ['set', (cache) => cache.set('key', 'new', { ifPresent: true })],
+  ['a large set', (cache) => cache.set('key', large, { ifPresent: true })],
+  ['transact', (cache) => cache.transact([{ op: 'del', key: 'key', ifPresent: true }])],
+])('%s with ifPresent', (_, write) => {
+  test('keeps a running load from storing its older value', async () => {
+    const cache = await open()
+    expect(await cache.getOrSet('key', async () => (await write(cache), 'old'))).toBe('old')
+    expect(await cache.get('key')).toBeUndefined()
+  })
+
+  test.each([[[]], [['t']]])('removes a stale value with the tags %j', async (tags) => {
+    const cache = await open()
+    const options = { ttl: '1m', staleWhileRevalidate: '1h', ...(tags.length > 0 && { tags }) } as const
+    await cache.getOrSet('key', () => 'old', options)
+    await (tags.length > 0 ? cache.invalidate(tags, { stale: true }) : cache.advanceTime('2m'))
+    await write(cache)
+    expect(await cache.getOrSet('key', () => 'new', options)).toBe('new')
+  })
+})
+
+test.each<[string, (cache: Cache, at: number) => Promise<unknown>, boolean, unknown]>([
+  ['touch', (cache, at) => cache.touch('key', 60_000 + at), true, true],
+  ['ifAbsent', async (cache) => (await cache.set('key', 2, { ifAbsent: true })).value, true, 1],
+  ['touch after an invalidation', (cache) => cache.touch('key', '1m'), false, false],
+])('200 concurrent calls of %s on a tagged entry share one check', async (_, call, isValid, expected) => {
+  let reads = 0
+  const cache = await open()
+  const client = await cache.connect({
+    observer: ({ op, key }) => void (reads += Number(op === 'get' && key.length === 3)),
+  })
+  await cache.set('key', 1, { tags: ['t'] })
+  await cache.invalidate(isValid ? 'other' : 't')
+  const results = await Promise.all(Array.from({ length: 200 }, (_call, at) => call(client, at)))
+  expect([new Set(results), reads]).toEqual([new Set([expected]), 1])
+})

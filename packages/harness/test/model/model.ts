@@ -159,6 +159,7 @@ export class ClientModel {
       const version = this.#apply(key, entry, effect)
       return effect.op === 'set' || this.#options.ifVersion ? { applied: true, version } : wasFound
     }
+    if (outdates(entry, { ...this.#options, op: effect.op })) write(key, undefined)
     const value = this.#visible(entry)?.value
     const isOmitted = entry?.value === LARGE || effect.value === LARGE
     return { applied: false, version: entry?.version ?? 0, value: isOmitted ? ANY : value }
@@ -192,6 +193,7 @@ export class ClientModel {
       const applied = changes.every((change, at) => holds(entries[at], change))
       for (const [at, one] of applied ? changes.entries() : [])
         this.#apply(one.key, entries[at], one.op === 'set' ? { ttl: this.#options.ttl, ...one } : one)
+      for (const [at, one] of changes.entries()) if (outdates(entries[at], one)) write(one.key, undefined)
       return { applied, version: ANY }
     })
   }
@@ -486,6 +488,10 @@ function holds(entry: Entry | undefined, { ifAbsent, ifPresent, ifVersion }: Opt
   if (entry === undefined) return !ifPresent && !ifVersion
   return !ifAbsent && (!ifVersion || numberOf(entry.version) === ifVersion)
 }
+
+/** A write with `ifPresent` that finds nothing still ends a load and removes a stale value, whose data is old. */
+const outdates = (entry: Entry | undefined, { op, ifPresent }: Options & Pick<Change, 'op'>): boolean =>
+  entry === undefined && ifPresent === true && ['set', 'replace', 'del'].includes(op)
 
 function tagsAt({ from, to }: Span, names: readonly string[], mayBeNew: boolean, setBy?: string): Tag[] {
   return names.map((name) => ({ name, from, to, mayBeNew, setBy }))

@@ -22,3 +22,7 @@ export function needsClassesLevel(command: CommandBody | TransactionChange): boo
     ? command.keeps !== true || command.ttl !== 0 || command.evict === false
     : false
 }
+
+/** Whether the write removes a load or a stale value although its condition fails. Its caller knows that their data is old. */
+export const outdatesMissingEntry = (write: CommandBody | TransactionChange): boolean =>
+  (write.op === 'set' || write.op === 'del') && write.condition.type === 'ifPresent'

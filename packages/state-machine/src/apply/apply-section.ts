@@ -29,6 +29,7 @@ import { entryFor, isInWindow } from './stale-windows.ts'
 import { sweep } from './sweep.ts'
 import { transact } from './transact.ts'
 import { entryAsRead, mayBeHidden } from './entry-as-read.ts'
+import { removeIfOutdated } from './remove-outdated.ts'
 
 /** Applies all sections. A payload that cannot be decoded yields a single refusal, which is the same on every replica. */
 export function applySections(entry: PreparedEntry, context: ApplyContext): readonly (readonly Answer[])[] {
@@ -132,7 +133,7 @@ function applyCommand(
   const { epoch } = owner
   // An acknowledged predecessor does not count, because the client may have given up its number to repeat the write under another.
   if (cursor.predecessor !== 0 && !isDecided(session.answers.get(cursor.predecessor)))
-    return refused(context, 'OUT_OF_ORDER', epoch)
+    return answerOutOfOrder(cursor, session, epoch, context)
   // The fast path knows nothing of flushed entries.
   if (
     cursor.op === 'set' &&
@@ -153,6 +154,24 @@ function applyCommand(
 
 /** The client of an undecided command writes again, and the commands behind it must wait for that write. */
 const isDecided = (answer: Answer | undefined): boolean => answer?.type === 'applied' && !isUndecided(answer)
+
+/** A flagged command behind an undecided one is undecided too, so that its client can check the tags once for both. */
+function answerOutOfOrder(
+  { sequence, predecessor, visibleOnly }: CommandCursor,
+  session: StoredSession,
+  epoch: number,
+  context: ApplyContext,
+): Answer {
+  if (!visibleOnly || session.answers.get(predecessor)?.type !== 'applied')
+    return refused(context, 'OUT_OF_ORDER', epoch)
+  const answer: ExecutedAnswer = {
+    type: 'applied',
+    position: positionOf(context, epoch),
+    result: { type: 'undecided' },
+  }
+  context.sessions.store(session, sequence, answer)
+  return answer
+}
 
 /** A dummy answer, returned when the host does not need answers. */
 const discardedAnswer: Answer = {
@@ -188,6 +207,7 @@ function executeAt(command: SingleCommand, hash: number, slot: number, context: 
   const isChecked = command.visibleOnly === true && dependsOnEntry(command)
   const seen = isChecked ? entryAsRead(command.key, live, clock) : entryFor(command, command.key, live, clock)
   if (isChecked && mayBeHidden(seen)) return { type: 'undecided' }
+  if (isChecked && seen === null) removeIfOutdated(command, hashedKey, before, context)
   const execution = execute(command, seen, { version: context.lastVersion + 1, clock })
   if (execution.changed) {
     context.lastVersion += 1

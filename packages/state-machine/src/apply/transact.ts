@@ -13,6 +13,7 @@ import type { StoredResult } from '../sessions/stored-answer.ts'
 import { type ApplyContext, type HashedKey, getEntry, putEntry, seenEntry } from './apply-context.ts'
 import { reportChange } from './entry-change.ts'
 import { changeKinds, execute } from './execute.ts'
+import { removeIfOutdated } from './remove-outdated.ts'
 import { entryFor } from './stale-windows.ts'
 import { entryAsRead, mayBeHidden } from './entry-as-read.ts'
 
@@ -42,7 +43,11 @@ export function transact(
   })
   if (found.some(({ change, seen }) => isChecked(change) && mayBeHidden(seen))) return { type: 'undecided' }
   const failed = found.find(({ change, seen }) => !conditionHolds(change.condition, seen?.version ?? 0))
-  if (failed !== undefined) return conditionFailed(failed.seen)
+  if (failed !== undefined) {
+    for (const { change, hashedKey, before, seen } of found)
+      if (isChecked(change) && seen === null) removeIfOutdated(change, hashedKey, before, context)
+    return conditionFailed(failed.seen)
+  }
   const first = context.lastVersion + 1
   for (const { change, hashedKey, before, seen } of found) {
     if (change.op === 'check') continue

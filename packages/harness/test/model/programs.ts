@@ -272,11 +272,19 @@ const taggedSet = ofClient(
 const invalidation = ofClient('invalidate', { operand: of(['tag:1']) }, oneOf(3, { stale: yes }))
 
 const openLock = call('lock', { ...atX, operand: sometimes(3, of('held')), fn: object({ pauses: yes }) })
+const nestedLoad = call('getOrSet', { ...atX, fn: object({ gets: of(Y), returns: small }) })
+/** These calls give their keyspace's `ttl` only to a new entry. */
+const creation = fc.oneof(
+  ofClient('incr', { ...atX, operand: of(1) }),
+  ofClient('transact', { operand: fc.tuple(object({ op: of('replace'), key: of(X), value: small })) }),
+)
+const getX = call('get', atX)
+const setX = call('set', { ...atX, operand: small })
 const closeOfA = call('close', {}, oneOf(3, { timeout: of(0, LONG) }))
 const ofA = (drawn: fc.Arbitrary<object>, isAwaited: boolean): fc.Arbitrary<object> =>
   merged(drawn, fc.constant({ client: 'a', isAwaited }))
 
-/** Features disagree about keys in these states, which single calls would rarely reach. */
+/** Features disagree after these sequences, which single random calls would rarely form. */
 const opening = weighted<unknown[]>(
   [4, fc.tuple(ofClient('set', { ...atX, operand: small }, storing))],
   [4, fc.tuple(taggedSet)],
@@ -287,6 +295,11 @@ const opening = weighted<unknown[]>(
   [1, fc.tuple(ofA(openLock, true))],
   [1, fc.tuple(ofA(openLock, true), ofA(closeOfA, true), ofClient('has', atX))],
   [1, fc.tuple(ofA(clientCall, false), ofA(closeOfA, true))],
+  [2, fc.tuple(ofA(getX, false), ofA(setX, true))],
+  // The first read fills the near cache, if there is one.
+  [2, fc.tuple(ofA(getX, true), ofA(setX, false), ofA(getX, true))],
+  [1, fc.tuple(ofA(nestedLoad, false), ofA(closeOfA, true))],
+  [2, fc.tuple(merged(creation, object({ keyspace: object({ ttl }) })), ofClient('getEntry', atX))],
 )
 const steps = fc.array(weighted<unknown[]>([12, fc.tuple(step)], [1, opening]), { maxLength: 9, size: 'max' })
 

@@ -1112,6 +1112,9 @@ importers:
       '@quorate/client':
         specifier: workspace:*
         version: link:../client
+      '@quorate/protocol':
+        specifier: workspace:*
+        version: link:../protocol
     devDependencies:
       unstorage:
         specifier: 'catalog:'

@@ -57,7 +57,7 @@ const allowed: Record<string, readonly string[]> = {
   redis: ['client', 'redis-commands', 'protocol', 'runtime'],
   keyv: ['client', 'protocol'],
   'express-session': ['client', 'protocol'],
-  unstorage: ['client'],
+  unstorage: ['client', 'protocol'],
   next: ['client', 'protocol'],
   harness: [
     'certificates',

@@ -8,8 +8,8 @@ import {
   FOR_ADAPTER,
   isWriteRefused,
   type Keyspace,
-  reserveKey,
 } from '@quorate/client'
+import { reserveKey } from '@quorate/protocol'
 import type { Driver, StorageMeta, StorageValue, TransactionOptions } from 'unstorage'
 
 /** Options of {@link quorateDriver}. */

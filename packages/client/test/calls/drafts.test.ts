@@ -25,7 +25,7 @@ describe('drafts', () => {
       for (const [index, one] of steps.entries()) {
         if (one.type === 'write') {
           const [key, body] = set(index, one.bytes)
-          const owner: DraftOwner = { ...NO_DRAFT }
+          const owner: DraftOwner = { ...NO_DRAFT, sectionVersion: 1 }
           drafts.write(owner, one.group, key, body)
           const alone = new DraftChunk(0)
           alone.command(key, body)
@@ -42,7 +42,7 @@ describe('drafts', () => {
         }
         for (const [owner, bytes] of live) expect(Buffer.compare(written(owner), bytes)).toBe(0)
       }
-      for (const owner of released) expect(owner).toEqual(NO_DRAFT)
+      for (const owner of released) expect(owner).toEqual({ ...NO_DRAFT, sectionVersion: 1 })
     })
     await fc.assert(property, { numRuns: 200 })
   })

@@ -1,5 +1,6 @@
 // `cache.database(n)` of the native client has the keys of the plain port's database n (docs/guide/client.md).
-import type { Cache, RedisDatabase } from '@quorate/client'
+import { type Cache, type RedisDatabase, resolveCodec } from '@quorate/client'
+import { KEEPS_TAG_HEADER } from '@quorate/protocol'
 import { describe, expect, it, vi } from 'vitest'
 import { startDatabases } from '../support/native-clients.ts'
 
@@ -78,8 +79,9 @@ const writes: Record<Method, readonly Call[]> = {
 /** Returns `evict` for each entry of database 0. */
 async function pinsIn(cache: Cache): Promise<Record<string, unknown>> {
   const found: Record<string, unknown> = {}
-  for await (const { key, evict } of cache.keyspace('\0db16\0{16}', { codec: 'raw' }).scan())
-    found[key] = evict
+  // This codec also shows the entries of other tag scopes.
+  const codec = Object.assign({ [KEEPS_TAG_HEADER]: true }, resolveCodec('raw'))
+  for await (const { key, evict } of cache.keyspace('\0db16\0{16}', { codec }).scan()) found[key] = evict
   return found
 }
 

@@ -107,9 +107,9 @@ describe.each([[undefined], [['tag']]])('with the tags %j', (tags) => {
   it('a write takes the expired entry for absent, and a deletion ends it', async () => {
     const { wait, db, load, stale, pass } = await open(tags)
     await load('k', 7)
-    for (const key of ['kadded', 'kcounted', 'kreplaced']) await load(key, 7)
+    for (const key of ['kadded', 'kcounted', 'kreplaced', 'kchanged']) await load(key, 7)
     await pass(TTL_MS)
-    expect(await wait(db.set('k', 1, { ifPresent: true }))).toMatchObject({
+    expect(await wait(db.set('kchanged', 1, { ifPresent: true }))).toMatchObject({
       applied: false,
       value: undefined,
     })
@@ -118,7 +118,7 @@ describe.each([[undefined], [['tag']]])('with the tags %j', (tags) => {
     expect(await wait(db.getEntry('kcounted'))).toMatchObject({ ttl: withinTtl })
     await wait(db.transact([{ op: 'replace', key: 'kreplaced', value: 1 }]))
     expect(await wait(db.getEntry('kreplaced'))).toMatchObject({ value: 1, expiresAt: undefined })
-    expect(await stale('k')).toBe(7)
+    expect([await stale('k'), await stale('kchanged')]).toEqual([7, undefined])
     await wait(db.del('k'))
     expect(await stale('k')).toBeUndefined()
   })

@@ -188,6 +188,13 @@ const cacheRows: readonly Row<Client>[] = [
       }),
   },
   {
+    name: 'transaction, incr',
+    covers: ['Transaction.incr'],
+    yardstick: ['get', 'set'],
+    isLight: true,
+    call: (cache, { key }) => cache.transaction((tx) => tx.incr(`${key}:count`)).then((sum) => sum > 0),
+  },
+  {
     name: 'transaction, del',
     covers: ['Transaction.del'],
     yardstick: ['set'],

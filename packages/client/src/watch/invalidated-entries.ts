@@ -57,10 +57,6 @@ export class InvalidatedEntries {
     return this.#byKey.size === 0
   }
 
-  has(key: Uint8Array): boolean {
-    return this.#byKey.has(mapKeyOf(key))
-  }
-
   /** Follows an entry that is being delivered. `ttlMs` is the time until its stale window, if any. Call `delete` for its key first. */
   add({ key, version }: ScannedEntry, dependency: TagDependency | null, ttlMs?: number): void {
     // The key is a view of a whole frame.

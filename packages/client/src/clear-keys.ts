@@ -14,7 +14,7 @@ import { keyBytes } from './api/key.ts'
 import { checkedTimeout, type OperationOptions } from './api/options.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
 import { flushDatabase } from './database/flush.ts'
-import { afterEarlier } from './order/after-earlier.ts'
+import { afterEarlier } from './after-earlier.ts'
 
 type KeyDeleter = Pick<RawClient, 'scanKeys'> & {
   delMany(keys: Uint8Array[], options: OperationOptions<Duration>): ReturnType<KeyDeletion['delMany']>

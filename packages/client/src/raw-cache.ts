@@ -40,7 +40,7 @@ import { queryHistory, type RequestStatus } from './observe/status.ts'
 import { countKeys, scanKeys } from './scan/key-scan.ts'
 import { scanPage } from './scan/scan.ts'
 import { TagInspector } from './tag-inspector.ts'
-import { ConflictGuard } from './transactions/conflict-guard.ts'
+import { ConflictGuard } from './compound/conflict-guard.ts'
 
 /** Returns the runner of `incr` and `limit`, for a cache and its keyspaces. */
 export const countingCalls =

@@ -9,7 +9,7 @@ import { checkedOnUnreadable, decodedKey, reportUnreadable, withKey } from './ap
 import type { QuorateCacheOptions } from './cache-options.ts'
 import { isUncacheable } from './calls/failures.ts'
 import { outerDependencies } from './fill/recursion-guard.ts'
-import { afterEarlier } from './order/after-earlier.ts'
+import { afterEarlier } from './after-earlier.ts'
 import { scanEntries } from './scan/scan.ts'
 import type { TaggedReads } from './tagged-reads.ts'
 import { isBytes } from './values/realm.ts'

@@ -28,8 +28,8 @@ import { EVERY_TAG } from './tags/pending-invalidations.ts'
 import { isRefilled } from './tags/refilled-option.ts'
 import { formatMoment, parseMoment, type Prepared } from './tags/tag-scope.ts'
 import { withHeader } from './values/stale-window.ts'
-import type { InPlace } from './order/key-queues.ts'
-import { queueIdOfTag } from './order/queue-id.ts'
+import type { InPlace } from './calls/key-queues.ts'
+import { queueIdOfTag } from './calls/queue-id.ts'
 
 /** Adds the tag header to an encoded value. */
 type Tagger = (value: Value) => Value

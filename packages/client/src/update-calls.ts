@@ -10,7 +10,7 @@ import { type Update, updateKey } from './compound/update.ts'
 import { countNever } from './fill/count-once.ts'
 import type { KeyAccess } from './key-access.ts'
 import type { TaggedWrites } from './tagged-writes.ts'
-import { ConflictGuard } from './transactions/conflict-guard.ts'
+import { ConflictGuard } from './compound/conflict-guard.ts'
 import type { Codec } from './values/codec.ts'
 import { withStoredForm } from './values/stringify.ts'
 

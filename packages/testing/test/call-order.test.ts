@@ -55,9 +55,11 @@ test('a near cache serves no key whose write is unfinished', async () => {
   await near.set('a', 'old')
   let isHit = false
   const observer = ({ attempts }: { attempts: number }): void => void (isHit = attempts === 0)
-  for (let reads = 0; reads < 1_000 && !isHit; reads += 1) await near.get('a', { observer })
+  await expect
+    .poll(async () => (await near.get('a', { observer }), isHit), { interval: 1, timeout: 30_000 })
+    .toBe(true)
   const [, value] = await Promise.all([near.set('a', 'new'), near.get('a')])
-  expect([isHit, value]).toEqual([true, 'new'])
+  expect(value).toBe('new')
 })
 
 test.each(['keyspace', 'database'])(

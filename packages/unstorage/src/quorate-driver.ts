@@ -78,20 +78,8 @@ export function quorateDriver(
     getItemRaw: async (key) => (await items.get(key)) ?? null,
     setItem: set,
     setItemRaw: set,
-    setItems: async (given, common) => {
-      const results: PromiseSettledResult<void>[] = []
-      // A later call on a key must not pass an item that waits for its batch.
-      const writes = given.map((item) => ({ ...item, place: reserveKey(items, item.key, 'set') }))
-      for (let at = 0; at < writes.length; at += WRITE_BATCH_SIZE) {
-        const all = writes.slice(at, at + WRITE_BATCH_SIZE).map(({ key, value, options, place }) => {
-          const written = place.within(() => set(key, value, { ...common, ...options }))
-          place.release()
-          return written
-        })
-        results.push(...(await Promise.allSettled(all)))
-      }
-      throwFirst(results)
-    },
+    setItems: (given, common) =>
+      writeInBatches(items, given, ({ key, value, options }) => set(key, value, { ...common, ...options })),
     removeItem: async (key) => {
       await items.del(key)
     },
@@ -102,6 +90,25 @@ export function quorateDriver(
       await cache.keyspace(items.prefix + baseOf(prefix), FOR_ADAPTER).clear()
     },
   }
+}
+
+/** Writes all items, even after a failure. A later call on a key does not pass an item that waits for its batch. */
+async function writeInBatches<Item extends { readonly key: string }>(
+  items: Keyspace<StorageValue>,
+  given: readonly Item[],
+  write: (item: Item) => Promise<void>,
+): Promise<void> {
+  const results: PromiseSettledResult<void>[] = []
+  const writes = given.map((item) => ({ item, place: reserveKey(items, item.key, 'set') }))
+  for (let at = 0; at < writes.length; at += WRITE_BATCH_SIZE) {
+    const all = writes.slice(at, at + WRITE_BATCH_SIZE).map(({ item, place }) => {
+      const written = place.within(() => write(item))
+      place.release()
+      return written
+    })
+    results.push(...(await Promise.allSettled(all)))
+  }
+  throwFirst(results)
 }
 
 /** Yields the keys under a prefix, except held locks, which are not items. */

@@ -27,7 +27,7 @@ import type { Session } from './session.ts'
 import type { QueueEntry, WindowedWrite, WriteWindow } from './write-window.ts'
 import type { PrecedingCommands } from '../api/command-sequence.ts'
 import type { OperationBody, SnapshotRead } from './operation-body.ts'
-import type { Place } from '../order/key-queue.ts'
+import type { KeyPlace } from './key-queue.ts'
 
 /** The maximum number of a transaction's keys that an error message lists. */
 const KEYS_NAMED_MAX = 10
@@ -96,7 +96,7 @@ export abstract class Call implements DraftOwner {
   window: WriteWindow<Call> | null = null
   queueEntry: QueueEntry<Call> | null = null
   /** Only `CallOrder` changes these two. Null for a call that needs no order; otherwise its place in the queue of one of its keys. */
-  place: Place<Call> | null = null
+  place: KeyPlace<Call> | null = null
   /** The `Command.predecessor` of the latest attempt; 0 = none. */
   predecessor = 0
   /** The request that carries the latest attempt. Only this attempt can trigger a retry, but older attempts may still deliver an answer. */

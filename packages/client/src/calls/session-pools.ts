@@ -1,7 +1,7 @@
 // The client's sessions, pooled per shard (docs/internals/sessions.md, "Sessions").
 import assert from 'node:assert/strict'
 import type { GroupId, SessionGrant, SessionId } from '@quorate/protocol'
-import { wantedSessionOf } from '../order/call-order.ts'
+import { wantedSessionOf } from './call-order.ts'
 import { Call } from './call.ts'
 import type { Failure } from './outcome.ts'
 import type { Session } from './session.ts'

@@ -49,7 +49,7 @@ import type { ClientRuntime } from '../runtime.ts'
 import { type LogTime, tighterTime } from '../time/not-after.ts'
 import { CircuitBreaker, type CircuitBreakerOwner } from './circuit-breaker.ts'
 import { ElectionDetector } from './election-detector.ts'
-import { blockerOf, CallOrder, type CallOrderOwner, heldFailure, holdsRead } from '../order/call-order.ts'
+import { blockerOf, CallOrder, type CallOrderOwner, heldFailure, holdsRead } from '../calls/call-order.ts'
 import { Sequencer, type SequencerOwner } from './sequencer.ts'
 import { leaveWindow } from '../calls/leave-window.ts'
 

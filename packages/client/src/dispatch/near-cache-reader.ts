@@ -4,8 +4,8 @@ import { borrowKeyBytes } from '../api/key.ts'
 import type { Key } from '../api/options.ts'
 import type { AppliedAnswer } from '../calls/outcome.ts'
 import { copyOf, type NearCacheEntry, type NearCache, nearName } from '../near/near-cache.ts'
-import type { KeyQueues } from '../order/key-queues.ts'
-import { queueIdOf } from '../order/queue-id.ts'
+import type { KeyQueues } from '../calls/key-queues.ts'
+import { queueIdOf } from '../calls/queue-id.ts'
 import type { ClientRuntime } from '../runtime.ts'
 
 /**

@@ -39,7 +39,7 @@ import type { LargeValues } from './large-values.ts'
 import type { NearCacheReader, NearCacheHit } from './near-cache-reader.ts'
 import { type AnswerMapper, type CallOwner, UserCall } from './user-call.ts'
 import { UNORDERED, type UnorderedOption } from '../api/unordered.ts'
-import type { KeyQueues, ReservedPlaces } from '../order/key-queues.ts'
+import type { KeyQueues, ReservedPlaces } from '../calls/key-queues.ts'
 import { Observers } from './observers.ts'
 
 export interface UserOperationsDeps {

@@ -12,7 +12,7 @@ import { methodOf, type OperationBody, type ReadBody } from '../calls/operation-
 import type { DeadlineScope, DeadlineScopes } from '../compound/deadline-scope.ts'
 import type { AnswerMapper } from '../dispatch/user-call.ts'
 import type { KeyOperations } from '../dispatch/user-operations.ts'
-import type { KeyQueues } from '../order/key-queues.ts'
+import type { KeyQueues } from '../calls/key-queues.ts'
 import { unreadError } from './removal-errors.ts'
 import type { PendingRemoval, RemovalRetries } from './removal-retries.ts'
 

@@ -1,4 +1,4 @@
-// The options that only cause a warning, and the hints for wrong settings. testing/test/refused-options.test.ts has those that are refused.
+// The options that only cause a warning, and the hints for wrong settings. testing/test/options/refused-options.test.ts has those that are refused.
 import { inspect } from 'node:util'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { type Cache, connect } from '../../src/index.ts'

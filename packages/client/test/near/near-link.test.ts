@@ -9,7 +9,7 @@ import {
 import { VirtualTime } from '@quorate/runtime'
 import { expect, test } from 'vitest'
 import type { Request } from '../../src/calls/call.ts'
-import { KeyQueues } from '../../src/order/key-queues.ts'
+import { KeyQueues } from '../../src/calls/key-queues.ts'
 import { NearCacheReader } from '../../src/dispatch/near-cache-reader.ts'
 import { NearCache, nearName } from '../../src/near/near-cache.ts'
 import { NearLink } from '../../src/near/near-link.ts'

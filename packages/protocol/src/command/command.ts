@@ -34,7 +34,7 @@ type CommandOperation =
 /**
  * The operation that a command performs on its key. `ttl` is an integer in ms, from 1 to `limits.ttlMs`. The entry expires `ttl` ms after
  * the command is applied, measured on the log clock (decision 6). Several places implement `set`, and
- * packages/testing/test/set-options.test.ts fails until all of them know a new option.
+ * packages/testing/test/options/set-options.test.ts fails until all of them know a new option.
  */
 export type KeyCommandBody =
   | {

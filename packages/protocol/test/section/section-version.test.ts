@@ -62,13 +62,15 @@ it('only a change that may keep a pin counts against the quota of pinned entries
   expect(headers.map(({ keeps }) => keeps)).toEqual([false, false, true, true])
 })
 
-it('a section has version 2 exactly if it has a class or a predecessor or needs the level, and then a follower sees the level', async () => {
+it('a section has the lowest version that holds its commands, and a follower sees the level of that version', async () => {
   await fc.assert(
     fc.property(anySection, (section) => {
       const needsLevel = section.kind === 'commands' && section.commands.some(needsClassesLevel)
       const isNewer = needsLevel || /"entryClass"|"predecessor"/.test(JSON.stringify(section))
+      const version = JSON.stringify(section).includes('"visibleOnly"') ? 3 : isNewer ? 2 : 1
       const bytes = encodeSection(section)
-      expect([bytes[1], levelOfPayload(bytes) === ENTRY_CLASSES_LEVEL]).toEqual([isNewer ? 2 : 1, isNewer])
+      const aboveFirst = Math.max(0, levelOfPayload(bytes) - ENTRY_CLASSES_LEVEL + 1)
+      expect([bytes[1], aboveFirst]).toEqual([version, version - 1])
     }),
   )
 })

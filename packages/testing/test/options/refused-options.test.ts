@@ -1,7 +1,7 @@
 // A call obeys an option or refuses it (docs/guide/client.md, "Wrong options").
 import type { Cache, Keyspace, OperationEvent } from '@quorate/client'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { createTestCache, type TestCacheOptions } from '../src/index.ts'
+import { createTestCache, type TestCacheOptions } from '../../src/index.ts'
 
 type View = Keyspace<unknown>
 type Call = (view: View, options: never) => unknown

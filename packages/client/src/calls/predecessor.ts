@@ -3,33 +3,33 @@
 // A write is sent in one of three cases: all earlier writes of its keys have ended; it follows the last of them on one connection and in
 // one session, and names it as its predecessor; or they were abandoned, and its section acknowledges them. Otherwise the client holds it.
 import type { GroupId } from '@quorate/protocol'
-import type { Call, Destination } from '../calls/call.ts'
-import type { Abandoned, Session } from '../calls/session.ts'
-import { isDropped } from '../calls/write-window.ts'
+import type { Call, Destination } from './call.ts'
+import type { Abandoned, Session } from './session.ts'
+import { isDropped } from './write-window.ts'
 import { WritePlace } from './key-queue.ts'
 
-type Place = WritePlace<Call>
+type Write = WritePlace<Call>
 
 /** `send` names the session in which the write must be sent, and the place for which it waits if it cannot get into that session. */
-export type Verdict =
+export type OrderVerdict =
   | { readonly type: 'free' }
-  | { readonly type: 'hold'; readonly place: Place }
-  | { readonly type: 'send'; readonly place: Place; readonly session: Session; readonly predecessor: number }
+  | { readonly type: 'hold'; readonly place: Write }
+  | { readonly type: 'send'; readonly place: Write; readonly session: Session; readonly predecessor: number }
 
 /** Where the write's next attempt would go. */
-export interface Route {
+interface Route {
   readonly group: GroupId
   destination(): Destination
 }
 
-const free: Verdict = { type: 'free' }
-const hold = (place: Place): Verdict => ({ type: 'hold', place })
+const free: OrderVerdict = { type: 'free' }
+const hold = (place: Write): OrderVerdict => ({ type: 'hold', place })
 
 /** `first` is the call's place in the queue of its first key. `now` is the monotonic time in ms. */
-export function verdictFor(call: Call, first: Place, route: Route, now: number): Verdict {
-  let nearest: Place | null = null
-  let fence: Extract<Verdict, { type: 'send' }> | null = null
-  for (let own: Place | null = first; own !== null; own = own.sibling) {
+export function verdictFor(call: Call, first: Write, route: Route, now: number): OrderVerdict {
+  let nearest: Write | null = null
+  let fence: Extract<OrderVerdict, { type: 'send' }> | null = null
+  for (let own: Write | null = first; own !== null; own = own.sibling) {
     let hasFound = false
     for (let place = earlierThan(own, own); place !== null; place = earlierThan(place, own)) {
       const { abandoned, call: write } = place
@@ -59,7 +59,7 @@ export function verdictFor(call: Call, first: Place, route: Route, now: number):
 }
 
 /** Returns the next place before `place` that the write of `own` must not overtake. */
-const earlierThan = (place: Place, own: Place): Place | null =>
+const earlierThan = (place: Write, own: Write): Write | null =>
   own.kind === 'commuting' ? place.previousBarrier() : place.previous
 
 /** Whether the write's section can tell the shard never to execute the abandoned write. It has only one session. */

@@ -2,8 +2,8 @@
 // says that it obeys the name, or why it cannot break it.
 import type { Client, Transaction } from '@quorate/client'
 import { expect, onTestFinished, test } from 'vitest'
-import { CALL_OPTION_NAMES, type CallOption } from '../../client/src/api/known-names.ts'
-import { createTestCache } from '../src/index.ts'
+import { CALL_OPTION_NAMES, type CallOption } from '../../../client/src/api/known-names.ts'
+import { createTestCache } from '../../src/index.ts'
 
 type View = ReturnType<Client['database']>
 type Call = (view: View, options: never, client: Client) => unknown

@@ -2,8 +2,8 @@
 import { startsWith } from '@quorate/protocol'
 import { borrowKeyBytes } from '../api/key.ts'
 import type { Key } from '../api/options.ts'
-import type { Call } from '../calls/call.ts'
-import { KeyQueue, type Place, type PlaceKind, WritePlace } from './key-queue.ts'
+import type { Call } from './call.ts'
+import { KeyQueue, type KeyPlace, type PlaceKind, WritePlace } from './key-queue.ts'
 import { queueIdIfValid } from './queue-id.ts'
 import { QueueTable } from './queue-table.ts'
 
@@ -18,7 +18,7 @@ export type InPlace = <T>(start: () => T) => T
 
 export interface KeyQueuesOwner {
   /** Notes that the place was unblocked, or that its write has left it. `ended` is the failed call that has caused this, if any. */
-  changed(place: Place<Call>, ended: Call | null): void
+  changed(place: KeyPlace<Call>, ended: Call | null): void
   startReleased(): void
 }
 
@@ -47,7 +47,7 @@ export class KeyQueues {
 
   // Taking and leaving places.
 
-  takeRead(queueId: number): Place<Call> {
+  takeRead(queueId: number): KeyPlace<Call> {
     const reserved = this.#reservation?.get(queueId)
     return reserved === undefined
       ? this.#queueOf(queueId).appendRead()
@@ -64,7 +64,7 @@ export class KeyQueues {
   }
 
   /** Removes the place, unless its write was abandoned, and unblocks the calls that have waited for it. `ended` is its call if that failed. */
-  leave(place: Place<Call>, ended: Call | null = null): void {
+  leave(place: KeyPlace<Call>, ended: Call | null = null): void {
     const { queue } = place
     const isWrite = place instanceof WritePlace
     if (!isWrite || place.abandoned === null) queue.remove(place)
@@ -162,21 +162,21 @@ export class KeyQueues {
     // A transaction has up to 1,000 places, and its keys would be decoded for each.
     const known = new Map<Call, boolean>()
     const hasPrefix = (key: Key): boolean => startsWith(borrowKeyBytes(key), prefix)
-    const isUnder = (place: Place<Call>): boolean => {
+    const isUnder = (place: KeyPlace<Call>): boolean => {
       const { call } = place
       if (call === null) return place instanceof WritePlace && place.reserved?.keys.some(hasPrefix) === true
       if (!known.has(call)) known.set(call, call.keys.some(hasPrefix))
       return known.get(call) === true
     }
     return this.#queues.entries().filter((queue) => {
-      for (let place: Place<Call> | null = queue[first]; place !== null; place = place.next)
+      for (let place: KeyPlace<Call> | null = queue[first]; place !== null; place = place.next)
         if (isUnder(place)) return true
       return false
     })
   }
 }
 
-function unblocked(places: readonly Place<Call>[]): Promise<void> | null {
+function unblocked(places: readonly KeyPlace<Call>[]): Promise<void> | null {
   if (places.length === 0) return null
   return new Promise((resolve) => {
     let left = places.length

@@ -6,10 +6,10 @@ import {
   type SnapshotRow,
   VISIBILITY_LEVEL,
 } from '@quorate/protocol'
-import { decodeSessionRow } from '../sessions/session.ts'
-import { isUndecided } from '../sessions/stored-answer.ts'
-import { BadStateError } from './bad-state-error.ts'
-import { ENTRY_FORMAT, isFlushRow, rowKind } from './row-kind.ts'
+import { decodeSessionRow } from './sessions/session.ts'
+import { isUndecided } from './sessions/stored-answer.ts'
+import { BadStateError } from './rows/bad-state-error.ts'
+import { ENTRY_FORMAT, isFlushRow, rowKind } from './rows/row-kind.ts'
 
 /** The key of a deadline row begins with the deadline. */
 const DEADLINE_BYTES = 8

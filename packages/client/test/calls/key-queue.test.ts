@@ -1,7 +1,7 @@
 // The queue of one key blocks exactly the places that a search of all earlier calls would block.
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { KeyQueue, type Place, WritePlace } from '../../src/order/key-queue.ts'
+import { KeyQueue, type KeyPlace, WritePlace } from '../../src/calls/key-queue.ts'
 
 const step = fc.oneof(
   fc.record({ take: fc.constantFrom('read', 'read', 'write', 'commuting', 'invisible') }),
@@ -12,8 +12,8 @@ test('a read waits for all earlier changes, and a write for the reads that were 
   await fc.assert(
     fc.property(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => {
       const queue = new KeyQueue<null>(1)
-      const waitsFor = new Map<Place<null>, Set<Place<null>>>()
-      const isChange = (place: Place<null>) =>
+      const waitsFor = new Map<KeyPlace<null>, Set<KeyPlace<null>>>()
+      const isChange = (place: KeyPlace<null>) =>
         place instanceof WritePlace && place.kind !== 'invisible' && place.abandoned === null
       for (const one of steps) {
         const places = [...waitsFor.keys()]

@@ -1,7 +1,7 @@
 // Gives an adapter's write, which has to read first, its place in the order of the key's calls.
 import type { KeyReservation, ReservedFor } from '@quorate/protocol'
-import type { Key } from '../api/options.ts'
-import type { QuorateCacheOptions } from '../cache-options.ts'
+import type { Key } from './api/options.ts'
+import type { QuorateCacheOptions } from './cache-options.ts'
 
 export function reserveForAdapter(
   { clientOperations: { order }, removals }: QuorateCacheOptions,

@@ -10,7 +10,7 @@
 import type { SetOptions } from '@quorate/client'
 import { commandForms, type WriteOption } from '@quorate/protocol'
 import { afterAll, describe, expect, test } from 'vitest'
-import { createTestCache } from '../src/index.ts'
+import { createTestCache } from '../../src/index.ts'
 
 /** The entry after the write. `isNew` is false if it still has the old value. */
 interface Outcome {

@@ -5,7 +5,7 @@
 // place of the other list decides about all of them, and no step takes longer because the key is busy.
 import assert from 'node:assert/strict'
 import type { Key } from '../api/options.ts'
-import type { Abandoned, Session } from '../calls/session.ts'
+import type { Abandoned, Session } from './session.ts'
 
 /**
  * A `commuting` write needs no order relative to others of its kind. An `invisible` write changes nothing that a read shows, so it keeps its
@@ -14,13 +14,13 @@ import type { Abandoned, Session } from '../calls/session.ts'
 export type PlaceKind = 'read' | 'write' | 'commuting' | 'invisible'
 
 /** The position of one call in the queue of one key. */
-export class Place<Call> {
+export class KeyPlace<Call> {
   readonly queue: KeyQueue<Call>
   readonly kind: PlaceKind
   /** Null while the place is only reserved, and after its call has ended. */
   call: Call | null = null
   /** The place of the same call in the queue of its next key. */
-  sibling: Place<Call> | null = null
+  sibling: KeyPlace<Call> | null = null
   /** If this is set, the place serves only for waiting, and is removed as soon as it is unblocked. */
   onUnblocked: (() => void) | null = null
   /** Only `KeyQueue` changes the remaining fields. */
@@ -29,8 +29,8 @@ export class Place<Call> {
   isBlocked = false
   /** When the call was made, as its queue counts. A read that was blocked gets a new number when it is unblocked. */
   number: number
-  previous: Place<Call> | null = null
-  next: Place<Call> | null = null
+  previous: KeyPlace<Call> | null = null
+  next: KeyPlace<Call> | null = null
 
   constructor(queue: KeyQueue<Call>, kind: PlaceKind, number: number) {
     this.queue = queue
@@ -40,7 +40,7 @@ export class Place<Call> {
 }
 
 /** A place in the list of writes. A read has one only inside a reservation. */
-export class WritePlace<Call> extends Place<Call> {
+export class WritePlace<Call> extends KeyPlace<Call> {
   declare previous: WritePlace<Call> | null
   declare next: WritePlace<Call> | null
   declare sibling: WritePlace<Call> | null
@@ -71,13 +71,13 @@ export class KeyQueue<Call> {
   /** Only `QueueTable` uses this. */
   nextInBucket: KeyQueue<Call> | null = null
   #count = 0
-  #firstRead: Place<Call> | null = null
-  #lastRead: Place<Call> | null = null
+  #firstRead: KeyPlace<Call> | null = null
+  #lastRead: KeyPlace<Call> | null = null
   #lastWrite: WritePlace<Call> | null = null
   /** The first write that reads wait for. Invariant: after `unblock`, it is neither invisible nor abandoned. */
   #firstChange: WritePlace<Call> | null = null
   /** Invariant: no place before these two is blocked, and every place after them is, unless it is invisible. */
-  #firstBlockedRead: Place<Call> | null = null
+  #firstBlockedRead: KeyPlace<Call> | null = null
   #firstBlockedWrite: WritePlace<Call> | null = null
 
   constructor(id: number) {
@@ -94,7 +94,7 @@ export class KeyQueue<Call> {
   }
 
   /** The read for which a new write would wait first, or null. A write does not wait for a blocked read, which would double each wait. */
-  get firstSentRead(): Place<Call> | null {
+  get firstSentRead(): KeyPlace<Call> | null {
     return this.#firstRead?.isBlocked === false ? this.#firstRead : null
   }
 
@@ -103,8 +103,8 @@ export class KeyQueue<Call> {
     return holdsReads(place) && this.#lastRead?.isBlocked === true && this.#lastRead.number > place.number
   }
 
-  appendRead(): Place<Call> {
-    const place = new Place(this, 'read', (this.#count += 1))
+  appendRead(): KeyPlace<Call> {
+    const place = new KeyPlace(this, 'read', (this.#count += 1))
     link(this.#lastRead, place, null)
     this.#lastRead = place
     this.#firstRead ??= place
@@ -141,7 +141,7 @@ export class KeyQueue<Call> {
   }
 
   /** Must be followed by `unblock`, and so must a change of `abandoned`. */
-  remove(place: Place<Call>): void {
+  remove(place: KeyPlace<Call>): void {
     if (!place.isQueued) assert.fail('a call has left the queue of its key twice')
     if (place instanceof WritePlace) this.#removeWrite(place)
     else this.#removeRead(place)
@@ -151,7 +151,7 @@ export class KeyQueue<Call> {
     place.previous = place.next = null
   }
 
-  #removeRead(place: Place<Call>): void {
+  #removeRead(place: KeyPlace<Call>): void {
     if (this.#firstRead === place) this.#firstRead = place.next
     if (this.#lastRead === place) this.#lastRead = place.previous
     if (this.#firstBlockedRead === place) this.#firstBlockedRead = place.next
@@ -166,7 +166,7 @@ export class KeyQueue<Call> {
   }
 
   /** Unblocks the next place that need not wait any more, and returns it. Returns null if there is none. */
-  unblock(): Place<Call> | null {
+  unblock(): KeyPlace<Call> | null {
     while (this.#firstChange !== null && !holdsReads(this.#firstChange))
       this.#firstChange = this.#firstChange.next
     const read = this.#firstBlockedRead
@@ -189,7 +189,11 @@ export class KeyQueue<Call> {
 const holdsReads = <Call>({ kind, abandoned }: WritePlace<Call>): boolean =>
   kind !== 'invisible' && abandoned === null
 
-function link<Call>(previous: Place<Call> | null, place: Place<Call>, next: Place<Call> | null): void {
+function link<Call>(
+  previous: KeyPlace<Call> | null,
+  place: KeyPlace<Call>,
+  next: KeyPlace<Call> | null,
+): void {
   place.previous = previous
   place.next = next
   if (previous !== null) previous.next = place

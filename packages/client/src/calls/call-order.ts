@@ -4,16 +4,16 @@
 // their places, holds them, and continues them.
 import assert from 'node:assert/strict'
 import { type GroupId, limits, type TransactionChange } from '@quorate/protocol'
-import type { Call, Destination } from '../calls/call.ts'
-import { behindEarlierCall, isLeaderUnreachable } from '../calls/failures.ts'
-import { leaveWindow } from '../calls/leave-window.ts'
-import type { OperationBody } from '../calls/operation-body.ts'
-import type { AppliedAnswer, Failure } from '../calls/outcome.ts'
-import type { Session } from '../calls/session.ts'
-import { isDropped } from '../calls/write-window.ts'
-import { type Place, WritePlace } from './key-queue.ts'
+import type { Call, Destination } from './call.ts'
+import { behindEarlierCall, isLeaderUnreachable } from './failures.ts'
+import { leaveWindow } from './leave-window.ts'
+import type { OperationBody } from './operation-body.ts'
+import type { AppliedAnswer, Failure } from './outcome.ts'
+import type { Session } from './session.ts'
+import { isDropped } from './write-window.ts'
+import { type KeyPlace, WritePlace } from './key-queue.ts'
 import { KeyQueues, type KeyQueuesOwner, type ReservedPlaces } from './key-queues.ts'
-import { type Verdict, verdictFor } from './predecessor.ts'
+import { type OrderVerdict, verdictFor } from './predecessor.ts'
 import { queueIdOf } from './queue-id.ts'
 
 type Write = WritePlace<Call>
@@ -208,7 +208,7 @@ export class CallOrder implements KeyQueuesOwner {
 
   // Continuing the held calls.
 
-  changed(place: Place<Call>, ended: Call | null): void {
+  changed(place: KeyPlace<Call>, ended: Call | null): void {
     if (place.call?.phase === 'held') this.#release(place.call, ended)
     if (place.call === null && place instanceof WritePlace) this.#releaseWaiters(place, ended)
   }
@@ -271,17 +271,19 @@ function inheritedFailure({ kind }: Call, earlier: Call | null): Failure | null 
   return isLeaderUnreachable(failure) || failure.code === 'WRONG_CLUSTER' ? failure : null
 }
 
-function blockedPlaceOf(call: Call): Place<Call> | null {
+function blockedPlaceOf(call: Call): KeyPlace<Call> | null {
   let { place } = call
   while (place?.isBlocked === false) place = place.sibling
   return place
 }
 
 /** Whether the write's sequence number is of the session, and higher than its predecessor's. */
-const isInSession = (call: Call, { session, predecessor }: Extract<Verdict, { type: 'send' }>): boolean =>
-  call.session === session && call.sequence > predecessor
+const isInSession = (
+  call: Call,
+  { session, predecessor }: Extract<OrderVerdict, { type: 'send' }>,
+): boolean => call.session === session && call.sequence > predecessor
 
-function give(call: Call, place: Place<Call>): void {
+function give(call: Call, place: KeyPlace<Call>): void {
   place.call = call
   place.sibling = call.place
   call.place = place

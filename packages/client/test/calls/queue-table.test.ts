@@ -1,7 +1,7 @@
 // The table of queues behaves like a Map, also while it grows and after it has shrunk.
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { QueueTable } from '../../src/order/queue-table.ts'
+import { QueueTable } from '../../src/calls/queue-table.ts'
 
 interface Entry {
   readonly id: number

@@ -7,6 +7,7 @@ import {
   dependsOnEntry,
   isAsStored,
   isKeyCommand,
+  isTaggedValue,
   KEEPS_TAG_HEADER,
   type KeyCommandBody,
   outdatesMissingEntry,
@@ -25,6 +26,7 @@ import type { DeadlineScope } from './compound/deadline-scope.ts'
 import type { AnswerMapper } from './dispatch/user-call.ts'
 import type { UndecidedAnswer } from './calls/call-order.ts'
 import type { ReservedPlaces } from './calls/key-queues.ts'
+import { nearName } from './near/near-cache.ts'
 import type { Presence, TaggedPresence } from './tagged-presence.ts'
 import { isLarge } from './values/large-value.ts'
 
@@ -43,6 +45,8 @@ interface Write<T> {
 
 /** A check of a key that also holds for the next write in its queue, because the writes since have not changed what reads find. */
 interface SharedCheck {
+  /** Keys with equal hashes share a queue. */
+  readonly name: string
   readonly presence: Presence
   /** The number of the last write that was called before the check began. */
   readonly upTo: number
@@ -115,7 +119,10 @@ export class TaggedConditions {
     return scopes.run({ timeoutMs, signal: write.options.signal }, async (scope) => {
       try {
         const shared = earlier === undefined ? null : await scope.race(earlier)
-        const isValid = shared?.allowStale === allowsStale(write) && write.number <= shared.upTo
+        const isValid =
+          shared?.name === nearName(write.key) &&
+          shared.allowStale === allowsStale(write) &&
+          write.number <= shared.upTo
         for (let check = isValid ? shared : null; ; check = null) {
           const ended = await this.#attempt({ write, places, scope, passOn }, check)
           if (ended !== null) return ended.result
@@ -149,7 +156,7 @@ export class TaggedConditions {
         : [shared.presence]
     const [first] = found as [Presence]
     const end = async (result: T | Promise<T>, presence: Presence | null): Promise<{ result: T }> => {
-      passOn(presence && { presence, upTo, allowStale: allowsStale(write) })
+      passOn(presence && { name: nearName(key), presence, upTo, allowStale: allowsStale(write) })
       return { result: await result }
     }
     // Nothing is stored any more, but a load may begin before the write arrives.
@@ -185,9 +192,16 @@ export class TaggedConditions {
       return end(resultOf(answerAt(first, result)), first)
     }
     const answer = await send(key, byVersions(body, found))
-    return answer.result.type === 'lost' ? null : end(resultOf(answer), null)
+    if (answer.result.type === 'lost') return null
+    // Once the tags are gone, the shard can decide the next writes by itself, as if nothing were stored.
+    return end(resultOf(answer), removesTags(body) ? { ...first, version: 0 } : null)
   }
 }
+
+const removesTags = (body: Body): boolean =>
+  body.op === 'del' ||
+  (body.op === 'set' &&
+    (body.value.type === 'integer' || !(isLarge(body.value) || isTaggedValue(body.value.bytes))))
 
 const allowsStale = <T>({ options }: Write<T>): boolean => options.allowStale === true
 

@@ -2,6 +2,7 @@
 import type { Cache } from '@quorate/client'
 import { VACANT } from '@quorate/protocol'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { queueIdOf } from '../../client/src/calls/queue-id.ts'
 import { createTestCache, type TestCache } from '../src/index.ts'
 
 const large = { text: 'x'.repeat(1_050_000) }
@@ -233,6 +234,12 @@ describe.each<[string, (cache: Cache) => Promise<unknown>]>([
 test.each<[string, (cache: Cache, at: number) => Promise<unknown>, boolean, unknown]>([
   ['touch', (cache, at) => cache.touch('key', 60_000 + at), true, true],
   ['ifAbsent', async (cache) => (await cache.set('key', 2, { ifAbsent: true })).value, true, 1],
+  [
+    'a set without tags',
+    async (cache, at) => (await cache.set('key', at, { ifPresent: true })).applied,
+    true,
+    true,
+  ],
   ['touch after an invalidation', (cache) => cache.touch('key', '1m'), false, false],
 ])('200 concurrent calls of %s on a tagged entry share one check', async (_, call, isValid, expected) => {
   let reads = 0
@@ -244,4 +251,13 @@ test.each<[string, (cache: Cache, at: number) => Promise<unknown>, boolean, unkn
   await cache.invalidate(isValid ? 'other' : 't')
   const results = await Promise.all(Array.from({ length: 200 }, (_call, at) => call(client, at)))
   expect([new Set(results), reads]).toEqual([new Set([expected]), 1])
+})
+
+test('two keys that share a queue do not share a check', async () => {
+  const cache = await open()
+  const keys = ['user:78055', 'user:343421']
+  expect(new Set(keys.map((key) => queueIdOf(Buffer.from(key)))).size).toBe(1)
+  for (const key of keys) await cache.set(key, 1, { tags: [key] })
+  await cache.invalidate('user:78055')
+  expect(await Promise.all(keys.map((key) => cache.touch(key, '1d')))).toEqual([false, true])
 })

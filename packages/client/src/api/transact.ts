@@ -20,7 +20,7 @@ import { checkedFlag, type EvictOption, type Key, type SetOptions, type TtlOptio
 import { withOwnValue } from './set-body.ts'
 import { checkedTtl, ttlOf } from './ttl.ts'
 
-/** The condition of a change: at most one of the three. A transaction changes nothing unless all its conditions hold. */
+/** The condition of a change: at most one of the three. A transaction changes no entry that reads find unless all its conditions hold. */
 export type ChangeCondition = Pick<SetOptions, 'ifVersion' | 'ifAbsent' | 'ifPresent'>
 
 /**

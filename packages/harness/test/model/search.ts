@@ -41,7 +41,7 @@ class Search {
     for (const call of calls) {
       const around = new Surroundings(call, calls)
       const predecessors = this.#processes.flatMap((earlier, index) =>
-        earlier.call.keys.filter((key) => waits(call, earlier, key)).map((key) => ({ index, key })),
+        earlier.call.keys.filter((key) => waits(call, earlier, key, calls)).map((key) => ({ index, key })),
       )
       this.#processes.push({
         call,
@@ -124,14 +124,29 @@ class Search {
   }
 }
 
-function waits(call: RecordedCall, { call: earlier, predecessors }: Process, key: string): boolean {
+function waits(
+  call: RecordedCall,
+  { call: earlier, predecessors }: Process,
+  key: string,
+  calls: readonly RecordedCall[],
+): boolean {
   if (earlier.client !== call.client || earlier.inDatabase !== call.inDatabase || earlier.to < call.from)
     return false
-  const hasWaited = predecessors.some((one) => earlier.keys.includes(one.key))
+  const hasWaited =
+    predecessors.some((one) => earlier.keys.includes(one.key)) || calls.some((one) => mayHold(one, earlier))
   if (call.client !== 'redis') return comesAfter(call, earlier, key, hasWaited)
   // The cluster port keeps only the order of each key.
   return call.inDatabase === true || call.keys.length > 0
 }
+
+/** Whether one of the steps of a call with several may be a write for which the read has waited. */
+const mayHold = (one: RecordedCall, read: RecordedCall): boolean =>
+  /^(update|transaction|getOrSet|clear)$/.test(one.method) &&
+  one.client === read.client &&
+  one.from < read.from &&
+  // A reload in the background writes after its call has resolved.
+  (one.to > read.from || one.method === 'getOrSet') &&
+  one.keys.some((key) => read.keys.includes(key))
 
 function codeOf(call: RecordedCall, around: Surroundings): () => unknown {
   if (call.client === 'redis') return () => redisModel(call)

@@ -30,8 +30,11 @@ async function checkCells() {
 /** In another cluster a tagged entry is a miss, although it is stored. */
 async function checkTagged() {
   assert.equal(await cache.get('kept:soft'), undefined)
-  const stored = await cache.keyspace('kept:', { codec: 'raw' }).get('soft')
-  assert.equal(Buffer.from(stored).toString('base64'), lineOf('kept:soft').value.base64)
+  const folder = mkdtempSync(path.join(tmpdir(), 'quorate-released-'))
+  await answerOf(['export', path.join(folder, 'soft.jsonl'), '--prefix', 'kept:soft'])
+  const [stored] = readFileSync(path.join(folder, 'soft.jsonl'), 'utf8').split('\n', 1).map(JSON.parse)
+  rmSync(folder, { recursive: true })
+  assert.equal(stored.value.base64, lineOf('kept:soft').value.base64)
 }
 
 const directory = mkdtempSync(path.join(tmpdir(), 'quorate-released-'))

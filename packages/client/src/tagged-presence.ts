@@ -3,6 +3,7 @@
 import {
   decodeTaggedValue,
   isPlaceholder,
+  KEEPS_TAG_HEADER,
   outcomeOfValue,
   type Position,
   type Value,
@@ -71,7 +72,9 @@ export class TaggedPresence {
     deadlineAt = Infinity,
   ) => {
     const { result } = answer
-    if (result.type !== 'deleted' || result.header === undefined) return existed(answer)
+    // A check could write the state of tags again, which a flush at the Redis port has just deleted.
+    if (result.type !== 'deleted' || result.header === undefined || KEEPS_TAG_HEADER in this.#options.codec)
+      return existed(answer)
     const until = Math.min(deadlineAt, this.#options.runtime.clock.monotonicMs() + DELETED_TAGS_CHECK_MS)
     return this.#isVisible(result.header, options, until).catch(() => true)
   }

@@ -10,7 +10,8 @@ const notApplied = { applied: false, version: 0, value: undefined }
 
 async function open(): Promise<TestCache> {
   const cache = await createTestCache()
-  onTestFinished(() => cache.close())
+  // Some loaders never end.
+  onTestFinished(() => cache.close({ timeout: 0 }))
   return cache
 }
 

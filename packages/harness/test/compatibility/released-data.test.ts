@@ -124,7 +124,11 @@ describe.each(releases)('data directories of release %s', (release) => {
       await checkFollowed(cluster, contents)
       await checkRedis(cluster, contents)
       await checkFeatures(cluster, cache, contents)
-      await expectLevel(cluster, Math.max(contents.level ?? 0, LEVEL_MIN))
+      // A lone embedded node finalizes the upgrade at its start.
+      await expectLevel(
+        cluster,
+        cluster.nodes.length === 1 ? LEVEL : Math.max(contents.level ?? 0, LEVEL_MIN),
+      )
       await cache.admin.apply({ level: LEVEL })
       await expectLevel(cluster, LEVEL)
       await checkEntries()

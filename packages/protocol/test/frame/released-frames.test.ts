@@ -44,6 +44,12 @@ interface Direction {
   readonly kinds: number
 }
 
+/** The last release has neither the answer `undecided`, nor the header in the answer to a `del`. */
+const isNew = (frame: object | null): boolean =>
+  (frame as { replies?: { answers?: { result?: object }[] }[] } | null)?.replies?.some(({ answers = [] }) =>
+    answers.some(({ result = {} }) => 'header' in result || isDeepStrictEqual(result, { type: 'undecided' })),
+  ) === true
+
 const directions: readonly Direction[] = [
   {
     name: 'client frames',
@@ -54,7 +60,7 @@ const directions: readonly Direction[] = [
   },
   {
     name: 'server frames',
-    frames: serverFrame,
+    frames: serverFrame.filter((frame) => !isNew(frame)),
     encode: (codecs, frame) => codecs.encodeServerFrame(frame),
     decode: 'decodeServerFrame',
     kinds: 11,
@@ -149,7 +155,7 @@ describe.each(directions)('$name', ({ frames, encode, decode, kinds }) => {
     const before = unlessRefused<object>(released[decode], bytes)
     const now = unlessRefused<object>(current[decode], bytes)
     // `assert.deepEqual` would take minutes to print the difference between two long frames.
-    if (!isDeepStrictEqual(now, before))
+    if (!isDeepStrictEqual(now, before) && !(before === null && isNew(now)))
       assert.fail(`the release read ${inspect(before, SHORT)}, and this build reads ${inspect(now, SHORT)}`)
     return before === null
   }

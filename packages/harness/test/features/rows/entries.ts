@@ -1,6 +1,7 @@
 // Entries of Quorate's client.
 import type { SetOptions } from '@quorate/client'
 import { expect } from 'vitest'
+import { storedBytes } from '../../../src/shared/workload/stored-bytes.ts'
 import { TIMEOUT_MS } from '../app.ts'
 import type { Row } from '../row.ts'
 
@@ -35,8 +36,9 @@ const revalidated: Row = {
   write: async (writer) => {
     const options = { ttl: 1, staleWhileRevalidate: HOUR }
     // On a busy machine the loader can lose its lease, and then its value is not stored. A read would miss the stale value.
+    const stored = writer.cache.keyspace('report:', { codec: storedBytes })
     do await writer.cache.getOrSet('report:1', () => 'old', options)
-    while ((await writer.cache.del('report:1', { ifVersion: Number.MAX_SAFE_INTEGER })).version === 0)
+    while ((await stored.del('1', { ifVersion: Number.MAX_SAFE_INTEGER })).version === 0)
     return async ({ cache }) => {
       const load = (): Promise<unknown> => cache.getOrSet('report:1', () => 'new', options)
       const first = await load()

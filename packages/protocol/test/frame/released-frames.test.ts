@@ -45,8 +45,8 @@ interface Direction {
 }
 
 /** The last release has neither the answer `undecided`, nor the header in the answer to a `del`. */
-const isNew = (frame: object | null): boolean =>
-  (frame as { replies?: { answers?: { result?: object }[] }[] } | null)?.replies?.some(({ answers = [] }) =>
+const isNew = (frame: { replies?: { answers?: { result?: object }[] }[] } | null): boolean =>
+  frame?.replies?.some(({ answers = [] }) =>
     answers.some(({ result = {} }) => 'header' in result || isDeepStrictEqual(result, { type: 'undecided' })),
   ) === true
 

@@ -306,6 +306,10 @@ function observe(writes: ReadonlyMap<string, OrderedWrite>, event: OperationEven
   const answer = position && { version: position.version, mayHaveChanged }
   const name = Buffer.from(key).toString()
   if (!writes.has(name)) return
-  for (const [written, write] of writes)
-    if (op === 'transact' || written === name) Object.assign(write, { outcome, code, answer })
+  for (const [written, write] of writes) {
+    if (op !== 'transact' && written !== name) continue
+    // A `set` with `ifPresent` removes an invalidated entry instead, and that deletion must keep the order.
+    const effect = write.form === 'set ifPresent' ? op : write.effect
+    Object.assign(write, { effect, outcome, code, answer })
+  }
 }

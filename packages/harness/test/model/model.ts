@@ -6,7 +6,8 @@
 import { ANY, eachKey, either, emit, numberOf, refuse, step, wait } from './execution.ts'
 import { LARGE, LOCK, PREFIXED_KEYS, KEYS, RATE_LIMIT } from './program.ts'
 import type { Call, Change, Options, Span, TransactionCall, UserFunction, Value } from './program.ts'
-import { dryRun, type Entry, historyOf, loadsOf, noteLoads, now, stored, type Tag, write } from './state.ts'
+import { dryRun, historyOf, loadsOf, noteLoads, now, stored, tagsAt, write } from './state.ts'
+import type { Entry, Tag } from './state.ts'
 import type { Surroundings } from './surroundings.ts'
 
 const READS = new Set(['get', 'getEntry', 'has', 'getMany'])
@@ -433,7 +434,9 @@ export class ClientModel {
     if (isWaitEnded) emit(kind === 'lead' ? 'resolved' : 'rejected', kind === 'lead' ? undefined : 'CLOSED')
     // A request that was on its way may still hold the lock for a moment.
     if (isWaitEnded && !either()) return undefined
-    const token = step([], () => this.#acquire(key))
+    let token = step([], () => this.#acquire(key))
+    // A write can break the lock before its holder has heard of it.
+    if (either()) token = step([], () => (stored(key)?.version === token ? wait() : this.#acquire(key)))
     const release = (): boolean =>
       step([], () => {
         const { holder, version } = stored(key) ?? {}
@@ -492,7 +495,3 @@ function holds(entry: Entry | undefined, { ifAbsent, ifPresent, ifVersion }: Opt
 /** A write with `ifPresent` that finds nothing still ends a load and removes a stale value, whose data is old. */
 const outdates = (entry: Entry | undefined, { op, ifPresent }: Options & Pick<Change, 'op'>): boolean =>
   entry === undefined && ifPresent === true && ['set', 'replace', 'del'].includes(op)
-
-function tagsAt({ from, to }: Span, names: readonly string[], mayBeNew: boolean, setBy?: string): Tag[] {
-  return names.map((name) => ({ name, from, to, mayBeNew, setBy }))
-}

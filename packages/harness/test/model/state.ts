@@ -101,3 +101,12 @@ export function dryRun<T>(run: () => T): { result: T; hasWritten: boolean } {
     state.keys = before
   }
 }
+
+export function tagsAt(
+  { from, to }: Span,
+  names: readonly string[],
+  mayBeNew: boolean,
+  setBy?: string,
+): Tag[] {
+  return names.map((name) => ({ name, from, to, mayBeNew, setBy }))
+}

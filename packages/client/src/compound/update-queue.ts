@@ -20,6 +20,8 @@ interface KeyQueue {
   gapMs: number
 }
 
+const IDLE: Promise<unknown> = Promise.resolve()
+
 export class UpdateQueue {
   readonly #timers: ClientRuntime['timers']
   readonly #queues = new KeyMap<string, KeyQueue>()
@@ -54,7 +56,7 @@ export class UpdateQueue {
       const queue = this.#queueOf(name)
       queues.push(queue)
       const before = writes ? queue.last : queue.lastWriter
-      if (before !== null) earlier.push(before)
+      if (before !== null && before !== IDLE) earlier.push(before)
       // Also wait for `last`, so that an update that gives up early does not let later updates overtake earlier ones.
       const own = Promise.all([queue.last, ticket.released]).then(() => {
         if (queue.lastWriter === own) queue.lastWriter = null
@@ -64,7 +66,8 @@ export class UpdateQueue {
       if (writes) queue.lastWriter = own
     }
     try {
-      await scope.race(Promise.all(earlier))
+      // A race needs a timer, which an update of an idle key can do without.
+      await (earlier.length === 0 ? IDLE : scope.race(Promise.all(earlier)))
       const gapMs = takeGap(queues)
       if (gapMs !== null) await scope.pause(0, Math.min(gapMs, scope.remainingMs))
       return ticket
@@ -75,7 +78,7 @@ export class UpdateQueue {
   }
 
   #queueOf(name: string): KeyQueue {
-    const queue = this.#queues.get(name) ?? { last: Promise.resolve(), lastWriter: null, gaps: 0, gapMs: 0 }
+    const queue = this.#queues.get(name) ?? { last: IDLE, lastWriter: null, gaps: 0, gapMs: 0 }
     this.#queues.set(name, queue)
     return queue
   }

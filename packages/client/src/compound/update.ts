@@ -33,7 +33,7 @@ export async function updateKey<V>(update: Update<V>, scope: DeadlineScope): Pro
     for (let attempt = 1; ; attempt += 1) {
       const startedAt = scope.now
       const seen = await access.read(scope.callOptions())
-      const value = await scope.race(callUpdater(update, seen.value, ticket, guard))
+      const value = await callUpdater(update, seen.value, { ticket, guard, scope })
       // A placeholder and a stale value have a version, but are no entry for the caller.
       if (value === undefined)
         return { applied: false, version: seen.value === undefined ? 0 : seen.version, value: seen.value }
@@ -79,24 +79,29 @@ function write(
 const ttlLeft = ({ expiresAt, t }: KeyState): number | undefined =>
   expiresAt === 0 ? undefined : Math.max(1, Math.ceil(expiresAt - t))
 
-async function callUpdater<V>(
+/** Most functions return at once, and need no timer for the deadline or for the ticket. */
+function callUpdater<V>(
   { name, change }: Update<V>,
   value: V | undefined,
-  ticket: UpdateTicket,
-  guard: ConflictGuard,
-): Promise<V | undefined> {
-  const timer = ticket.releaseIfSlow()
+  { ticket, guard, scope }: { ticket: UpdateTicket; guard: ConflictGuard; scope: DeadlineScope },
+): V | undefined | Promise<V | undefined> {
+  let result: ReturnType<typeof change>
   try {
-    return await guard.run(
+    result = guard.run(
       (written) => written === name,
       () => change(value),
     )
   } catch (error) {
     throw callbackError(error)
-  } finally {
-    timer.cancel()
   }
+  if (!isPromiseLike(result)) return result
+  const timer = ticket.releaseIfSlow()
+  const changed = Promise.resolve(result).catch((error: unknown) => Promise.reject(callbackError(error)))
+  return scope.race(changed.finally(() => timer.cancel()))
 }
+
+const isPromiseLike = <T>(value: T | PromiseLike<T>): value is PromiseLike<T> =>
+  typeof (value as { then?: unknown } | null | undefined)?.then === 'function'
 
 function checkedAttempts(attempts: number = UPDATE_ATTEMPTS_DEFAULT): number {
   if (Number.isSafeInteger(attempts) && attempts > 0 && attempts <= UPDATE_ATTEMPTS_MAX) return attempts

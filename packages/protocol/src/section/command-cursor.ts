@@ -202,10 +202,16 @@ export class CommandCursor {
 
   /** Returns the current command as an object. Its key and value are views of the payload. */
   command(): Command {
-    const { settles, predecessor } = this
-    const own: Command = this.visibleOnly ? { visibleOnly: true, ...this.#unmarked() } : this.#unmarked()
-    const command = predecessor === 0 ? own : { ...own, predecessor }
-    return settles ? { ...command, settles } : command
+    // The marks are assigned, because V8 is slow to copy an object that has so many shapes.
+    const command: Command & {
+      visibleOnly?: true | undefined
+      predecessor?: number | undefined
+      settles?: true | undefined
+    } = this.#unmarked()
+    if (this.visibleOnly) command.visibleOnly = true
+    if (this.predecessor !== 0) command.predecessor = this.predecessor
+    if (this.settles) command.settles = true
+    return command
   }
 
   #unmarked(): Command {

@@ -48,7 +48,6 @@ async function clearKeys(
   timeout: number,
 ): Promise<number> {
   let count = 0
-  let hasDeleted = false
   try {
     await deletePrefix(prefix, {
       cache,
@@ -56,13 +55,10 @@ async function clearKeys(
       // The key that equals the prefix is outside the keyspace, whose own keys are never empty. A Redis client may have an empty key.
       includes: (key) => key.length > prefix.length || withoutDatabase(key).length === 0,
       delMany: (keys) => cache.delMany(keys, options),
-      onDeleted: (_, isPlaceholder) => {
-        hasDeleted = true
-        if (!isPlaceholder) count += 1
-      },
+      onDeleted: () => void (count += 1),
     })
   } catch (error) {
-    const isPartial = error instanceof QuorateError && (hasDeleted || error.outcome === 'unknown')
+    const isPartial = error instanceof QuorateError && (count > 0 || error.outcome === 'unknown')
     throw isPartial ? partlyCleared(error, count) : error
   }
   return count

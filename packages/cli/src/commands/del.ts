@@ -91,8 +91,7 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
     let heldLocks = 0
     const deletion: KeyDeletion = {
       delMany: (batch) => cache.delMany(batch, call),
-      onDeleted: (deleted, isPlaceholder) => {
-        if (isPlaceholder) return
+      onDeleted: (deleted) => {
         count += 1
         if (output === 'name') context.out(nameLine(context, displayKey(names.nameOf(deleted))))
       },

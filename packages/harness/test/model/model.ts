@@ -237,9 +237,7 @@ export class ClientModel {
   clear(): unknown {
     const isCleared = (key: string): boolean => stored(key)?.value !== LOCK
     if (this.#call.keyspace) {
-      // An entry that has replaced a load during the call may go uncounted.
-      const remove = (key: string): unknown =>
-        isCleared(key) && this.#change(key, { op: 'del' }) && !(loadsOf(key).hadFutile && either())
+      const remove = (key: string): unknown => isCleared(key) && this.#change(key, { op: 'del' })
       return Object.values(eachKey(PREFIXED_KEYS, remove)).filter(Boolean).length
     }
     const counts = (key: string): unknown =>

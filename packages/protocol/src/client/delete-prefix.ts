@@ -9,7 +9,7 @@ import type { RawClient } from './raw-client.ts'
 export interface KeyDeletion {
   readonly delMany: (keys: Uint8Array[]) => Promise<ReadonlyMap<Uint8Array, boolean | QuorateError>>
   /** Called for each key that existed, also if the deletion of another key fails. */
-  readonly onDeleted: (key: Uint8Array, isPlaceholder: boolean) => void
+  readonly onDeleted: (key: Uint8Array) => void
 }
 
 export interface PrefixDeletion extends KeyDeletion {
@@ -45,15 +45,15 @@ const isDeleted = ({ kind }: ScannedKey): boolean => isDataKind(kind) || kind ==
 
 /** @throws QuorateError if any key could not be deleted. It prefers an error whose outcome is unknown. */
 export async function deleteKeys(
-  keys: readonly (Pick<ScannedKey, 'key'> & Partial<ScannedKey>)[],
+  keys: readonly Pick<ScannedKey, 'key'>[],
   { delMany, onDeleted }: KeyDeletion,
 ): Promise<void> {
   const results = await resultsByKey(delMany(keys.map(({ key }) => key)))
   const failures: QuorateError[] = []
-  for (const { key, kind } of keys) {
+  for (const { key } of keys) {
     const result = results.get(key)
     if (result instanceof QuorateError) failures.push(result)
-    else if (result === true) onDeleted(key, kind === 'placeholder')
+    else if (result === true) onDeleted(key)
   }
   const failure = failures.find(({ outcome }) => outcome === 'unknown') ?? failures[0]
   if (failure !== undefined) throw failure

@@ -1,7 +1,7 @@
 // Implements `getMany` and `delMany`, which run one operation per key within one timeout.
 import { type AbortOption, IS_ABORTED, QuorateError } from '@quorate/protocol'
 import type { Duration } from './api/duration.ts'
-import { keyBytes } from './api/key.ts'
+import { borrowKeyBytes } from './api/key.ts'
 import { distinctKeys } from './api/lists.ts'
 import { namedError } from './api/named-error.ts'
 import { checkedTimeout, type GetManyOptions, type Key, type OperationOptions } from './api/options.ts'
@@ -19,7 +19,7 @@ export async function getMany<V, K extends Key>(
   const wanted = distinctKeys(keys)
   const onUnreadable = checkedOnUnreadable(options)
   // Validate all keys before starting any read.
-  for (const key of wanted) keyBytes(key)
+  for (const key of wanted) borrowKeyBytes(key)
   const values = await runMany(operations, wanted, {
     start: get,
     recover: (error, key) => {

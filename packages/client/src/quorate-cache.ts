@@ -234,12 +234,13 @@ export class QuorateCache extends RawCache implements Client {
 
   getMany<V = unknown, K extends Key = string>(
     keys: Iterable<K>,
-    options: GetManyOptions<Duration> = {},
+    options: GetManyOptions<Duration> = none,
   ): Promise<Map<K, V>> {
     return this.#compoundCall('getMany', undefined, options, () => {
       // Validate the options before starting any read.
       this.#keys.checkReadOptions(options)
-      const { onUnreadable: _, ...each } = options
+      const { onUnreadable: _, ...others } = options
+      const each = 'onUnreadable' in options ? others : options
       return getMany(this.#operations, keys, options, (key) => this.#keys.get<V>(key, each))
     })
   }

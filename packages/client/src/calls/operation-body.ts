@@ -46,6 +46,7 @@ export function isConditional(body: Exclude<OperationBody, ReadBody>): boolean {
 
 /** Returns the payload size of the operation, excluding its key. */
 export function valueBytesOf(body: OperationBody | TransactionChange): number {
+  if (body.op === 'get') return 0
   if (body.op === 'transact')
     return body.changes.reduce((sum, change) => sum + change.key.length + valueBytesOf(change), 0)
   const own = body.op === 'set' && body.value.type === 'bytes' ? body.value.bytes.byteLength : 0

@@ -280,10 +280,7 @@ export class UserOperations implements CallOwner {
     const now = batch === null ? this.#calls.now : batch.startedAt
     const call = new UserCall(given, body, now, timeoutMs, this, options, map)
     if (body.op === 'get') this.#describeRead(call, given, body, now)
-    else call.isConditional = isConditional(body)
-    if (body.op === 'transact') call.changes = body.changes.length
-    call.pins = 'evict' in body && body.evict === false
-    if ('before' in body) call.before = body.before
+    else describeWrite(call, body)
     call.slot = slotOf(key)
     call.bytes = bytes
     const group = this.#topology.groupOf(call.slot)
@@ -469,6 +466,13 @@ export class UserOperations implements CallOwner {
       return clientOverloaded(this.#count, this.#bytes)
     return null
   }
+}
+
+function describeWrite(call: UserCall, body: Exclude<OperationBody, ReadBody>): void {
+  call.isConditional = isConditional(body)
+  if (body.op === 'transact') call.changes = body.changes.length
+  call.pins = 'evict' in body && body.evict === false
+  if ('before' in body) call.before = body.before
 }
 
 /** Returns the call that the dispatcher handles for this operation. */

@@ -208,10 +208,10 @@ export class ClientModel {
     return value + by
   }
 
-  /** Counting deletes an invalidated entry in a step of its own, which only a Redis client can notice. */
+  /** Counting deletes a missing entry that is tagged or large in a step of its own, which only a Redis client can notice. */
   #count(key: string, count: () => unknown): unknown {
-    if (either())
-      step([], () => (this.#isTagged(key) && !this.#existing(key) ? write(key, undefined) : wait()))
+    const mayGo = (): boolean => this.#isTagged(key) || stored(key)?.value === LARGE
+    if (either()) step([], () => (mayGo() && !this.#existing(key) ? write(key, undefined) : wait()))
     return step([key], count)
   }
 
@@ -346,7 +346,8 @@ export class ClientModel {
     step([], () => {
       if (this.#cached(key) && !loadsOf(key).hadFutile) wait()
       // An entry that no stale window protects, such as one without the call's tags, may go when the load begins.
-      const isKept = this.#cached(key, Infinity) && (this.#windowMs > 0 || stored(key)?.windowMs)
+      const hasWindow = stored(key)?.windowMs && this.#freshness(stored(key)?.tagging?.tags ?? []) === 'fresh'
+      const isKept = this.#cached(key, Infinity) && (this.#windowMs > 0 || hasWindow)
       if (stored(key) && !isKept && either()) write(key, undefined)
       this.#beginLoad(key)
     })

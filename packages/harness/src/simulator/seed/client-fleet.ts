@@ -164,6 +164,11 @@ export class ClientFleet {
     return judgeHistory(withEvictions(planned, { evictions: this.#evictions }))
   }
 
+  /** False while the workloads wait for an upgrade or write their first keys. Until then they lack nothing. */
+  get hasStarted(): boolean {
+    return this.#loads.size > 0
+  }
+
   /** Returns a violation for each behaviour that a workload was required to exercise but did not. */
   lacks(): Violation[] {
     const findings = [...this.#loads.values()].flatMap(

@@ -329,7 +329,9 @@ class SeedRun {
     const hasRequestedFaults = requestedFaults.every((kind) =>
       this.#nemesis.schedule.some((fault) => fault.kind === kind),
     )
-    return this.#nemesis.total > 0 && hasRequestedFaults && shortfalls.length === 0
+    return (
+      this.#clients.hasStarted && this.#nemesis.total > 0 && hasRequestedFaults && shortfalls.length === 0
+    )
   }
 
   #duringPartialApply(what: 'turns' | 'crashes'): number {

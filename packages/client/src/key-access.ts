@@ -52,6 +52,8 @@ export class KeyAccess {
         ),
       replace: ({ version }, value, options) =>
         cache.set(key, value, { ...AS_STORED, ...options, ...observerOption, ...ifUnchanged(version) }),
+      replaceFresh: ({ version }, value, options) =>
+        cache.set(key, value, { ...options, ...observerOption, ifVersion: version }),
       replaceValue: ({ version }, value, ttl, options) => {
         const change = {
           op: 'replace',

@@ -41,6 +41,8 @@ export interface KeyHandle<V = unknown> {
     value: unknown,
     options: OperationOptions & TtlOption & EvictOption & TagOptions & EntryClassOption,
   ): Promise<ConditionalResult>
+  /** Like `replace`, but also fails if the entry has entered its stale window, which leaves its version as it was. */
+  replaceFresh: KeyHandle['replace']
   /** Like `replace`, but preserves the entry's `evict` flag and the class `kept`, and without `ttl` also its time to live. */
   replaceValue(
     seen: Pick<KeyState, 'version'>,

@@ -66,7 +66,7 @@ function write(
   const isNew = seen.value === undefined
   // A shard leaves the stale window out of the time to live only for an entry of the class `loaded`, and older entries have no class.
   if (isNew || evict !== undefined || seen.hasWindow)
-    return access.replace(seen, value, {
+    return access[seen.hasWindow && !isNew ? 'replaceFresh' : 'replace'](seen, value, {
       ...scope.callOptions(),
       ttl: ttl ?? (isNew ? undefined : ttlLeft(seen)),
       evict,

@@ -174,6 +174,16 @@ it('update and incr change a fresh value within its ttl, and update does not see
   })
 })
 
+it('update starts over if its value enters the stale window while the function runs', async () => {
+  const { wait, db, load, pass } = await open(undefined)
+  await load('k', 7)
+  const gate = Promise.withResolvers<void>()
+  const updated = db.update<number>('k', (value = 0) => gate.promise.then(() => value + 1))
+  await pass(TTL_MS)
+  gate.resolve()
+  expect(await wait(updated)).toMatchObject({ applied: true, value: 1 })
+})
+
 it('an entry without a window is stored as its bare value', async () => {
   const { wait, db } = await open(undefined)
   await wait(db.getOrSet('k', () => 7, { ttl: TTL_MS }))
